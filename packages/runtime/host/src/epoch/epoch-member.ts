@@ -260,7 +260,7 @@ export class EpochMember {
       now: this.deps.time.monotonic(),
       config: mechanismConfigOf(this.genesis.epoch),
       applied: this.state.logIndex,
-      ...(featureVersion >= 3 && { featureVersion }),
+      ...(featureVersion >= 3 && this.deps.plugin.predatesFeatureVersion !== true && { featureVersion }),
     };
   }
 

@@ -30,6 +30,8 @@ export interface AdmittedPlugin {
   readonly additionalEvidence?: VerifiedPlugin['additionalEvidence'];
   /** Throws HS-1212 if the plugin has been quarantined. It must be called before each evaluation of `module`. */
   readonly assertLoadable?: () => Promise<void>;
+  /** Set if it is installed with a runtime before 0.3.0, whose sandbox refuses `MechanismInit.featureVersion`. */
+  readonly predatesFeatureVersion?: boolean;
 }
 
 const MODULE = 'plugin.mjs';

@@ -116,9 +116,14 @@ export async function admitGeneration(
 ): Promise<Host> {
   const { manifest } = verified;
   const plugins = new Map<string, AdmittedPlugin>();
+  const predatesFeatureVersion = /^0\.[12]\./.test(manifest.runtime.version);
   for (const [id, plugin] of verified.plugins) {
     const assertLoadable = async (): Promise<void> => quarantines?.assertLoadable(plugin.entry);
-    plugins.set(id, { ...admitPlugin(plugin, manifest.runtime.interfaceRange), assertLoadable });
+    plugins.set(id, {
+      ...admitPlugin(plugin, manifest.runtime.interfaceRange),
+      assertLoadable,
+      predatesFeatureVersion,
+    });
   }
   const mechanisms = [...plugins.values()].map(summaryOf).sort((a, b) => (a.id < b.id ? -1 : 1));
   return {
