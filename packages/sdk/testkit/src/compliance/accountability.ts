@@ -35,6 +35,8 @@ export function checkAccountability<G extends Guarantee>(
     const report = runSimulation({
       ...simulationOf(options, nodes, seed),
       faults: 'none',
+      // Reads are ordered at this version, so every request is a chance for the halves to decide differently.
+      featureVersion: 2,
       duration: scaled(options, DURATION),
       recoverWithin: scaled(options, RECOVERY_TIME),
       cutHonest: [PARTITION_WINDOW[0], scaled(options, PARTITION_WINDOW[1])],
