@@ -1,8 +1,10 @@
 import { seededRandom, sha512Hex, toUtf8 } from '@hypersync/base';
+import { setTimeout as delay } from 'node:timers/promises';
 import { brotliCompressSync, deflateRawSync, deflateSync, gzipSync, zstdCompressSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { realWait } from '../src/retry.ts';
 import { errorOf } from './errors.ts';
+import { useManualClock } from './manual-clock.ts';
 import { connect, serve, type Handler } from './servers.ts';
 
 const TARBALL = new Uint8Array(gzipSync(seededRandom(7).bytes(50_000)));
@@ -40,7 +42,11 @@ test.each([0, 7])('%i retries can be configured', async (retries) => {
 });
 
 test('the idle timeout decides whether a gateway may hold a download while it scans', async () => {
-  await using server = await serve((_, response) => void setTimeout(() => response.end(TARBALL), 400));
+  const advance = useManualClock();
+  await using server = await serve((_, response) => {
+    advance(400);
+    response.end(TARBALL);
+  });
   const hasty = await connect(server.address, { network: { idleTimeoutMs: 50, retries: 0 } });
   expect((await errorOf(hasty.tarball(WANTED))).code).toBe('HS-1402');
   const patient = await connect(server.address, { network: { connectTimeoutMs: 200, idleTimeoutMs: 5000 } });
@@ -48,9 +54,14 @@ test('the idle timeout decides whether a gateway may hold a download while it sc
 });
 
 test('the wait for the first byte does not count against the minimum rate', async () => {
-  await using server = await serve((_, response) => {
-    setTimeout(() => response.write(TARBALL.subarray(0, 1)), 900);
-    setTimeout(() => response.end(TARBALL.subarray(1)), 1300);
+  const advance = useManualClock();
+  await using server = await serve(async (_, response) => {
+    advance(900);
+    response.write(TARBALL.subarray(0, 1));
+    // Let the client receive the byte, from which it measures the rate.
+    await delay(20);
+    advance(400);
+    response.end(TARBALL.subarray(1));
   });
   const patience = { idleMs: 5000, minBytesPerSecond: 1000, graceMs: 700 };
   const registry = await connect(server.address, { patience, network: { retries: 0 } });

@@ -1,16 +1,17 @@
 import { sha512Hex, toUtf8 } from '@hypersync/base';
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { ClientRequest, createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { setTimeout as delay } from 'node:timers/promises';
 import { brotliCompressSync, deflateSync, gzipSync } from 'node:zlib';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { createConnection, type ConnectionOptions } from '../src/connection.ts';
+import { milliseconds } from '../src/http/transfer-watch.ts';
 import { publishPackage, secretOf } from '../src/index.ts';
 import { fetchPackument } from '../src/packument.ts';
 import { errorOf } from './errors.ts';
 import { serveSilence } from './loopback.ts';
+import { useManualClock } from './manual-clock.ts';
 import { serve, serveProxy, serveTls, testAuthority, type Handler } from './servers.ts';
 
 const NAME = '@hypersync/mechanism-raft';
@@ -152,16 +153,26 @@ test('an upload is not redirected to another origin or turned into a GET', async
 });
 
 test('a slow upload that makes progress outlasts the idle limit', async () => {
-  await using server = await serve(
-    empty(async (request, response) => {
-      // Socket buffers hide the progress of the last megabytes, so only the beginning is read slowly.
-      const slowUntil = Date.now() + 1500;
-      for await (const _ of request) if (Date.now() < slowUntil) await delay(4);
-      response.writeHead(201).end();
-    }),
-  );
+  // A server that reads slowly cannot set the pace, because socket buffers hide megabytes of progress from the sender.
+  const advance = useManualClock();
+  const bytesPerMs = 100;
+  const { write } = ClientRequest.prototype;
+  const slowWrite = vi.spyOn(ClientRequest.prototype, 'write');
+  onTestFinished(() => slowWrite.mockRestore());
+  slowWrite.mockImplementation(function (
+    this: ClientRequest,
+    chunk: Uint8Array,
+    written: (error?: Error | null) => void,
+  ) {
+    return write.call(this, chunk, 'utf8', (error) => {
+      advance(chunk.length / bytesPerMs);
+      written(error);
+    });
+  } as never);
+  await using server = await serve(empty((request, response) => request.resume().on('end', () => response.end())));
   const network = { retries: 0, idleTimeoutMs: 1000 };
-  expect(await publish(server.address, new Uint8Array(24 * 1024 * 1024), { network })).toBe('published');
+  expect(await publish(server.address, new Uint8Array(1_000_000), { network })).toBe('published');
+  expect(milliseconds()).toBeGreaterThan(10 * network.idleTimeoutMs);
 });
 
 const hasIpv6 = Object.values(networkInterfaces()).some((list) => list?.some(({ address }) => address === '::1'));

@@ -10,6 +10,7 @@ import { isExempt } from '../src/http/no-proxy.ts';
 import { proxyFor } from '../src/http/proxy.ts';
 import { errorOf } from './errors.ts';
 import { resolveToLoopback, serveSilence } from './loopback.ts';
+import { useManualClock } from './manual-clock.ts';
 import { connect, serve, serveProxy, serveTls, testAuthority } from './servers.ts';
 
 const REGISTRY = new URL('https://registry.test');
@@ -121,13 +122,13 @@ test('a dead, silent or refusing proxy is named, but its password is not', async
   const ntlm = 'HTTP/1.1 407 Denied\r\nProxy-Authenticate: NTLM\r\n\r\n';
   const proxies = [
     [dead.port, /ECONNREFUSED/],
-    [(await serveSilence()).port, /did not answer within 0.2 s/],
+    [(await serveSilence()).port, /did not answer within 0.2 s/, 200],
     [(await serveSilence('SSH-2.0-OpenSSH\r\n')).port, /HPE_/],
     [(await serveSilence('HTTP/1.1 407 Denied\r\n\r\n')).port, /rejected the credentials/],
     [(await serveSilence(ntlm)).port, /requires NTLM/],
   ] as const;
-  for (const [port, words] of proxies) {
-    const network = { connectTimeoutMs: 200, retries: 0 };
+  for (const [port, words, connectTimeoutMs = 600_000] of proxies) {
+    const network = { connectTimeoutMs, retries: 0 };
     const error = await errorOf(fetchThrough(`http://ops:Marzipan#7@127.0.0.1:${port}`, { network }));
     expect(error).toMatchObject({ code: 'HS-1410', message: expect.stringContaining(`127.0.0.1:${port}`) });
     expect(error.message + error.hint).toMatch(words);
@@ -136,12 +137,23 @@ test('a dead, silent or refusing proxy is named, but its password is not', async
 });
 
 test('the TLS handshake has a time limit, inside a tunnel and without one', async () => {
-  const network = { connectTimeoutMs: 200, retries: 1 };
-  const [proxy, server] = [await serveSilence('HTTP/1.1 200 OK\r\n\r\n'), await serveSilence()];
-  const tunnelled = await errorOf(fetchThrough(`127.0.0.1:${proxy.port}`, { network }));
-  expect(tunnelled).toMatchObject({ code: 'HS-1402', message: expect.stringContaining('through the proxy') });
-  const direct = await errorOf(fetchThrough('', { network, address: `https://registry.test:${server.port}` }));
-  expect(direct).toMatchObject({ code: 'HS-1402', message: expect.stringContaining('within 0.2 s') });
+  const advance = useManualClock();
+  const network = { connectTimeoutMs: 600_000, retries: 1 };
+  const expireHandshakes = async (sockets: readonly net.Socket[]): Promise<void> => {
+    for (let attempt = 0; attempt <= network.retries; attempt++) {
+      // A CONNECT request is shorter than this, and a ClientHello is longer.
+      await expect.poll(() => sockets[attempt]?.bytesRead ?? 0).toBeGreaterThan(200);
+      advance(network.connectTimeoutMs);
+    }
+  };
+  const proxy = await serveSilence('HTTP/1.1 200 OK\r\n\r\n');
+  const tunnelled = errorOf(fetchThrough(`127.0.0.1:${proxy.port}`, { network }));
+  await expireHandshakes(proxy.sockets);
+  expect(await tunnelled).toMatchObject({ code: 'HS-1402', message: expect.stringContaining('through the proxy') });
+  const server = await serveSilence();
+  const direct = errorOf(fetchThrough('', { network, address: `https://registry.test:${server.port}` }));
+  await expireHandshakes(server.sockets);
+  expect(await direct).toMatchObject({ code: 'HS-1402', message: expect.stringContaining('within 600 s') });
   await expect
     .poll(() => [...proxy.sockets, ...server.sockets].map(({ closed }) => closed))
     .toEqual(Array(4).fill(true));
@@ -159,7 +171,11 @@ test.each(['', 'HTTP/1.1 200 OK\r\n\r\n'])('aborting closes a tunnel that has on
 });
 
 test('the connect timeout does not cut an open tunnel', async () => {
-  await using server = await serveTls((_, response) => void setTimeout(() => response.end('{}'), 1200));
+  const advance = useManualClock();
+  await using server = await serveTls((_, response) => {
+    advance(1200);
+    response.end('{}');
+  });
   await using proxy = await serveProxy(server.port);
   expect(await fetchThrough(proxy.address, { network: { connectTimeoutMs: 1000, retries: 0 } })).toEqual(toUtf8('{}'));
 });

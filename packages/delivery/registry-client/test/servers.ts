@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import http, { type IncomingMessage, type ServerResponse } from 'node:http';
 import https from 'node:https';
 import net, { type AddressInfo, type Server } from 'node:net';
+import type { Duplex } from 'node:stream';
 import { openRegistry, secretOf, type Registry, type RegistryOptions } from '../src/index.ts';
 
 export type Handler = (request: IncomingMessage, response: ServerResponse) => void;
@@ -49,6 +50,8 @@ export async function serveProxy(target: number | { refuse: number }): Promise<T
     });
     response.writeHead(500).end();
   });
+  // The server does not close a connection that has become a tunnel.
+  const tunnels: Duplex[] = [];
   server.on('connect', (request, socket) => {
     seen.push({
       path: request.url ?? '',
@@ -64,11 +67,16 @@ export async function serveProxy(target: number | { refuse: number }): Promise<T
       socket.write('HTTP/1.1 200 Connection established\r\n\r\n');
       onward.pipe(socket).pipe(onward);
     });
+    tunnels.push(socket, onward);
     onward.on('error', () => socket.destroy());
     socket.on('error', () => onward.destroy());
   });
   const port = await listen(server);
-  return { address: `http://127.0.0.1:${port}`, port, seen, [Symbol.asyncDispose]: () => shut(server) };
+  const close = (): Promise<void> => {
+    for (const tunnel of tunnels) tunnel.destroy();
+    return shut(server);
+  };
+  return { address: `http://127.0.0.1:${port}`, port, seen, [Symbol.asyncDispose]: close };
 }
 
 /** A registry client that never waits between attempts and reads no proxy from this machine. */

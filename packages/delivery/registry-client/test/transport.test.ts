@@ -1,7 +1,9 @@
-import { sha512Hex, toUtf8 } from '@hypersync/base';
+import { LIMITS, sha512Hex, toUtf8 } from '@hypersync/base';
+import type { ServerResponse } from 'node:http';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { parseAddress } from '../src/index.ts';
 import { resolveToLoopback } from './loopback.ts';
+import { useManualClock } from './manual-clock.ts';
 import { connect, serve, serveProxy, serveTls, testAuthority, type Handler } from './servers.ts';
 
 const ok: Handler = (_, response) => void response.end('{}');
@@ -133,7 +135,14 @@ test('times out on a server that is too slow (attack T25)', async () => {
 
 test('waiting for a pooled connection does not count as idle time', async () => {
   const patience = { idleMs: 750, minBytesPerSecond: 1, graceMs: 60_000 };
-  await using server = await serve((_, response) => void setTimeout(() => response.end('{}'), 300));
+  const advance = useManualClock();
+  const held: ServerResponse[] = [];
+  await using server = await serve((_, response) => {
+    held.push(response);
+    if (held.length < LIMITS.downloadParallel) return;
+    advance(300);
+    for (const waiting of held.splice(0)) waiting.end('{}');
+  });
   const registry = await connect(server.address, { patience });
   // Six connections: the last six requests wait for 900 ms before they get one.
   const all = Array.from({ length: 24 }, (_, i) => registry.metadata(`metadata/${i}.x.json`, 100));
