@@ -31,6 +31,12 @@ if [ "$1" = serve ]; then
   done
 fi`;
 
+/**
+ * The initial old space is a compromise. At 80 MiB, a busy leader can take over 100 MB more than with the small heap.
+ * At 64 MiB, `kv.put` loses about half of its gain.
+ */
+const THROUGHPUT_HEAP = '--max-semi-space-size=8 --initial-old-space-size=72 --no-memory-reducer';
+
 /** Returns the script that runs the active generation. `entry` is relative to the runtime's tree. */
 export function runtimeScript(node: LauncherNode, entry: string): string {
   return `${prelude('hypersync', 'Runs the active generation.', node, `current/runtime/${entry}`, IGNORE_HANGUP)}
@@ -41,7 +47,7 @@ export function runtimeScript(node: LauncherNode, entry: string): string {
 ${CHOOSE_DEFAULT}
 case \${HYPERSYNC_OPTIMIZE:-$optimize} in
 memory) mapped=131072 heap='--max-semi-space-size=2' ;;
-throughput) mapped=8388608 heap='--max-semi-space-size=8 --initial-old-space-size=128 --no-memory-reducer' ;;
+throughput) mapped=1048576 heap='${THROUGHPUT_HEAP}' ;;
 *)
   printf 'hypersync: HYPERSYNC_OPTIMIZE is invalid.\\nnext: set it to memory or throughput, or unset it.\\n' >&2
   exit 78
