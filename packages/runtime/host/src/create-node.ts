@@ -14,6 +14,7 @@ import { withGovernance } from './governance/requests.ts';
 import type { NodeDeps } from './lifecycle/deps.ts';
 import { admission, membersOf, signingKeyOf, type BootstrapOptions } from './node/bootstrap.ts';
 import { Node } from './node/node.ts';
+import { defaultFeatureVersion, requireFeatureSupport } from './node/plugin-support.ts';
 import { plainConfig } from './plugins/config.ts';
 import type { Host } from './plugins/host.ts';
 import { realmSource } from './plugins/realms.ts';
@@ -49,8 +50,8 @@ export interface CreateNodeOptions extends BootstrapOptions {
   /** Mechanism settings, which override the defaults of the mechanism and tier. Keys may be in snake_case. */
   readonly config?: Readonly<Record<string, unknown>>;
   /**
-   * The feature version with which to bootstrap the cluster. The default is the newest. A running cluster raises it by
-   * migration.
+   * The feature version with which to bootstrap the cluster. The default is the newest that the installation
+   * supports. A running cluster raises it by migration.
    */
   readonly featureVersion?: number;
   /** The settings of the built-in store with which to bootstrap the cluster. They must match on all members. */
@@ -179,6 +180,7 @@ async function start(
       joins: options.joins ?? false,
       plugin: (mechanism) => host.plugin(mechanism),
       admit,
+      checkPlugin: (next) => requireFeatureSupport(host, next),
       openRealm: (plugin) =>
         realms.open(isRunning(node, plugin) ? { ...plugin, assertLoadable: async () => {} } : plugin),
       ...(options.record === true ? { record: recorderIn(options.dataDir) } : {}),
@@ -242,10 +244,11 @@ function networkOf(
 }
 
 function firstEpoch(options: CreateNodeOptions): Pick<Genesis, 'epoch' | 'ledger'> {
-  const { host, mechanism } = options;
+  const { host, mechanism, store, featureVersion = defaultFeatureVersion(host) } = options;
   const { entry, descriptor } = host.plugin(mechanism);
   const config = plainConfig({ ...entry.config, ...canonicalSettings(options.config ?? {}) });
-  const epoch = { number: 1, mechanism, config, members: membersOf(options), ...nextFeatures(null, options) };
+  const features = nextFeatures(null, { featureVersion, store });
+  const epoch = { number: 1, mechanism, config, members: membersOf(options), ...features };
   return governEpoch(withGovernance(epoch, descriptor, null, options.governance), descriptor, null);
 }
 

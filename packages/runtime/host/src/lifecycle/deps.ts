@@ -34,6 +34,11 @@ export interface NodeDeps {
    * @param from The current number of members if the epoch is being planned; null if it has already started.
    */
   readonly admit: (epoch: Epoch, from: number | null) => void;
+  /**
+   * Throws if the installed plugin cannot run the epoch among other versions of it. `admit` includes this check, but
+   * does not apply to an epoch that the node reaches through its own log.
+   */
+  readonly checkPlugin?: (epoch: Epoch) => void;
   readonly openRealm: (plugin: AdmittedPlugin) => Promise<Realm>;
   readonly record?: RealmRecorder;
   readonly storage: NodeStorage;

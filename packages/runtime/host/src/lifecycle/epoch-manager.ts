@@ -390,6 +390,7 @@ export class EpochManager {
       if (this.#ended !== null || number <= (this.#member?.genesis.epoch.number ?? 0)) return;
       if (!members.some(({ id }) => id === this.#deps.self))
         return this.#exclusion.exclude(removedError(this.#deps.self, number));
+      this.#deps.checkPlugin?.(genesis.epoch);
       await this.#deps.storage.begin(entry);
       this.#storedEpoch = number;
       this.#offer = entry.offer;

@@ -7,6 +7,7 @@ import type { NodeDeps } from '../lifecycle/deps.ts';
 import type { Host } from '../plugins/host.ts';
 import { checkGrowth, checkNodes } from '../plugins/node-limits.ts';
 import { systemTime } from '../primitives/time.ts';
+import { requireFeatureSupport } from './plugin-support.ts';
 
 /** Another member, as configured on this node. */
 export interface PeerOptions {
@@ -34,12 +35,14 @@ export interface BootstrapOptions {
 }
 
 /**
- * Returns the check that an epoch satisfies this installation's license and node limits, and has the public keys that
- * it needs.
+ * Returns the check that an epoch satisfies this installation's license and node limits, is supported by its plugin,
+ * and has the public keys that it needs.
  */
 export function admission(host: Host): NodeDeps['admit'] {
-  return ({ mechanism, members }, from) => {
+  return (epoch, from) => {
+    const { mechanism, members } = epoch;
     const plugin = host.plugin(mechanism);
+    requireFeatureSupport(host, epoch);
     if (from !== null && members.length > from) checkGrowth(host.limits, systemTime.wall().at / 1000);
     checkNodes(members.length, plugin.entry, host.limits, from === null ? 'present' : 'work');
     const keyless = members.filter(({ publicKey }) => publicKey === '').map(({ id }) => id);

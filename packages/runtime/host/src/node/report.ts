@@ -8,6 +8,7 @@ import type { IntegrityReport } from '../integrity/integrity.ts';
 import { stateUsageOf, type StateUsage } from '../lifecycle/state-usage.ts';
 import type { MigrationPhase } from '../migration/coordinator.ts';
 import type { Node } from './node.ts';
+import { pluginFeatureVersion } from './plugin-support.ts';
 
 /** One member, as the reporting node sees it. */
 export interface MemberReport {
@@ -97,17 +98,20 @@ export async function reportOf(node: Node): Promise<Required<NodeReport>> {
     health,
     migrationTarget: node.migrationTarget,
     featureVersion: featureVersionOf(epoch),
-    availableFeatureVersion: Math.max(featureVersionOf(epoch), supportedByAll(node.id, health)),
+    availableFeatureVersion: Math.max(featureVersionOf(epoch), supportedByAll(node.id, epoch.mechanism, health)),
     state,
     integrity: node.integrity.report,
   };
 }
 
 /** Returns the highest feature version that every member is known to support. Release 0.1.0 reports no versions. */
-function supportedByAll(self: NodeId, { members }: Health): number {
+function supportedByAll(self: NodeId, mechanism: string, { members }: Health): number {
   const ownRuntime = members.find(({ id }) => id === self)?.versions?.runtime ?? '';
-  const supportedBy = ({ state, versions }: MemberHealth): number =>
-    state === 'up' && versions !== null ? commonFeatureVersion(ownRuntime, versions.runtime) : 1;
+  const supportedBy = ({ state, versions }: MemberHealth): number => {
+    if (state !== 'up' || versions === null) return 1;
+    const ofRuntime = commonFeatureVersion(ownRuntime, versions.runtime);
+    return Math.min(ofRuntime, pluginFeatureVersion(mechanism, versions.plugin));
+  };
   return Math.min(...members.map(supportedBy));
 }
 
