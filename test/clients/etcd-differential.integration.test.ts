@@ -216,7 +216,7 @@ describe('HyperSync and real etcd', () => {
     await compare('KV.Put', { key, value: '3' });
     await compare('KV.Compact', { revision, physical: true });
     const from = async (start_revision: number) =>
-      (await compareStream('Watch.Watch', [[{ create_request: { key, start_revision } }, 2]]))[1]!;
+      (await compareStream('Watch.Watch', [[{ create_request: { key, start_revision, prev_kv: true } }, 2]]))[1]!;
     expect(eventsOf(await from(revision)).map(({ kv }) => kv.value)).toEqual(['2', '3']);
     expect((await from(revision - 1)).replies[1]).toMatchObject({ canceled: true, compact_revision: `${revision}` });
     await compare('KV.Put', { key: 'idle' });

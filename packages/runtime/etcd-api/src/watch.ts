@@ -120,12 +120,8 @@ export class Watch implements Sendable {
   #open(revision: number): StoreWatch {
     const { exchange, range, progressMs } = this.#deps;
     const { prevKv: previous, progressNotify } = this.#request;
-    return exchange.backend.node.store.watch({
-      ...range,
-      revision,
-      previous,
-      progressMs: progressNotify ? progressMs : 0,
-    });
+    const request = { ...range, revision, previous, progressMs: progressNotify ? progressMs : 0 };
+    return exchange.backend.node.store.watch(request, { omitsCompactedPrevious: true });
   }
 
   /** Adds the events of the next whole revisions. Returns the revision to report, or null to send nothing. */

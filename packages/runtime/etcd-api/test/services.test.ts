@@ -168,3 +168,19 @@ it('applies each write once and keeps a watch across a change of leader and a mi
   expect((await put('after')).header!.raftTerm).toBe(2n);
   await expect.poll(keys).toEqual(written);
 });
+
+it('reports the change of the compaction revision without its previous value, as etcd does', async () => {
+  const key = bytes('compacted');
+  await client.put({ key, value: bytes('first') });
+  const { revision } = (await client.put({ key, value: bytes('second') })).header!;
+  await client.put({ key, value: bytes('third') });
+  await client.compact({ revision });
+  const { received } = await client.watch({ key, startRevision: revision, prevKv: true });
+  const values = () =>
+    received.flatMap(({ events }) => events.map(({ kv, prevKv }) => [text(kv?.value), prevKv && text(prevKv.value)]));
+  await expect.poll(() => values().length).toBe(2);
+  expect(values()).toEqual([
+    ['second', undefined],
+    ['third', 'second'],
+  ]);
+});

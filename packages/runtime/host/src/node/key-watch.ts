@@ -6,9 +6,9 @@ import type { StoreReader } from '../reading/store-reader.ts';
 import type { Keyspace } from '../store/keyspace.ts';
 import { Refusal } from '../store/refusal.ts';
 import type { Store } from '../store/store.ts';
-import { Watcher, type RecordBatch } from '../store/watchers.ts';
+import { Watcher, type RecordBatch, type WatcherOptions } from '../store/watchers.ts';
 
-export interface KeyWatchDeps {
+export interface KeyWatchDeps extends WatcherOptions {
   /** Throws if the node has ended or its epoch has no store. */
   readonly store: () => Store;
   /** Resolves once the node has applied everything that was decided before the call. */
@@ -128,7 +128,7 @@ export class KeyWatch implements AsyncIterableIterator<KeyWatchBatch> {
     const first = this.#request.revision || state.revision + 1;
     if (first > state.revision + 1) throw new Refusal('future', state.revision);
     if (first < historyStart) throw new Refusal('compacted', historyStart);
-    this.#watcher = new Watcher(this.#request, first - 1, this.wake);
+    this.#watcher = new Watcher(this.#request, first - 1, this.wake, this.#deps);
     this.#unregister = store.watchers.add(this.#watcher);
     this.#startedAt = first - 1;
     // There is nothing to find in the log, so this makes the watcher up to date without a poll.

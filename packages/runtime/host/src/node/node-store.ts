@@ -38,7 +38,7 @@ import { StepMeter } from '../store/scans.ts';
 import { requestLimitsOf } from '../store/settings.ts';
 import { Store } from '../store/store.ts';
 import type { StoreState } from '../store/store-state.ts';
-import type { RecordBatch } from '../store/watchers.ts';
+import type { RecordBatch, WatcherOptions } from '../store/watchers.ts';
 import { KeyWatch } from './key-watch.ts';
 import { LargeCommands } from './large-commands.ts';
 import { QueryScheduler } from './query-scheduler.ts';
@@ -94,7 +94,7 @@ export interface StoreWatch extends AsyncIterableIterator<KeyWatchBatch> {
   takeSmall(maxBytes: number): KeyWatchBatch | null;
 }
 
-export interface WatchOptions extends CallOptions {
+export interface WatchOptions extends CallOptions, WatcherOptions {
   /**
    * Lets watches return the same object for the same change, so that a listener can encode it once for all of them. The
    * caller must then not modify a change.
@@ -181,16 +181,18 @@ export class NodeStore {
    * - HS-2019 if the store is not available, or no longer after a migration;
    * - the errors of `execute` for a query.
    */
-  watch(request: KeyWatchRequest, { sharesChanges = false, ...options }: WatchOptions = {}): StoreWatch {
+  watch(request: KeyWatchRequest, options: WatchOptions = {}): StoreWatch {
+    const { sharesChanges = false, omitsCompactedPrevious, ...callOptions } = options;
     const watch: KeyWatch = new KeyWatch(request, {
       store: () => this.#store(),
       // Without the barrier, a node that lags would start too early or take a valid revision for a future one.
       barrier: async () => {
         checkKeyWatch(request);
         this.#store();
-        await this.#node.read('', options);
+        await this.#node.read('', callOptions);
       },
       sharesChanges,
+      omitsCompactedPrevious,
       pacer: this.#pacer,
       isCurrent: () => this.#node.isReady,
       ended: () => this.#watches.delete(watch),

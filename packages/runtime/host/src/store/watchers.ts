@@ -1,4 +1,4 @@
-import { LIMITS } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import {
   aroundReserved,
   isReserved,
@@ -97,12 +97,21 @@ class SharedState {
   }
 }
 
+export interface WatcherOptions {
+  /**
+   * Leaves out the values that the changes of the compaction revision have replaced, as etcd does. Otherwise a watch
+   * gets them if they still exist, and fails if they have been reclaimed.
+   */
+  readonly omitsCompactedPrevious?: boolean | undefined;
+}
+
 /** A cursor over the changes to a range of keys. */
 export class Watcher {
   readonly coverage: Coverage;
   /** Set when the watcher is added to a store. */
   shared = new SharedState();
   readonly #wantsPrevious: boolean;
+  readonly #omitsCompactedPrevious: boolean;
   readonly #wake: () => void;
   /** All changes up to this revision have been returned. */
   #revision: number;
@@ -115,9 +124,10 @@ export class Watcher {
   #scanRevision = 0;
 
   /** `wake` is called when `next` may have something new. It must not call the store. */
-  constructor(request: KeyWatchRequest, revision: number, wake: () => void) {
+  constructor(request: KeyWatchRequest, revision: number, wake: () => void, options: WatcherOptions = {}) {
     this.coverage = { ...boundsOf(request), skipsReserved: aroundReserved(request) !== null };
     this.#wantsPrevious = request.previous === true;
+    this.#omitsCompactedPrevious = options.omitsCompactedPrevious === true;
     this.#revision = revision;
     this.#wake = wake;
   }
@@ -157,6 +167,7 @@ export class Watcher {
    * be busy.
    *
    * @throws Refusal if changes have been compacted before they were returned.
+   * @throws HS-2401 if a previous value that it wants has been reclaimed.
    */
   next(keyspace: Keyspace): KeyWatchBatch {
     const { changes, revision } = this.nextRecords(keyspace, (locator) => keyspace.recordAt(locator));
@@ -196,7 +207,7 @@ export class Watcher {
     const { historyStart, state } = keyspace;
     if (this.#pendingRevision(state.revision + 1) < historyStart) throw new Refusal('compacted', historyStart);
     if (this.#scanFrom !== null && this.#ready === 0) this.#scan(keyspace, this.#scanFrom);
-    const changes = this.#read(recordAt, Math.min(this.#ready, limit));
+    const changes = this.#read(recordAt, Math.min(this.#ready, limit), state.compactRevision);
     this.shared.dequeue(changes.length);
     this.#returned = this.#queue.splice(0, changes.length).at(-1)?.locator ?? this.#returned;
     this.#revision = Math.max(this.#revision, this.#pendingRevision(state.revision + 1) - 1);
@@ -226,11 +237,16 @@ export class Watcher {
   }
 
   /** Reads up to `limit` queued changes. It splits a revision only if that is too large for a batch. */
-  #read<Head extends RecordHead>(recordAt: (at: Locator) => Head | null, limit: number): RecordChange<Head>[] {
+  #read<Head extends RecordHead>(
+    recordAt: (at: Locator) => Head | null,
+    limit: number,
+    compactRevision: number,
+  ): RecordChange<Head>[] {
     const changes: RecordChange<Head>[] = [];
     for (let bytes = 0; changes.length < limit && bytes < BATCH_BYTES;) {
       const record = recordAt(this.#queue[changes.length]!.locator)!;
-      const previous = this.#wantsPrevious ? replacedBy(record, recordAt(record.previous)) : null;
+      const isOmitted = this.#omitsCompactedPrevious && record.modRevision <= compactRevision;
+      const previous = this.#wantsPrevious && !isOmitted ? replacedBy(record, recordAt(record.previous)) : null;
       bytes += 2 * record.key.length + Math.max(record.size, 0) + (previous?.size ?? 0);
       if (bytes <= MAX_BATCH_BYTES || changes.length === 0) changes.push({ record, previous });
     }
@@ -267,8 +283,18 @@ export class Watcher {
 function replacedBy<Head extends RecordHead>(change: Head, previous: Head | null): Head | null {
   // The values that the compaction revision has replaced may have been reclaimed.
   const replacedValue = change.size === DELETED || change.version > 1;
-  if (previous === null && replacedValue) throw new Refusal('compacted', change.modRevision + 1);
+  if (previous === null && replacedValue) throw previousCompactedError(change.modRevision);
   return previous?.size === DELETED ? null : previous;
+}
+
+/** As for any compacted revision, `details.revision` is the oldest at which the same request can succeed. */
+function previousCompactedError(compactRevision: number): HyperSyncError {
+  const next = compactRevision + 1;
+  return new HyperSyncError(
+    codes.revisionCompacted,
+    `The values that revision ${compactRevision} replaced have been compacted; the oldest available revision is ${compactRevision}. Watch from it without previous values, or from revision ${next} with them.`,
+    { details: { reason: 'compacted', revision: next } },
+  );
 }
 
 function changeOf({ record, previous }: RecordChange<LogRecord>): KeyChange {
