@@ -11,6 +11,7 @@ import { encodeEpoch } from '../src/epoch/epoch.ts';
 import type { NodeDeps } from '../src/lifecycle/deps.ts';
 import { reportOf } from '../src/node/report.ts';
 import { KeyValue } from '../src/state/key-value.ts';
+import { describeEvent, type EventDescription } from '../src/telemetry/event-texts.ts';
 import { fixtureHost } from './fixture-host.ts';
 import { realMechanism } from './real-mechanism.ts';
 import { faultyNodes } from './faulty-nodes.ts';
@@ -365,6 +366,18 @@ describe('an epoch transition', () => {
     expect(first.ended).toMatchObject({ code: 'HS-2052' });
     await second.propose({ key: 'color', value: 'blue' }, { timeoutMs: 20_000 });
     expect(second.epoch.members).toEqual(members);
+  });
+
+  it('is logged as information by a member that it removes', async () => {
+    const failures: EventDescription[] = [];
+    const onEvent: NodeDeps['onEvent'] = (event) => {
+      if (event.type === 'node-failed') failures.push(describeEvent(event));
+    };
+    await using nodes = await faultyNodes(host, 'raft', () => ({ onEvent }));
+    const [first] = nodes;
+    await first.migration.start({ mechanism: 'raft', members: first.epoch.members.slice(1) }, { timeoutMs: 10_000 });
+    const text = expect.stringContaining('it was removed in epoch 2') as string;
+    expect(failures).toEqual([{ id: 'node.failed', level: 'info', text, facts: { code: 'HS-2052' } }]);
   });
 
   it('disconnects from members that were only part of a plan', async () => {

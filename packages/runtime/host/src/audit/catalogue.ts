@@ -111,7 +111,7 @@ export const AUDIT_EVENTS = {
   'upgrade.stopping': ['cluster', 'An upgrade was stopped.', 'id, release, reason'],
   'upgrade.ended': ['cluster', 'An upgrade ended.', 'id, release, outcome'],
   'log.cut': ['cluster', 'A torn write was removed from the write-ahead log.', 'file, offset'],
-  'node.failed': ['cluster', 'The mechanism failed.', 'code'],
+  'node.failed': ['cluster', 'The mechanism failed, or the node was removed from the cluster (HS-2052).', 'code'],
   'node.restarted': ['cluster', 'The mechanism was restarted.', ''],
 
   'personal-data.read': ['personal-data', 'A personal value was asked for.', PERSONAL],

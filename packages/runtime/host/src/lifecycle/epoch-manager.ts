@@ -16,7 +16,7 @@ import { loadMember } from './load-member.ts';
 import { NodeState } from './node-state.ts';
 import { PreviousEpoch } from './previous-epoch.ts';
 import { PeerRouter } from './peer-router.ts';
-import { peerAddresses, removedError, stateLostError } from './peers.ts';
+import { peerAddresses, stateLostError } from './peers.ts';
 import { preflight } from './preflight.ts';
 import { Preloader } from './preload.ts';
 import { Reloader } from './reloader.ts';
@@ -388,8 +388,7 @@ export class EpochManager {
       const { genesis } = entry;
       const { number, members } = genesis.epoch;
       if (this.#ended !== null || number <= (this.#member?.genesis.epoch.number ?? 0)) return;
-      if (!members.some(({ id }) => id === this.#deps.self))
-        return this.#exclusion.exclude(removedError(this.#deps.self, number));
+      if (!members.some(({ id }) => id === this.#deps.self)) return this.#exclusion.excludeFrom(genesis);
       this.#deps.checkPlugin?.(genesis.epoch);
       await this.#deps.storage.begin(entry);
       this.#storedEpoch = number;

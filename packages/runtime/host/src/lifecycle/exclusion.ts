@@ -1,8 +1,9 @@
 import type { HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
+import type { Genesis } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { isPresumedRemoved, isRefusal, PRESUMED_REMOVED_MS, removedError } from './peers.ts';
+import { isPresumedRemoved, isRefusal, PRESUMED_REMOVED_MS, presumedRemovedError, removedError } from './peers.ts';
 
 export interface ExclusionDeps {
   readonly self: NodeId;
@@ -33,6 +34,13 @@ export class Exclusion {
     this.#deps.excluded(reason);
   }
 
+  /** Call when the cluster has begun an epoch without this node. */
+  excludeFrom(genesis: Genesis): void {
+    const { self, member } = this.#deps;
+    const lastEpoch = member()?.genesis.epoch.number;
+    if (lastEpoch !== undefined) this.exclude(removedError(self, lastEpoch, genesis));
+  }
+
   lift(): void {
     this.#reason = null;
   }
@@ -45,6 +53,6 @@ export class Exclusion {
 
   #checkRemoval(): void {
     const { self, member, peers } = this.#deps;
-    if (this.#reason === null && isPresumedRemoved(member(), peers())) this.exclude(removedError(self, null), true);
+    if (this.#reason === null && isPresumedRemoved(member(), peers())) this.exclude(presumedRemovedError(self), true);
   }
 }

@@ -2,7 +2,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { WHOLE, type Stability } from '@hypersync/governance';
 import type { Lane, NodeId } from '@hypersync/interface';
 import type { PeerAddress, PeerState, Transport } from '@hypersync/network';
-import type { ClusterMember, Epoch } from '../epoch/epoch.ts';
+import type { ClusterMember, Epoch, Genesis } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { includesHonestMember } from '../epoch/fault-model.ts';
 import type { NodeDeps } from './deps.ts';
@@ -46,13 +46,22 @@ export function stabilityOf(peers: readonly PeerState[]): Stability {
 }
 
 /**
- * Returns the error for a node that was removed from the cluster.
- *
- * @param epoch The first epoch without it; null if the removal was inferred from peers' refusals.
+ * Returns the error for a node that is not a member of a new epoch. The removal is planned unless the node has been
+ * convicted since it entered `lastEpoch`.
  */
-export function removedError(self: NodeId, epoch: number | null): HyperSyncError {
-  const reason = epoch === null ? 'the other members do not recognize it' : `it was removed in epoch ${epoch}`;
-  return new HyperSyncError(codes.nodeNotInCluster, `Node "${self}" is no longer a member of the cluster: ${reason}.`);
+export function removedError(self: NodeId, lastEpoch: number, { epoch, convictions = [] }: Genesis): HyperSyncError {
+  const isConvicted = convictions.some((one) => one.member === self && one.epoch >= lastEpoch);
+  return notMemberError(self, `it was removed in epoch ${epoch.number}`, !isConvicted);
+}
+
+/** Returns the error for a node that infers its removal from peers' refusals, which a wrong setup can cause too. */
+export function presumedRemovedError(self: NodeId): HyperSyncError {
+  return notMemberError(self, 'the other members do not recognize it', false);
+}
+
+function notMemberError(self: NodeId, reason: string, isPlanned: boolean): HyperSyncError {
+  const message = `Node "${self}" is no longer a member of the cluster: ${reason}.`;
+  return new HyperSyncError(codes.nodeNotInCluster, message, isPlanned ? { details: { planned: true } } : {});
 }
 
 /** Returns the error for a node that rejoined an epoch after losing its state. */

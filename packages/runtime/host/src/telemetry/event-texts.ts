@@ -126,8 +126,11 @@ function describeCertificate({ certificate }: Extract<NodeEvent, { type: 'certif
 }
 
 function describeFailure({
-  error: { code, message, hint },
+  error: { code, message, hint, details },
 }: Extract<NodeEvent, { type: 'node-failed' }>): EventDescription {
+  // A planned removal has the same ID, because programs recognize it by that and the code.
+  if (code === codes.nodeNotInCluster && details['planned'] === true)
+    return { id: 'node.failed', level: 'info', text: `${code}: ${message} It can now be stopped.`, facts: { code } };
   const steps = code === codes.storageCorrupt ? ` ${hint}` : '';
   return { id: 'node.failed', level: 'error', text: `${code}: ${message}${steps}`, facts: { code } };
 }
