@@ -88,13 +88,15 @@ describe('commands against a running cluster', () => {
   });
 
   it('status shows the desired, installed and running state', async () => {
-    expect(await json(admin('status', '--output', 'json'))).toMatchObject({
+    // A pause of this process for longer than the election timeout starts an election, during which no node is ready.
+    const status = (...argv: readonly string[]) => admin('status', '--wait', '30', ...argv);
+    expect(await json(status('--output', 'json'))).toMatchObject({
       desired: null,
       installed: null,
       running: { node: 'n1', mechanism: { id: 'raft' }, ready: true, members: [{}, {}, {}] },
       problem: null,
     });
-    const { code, out } = await admin('status');
+    const { code, out } = await status();
     expect(code).toBe(0);
     expect(out).toMatch(
       /Node "n1" is ready\. The cluster has 3 members and is led by node "n\d"\.\nThe cluster tolerates 1 more failure\./,

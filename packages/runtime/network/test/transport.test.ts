@@ -179,13 +179,13 @@ it.each([3, 32])('suspects a peer at a threshold of %d, and reports the unscaled
 });
 
 it('reports a closed connection immediately', async () => {
-  const [n1, n2] = [await member('n1'), await member('n2')];
+  // At this interval, neither silence nor a periodic check can cause the report.
+  const rare = { heartbeatInterval: 3_600_000 };
+  const [n1, n2] = [await member('n1', rare), await member('n2', rare)];
   introduce(n1, n2);
   await connected(n1, n2);
-  const before = performance.now();
   await n2.transport.close();
   await eventually(() => expect(n1.suspicions).toContainEqual({ peer: 'n2', phi: 8 }));
-  expect(performance.now() - before).toBeLessThan(1000); // by silence alone it takes more than two heartbeats
 });
 
 it('suspects a peer from the end of its connection until its next heartbeat', async () => {
@@ -206,6 +206,8 @@ it('suspects no peer for a pause of its own process', async () => {
   introduce(n1, n2);
   await eventually(() => expect(n1.transport.peers()[0]?.roundTrip).toBeGreaterThan(0));
   for (const until = performance.now() + 1500; performance.now() < until;);
+  // No timer has run since the pause.
+  expect(n1.transport.peers()[0]?.suspected).toBe(false);
   const before = n1.transport.peers()[0]?.roundTrip;
   await eventually(() => expect(n1.transport.peers()[0]?.roundTrip).not.toBe(before));
   expect(n1.suspicions.filter(({ phi }) => phi > 8)).toEqual([]);

@@ -123,6 +123,7 @@ class MemberTransport implements GrpcTransport {
   #listener: GrpcListener | null = null;
   #cancelTick = (): void => {};
   #ticks = 0;
+  #nextTickAt = Number.POSITIVE_INFINITY;
   #closed = false;
 
   constructor(options: TransportOptions) {
@@ -142,6 +143,7 @@ class MemberTransport implements GrpcTransport {
       interval,
       limits: this.#limits,
       threshold: suspectThreshold,
+      pendingPause: () => Math.max(0, time.monotonic() - this.#nextTickAt),
       fault: (peer, what) => this.#refusals.add(codes.protocolViolation, `node "${peer.id}" sent ${what}`),
     };
     this.#addressBook = new AddressBook(random);
@@ -309,15 +311,16 @@ class MemberTransport implements GrpcTransport {
    * @param late How late the timer fired, in microseconds. This process was paused for that long, so the time does not
    * count against any peer.
    */
-  #tick(late = 0): void {
+  #tick(): void {
+    const { time, interval, pendingPause } = this.#context;
+    const pause = pendingPause();
+    for (const link of this.#links.values()) link.discountPause(pause);
+    this.#nextTickAt = time.monotonic() + interval / CHECKS_PER_BEAT;
     for (const link of this.#links.values()) {
-      link.discountPause(late);
       if (this.#ticks % CHECKS_PER_BEAT === 0) link.beat();
       link.checkSuspicion();
     }
     this.#ticks++;
-    const { time, interval } = this.#context;
-    const due = time.monotonic() + interval / CHECKS_PER_BEAT;
-    this.#cancelTick = time.wake(due, () => this.#tick(Math.max(0, time.monotonic() - due)));
+    this.#cancelTick = time.wake(this.#nextTickAt, () => this.#tick());
   }
 }

@@ -12,6 +12,8 @@ export interface PeerContext extends LaneContext {
   readonly interval: number;
   /** Phi at which a peer is suspected. */
   readonly threshold: number;
+  /** Returns the length of a pause of this process that `discountPause` has not been told of yet, in microseconds. */
+  readonly pendingPause: () => number;
   /** Called when a peer violates the protocol. */
   fault(peer: PeerAddress, what: string): void;
 }
@@ -65,7 +67,7 @@ export class PeerLink {
 
   get state(): PeerState {
     const { control, bulk } = this.#lanes;
-    const phi = this.#detector.phi(this.#context.time.monotonic());
+    const phi = this.#phi;
     return {
       ...this.peer,
       connected: this.#connected,
@@ -118,7 +120,7 @@ export class PeerLink {
 
   /** Calls the `suspicion` handler if phi has crossed a step since the last check. */
   checkSuspicion(): void {
-    const silence = this.#detector.phi(this.#context.time.monotonic()) / this.#context.threshold;
+    const silence = this.#phi / this.#context.threshold;
     const share = this.#isLost ? Math.max(silence, 1) : silence;
     const step = STEPS.filter((value) => share >= value).length;
     if (step === this.#step) return;
@@ -135,6 +137,12 @@ export class PeerLink {
   hangUp(problem: string): void {
     this.#lanes.control.hangUp(problem);
     this.#lanes.bulk.hangUp(problem);
+  }
+
+  /** The current suspicion level. After a pause, a caller may ask before the timer that discounts the pause has run. */
+  get #phi(): number {
+    const { time, pendingPause } = this.#context;
+    return this.#detector.phi(time.monotonic() - pendingPause());
   }
 
   #ownerOf(lane: Lane): LaneOwner {
