@@ -48,6 +48,12 @@ export const DEFAULT_LIMITS: PluginLimits = {
   buffersMb: 2048,
 };
 
+/**
+ * The number of ticks into which the watchdog divides a time limit. It counts ticks rather than time, so that a pause
+ * of this process, during which no reply can be read, uses up only one of them.
+ */
+const WATCHDOG_TICKS = 4;
+
 /** Input bytes per additional millisecond of timeout. It allows for a slow machine copying a snapshot several times. */
 const BYTES_PER_MS = 8 * 1024;
 
@@ -202,23 +208,24 @@ export class PluginWorker {
    * hangs.
    */
   #watch(): void {
-    if (this.#watchdog !== null) clearTimeout(this.#watchdog);
+    if (this.#watchdog !== null) clearInterval(this.#watchdog);
     this.#watchdog = null;
     const oldest = this.#waiting.values().next().value;
     if (oldest === undefined) return;
-    const armed = performance.now();
-    this.#watchdog = setTimeout(() => {
-      // If the timer is late, this process was itself paused and may have an unread reply. Start the timeout again.
-      if (performance.now() - armed > 1.2 * oldest.limitMs + 20) return this.#watch();
-      const message = `${oldest.what} timed out after ${oldest.limitMs} ms.`;
-      void this.terminate(new HyperSyncError(codes.pluginTimeout, message, { details: { limitMs: oldest.limitMs } }));
-    }, oldest.limitMs);
+    const { what, limitMs } = oldest;
+    let ticks = 0;
+    const tick = (): void => {
+      if (++ticks < WATCHDOG_TICKS) return;
+      const message = `${what} timed out after ${limitMs} ms.`;
+      void this.terminate(new HyperSyncError(codes.pluginTimeout, message, { details: { limitMs } }));
+    };
+    this.#watchdog = setInterval(tick, Math.ceil(limitMs / WATCHDOG_TICKS));
   }
 
   #end(reason: HyperSyncError): void {
     if (this.#ended !== null) return;
     this.#ended = reason;
-    if (this.#watchdog !== null) clearTimeout(this.#watchdog);
+    if (this.#watchdog !== null) clearInterval(this.#watchdog);
     for (const waiting of this.#waiting.values()) waiting.reject(reason);
     this.#waiting.clear();
   }

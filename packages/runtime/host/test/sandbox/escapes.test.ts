@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { setImmediate } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import { AbiReader, AbiWriter, decodeValue, encodeConfig, encodeInit, encodeInputs } from '@hypersync/interface';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -308,11 +309,13 @@ describe.concurrent('resources', () => {
     await expect(more()).rejects.toMatchObject({ code: 'HS-2011', details: { reason: 'memory' } });
   });
 
-  it('accepts a reply that arrived while this process was paused', async () => {
+  it.each([210, 1000])('accepts a reply that arrived while this process was paused for %i ms', async (pauseMs) => {
     const worker = start({ stepTimeoutMs: 200 });
     const realm = await worker.open('quick', text(loop('')));
+    // After an immediate callback, timers run before the reply is read.
+    await setImmediate();
     const answer = describeMessage(realm);
-    for (const end = performance.now() + 1000; performance.now() < end;);
+    for (const end = performance.now() + pauseMs; performance.now() < end;);
     expect(await answer).toBe('done');
   });
 
