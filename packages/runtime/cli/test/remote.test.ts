@@ -1,6 +1,6 @@
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Remote } from '../src/remote/remote.ts';
 import { program } from './program.ts';
 
@@ -34,10 +34,13 @@ describe('a frozen node that accepts connections and stops responding', () => {
   });
 
   it('times out in the middle of a stream', async () => {
+    // The timeout must not run while the first line is on its way.
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
     partialBody = 'one\ntw';
     const lines = remote().lines('/v1/snapshot');
     expect(await lines.next()).toEqual({ done: false, value: 'one' });
-    await expect(lines.next()).rejects.toMatchObject(silent);
+    await Promise.all([expect(lines.next()).rejects.toMatchObject(silent), vi.advanceTimersByTimeAsync(50)]);
   });
 
   it('is reached without http:// on a loopback address', async () => {

@@ -8,7 +8,7 @@ import {
   type ProposeRequest,
 } from '@hypersync/network';
 import type { Position } from '@hypersync/interface';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { asDecided, connect, type Client } from '../src/index.ts';
 
 const position = { class: 'total-order', epoch: 1, index: 1 } as const;
@@ -62,6 +62,9 @@ describe('a client', () => {
   ) => {
     const asked: ProposeRequest[] = [];
     const held = new Map<string, Uint8Array>();
+    const read = vi.fn<ClientHandler['read']>(async ({ key }) => {
+      return { position, values: held.has(key) ? [held.get(key)!] : [], ...found, node: 'n' };
+    });
     const handler: ClientHandler = {
       async propose(request) {
         asked.push(request);
@@ -78,14 +81,14 @@ describe('a client', () => {
           node: 'n',
         };
       },
-      read: async ({ key }) => ({ position, values: held.has(key) ? [held.get(key)!] : [], ...found, node: 'n' }),
+      read,
       watch,
       status: async () => ({ node: 'n' }),
       admin: async () => null,
     };
     const service = await openClientService({ listen: '127.0.0.1:0', insecure: true, tokens: null, handler });
     open.push(service);
-    return { service, asked };
+    return { service, asked, read };
   };
   const to = (services: readonly ClientService[], timeoutMs = 5000): Client => {
     const client = connect({ addresses: services.map(({ address }) => address), insecure: true, timeoutMs });
@@ -362,10 +365,15 @@ describe('a client', () => {
         addresses: [...addresses, one.service.address],
         insecure: true,
         faulty: 1,
-        timeoutMs: 300,
+        timeoutMs: 60_000,
       });
       open.push(client);
-      await expect(client.read('a')).rejects.toMatchObject({ code: 'HS-2215' });
+      const outcome = client.read('a').catch((error: unknown) => error);
+      // The client retries until its time is over.
+      await expect.poll(() => honest.read.mock.calls.length).toBeGreaterThan(1);
+      const now = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 60_000);
+      onTestFinished(() => now.mockRestore());
+      expect(await outcome).toMatchObject({ code: 'HS-2215' });
       expect(() => connect({ addresses: addresses.slice(1), insecure: true, faulty: 1 })).toThrow('at least 3');
     });
   });

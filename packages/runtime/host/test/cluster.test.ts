@@ -161,10 +161,9 @@ describe('faults of a plugin', () => {
     const cluster = await start({
       host: await fixtureHost([crashing]),
       workers: 'per-node',
-      limits: { stepTimeoutMs: 1000 },
     });
     const events = cluster.events();
-    await expect(cluster.propose('#', { node: 'n2', timeoutMs: 3000 })).rejects.toMatchObject({ code: 'HS-2020' });
+    await expect(cluster.propose('#', { node: 'n2' })).rejects.toMatchObject({ code: 'HS-2020' });
     const failed = await nextOf(events, 'node-failed');
     expect(failed).toMatchObject({ node: 'n2', error: { code: 'HS-2009' } });
     await expect(cluster.propose('x', { node: 'n3' })).resolves.toMatchObject({ node: 'n3' });
@@ -180,7 +179,7 @@ describe('faults of a plugin', () => {
       workers: 'per-node',
       limits: { stepTimeoutMs: 1000 },
     });
-    await expect(cluster.propose('~', { node: 'n3', timeoutMs: 5000 })).rejects.toMatchObject({ code: 'HS-2020' });
+    await expect(cluster.propose('~', { node: 'n3' })).rejects.toMatchObject({ code: 'HS-2020' });
     await expect(cluster.propose('x', { node: 'n2' })).resolves.toMatchObject({ node: 'n2' });
   });
 
@@ -192,7 +191,7 @@ describe('faults of a plugin', () => {
       ),
     );
     const cluster = await start({ host: await fixtureHost([{ ...SEQUENCER, source: skipping }]), nodes: 1 });
-    await expect(cluster.propose('x', { timeoutMs: 2000 })).rejects.toMatchObject({ code: 'HS-2020' });
+    await expect(cluster.propose('x')).rejects.toMatchObject({ code: 'HS-2020' });
     expect(cluster.state('n1').applied).toBe(0);
   });
 });

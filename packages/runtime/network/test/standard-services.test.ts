@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt';
 import { Client, credentials, Metadata, status, type StatusObject } from '@grpc/grpc-js';
-import { afterEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, describe, expect, it } from 'vitest';
 import { AnswersSchema } from '../src/generated/client_pb.ts';
 import {
   HealthCheckRequestSchema,
@@ -14,6 +14,7 @@ import type { ClientService } from '../src/index.ts';
 import { encodeRequest } from '../src/rpc/codec.ts';
 import { CLIENT_METHOD } from '../src/rpc/messages.ts';
 import { closeAll, FakeNode, serve } from './clients.ts';
+import { eventually } from './members.ts';
 
 const channels: Client[] = [];
 afterEach(async () => {
@@ -69,11 +70,11 @@ describe('a client that half-closes its stream', () => {
     const node = new FakeNode();
     const watch = encodeRequest(1, { case: 'watch', value: {} });
     const { call, received } = send(await open(node), CLIENT_METHOD, [watch], 'read-token');
-    await vi.waitFor(() => expect(node.watching).toBe(1));
+    await eventually(() => expect(node.watching).toBe(1));
     await node.propose({ key: 'later', value: Uint8Array.of(1) });
-    await vi.waitFor(() => expect(answersIn(received)).toMatchObject([{ outcome: { case: 'news' } }]));
+    await eventually(() => expect(answersIn(received)).toMatchObject([{ outcome: { case: 'news' } }]));
     call.cancel();
-    await vi.waitFor(() => expect(node.watching).toBe(0));
+    await eventually(() => expect(node.watching).toBe(0));
   });
 });
 
@@ -105,7 +106,7 @@ describe('the health service', () => {
     expect(await ask(service, 'Check', Uint8Array.of(0xff)).code).toBe(status.INVALID_ARGUMENT);
     expect(await ask(service, 'Check').code).toBe(status.INVALID_ARGUMENT);
     const { received } = ask(service, 'Watch', request('other'));
-    await vi.waitFor(() => expect(statusesIn(received)).toEqual([Serving.SERVICE_UNKNOWN]));
+    await eventually(() => expect(statusesIn(received)).toEqual([Serving.SERVICE_UNKNOWN]));
   });
 
   it('closes the connection instead of buffering a large request', async () => {
@@ -118,9 +119,9 @@ describe('the health service', () => {
     node.ready = false;
     const service = await open(node);
     const { received, code } = ask(service, 'Watch', request(''));
-    await vi.waitFor(() => expect(received).toHaveLength(1));
+    await eventually(() => expect(received).toHaveLength(1));
     node.ready = true;
-    await vi.waitFor(() => expect(received).toHaveLength(2), 10_000);
+    await eventually(() => expect(received).toHaveLength(2));
     await service.close();
     await code;
     expect(statusesIn(received)).toEqual([Serving.NOT_SERVING, Serving.SERVING, Serving.NOT_SERVING]);

@@ -176,7 +176,7 @@ describe('a snapshot that the mechanism installs', () => {
   ])('one that %s stops the node', async (_, install) => {
     const cluster = await start(install);
     await cluster.propose('first');
-    await expect(cluster.propose('^', { timeoutMs: 1000 })).rejects.toMatchObject({ code: 'HS-2020' });
+    await expect(cluster.propose('^')).rejects.toMatchObject({ code: 'HS-2020' });
     expect(cluster.fault('n1')).toMatchObject({ code: 'HS-2009' });
     expect(cluster.state('n1').applied).toBe(1);
     await cluster.stop();
