@@ -55,13 +55,14 @@ test('the idle timeout decides whether a gateway may hold a download while it sc
 
 test('the wait for the first byte does not count against the minimum rate', async () => {
   const advance = useManualClock();
-  await using server = await serve(async (_, response) => {
+  await using server = await serve((_, response) => {
     advance(900);
     response.write(TARBALL.subarray(0, 1));
     // Let the client receive the byte, from which it measures the rate.
-    await delay(20);
-    advance(400);
-    response.end(TARBALL.subarray(1));
+    void delay(20).then(() => {
+      advance(400);
+      response.end(TARBALL.subarray(1));
+    });
   });
   const patience = { idleMs: 5000, minBytesPerSecond: 1000, graceMs: 700 };
   const registry = await connect(server.address, { patience, network: { retries: 0 } });
