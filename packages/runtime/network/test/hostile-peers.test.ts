@@ -1,8 +1,9 @@
+import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { ErrorCode } from '@hypersync/base';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { memberTlsOptions, tlsOptions } from '../src/tls/credentials.ts';
 import { encodeFrame, PART_OVERHEAD, readFrame, type Part } from '../src/peer/frame.ts';
 import { dial, type Dialled } from '../src/grpc/dialer.ts';
@@ -30,6 +31,7 @@ beforeEach(async () => {
 });
 
 afterEach(async () => {
+  vi.useRealTimers();
   for (const { close } of dialled.splice(0)) close();
   for (const socket of sockets.splice(0)) socket.destroy();
   await Promise.all([n2, n3].map(({ transport }) => transport.close({ drainMs: 0 })));
@@ -163,9 +165,14 @@ function openStream(to: Member, overrides: Readonly<Record<string, string>> = {}
 }
 
 it('closes connections whose calls were refused, including half-open ones', async () => {
-  const target = await openMember('n2', { limits: { handshakeMs: 500 } });
-  const { session } = openStream(target, { 'hypersync-to': 'n9' });
-  await new Promise((resolve) => session.once('close', resolve));
+  const target = await openMember('n2', { limits: { handshakeMs: 30_000 } });
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  const { session, stream } = openStream(target, { 'hypersync-to': 'n9' });
+  const closed = new Promise((resolve) => session.once('close', resolve));
+  await once(stream, 'response');
+  vi.advanceTimersByTime(30_000);
+  vi.useRealTimers();
+  await closed;
   expect(target.transport.refusals().get('HS-2206')?.count).toBe(1);
   await target.transport.close({ drainMs: 0 });
 });
