@@ -189,14 +189,15 @@ describe('health', () => {
     const watched = () => watch.received.at(-1)?.status;
     watch.call.end({});
     await expect.poll(watched).toBe(ServingStatus.SERVING);
-    expect((await check({ service: 'etcdserverpb.KV' })).status).toBe(ServingStatus.SERVING);
+    // A pause of this process can start an election, during which the node is rightly reported as not serving.
+    await expect.poll(() => check({ service: 'etcdserverpb.KV' })).toMatchObject({ status: ServingStatus.SERVING });
     await expect(check({ service: 'other' })).rejects.toMatchObject({ code: status.NOT_FOUND });
-    expect(await ask(api, '/health')).toBe('200 {"health":"true","reason":""}');
-    expect(await ask(api, '/readyz/linearizable_read?verbose')).toBe('200 [+]linearizable_read ok\nok\n');
+    await expect.poll(() => ask(api, '/health')).toBe('200 {"health":"true","reason":""}');
+    await expect.poll(() => ask(api, '/readyz/linearizable_read?verbose')).toBe('200 [+]linearizable_read ok\nok\n');
 
     await other!.stop({ drainMs: 0 });
     await expect.poll(watched, { timeout: 20_000 }).toBe(ServingStatus.NOT_SERVING);
-    expect(await ask(api, '/health')).toBe('503 {"health":"false","reason":"RAFT NO LEADER"}');
+    await expect.poll(() => ask(api, '/health')).toBe('503 {"health":"false","reason":"RAFT NO LEADER"}');
     expect(await ask(api, '/readyz')).toMatch(/^503 .*\[-\]linearizable_read failed/s);
     expect(await ask(api, '/health?serializable=true')).toMatch(/^200/);
     expect(await ask(api, '/livez')).toBe('200 ok\n');
