@@ -138,9 +138,12 @@ describe('a watch', () => {
     const { client } = await open();
     const filters = [etcd.WatchCreateRequest_FilterType.NOPUT];
     const { received } = await client.watch({ ...KEY, filters, progressNotify: true });
-    while (received.length < 3) await client.put(KEY);
-    expect(received[2]).toMatchObject({ events: [] });
-    expect(received[2]!.header!.revision).toBeGreaterThan(received[0]!.header!.revision);
+    await client.put(KEY);
+    // The next notification may have been sent before that put was applied.
+    const later = received.length + 1;
+    while (received.length <= later) await client.put(KEY);
+    expect(received[later]).toMatchObject({ events: [] });
+    expect(received[later]!.header!.revision).toBeGreaterThan(received[0]!.header!.revision);
   });
 
   it('whose client does not read delays no other, and then gets every event', async () => {
