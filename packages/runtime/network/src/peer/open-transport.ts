@@ -307,10 +307,7 @@ class MemberTransport implements GrpcTransport {
     return true;
   }
 
-  /**
-   * @param late How late the timer fired, in microseconds. This process was paused for that long, so the time does not
-   * count against any peer.
-   */
+  /** If the timer fires late, this process was paused for that long, so the time does not count against any peer. */
   #tick(): void {
     const { time, interval, pendingPause } = this.#context;
     const pause = pendingPause();
