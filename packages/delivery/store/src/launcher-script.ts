@@ -20,14 +20,14 @@ const IGNORE_HANGUP = `[ "$1" != serve ] || trap '' HUP\n`;
 export const MEMORY_LIMIT_FILES = '/sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes';
 
 /** Below this limit, the larger heap would leave a busy node too little room for large responses. */
-const MIN_THROUGHPUT_BYTES = 768 * 2 ** 20;
+const MIN_BALANCED_BYTES = 768 * 2 ** 20;
 
 /** Sets `optimize`, the default of HYPERSYNC_OPTIMIZE. Only a node gains from a larger heap. */
 const CHOOSE_DEFAULT = `optimize=memory
 if [ "$1" = serve ]; then
-  optimize=throughput
+  optimize=balanced
   for file in ${MEMORY_LIMIT_FILES}; do
-    { read -r limit <"$file" && [ "$limit" -lt ${MIN_THROUGHPUT_BYTES} ]; } 2>/dev/null && optimize=memory
+    { read -r limit <"$file" && [ "$limit" -lt ${MIN_BALANCED_BYTES} ]; } 2>/dev/null && optimize=memory
   done
 fi`;
 
@@ -35,7 +35,7 @@ fi`;
  * The initial old space is a compromise. At 80 MiB, a busy leader can take over 100 MB more than with the small heap.
  * At 64 MiB, `kv.put` loses about half of its gain.
  */
-const THROUGHPUT_HEAP = '--max-semi-space-size=8 --initial-old-space-size=72 --no-memory-reducer';
+const BALANCED_HEAP = '--max-semi-space-size=8 --initial-old-space-size=72 --no-memory-reducer';
 
 /** Returns the script that runs the active generation. `entry` is relative to the runtime's tree. */
 export function runtimeScript(node: LauncherNode, entry: string): string {
@@ -47,9 +47,10 @@ export function runtimeScript(node: LauncherNode, entry: string): string {
 ${CHOOSE_DEFAULT}
 case \${HYPERSYNC_OPTIMIZE:-$optimize} in
 memory) mapped=131072 heap='--max-semi-space-size=2' ;;
-throughput) mapped=1048576 heap='${THROUGHPUT_HEAP}' ;;
+balanced) mapped=1048576 heap='${BALANCED_HEAP}' ;;
+throughput) mapped=8388608 heap='--max-semi-space-size=8 --initial-old-space-size=128 --no-memory-reducer' ;;
 *)
-  printf 'hypersync: HYPERSYNC_OPTIMIZE is invalid.\\nnext: set it to memory or throughput, or unset it.\\n' >&2
+  printf 'hypersync: HYPERSYNC_OPTIMIZE is invalid.\\nnext: set it to balanced, memory or throughput, or unset it.\\n' >&2
   exit 78
   ;;
 esac

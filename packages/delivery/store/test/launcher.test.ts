@@ -76,19 +76,26 @@ it('gives the node a larger heap if asked to, and refuses an unknown choice', as
   writeFileSync(join(root, 'current/runtime/runtime.mjs'), script);
   const start = (choice: string) => spawnSync(launcher(), { env: { HYPERSYNC_OPTIMIZE: choice }, encoding: 'utf8' });
   expect(start('').stdout).toBe('131072 --max-semi-space-size=2\n');
-  expect(start('throughput').stdout).toBe('1048576 --max-semi-space-size=8\n');
+  expect(start('balanced').stdout).toBe('1048576 --max-semi-space-size=8\n');
+  expect(start('throughput').stdout).toBe('8388608 --max-semi-space-size=8\n');
   expect(start('fast')).toMatchObject({ status: 78, stderr: expect.stringContaining('memory or throughput') });
 });
 
+const HEAP_FLAGS = {
+  memory: '--max-semi-space-size=2 ',
+  balanced: '--initial-old-space-size=72 ',
+  throughput: '--initial-old-space-size=128 ',
+};
+
 it.each([
-  { command: 'serve', limit: null, choice: '', megabytes: 8 },
-  { command: 'serve', limit: 'max', choice: '', megabytes: 8 },
-  { command: 'serve', limit: 2 ** 30, choice: '', megabytes: 8 },
-  { command: 'serve', limit: 2 ** 29, choice: '', megabytes: 2 },
-  { command: 'serve', limit: 2 ** 29, choice: 'throughput', megabytes: 8 },
-  { command: 'serve', limit: 'max', choice: 'memory', megabytes: 2 },
-  { command: 'status', limit: 'max', choice: '', megabytes: 2 },
-])('gives $command $megabytes MB with the memory limit $limit and the choice $choice', async (row) => {
+  { command: 'serve', limit: null, choice: '', heap: 'balanced' },
+  { command: 'serve', limit: 'max', choice: '', heap: 'balanced' },
+  { command: 'serve', limit: 2 ** 30, choice: '', heap: 'balanced' },
+  { command: 'serve', limit: 2 ** 29, choice: '', heap: 'memory' },
+  { command: 'serve', limit: 2 ** 29, choice: 'throughput', heap: 'throughput' },
+  { command: 'serve', limit: 'max', choice: 'memory', heap: 'memory' },
+  { command: 'status', limit: 'max', choice: '', heap: 'memory' },
+] as const)('gives $command the $heap heap with the memory limit $limit and the choice $choice', async (row) => {
   await keep('/bin/echo');
   install();
   const limitFile = join(root, 'memory.max');
@@ -96,7 +103,7 @@ it.each([
   writeFileSync(launcher(), readFileSync(launcher(), 'utf8').replace(MEMORY_LIMIT_FILES, `"${limitFile}"`));
   const env = { HYPERSYNC_OPTIMIZE: row.choice };
   const { stdout, stderr } = spawnSync(launcher(), [row.command], { env, encoding: 'utf8' });
-  expect(stdout).toContain(`--max-semi-space-size=${row.megabytes} `);
+  expect(stdout).toContain(HEAP_FLAGS[row.heap]);
   expect(stderr).toBe('');
 });
 
