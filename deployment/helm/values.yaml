@@ -1,6 +1,6 @@
 # The image built from deployment/container with your vendor's installer. If your registry requires authentication,
 # set pullSecret to the name of a kubernetes.io/dockerconfigjson Secret.
-image: { repository: hypersync, tag: "0.3.0", pullPolicy: IfNotPresent, pullSecret: "" }
+image: { repository: hypersync, tag: "0.4.0", pullPolicy: IfNotPresent, pullSecret: "" }
 
 # Must equal the number of nodes in identitiesSecret at bootstrap. To add members later, use hypersync members add.
 replicas: 3

@@ -2,7 +2,7 @@ import { INTERFACE_VERSION, type Descriptor } from '@hypersync/interface';
 
 export const DESCRIPTOR: Descriptor<'convergent'> = {
   id: 'gossip',
-  version: '1.0.2',
+  version: '1.0.3',
   interfaceVersion: INTERFACE_VERSION,
   guarantee: 'convergent',
   operations: ['publish'],
