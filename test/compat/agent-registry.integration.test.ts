@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { openGateway } from '../../packages/services/agents/src/index.ts';
 import { AGENTS } from './content.ts';
-import { fixture, Scratch } from './fixture.ts';
+import { fixture, Scratch } from './harness/fixture.ts';
 import { isSince020, RELEASES } from './releases.ts';
-import { withNats } from './services.ts';
+import { withNats } from './harness/services.ts';
 
 it.for(RELEASES.filter(isSince020))(
   'the agent registry of $version keeps its registrations, and a new gateway can take them over',

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { readJson } from './checkout.ts';
-import { currentInstallation } from './deployment.ts';
-import { fixture, Scratch } from './fixture.ts';
+import { readJson } from './harness/checkout.ts';
+import { currentInstallation } from './harness/deployment.ts';
+import { fixture, Scratch } from './harness/fixture.ts';
 import { isSince020, RELEASES } from './releases.ts';
-import { electionReport, withForge } from './services.ts';
+import { electionReport, withForge } from './harness/services.ts';
 
 it.for(RELEASES.filter(isSince020))(
   'the forge database of $version keeps its leader, history and lease key, and terms keep rising',

@@ -2,9 +2,9 @@
 // closes. The fixture will not do, because its metadata has expired by the real clock.
 import { once } from 'node:events';
 import { madeOnce, setup } from '../e2e/harness/shared.ts';
-import { checkOut } from './checkout.ts';
-import { Deployment } from './deployment.ts';
-import { Shell } from './programs.ts';
+import { checkOut } from './harness/checkout.ts';
+import { Deployment } from './harness/deployment.ts';
+import { Shell } from './harness/programs.ts';
 import { RELEASES } from './releases.ts';
 
 const cleanUp = setup();

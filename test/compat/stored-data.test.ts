@@ -5,11 +5,11 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { AT_ONCE } from '../e2e/harness/nodes.ts';
 import type { Run } from '../e2e/harness/vendor.ts';
 import { IS_LONG } from '../strict.ts';
-import { Cluster, eventually } from './cluster.ts';
+import { Cluster, eventually } from './harness/cluster.ts';
 import * as content from './content.ts';
-import { currentInstallation } from './deployment.ts';
-import { fixture } from './fixture.ts';
-import { openInstallation, outputInProcess, startInProcess } from './in-process.ts';
+import { currentInstallation } from './harness/deployment.ts';
+import { fixture } from './harness/fixture.ts';
+import { openInstallation, outputInProcess, startInProcess } from './harness/in-process.ts';
 import { isSince020, RELEASES, type Release } from './releases.ts';
 
 vi.setConfig(AT_ONCE);

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { copyTree, type Run } from '../e2e/harness/vendor.ts';
 import { IS_LONG } from '../strict.ts';
-import { BUCKET_TREE, serveBucket } from './bucket.ts';
-import { CURRENT } from './checkout.ts';
+import { BUCKET_TREE, serveBucket } from './harness/bucket.ts';
+import { CURRENT } from './harness/checkout.ts';
 import {
   currentVersions,
   installedPackages,
@@ -13,9 +13,9 @@ import {
   upgradedDeployment,
   versionsByName,
   type Deployment,
-} from './deployment.ts';
-import { Scratch } from './fixture.ts';
-import { output, runtimeOf } from './programs.ts';
+} from './harness/deployment.ts';
+import { Scratch } from './harness/fixture.ts';
+import { output, runtimeOf } from './harness/programs.ts';
 import { isSampled, isSince020, RELEASES } from './releases.ts';
 import { breakingLibraryChanges } from './surface/libraries.ts';
 

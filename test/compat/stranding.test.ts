@@ -4,7 +4,7 @@ import { nodeFileSystem } from '@hypersync/store';
 import { describe, expect, it } from 'vitest';
 import { readLocalNode } from '../../installer/src/nodes/data-directory.ts';
 import { storedClusters } from './content.ts';
-import { fixture } from './fixture.ts';
+import { fixture } from './harness/fixture.ts';
 import { RELEASES } from './releases.ts';
 
 describe.for(RELEASES)("the installer's check of the data directories of $version", (release) => {

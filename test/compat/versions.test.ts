@@ -1,6 +1,6 @@
 import { gt } from 'semver';
 import { expect, it } from 'vitest';
-import { rebuiltDeployment, releasedDeployment } from './deployment.ts';
+import { rebuiltDeployment, releasedDeployment } from './harness/deployment.ts';
 import { RELEASES } from './releases.ts';
 
 it.for(RELEASES)('a package whose bytes differ from $version has a higher version', async (release) => {

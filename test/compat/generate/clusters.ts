@@ -5,9 +5,9 @@ import { appendFileSync, globSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Lease } from '@hypersync/client';
 import { copyTree, type Run } from '../../e2e/harness/vendor.ts';
-import { Cluster, eventually } from '../cluster.ts';
+import { Cluster, eventually } from '../harness/cluster.ts';
 import * as content from '../content.ts';
-import { output, runtimeOf } from '../programs.ts';
+import { output, runtimeOf } from '../harness/programs.ts';
 import { isSince020, type Release } from '../releases.ts';
 
 const POLICY = `version: 1

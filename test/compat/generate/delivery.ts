@@ -2,10 +2,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { copyTree } from '../../e2e/harness/vendor.ts';
-import { BUCKET_TREE, serveBucket } from '../bucket.ts';
-import type { Checkout } from '../checkout.ts';
-import { Deployment } from '../deployment.ts';
-import { Shell } from '../programs.ts';
+import { BUCKET_TREE, serveBucket } from '../harness/bucket.ts';
+import type { Checkout } from '../harness/checkout.ts';
+import { Deployment } from '../harness/deployment.ts';
+import { Shell } from '../harness/programs.ts';
 import { isSince020, type Release } from '../releases.ts';
 
 /** Everything is signed long ago, so a test that depends on the real date fails today instead of in a year. */

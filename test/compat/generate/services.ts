@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type * as Agents from '../../../packages/services/agents/src/index.ts';
 import { AGENTS } from '../content.ts';
-import { electionReport, importLibrary, withForge, withNats } from '../services.ts';
+import { electionReport, importLibrary, withForge, withNats } from '../harness/services.ts';
 
 export async function writeServices(root: string, directory: string): Promise<void> {
   const recorded = await withForge(root, join(directory, 'forge'), async (forge) => {

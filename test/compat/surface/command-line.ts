@@ -5,7 +5,7 @@ import { readCommandLine as readInstallerCommandLine } from '../../../installer/
 import { readCommandLine } from '../../../packages/runtime/cli/src/program.ts';
 import { run, type Run } from '../../e2e/harness/vendor.ts';
 import { capture, publisherInProcess, registryInProcess, type Finished } from '../../harness/in-process.ts';
-import { CURRENT, type Checkout } from '../checkout.ts';
+import { CURRENT, type Checkout } from '../harness/checkout.ts';
 
 const SURROUNDINGS = { clock: systemClock, env: {} };
 

@@ -1,6 +1,6 @@
 /** @file Lists the fields of JSON values, JSON Schemas and the OpenAPI document, one line per field. */
 import { basename } from 'node:path';
-import { readJson, type Checkout } from '../checkout.ts';
+import { readJson, type Checkout } from '../harness/checkout.ts';
 
 interface Schema {
   readonly $ref?: string;

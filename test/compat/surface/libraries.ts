@@ -1,10 +1,10 @@
 /** @file Compares the type declarations of the libraries in two installations. */
 import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Package } from '../checkout.ts';
-import { installedPackages } from '../deployment.ts';
-import { Scratch } from '../fixture.ts';
-import { importLibrary } from '../services.ts';
+import type { Package } from '../harness/checkout.ts';
+import { installedPackages } from '../harness/deployment.ts';
+import { Scratch } from '../harness/fixture.ts';
+import { importLibrary } from '../harness/services.ts';
 import { breakingTypeChanges } from './types.ts';
 
 export async function breakingLibraryChanges(releasedRoot: string, currentRoot: string): Promise<readonly string[]> {

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import protobuf from 'protobufjs';
-import type { Checkout } from '../checkout.ts';
+import type { Checkout } from '../harness/checkout.ts';
 
 /** Returns one line per method, field and enum value, with everything that decides its encoding. */
 export function protobufSurface(checkout: Checkout): readonly string[] {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SyntaxKind, type ParameterDeclaration } from 'typescript/unstable/ast';
 import { API, SignatureKind, SymbolFlags, type Project, type Symbol, type Type } from 'typescript/unstable/sync';
-import { CURRENT, type Package } from '../checkout.ts';
+import { CURRENT, type Package } from '../harness/checkout.ts';
 
 /** Generic types can expand without end, so the comparison stops at this depth. */
 const MAX_DEPTH = 12;

@@ -3,15 +3,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { run } from '../e2e/harness/vendor.ts';
-import { checkOut, CURRENT, type Checkout } from './checkout.ts';
-import { commandLinePath } from './fixture.ts';
-import { LIVE_RELEASES, RELEASES } from './releases.ts';
-import { commandLineSurface } from './surface/command-line.ts';
-import { restSurface, schemaSurface } from './surface/json.ts';
-import { missing } from './surface/missing.ts';
-import { protobufSurface } from './surface/protobuf.ts';
-import { breakingTypeChangesOfEach, tsconfig } from './surface/types.ts';
+import { run } from '../../e2e/harness/vendor.ts';
+import { checkOut, CURRENT, type Checkout } from '../harness/checkout.ts';
+import { commandLinePath } from '../harness/fixture.ts';
+import { LIVE_RELEASES, RELEASES } from '../releases.ts';
+import { commandLineSurface } from '../surface/command-line.ts';
+import { restSurface, schemaSurface } from '../surface/json.ts';
+import { missing } from '../surface/missing.ts';
+import { protobufSurface } from '../surface/protobuf.ts';
+import { breakingTypeChangesOfEach, tsconfig } from '../surface/types.ts';
 
 async function errorSurface(checkout: Checkout) {
   const base = pathToFileURL(join(checkout.packageDirectory('@hypersync/base'), 'src/index.ts')).href;

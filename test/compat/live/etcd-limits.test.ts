@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { bytes, TestClient, tlsChannel } from '../../packages/runtime/etcd-api/test/client.ts';
-import { freePort } from '../../packages/runtime/network/src/index.ts';
-import { Cluster } from './cluster.ts';
-import { currentInstallation, releasedDeployment } from './deployment.ts';
-import { output, runtimeOf } from './programs.ts';
-import { RELEASES } from './releases.ts';
+import { bytes, TestClient, tlsChannel } from '../../../packages/runtime/etcd-api/test/client.ts';
+import { freePort } from '../../../packages/runtime/network/src/index.ts';
+import { Cluster } from '../harness/cluster.ts';
+import { currentInstallation, releasedDeployment } from '../harness/deployment.ts';
+import { output, runtimeOf } from '../harness/programs.ts';
+import { RELEASES } from '../releases.ts';
 
 const WIDE = 2n ** 63n - 1n;
 const TTL = 9_000_000_000;

@@ -4,9 +4,9 @@ import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib';
-import { madeOnce, removeTree } from '../e2e/harness/shared.ts';
-import { copyTree } from '../e2e/harness/vendor.ts';
-import type { Release } from './releases.ts';
+import { madeOnce, removeTree } from '../../e2e/harness/shared.ts';
+import { copyTree } from '../../e2e/harness/vendor.ts';
+import type { Release } from '../releases.ts';
 
 export type ArchiveName = 'delivery' | 'clusters' | 'services';
 
@@ -25,12 +25,12 @@ export class Scratch implements Disposable {
 }
 
 export function archivePath({ version }: Release, name: ArchiveName): string {
-  return join(import.meta.dirname, 'fixtures', version, `${name}.tar.zst`);
+  return join(import.meta.dirname, '../fixtures', version, `${name}.tar.zst`);
 }
 
 /** Returns the path of the list of a release's commands and flags. Listing them takes one process for each command. */
 export function commandLinePath({ version }: Release): string {
-  return join(import.meta.dirname, 'fixtures', version, 'command-line.txt');
+  return join(import.meta.dirname, '../fixtures', version, 'command-line.txt');
 }
 
 /** Returns the extracted archive. It is shared between tests, so do not change it. */

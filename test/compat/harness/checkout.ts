@@ -4,8 +4,8 @@ import { globSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { madeOnce } from '../e2e/harness/shared.ts';
-import type { Release } from './releases.ts';
+import { madeOnce } from '../../e2e/harness/shared.ts';
+import type { Release } from '../releases.ts';
 
 const execute = promisify(execFile);
 
@@ -67,7 +67,7 @@ export class Checkout {
   }
 }
 
-export const CURRENT = new Checkout(fileURLToPath(new URL('../..', import.meta.url)));
+export const CURRENT = new Checkout(fileURLToPath(new URL('../../..', import.meta.url)));
 
 /** Extracts a released commit and installs the dependencies of its own lock file, once per test run. */
 export async function checkOut({ version, commit }: Release): Promise<Checkout> {

@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import * as etcd from '../../packages/runtime/etcd-api/src/generated/rpc_pb.ts';
-import { bytes, TestClient, tlsChannel } from '../../packages/runtime/etcd-api/test/client.ts';
-import { freePort } from '../../packages/runtime/network/src/index.ts';
-import { Cluster, EVENTUALLY } from './cluster.ts';
-import { currentInstallation, releasedDeployment } from './deployment.ts';
-import { RELEASES } from './releases.ts';
+import * as etcd from '../../../packages/runtime/etcd-api/src/generated/rpc_pb.ts';
+import { bytes, TestClient, tlsChannel } from '../../../packages/runtime/etcd-api/test/client.ts';
+import { freePort } from '../../../packages/runtime/network/src/index.ts';
+import { Cluster, EVENTUALLY } from '../harness/cluster.ts';
+import { currentInstallation, releasedDeployment } from '../harness/deployment.ts';
+import { RELEASES } from '../releases.ts';
 
 it('a member of release 0.2.0 keeps voting while an upgraded one asks it for its etcd address', async () => {
   const released = await releasedDeployment(RELEASES[1]!);

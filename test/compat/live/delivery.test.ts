@@ -1,7 +1,7 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { checkOut, CURRENT, type Checkout } from './checkout.ts';
+import { checkOut, CURRENT, type Checkout } from '../harness/checkout.ts';
 import {
   currentVersions,
   installedPackages,
@@ -11,11 +11,11 @@ import {
   upgradedDeployment,
   versionsByName,
   type Deployment,
-} from './deployment.ts';
-import { output, runtimeOf } from './programs.ts';
-import { isSampled, LIVE_RELEASES } from './releases.ts';
-import { fieldsOf } from './surface/json.ts';
-import { missing } from './surface/missing.ts';
+} from '../harness/deployment.ts';
+import { output, runtimeOf } from '../harness/programs.ts';
+import { isSampled, LIVE_RELEASES } from '../releases.ts';
+import { fieldsOf } from '../surface/json.ts';
+import { missing } from '../surface/missing.ts';
 
 /** The status and the JSON fields of the response to each registry route, with and without a license. */
 async function registrySurface(url: string, { license, root }: Deployment) {

@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { codes, fixedClock } from '@hypersync/base';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import * as current from '../../packages/services/federation/src/index.ts';
-import { forgeDeploymentStore } from '../../packages/services/federation/src/protocol/forge-deployment-store.ts';
-import { FORGE_SEAL } from './content.ts';
-import { releasedDeployment, type Deployment } from './deployment.ts';
-import { runtimeOf } from './programs.ts';
-import { RELEASES } from './releases.ts';
-import { importLibrary } from './services.ts';
+import * as current from '../../../packages/services/federation/src/index.ts';
+import { forgeDeploymentStore } from '../../../packages/services/federation/src/protocol/forge-deployment-store.ts';
+import { FORGE_SEAL } from '../content.ts';
+import { releasedDeployment, type Deployment } from '../harness/deployment.ts';
+import { runtimeOf } from '../harness/programs.ts';
+import { RELEASES } from '../releases.ts';
+import { importLibrary } from '../harness/services.ts';
 
 type Library = typeof current;
 

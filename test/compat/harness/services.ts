@@ -1,10 +1,10 @@
 /** @file Runs the forge and NATS on a given data directory, and loads an installation's libraries. */
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { freePort } from '../../packages/runtime/network/src/index.ts';
-import type * as Federation from '../../packages/services/federation/src/index.ts';
-import { BackgroundProcess } from '../harness/process.ts';
-import { FORGE_SEAL } from './content.ts';
+import { freePort } from '../../../packages/runtime/network/src/index.ts';
+import type * as Federation from '../../../packages/services/federation/src/index.ts';
+import { BackgroundProcess } from '../../harness/process.ts';
+import { FORGE_SEAL } from '../content.ts';
 import { runtimeOf, Shell } from './programs.ts';
 
 export function importLibrary<T>(root: string, name: string): Promise<T> {

@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@hypersync/client';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { versionsOf } from '../e2e/harness/versions.ts';
-import { Cluster, EVENTUALLY } from './cluster.ts';
-import { releasedDeployment, upgradedDeployment } from './deployment.ts';
-import { isSampled, LIVE_RELEASES } from './releases.ts';
-import { fieldsOf } from './surface/json.ts';
-import { missing } from './surface/missing.ts';
+import { versionsOf } from '../../e2e/harness/versions.ts';
+import { Cluster, EVENTUALLY } from '../harness/cluster.ts';
+import { releasedDeployment, upgradedDeployment } from '../harness/deployment.ts';
+import { isSampled, LIVE_RELEASES } from '../releases.ts';
+import { fieldsOf } from '../surface/json.ts';
+import { missing } from '../surface/missing.ts';
 
 const CLUSTERS = [
   ['raft', 3],

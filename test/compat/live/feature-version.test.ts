@@ -3,12 +3,12 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FEATURE_VERSION } from '@hypersync/host';
 import { describe, expect, it } from 'vitest';
-import { run } from '../e2e/harness/vendor.ts';
-import { IS_LONG } from '../strict.ts';
-import { Cluster } from './cluster.ts';
-import { releasedDeployment, upgradedDeployment } from './deployment.ts';
-import { output, runtimeOf } from './programs.ts';
-import { isSince020, LIVE_RELEASES } from './releases.ts';
+import { run } from '../../e2e/harness/vendor.ts';
+import { IS_LONG } from '../../strict.ts';
+import { Cluster } from '../harness/cluster.ts';
+import { releasedDeployment, upgradedDeployment } from '../harness/deployment.ts';
+import { output, runtimeOf } from '../harness/programs.ts';
+import { isSince020, LIVE_RELEASES } from '../releases.ts';
 
 /** Returns the digest of every file below a directory. */
 function contentsOf(directory: string): Readonly<Record<string, string>> {

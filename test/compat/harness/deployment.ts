@@ -1,12 +1,12 @@
 /** @file A vendor and a host as a release left them, and the same two after an upgrade to the working tree. */
 import { copyFileSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { madeOnce, removeTree } from '../e2e/harness/shared.ts';
-import { copyTree, type Run } from '../e2e/harness/vendor.ts';
+import { madeOnce, removeTree } from '../../e2e/harness/shared.ts';
+import { copyTree, type Run } from '../../e2e/harness/vendor.ts';
 import { CURRENT, readJson, readPackage, type Checkout, type Package } from './checkout.ts';
 import { fixture, Scratch } from './fixture.ts';
 import { Shell, withFlags } from './programs.ts';
-import { RELEASES, type Release } from './releases.ts';
+import { RELEASES, type Release } from '../releases.ts';
 
 /** The tier that contains every mechanism. */
 export const TIER = 'qm-imperium';

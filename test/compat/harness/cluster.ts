@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import type { Client } from '@hypersync/client';
-import { freePort, issueCertificates, type KeyPair } from '../../packages/runtime/network/src/index.ts';
+import { freePort, issueCertificates, type KeyPair } from '../../../packages/runtime/network/src/index.ts';
 import { Scratch } from './fixture.ts';
 import { output, runtimeOf, Shell, type Stop } from './programs.ts';
 

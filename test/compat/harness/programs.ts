@@ -1,14 +1,14 @@
 /** @file Runs the released and the current programs. */
 import { join } from 'node:path';
-import { freePort } from '../../packages/runtime/network/src/index.ts';
-import { run, type Run } from '../e2e/harness/vendor.ts';
+import { freePort } from '../../../packages/runtime/network/src/index.ts';
+import { run, type Run } from '../../e2e/harness/vendor.ts';
 import {
   publisherInProcess,
   registryInProcess,
   serveRegistryInProcess,
   type Surroundings,
-} from '../harness/in-process.ts';
-import { BackgroundProcess } from '../harness/process.ts';
+} from '../../harness/in-process.ts';
+import { BackgroundProcess } from '../../harness/process.ts';
 import { CURRENT, type Checkout } from './checkout.ts';
 
 export type Stop = (signal?: NodeJS.Signals) => Promise<void>;

@@ -1,10 +1,10 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { IS_LONG } from '../strict.ts';
-import { checkOut, CURRENT } from './checkout.ts';
-import { releasedDeployment, versionsByName, type Build } from './deployment.ts';
-import { LIVE_RELEASES, type Release } from './releases.ts';
+import { IS_LONG } from '../../strict.ts';
+import { checkOut, CURRENT } from '../harness/checkout.ts';
+import { releasedDeployment, versionsByName, type Build } from '../harness/deployment.ts';
+import { LIVE_RELEASES, type Release } from '../releases.ts';
 
 /**
  * Returns the released builds, and those that the current publisher makes from the released checkout.

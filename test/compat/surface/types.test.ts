@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { breakingTypeChanges } from './surface/types.ts';
+import { breakingTypeChanges } from './types.ts';
 
 const RELEASED = `
 interface Options { name: string; timeoutMs?: number }
