@@ -32,6 +32,8 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+      - name: Let the tests' Docker engines limit their containers
+        run: .ci/delegate-cgroups
       - name: Run the job
         env:
           JOB: ${{ inputs.job }}
