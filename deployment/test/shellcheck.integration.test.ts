@@ -20,6 +20,7 @@ it('the scripts are shellcheck-clean', () => {
     'container/install.sh',
     'helm/files/copy-identity.sh',
   ].map((name) => join('deployment', name));
-  const result = spawnSync('shellcheck', ['-x', ...files, '.ci/run'], { cwd: join(scripts, '..'), encoding: 'utf8' });
+  const ci = ['.ci/run', '.ci/jobs.sh', '.ci/delegate-cgroups'];
+  const result = spawnSync('shellcheck', ['-x', ...files, ...ci], { cwd: join(scripts, '..'), encoding: 'utf8' });
   expect(result).toMatchObject({ status: 0, stdout: '' });
 });

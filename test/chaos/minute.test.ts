@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, it } from 'vitest';
 import { Vendor } from '../e2e/harness/vendor.ts';
+import { SEED } from '../seed.ts';
 import { QUICK_FAULTS, sortOut } from './faults.ts';
 import { SPARING } from './load.ts';
 import { openLan } from './open-lan.ts';
@@ -17,8 +18,7 @@ beforeAll(async () => {
     `four hosts ${lan.kind}; longest pause of writes, recovery time`,
     ...missing.map((line) => `left out: ${line}`),
   );
-  const seed = Number(process.env['HYPERSYNC_SEED'] ?? 1);
-  trial = new Trial(vendor, lan, { faults: possible, seed, pace: SPARING, mostWrites: 60 });
+  trial = new Trial(vendor, lan, { faults: possible, seed: SEED, pace: SPARING, mostWrites: 60 });
   await trial.begin();
 });
 afterAll(async () => {

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { rememberSignatures } from '@hypersync/testkit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { IS_LONG } from '../strict.ts';
+import { SEED } from '../seed.ts';
 import { ERRORS, hitEveryOperation, KILLS, type Fault, type Sample } from './model.ts';
 import { makeScenarios, type Scenario } from './scenarios.ts';
 
@@ -14,8 +15,6 @@ const MATRIX: readonly (readonly [Scenario['name'], readonly Fault[]])[] = [
   ['gc', [{ kind: 'kill' }, ...ERRORS]],
   ['failing upgrade', [{ kind: 'kill' }, { kind: 'EIO' }]],
 ];
-
-const SEED = Number(process.env['HYPERSYNC_SEED'] ?? 1);
 
 const READ = /^(stat|readDirectory|readFile|readLink|freeBytes) /;
 

@@ -6,6 +6,7 @@ import { nodeFileSystem } from '@hypersync/store';
 import { rolldown } from 'rolldown';
 import { runToCompletion } from '../harness/process.ts';
 import { IS_LONG } from '../strict.ts';
+import { SEED } from '../seed.ts';
 import { checkOutcome } from './check.ts';
 import type { Tally } from './model.ts';
 import { runCommand } from './run-command.ts';
@@ -14,7 +15,6 @@ import { saveRelease } from './vendor.ts';
 import type { Job } from './victim.ts';
 
 export const SAMPLED_POINTS = 8;
-const SEED = Number(process.env['HYPERSYNC_SEED'] ?? 1);
 
 /**
  * Creates a directory with a bundled copy of the process to kill, because starting it from source would dominate the

@@ -4,12 +4,12 @@
  */
 import { configureGlobal } from 'fast-check';
 import { sha256 } from '../../packages/sdk/consensus-kit/src/sha256.ts';
+import { SEED } from '../seed.ts';
 import { COMPILE_CACHE } from './compile-cache.ts';
 
 sha256(new Uint8Array(1));
 
-// A fixed seed keeps runs reproducible. To try other inputs, run: HYPERSYNC_SEED=$RANDOM npm test
-configureGlobal({ seed: Number(process.env['HYPERSYNC_SEED'] ?? 1) });
+configureGlobal({ seed: SEED });
 
 // Child processes inherit this.
 process.env['NODE_COMPILE_CACHE'] ??= COMPILE_CACHE;

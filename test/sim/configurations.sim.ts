@@ -4,11 +4,13 @@ import { loadCatalog } from '@hypersync/manifest';
 import { campaignRun, runSimulation } from '@hypersync/testkit/consensus';
 import { describe, expect, it } from 'vitest';
 import { IS_LONG } from '../strict.ts';
+import { seedRange } from '../seed.ts';
 import { simulatedMechanisms, simulationOfMechanism } from './simulations.ts';
 
 type Config = Readonly<Record<string, unknown>>;
 
-const SEEDS = IS_LONG ? 3 : 1;
+/** An extreme configuration may decide nothing, so seed 1, which is known to decide, always runs. */
+const SEEDS = new Set([1, ...seedRange(IS_LONG ? 3 : 1)]);
 const MAX_EVENTS = IS_LONG ? 50_000 : 5000;
 const CHANGES = 4;
 const FACTORS = [0.01, 0.1, 0.25, 0.5, 2, 4, 10, 100];
@@ -25,7 +27,7 @@ describe('extreme configurations', () => {
     const simulation = await simulationOfMechanism(id);
     const { defaults } = mechanisms.find((mechanism) => mechanism.id === id)!;
     let decisions = 0;
-    for (let seed = 1; seed <= SEEDS; seed++) {
+    for (const seed of SEEDS) {
       const { options } = campaignRun(simulation, seed);
       const nodes = options.members?.length ?? options.nodes!;
       const usual = { ...defaults, ...options.config };

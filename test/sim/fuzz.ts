@@ -65,7 +65,8 @@ async function main(args: readonly string[]): Promise<number> {
     );
     if (report.problem !== null) {
       bad++;
-      process.stdout.write(`  ${report.problem}\n`);
+      const replay = `npm run fuzz -- --mechanism ${mechanism} --inputs ${inputs} --seed ${seed}`;
+      process.stdout.write(`  ${report.problem}\n  replay: ${replay}\n`);
     } else if (values.ledger) fuzzLedgers.write(mechanism, { inputs, seed, fingerprint: report.fingerprint });
   }
   return bad === 0 ? 0 : 1;

@@ -1,4 +1,4 @@
-import type { CampaignTotals } from '@hypersync/testkit/consensus';
+import { unmet, type CampaignTotals, type ComplianceOptions } from '@hypersync/testkit/consensus';
 import { hashOf } from './campaign.ts';
 import { LedgerFiles } from './ledger-files.ts';
 
@@ -16,6 +16,13 @@ export interface SimulationLedger extends Omit<CampaignTotals, 'hashes' | 'broke
 export function ledgerOf(mechanism: string, from: number, totals: CampaignTotals): SimulationLedger {
   const { hashes, broken: _broken, ...counts } = totals;
   return { mechanism, from, ...counts, first: hashes[0]!, hash: hashOf(totals) };
+}
+
+const MIN_RECORDED_SEEDS = 1000;
+
+/** Whether a record has enough seeds, and reaches every fault kind and coverage goal that the mechanism has today. */
+export function isComplete(simulation: ComplianceOptions, ledger: SimulationLedger): boolean {
+  return ledger.seeds >= MIN_RECORDED_SEEDS && unmet(simulation, { ...ledger, hashes: [], broken: null }).length === 0;
 }
 
 export const seedLedgers = new LedgerFiles<SimulationLedger>('simulation.ledger.json', 'ledger.md', (ledgers) => [

@@ -1,9 +1,16 @@
 // Implements `npm run sim`, which simulates many seeds and checks each mechanism's guarantee and invariants. A seed
 // determines the cluster size, the faults, the attackers and whether the epoch is sealed.
 import { parseArgs } from 'node:util';
-import { campaignRun, runCampaign, simulate, unmet, type CampaignTotals } from '@hypersync/testkit/consensus';
+import {
+  campaignRun,
+  runCampaign,
+  simulate,
+  unmet,
+  type CampaignTotals,
+  type ComplianceOptions,
+} from '@hypersync/testkit/consensus';
 import { campaign, hashOf, Simulators } from './campaign.ts';
-import { ledgerOf, seedLedgers } from './ledger.ts';
+import { isComplete, ledgerOf, seedLedgers } from './ledger.ts';
 import { simulatedMechanisms, simulationOfMechanism } from './simulations.ts';
 
 const USAGE = `usage: npm run sim -- [--mechanism ID]... [options]
@@ -17,11 +24,14 @@ const USAGE = `usage: npm run sim -- [--mechanism ID]... [options]
   --check         replay only the first recorded seed, and exit with 1 if its trace differs from the recorded one
 
 Exits with 0 if no violation is found. A search of 500 or more seeds must also reach every fault kind and coverage
-goal. A violation is reported with a shrunk execution trace and a command that replays it.
+goal, with its own seeds or else with the recorded ones. A violation is reported with a shrunk execution trace and a
+command that replays it.
 `;
 
 /** A search with at least this many seeds fails if it misses a fault kind or a coverage goal. */
 const COVERAGE_FROM = 500;
+/** How many of the recorded seeds are searched at a time for a missing goal. */
+const RECORDED_STEP = 50;
 
 interface Options {
   readonly mechanisms: readonly string[];
@@ -72,20 +82,14 @@ async function search(mechanism: string, options: Options, simulators: Simulator
   };
   const totals = await campaign(simulators, { mechanism, from, seeds, onProgress });
   if (!hashOnly && process.stderr.isTTY) process.stderr.write('\r\u001b[K');
-  if (totals.broken !== null) {
-    const { seed } = totals.broken;
-    const replay = (again: number): string => `npm run sim -- --mechanism ${mechanism} --from ${again} --seeds 1`;
-    simulate({ ...campaignRun(simulation, seed).options, replay });
-    throw new Error(
-      `Seed ${seed} failed in a worker process but passed when replayed: ${totals.broken.violation.message}`,
-    );
-  }
+  reportViolation(simulation, totals);
   if (hashOnly) {
     process.stdout.write(`${mechanism} ${from}..${from + seeds - 1} ${hashOf(totals)}\n`);
     return true;
   }
   printTotals(mechanism, from, totals, (performance.now() - start) / 1000);
-  const missing = unmet(simulation, totals);
+  let missing: readonly string[] = unmet(simulation, totals);
+  if (seeds >= COVERAGE_FROM && !options.ledger) missing = await missedByRecordedSeeds(simulation, missing, simulators);
   if (missing.length > 0) process.stdout.write(`  never reached: ${missing.join(', ')}\n`);
   const rejected = missing.length > 0 && seeds >= COVERAGE_FROM;
   if (rejected)
@@ -96,11 +100,53 @@ async function search(mechanism: string, options: Options, simulators: Simulator
   return !rejected;
 }
 
+/** Replays the seed that failed, if there is one, and throws the report of its violation. */
+function reportViolation(simulation: ComplianceOptions, { broken }: CampaignTotals): void {
+  if (broken === null) return;
+  const { id } = simulation.plugin.descriptor;
+  const replay = (seed: number): string => `npm run sim -- --mechanism ${id} --from ${seed} --seeds 1`;
+  simulate({ ...campaignRun(simulation, broken.seed).options, replay });
+  throw new Error(
+    `Seed ${broken.seed} failed in a worker process but passed when replayed: ${broken.violation.message}`,
+  );
+}
+
+/**
+ * Returns those of the goals that the recorded seeds miss too. Some goals are reached once in a thousand runs, so new
+ * seeds can miss them by chance. The recorded seeds miss one only if the code has changed.
+ */
+async function missedByRecordedSeeds(
+  simulation: ComplianceOptions,
+  goals: readonly string[],
+  simulators: Simulators,
+): Promise<readonly string[]> {
+  const mechanism = simulation.plugin.descriptor.id;
+  const ledger = seedLedgers.read(mechanism);
+  if (ledger === null || goals.length === 0) return goals;
+  process.stdout.write(`  searching the recorded seeds for: ${goals.join(', ')}\n`);
+  let missing = goals;
+  for (let from = ledger.from; from < ledger.from + ledger.seeds && missing.length > 0; from += RECORDED_STEP) {
+    const totals = await campaign(simulators, { mechanism, from, seeds: RECORDED_STEP });
+    reportViolation(simulation, totals);
+    const missed = unmet(simulation, totals);
+    missing = missing.filter((goal) => missed.includes(goal));
+  }
+  return missing;
+}
+
+/** Reports a violation as a failure of one mechanism, so that the others are still searched. */
+function failOnViolation(error: unknown): false {
+  if ((error as { readonly code?: string }).code !== 'HS-2102') throw error;
+  process.stderr.write(`sim: ${(error as Error).message}\n`);
+  return false;
+}
+
 /** Reports whether the recorded results are of today's protocol code, by replaying the first recorded seed. */
 async function checkRecord(mechanism: string): Promise<boolean> {
   const ledger = seedLedgers.read(mechanism);
-  const { hashes } = runCampaign(await simulationOfMechanism(mechanism), ledger?.from ?? 1, 1);
-  const isCurrent = ledger !== null && hashes[0] === ledger.first;
+  const simulation = await simulationOfMechanism(mechanism);
+  const { hashes } = runCampaign(simulation, ledger?.from ?? 1, 1);
+  const isCurrent = ledger !== null && hashes[0] === ledger.first && isComplete(simulation, ledger);
   const remedy = `Rerun npm run sim, explore, fuzz and planted-bugs, each with -- --mechanism ${mechanism} --ledger.`;
   process.stdout.write(`${mechanism}: The record is ${isCurrent ? 'current.' : `out of date. ${remedy}`}\n`);
   return isCurrent;
@@ -133,12 +179,13 @@ try {
   else {
     using simulators = new Simulators(options.jobs);
     for (const mechanism of options.mechanisms) {
-      const hasPassed = await (options.check ? checkRecord(mechanism) : search(mechanism, options, simulators));
+      const hasPassed = await (options.check
+        ? checkRecord(mechanism)
+        : search(mechanism, options, simulators).catch(failOnViolation));
       if (!hasPassed) process.exitCode = 1;
     }
   }
 } catch (error) {
   process.stderr.write(`sim: ${(error as Error).message}\n`);
-  const { code } = error as { readonly code?: string };
-  process.exitCode = code === 'HS-2102' ? 1 : 64;
+  process.exitCode = 64;
 }

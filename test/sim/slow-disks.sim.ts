@@ -1,6 +1,7 @@
 import { campaignRun, runSimulation } from '@hypersync/testkit/consensus';
 import { describe, expect, it } from 'vitest';
 import { IS_LONG } from '../strict.ts';
+import { seedRange } from '../seed.ts';
 import { simulatedMechanisms, simulationOfMechanism } from './simulations.ts';
 
 const SEEDS = IS_LONG ? 20 : 1;
@@ -20,10 +21,10 @@ describe('disks slower than the timeouts, with repeated power cuts', () => {
   it.each(simulatedMechanisms())('%s stays safe', async (id) => {
     const simulation = await simulationOfMechanism(id);
     let cuts = 0;
-    for (let seed = 1; seed <= SEEDS; seed++) {
+    for (const seed of seedRange(SEEDS)) {
       const { attackers: _, ...options } = campaignRun(simulation, seed).options;
       const { violation, faults } = runSimulation({ ...options, ...SLOW_DISKS });
-      expect(violation).toBeNull();
+      expect(violation, `seed ${seed}`).toBeNull();
       cuts += faults['power-cut'];
     }
     expect(cuts).toBeGreaterThan(0);

@@ -1,22 +1,61 @@
-import { expect, it } from 'vitest';
+import { fileURLToPath } from 'node:url';
+import { describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { runToCompletion } from '../harness/process.ts';
+import { select } from '../runner/selection.ts';
 import { SUITES } from '../runner/suites.ts';
 import { read } from './source-files.ts';
 
-const script = read('.ci/run');
-const words = (text: string, pattern: RegExp): string[] => pattern.exec(text)?.[1]?.split(/,? /) ?? [];
+/** Loads the jobs with stand-ins that install nothing, and that print each call of npm instead of running it. */
+const DRY_RUN = `
+  set -euo pipefail
+  source .ci/tools.sh
+  source .ci/jobs.sh
+  for name in $(compgen -A function install_) build_pkcs11_binding actionlint npx; do eval "$name() { :; }"; done
+  npm() { echo "npm $*"; return "\${NPM_STATUS:-0}"; }
+`;
+
+async function dryRun(command: string, settings = {}) {
+  const cwd = fileURLToPath(new URL('../..', import.meta.url));
+  const env = { PATH: process.env['PATH'] ?? '', HOME: '/nonexistent', ...settings };
+  const { code, stdout, stderr } = await runToCompletion('bash', ['-c', DRY_RUN + command], { cwd, env });
+  expect(stderr).toBe('');
+  return { code, lines: stdout.trim().split('\n') };
+}
+
+const jobsOf = async (list: string) => (await dryRun(`printf '%s\\n' "\${${list}[@]}"`)).lines;
 
 it.each([
-  ['JOBS', 'ci.yaml'],
-  ['LONG_JOBS', 'scheduled.yaml'],
-])('the %s of .ci/run exist, and %s runs exactly those', (list, workflow) => {
-  const jobs = words(script, new RegExp(String.raw`readonly ${list}=\((.*)\)`));
-  expect(jobs).not.toEqual([]);
-  expect(jobs.filter((job) => !script.includes(`job_${job}()`))).toEqual([]);
-  expect(words(read(`.github/workflows/${workflow}`), /job: \[(.*)\]/)).toEqual(jobs);
+  ['JOBS', 'ci.yaml', 'ci'],
+  ['LONG_JOBS', 'scheduled.yaml', 'long'],
+])('the %s of .ci/run exist, and %s runs exactly those', async (list, workflow, name) => {
+  const jobs = await jobsOf(list);
+  expect(parse(read(`.github/workflows/${workflow}`)).jobs[name].strategy.matrix.job).toEqual(jobs);
+  for (const job of jobs) expect(await dryRun(`start_job ${job}`)).toMatchObject({ code: 0 });
 });
 
-it('every suite belongs to a job that runs for each change', () => {
-  const [everyChange = ''] = script.split('job_coverage()');
-  const named = [...everyChange.matchAll(/npm test -s -- ([a-z0-9 ]+)/g)].flatMap(([, names]) => names!.split(' '));
-  expect(named).toEqual(expect.arrayContaining(SUITES.map(({ name }) => name)));
+it('the jobs for each change run the checks and every suite, with the slow tests', async () => {
+  const { lines } = await dryRun('for job in "${JOBS[@]}"; do start_job "$job"; done');
+  const calls = lines.filter((line) => line.startsWith('npm test '));
+  const runs = calls.map((call) => select(call.split(' -- ')[1]!.split(' '), true));
+  expect(runs.flatMap(({ suites }) => suites).sort()).toEqual(SUITES.map(({ name }) => name).sort());
+  expect(runs.filter(({ hasChecks }) => hasChecks)).toHaveLength(1);
+  expect(runs.filter(({ isQuick, vitestArgs }) => isQuick || vitestArgs.length > 0)).toEqual([]);
+});
+
+describe('a scheduled job', () => {
+  it.each(['searches', 'migrations', 'chaos', 'life'])('%s takes a new seed, which repeats the run', async (job) => {
+    const first = await dryRun(`start_job ${job}`);
+    const second = await dryRun(`start_job ${job}`);
+    expect(second.lines.slice(1, -1)).not.toEqual(first.lines.slice(1, -1));
+
+    const [, seed] = /HYPERSYNC_FIRST_SEED=(\d+) \.ci\/run /.exec(first.lines[0]!)!;
+    expect(await dryRun(`start_job ${job}`, { HYPERSYNC_FIRST_SEED: seed })).toEqual(first);
+  });
+
+  it('ends with the command that repeats it when it fails', async () => {
+    const { code, lines } = await dryRun('start_job samples', { HYPERSYNC_FIRST_SEED: '7', NPM_STATUS: '3' });
+    expect(code).toBe(3);
+    expect(lines.at(-1)).toBe('To repeat this run: HYPERSYNC_FIRST_SEED=7 .ci/run samples');
+  });
 });

@@ -1,40 +1,35 @@
 import { readFileSync } from 'node:fs';
-import { describe, expect, it } from 'vitest';
-import { unmet, type CampaignTotals } from '@hypersync/testkit/consensus';
-import { ledgerOf, seedLedgers } from '../sim/ledger.ts';
+import { expect, it } from 'vitest';
+import { runCampaign } from '@hypersync/testkit/consensus';
+import { isComplete, ledgerOf, seedLedgers } from '../sim/ledger.ts';
 import { simulatedMechanisms, simulationOfMechanism } from '../sim/simulations.ts';
 
-describe('the recorded simulation results', () => {
-  it('match their summary table', () => {
-    expect(readFileSync(seedLedgers.page, 'utf8')).toBe(seedLedgers.text());
-  });
+it('the summary of the recorded simulations is generated from their records', () => {
+  expect(readFileSync(seedLedgers.page, 'utf8')).toBe(seedLedgers.text());
+});
 
-  it.each(simulatedMechanisms().filter((id) => seedLedgers.read(id) !== null))(
-    'cover every fault and coverage goal of %s',
-    async (mechanism) => {
-      const { faults, coverage, seeds } = seedLedgers.read(mechanism)!;
-      const totals = { faults, coverage } as unknown as CampaignTotals;
-      expect(unmet(await simulationOfMechanism(mechanism), totals)).toEqual([]);
-      expect(seeds).toBeGreaterThanOrEqual(1000);
-    },
-  );
+it.each(simulatedMechanisms())(
+  '%s passes its first recorded seed, and has no goal that its record lacks',
+  { tags: ['slow'] },
+  async (mechanism) => {
+    const simulation = await simulationOfMechanism(mechanism);
+    const ledger = seedLedgers.read(mechanism)!;
+    const { broken, decisions } = runCampaign(simulation, ledger.from, 1);
+    expect(broken).toBeNull();
+    expect(decisions).toBeGreaterThan(0);
+    expect(isComplete(simulation, ledger)).toBe(true);
+  },
+);
 
-  it('have a hash that depends on the trace hashes and their order', () => {
-    const totals = (hashes: string[]): CampaignTotals => ({
-      seeds: hashes.length,
-      events: 1,
-      messages: 1,
-      messageBytes: 1,
-      decisions: 1,
-      acknowledged: 1,
-      faults: {},
-      coverage: {},
-      mixes: {},
-      hashes,
-      broken: null,
-    });
-    const hash = (...hashes: string[]): string => ledgerOf('x', 1, totals(hashes)).hash;
-    expect(hash('a', 'b')).toBe(hash('a', 'b'));
-    expect(hash('a', 'b')).not.toBe(hash('b', 'a'));
-  });
+it('a record is incomplete without enough seeds or without a goal', async () => {
+  const simulation = await simulationOfMechanism('raft');
+  const ledger = seedLedgers.read('raft')!;
+  expect(isComplete(simulation, { ...ledger, seeds: 999 })).toBe(false);
+  expect(isComplete(simulation, { ...ledger, coverage: { ...ledger.coverage, seal: 0 } })).toBe(false);
+});
+
+it('the hash of a record depends on the order of its traces', async () => {
+  const totals = runCampaign(await simulationOfMechanism('raft'), 1, 2);
+  const reversed = { ...totals, hashes: totals.hashes.toReversed() };
+  expect(ledgerOf('raft', 1, reversed).hash).not.toBe(ledgerOf('raft', 1, totals).hash);
 });

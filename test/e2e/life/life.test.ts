@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { SEED } from '../../seed.ts';
 import { EVENTS } from './events/index.ts';
 import { publishReleases, type Releases } from './releases.ts';
 import { orderEvents, runLife } from './run.ts';
 
-const SEED = Number(process.env['HYPERSYNC_SEED'] ?? 1);
 /** The events that once lost the policy or the personal data, and are quick. `npm run life` has them all. */
 const SHORT_FORM = ['policy-change', 'replace-lost-member', 'restore'];
 

@@ -9,11 +9,11 @@ import type { PublicationPlan, TierOutlook } from '../../../packages/delivery/pu
 import { readKeys } from '../../../packages/delivery/publisher/src/keyring.ts';
 import { runSigning } from '../../../packages/delivery/publisher/test/run-cli.ts';
 import { IS_LONG } from '../../strict.ts';
+import { seedRange } from '../../seed.ts';
 import { observe, OBSERVED_TIERS, type Observation } from './observe.ts';
 import { LEDGER, World } from './world.ts';
 
-const FIRST_SEED = Number(process.env['HYPERSYNC_SEED'] ?? 1);
-const SEEDS = Array.from({ length: IS_LONG ? 6 : 1 }, (_, index) => FIRST_SEED + index);
+const SEEDS = seedRange(IS_LONG ? 6 : 1);
 const STEPS = IS_LONG ? 80 : 14;
 
 /** Chooses commands. It knows what it has built, and what clients saw last. */

@@ -3,6 +3,7 @@ import { Prng } from '@hypersync/consensus-kit';
 import { describe, expect, it } from 'vitest';
 import type { UpgradeStep } from '../../../packages/runtime/host/src/upgrade/api.ts';
 import { IS_LONG } from '../../strict.ts';
+import { seedRange } from '../../seed.ts';
 import { SimulatedCluster } from './simulated-cluster.ts';
 import { NEW, OLD, type Defect, type SimulatedHost } from './simulated-host.ts';
 
@@ -254,7 +255,7 @@ describe('a random search', () => {
     ...Object.values(FAULTS),
     (cluster, host) => cluster.abort(host, { keep: cluster.random.chance(1, 3) }),
   ];
-  const seeds = Array.from({ length: IS_LONG ? 1000 : 20 }, (_, index) => index + 1);
+  const seeds = seedRange(IS_LONG ? 1000 : 20);
 
   it.each(seeds)('keeps the invariants with seed %i', async (seed) => {
     const random = new Prng(seed, 1);

@@ -1,0 +1,98 @@
+# shellcheck shell=bash
+# The jobs of .ci/run. Each works alone on a fresh clone with the system's own Node, and installs what it needs.
+
+# shellcheck disable=SC2034
+readonly JOBS=(quickstart check unit sim kubernetes e2e compat integration)
+# These take too long for every change. They run on a schedule, or when they are named. Their random inputs
+# start at HYPERSYNC_FIRST_SEED.
+readonly LONG_JOBS=(coverage samples searches planted-bugs migrations chaos life)
+
+job_quickstart() { npm run -s quickstart; }
+
+job_check() {
+  install_conda lint "${LINT_PACKAGES[@]}"
+  actionlint
+  npm test -s -- check tidy
+}
+
+job_unit() { npm test -s -- unit attacks; }
+
+job_sim() { npm test -s -- sim; }
+
+job_kubernetes() {
+  install_debian etcd-server
+  install_conda kubernetes "${KUBERNETES_PACKAGES[@]}"
+  npm run -s setup
+  npx --no node deployment/test/kubernetes/main.ts
+}
+
+job_e2e() {
+  install_debian e2fsprogs iproute2
+  npm test -s -- e2e crash chaos
+}
+
+job_compat() { npm test -s -- compat; }
+
+job_integration() {
+  install_programs
+  npm run -s setup
+  build_pkcs11_binding
+  npm test -s -- integration
+}
+
+job_coverage() {
+  install_programs
+  npm run -s setup
+  build_pkcs11_binding
+  npm test -s -- unit integration --coverage
+}
+
+job_samples() {
+  install_programs
+  npm run -s setup
+  build_pkcs11_binding
+  install_debian e2fsprogs iproute2
+  HYPERSYNC_LONG=1 npm test -s -- unit attacks sim e2e crash chaos compat integration
+  HYPERSYNC_LONG=1 job_quickstart
+  HYPERSYNC_LONG=1 job_kubernetes
+}
+
+job_searches() {
+  npm run -s sim -- --seeds 1000 --from "$HYPERSYNC_FIRST_SEED"
+  npm run -s explore
+  npm run -s fuzz -- --seed "$HYPERSYNC_FIRST_SEED"
+  npm run -s sim -- --check
+}
+
+job_planted-bugs() {
+  npm run -s planted-bugs
+  npx --no node test/planted-bugs/store.ts
+}
+
+job_migrations() {
+  npm run -s migrations -- --pairs --seed "$HYPERSYNC_FIRST_SEED"
+  npm run -s migrations -- --crashes --seed "$HYPERSYNC_FIRST_SEED"
+  npm run -s migrations -- --storms 200 --seed "$HYPERSYNC_FIRST_SEED"
+  npm run -s migrations -- --rounds 200 --seed "$HYPERSYNC_FIRST_SEED"
+}
+
+job_chaos() {
+  install_debian e2fsprogs iproute2 vde-switch vde-wirefilter
+  npm run -s chaos -- --minutes 30 --seed "$HYPERSYNC_FIRST_SEED"
+}
+
+job_life() {
+  npm run -s life -- --seeds "$HYPERSYNC_FIRST_SEED-$((HYPERSYNC_FIRST_SEED + 19))" --parallel 2
+}
+
+# Runs a job. A scheduled job gets a new seed unless one is set, and prints the command that repeats it at its start and
+# at its end.
+start_job() (
+  if [[ " ${LONG_JOBS[*]} " == *" $1 "* ]]; then
+    export HYPERSYNC_FIRST_SEED=${HYPERSYNC_FIRST_SEED:-$(shuf --input-range 10001-99999999 --head-count 1)}
+    repeat="To repeat this run: HYPERSYNC_FIRST_SEED=$HYPERSYNC_FIRST_SEED .ci/run $1"
+    echo "$repeat"
+    trap 'echo "$repeat"' EXIT
+  fi
+  "job_$1"
+)
