@@ -1,5 +1,5 @@
 # Consistency rules across the files in this directory, and between the keys of one configuration.
-# packages/delivery/manifest/src/rules.ts implements each kind of check.
+# packages/delivery/manifest/src/catalog/rules.ts implements each kind of check.
 schemaVersion: 1
 kind: validation-rules
 catalog:

@@ -1,4 +1,4 @@
-import { GUARANTEE_NAMES, type Recommendation } from './recommend.ts';
+import { GUARANTEE_NAMES, type Recommendation } from './catalog/recommend.ts';
 
 /** @deprecated Use {@link GUARANTEE_NAMES}. */
 export const PROMISES = GUARANTEE_NAMES;

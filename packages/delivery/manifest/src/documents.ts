@@ -1,6 +1,6 @@
 import type { EvidencePolicy } from './evidence/policy.ts';
 import type { SignedEvidence } from './evidence/signed.ts';
-import type { MeasuredCost, MechanismCapabilities, TierSource, Rules, CatalogEntry } from './catalog-types.ts';
+import type { MeasuredCost, MechanismCapabilities, TierSource, Rules, CatalogEntry } from './catalog/catalog-types.ts';
 import type { LockFile } from './lock-file.ts';
 import type { NodeConfigurationFile, Config } from '@hypersync/settings';
 import type { RevocationList } from './revocations.ts';

@@ -26,15 +26,21 @@ export { parseTierManifest } from './tier-manifest.ts';
 export { parseSignerPolicy, type PackageRule, type SignerKey, type SignerPolicy } from './signer-policy.ts';
 export { parseRevocationList, yankOf, type Revocation, type RevocationList, type YankLevel } from './revocations.ts';
 export { parseLockFile, serializeLockFile, type LockedArtifact, type LockFile } from './lock-file.ts';
-export { loadCatalog } from './catalog.ts';
-export { offeredMechanism, withSignedManifest } from './installed-catalog.ts';
-export { loadVendorCatalog, type VendorCatalog } from './vendor-catalog.ts';
-export type { Catalog, MeasuredCost, MechanismCapabilities, MechanismSource, TierSource } from './catalog-types.ts';
-export { readCatalogEntry, withCatalogEntry } from './catalog-entry.ts';
-export type { CatalogEntry } from './catalog-types.ts';
-export { effectiveConfig, mechanismOf } from './mechanism.ts';
+export { loadCatalog } from './catalog/catalog.ts';
+export { offeredMechanism, withSignedManifest } from './catalog/installed-catalog.ts';
+export { loadVendorCatalog, type VendorCatalog } from './catalog/vendor-catalog.ts';
+export type {
+  Catalog,
+  MeasuredCost,
+  MechanismCapabilities,
+  MechanismSource,
+  TierSource,
+} from './catalog/catalog-types.ts';
+export { readCatalogEntry, withCatalogEntry } from './catalog/catalog-entry.ts';
+export type { CatalogEntry } from './catalog/catalog-types.ts';
+export { effectiveConfig, mechanismOf } from './catalog/mechanism.ts';
 export { canonicalSettings } from '@hypersync/settings';
-export type { CatalogRule, Rules } from './catalog-types.ts';
+export type { CatalogRule, Rules } from './catalog/catalog-types.ts';
 export type { ConfigurationRule } from '@hypersync/settings';
 export { parseAccessTable, parseRegistryInfo, parseTierView, parseVersionAccess } from './registry-tree.ts';
 export type { AccessTable, RegistryInfo, TierView } from './documents.ts';
@@ -46,8 +52,8 @@ export {
   type Consistency,
   type Recommendation,
   type Requirements,
-} from './recommend.ts';
-export { compareMechanisms, type Aspect } from './compare.ts';
+} from './catalog/recommend.ts';
+export { compareMechanisms, type Aspect } from './catalog/compare.ts';
 export { parseYaml, type YamlLimits } from '@hypersync/document-parser';
 export type { AuditConfiguration, NodeConfiguration, PeerConfiguration } from '@hypersync/settings';
 export type { SettingSources, SettingSources as NodeSettingSources } from '@hypersync/settings';

@@ -11,10 +11,10 @@ import {
   retryIncompleteBatches,
   voteVerified,
 } from './normal-case.ts';
-import { onSnapshot } from './snapshots.ts';
+import { onSnapshot } from './recovery/snapshots.ts';
 import type { Conflict, State } from './state.ts';
-import { onStatus } from './status.ts';
-import { filterData, isMetaDataWanted, onData, onFetch, onMetaData } from './transfer.ts';
+import { onStatus } from './recovery/status.ts';
+import { filterData, isMetaDataWanted, onData, onFetch, onMetaData } from './recovery/transfer.ts';
 import {
   isChangeWanted,
   isNewViewWanted,

@@ -3,7 +3,7 @@ import type { Micros, NodeId } from '@hypersync/interface';
 import { mayPropose } from './normal-case.ts';
 import { IN_FLIGHT, stopTimer } from './request-timers.ts';
 import type { State } from './state.ts';
-import { sendStatus } from './status.ts';
+import { sendStatus } from './recovery/status.ts';
 import { isStalled, preVoteDeadline, runPreVote } from './views/pre-vote.ts';
 import { encodeMessage } from './wire/messages.ts';
 

@@ -150,28 +150,28 @@
     No timer runs between VIEW-CHANGE and NEW-VIEW (OSDI 4.5.2): when the next primary is faulty too, the cluster stops.
 
 - id: view-change-not-retransmitted
-  file: src/status.ts
+  file: src/recovery/status.ts
   anchor: "if (own?.view === s.view && !knows) sendGated(s, from, { t: 'VIEW-CHANGE', change: own }, s.viewToken);"
   replacement: ""
   story: >-
     A lost VIEW-CHANGE is never retransmitted.
 
 - id: numbers-reused-after-restart
-  file: src/restoring.ts
+  file: src/recovery/restoring.ts
   anchor: "s.assigned = Math.max(s.assigned, number);"
   replacement: ""
   story: >-
     A restarted primary reassigns sequence numbers that it has already used, which is equivocation.
 
 - id: incarnation-not-stored
-  file: src/restoring.ts
+  file: src/recovery/restoring.ts
   anchor: "s.bootToken = s.fx.persist([journal.incarnation(incarnation)]);"
   replacement: ""
   story: >-
     A restarted replica numbers its requests from one again, so the others drop them as duplicates.
 
 - id: votes-not-retransmitted
-  file: src/status.ts
+  file: src/recovery/status.ts
   anchor: |2-
           sendOwnVote(s, phase, number, from);
 
@@ -229,7 +229,7 @@
     so. One backup prepares with a Byzantine replica's help, and no later view can satisfy condition A2.
 
 - id: new-view-sent-before-durable
-  file: src/status.ts
+  file: src/recovery/status.ts
   anchor: if (s.viewChanged) return;
   replacement: ""
   story: >-
@@ -321,7 +321,7 @@
     workload: { clients: 8, readPercent: 85, think: [50, 2000] }
 
 - id: read-forgets-votes-at-restart
-  file: src/restoring.ts
+  file: src/recovery/restoring.ts
   anchor: "if (stored.prepared !== null) s.highestPrepared = Math.max(s.highestPrepared, slot.number);"
   replacement: ""
   story: >-

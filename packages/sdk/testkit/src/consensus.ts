@@ -20,7 +20,7 @@ export {
   type SimulationReport,
   type Workload,
 } from './simulator/options.ts';
-export { VIOLATION_KINDS, type Violation, type ViolationKind } from './simulator/violation.ts';
+export { VIOLATION_KINDS, type Violation, type ViolationKind } from './simulator/failures/violation.ts';
 export {
   checkLinearizable,
   REGISTER,

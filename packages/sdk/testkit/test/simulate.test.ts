@@ -10,7 +10,7 @@ import {
   type SimulationOptions,
 } from '../src/consensus.ts';
 import { swarmPlan } from '../src/simulator/faults.ts';
-import { shrink } from '../src/simulator/shrink.ts';
+import { shrink } from '../src/simulator/failures/shrink.ts';
 import { toySynod, type Bug } from './fixtures/toy-synod.ts';
 
 function failure(run: () => unknown): HyperSyncError {

@@ -6,7 +6,7 @@ import {
   type NodeConfiguration,
   type SettingSources,
 } from '@hypersync/settings';
-import type { Rules } from '../catalog-types.ts';
+import type { Rules } from '../catalog/catalog-types.ts';
 
 /** The mechanisms that `protocol` can select, and the rules for their configuration. */
 export interface MechanismOffer {

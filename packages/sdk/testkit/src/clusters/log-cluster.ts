@@ -20,7 +20,7 @@ import type {
 } from '@hypersync/interface';
 import { Prng } from '@hypersync/consensus-kit';
 import { featuresAt } from '../feature-version.ts';
-import { SignatureOracle } from '../simulator/crypto.ts';
+import { SignatureOracle } from '../simulator/environment/crypto.ts';
 
 /** A message between two nodes. `text` is the output of `describeMessage`. */
 export interface ClusterMessage {

@@ -1,7 +1,7 @@
 import type { Guarantee, Micros } from '@hypersync/interface';
 import { colluders } from '../attackers/twins.ts';
 import { runSimulation } from '../simulator/simulate.ts';
-import { VIOLATION_KINDS } from '../simulator/violation.ts';
+import { VIOLATION_KINDS } from '../simulator/failures/violation.ts';
 import { sizeWithFaulty } from './campaign.ts';
 import { scaled, simulationOf, type ComplianceOptions } from './options.ts';
 

@@ -1,7 +1,7 @@
 import type { Guarantee } from '@hypersync/interface';
 import { wantedCoverage } from '../simulator/coverage.ts';
 import { runSimulation } from '../simulator/simulate.ts';
-import type { Violation } from '../simulator/violation.ts';
+import type { Violation } from '../simulator/failures/violation.ts';
 import { campaignRun, possibleFaults } from './campaign.ts';
 import type { ComplianceOptions } from './options.ts';
 

@@ -10,7 +10,7 @@ import type {
   Micros,
   Token,
 } from '@hypersync/interface';
-import { Disk } from '../simulator/disk.ts';
+import { Disk } from '../simulator/environment/disk.ts';
 import type { SimulationOptions } from '../simulator/options.ts';
 import { runSimulation } from '../simulator/simulate.ts';
 import { type ComplianceOptions, simulationOf } from './options.ts';

@@ -1,5 +1,5 @@
 import type { Invariant, NodeView } from '../simulator/options.ts';
-import { violated, ViolationError, withoutChecks, type ViolationKind } from '../simulator/violation.ts';
+import { violated, ViolationError, withoutChecks, type ViolationKind } from '../simulator/failures/violation.ts';
 import { actionsOf } from './actions.ts';
 import type { ExploreOptions } from './options.ts';
 import { WorldState } from './world-state.ts';

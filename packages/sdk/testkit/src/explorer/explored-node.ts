@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { ConsensusMechanism, Micros, Send, Sealed, Status } from '@hypersync/interface';
-import type { Disk } from '../simulator/disk.ts';
+import type { Disk } from '../simulator/environment/disk.ts';
 
 /** One node in the explorer. States share an instance and copy it before it steps (copy-on-write). */
 export class ExploredNode {

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { bytesEqual } from '@hypersync/base';
 import type { Effects, Input, MechanismPlugin, Member, Micros, Persist, Position, Send } from '@hypersync/interface';
-import { SignatureOracle } from '../simulator/crypto.ts';
-import { Disk } from '../simulator/disk.ts';
-import { violated } from '../simulator/violation.ts';
+import { SignatureOracle } from '../simulator/environment/crypto.ts';
+import { Disk } from '../simulator/environment/disk.ts';
+import { violated } from '../simulator/failures/violation.ts';
 import { ExploredNode } from './explored-node.ts';
 import type { Budget, ExploreOptions } from './options.ts';
 import { pathOracleFor, type PathOracle } from './oracles/index.ts';

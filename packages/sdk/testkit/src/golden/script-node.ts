@@ -1,5 +1,5 @@
 import type { ConsensusMechanism, Guarantee, Input, NodeId, Send, Token } from '@hypersync/interface';
-import { Disk } from '../simulator/disk.ts';
+import { Disk } from '../simulator/environment/disk.ts';
 
 /** One node of a scripted cluster. */
 export class ScriptNode<G extends Guarantee> {

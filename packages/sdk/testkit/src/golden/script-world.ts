@@ -13,7 +13,7 @@ import {
   type Send,
   type Status,
 } from '@hypersync/interface';
-import { SignatureOracle } from '../simulator/crypto.ts';
+import { SignatureOracle } from '../simulator/environment/crypto.ts';
 import { ScriptNode } from './script-node.ts';
 
 /** Message latency during the `run` command. */

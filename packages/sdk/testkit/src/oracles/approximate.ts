@@ -2,7 +2,7 @@ import { codes, HyperSyncError, toHex } from '@hypersync/base';
 import type { Decision, Op, Position } from '@hypersync/interface';
 import type { SimNode } from '../simulator/node.ts';
 import type { Operation } from '../simulator/operations.ts';
-import { violated } from '../simulator/violation.ts';
+import { violated } from '../simulator/failures/violation.ts';
 import type { ApproximateSpace, PossibleInputs } from './approximate-space.ts';
 import type { Oracle, ObservedWorld } from './oracle.ts';
 

@@ -1,7 +1,7 @@
 import type { Decision, Op, Position, VersionVector } from '@hypersync/interface';
 import type { SimNode } from '../simulator/node.ts';
 import { FINAL_READ_CLIENT, type Operation } from '../simulator/operations.ts';
-import { violated } from '../simulator/violation.ts';
+import { violated } from '../simulator/failures/violation.ts';
 import { CausalMemory } from './causal-memory.ts';
 import type { Oracle, ObservedWorld } from './oracle.ts';
 

@@ -2,7 +2,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { ConvergentOp, Decision, Op, Position } from '@hypersync/interface';
 import type { SimNode } from '../simulator/node.ts';
 import { FINAL_READ_CLIENT, type Operation } from '../simulator/operations.ts';
-import { violated } from '../simulator/violation.ts';
+import { violated } from '../simulator/failures/violation.ts';
 import type { Oracle, ObservedWorld } from './oracle.ts';
 
 type G = 'convergent';

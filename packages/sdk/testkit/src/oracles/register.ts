@@ -2,7 +2,7 @@ import type { Decision, Op, Position } from '@hypersync/interface';
 import { checkLinearizable, isStrong } from '../linearizability.ts';
 import type { SimNode } from '../simulator/node.ts';
 import type { Operation } from '../simulator/operations.ts';
-import { violated } from '../simulator/violation.ts';
+import { violated } from '../simulator/failures/violation.ts';
 import type { Oracle, ObservedWorld } from './oracle.ts';
 import { realTimeProblem, type Ranked } from './real-time.ts';
 

@@ -4,7 +4,7 @@ import type { Decision, Install, Op, Position } from '@hypersync/interface';
 import { isStrong } from '../linearizability.ts';
 import type { SimNode } from '../simulator/node.ts';
 import type { Operation } from '../simulator/operations.ts';
-import { violated } from '../simulator/violation.ts';
+import { violated } from '../simulator/failures/violation.ts';
 import type { Oracle, ObservedWorld } from './oracle.ts';
 import { realTimeProblem, type Ranked } from './real-time.ts';
 

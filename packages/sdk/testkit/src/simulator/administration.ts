@@ -1,7 +1,7 @@
 import { Prng } from '@hypersync/consensus-kit';
 import type { Guarantee, Input, Membership, Micros, NodeId, Outcome, Ticket } from '@hypersync/interface';
 import type { SimNode } from './node.ts';
-import { violated } from './violation.ts';
+import { violated } from './failures/violation.ts';
 import type { WorldContext } from './world-context.ts';
 
 const STREAM = 8;

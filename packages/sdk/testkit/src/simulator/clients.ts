@@ -2,7 +2,7 @@ import type { Prng } from '@hypersync/consensus-kit';
 import type { Guarantee, Input, Micros, Outcome, Position, ReadLevel, StopSign, Ticket } from '@hypersync/interface';
 import type { SimNode } from './node.ts';
 import type { Attempt, Operation } from './operations.ts';
-import { violated } from './violation.ts';
+import { violated } from './failures/violation.ts';
 import type { WorldContext } from './world-context.ts';
 
 const MAX_ATTEMPTS = 8;

@@ -19,12 +19,12 @@ import type { Administration } from './administration.ts';
 import type { Clients } from './clients.ts';
 import { featuresAt } from '../feature-version.ts';
 import { Coverage } from './coverage.ts';
-import { EVENT } from './event-queue.ts';
+import { EVENT } from './environment/event-queue.ts';
 import { InvariantChecks } from './invariant-checks.ts';
 import type { SimNode } from './node.ts';
 import type { Recovery } from './recovery.ts';
 import type { ScheduledFaults } from './scheduled-faults.ts';
-import { violated, ViolationError } from './violation.ts';
+import { violated, ViolationError } from './failures/violation.ts';
 import type { WorldContext } from './world-context.ts';
 
 const MIN_LATENESS = 1;

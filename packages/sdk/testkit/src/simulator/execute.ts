@@ -1,8 +1,8 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { Guarantee } from '@hypersync/interface';
 import type { FaultPlan, SimulationOptions, SimulationReport } from './options.ts';
-import { withTraps } from './traps.ts';
-import { ViolationError, withoutChecks, type Violation } from './violation.ts';
+import { withTraps } from './failures/traps.ts';
+import { ViolationError, withoutChecks, type Violation } from './failures/violation.ts';
 import { World } from './world.ts';
 
 /** Runs a simulation. If `verbose` is true, the trace also records a readable line per event. */

@@ -1,7 +1,7 @@
 import type { Guarantee } from '@hypersync/interface';
 import type { Invariant } from './options.ts';
 import type { SimNode } from './node.ts';
-import { violated } from './violation.ts';
+import { violated } from './failures/violation.ts';
 
 /** The mechanism's own invariants, instantiated for one run. */
 export class InvariantChecks<G extends Guarantee> {

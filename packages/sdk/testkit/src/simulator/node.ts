@@ -12,8 +12,8 @@ import type {
   Status,
   Token,
 } from '@hypersync/interface';
-import type { LocalClock } from './clock.ts';
-import type { Disk } from './disk.ts';
+import type { LocalClock } from './environment/clock.ts';
+import type { Disk } from './environment/disk.ts';
 import type { NodeView } from './options.ts';
 
 export interface GatedSend {

@@ -14,7 +14,7 @@ import type {
 } from '@hypersync/interface';
 import type { Prng } from '@hypersync/consensus-kit';
 import type { ApproximateSpace } from '../oracles/approximate-space.ts';
-import type { Violation } from './violation.ts';
+import type { Violation } from './failures/violation.ts';
 
 /** The faults that the simulator can inject. `simulate` fails if a kind in an explicit plan never occurs. */
 export const FAULT_KINDS = [

@@ -3,7 +3,7 @@ import type { Guarantee, Micros } from '@hypersync/interface';
 import type { Clients } from './clients.ts';
 import type { SimNode } from './node.ts';
 import type { Outage } from './options.ts';
-import { violated } from './violation.ts';
+import { violated } from './failures/violation.ts';
 import type { WorldContext } from './world-context.ts';
 
 const STREAM = 9;

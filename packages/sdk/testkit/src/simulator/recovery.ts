@@ -4,7 +4,7 @@ import type { Administration } from './administration.ts';
 import type { Clients } from './clients.ts';
 import type { SimNode } from './node.ts';
 import { FINAL_READ_CLIENT } from './operations.ts';
-import { violated } from './violation.ts';
+import { violated } from './failures/violation.ts';
 import type { WorldContext } from './world-context.ts';
 
 const POLL: Micros = 20_000;

@@ -1,7 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { Guarantee } from '@hypersync/interface';
 import { execute } from './execute.ts';
-import { failureReport } from './failure-report.ts';
+import { failureReport } from './failures/failure-report.ts';
 import { FAULT_KINDS, type FaultKind, type SimulationOptions, type SimulationReport } from './options.ts';
 
 /**

@@ -2,13 +2,13 @@ import type { Guarantee, Input, Member, Micros } from '@hypersync/interface';
 import type { Prng } from '@hypersync/consensus-kit';
 import type { ObservedWorld, Oracle } from '../oracles/index.ts';
 import type { Coverage } from './coverage.ts';
-import type { SignatureOracle } from './crypto.ts';
-import type { EventQueue } from './event-queue.ts';
+import type { SignatureOracle } from './environment/crypto.ts';
+import type { EventQueue } from './environment/event-queue.ts';
 import type { FaultCounts } from './faults.ts';
-import type { Network } from './network.ts';
+import type { Network } from './environment/network.ts';
 import type { SimNode } from './node.ts';
 import type { FaultPlan, SimulationOptions } from './options.ts';
-import type { Trace } from './trace.ts';
+import type { Trace } from './failures/trace.ts';
 
 /** The part of `World` that its components use. `World` documents the members. */
 export interface WorldContext<G extends Guarantee> extends ObservedWorld<G> {

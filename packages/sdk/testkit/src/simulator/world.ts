@@ -15,21 +15,21 @@ import type { ApproximateSpace } from '../oracles/approximate-space.ts';
 import { oracleFor, type Oracle } from '../oracles/index.ts';
 import { Administration } from './administration.ts';
 import { Clients } from './clients.ts';
-import { LocalClock } from './clock.ts';
-import { SignatureOracle } from './crypto.ts';
-import { Disk } from './disk.ts';
+import { LocalClock } from './environment/clock.ts';
+import { SignatureOracle } from './environment/crypto.ts';
+import { Disk } from './environment/disk.ts';
 import { Driver } from './driver.ts';
-import { EVENT, EventQueue, type SimEvent } from './event-queue.ts';
+import { EVENT, EventQueue, type SimEvent } from './environment/event-queue.ts';
 import { MessageFaults, noFaults, swarmPlan, type FaultCounts } from './faults.ts';
-import { Network } from './network.ts';
+import { Network } from './environment/network.ts';
 import { SimNode } from './node.ts';
 import { Operations, type Operation } from './operations.ts';
 import type { FaultPlan, SimulationOptions } from './options.ts';
 import { OutageScenario } from './outage.ts';
 import { Recovery } from './recovery.ts';
 import { ScheduledFaults } from './scheduled-faults.ts';
-import { Trace } from './trace.ts';
-import { violated } from './violation.ts';
+import { Trace } from './failures/trace.ts';
+import { violated } from './failures/violation.ts';
 import type { WorldContext } from './world-context.ts';
 
 /** Independent random streams, so that a change in one component does not affect the random choices of the others. */

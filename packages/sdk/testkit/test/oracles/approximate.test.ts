@@ -7,7 +7,7 @@ import { vectorSpace } from '../../src/oracles/approximate-space.ts';
 import { hullDistance } from '../../src/oracles/hull.ts';
 import { oracleFor } from '../../src/oracles/index.ts';
 import type { Operation } from '../../src/simulator/operations.ts';
-import type { ViolationKind } from '../../src/simulator/violation.ts';
+import type { ViolationKind } from '../../src/simulator/failures/violation.ts';
 import { broken, makeWorld } from '../fixtures/observed-world.ts';
 
 type G = 'approximate';

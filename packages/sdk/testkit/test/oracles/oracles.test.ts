@@ -5,7 +5,7 @@ import { ConvergentOracle } from '../../src/oracles/convergent.ts';
 import { RegisterOracle } from '../../src/oracles/register.ts';
 import type { SimNode } from '../../src/simulator/node.ts';
 import { FINAL_READ_CLIENT, type Operation } from '../../src/simulator/operations.ts';
-import type { ViolationKind } from '../../src/simulator/violation.ts';
+import type { ViolationKind } from '../../src/simulator/failures/violation.ts';
 import { broken, decision, makeWorld } from '../fixtures/observed-world.ts';
 
 const FOREIGN = { class: 'approximate', epoch: 1, round: 1, epsilon: 0 };

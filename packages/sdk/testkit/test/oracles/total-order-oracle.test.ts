@@ -3,7 +3,7 @@ import type { Decision, Position } from '@hypersync/interface';
 import { TotalOrderOracle } from '../../src/oracles/total-order.ts';
 import type { SimNode } from '../../src/simulator/node.ts';
 import type { Operation } from '../../src/simulator/operations.ts';
-import type { ViolationKind } from '../../src/simulator/violation.ts';
+import type { ViolationKind } from '../../src/simulator/failures/violation.ts';
 import { broken, decision, makeWorld } from '../fixtures/observed-world.ts';
 
 type G = 'total-order';

@@ -3,7 +3,7 @@ import { Prng } from '@hypersync/consensus-kit';
 import type { Decision, Effects, Input, NodeId, Ticket } from '@hypersync/interface';
 import { vectorOf } from '../../oracles/approximate.ts';
 import type { ApproximateSpace } from '../../oracles/approximate-space.ts';
-import { violated } from '../../simulator/violation.ts';
+import { violated } from '../../simulator/failures/violation.ts';
 import { SIGN, sorted, type PathOracle } from './path-oracle.ts';
 
 type G = 'approximate';

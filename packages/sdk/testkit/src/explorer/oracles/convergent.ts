@@ -1,7 +1,7 @@
 import { toHex } from '@hypersync/base';
 import type { ConvergentOp, Effects, Input, NodeId, OpKind, Position, Ticket } from '@hypersync/interface';
 import { frontierText } from '../../oracles/convergent.ts';
-import { violated } from '../../simulator/violation.ts';
+import { violated } from '../../simulator/failures/violation.ts';
 import { SIGN, sorted, type PathOracle } from './path-oracle.ts';
 
 type G = 'convergent';

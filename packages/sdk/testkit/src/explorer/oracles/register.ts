@@ -1,5 +1,5 @@
 import type { Effects, Input, NodeId, Outcome, Position, Ticket } from '@hypersync/interface';
-import { violated } from '../../simulator/violation.ts';
+import { violated } from '../../simulator/failures/violation.ts';
 import { SIGN, sorted, type PathOracle } from './path-oracle.ts';
 
 type G = 'register';

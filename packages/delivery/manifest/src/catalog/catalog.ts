@@ -1,9 +1,9 @@
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { checkFolder, checkNamed, contradiction, readSource } from './catalog-files.ts';
-import type { Documents } from './documents.ts';
+import type { Documents } from '../documents.ts';
 import { checkRules } from './rules.ts';
-import { TIERS, tierCovers, tierName, type TierId } from './tier.ts';
+import { TIERS, tierCovers, tierName, type TierId } from '../tier.ts';
 import type { TierSource, MechanismCapabilities, MechanismSource, Catalog } from './catalog-types.ts';
 
 /**

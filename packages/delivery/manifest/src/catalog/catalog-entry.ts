@@ -2,8 +2,8 @@ import { codes, HyperSyncError, LIMITS, readUserText, toUtf8 } from '@hypersync/
 import type { Catalog } from './catalog-types.ts';
 import { parseYaml } from '@hypersync/document-parser';
 import { profileProblem } from './rules.ts';
-import { tierCovers } from './tier.ts';
-import { validateDocument } from './validate.ts';
+import { tierCovers } from '../tier.ts';
+import { validateDocument } from '../validate.ts';
 import type { CatalogEntry } from './catalog-types.ts';
 
 /** The most mechanisms that a tier manifest can list. */

@@ -1,7 +1,7 @@
 import type { Lane, Micros } from '@hypersync/interface';
 import type { Prng } from '@hypersync/consensus-kit';
-import type { MessageFaults } from './faults.ts';
-import type { SimulationOptions } from './options.ts';
+import type { MessageFaults } from '../faults.ts';
+import type { SimulationOptions } from '../options.ts';
 
 /**
  * The simulated network. Healthy links are FIFO per lane. Faults drop, duplicate, delay or reorder messages. Cuts are

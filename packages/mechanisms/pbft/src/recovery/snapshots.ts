@@ -10,11 +10,11 @@ import {
 } from '@hypersync/consensus-kit';
 import { verifyPendingEvidence } from '@hypersync/governance';
 import type { NodeId } from '@hypersync/interface';
-import { checkAgainstStable } from './checkpointing.ts';
-import { executeReady } from './executing.ts';
-import { makeGuard } from './setup.ts';
-import type { State } from './state.ts';
-import { encodeMessage } from './wire/messages.ts';
+import { checkAgainstStable } from '../checkpointing.ts';
+import { executeReady } from '../executing.ts';
+import { makeGuard } from '../setup.ts';
+import type { State } from '../state.ts';
+import { encodeMessage } from '../wire/messages.ts';
 
 // Application snapshots, which allow the executed log to be truncated.
 

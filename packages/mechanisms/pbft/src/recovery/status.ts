@@ -1,13 +1,13 @@
 import { hashKey } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
-import { resendCheckpoints } from './checkpointing.ts';
-import { sendAccount } from './forensics.ts';
-import { sendGated, sendOwnVote } from './sending.ts';
-import type { State } from './state.ts';
+import { resendCheckpoints } from '../checkpointing.ts';
+import { sendAccount } from '../forensics.ts';
+import { sendGated, sendOwnVote } from '../sending.ts';
+import type { State } from '../state.ts';
 import { sendMetaData } from './transfer.ts';
-import { acceptNewViewSlots } from './views/new-view-slots.ts';
-import { recordComplaint } from './views/pre-vote.ts';
-import { encodeMessage, SLOT, type Message, type StatusReport } from './wire/messages.ts';
+import { acceptNewViewSlots } from '../views/new-view-slots.ts';
+import { recordComplaint } from '../views/pre-vote.ts';
+import { encodeMessage, SLOT, type Message, type StatusReport } from '../wire/messages.ts';
 
 /** Maximum number of slots that a STATUS reports and that its reply covers. */
 const MAX_STATUS_SLOTS = 64;

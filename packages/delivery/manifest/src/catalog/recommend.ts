@@ -1,6 +1,6 @@
 import type { Catalog, MechanismSource, TierSource } from './catalog-types.ts';
-import type { MechanismFacts } from './tier-manifest.ts';
-import { tierCovers, tierName, type TierId } from './tier.ts';
+import type { MechanismFacts } from '../tier-manifest.ts';
+import { tierCovers, tierName, type TierId } from '../tier.ts';
 
 /** What an application requires of its cluster. Requirements that are null exclude no mechanism. */
 export interface Requirements {

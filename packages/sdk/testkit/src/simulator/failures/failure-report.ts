@@ -1,6 +1,6 @@
 import type { Guarantee } from '@hypersync/interface';
-import { execute } from './execute.ts';
-import { FAULT_KINDS, type FaultPlan, type SimulationOptions } from './options.ts';
+import { execute } from '../execute.ts';
+import { FAULT_KINDS, type FaultPlan, type SimulationOptions } from '../options.ts';
 import { shrink } from './shrink.ts';
 import type { TraceLine } from './trace.ts';
 import type { Violation } from './violation.ts';

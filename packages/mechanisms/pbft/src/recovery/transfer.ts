@@ -1,14 +1,14 @@
 import { hashKey } from '@hypersync/consensus-kit';
 import type { Micros, NodeId } from '@hypersync/interface';
-import { becomeStable } from './checkpointing.ts';
-import { executeReady, hasBatch, plannedDigest } from './executing.ts';
-import { sendAccount } from './forensics.ts';
-import { admitRequest, retryIncompleteBatches } from './normal-case.ts';
+import { becomeStable } from '../checkpointing.ts';
+import { executeReady, hasBatch, plannedDigest } from '../executing.ts';
+import { sendAccount } from '../forensics.ts';
+import { admitRequest, retryIncompleteBatches } from '../normal-case.ts';
 import { offerSnapshot } from './snapshots.ts';
-import type { State } from './state.ts';
-import { considerNewView } from './views/view-change-handlers.ts';
-import { extendChain, NULL_KEY, type Batch } from './wire/batch.ts';
-import { encodeMessage, MAX_DIGESTS, type Message } from './wire/messages.ts';
+import type { State } from '../state.ts';
+import { considerNewView } from '../views/view-change-handlers.ts';
+import { extendChain, NULL_KEY, type Batch } from '../wire/batch.ts';
+import { encodeMessage, MAX_DIGESTS, type Message } from '../wire/messages.ts';
 
 type Of<T extends Message['t']> = Extract<Message, { t: T }>;
 

@@ -1,7 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { join } from 'node:path';
 import type { Catalog, MechanismSource, TierSource, CatalogRule } from './catalog-types.ts';
-import { TIERS, type TierId } from './tier.ts';
+import { TIERS, type TierId } from '../tier.ts';
 import { configurationProblems } from '@hypersync/settings';
 
 /**

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import type { Config } from '@hypersync/settings';
 import { checkFolder, checkNamed, contradiction, readSource } from './catalog-files.ts';
 import type { Catalog, MechanismSource, Rules, TierSource } from './catalog-types.ts';
-import type { Documents, SchemaId } from './documents.ts';
+import type { Documents, SchemaId } from '../documents.ts';
 import { withLineNumbers } from './line-numbers.ts';
 import { checkRules } from './rules.ts';
-import { firstTierWith, tierCovers, tierName, type TierId } from './tier.ts';
+import { firstTierWith, tierCovers, tierName, type TierId } from '../tier.ts';
 
 /** A vendor's catalog, and what the vendor's directory leaves open. */
 export interface VendorCatalog {

@@ -3,8 +3,8 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { Config } from '@hypersync/settings';
 import type { Catalog, MechanismCapabilities, MechanismSource } from './catalog-types.ts';
 import { mechanismOf } from './mechanism.ts';
-import type { PluginEntry, TierManifest } from './tier-manifest.ts';
-import { tierCovers, tierName } from './tier.ts';
+import type { PluginEntry, TierManifest } from '../tier-manifest.ts';
+import { tierCovers, tierName } from '../tier.ts';
 
 /**
  * Returns the catalog in which the installed tier is exactly what its manifest says. The limits and defaults of the

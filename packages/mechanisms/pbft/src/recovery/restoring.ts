@@ -1,12 +1,12 @@
 import { hashKey } from '@hypersync/consensus-kit';
-import { deliver } from './executing.ts';
-import type { Restored, StoredSlot } from './journal.ts';
+import { deliver } from '../executing.ts';
+import type { Restored, StoredSlot } from '../journal.ts';
 import { restoreSnapshot } from './snapshots.ts';
-import type { State } from './state.ts';
+import type { State } from '../state.ts';
 import { sendStatus } from './status.ts';
-import { announceChange, startOf } from './views/view-change-handlers.ts';
-import { decideNewView } from './views/view-change.ts';
-import { extendChain, NULL_BATCH, NULL_KEY, type Batch } from './wire/batch.ts';
+import { announceChange, startOf } from '../views/view-change-handlers.ts';
+import { decideNewView } from '../views/view-change.ts';
+import { extendChain, NULL_BATCH, NULL_KEY, type Batch } from '../wire/batch.ts';
 
 /**
  * Restores the persistent state in the first step after a start, and resends statements that may not have been sent.

@@ -1,7 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { Catalog, MechanismSource } from './catalog-types.ts';
 import type { Config } from '@hypersync/settings';
-import { tierCovers, tierName, type TierId } from './tier.ts';
+import { tierCovers, tierName, type TierId } from '../tier.ts';
 
 /**
  * Looks up a mechanism by ID.

@@ -1,8 +1,8 @@
 /** @file The types of the catalog and of the files that it is loaded from. */
-import type { TierId } from './tier.ts';
+import type { TierId } from '../tier.ts';
 import type { ConfigurationRule } from '@hypersync/settings';
 import type { Config } from '@hypersync/settings';
-import type { EvidenceDemand, MechanismFacts, ResourceProfile } from './tier-manifest.ts';
+import type { EvidenceDemand, MechanismFacts, ResourceProfile } from '../tier-manifest.ts';
 
 /** A consistency rule across manifest files. The fields that it uses depend on `check`. */
 export interface CatalogRule {

@@ -3,8 +3,8 @@ import { codes, HyperSyncError, LIMITS, parseJson, type JsonValue } from '@hyper
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseYaml, type YamlLimits } from '@hypersync/document-parser';
-import type { Documents, SchemaId } from './documents.ts';
-import { validateDocument } from './validate.ts';
+import type { Documents, SchemaId } from '../documents.ts';
+import { validateDocument } from '../validate.ts';
 
 /** Parses a file and validates it against a schema. */
 export function readSource<S extends SchemaId>(directory: string, file: string, schema: S): Documents[S] {

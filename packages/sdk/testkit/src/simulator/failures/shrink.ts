@@ -1,7 +1,7 @@
 import type { Guarantee } from '@hypersync/interface';
-import { effectivePlan, execute } from './execute.ts';
-import { isMessageKind } from './faults.ts';
-import { FAULT_KINDS, type FaultPlan, type SimulationOptions } from './options.ts';
+import { effectivePlan, execute } from '../execute.ts';
+import { isMessageKind } from '../faults.ts';
+import { FAULT_KINDS, type FaultPlan, type SimulationOptions } from '../options.ts';
 import type { Violation } from './violation.ts';
 
 /** The maximum number of runs spent on shrinking. A prompt report matters more than a minimal one. */

@@ -1,6 +1,6 @@
 import type { MechanismSource } from './catalog-types.ts';
 import { formatEstimate, mebibytes, messagesPerDecision, GUARANTEE_NAMES, survives } from './recommend.ts';
-import { TIERS, tierName } from './tier.ts';
+import { TIERS, tierName } from '../tier.ts';
 
 /** One row of a comparison of mechanisms. */
 export interface Aspect {
