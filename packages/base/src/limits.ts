@@ -206,3 +206,9 @@ export const LIMITS = {
 } as const;
 
 export type Limits = typeof LIMITS;
+
+/**
+ * Limit on a plugin's reply to one call, and so on what it writes to disk at once. At feature version 1, a reply may
+ * contain a whole snapshot, for which mechanisms allow up to 1 GiB.
+ */
+export const MAX_REPLY_BYTES = 1280 * MIB;

@@ -1,8 +1,8 @@
 import type { Sha512Hex } from '@hypersync/base';
+import type { LockFiles } from '@hypersync/base/lock-files';
 import { codeOf } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
 import { generationIds, namesIn, readCurrent, treeDigest, treeName, type Layout } from './layout.ts';
-import type { LockFiles } from './locks.ts';
 import { purge, retire } from './removal.ts';
 import type { TransactionContext } from './transaction.ts';
 import { removeTree } from './tree.ts';

@@ -1,9 +1,9 @@
 import fs from 'node:fs';
-import { dirname } from 'node:path';
+import { createOwnedFile, otherOwner } from '@hypersync/base/owned-file';
 import { isAbsent } from './disk-error.ts';
 import type { FileStat, FileSystem } from './file-system.ts';
 
-const { O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY } = fs.constants;
+const { O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK, O_RDONLY } = fs.constants;
 
 /** The {@link FileSystem} backed by `node:fs`. */
 export const nodeFileSystem: FileSystem = {
@@ -40,10 +40,10 @@ export const nodeFileSystem: FileSystem = {
     });
   },
 
-  writeFile: (path, bytes, mode) => createFile(path, [bytes], mode),
+  writeFile: (path, bytes, mode) => createOwnedFile(path, [bytes], mode),
 
   copyFile: (from, path, mode) =>
-    withRegularFile(from, (handle, { size }) => createFile(path, chunksOf(handle, size, from), mode)),
+    withRegularFile(from, (handle, { size }) => createOwnedFile(path, chunksOf(handle, size, from), mode)),
 
   filesEqual: (a, b) =>
     withRegularFile(a, (first, one) =>
@@ -98,20 +98,6 @@ function withRegularFile<T>(path: string, use: (handle: number, stat: fs.Stats) 
   }
 }
 
-function createFile(path: string, chunks: Iterable<Uint8Array>, mode: number): void {
-  const handle = fs.openSync(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW, 0o600);
-  try {
-    for (const bytes of chunks) {
-      for (let offset = 0; offset < bytes.length;) offset += fs.writeSync(handle, bytes, offset, bytes.length - offset);
-    }
-    const owner = otherOwner(path);
-    if (owner !== null) fs.fchownSync(handle, owner.uid, owner.gid);
-    fs.fchmodSync(handle, mode);
-  } finally {
-    fs.closeSync(handle);
-  }
-}
-
 const CHUNK_BYTES = 1 << 20;
 
 /** Reads a file piece by piece into one buffer, so each chunk is valid only until the next is read. */
@@ -120,16 +106,6 @@ function* chunksOf(handle: number, size: number, path: string): Generator<Uint8A
   for (let start = 0; start < size; start += CHUNK_BYTES) {
     yield readRange(handle, buffer.subarray(0, size - start), start, path);
   }
-}
-
-/**
- * Returns the owner to give a new file, or null if no change is needed. Files that root creates in another user's
- * directory go to that user, so that one command run as root does not lock them out.
- */
-function otherOwner(path: string): fs.Stats | null {
-  if (process.getuid?.() !== 0) return null;
-  const folder = fs.statSync(dirname(path));
-  return folder.uid === 0 ? null : folder;
 }
 
 /** Changes a directory through a file descriptor, because chmod(2) and chown(2) follow symlinks. */

@@ -8,6 +8,7 @@ import {
   parseJson,
   type Clock,
 } from '@hypersync/base';
+import { nodeLockFiles, type LockFiles } from '@hypersync/base/lock-files';
 import { parseLockFile, type ArtifactEntry, type LockFile } from '@hypersync/manifest';
 import type { VerifiedArtifact } from '@hypersync/trust';
 import { codeOf, writeError } from './disk-error.ts';
@@ -22,7 +23,6 @@ import { generationIds, healthName, layoutOf, namesIn, readCurrent, type Layout 
 import type { LauncherNode } from './launcher-script.ts';
 import { keepLauncher, launcherNode, outdatedLaunchers, selectInstaller, type Launcher } from './launcher.ts';
 import { keepLicense, readLicense } from './license.ts';
-import { nodeLockFiles, type LockFiles } from './locks.ts';
 import { replaceFiles } from './metadata-files.ts';
 import { isIntact, Staging } from './staging.ts';
 import {

@@ -1,9 +1,9 @@
 import { codes, HyperSyncError } from '@hypersync/base';
+import type { LockFiles } from '@hypersync/base/lock-files';
 import { codeOf } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
 import { COPY_NAME } from './kept-installer.ts';
 import { generationId, namesIn, type Layout } from './layout.ts';
-import type { LockFiles } from './locks.ts';
 import { removeTree } from './tree.ts';
 
 /** What an uninstallation removed and left. */

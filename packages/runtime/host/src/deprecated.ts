@@ -1,5 +1,5 @@
 /** @file The former names of renamed exports. */
-import type { LogPosition } from '@hypersync/network';
+import type { LogPosition } from '@hypersync/kv-model';
 import { requirePublicKeys } from './driver/key-ring.ts';
 import { assessMigration, type MigrationAssessment } from './migration/compatibility.ts';
 import type { BootstrapOptions } from './node/bootstrap.ts';

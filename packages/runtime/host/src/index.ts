@@ -57,7 +57,7 @@ export {
   type SnapshotHead,
 } from './state/saved-state.ts';
 export type { StateMachine } from './state/state-machine.ts';
-export type { LogPosition } from '@hypersync/network';
+export type { LogPosition } from '@hypersync/kv-model';
 export type { WatchItem } from './telemetry/watch-buffer.ts';
 export { watchNode } from './service/watch.ts';
 export { withoutReserved } from './service/reserved-decisions.ts';

@@ -1,6 +1,8 @@
 /** @file The data model of the key-value store: its requests and responses, their checks, and saved entries. */
 export * from './model.ts';
 export { checkKeyWatch, checkStoreRequest } from './check-request.ts';
+export { assertValidKey, decodeWrite, encodeWrite, type KeyWrite } from './key-write.ts';
+export type { LogPosition } from './log-position.ts';
 export { claimLeaseId, isClaimLeaseId } from './claim-lease.ts';
 export { highestLimitsAt, RAISE_FEATURE_VERSION, VERSION_2_LIMITS, type RequestLimits } from './request-limits.ts';
 export { etcdLeaseId, FIRST_NARROWED_ID, isWideIdOf, isWideLeaseId, narrowLeaseId } from './wide-lease.ts';

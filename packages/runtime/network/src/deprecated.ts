@@ -1,10 +1,10 @@
 /** @file Former names of exports, kept for programs written against earlier releases. */
+import { assertValidKey, type LogPosition } from '@hypersync/kv-model';
 import { ConnectionLimiter } from './grpc/connection-limiter.ts';
 import type { HandshakeMessage } from './peer/transport.ts';
 import { withDeadline } from './primitives/deadline.ts';
 import { PendingCalls } from './primitives/pending-calls.ts';
-import { assertValidKey } from './rpc/key-write.ts';
-import type { ClientWatchEvent, LogPosition } from './rpc/messages.ts';
+import type { ClientWatchEvent } from './rpc/messages.ts';
 
 /** @deprecated Use {@link ClientWatchEvent}. */
 export type ClientNews = ClientWatchEvent;

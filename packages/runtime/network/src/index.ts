@@ -39,18 +39,18 @@ export type {
   ClientWatchEvent,
   CommittedAnswer,
   ExecuteOptions,
-  LogPosition,
   ProposalKind,
   ProposeRequest,
   ReadRequest,
   ResumePosition,
   ValuesAnswer,
 } from './rpc/messages.ts';
+export type { LogPosition } from '@hypersync/kv-model';
 export { isStoreRefusal } from './rpc/store-refusal.ts';
 export { CURSOR_PATTERN, formatCursor, parseCursor } from './rpc/cursor.ts';
 export type { ClientIdentity, Role } from '@hypersync/access';
 export { SessionPool } from './rpc-client/session-pool.ts';
-export { decodeWrite, assertValidKey, encodeWrite, type KeyWrite } from './rpc/key-write.ts';
+export { decodeWrite, assertValidKey, encodeWrite, type KeyWrite } from '@hypersync/kv-model';
 export { Deadline, withDeadline, type Waiter } from './primitives/deadline.ts';
 export { PendingCalls } from './primitives/pending-calls.ts';
 export { ConnectionLimiter } from './grpc/connection-limiter.ts';

@@ -1,4 +1,4 @@
-import { endOfTurn } from '../primitives/time.ts';
+import { endOfTurn } from '@hypersync/base/event-loop';
 import type { LogFiles } from '../storage/log-files.ts';
 import { nodeLogFiles } from '../storage/node-log-files.ts';
 import { storageError } from '../storage/storage-error.ts';

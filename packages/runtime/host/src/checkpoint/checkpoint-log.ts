@@ -1,5 +1,5 @@
 import { codes, errorFrom } from '@hypersync/base';
-import type { LogPosition } from '@hypersync/network';
+import type { LogPosition } from '@hypersync/kv-model';
 import { readVerified, refOf, type BlobRef, type BlobStore } from './blob-store.ts';
 import {
   decodeCheckpoint,

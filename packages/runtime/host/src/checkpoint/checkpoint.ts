@@ -3,7 +3,7 @@
  * hash. A node that trusts a descriptor can therefore verify each blob separately, from any source.
  */
 import { AbiReader, AbiWriter } from '@hypersync/interface';
-import type { LogPosition } from '@hypersync/network';
+import type { LogPosition } from '@hypersync/kv-model';
 import type { BlobRef } from './blob-store.ts';
 
 /** The largest blob that a node accepts from a peer. */

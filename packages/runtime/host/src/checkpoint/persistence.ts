@@ -1,4 +1,4 @@
-import { endOfTurn } from '../primitives/time.ts';
+import { endOfTurn } from '@hypersync/base/event-loop';
 import type { StreamingStateMachine } from '../state/state-machine.ts';
 import { readVerified, refOf, type BlobRef, type BlobStore } from './blob-store.ts';
 

@@ -1,5 +1,5 @@
+import { endOfTurn } from '@hypersync/base/event-loop';
 import type { Persist, Send, Token } from '@hypersync/interface';
-import { endOfTurn } from '../primitives/time.ts';
 import type { Disk } from '../storage/disk.ts';
 
 export interface GroupCommitEvents {

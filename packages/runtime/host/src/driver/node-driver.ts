@@ -1,4 +1,6 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { freeBuffer } from '@hypersync/base/buffer-memory';
+import { endOfTurn } from '@hypersync/base/event-loop';
 import {
   AbiWriter,
   decodeStatus,
@@ -23,8 +25,7 @@ import {
   type VersionVector,
 } from '@hypersync/interface';
 import { PendingCalls } from '@hypersync/network';
-import { freeBuffer } from '../primitives/buffer-memory.ts';
-import { Alarm, endOfTurn, type Time } from '../primitives/time.ts';
+import { Alarm, type Time } from '../primitives/time.ts';
 import type { Realm } from '../sandbox/plugin-worker.ts';
 import type { PackedWrite } from '../state/packed-entry.ts';
 import type { Work } from '../state/work.ts';

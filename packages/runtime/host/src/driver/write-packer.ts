@@ -1,5 +1,5 @@
+import { pooledCopy } from '@hypersync/base/buffer-memory';
 import { AbiWriter, type Outcome } from '@hypersync/interface';
-import { pooledCopy } from '../primitives/buffer-memory.ts';
 import { MAX_PACKED_WRITES, PACKED_SESSION, packWrite, type PackedWrite } from '../state/packed-entry.ts';
 import type { OutcomeListener } from './outcome-listener.ts';
 

@@ -3,8 +3,8 @@
  * states.
  */
 import { codes, HyperSyncError } from '@hypersync/base';
+import { endOfTurn } from '@hypersync/base/event-loop';
 import type { Decision, NodeId } from '@hypersync/interface';
-import { endOfTurn } from '../primitives/time.ts';
 import { DEFAULT_KEY, readCoordinates } from '../state/operations.ts';
 import type { Cluster } from './cluster.ts';
 

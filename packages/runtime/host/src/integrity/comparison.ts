@@ -1,6 +1,6 @@
 import { backgroundErrorHandler } from '@hypersync/base/background-errors';
 import type { NodeId } from '@hypersync/interface';
-import type { LogPosition } from '@hypersync/network';
+import type { LogPosition } from '@hypersync/kv-model';
 import type { Checkpoint } from '../checkpoint/checkpoint.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { includesHonestMember, majorityClaim } from '../epoch/fault-model.ts';

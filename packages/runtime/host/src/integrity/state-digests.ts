@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { LogPosition } from '@hypersync/network';
+import type { LogPosition } from '@hypersync/kv-model';
 import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { isStreaming } from '../state/state-machine.ts';

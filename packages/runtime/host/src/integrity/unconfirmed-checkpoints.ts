@@ -1,4 +1,4 @@
-import type { LogPosition } from '@hypersync/network';
+import type { LogPosition } from '@hypersync/kv-model';
 import type { Checkpoint } from '../checkpoint/checkpoint.ts';
 
 /** The mechanism cannot compact its log behind a checkpoint that is held back, so their number is bounded. */

@@ -1,5 +1,5 @@
 import type { Decision, Misbehaviour, NodeId, Sealed, Status } from '@hypersync/interface';
-import type { LogPosition } from '@hypersync/network';
+import type { LogPosition } from '@hypersync/kv-model';
 import type { Genesis } from '../epoch/epoch.ts';
 import { votersOf } from '../epoch/epoch-history.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';

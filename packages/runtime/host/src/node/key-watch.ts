@@ -1,5 +1,5 @@
+import { endOfTurn } from '@hypersync/base/event-loop';
 import type { KeyChange, KeyWatchBatch, KeyWatchRequest } from '@hypersync/kv-model';
-import { endOfTurn } from '../primitives/time.ts';
 import type { StoredEntry } from '../reading/held-log.ts';
 import type { Pacer } from '../reading/pacer.ts';
 import type { StoreReader } from '../reading/store-reader.ts';

@@ -1,4 +1,4 @@
-import { endOfTurn } from '../primitives/time.ts';
+import { endOfTurn } from '@hypersync/base/event-loop';
 import { Slice, type Work } from '../state/work.ts';
 
 /**

@@ -39,11 +39,6 @@ export const systemTime: Time = {
   },
 };
 
-/** Resolves after the I/O callbacks of the current event loop turn have run. */
-export function endOfTurn(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve));
-}
-
 /**
  * A timer that is cheap to postpone, as every heartbeat does with a follower's election timeout. Postponing it creates
  * no new timer.

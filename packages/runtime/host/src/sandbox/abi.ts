@@ -42,12 +42,6 @@ export const REPLY = {
   broke: 2,
 } as const;
 
-/**
- * Limit on the size of a reply; exceeding it violates the interface. At feature version 1, a reply may contain a whole
- * snapshot, for which mechanisms allow up to 1 GiB.
- */
-export const MAX_REPLY_BYTES = 1280 * 1024 * 1024;
-
 /** Bytes that a plugin may allocate in ArrayBuffers during one call. A worker's `resourceLimits` do not cover them. */
 export const MAX_BUFFERS_PER_CALL = 512 * 1024 * 1024;
 /**

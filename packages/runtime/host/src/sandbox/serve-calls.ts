@@ -1,5 +1,5 @@
 import type { MessagePort } from 'node:worker_threads';
-import { freeBuffer } from '../primitives/buffer-memory.ts';
+import { freeBuffer } from '@hypersync/base/buffer-memory';
 import { SharedMemoryChannel, type ChannelCall } from './shared-memory-channel.ts';
 import type { WorkerReply, WorkerRequest } from './worker-protocol.ts';
 

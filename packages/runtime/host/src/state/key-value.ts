@@ -1,5 +1,5 @@
 import { AbiReader, AbiWriter, type KeyedValues } from '@hypersync/interface';
-import { decodeWrite, type KeyWrite } from '@hypersync/network';
+import { decodeWrite, type KeyWrite } from '@hypersync/kv-model';
 import { pack, RECENT_BYTES, RecentValues, unpack, type Packed } from './recent-values.ts';
 import type { StateMachine } from './state-machine.ts';
 

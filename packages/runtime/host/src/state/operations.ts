@@ -8,7 +8,7 @@ import {
   type Position,
   type ReadLevel,
 } from '@hypersync/interface';
-import { assertValidKey, decodeWrite, encodeWrite, type KeyWrite } from '@hypersync/network';
+import { assertValidKey, decodeWrite, encodeWrite, type KeyWrite } from '@hypersync/kv-model';
 
 /**
  * Something to propose: a value, a value under a key, a point, or an operation of the mechanism interface. Strings are

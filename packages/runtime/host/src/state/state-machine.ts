@@ -1,5 +1,5 @@
 import type { KeyedValues, NodeId } from '@hypersync/interface';
-import type { LogPosition } from '@hypersync/network';
+import type { LogPosition } from '@hypersync/kv-model';
 import { complete, type Work } from './work.ts';
 
 /**

@@ -2,6 +2,7 @@
  * @file The encoding of store commands in the log: `MARK`, the index of the type in `TYPES`, the fields, and from
  * feature version 3 on the actor, if there is one.
  */
+import { pooledCopy } from '@hypersync/base/buffer-memory';
 import { AbiReader, AbiWriter } from '@hypersync/interface';
 import {
   checkStoreRequest,
@@ -15,7 +16,6 @@ import {
   type RangeRequest,
   type StoreCommand,
 } from '@hypersync/kv-model';
-import { pooledCopy } from '../primitives/buffer-memory.ts';
 import { MAX_PARTS } from './command-parts.ts';
 import type { Locator } from './record.ts';
 import { readAgeReport, writeAgeReport, type AgeReport } from './lease-ages.ts';

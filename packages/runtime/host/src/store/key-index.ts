@@ -1,9 +1,9 @@
 import { setTimeout } from 'node:timers/promises';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { backgroundErrorHandler } from '@hypersync/base/background-errors';
+import { endOfTurn } from '@hypersync/base/event-loop';
 import type { BlobStore } from '../checkpoint/blob-store.ts';
 import { damagedIndex } from '../checkpoint/damage.ts';
-import { endOfTurn } from '../primitives/time.ts';
 import { restMs, sliceEntries } from './background/pace.ts';
 import { IndexFile } from './index-file.ts';
 import { isInUse, type IndexProgress, type Obsolete } from './index-root.ts';

@@ -1,7 +1,12 @@
 import { LIMITS } from '@hypersync/base';
 import { AbiReader, AbiWriter, type KeyedValues, type NodeId } from '@hypersync/interface';
-import type { KeyWrite } from '@hypersync/network';
-import { rangeContains, type KeyRange, type RestoreBeginRequest, type StoreResult } from '@hypersync/kv-model';
+import {
+  rangeContains,
+  type KeyRange,
+  type KeyWrite,
+  type RestoreBeginRequest,
+  type StoreResult,
+} from '@hypersync/kv-model';
 import type { BlobRef, BlobStore } from '../checkpoint/blob-store.ts';
 import { CHANGED, UNCHANGED } from '../state/key-value.ts';
 import { complete, type Work } from '../state/work.ts';

@@ -1,9 +1,9 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { endOfTurn } from '@hypersync/base/event-loop';
 import type { KeyedValues, NodeId } from '@hypersync/interface';
-import { decodeWrite } from '@hypersync/network';
+import { decodeWrite } from '@hypersync/kv-model';
 import type { BlobRef } from '../checkpoint/blob-store.ts';
 import type { Capture, Persistence } from '../checkpoint/persistence.ts';
-import { endOfTurn } from '../primitives/time.ts';
 import { UNCHANGED } from '../state/key-value.ts';
 import type { RecentValues } from '../state/recent-values.ts';
 import { BuiltInMachine } from '../state/state-machine.ts';

@@ -1,7 +1,8 @@
 import { crc32 } from 'node:zlib';
 import { LIMITS } from '@hypersync/base';
 import { AbiReader, AbiWriter, readDecision, writeDecision, type Decision, type Sealed } from '@hypersync/interface';
-import type { LogPosition, ResumePosition } from '@hypersync/network';
+import type { LogPosition } from '@hypersync/kv-model';
+import type { ResumePosition } from '@hypersync/network';
 import type { NodeEvent } from '../epoch/node-event.ts';
 
 /**

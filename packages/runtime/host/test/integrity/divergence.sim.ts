@@ -1,5 +1,5 @@
-import { encodeWrite } from '@hypersync/network';
 import { describe, expect, it } from 'vitest';
+import { encodeWrite } from '@hypersync/kv-model';
 import { IS_LONG } from '../../../../../test/strict.ts';
 import { decodePeerMessage, encodePeerMessage, type PeerMessage } from '../../src/epoch/peer-messages.ts';
 import { ORDERED } from '../migration/harness/mechanisms.ts';

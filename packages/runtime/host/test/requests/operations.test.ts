@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { toUtf8 } from '@hypersync/base';
 import type { Decision, Descriptor } from '@hypersync/interface';
-import { encodeWrite } from '@hypersync/network';
+import { encodeWrite } from '@hypersync/kv-model';
 import { proposed, toOp } from '../../src/state/operations.ts';
 import { SEQUENCER_DESCRIPTOR } from '../sequencer.ts';
 

@@ -1,8 +1,9 @@
 /** @file A plugin worker without a sandbox, as the baseline for measuring the sandbox's cost. */
 import { parentPort, workerData } from 'node:worker_threads';
 import { SourceTextModule } from 'node:vm';
+import { MAX_REPLY_BYTES } from '@hypersync/base/limits';
 import { AbiWriter, type MechanismPlugin } from '@hypersync/interface';
-import { MAX_REPLY_BYTES, REPLY } from '../../src/sandbox/abi.ts';
+import { REPLY } from '../../src/sandbox/abi.ts';
 import { Dispatcher } from '../../src/sandbox/prelude/dispatcher.ts';
 import { serveCalls } from '../../src/sandbox/serve-calls.ts';
 import type { WorkerSetup } from '../../src/sandbox/worker-protocol.ts';

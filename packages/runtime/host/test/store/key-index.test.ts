@@ -2,9 +2,9 @@ import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { codes } from '@hypersync/base';
+import { endOfTurn } from '@hypersync/base/event-loop';
 import { encodeSavedEntry } from '@hypersync/network';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { endOfTurn } from '../../src/primitives/time.ts';
 import { restMs, sliceEntries } from '../../src/store/background/pace.ts';
 import { Block } from '../../src/store/index-block.ts';
 import { IndexDatabase } from '../../src/store/index-database.ts';

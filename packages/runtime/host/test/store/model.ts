@@ -1,5 +1,6 @@
+import type { KeyWrite } from '@hypersync/kv-model';
 import { decodeSavedEntries } from '@hypersync/network';
-import type { Comparison, KeyChange, KeyEntry, KeyRange, KeyRequest, KeyResult, KeyWrite } from '@hypersync/network';
+import type { Comparison, KeyChange, KeyEntry, KeyRange, KeyRequest, KeyResult } from '@hypersync/network';
 import type { RangeRequest, SavedEntry, StoreResult } from '@hypersync/network';
 import type { Command } from '../../src/store/command.ts';
 import { KEY_OVERHEAD } from '../../src/store/settings.ts';

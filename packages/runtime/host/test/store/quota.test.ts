@@ -1,5 +1,5 @@
-import { encodeWrite } from '@hypersync/network';
 import { expect, it, onTestFinished } from 'vitest';
+import { encodeWrite } from '@hypersync/kv-model';
 import { hostWith } from '../../../api/test/running.ts';
 import { startCluster } from '../../src/embedded/start-cluster.ts';
 import { KeyValue } from '../../src/state/key-value.ts';

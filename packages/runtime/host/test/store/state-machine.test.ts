@@ -1,9 +1,9 @@
 import { HyperSyncError, seededRandom, toUtf8 } from '@hypersync/base';
 import { describe, expect, it } from 'vitest';
+import { encodeWrite } from '@hypersync/kv-model';
 import { EventStream } from '../../src/primitives/event-stream.ts';
 import { SessionPool } from '@hypersync/network';
 import { startCluster } from '../../src/embedded/start-cluster.ts';
-import { encodeWrite } from '@hypersync/network';
 import { DedupTable, UNTRACKED } from '../../src/state/dedup-table.ts';
 import { CHANGED, KeyValue, UNCHANGED } from '../../src/state/key-value.ts';
 import { ReplicatedState } from '../../src/state/replicated-state.ts';

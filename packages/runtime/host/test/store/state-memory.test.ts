@@ -1,4 +1,4 @@
-import { encodeWrite } from '@hypersync/network';
+import { encodeWrite } from '@hypersync/kv-model';
 import { collectGarbage } from '@hypersync/testkit';
 import { expect, it } from 'vitest';
 import { KeyValue } from '../../src/state/key-value.ts';

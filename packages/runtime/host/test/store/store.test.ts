@@ -3,7 +3,8 @@ import { closeSync, existsSync, mkdtempSync, openSync, rmSync, statSync, writeSy
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { codes, LIMITS } from '@hypersync/base';
-import { encodeSavedEntry, encodeWrite } from '@hypersync/network';
+import { encodeWrite } from '@hypersync/kv-model';
+import { encodeSavedEntry } from '@hypersync/network';
 import type { KeyChange, RangeResult, StoreCommand, TxnResult } from '@hypersync/network';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { memoryBlobs } from '../../src/checkpoint/blob-store.ts';

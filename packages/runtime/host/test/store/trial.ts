@@ -2,13 +2,8 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { isHyperSyncError } from '@hypersync/base';
 import { Prng } from '@hypersync/consensus-kit';
-import {
-  encodeWrite,
-  type KeyChange,
-  type KeyWatchBatch,
-  type KeyWatchRequest,
-  type RangeResult,
-} from '@hypersync/network';
+import { encodeWrite } from '@hypersync/kv-model';
+import type { KeyChange, KeyWatchBatch, KeyWatchRequest, RangeResult } from '@hypersync/network';
 import { memoryBlobs } from '../../src/checkpoint/blob-store.ts';
 import { readRange } from '../../src/reading/read-range.ts';
 import { complete } from '../../src/state/work.ts';

@@ -1,7 +1,7 @@
 import { LIMITS } from '@hypersync/base';
 import type { Sealed } from '@hypersync/interface';
-import type { LogPosition } from '@hypersync/network';
 import { describe, expect, it } from 'vitest';
+import type { LogPosition } from '@hypersync/kv-model';
 import type { NodeEvent } from '../../src/epoch/node-event.ts';
 import { WatchBuffer, type WatchReader } from '../../src/telemetry/watch-buffer.ts';
 

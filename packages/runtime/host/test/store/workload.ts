@@ -1,6 +1,7 @@
 import type { Prng } from '@hypersync/consensus-kit';
+import type { KeyWrite } from '@hypersync/kv-model';
 import { checkStoreRequest, COMPARISON_OPERATORS, COMPARISON_TARGETS, encodeSavedEntry } from '@hypersync/network';
-import type { Comparison, KeyRange, KeyRequest, KeyWrite, RangeRequest, StoreCommand } from '@hypersync/network';
+import type { Comparison, KeyRange, KeyRequest, RangeRequest, StoreCommand } from '@hypersync/network';
 import { NOTHING, type Model } from './model.ts';
 
 const TEXT_KEYS = ['', 'a', 'a\0', 'a/1', 'a/2', 'ab', 'b', 'é', '\u{10000}', ...'0123456789'.split('')];

@@ -17,11 +17,10 @@ import {
   rejectedOutcome,
   watchedFrom,
 } from '../rpc/codec.ts';
-import { decodeWrite } from '../rpc/key-write.ts';
 import { MAX_REPLY_BYTES, type ProposeRequest } from '../rpc/messages.ts';
 import { decodeExecuteOptions, decodeKeyWatch, decodeStoreRequest } from '../rpc/store-requests.ts';
 import { executedOutcome } from '../rpc/store-responses.ts';
-import { isStoreQuery, type StoreRequest, type StoreResponse } from '@hypersync/kv-model';
+import { decodeWrite, isStoreQuery, type StoreRequest, type StoreResponse } from '@hypersync/kv-model';
 import type { ClientHandler } from './handler.ts';
 import { paced } from './paced-watch.ts';
 import { servePersonalData } from './personal-data.ts';

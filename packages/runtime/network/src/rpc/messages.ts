@@ -1,5 +1,6 @@
 import { LIMITS, type JsonValue } from '@hypersync/base';
 import type { NodeId, Position, SessionToken } from '@hypersync/interface';
+import type { LogPosition } from '@hypersync/kv-model';
 import { FRAME_PAYLOAD } from '../grpc/frame-writer.ts';
 
 /** gRPC method path of the client stream. */
@@ -70,13 +71,6 @@ export interface ValuesAnswer {
   /** Empty if the key has no value. There are several if the mechanism keeps siblings. */
   readonly values: readonly Uint8Array[];
   readonly node: NodeId;
-}
-
-/** Position of a decision in a cluster's log. */
-export interface LogPosition {
-  readonly epoch: number;
-  /** Index within the epoch, starting at 1. */
-  readonly index: number;
 }
 
 /** Position of the first decision that a resumed watch delivers. */

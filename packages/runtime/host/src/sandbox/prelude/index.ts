@@ -4,8 +4,9 @@
  * into `outbox`. The host exchanges only numbers and bytes with it, and never inspects an object that the plugin
  * created.
  */
+import { MAX_REPLY_BYTES } from '@hypersync/base/limits';
 import { AbiWriter, type MechanismPlugin } from '@hypersync/interface';
-import { BUFFERS_PER_BYTE, limitFor, MAX_BUFFERS_PER_CALL, MAX_REPLY_BYTES, MAX_SAVED_BUFFERS, REPLY } from '../abi.ts';
+import { BUFFERS_PER_BYTE, limitFor, MAX_BUFFERS_PER_CALL, MAX_SAVED_BUFFERS, REPLY } from '../abi.ts';
 import { Dispatcher } from './dispatcher.ts';
 import { harden } from './harden.ts';
 import { refill, unused } from './metered-memory.ts';

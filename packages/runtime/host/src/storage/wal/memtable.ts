@@ -1,5 +1,5 @@
+import { freeBuffer } from '@hypersync/base/buffer-memory';
 import type { DurableImage } from '@hypersync/interface';
-import { freeBuffer } from '../../primitives/buffer-memory.ts';
 import { readGroup, type WriteGroup } from './write-group.ts';
 
 /** A value's range within a shared buffer. One buffer per value would cost more than the rest of a write. */

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
+import { nodeLockFiles, type LockFiles } from '@hypersync/base/lock-files';
 import type { DurableImage, Persist, Token } from '@hypersync/interface';
-import { nodeLockFiles, type LockFiles } from '@hypersync/store';
 import type { Disk } from '../disk.ts';
 import { repaired, type OnFinding } from '../finding.ts';
 import type { LogFiles } from '../log-files.ts';

@@ -1,5 +1,5 @@
+import { MAX_REPLY_BYTES } from '@hypersync/base/limits';
 import { AbiReader, AbiWriter, type StoreOp } from '@hypersync/interface';
-import { MAX_REPLY_BYTES } from '../../sandbox/abi.ts';
 
 /** Limit on buffered writes. It equals the most that one step can produce; more means that the disk is far too slow. */
 const MAX_CONTENT = MAX_REPLY_BYTES;

@@ -1,5 +1,5 @@
 import type { KeyedValues } from '@hypersync/interface';
-import { decodeWrite } from '@hypersync/network';
+import { decodeWrite } from '@hypersync/kv-model';
 import type { StateMachine } from '../../../src/state/state-machine.ts';
 
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);

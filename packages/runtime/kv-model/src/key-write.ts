@@ -1,6 +1,5 @@
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { AbiReader, AbiWriter } from '@hypersync/interface';
-import { plainView } from '../grpc/frame-writer.ts';
 
 /**
  * A write starts with a byte that cannot start UTF-8 text. Any other value is ordered but changes no key. 0xfc is
@@ -37,7 +36,8 @@ export function encodeWrite({ key, value, expected }: KeyWrite): Uint8Array {
   writer.text(key);
   if (expected !== undefined) writer.flag(expected !== null);
   if (expected != null) writer.bytes(expected);
-  const bytes = plainView(Buffer.allocUnsafe(writer.length + (value?.length ?? 0)));
+  const { buffer, byteOffset, length } = Buffer.allocUnsafe(writer.length + (value?.length ?? 0));
+  const bytes = new Uint8Array(buffer, byteOffset, length);
   bytes.set(writer.written());
   if (value !== null) bytes.set(value, writer.length);
   return bytes;

@@ -1,5 +1,5 @@
 import { DatabaseSync } from 'node:sqlite';
-import { nodeFileSystem } from './node-file-system.ts';
+import { createOwnedFile } from './owned-file.ts';
 
 /**
  * File locks that the kernel releases when their owner exits. Unlike PID files, they never go stale and they work
@@ -51,7 +51,7 @@ export const nodeLockFiles: LockFiles = {
  */
 function makeFile(path: string): void {
   try {
-    nodeFileSystem.writeFile(path, new Uint8Array(), 0o644);
+    createOwnedFile(path, [], 0o644);
   } catch {
     // The file usually exists already. It was not opened, which matters because closing it would release this process's
     // POSIX locks on it. SQLite reports any other error.

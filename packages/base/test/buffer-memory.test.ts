@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { freeBuffer } from '../../src/primitives/buffer-memory.ts';
+import { freeBuffer } from '../src/buffer-memory.ts';
 
 it('frees a buffer only if the view covers all of it', () => {
   const [own, shared] = [new Uint8Array(8), new Uint8Array(8)];
