@@ -64,7 +64,7 @@ export default defineConfig({
       exclude: [
         '**/main.ts',
         '**/worker.ts',
-        'packages/runtime/host/src/sandbox/prelude/**',
+        'packages/runtime/sandbox/src/prelude/**',
         '**/*-validators.mjs',
         '**/compile-validators.ts',
         // Benchmarks and examples run as separate programs, and the dashboard runs in a browser.

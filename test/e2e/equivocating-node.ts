@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createNode } from '../../packages/runtime/host/src/index.ts';
-import { bundle } from '../../packages/runtime/host/test/bundle.ts';
+import { bundle } from '../../packages/runtime/sandbox/test/bundle.ts';
 import { fixtureHost } from '../../packages/runtime/host/test/fixture-host.ts';
 import type { NodeConfigurationFile } from '../../packages/runtime/settings/src/node-configuration-file.ts';
 import { parseYaml } from '../../packages/delivery/document-parser/src/parse-yaml.ts';

@@ -48,6 +48,7 @@ export const PACKAGES: readonly PackageRules[] = [
   rules(1, 'packages/delivery/document-parser', 'base', 'ajv yaml'),
   rules(2, 'packages/runtime/settings', 'base document-parser', 'ajv'),
   rules(2, 'packages/runtime/kv-model', 'base interface'),
+  rules(2, 'packages/runtime/sandbox', 'base interface'),
   rules(3, 'packages/runtime/access', 'base kv-model'),
   // The manifest package imports the settings because it released them.
   rules(3, 'packages/delivery/manifest', 'base schemas manifests document-parser settings', 'ajv semver'),
@@ -85,7 +86,7 @@ export const PACKAGES: readonly PackageRules[] = [
   rules(
     6,
     'packages/runtime/host',
-    'base interface consensus-kit governance manifest trust entitlement store network kv-model settings',
+    'base interface consensus-kit governance manifest trust entitlement store network kv-model settings sandbox',
     'pino @prometheus-io/client',
   ),
   rules(5, 'packages/runtime/client', 'base interface network kv-model'),
@@ -133,8 +134,6 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     'primitives',
     'state/dedup',
     'state',
-    'sandbox',
-    'sandbox/prelude',
     'storage',
     'storage/wal',
     'checkpoint',

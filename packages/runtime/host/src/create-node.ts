@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { systemRandom, type HyperSyncError, type Random } from '@hypersync/base';
+import { DEFAULT_LIMITS, type PluginLimits } from '@hypersync/sandbox';
 import { canonicalSettings } from '@hypersync/settings';
 import { openTransport, type Credentials, type DiscoverySource, type GrpcTransport } from '@hypersync/network';
 import { auditScrub } from './audit/scrub-audit.ts';
@@ -24,7 +25,6 @@ import { systemTime, type Time } from './primitives/time.ts';
 import { recoverNode } from './recovery/recover-node.ts';
 import { recorderIn } from './replay/replay-node.ts';
 import type { RetryPolicy } from './requests/retry.ts';
-import { DEFAULT_LIMITS, type PluginLimits } from './sandbox/plugin-worker.ts';
 import { KeyValue } from './state/key-value.ts';
 import type { StateMachine } from './state/state-machine.ts';
 import type { Traces } from './telemetry/traces.ts';

@@ -1,10 +1,10 @@
 /** @file The former names of renamed exports. */
 import type { LogPosition } from '@hypersync/kv-model';
+import type { SandboxCode } from '@hypersync/sandbox';
 import { requirePublicKeys } from './driver/key-ring.ts';
 import { assessMigration, type MigrationAssessment } from './migration/compatibility.ts';
 import type { BootstrapOptions } from './node/bootstrap.ts';
 import { validateMechanismConfig } from './plugins/config.ts';
-import type { SandboxCode } from './sandbox/plugin-worker.ts';
 import type { ActivitySample } from './telemetry/activity.ts';
 import { describeEvent, type EventDescription } from './telemetry/event-texts.ts';
 import type { NodeStats, NumberedEvent } from './telemetry/node-stats.ts';

@@ -66,7 +66,7 @@ export type { Lagged } from './primitives/event-stream.ts';
 export { DEFAULT_KEY, proposed, type KeyedValue, type Proposal } from './state/operations.ts';
 export { multiSignatureDriver, type MultiSignatureDriver } from './driver/multi-signatures.ts';
 export { selfTest, type MechanismResult, type SelfTestOptions, type SelfTestResult } from './embedded/self-test.ts';
-export { DEFAULT_LIMITS, type PluginLimits, type SandboxCode } from './sandbox/plugin-worker.ts';
+export { DEFAULT_LIMITS, type PluginLimits, type SandboxCode } from '@hypersync/sandbox';
 export { replayRecord, type ReplayedCall, type ReplayOptions } from './replay/replay.ts';
 export { recordInFolder, replayNode, summarizeRecord } from './replay/replay-node.ts';
 export { packRecord, unpackRecord } from './replay/saved-record.ts';

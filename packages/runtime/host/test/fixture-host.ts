@@ -2,7 +2,7 @@ import { sha512Hex, toUtf8, type JsonValue } from '@hypersync/base';
 import type { MechanismFacts, PluginEntry, TierManifest } from '@hypersync/manifest';
 import type { VerifiedPlugin } from '@hypersync/store';
 import { admitGeneration, type Host } from '../src/plugins/host.ts';
-import { runtimePartsWithoutWarmUp } from './bundle.ts';
+import { runtimePartsWithoutWarmUp } from '../../sandbox/test/bundle.ts';
 import { SEQUENCER_DESCRIPTOR, sequencerSource } from './sequencer.ts';
 
 /** A plugin fixture that takes the place of what `loadGeneration` would verify. */

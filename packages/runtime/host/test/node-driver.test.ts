@@ -10,11 +10,11 @@ import {
 } from '@hypersync/interface';
 import { HyperSyncError } from '@hypersync/base';
 import { describe, expect, it } from 'vitest';
+import type { Realm } from '@hypersync/sandbox';
 import type { KeyRing } from '../src/driver/key-ring.ts';
 import { MemoryDisk } from '../src/storage/memory-disk.ts';
 import { NodeDriver } from '../src/driver/node-driver.ts';
 import { outcomeOf } from '../src/driver/outcome-listener.ts';
-import type { Realm } from '../src/sandbox/plugin-worker.ts';
 import type { Time } from '../src/primitives/time.ts';
 
 type Answer = Partial<Effects> & { deadline?: number | null };

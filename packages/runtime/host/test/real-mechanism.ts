@@ -1,4 +1,4 @@
-import { bundle } from './bundle.ts';
+import { bundle } from '../../sandbox/test/bundle.ts';
 import type { PluginFixture } from './fixture-host.ts';
 
 const fixtures = new Map<string, Promise<PluginFixture>>();

@@ -1,10 +1,10 @@
 import { setImmediate } from 'node:timers/promises';
 import type { HyperSyncError } from '@hypersync/base';
 import { AbiWriter, type MechanismPlugin } from '@hypersync/interface';
+import type { Realm } from '@hypersync/sandbox';
 import type { AdmittedPlugin } from '../src/plugins/admission.ts';
-import { OPERATIONS } from '../src/sandbox/abi.ts';
-import type { Realm } from '../src/sandbox/plugin-worker.ts';
-import { Dispatcher } from '../src/sandbox/prelude/dispatcher.ts';
+import { OPERATIONS } from '../../sandbox/src/abi.ts';
+import { Dispatcher } from '../../sandbox/src/prelude/dispatcher.ts';
 
 /**
  * Runs a plugin on this thread, without a warm-up. A worker would take longer to start than the rest of the node, and

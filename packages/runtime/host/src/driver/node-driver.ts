@@ -25,8 +25,8 @@ import {
   type VersionVector,
 } from '@hypersync/interface';
 import { PendingCalls } from '@hypersync/network';
+import type { Realm } from '@hypersync/sandbox';
 import { Alarm, type Time } from '../primitives/time.ts';
-import type { Realm } from '../sandbox/plugin-worker.ts';
 import type { PackedWrite } from '../state/packed-entry.ts';
 import type { Work } from '../state/work.ts';
 import type { Disk } from '../storage/disk.ts';

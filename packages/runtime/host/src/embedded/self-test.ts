@@ -1,9 +1,9 @@
 import { availableParallelism } from 'node:os';
 import { codes, errorFrom, HyperSyncError, type ErrorCode } from '@hypersync/base';
 import type { Guarantee } from '@hypersync/interface';
+import { DEFAULT_LIMITS } from '@hypersync/sandbox';
 import type { Host } from '../plugins/host.ts';
 import { reusableRealmSource, type RealmSource } from '../plugins/realms.ts';
-import { DEFAULT_LIMITS } from '../sandbox/plugin-worker.ts';
 import type { Cluster } from './cluster.ts';
 import { FastForwardTime } from './fast-forward-time.ts';
 import { agree } from './self-test-checks.ts';

@@ -1,5 +1,6 @@
 import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
+import { DEFAULT_LIMITS, type PluginLimits } from '@hypersync/sandbox';
 import { canonicalSettings } from '@hypersync/settings';
 import { MemoryNetwork } from '@hypersync/network';
 import { memoryStorage } from '../datadir/node-storage.ts';
@@ -16,7 +17,6 @@ import { realmSource, type RealmSource } from '../plugins/realms.ts';
 import { EventStream } from '../primitives/event-stream.ts';
 import { ChangeNotifier } from '../primitives/notifier.ts';
 import { systemTime, type Time } from '../primitives/time.ts';
-import { DEFAULT_LIMITS, type PluginLimits } from '../sandbox/plugin-worker.ts';
 import { KeyValue } from '../state/key-value.ts';
 import { Cluster } from './cluster.ts';
 

@@ -13,12 +13,12 @@ import {
   type Sealed,
   type Status,
 } from '@hypersync/interface';
+import type { Realm } from '@hypersync/sandbox';
 import type { KeyRing } from '../driver/key-ring.ts';
 import { NodeDriver } from '../driver/node-driver.ts';
 import type { NodePort } from '../driver/node-port.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
 import type { Time } from '../primitives/time.ts';
-import type { Realm } from '../sandbox/plugin-worker.ts';
 import { DEFAULT_KEY, readCoordinates } from '../state/operations.ts';
 import { unpackWrites } from '../state/packed-entry.ts';
 import type { LogEntry, ReplicatedState } from '../state/replicated-state.ts';

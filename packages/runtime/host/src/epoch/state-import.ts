@@ -8,7 +8,7 @@ import {
   type Inheritance,
   type MechanismInit,
 } from '@hypersync/interface';
-import type { Realm } from '../sandbox/plugin-worker.ts';
+import type { Realm } from '@hypersync/sandbox';
 
 /**
  * Whether the mechanism stores the data itself. Under total order the application does, and approximate agreement has

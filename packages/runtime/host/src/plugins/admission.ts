@@ -10,8 +10,8 @@ import {
 } from '@hypersync/base';
 import { decodeValue, INTERFACE_VERSION, OP_KINDS, type Descriptor, type Guarantee } from '@hypersync/interface';
 import { interfaceAccepts, type PluginEntry } from '@hypersync/manifest';
+import type { Realm } from '@hypersync/sandbox';
 import type { VerifiedPlugin } from '@hypersync/store';
-import type { Realm } from '../sandbox/plugin-worker.ts';
 
 /**
  * A verified plugin whose manifest entry, descriptor and files are consistent. Its module has not been evaluated yet.

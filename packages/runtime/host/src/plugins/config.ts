@@ -1,7 +1,7 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { AbiWriter, decodeProblems, encodeConfig, type ConfigProblem } from '@hypersync/interface';
+import { DEFAULT_LIMITS, type Realm } from '@hypersync/sandbox';
 import { canonicalSettings } from '@hypersync/settings';
-import { DEFAULT_LIMITS, type Realm } from '../sandbox/plugin-worker.ts';
 import type { AdmittedPlugin } from './admission.ts';
 import type { Host } from './host.ts';
 import { realmSource } from './realms.ts';

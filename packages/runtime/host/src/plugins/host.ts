@@ -1,5 +1,6 @@
 import { codes, fromUtf8, HyperSyncError, isHyperSyncError, systemClock } from '@hypersync/base';
 import type { MechanismFacts, RevocationList, TierManifest } from '@hypersync/manifest';
+import type { SandboxCode } from '@hypersync/sandbox';
 import {
   followNewestCatalog,
   loadGeneration,
@@ -9,7 +10,6 @@ import {
   type VerifiedGeneration,
 } from '@hypersync/store';
 import type { TrustAnchor } from '@hypersync/trust';
-import type { SandboxCode } from '../sandbox/plugin-worker.ts';
 import { admitPlugin, type AdmittedPlugin } from './admission.ts';
 import { followLicense } from './follow-license.ts';
 import { readNodeLimits, type NodeLimits } from './node-limits.ts';

@@ -1,6 +1,6 @@
 import { availableParallelism } from 'node:os';
 import type { HyperSyncError } from '@hypersync/base';
-import { PluginWorker, type PluginLimits, type Realm, type SandboxCode } from '../sandbox/plugin-worker.ts';
+import { PluginWorker, type PluginLimits, type Realm, type SandboxCode } from '@hypersync/sandbox';
 import { checkModule, type AdmittedPlugin } from './admission.ts';
 
 /** Creates sandbox realms and owns the worker threads that they run in. */

@@ -1,6 +1,7 @@
 import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
 import type { Descriptor, DurableImage, NodeId } from '@hypersync/interface';
 import { MemoryNetwork } from '@hypersync/network';
+import { DEFAULT_LIMITS } from '@hypersync/sandbox';
 import type { BlobStore } from '../checkpoint/blob-store.ts';
 import { claimForMachine, durableStorage } from '../datadir/durable-storage.ts';
 import { memoryStorage } from '../datadir/node-storage.ts';
@@ -15,7 +16,6 @@ import { realmSource, type RealmSource } from '../plugins/realms.ts';
 import { EventStream } from '../primitives/event-stream.ts';
 import { ChangeNotifier } from '../primitives/notifier.ts';
 import { systemTime } from '../primitives/time.ts';
-import { DEFAULT_LIMITS } from '../sandbox/plugin-worker.ts';
 import { KeyValue } from '../state/key-value.ts';
 import type { StateMachine } from '../state/state-machine.ts';
 import { MemoryDisk } from '../storage/memory-disk.ts';

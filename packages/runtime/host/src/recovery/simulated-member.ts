@@ -1,12 +1,12 @@
 import { wantsClock, type DurableImage, type NodeId } from '@hypersync/interface';
 import type { MemoryNetwork } from '@hypersync/network';
+import type { Realm } from '@hypersync/sandbox';
 import { createKeyRing } from '../driver/key-ring.ts';
 import { NodeDriver } from '../driver/node-driver.ts';
 import type { Epoch } from '../epoch/epoch.ts';
 import { sendToMembers } from '../lifecycle/peers.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
 import { systemTime } from '../primitives/time.ts';
-import type { Realm } from '../sandbox/plugin-worker.ts';
 import { MemoryDisk } from '../storage/memory-disk.ts';
 
 export interface SimulatedMemberOptions {

@@ -1,8 +1,8 @@
 import { crc32 } from 'node:zlib';
 import { errorFrom, sha512Hex, type HyperSyncError } from '@hypersync/base';
 import { AbiWriter } from '@hypersync/interface';
+import type { Realm } from '@hypersync/sandbox';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
-import type { Realm } from '../sandbox/plugin-worker.ts';
 import { nodeRecordFiles, type RecordFiles } from './record-files.ts';
 import { encodeChunk, encodeRecordHead, writeEntry, type RecordEntry } from './record-format.ts';
 import { RecordRing } from './record-ring.ts';

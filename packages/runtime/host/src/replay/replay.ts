@@ -10,13 +10,7 @@ import {
   type Micros,
   type StepReply,
 } from '@hypersync/interface';
-import {
-  DEFAULT_LIMITS,
-  PluginWorker,
-  type PluginLimits,
-  type Realm,
-  type SandboxCode,
-} from '../sandbox/plugin-worker.ts';
+import { DEFAULT_LIMITS, PluginWorker, type PluginLimits, type Realm, type SandboxCode } from '@hypersync/sandbox';
 import { describeInput, describeReply, type DescribeMessage } from './execution-trace.ts';
 import { InvariantChecker, type Decided } from './invariants.ts';
 import { readRecord, type RecordedCall } from './read-record.ts';

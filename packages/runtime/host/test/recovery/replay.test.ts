@@ -4,14 +4,14 @@ import { join } from 'node:path';
 import { HyperSyncError, toUtf8 } from '@hypersync/base';
 import { AbiWriter, encodeInit, encodeInputs, type Input, type MechanismInit } from '@hypersync/interface';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { DEFAULT_LIMITS, type Realm, type SandboxCode } from '@hypersync/sandbox';
 import type { AdmittedPlugin } from '../../src/plugins/admission.ts';
-import { DEFAULT_LIMITS, type Realm, type SandboxCode } from '../../src/sandbox/plugin-worker.ts';
 import { realmSource } from '../../src/plugins/realms.ts';
 import { nodeRecordFiles, type RecordFiles } from '../../src/replay/record-files.ts';
 import { recordRealm } from '../../src/replay/recorder.ts';
 import { replayRecord, type ReplayedCall, type ReplayOptions } from '../../src/replay/replay.ts';
 import { packRecord, unpackRecord } from '../../src/replay/saved-record.ts';
-import { runtimeParts } from '../bundle.ts';
+import { runtimeParts } from '../../../sandbox/test/bundle.ts';
 import { fixtureHost } from '../fixture-host.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hypersync-replay-'));

@@ -1,7 +1,7 @@
 import { codes, HyperSyncError, toUtf8 } from '@hypersync/base';
 import { expect, it, onTestFinished } from 'vitest';
-import { DEFAULT_LIMITS, PluginWorker } from '../../src/sandbox/plugin-worker.ts';
-import { runtimeParts } from '../bundle.ts';
+import { DEFAULT_LIMITS, PluginWorker } from '@hypersync/sandbox';
+import { runtimeParts } from '../../../sandbox/test/bundle.ts';
 
 const MIB = 1024 * 1024;
 

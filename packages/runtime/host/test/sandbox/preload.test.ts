@@ -1,11 +1,11 @@
 import { beforeEach, expect, it } from 'vitest';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { AbiWriter, encodeProblems } from '@hypersync/interface';
+import type { Realm } from '@hypersync/sandbox';
 import type { AdmittedPlugin } from '../../src/plugins/admission.ts';
 import { MemoryDisk } from '../../src/storage/memory-disk.ts';
 import type { Epoch } from '../../src/epoch/epoch.ts';
 import { Preloader } from '../../src/lifecycle/preload.ts';
-import type { Realm } from '../../src/sandbox/plugin-worker.ts';
 
 const [raft, paxos] = [{ id: 'raft' }, { id: 'paxos' }] as unknown as [AdmittedPlugin, AdmittedPlugin];
 const epoch = (number: number): Epoch => ({ number, mechanism: 'raft', config: {}, members: [] });

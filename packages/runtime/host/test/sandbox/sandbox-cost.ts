@@ -29,7 +29,7 @@ const ROUND_MS = 2500;
 /** Measures the cost of the sandbox with two clusters in this process, both with mutual TLS and real disks. */
 export async function sandboxCost(mechanism: string, load: Load): Promise<SandboxCost> {
   const host = await fixtureHost([await realMechanism(mechanism)]);
-  const worker = new URL('free-worker.ts', import.meta.url);
+  const worker = new URL('../../../sandbox/test/free-worker.ts', import.meta.url);
   const free = { ...host, plugin: (id: string) => host.plugin(id), parts: { ...host.parts, worker } };
   const [sandboxed, unsandboxed] = await costsInTurn({ host }, { host: free }, mechanism, load);
   return { sandboxed, free: unsandboxed };

@@ -2,10 +2,10 @@ import { expect, it, onTestFinished } from 'vitest';
 import { codes, HyperSyncError, toUtf8 } from '@hypersync/base';
 import { AbiWriter, encodeInit, type MechanismInit, type MechanismPlugin } from '@hypersync/interface';
 import { effectiveConfig, loadCatalog } from '@hypersync/manifest';
-import { DEFAULT_LIMITS, PluginWorker } from '../../src/sandbox/plugin-worker.ts';
-import { Dispatcher } from '../../src/sandbox/prelude/dispatcher.ts';
-import { warmUp } from '../../src/sandbox/prelude/warm-up.ts';
-import { runtimeParts } from '../bundle.ts';
+import { DEFAULT_LIMITS, PluginWorker } from '@hypersync/sandbox';
+import { Dispatcher } from '../../../sandbox/src/prelude/dispatcher.ts';
+import { warmUp } from '../../../sandbox/src/prelude/warm-up.ts';
+import { runtimeParts } from '../../../sandbox/test/bundle.ts';
 import { realMechanism } from '../real-mechanism.ts';
 
 const catalog = loadCatalog();

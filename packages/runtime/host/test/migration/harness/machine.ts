@@ -1,12 +1,12 @@
 import { hash } from 'node:crypto';
 import { concatBytes, HyperSyncError, toUtf8 } from '@hypersync/base';
 import { AbiWriter, type MechanismPlugin, type NodeId } from '@hypersync/interface';
-import { OPERATIONS } from '../../../src/sandbox/abi.ts';
+import type { Realm } from '@hypersync/sandbox';
+import { OPERATIONS } from '../../../../sandbox/src/abi.ts';
 import type { BlobStore } from '../../../src/checkpoint/blob-store.ts';
 import type { KeyRing } from '../../../src/driver/key-ring.ts';
 import { memoryStorage, type NodeStorage } from '../../../src/datadir/node-storage.ts';
-import type { Realm } from '../../../src/sandbox/plugin-worker.ts';
-import { Dispatcher } from '../../../src/sandbox/prelude/dispatcher.ts';
+import { Dispatcher } from '../../../../sandbox/src/prelude/dispatcher.ts';
 import type { Disk } from '../../../src/storage/disk.ts';
 import { MemoryDisk } from '../../../src/storage/memory-disk.ts';
 import type { Simulation } from '../simulation.ts';

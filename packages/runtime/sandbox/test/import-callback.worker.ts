@@ -1,7 +1,7 @@
 /** @file Evaluates a module that uses `import()`, bypassing the text check, and reports what the module observed. */
 import vm from 'node:vm';
 import { parentPort } from 'node:worker_threads';
-import { evaluate } from '../../src/sandbox/vm-context.ts';
+import { evaluate } from '../src/vm-context.ts';
 
 const context = vm.createContext(vm.constants.DONT_CONTEXTIFY, { codeGeneration: { strings: false, wasm: false } });
 const evaluated = evaluate(

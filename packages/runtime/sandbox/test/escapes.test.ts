@@ -3,14 +3,8 @@ import { setImmediate } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import { AbiReader, AbiWriter, decodeValue, encodeConfig, encodeInit, encodeInputs } from '@hypersync/interface';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import {
-  DEFAULT_LIMITS,
-  PluginWorker,
-  type PluginLimits,
-  type Realm,
-  type SandboxCode,
-} from '../../src/sandbox/plugin-worker.ts';
-import { runtimeParts } from '../bundle.ts';
+import { DEFAULT_LIMITS, PluginWorker, type PluginLimits, type Realm, type SandboxCode } from '../src/plugin-worker.ts';
+import { runtimeParts } from './bundle.ts';
 import { ESCAPES } from './escape-corpus.ts';
 
 const text = (source: string): Uint8Array => new TextEncoder().encode(source);

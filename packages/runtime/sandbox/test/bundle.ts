@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { rolldown } from 'rolldown';
-import type { SandboxCode } from '../src/sandbox/plugin-worker.ts';
+import type { SandboxCode } from '../src/plugin-worker.ts';
 
 const root = fileURLToPath(new URL('../../../..', import.meta.url));
-const WORKER = 'packages/runtime/host/src/sandbox/worker.ts';
-const PRELUDE = 'packages/runtime/host/src/sandbox/prelude';
+const WORKER = 'packages/runtime/sandbox/src/worker.ts';
+const PRELUDE = 'packages/runtime/sandbox/src/prelude';
 
 /**
  * Bundles a self-contained module, as the publisher does. `replace` gives an absolute path and the text to use for that

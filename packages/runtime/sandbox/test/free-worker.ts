@@ -3,10 +3,10 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { SourceTextModule } from 'node:vm';
 import { MAX_REPLY_BYTES } from '@hypersync/base/limits';
 import { AbiWriter, type MechanismPlugin } from '@hypersync/interface';
-import { REPLY } from '../../src/sandbox/abi.ts';
-import { Dispatcher } from '../../src/sandbox/prelude/dispatcher.ts';
-import { serveCalls } from '../../src/sandbox/serve-calls.ts';
-import type { WorkerSetup } from '../../src/sandbox/worker-protocol.ts';
+import { REPLY } from '../src/abi.ts';
+import { Dispatcher } from '../src/prelude/dispatcher.ts';
+import { serveCalls } from '../src/serve-calls.ts';
+import type { WorkerSetup } from '../src/worker-protocol.ts';
 
 const dispatchers = new Map<number, Dispatcher>();
 const writer = new AbiWriter(MAX_REPLY_BYTES, 64 * 1024);

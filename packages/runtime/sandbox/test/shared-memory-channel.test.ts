@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { AbiWriter, decodeEffects, encodeInit, encodeInputs, noEffects, type Input } from '@hypersync/interface';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { SharedMemoryChannel } from '../../src/sandbox/shared-memory-channel.ts';
-import { DEFAULT_LIMITS, PluginWorker, type PluginLimits } from '../../src/sandbox/plugin-worker.ts';
-import { runtimeParts } from '../bundle.ts';
+import { SharedMemoryChannel } from '../src/shared-memory-channel.ts';
+import { DEFAULT_LIMITS, PluginWorker, type PluginLimits } from '../src/plugin-worker.ts';
+import { runtimeParts } from './bundle.ts';
 
 describe('the shared-memory channel', () => {
   /** Replies with the request's first byte repeated `slot` times. Operation 1 waits for the gate first. */
