@@ -1,6 +1,6 @@
+import { frame } from '@hypersync/storage';
 import { createFakeVendor } from '@hypersync/testkit';
 import { expect, it } from 'vitest';
-import { frame } from '../../packages/runtime/host/src/storage/record.ts';
 import { AbiWriter } from '../../packages/sdk/interface/src/index.ts';
 import { encodeGenesis, type Epoch } from '../../packages/runtime/host/src/epoch/epoch.ts';
 import { Host, ROOT, writeSecret } from './fixture.ts';

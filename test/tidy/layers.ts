@@ -49,6 +49,7 @@ export const PACKAGES: readonly PackageRules[] = [
   rules(2, 'packages/runtime/settings', 'base document-parser', 'ajv'),
   rules(2, 'packages/runtime/kv-model', 'base interface'),
   rules(2, 'packages/runtime/sandbox', 'base interface'),
+  rules(2, 'packages/runtime/storage', 'base interface'),
   rules(3, 'packages/runtime/access', 'base kv-model'),
   // The manifest package imports the settings because it released them.
   rules(3, 'packages/delivery/manifest', 'base schemas manifests document-parser settings', 'ajv semver'),
@@ -86,7 +87,7 @@ export const PACKAGES: readonly PackageRules[] = [
   rules(
     6,
     'packages/runtime/host',
-    'base interface consensus-kit governance manifest trust entitlement store network kv-model settings sandbox',
+    'base interface consensus-kit governance manifest trust entitlement store network kv-model settings sandbox storage',
     'pino @prometheus-io/client',
   ),
   rules(5, 'packages/runtime/client', 'base interface network kv-model'),
@@ -134,8 +135,6 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     'primitives',
     'state/dedup',
     'state',
-    'storage',
-    'storage/wal',
     'checkpoint',
     'store/background',
     'store/watching',

@@ -11,8 +11,8 @@ import {
 import { HyperSyncError } from '@hypersync/base';
 import { describe, expect, it } from 'vitest';
 import type { Realm } from '@hypersync/sandbox';
+import { MemoryDisk } from '@hypersync/storage';
 import type { KeyRing } from '../src/driver/key-ring.ts';
-import { MemoryDisk } from '../src/storage/memory-disk.ts';
 import { NodeDriver } from '../src/driver/node-driver.ts';
 import { outcomeOf } from '../src/driver/outcome-listener.ts';
 import type { Time } from '../src/primitives/time.ts';

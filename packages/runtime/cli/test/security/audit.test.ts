@@ -7,8 +7,8 @@ import { openAuditLog } from '@hypersync/host';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { DEFAULT_POLICY, permissionsFor, type Action } from '@hypersync/network/access';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { nodeLogFiles } from '@hypersync/storage';
 import { systemTime } from '../../../host/src/primitives/time.ts';
-import { nodeLogFiles } from '../../../host/src/storage/node-log-files.ts';
 import { AuditKeeper } from '../../src/commands/audit/keeper.ts';
 import { programWith } from '../program.ts';
 

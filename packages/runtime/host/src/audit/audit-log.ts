@@ -1,10 +1,9 @@
 import { basename } from 'node:path';
 import { canonicalJsonBytes, codes, HyperSyncError, LIMITS, sha256Hex, toUtf8, type JsonValue } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
+import { storageError, type LogFile, type LogFiles } from '@hypersync/storage';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import type { Time } from '../primitives/time.ts';
-import type { LogFile, LogFiles } from '../storage/log-files.ts';
-import { storageError } from '../storage/storage-error.ts';
 import { describeEvent } from '../telemetry/event-texts.ts';
 import { DecisionDigest } from './decision-digest.ts';
 import { hashEntry, type AuditEntry } from './entry.ts';

@@ -1,7 +1,6 @@
 import { basename, join } from 'node:path';
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
-import type { LogFiles } from '../storage/log-files.ts';
-import { storageError } from '../storage/storage-error.ts';
+import { storageError, type LogFiles } from '@hypersync/storage';
 import { readEntry, type AuditEntry } from './entry.ts';
 
 const SUFFIX = '.ndjson';

@@ -1,10 +1,8 @@
 import { basename } from 'node:path';
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
+import { nodeLogFiles, storageError, type LogFiles } from '@hypersync/storage';
 import { systemTime, type Time } from '../primitives/time.ts';
-import type { LogFiles } from '../storage/log-files.ts';
-import { nodeLogFiles } from '../storage/node-log-files.ts';
-import { storageError } from '../storage/storage-error.ts';
 import { AuditLog, type AuditHead } from './audit-log.ts';
 import { ZERO_HASH, type AuditEntry } from './entry.ts';
 import { auditFiles, highestNumberIn, lastEntry, linesOf } from './files.ts';

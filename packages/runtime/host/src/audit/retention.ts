@@ -1,7 +1,5 @@
 import { endOfTurn } from '@hypersync/base/event-loop';
-import type { LogFiles } from '../storage/log-files.ts';
-import { nodeLogFiles } from '../storage/node-log-files.ts';
-import { storageError } from '../storage/storage-error.ts';
+import { nodeLogFiles, storageError, type LogFiles } from '@hypersync/storage';
 import type { AuditLog } from './audit-log.ts';
 import { readEntry, type AuditEntry } from './entry.ts';
 import { auditFiles, lastEntry, linesOf } from './files.ts';

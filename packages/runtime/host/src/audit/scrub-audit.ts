@@ -1,7 +1,6 @@
 import { createReadStream, existsSync } from 'node:fs';
 import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
-import type { Scrub } from '../storage/finding.ts';
-import { nodeLogFiles } from '../storage/node-log-files.ts';
+import { nodeLogFiles, type Scrub } from '@hypersync/storage';
 import type { AuditHead } from './audit-log.ts';
 import { readEntry } from './entry.ts';
 import { auditFiles, WRITE_BYTES } from './files.ts';

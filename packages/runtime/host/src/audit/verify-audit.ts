@@ -1,6 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { LogFiles } from '../storage/log-files.ts';
-import { nodeLogFiles } from '../storage/node-log-files.ts';
+import { nodeLogFiles, type LogFiles } from '@hypersync/storage';
 import type { AuditHead } from './audit-log.ts';
 import { readEntry, ZERO_HASH, type AuditEntry } from './entry.ts';
 import { auditFile, auditFiles, linesOf } from './files.ts';

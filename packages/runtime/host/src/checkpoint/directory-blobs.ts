@@ -2,9 +2,7 @@ import { closeSync, constants, openSync, readSync } from 'node:fs';
 import { open, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { codes, errorFrom } from '@hypersync/base';
-import { createAtomically, readDurable, replaceDurably } from '../storage/durable-file.ts';
-import { nodeLogFiles } from '../storage/node-log-files.ts';
-import { storageError } from '../storage/storage-error.ts';
+import { createAtomically, nodeLogFiles, readDurable, replaceDurably, storageError } from '@hypersync/storage';
 import type { BlobRef, BlobStore } from './blob-store.ts';
 import { damagedBlob, damagedRoot } from './damage.ts';
 

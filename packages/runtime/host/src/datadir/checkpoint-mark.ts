@@ -1,8 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
+import { replaceDurably, type OnFinding } from '@hypersync/storage';
 import { decodeCheckpoint } from '../checkpoint/checkpoint.ts';
 import { DirectoryBlobs } from '../checkpoint/directory-blobs.ts';
-import { replaceDurably } from '../storage/durable-file.ts';
-import type { OnFinding } from '../storage/finding.ts';
 import { CORRUPT, GuardedFile, MISSING, readExpendable } from './guarded-file.ts';
 
 const BYTES = 16;

@@ -4,16 +4,20 @@ import { join } from 'node:path';
 import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
 import { nodeLockFiles } from '@hypersync/base/lock-files';
 import type { NodeId } from '@hypersync/interface';
+import {
+  nodeLogFiles,
+  storageError,
+  writeDurably,
+  type Disk,
+  type Finding,
+  type OnFinding,
+  type Scrub,
+} from '@hypersync/storage';
 import type { BlobStore } from '../checkpoint/blob-store.ts';
 import type { Epoch, EpochEntry } from '../epoch/epoch.ts';
 import { featureVersionOf } from '../epoch/features.ts';
 import { KeyValue } from '../state/key-value.ts';
 import type { StateMachine } from '../state/state-machine.ts';
-import type { Disk } from '../storage/disk.ts';
-import { writeDurably } from '../storage/durable-file.ts';
-import type { Finding, OnFinding, Scrub } from '../storage/finding.ts';
-import { nodeLogFiles } from '../storage/node-log-files.ts';
-import { storageError } from '../storage/storage-error.ts';
 import { CheckpointMark, MarkedBlobs } from './checkpoint-mark.ts';
 import { EpochFolder, type OnCut } from './epoch-folder.ts';
 import { GuardedFile, MARKER, MISSING } from './guarded-file.ts';

@@ -4,16 +4,18 @@ import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { AbiReader, AbiWriter, encodeEntries, readEntries } from '@hypersync/interface';
+import {
+  corruptionError,
+  nodeLogFiles,
+  openDisk,
+  parseFileName,
+  readDurable,
+  SECTOR,
+  type Disk,
+  type OnFinding,
+  type Recovery,
+} from '@hypersync/storage';
 import { decodeGenesis, encodeGenesis, type EpochEntry } from '../epoch/epoch.ts';
-import type { Disk } from '../storage/disk.ts';
-import { readDurable } from '../storage/durable-file.ts';
-import type { OnFinding } from '../storage/finding.ts';
-import { nodeLogFiles } from '../storage/node-log-files.ts';
-import { SECTOR } from '../storage/record.ts';
-import { corruptionError } from '../storage/storage-error.ts';
-import { parseFileName } from '../storage/wal/log-format.ts';
-import { openDisk } from '../storage/wal/open-disk.ts';
-import type { Recovery } from '../storage/wal/recover.ts';
 import { CORRUPT, GuardedFile, MARKER, MISSING, readExpendable } from './guarded-file.ts';
 import { LogLength } from './log-length.ts';
 

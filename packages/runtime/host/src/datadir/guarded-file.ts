@@ -1,8 +1,15 @@
 import { codes, isHyperSyncError } from '@hypersync/base';
-import { readDurable, writeDurably } from '../storage/durable-file.ts';
-import { repaired, type OnFinding } from '../storage/finding.ts';
-import { frame, readHeader } from '../storage/record.ts';
-import { damageIn, FileDamage, RecordScanner } from '../storage/record-scanner.ts';
+import {
+  damageIn,
+  FileDamage,
+  frame,
+  readDurable,
+  readHeader,
+  RecordScanner,
+  repaired,
+  writeDurably,
+  type OnFinding,
+} from '@hypersync/storage';
 
 /** A larger file is checked only against its own checksum, because producing its content would block the node. */
 const COMPARED_BYTES = 1024 * 1024;

@@ -1,9 +1,8 @@
 import { existsSync } from 'node:fs';
 import { copyFile, link, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { nodeLogFiles } from '../storage/node-log-files.ts';
-import { storageError } from '../storage/storage-error.ts';
 import { flush } from '@hypersync/base/durable-write';
+import { nodeLogFiles, storageError } from '@hypersync/storage';
 
 /** The files of `state/` that are never changed in place. The key index is left out, because it can be rebuilt. */
 const IMMUTABLE = /^(checkpoint|[0-9a-f]{64})$/;

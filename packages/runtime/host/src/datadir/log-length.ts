@@ -1,8 +1,5 @@
 import { closeSync, constants, ftruncateSync, openSync, readFileSync, statSync, writeSync } from 'node:fs';
-import { repaired, type OnFinding } from '../storage/finding.ts';
-import { frame, SECTOR } from '../storage/record.ts';
-import { FileDamage } from '../storage/record-scanner.ts';
-import { storageError } from '../storage/storage-error.ts';
+import { FileDamage, frame, repaired, SECTOR, storageError, type OnFinding } from '@hypersync/storage';
 import { CORRUPT, MISSING, readExpendable } from './guarded-file.ts';
 
 const { O_CREAT, O_NOFOLLOW, O_WRONLY } = constants;

@@ -1,8 +1,6 @@
+import { MemoryDisk, type Disk, type OnFinding } from '@hypersync/storage';
 import { memoryBlobs, type BlobStore } from '../checkpoint/blob-store.ts';
 import type { EpochEntry } from '../epoch/epoch.ts';
-import type { Disk } from '../storage/disk.ts';
-import type { OnFinding } from '../storage/finding.ts';
-import { MemoryDisk } from '../storage/memory-disk.ts';
 import { memoryStorageIds, type StorageIds } from './storage-ids.ts';
 
 /** A node's persistent state: the genesis and the disk of each epoch, and the checkpoints of the application. */

@@ -1,8 +1,6 @@
 import { canonicalJsonBytes, parseJson, toHex, type Random } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import { replaceDurably } from '../storage/durable-file.ts';
-import type { OnFinding } from '../storage/finding.ts';
-import { corruptionError } from '../storage/storage-error.ts';
+import { corruptionError, replaceDurably, type OnFinding } from '@hypersync/storage';
 import { CORRUPT, readExpendable, type GuardedFile } from './guarded-file.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { endOfTurn } from '@hypersync/base/event-loop';
 import type { Persist, Send, Token } from '@hypersync/interface';
-import type { Disk } from '../storage/disk.ts';
+import type { Disk } from '@hypersync/storage';
 
 export interface GroupCommitEvents {
   send(message: Send): void;

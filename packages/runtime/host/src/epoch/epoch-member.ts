@@ -14,6 +14,7 @@ import {
   type Status,
 } from '@hypersync/interface';
 import type { Realm } from '@hypersync/sandbox';
+import type { Disk } from '@hypersync/storage';
 import type { KeyRing } from '../driver/key-ring.ts';
 import { NodeDriver } from '../driver/node-driver.ts';
 import type { NodePort } from '../driver/node-port.ts';
@@ -24,7 +25,6 @@ import { unpackWrites } from '../state/packed-entry.ts';
 import type { LogEntry, ReplicatedState } from '../state/replicated-state.ts';
 import { BuiltInMachine } from '../state/state-machine.ts';
 import { complete, type Work } from '../state/work.ts';
-import type { Disk } from '../storage/disk.ts';
 import type { Genesis } from './epoch.ts';
 import { featureVersionOf, mechanismConfigOf } from './features.ts';
 import { InlineSnapshots } from './inline-snapshots.ts';

@@ -2,11 +2,11 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import { AbiWriter, encodeInit, type Inheritance, type KeyedValues, type MechanismInit } from '@hypersync/interface';
 import type { Realm } from '@hypersync/sandbox';
+import type { Disk } from '@hypersync/storage';
 import type { Epoch } from '../epoch/epoch.ts';
 import { importError, importState } from '../epoch/state-import.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
 import { checkConfig } from '../plugins/config.ts';
-import type { Disk } from '../storage/disk.ts';
 
 const onReleaseFailed = bestEffortErrorHandler('Releasing a preloaded sandbox or disk');
 

@@ -1,9 +1,7 @@
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { toUtf8 } from '@hypersync/base';
-import { createAtomically } from '../storage/durable-file.ts';
-import { nodeLogFiles } from '../storage/node-log-files.ts';
-import { storageError } from '../storage/storage-error.ts';
+import { createAtomically, nodeLogFiles, storageError } from '@hypersync/storage';
 import type { MultiSignatureCertificate, Statement } from './certificate.ts';
 
 /** Checkpoints are frequent, so only the latest certificates of them are kept. Those of epochs are all kept. */

@@ -1,8 +1,8 @@
 import type { NodeId } from '@hypersync/interface';
 import type { Transport } from '@hypersync/network';
+import type { Disk } from '@hypersync/storage';
 import type { KeyRing } from '../driver/key-ring.ts';
 import type { NodeDeps } from '../lifecycle/deps.ts';
-import type { Disk } from '../storage/disk.ts';
 import type { NodeStats } from '../telemetry/node-stats.ts';
 
 /** Wraps a node's dependencies to measure network traffic, disk flush latency and signature verification. */

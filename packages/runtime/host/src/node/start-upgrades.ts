@@ -2,11 +2,11 @@
 import { join } from 'node:path';
 import { LIMITS, sha256Hex, type HyperSyncError } from '@hypersync/base';
 import { shape } from '@hypersync/base/updater';
+import { writeDurably } from '@hypersync/storage';
 import { readExpendable } from '../datadir/guarded-file.ts';
 import { featureVersionOf } from '../epoch/features.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import type { Host } from '../plugins/host.ts';
-import { writeDurably } from '../storage/durable-file.ts';
 import { isPart, type Part } from '../upgrade/part.ts';
 import type { ClusterView } from '../upgrade/turn.ts';
 import type { UpdaterLink } from '../upgrade/updater-link.ts';

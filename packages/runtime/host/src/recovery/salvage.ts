@@ -2,6 +2,7 @@ import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/bas
 import type { Descriptor, DurableImage, NodeId } from '@hypersync/interface';
 import { MemoryNetwork } from '@hypersync/network';
 import { DEFAULT_LIMITS } from '@hypersync/sandbox';
+import { MemoryDisk } from '@hypersync/storage';
 import type { BlobStore } from '../checkpoint/blob-store.ts';
 import { claimForMachine, durableStorage } from '../datadir/durable-storage.ts';
 import { memoryStorage } from '../datadir/node-storage.ts';
@@ -18,7 +19,6 @@ import { ChangeNotifier } from '../primitives/notifier.ts';
 import { systemTime } from '../primitives/time.ts';
 import { KeyValue } from '../state/key-value.ts';
 import type { StateMachine } from '../state/state-machine.ts';
-import { MemoryDisk } from '../storage/memory-disk.ts';
 import { simulateMember } from './simulated-member.ts';
 
 /**

@@ -1,13 +1,13 @@
 import { wantsClock, type DurableImage, type NodeId } from '@hypersync/interface';
 import type { MemoryNetwork } from '@hypersync/network';
 import type { Realm } from '@hypersync/sandbox';
+import { MemoryDisk } from '@hypersync/storage';
 import { createKeyRing } from '../driver/key-ring.ts';
 import { NodeDriver } from '../driver/node-driver.ts';
 import type { Epoch } from '../epoch/epoch.ts';
 import { sendToMembers } from '../lifecycle/peers.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
 import { systemTime } from '../primitives/time.ts';
-import { MemoryDisk } from '../storage/memory-disk.ts';
 
 export interface SimulatedMemberOptions {
   readonly self: NodeId;

@@ -1,6 +1,6 @@
 import { appendFile, mkdir, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { nodeLogFiles } from '../storage/node-log-files.ts';
+import { nodeLogFiles } from '@hypersync/storage';
 
 /**
  * Limit on the size of a file to read, because a recording may come from an untrusted source. Nodes write much smaller

@@ -4,7 +4,7 @@ import type { DatabaseSync, StatementSync } from 'node:sqlite';
 import { pathToFileURL } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { isHyperSyncError, type HyperSyncError } from '@hypersync/base';
-import { storageError } from '../storage/storage-error.ts';
+import { storageError } from '@hypersync/storage';
 
 /** Reports that the index is damaged, and returns the error to throw. */
 export type ReportDamage = (what: string) => HyperSyncError;

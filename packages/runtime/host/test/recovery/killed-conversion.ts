@@ -1,6 +1,6 @@
 /** @file A process that raises the feature version, and kills itself at the given step of its file operations. */
 import { readFileSync } from 'node:fs';
-import { nodeLogFiles } from '../../src/storage/node-log-files.ts';
+import { nodeLogFiles } from '@hypersync/storage';
 import { fixtureHost, type PluginFixture } from '../fixture-host.ts';
 import { RAISE, singleNode } from '../single-node.ts';
 

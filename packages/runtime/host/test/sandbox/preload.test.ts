@@ -2,8 +2,8 @@ import { beforeEach, expect, it } from 'vitest';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { AbiWriter, encodeProblems } from '@hypersync/interface';
 import type { Realm } from '@hypersync/sandbox';
+import { MemoryDisk } from '@hypersync/storage';
 import type { AdmittedPlugin } from '../../src/plugins/admission.ts';
-import { MemoryDisk } from '../../src/storage/memory-disk.ts';
 import type { Epoch } from '../../src/epoch/epoch.ts';
 import { Preloader } from '../../src/lifecycle/preload.ts';
 

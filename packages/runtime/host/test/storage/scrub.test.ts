@@ -11,6 +11,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { openDisk, type Disk, type Finding, type Scrub } from '@hypersync/storage';
 import { openAuditLog } from '../../src/audit/open-audit-log.ts';
 import { auditScrub } from '../../src/audit/scrub-audit.ts';
 import { verifyAudit } from '../../src/audit/verify-audit.ts';
@@ -19,9 +20,6 @@ import { encodeCheckpoint } from '../../src/checkpoint/checkpoint.ts';
 import { claimForMachine, durableStorage } from '../../src/datadir/durable-storage.ts';
 import type { EpochEntry } from '../../src/epoch/epoch.ts';
 import type { StateMachine } from '../../src/state/state-machine.ts';
-import type { Disk } from '../../src/storage/disk.ts';
-import type { Finding, Scrub } from '../../src/storage/finding.ts';
-import { openDisk } from '../../src/storage/wal/open-disk.ts';
 
 const SEGMENT = 'epochs/1/log/0000000001.log';
 const WRITES = 6;

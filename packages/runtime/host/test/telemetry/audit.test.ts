@@ -5,7 +5,7 @@ import type { AuditLog } from '../../src/audit/audit-log.ts';
 import { openAuditLog } from '../../src/audit/open-audit-log.ts';
 import { verifyAudit } from '../../src/audit/verify-audit.ts';
 import { systemTime } from '../../src/primitives/time.ts';
-import { FakeFiles } from '../storage/storage-fake.ts';
+import { FakeFiles } from '../../../storage/test/storage-fake.ts';
 
 const directory = '/audit';
 const FIRST = `${directory}/000000000001.ndjson`;

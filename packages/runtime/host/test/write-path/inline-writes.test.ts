@@ -2,9 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import type { LogFiles } from '../../src/storage/log-files.ts';
-import { nodeLogFiles } from '../../src/storage/node-log-files.ts';
-import { openDisk } from '../../src/storage/wal/open-disk.ts';
+import { nodeLogFiles, openDisk, type LogFiles } from '@hypersync/storage';
 
 /** Opens a real log whose writes seem to take `disk.ms`, and notes how each record is written. */
 async function stage() {

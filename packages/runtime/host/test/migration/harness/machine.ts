@@ -2,13 +2,12 @@ import { hash } from 'node:crypto';
 import { concatBytes, HyperSyncError, toUtf8 } from '@hypersync/base';
 import { AbiWriter, type MechanismPlugin, type NodeId } from '@hypersync/interface';
 import type { Realm } from '@hypersync/sandbox';
+import { MemoryDisk, type Disk } from '@hypersync/storage';
 import { OPERATIONS } from '../../../../sandbox/src/abi.ts';
 import type { BlobStore } from '../../../src/checkpoint/blob-store.ts';
 import type { KeyRing } from '../../../src/driver/key-ring.ts';
 import { memoryStorage, type NodeStorage } from '../../../src/datadir/node-storage.ts';
 import { Dispatcher } from '../../../../sandbox/src/prelude/dispatcher.ts';
-import type { Disk } from '../../../src/storage/disk.ts';
-import { MemoryDisk } from '../../../src/storage/memory-disk.ts';
 import type { Simulation } from '../simulation.ts';
 
 /** One incarnation of a node. */

@@ -1,8 +1,8 @@
 import type { StoreOp } from '@hypersync/interface';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { Memtable } from '../../src/storage/wal/memtable.ts';
-import { applyTo, groupOf, sorted } from '../storage/storage-workload.ts';
+import { Memtable } from '../src/wal/memtable.ts';
+import { applyTo, groupOf, sorted } from './storage-workload.ts';
 
 const keyOf = (number: number): string => String(number).padStart(2, '0');
 const appended = (from: number, length: number, value: Uint8Array): StoreOp[] =>

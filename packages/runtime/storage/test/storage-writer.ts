@@ -1,5 +1,5 @@
 // Writes batches to the given directory until it is killed, and prints the number of each acknowledged one.
-import { openDisk } from '../../src/storage/wal/open-disk.ts';
+import { openDisk } from '../src/wal/open-disk.ts';
 
 const disk = await openDisk({ directory: process.argv[2] ?? '', segmentBytes: 64 * 1024 });
 let number = disk.image().size;

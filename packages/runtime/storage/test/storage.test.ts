@@ -9,11 +9,11 @@ import type { StoreOp } from '@hypersync/interface';
 import { memoryLockFiles } from '@hypersync/testkit';
 import * as fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
-import { readDurable, writeDurably } from '../../src/storage/durable-file.ts';
-import { writeCheckpoint } from '../../src/storage/wal/checkpoint.ts';
-import { Memtable } from '../../src/storage/wal/memtable.ts';
-import type { LogFile } from '../../src/storage/log-files.ts';
-import { openDisk } from '../../src/storage/wal/open-disk.ts';
+import { readDurable, writeDurably } from '../src/durable-file.ts';
+import { writeCheckpoint } from '../src/wal/checkpoint.ts';
+import { Memtable } from '../src/wal/memtable.ts';
+import type { LogFile } from '../src/log-files.ts';
+import { openDisk } from '../src/wal/open-disk.ts';
 import { FakeFiles } from './storage-fake.ts';
 import { applyTo, groupOf, sorted } from './storage-workload.ts';
 

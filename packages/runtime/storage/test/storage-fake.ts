@@ -1,5 +1,5 @@
 import { dirname, basename } from 'node:path';
-import type { LogFile, LogFiles } from '../../src/storage/log-files.ts';
+import type { LogFile, LogFiles } from '../src/log-files.ts';
 
 /** `cached` is what programs see, and `durable` is what survives a power loss. */
 interface Inode {

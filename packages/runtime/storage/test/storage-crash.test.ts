@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Recovery } from '../../src/storage/wal/recover.ts';
+import type { Recovery } from '../src/wal/recover.ts';
 import { FakeFiles, type FakeFault, type Tear } from './storage-fake.ts';
 import {
   BATCHES,

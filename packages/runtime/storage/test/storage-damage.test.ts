@@ -1,7 +1,7 @@
 import type { HyperSyncError } from '@hypersync/base';
 import { AbiWriter } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
-import { frame } from '../../src/storage/record.ts';
+import { frame } from '../src/record.ts';
 import { FakeFiles } from './storage-fake.ts';
 import { BATCHES, batchesIn, DIRECTORY, runWorkload, open, withLastWriteUnderWay } from './storage-workload.ts';
 

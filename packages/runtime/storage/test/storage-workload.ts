@@ -1,10 +1,10 @@
 import { seededRandom, toUtf8 } from '@hypersync/base';
 import type { DurableImage, StoreOp } from '@hypersync/interface';
 import { memoryLockFiles } from '@hypersync/testkit';
-import type { Disk } from '../../src/storage/disk.ts';
-import { openDisk, type DiskOptions } from '../../src/storage/wal/open-disk.ts';
+import type { Disk } from '../src/disk.ts';
+import { openDisk, type DiskOptions } from '../src/wal/open-disk.ts';
 import { FakeFiles, type FakeFault } from './storage-fake.ts';
-import { WriteGroupBuilder, type WriteGroup } from '../../src/storage/wal/write-group.ts';
+import { WriteGroupBuilder, type WriteGroup } from '../src/wal/write-group.ts';
 
 export const DIRECTORY = '/node/epoch-1';
 
