@@ -3,8 +3,9 @@ import { createHash } from 'node:crypto';
 import { closeSync, existsSync, openSync, readFileSync, rmSync, truncateSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Prng } from '@hypersync/consensus-kit';
+import { decodeCheckpoint } from '@hypersync/state';
 import { readDurable } from '@hypersync/storage';
-import { decodeCheckpoint, decodeHead } from '../../packages/runtime/host/src/checkpoint/checkpoint.ts';
+import { decodeHead } from '../../packages/runtime/state/src/checkpoint/checkpoint.ts';
 
 export const FILE_KINDS = ['segment', 'head', 'checkpoint', 'index.sqlite', 'index.sqlite-wal'] as const;
 export type FileKind = (typeof FILE_KINDS)[number];

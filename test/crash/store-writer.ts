@@ -1,7 +1,5 @@
 import { encodeWrite } from '@hypersync/network';
-import { CheckpointLog } from '../../packages/runtime/host/src/checkpoint/checkpoint-log.ts';
-import { DirectoryBlobs } from '../../packages/runtime/host/src/checkpoint/directory-blobs.ts';
-import { Store } from '../../packages/runtime/host/src/store/store.ts';
+import { CheckpointLog, DirectoryBlobs, Store } from '@hypersync/state';
 
 const KEYS = 200;
 const WRITES_PER_CHECKPOINT = 50;

@@ -50,6 +50,7 @@ export const PACKAGES: readonly PackageRules[] = [
   rules(2, 'packages/runtime/kv-model', 'base interface'),
   rules(2, 'packages/runtime/sandbox', 'base interface'),
   rules(2, 'packages/runtime/storage', 'base interface'),
+  rules(3, 'packages/runtime/state', 'base interface kv-model storage'),
   rules(3, 'packages/runtime/access', 'base kv-model'),
   // The manifest package imports the settings because it released them.
   rules(3, 'packages/delivery/manifest', 'base schemas manifests document-parser settings', 'ajv semver'),
@@ -87,7 +88,7 @@ export const PACKAGES: readonly PackageRules[] = [
   rules(
     6,
     'packages/runtime/host',
-    'base interface consensus-kit governance manifest trust entitlement store network kv-model settings sandbox storage',
+    'base interface consensus-kit governance manifest trust entitlement store network kv-model settings sandbox storage state',
     'pino @prometheus-io/client',
   ),
   rules(5, 'packages/runtime/client', 'base interface network kv-model'),
@@ -133,13 +134,6 @@ export const PACKAGES: readonly PackageRules[] = [
 export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
   'packages/runtime/host/src': [
     'primitives',
-    'state/dedup',
-    'state',
-    'checkpoint',
-    'store/background',
-    'store/watching',
-    'store',
-    'reading',
     'plugins',
     'driver',
     'epoch',
@@ -162,6 +156,21 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     'metrics',
     'service',
     'embedded',
+    '.',
+  ],
+  'packages/runtime/state/src': [
+    'machine/dedup',
+    'machine',
+    'checkpoint',
+    'kv/model',
+    'kv/log',
+    'kv/index',
+    'kv/keyspace',
+    'kv/leases',
+    'kv/commands',
+    'kv/watches',
+    'kv',
+    'reads',
     '.',
   ],
   'packages/services/federation/src': [

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { narrowLeaseId } from '@hypersync/kv-model';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { expect, it } from 'vitest';
+import { SnapshotWriter } from '@hypersync/state';
 import { hostWith } from '../../api/test/running.ts';
-import { SnapshotWriter } from '../../host/src/state/saved-state.ts';
 import { Workspace, type Variables } from './served-nodes.ts';
 
 /** Starts a cluster, and returns functions that run commands on the host of its first node. */

@@ -1,9 +1,9 @@
 import { fromBinary, type MessageInitShape } from '@bufbuild/protobuf';
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { StoreReader } from '@hypersync/state';
 import { startRunning, type Running } from '../../api/test/running.ts';
-import { StoreReader } from '../../host/src/reading/store-reader.ts';
-import { SegmentLog } from '../../host/src/store/segment-log.ts';
+import { SegmentLog } from '../../state/src/kv/log/segment-log.ts';
 import type { Answer } from '../src/answers/answer.ts';
 import { Pieces } from '../src/answers/body.ts';
 import { eventOf } from '../src/answers/events.ts';

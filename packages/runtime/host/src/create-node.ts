@@ -3,6 +3,7 @@ import { systemRandom, type HyperSyncError, type Random } from '@hypersync/base'
 import { DEFAULT_LIMITS, type PluginLimits } from '@hypersync/sandbox';
 import { canonicalSettings } from '@hypersync/settings';
 import { openTransport, type Credentials, type DiscoverySource, type GrpcTransport } from '@hypersync/network';
+import { KeyValue, type StateMachine } from '@hypersync/state';
 import { auditScrub } from './audit/scrub-audit.ts';
 import { claimForMachine, durableStorage, lockDataFolder } from './datadir/durable-storage.ts';
 import { keyRingFrom } from './driver/key-ring.ts';
@@ -25,8 +26,6 @@ import { systemTime, type Time } from './primitives/time.ts';
 import { recoverNode } from './recovery/recover-node.ts';
 import { recorderIn } from './replay/replay-node.ts';
 import type { RetryPolicy } from './requests/retry.ts';
-import { KeyValue } from './state/key-value.ts';
-import type { StateMachine } from './state/state-machine.ts';
 import type { Traces } from './telemetry/traces.ts';
 import type { AdmittedPlugin } from './plugins/admission.ts';
 

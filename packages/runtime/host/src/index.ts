@@ -55,15 +55,15 @@ export {
   type SavedState,
   type SnapshotEntry,
   type SnapshotHead,
-} from './state/saved-state.ts';
-export type { StateMachine } from './state/state-machine.ts';
+} from '@hypersync/state';
+export type { StateMachine } from '@hypersync/state';
 export type { LogPosition } from '@hypersync/kv-model';
 export type { WatchItem } from './telemetry/watch-buffer.ts';
 export { watchNode } from './service/watch.ts';
 export { withoutReserved } from './service/reserved-decisions.ts';
 export { checksumOf } from './telemetry/watch-buffer.ts';
 export type { Lagged } from './primitives/event-stream.ts';
-export { DEFAULT_KEY, proposed, type KeyedValue, type Proposal } from './state/operations.ts';
+export { DEFAULT_KEY, proposed, type KeyedValue, type Proposal } from '@hypersync/state';
 export { multiSignatureDriver, type MultiSignatureDriver } from './driver/multi-signatures.ts';
 export { selfTest, type MechanismResult, type SelfTestOptions, type SelfTestResult } from './embedded/self-test.ts';
 export { DEFAULT_LIMITS, type PluginLimits, type SandboxCode } from '@hypersync/sandbox';
@@ -75,14 +75,14 @@ export type { Decided } from './replay/invariants.ts';
 export * from './deprecated.ts';
 export { runningQuarantines } from './metrics/running-quarantines.ts';
 export { describeQuarantine, type Quarantine, type Quarantines } from './plugins/quarantines.ts';
-export type { StoredEntry } from './reading/held-log.ts';
-export type { StoreReader } from './reading/store-reader.ts';
+export type { StoredEntry } from '@hypersync/state';
+export type { StoreReader } from '@hypersync/state';
 export type { NodeStore, StoreOptions, StoreStatus, StoreWatch } from './node/node-store.ts';
 export { FEATURE_VERSION } from './epoch/epoch.ts';
 export { featureVersionOf, requireUpgradePolicySupport, storeSettingsOf, withSecurity } from './epoch/features.ts';
-export type { RecordView } from './store/record.ts';
-export type { StoreSettings } from './store/settings.ts';
-export { KEY_OVERHEAD, maxKeysAt, requestLimitsOf, STORE_SETTING_RANGES } from './store/settings.ts';
+export type { RecordView } from '@hypersync/state';
+export type { StoreSettings } from '@hypersync/state';
+export { KEY_OVERHEAD, maxKeysAt, requestLimitsOf, STORE_SETTING_RANGES } from '@hypersync/state';
 export type { StateUsage } from './lifecycle/state-usage.ts';
 export { executeFor } from './service/execute-for.ts';
 export { IdempotentOperation } from './requests/client-operation.ts';

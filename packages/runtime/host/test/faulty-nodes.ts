@@ -1,5 +1,6 @@
 import { systemRandom } from '@hypersync/base';
 import { MemoryNetwork } from '@hypersync/network';
+import { KeyValue } from '@hypersync/state';
 import { EventStream } from '../src/primitives/event-stream.ts';
 import type { Host } from '../src/plugins/host.ts';
 import { createKeyRing } from '../src/driver/key-ring.ts';
@@ -7,7 +8,6 @@ import { ChangeNotifier } from '../src/primitives/notifier.ts';
 import type { NodeDeps } from '../src/lifecycle/deps.ts';
 import { memoryStorage } from '../src/datadir/node-storage.ts';
 import { Node } from '../src/node/node.ts';
-import { KeyValue } from '../src/state/key-value.ts';
 import { systemTime } from '../src/primitives/time.ts';
 import { openUnsandboxedRealm } from './unsandboxed-realm.ts';
 

@@ -1,10 +1,10 @@
 import type { Descriptor, MechanismPlugin, NodeId } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
+import type { Proposal } from '@hypersync/state';
 import { IS_LONG } from '../../../../test/strict.ts';
 import type { Epoch } from '../src/epoch/epoch.ts';
 import { MAX_LAG_MS } from '../src/health/head-history.ts';
 import type { Node } from '../src/node/node.ts';
-import type { Proposal } from '../src/state/operations.ts';
 import { MECHANISMS } from './migration/harness/mechanisms.ts';
 import { inWorld, type World } from './migration/harness/world.ts';
 

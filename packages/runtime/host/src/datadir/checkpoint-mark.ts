@@ -1,7 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
+import { decodeCheckpoint, DirectoryBlobs } from '@hypersync/state';
 import { replaceDurably, type OnFinding } from '@hypersync/storage';
-import { decodeCheckpoint } from '../checkpoint/checkpoint.ts';
-import { DirectoryBlobs } from '../checkpoint/directory-blobs.ts';
 import { CORRUPT, GuardedFile, MISSING, readExpendable } from './guarded-file.ts';
 
 const BYTES = 16;

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
 import { nodeLockFiles } from '@hypersync/base/lock-files';
 import type { NodeId } from '@hypersync/interface';
+import { KeyValue, type BlobStore, type StateMachine } from '@hypersync/state';
 import {
   nodeLogFiles,
   storageError,
@@ -13,11 +14,8 @@ import {
   type OnFinding,
   type Scrub,
 } from '@hypersync/storage';
-import type { BlobStore } from '../checkpoint/blob-store.ts';
 import type { Epoch, EpochEntry } from '../epoch/epoch.ts';
 import { featureVersionOf } from '../epoch/features.ts';
-import { KeyValue } from '../state/key-value.ts';
-import type { StateMachine } from '../state/state-machine.ts';
 import { CheckpointMark, MarkedBlobs } from './checkpoint-mark.ts';
 import { EpochFolder, type OnCut } from './epoch-folder.ts';
 import { GuardedFile, MARKER, MISSING } from './guarded-file.ts';

@@ -1,5 +1,5 @@
+import { memoryBlobs, type BlobStore } from '@hypersync/state';
 import { MemoryDisk, type Disk, type OnFinding } from '@hypersync/storage';
-import { memoryBlobs, type BlobStore } from '../checkpoint/blob-store.ts';
 import type { EpochEntry } from '../epoch/epoch.ts';
 import { memoryStorageIds, type StorageIds } from './storage-ids.ts';
 

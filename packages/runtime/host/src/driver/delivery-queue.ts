@@ -1,5 +1,5 @@
 import { endOfTurn } from '@hypersync/base/event-loop';
-import { Slice, type Work } from '../state/work.ts';
+import { Slice, type Work } from '@hypersync/state';
 
 /** With more than this waiting, the mechanism pauses. */
 const MAX_QUEUED_BYTES = 64 * 1024 * 1024;

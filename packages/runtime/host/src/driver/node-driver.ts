@@ -26,10 +26,9 @@ import {
 } from '@hypersync/interface';
 import { PendingCalls } from '@hypersync/network';
 import type { Realm } from '@hypersync/sandbox';
+import type { PackedWrite, Work } from '@hypersync/state';
 import type { Disk } from '@hypersync/storage';
 import { Alarm, type Time } from '../primitives/time.ts';
-import type { PackedWrite } from '../state/packed-entry.ts';
-import type { Work } from '../state/work.ts';
 import { DeliveryQueue } from './delivery-queue.ts';
 import { DurableReports } from './durable-reports.ts';
 import { GroupCommit } from './group-commit.ts';

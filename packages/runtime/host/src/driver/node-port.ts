@@ -1,6 +1,6 @@
 import type { HyperSyncError } from '@hypersync/base';
 import type { Decision, Install, Lane, Membership, Misbehaviour, NodeId, Sealed, Status } from '@hypersync/interface';
-import type { Work } from '../state/work.ts';
+import type { Work } from '@hypersync/state';
 
 /** The driver's outputs. They are called in the order given at `NodeDriver`. */
 export interface NodePort {

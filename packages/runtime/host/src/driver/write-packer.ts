@@ -1,6 +1,6 @@
 import { pooledCopy } from '@hypersync/base/buffer-memory';
 import { AbiWriter, type Outcome } from '@hypersync/interface';
-import { MAX_PACKED_WRITES, PACKED_SESSION, packWrite, type PackedWrite } from '../state/packed-entry.ts';
+import { MAX_PACKED_WRITES, PACKED_SESSION, packWrite, type PackedWrite } from '@hypersync/state';
 import type { OutcomeListener } from './outcome-listener.ts';
 
 /** The size of a full entry. Larger ones gain little, and delay the first write in them. */

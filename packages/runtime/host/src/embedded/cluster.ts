@@ -1,6 +1,7 @@
 import { codes, HyperSyncError, isHyperSyncError, type Random } from '@hypersync/base';
 import type { Descriptor, NodeId, ReadLevel, Status } from '@hypersync/interface';
 import { SessionPool } from '@hypersync/network';
+import type { KeyValue, Proposal } from '@hypersync/state';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import { requiredAuthorizers } from '../migration/compatibility.ts';
 import type { MigrationPlan, MigrationTarget } from '../migration/coordinator.ts';
@@ -9,8 +10,6 @@ import type { EventStream, Lagged } from '../primitives/event-stream.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
 import type { CallOptions, Committed, ReadAnswer } from '../requests/calls.ts';
 import { DEFAULT_TIMEOUT_MS } from '../requests/retry.ts';
-import type { KeyValue } from '../state/key-value.ts';
-import type { Proposal } from '../state/operations.ts';
 
 export interface ClusterCallOptions extends CallOptions {
   /** The node to call. The default is the leader if there is one, otherwise the running nodes in turn. */

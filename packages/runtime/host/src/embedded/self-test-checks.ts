@@ -5,7 +5,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { endOfTurn } from '@hypersync/base/event-loop';
 import type { Decision, NodeId } from '@hypersync/interface';
-import { DEFAULT_KEY, readCoordinates } from '../state/operations.ts';
+import { DEFAULT_KEY, readCoordinates } from '@hypersync/state';
 import type { Cluster } from './cluster.ts';
 
 const VALUES = 3;

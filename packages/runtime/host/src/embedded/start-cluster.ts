@@ -3,6 +3,7 @@ import type { NodeId } from '@hypersync/interface';
 import { DEFAULT_LIMITS, type PluginLimits } from '@hypersync/sandbox';
 import { canonicalSettings } from '@hypersync/settings';
 import { MemoryNetwork } from '@hypersync/network';
+import { KeyValue } from '@hypersync/state';
 import { memoryStorage } from '../datadir/node-storage.ts';
 import { createKeyRing } from '../driver/key-ring.ts';
 import type { ClusterMember, Epoch } from '../epoch/epoch.ts';
@@ -17,7 +18,6 @@ import { realmSource, type RealmSource } from '../plugins/realms.ts';
 import { EventStream } from '../primitives/event-stream.ts';
 import { ChangeNotifier } from '../primitives/notifier.ts';
 import { systemTime, type Time } from '../primitives/time.ts';
-import { KeyValue } from '../state/key-value.ts';
 import { Cluster } from './cluster.ts';
 
 /** Options for {@link startCluster}. */

@@ -1,8 +1,12 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import type { Install } from '@hypersync/interface';
-import { decodeCheckpoint, encodeCheckpoint, type Checkpoint } from '../checkpoint/checkpoint.ts';
-import type { CheckpointLog } from '../checkpoint/checkpoint-log.ts';
-import type { Persistence } from '../checkpoint/persistence.ts';
+import {
+  decodeCheckpoint,
+  encodeCheckpoint,
+  type Checkpoint,
+  type CheckpointLog,
+  type Persistence,
+} from '@hypersync/state';
 import { staleSnapshotError, type SnapshotOwner } from './inline-snapshots.ts';
 import type { Snapshots } from './snapshots.ts';
 

@@ -14,17 +14,22 @@ import {
   type Status,
 } from '@hypersync/interface';
 import type { Realm } from '@hypersync/sandbox';
+import {
+  BuiltInMachine,
+  complete,
+  DEFAULT_KEY,
+  readCoordinates,
+  unpackWrites,
+  type LogEntry,
+  type ReplicatedState,
+  type Work,
+} from '@hypersync/state';
 import type { Disk } from '@hypersync/storage';
 import type { KeyRing } from '../driver/key-ring.ts';
 import { NodeDriver } from '../driver/node-driver.ts';
 import type { NodePort } from '../driver/node-port.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
 import type { Time } from '../primitives/time.ts';
-import { DEFAULT_KEY, readCoordinates } from '../state/operations.ts';
-import { unpackWrites } from '../state/packed-entry.ts';
-import type { LogEntry, ReplicatedState } from '../state/replicated-state.ts';
-import { BuiltInMachine } from '../state/state-machine.ts';
-import { complete, type Work } from '../state/work.ts';
 import type { Genesis } from './epoch.ts';
 import { featureVersionOf, mechanismConfigOf } from './features.ts';
 import { InlineSnapshots } from './inline-snapshots.ts';

@@ -8,9 +8,14 @@ import {
   type JsonValue,
 } from '@hypersync/base';
 import { AbiReader, AbiWriter, encodeEntries, readEntries, type KeyedValues, type NodeId } from '@hypersync/interface';
-import { decodeCheckpoint, encodeCheckpoint, type Checkpoint } from '../checkpoint/checkpoint.ts';
+import {
+  decodeCheckpoint,
+  encodeCheckpoint,
+  STORE_SETTING_RANGES,
+  type Checkpoint,
+  type StoreSettings,
+} from '@hypersync/state';
 import type { PlainConfig } from '../plugins/config.ts';
-import { STORE_SETTING_RANGES, type StoreSettings } from '../store/settings.ts';
 import { readConvictions, writeConvictions, type Convicted } from './convictions.ts';
 import {
   isGovernanceRecord,

@@ -13,7 +13,7 @@
  *    The Byzantine mechanisms exchange messages that confirm a read without a log entry.
  */
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
-import { DEFAULT_STORE_SETTINGS, STORE_SETTING_RANGES, type StoreSettings } from '../store/settings.ts';
+import { DEFAULT_STORE_SETTINGS, STORE_SETTING_RANGES, type StoreSettings } from '@hypersync/state';
 import { FEATURE_VERSION, isStoreSettings, type Epoch } from './epoch.ts';
 import { isSecuritySettings, packSecurity, type SecuritySettings } from './security-settings.ts';
 import { isKnownTimeZone, isUpgradePolicy, type UpgradePolicy } from './upgrade-policy.ts';

@@ -1,7 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { Descriptor, Install, NodeId } from '@hypersync/interface';
+import type { ReplicatedState } from '@hypersync/state';
 import type { NodeDriver } from '../driver/node-driver.ts';
-import type { ReplicatedState } from '../state/replicated-state.ts';
 import type { Genesis } from './epoch.ts';
 import { SnapshotSchedule } from './snapshot-schedule.ts';
 import type { Snapshots } from './snapshots.ts';

@@ -1,6 +1,6 @@
 import { WeightedVotingSystem } from '@hypersync/governance';
 import type { Descriptor, Member, NodeId } from '@hypersync/interface';
-import type { EpochRules } from '../store/store-state.ts';
+import type { EpochRules } from '@hypersync/state';
 import type { Epoch } from './epoch.ts';
 import { featureVersionOf, mechanismConfigOf, storeSettingsOf } from './features.ts';
 import { quorumOf } from './quorum.ts';

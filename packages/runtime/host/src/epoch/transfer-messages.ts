@@ -1,5 +1,5 @@
 import type { AbiReader, AbiWriter } from '@hypersync/interface';
-import { decodeCheckpoint, encodeCheckpoint, type Checkpoint } from '../checkpoint/checkpoint.ts';
+import { decodeCheckpoint, encodeCheckpoint, type Checkpoint } from '@hypersync/state';
 
 /**
  * The control messages that transfer checkpoints.

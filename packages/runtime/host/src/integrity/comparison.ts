@@ -1,11 +1,10 @@
 import { backgroundErrorHandler } from '@hypersync/base/background-errors';
 import type { NodeId } from '@hypersync/interface';
 import type { LogPosition } from '@hypersync/kv-model';
-import type { Checkpoint } from '../checkpoint/checkpoint.ts';
+import { Store, type Checkpoint } from '@hypersync/state';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { includesHonestMember, majorityClaim } from '../epoch/fault-model.ts';
 import type { Checkpointed } from '../lifecycle/node-state.ts';
-import { Store } from '../store/store.ts';
 import { currentCheckpoints, currentMember, faultModelOf, isStateLoaded, pause, peersOf } from './context.ts';
 import type { IntegrityContext } from './context.ts';
 import type { DigestExchange, Round } from './digest-exchange.ts';

@@ -1,5 +1,5 @@
 import { backgroundErrorHandler } from '@hypersync/base/background-errors';
-import type { Checkpoint } from '../checkpoint/checkpoint.ts';
+import type { Checkpoint } from '@hypersync/state';
 import type { Finding } from '../epoch/finding.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import type { NodeDeps, StateObserver } from '../lifecycle/deps.ts';

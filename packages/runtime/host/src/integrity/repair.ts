@@ -1,9 +1,8 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { backgroundErrorHandler } from '@hypersync/base/background-errors';
-import { unrepairableError, type Damage } from '../checkpoint/damage.ts';
+import { Store, unrepairableError, type Damage } from '@hypersync/state';
 import type { Finding } from '../epoch/finding.ts';
 import type { Checkpointed } from '../lifecycle/node-state.ts';
-import { Store } from '../store/store.ts';
 import { currentCheckpoints, currentMember, isStateLoaded, pause, type IntegrityContext } from './context.ts';
 
 /** The wait between attempts doubles from the first value to the second. */

@@ -1,5 +1,5 @@
 import type { LogPosition } from '@hypersync/kv-model';
-import type { Checkpoint } from '../checkpoint/checkpoint.ts';
+import type { Checkpoint } from '@hypersync/state';
 
 /** The mechanism cannot compact its log behind a checkpoint that is held back, so their number is bounded. */
 const MAX_HELD = 16;

@@ -1,7 +1,5 @@
 import type { NodeId } from '@hypersync/interface';
-import { refOf, type BlobRef } from '../checkpoint/blob-store.ts';
-import { isSameCheckpoint, type Checkpoint } from '../checkpoint/checkpoint.ts';
-import type { CheckpointLog } from '../checkpoint/checkpoint-log.ts';
+import { isSameCheckpoint, refOf, type BlobRef, type Checkpoint, type CheckpointLog } from '@hypersync/state';
 import { includesHonestMember, type FaultModel } from '../epoch/fault-model.ts';
 import type { TransferMessage } from '../epoch/transfer-messages.ts';
 import { ChangeNotifier } from '../primitives/notifier.ts';

@@ -2,8 +2,7 @@ import type { HyperSyncError, Random } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { Transport, TransportHandlers } from '@hypersync/network';
 import type { Realm } from '@hypersync/sandbox';
-import type { Checkpoint } from '../checkpoint/checkpoint.ts';
-import type { Damage } from '../checkpoint/damage.ts';
+import type { Checkpoint, Damage, Geometry, StateMachine } from '@hypersync/state';
 import type { NodeStorage } from '../datadir/node-storage.ts';
 import type { KeyRing } from '../driver/key-ring.ts';
 import type { CallMessage } from '../epoch/call-messages.ts';
@@ -16,8 +15,6 @@ import type { AdmittedPlugin } from '../plugins/admission.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
 import type { Time } from '../primitives/time.ts';
 import type { RetryPolicy } from '../requests/retry.ts';
-import type { StateMachine } from '../state/state-machine.ts';
-import type { Geometry } from '../store/settings.ts';
 import type { Traces } from '../telemetry/traces.ts';
 
 /** The dependencies and settings of a node. */

@@ -1,9 +1,20 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import type { Descriptor, NodeId } from '@hypersync/interface';
-import { isSameCheckpoint, type Checkpoint } from '../checkpoint/checkpoint.ts';
-import { CheckpointLog } from '../checkpoint/checkpoint-log.ts';
-import { unrepairableError, type Damage } from '../checkpoint/damage.ts';
-import { streamedPersistence, type Persistence } from '../checkpoint/persistence.ts';
+import {
+  CheckpointLog,
+  GEOMETRY,
+  isSameCheckpoint,
+  isStreaming,
+  KeyValue,
+  ReplicatedState,
+  Store,
+  streamedPersistence,
+  unrepairableError,
+  type Checkpoint,
+  type Damage,
+  type Persistence,
+  type StateMachine,
+} from '@hypersync/state';
 import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
 import type { Epoch, Genesis, TransferredState } from '../epoch/epoch.ts';
 import type { EpochMember, MemberDeps } from '../epoch/epoch-member.ts';
@@ -12,11 +23,6 @@ import { InlineSnapshots } from '../epoch/inline-snapshots.ts';
 import { storeRulesOf } from '../epoch/store-rules.ts';
 import type { TransferMessage } from '../epoch/transfer-messages.ts';
 import { cleanUpOnError } from '../primitives/clean-up-on-error.ts';
-import { KeyValue } from '../state/key-value.ts';
-import { ReplicatedState } from '../state/replicated-state.ts';
-import { isStreaming, type StateMachine } from '../state/state-machine.ts';
-import { GEOMETRY } from '../store/settings.ts';
-import { Store } from '../store/store.ts';
 import { CheckpointTransfer, type TransferPeers } from './checkpoint-transfer.ts';
 import type { NodeDeps, StateObserver } from './deps.ts';
 

@@ -1,11 +1,10 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { DurableImage, Sealed } from '@hypersync/interface';
+import { KeyValue, ReplicatedState } from '@hypersync/state';
 import { MemoryDisk } from '@hypersync/storage';
 import { encodeEpoch, type Genesis } from '../epoch/epoch.ts';
 import { EpochMember, type ExportedState, type MemberDeps } from '../epoch/epoch-member.ts';
 import { needsAllToSeal } from '../epoch/fault-model.ts';
-import { KeyValue } from '../state/key-value.ts';
-import { ReplicatedState } from '../state/replicated-state.ts';
 import { entriesOf } from './state-transfer.ts';
 
 const TIMEOUT_MS = 10_000;

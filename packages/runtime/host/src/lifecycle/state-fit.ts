@@ -2,14 +2,11 @@
 import { isUtf8 } from 'node:buffer';
 import { formatSize, LIMITS } from '@hypersync/base';
 import type { Descriptor, KeyedValues } from '@hypersync/interface';
+import { bytesOfKey, DEFAULT_KEY, Store, type StateMachine } from '@hypersync/state';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { hasCheckpoints, inlineQuotaOf, storeSettingsOf } from '../epoch/features.ts';
 import { storesOwnState } from '../epoch/state-import.ts';
-import { DEFAULT_KEY } from '../state/operations.ts';
-import type { StateMachine } from '../state/state-machine.ts';
-import { bytesOfKey } from '../store/record.ts';
-import { Store } from '../store/store.ts';
 import { stateUsageOf } from './state-usage.ts';
 
 /** The most that leaves the built-in store for a mechanism with its own state. It passes through memory at once. */

@@ -1,5 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { decodeEntriesReply, type Descriptor, type KeyedValues, type Sealed } from '@hypersync/interface';
+import { DEFAULT_KEY, encodeOffer, Store, type StateMachine } from '@hypersync/state';
 import { outcomeOf } from '../driver/outcome-listener.ts';
 import { convictedIn, type Convicted } from '../epoch/convictions.ts';
 import { decodeEpoch, type Epoch, type EpochEntry, type Genesis, type TransferredState } from '../epoch/epoch.ts';
@@ -10,10 +11,6 @@ import { storesOwnState } from '../epoch/state-import.ts';
 import { governEpoch } from '../governance/ledger.ts';
 import { unchangedEpoch } from '../governance/requests.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
-import { encodeOffer } from '../state/state-offers.ts';
-import { DEFAULT_KEY } from '../state/operations.ts';
-import type { StateMachine } from '../state/state-machine.ts';
-import { Store } from '../store/store.ts';
 import type { NodeDeps } from './deps.ts';
 import type { NodeState } from './node-state.ts';
 import type { Preloader } from './preload.ts';

@@ -1,7 +1,6 @@
+import { KeyValue, Store } from '@hypersync/state';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { inlineQuotaOf } from '../epoch/features.ts';
-import { KeyValue } from '../state/key-value.ts';
-import { Store } from '../store/store.ts';
 
 export interface StateUsage {
   readonly bytes: number;

@@ -1,10 +1,9 @@
 /** @file What a migration loses beyond the difference between the two mechanisms. */
 import { LIMITS } from '@hypersync/base';
 import type { Descriptor, NodeId } from '@hypersync/interface';
+import { Store, type StateMachine } from '@hypersync/state';
 import type { Epoch } from '../epoch/epoch.ts';
 import { faultyStores, needsAllToSeal, sealsSameState } from '../epoch/fault-model.ts';
-import type { StateMachine } from '../state/state-machine.ts';
-import { Store } from '../store/store.ts';
 import type { MigrationAssessment } from './compatibility.ts';
 
 export function withLosses(move: MigrationAssessment, more: readonly string[]): MigrationAssessment {

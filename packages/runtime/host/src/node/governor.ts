@@ -2,6 +2,7 @@ import { backgroundErrorHandler } from '@hypersync/base/background-errors';
 import { WHOLE } from '@hypersync/governance';
 import type { NodeId } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
+import { Store } from '@hypersync/state';
 import { encodeEpoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
@@ -9,7 +10,6 @@ import { unchangedEpoch } from '../governance/requests.ts';
 import type { Migration } from '../migration/coordinator.ts';
 import { Alarm, type Time } from '../primitives/time.ts';
 import { CommandOp } from '../requests/calls.ts';
-import { Store } from '../store/store.ts';
 import type { StoreHost } from './store-host.ts';
 
 const TICK_MS = 1000;

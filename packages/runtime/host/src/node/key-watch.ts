@@ -1,12 +1,16 @@
 import { endOfTurn } from '@hypersync/base/event-loop';
 import type { KeyChange, KeyWatchBatch, KeyWatchRequest } from '@hypersync/kv-model';
-import type { StoredEntry } from '../reading/held-log.ts';
-import type { Pacer } from '../reading/pacer.ts';
-import type { StoreReader } from '../reading/store-reader.ts';
-import type { Keyspace } from '../store/keyspace.ts';
-import { Refusal } from '../store/refusal.ts';
-import type { Store } from '../store/store.ts';
-import { Watcher, type RecordBatch, type WatcherOptions } from '../store/watchers.ts';
+import {
+  Refusal,
+  Watcher,
+  type Keyspace,
+  type Pacer,
+  type RecordBatch,
+  type Store,
+  type StoredEntry,
+  type StoreReader,
+  type WatcherOptions,
+} from '@hypersync/state';
 
 export interface KeyWatchDeps extends WatcherOptions {
   /** Throws if the node has ended or its epoch has no store. */

@@ -1,9 +1,7 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { decodePartResult, digestOfCommand, PART_BYTES, type Locator } from '@hypersync/state';
 import { ChangeNotifier } from '../primitives/notifier.ts';
 import { CommandOp, type Committed, type ProposeOptions } from '../requests/calls.ts';
-import { digestOfCommand, PART_BYTES } from '../store/command-parts.ts';
-import type { Locator } from '../store/record.ts';
-import { decodePartResult } from '../store/responses.ts';
 import type { StoreHost } from './store-host.ts';
 
 /** A command waits while this many parts are undecided, which keeps the mechanism's queues short for other writes. */

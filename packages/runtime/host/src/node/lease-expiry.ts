@@ -1,10 +1,8 @@
 import { backgroundErrorHandler } from '@hypersync/base/background-errors';
+import type { LeaseTable, LeaseTerm, Store } from '@hypersync/state';
 import type { Health } from '../health/health.ts';
 import type { Time } from '../primitives/time.ts';
 import { CommandOp } from '../requests/calls.ts';
-import type { LeaseTerm } from '../store/lease-term.ts';
-import type { LeaseTable } from '../store/leases.ts';
-import type { Store } from '../store/store.ts';
 import type { StoreHost } from './store-host.ts';
 
 /** How long the lease clock runs after a tick. A node that takes longer until the next one is not serving clients. */

@@ -17,28 +17,35 @@ import {
   type StoreResponse,
   type TxnRequest,
 } from '@hypersync/kv-model';
+import {
+  commandAt,
+  complete,
+  countKeys,
+  decodePlainPut,
+  isVisibleTo,
+  keyOf,
+  Pacer,
+  readLeasedKeys,
+  readRange,
+  readResponse,
+  Refusal,
+  requestLimitsOf,
+  resultLost,
+  StepMeter,
+  Store,
+  StoreReader,
+  viewSmallValue,
+  type Lease,
+  type RecordBatch,
+  type RecordView,
+  type StoredEntry,
+  type StoreState,
+  type WatcherOptions,
+  type Work,
+} from '@hypersync/state';
 import { FEATURE_VERSION } from '../epoch/epoch.ts';
 import { featureVersionOf } from '../epoch/features.ts';
-import type { StoredEntry } from '../reading/held-log.ts';
-import { Pacer } from '../reading/pacer.ts';
-import { readRange } from '../reading/read-range.ts';
-import { viewSmallValue } from '../reading/small-value.ts';
-import { StoreReader } from '../reading/store-reader.ts';
 import { CommandOp, type CallOptions, type ProposeOptions } from '../requests/calls.ts';
-import { complete, type Work } from '../state/work.ts';
-import { commandAt } from '../store/command.ts';
-import { isVisibleTo } from '../store/lease-term.ts';
-import type { Lease } from '../store/leases.ts';
-import { decodePlainPut } from '../store/put-result.ts';
-import { countKeys, readLeasedKeys } from '../store/queries.ts';
-import { keyOf, type RecordView } from '../store/record.ts';
-import { Refusal } from '../store/refusal.ts';
-import { readResponse, resultLost } from '../store/responses.ts';
-import { StepMeter } from '../store/scans.ts';
-import { requestLimitsOf } from '../store/settings.ts';
-import { Store } from '../store/store.ts';
-import type { StoreState } from '../store/store-state.ts';
-import type { RecordBatch, WatcherOptions } from '../store/watchers.ts';
 import { KeyWatch } from './key-watch.ts';
 import { LargeCommands } from './large-commands.ts';
 import { QueryScheduler } from './query-scheduler.ts';

@@ -2,8 +2,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { AdaptiveQuorumManager } from '@hypersync/governance';
 import type { Descriptor, NodeId, Status } from '@hypersync/interface';
 import { SessionPool, type PeerState } from '@hypersync/network';
-import type { Checkpoint } from '../checkpoint/checkpoint.ts';
-import { isUnrepairable } from '../checkpoint/damage.ts';
+import { isUnrepairable, type Checkpoint, type Proposal, type SavedState } from '@hypersync/state';
 import type { EpochCertificate } from '../epoch/certifier.ts';
 import type { Convicted } from '../epoch/convictions.ts';
 import type { Epoch, TransferredState } from '../epoch/epoch.ts';
@@ -37,8 +36,6 @@ import {
 import { PeerCalls } from '../requests/peer-calls.ts';
 import { DEFAULT_RETRY_POLICY, submitWithRetries } from '../requests/retry.ts';
 import type { NodeSecurity } from '../security/api.ts';
-import type { Proposal } from '../state/operations.ts';
-import type { SavedState } from '../state/saved-state.ts';
 import type { MultiSignatureStatus } from '../telemetry/multisig-status.ts';
 import { NodeStats } from '../telemetry/node-stats.ts';
 import type { Traces } from '../telemetry/traces.ts';

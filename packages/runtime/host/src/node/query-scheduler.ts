@@ -1,5 +1,5 @@
 import { endOfTurn } from '@hypersync/base/event-loop';
-import { Slice, type Work } from '../state/work.ts';
+import { Slice, type Work } from '@hypersync/state';
 
 /**
  * Runs a node's queries. The first step of each runs at once, which is all that most need. The others share one slice

@@ -19,8 +19,7 @@ import {
   type RangeResult,
   type TxnRequest,
 } from '@hypersync/kv-model';
-import { resultLost } from '../store/responses.ts';
-import { holdsWithoutKeys } from '../store/transaction.ts';
+import { holdsWithoutKeys, resultLost } from '@hypersync/state';
 
 /** Returns the number of keys that this node has in a range, up to a limit. It may be out of date. */
 export type CountKeys = (range: KeyRange, limit: number) => number;

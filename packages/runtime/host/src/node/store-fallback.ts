@@ -9,14 +9,10 @@ import {
   type StoreRequest,
   type StoreResponse,
 } from '@hypersync/kv-model';
+import { boundsOf, bytesOfKey, isWithin, keyOfText, KeyValue, ResponseBudget } from '@hypersync/state';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { exportState } from '../lifecycle/state-export.ts';
 import type { CallOptions, ProposeOptions } from '../requests/calls.ts';
-import { KeyValue } from '../state/key-value.ts';
-import { boundsOf } from '../store/keyspace.ts';
-import { isWithin } from '../store/memtable.ts';
-import { bytesOfKey, keyOfText } from '../store/record.ts';
-import { ResponseBudget } from '../store/transaction.ts';
 import type { StoreHost } from './store-host.ts';
 
 /** @throws HS-2019, with the reason, for any other request. */

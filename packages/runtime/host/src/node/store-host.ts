@@ -1,10 +1,9 @@
 import type { HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
+import type { Proposal, SavedState } from '@hypersync/state';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import type { Health } from '../health/health.ts';
 import type { CallOptions, Committed, ProposeOptions, ReadAnswer, ReadOptions } from '../requests/calls.ts';
-import type { Proposal } from '../state/operations.ts';
-import type { SavedState } from '../state/saved-state.ts';
 
 /** The parts of a node on which its store is built. `Node` documents them. */
 export interface StoreHost {

@@ -1,9 +1,7 @@
 import { backgroundErrorHandler } from '@hypersync/base/background-errors';
+import { Store, type Lease, type StoreState } from '@hypersync/state';
 import { Alarm, type Time } from '../primitives/time.ts';
 import { CommandOp } from '../requests/calls.ts';
-import type { Lease } from '../store/leases.ts';
-import { Store } from '../store/store.ts';
-import type { StoreState } from '../store/store-state.ts';
 import { LeaseExpiry } from './lease-expiry.ts';
 import type { StoreHost } from './store-host.ts';
 

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { codes, HyperSyncError, type Random } from '@hypersync/base';
+import { KeyValue, type StateMachine } from '@hypersync/state';
 import { nodeAuditPaths } from '../audit/files.ts';
 import { openAuditLog } from '../audit/open-audit-log.ts';
 import { keepEpochs, lockDataFolder, moveKeptEpochs } from '../datadir/durable-storage.ts';
@@ -8,8 +9,6 @@ import { keepState } from '../datadir/keep-state.ts';
 import type { Epoch } from '../epoch/epoch.ts';
 import { admission, membersOf, type BootstrapOptions } from '../node/bootstrap.ts';
 import type { Host } from '../plugins/host.ts';
-import { KeyValue } from '../state/key-value.ts';
-import type { StateMachine } from '../state/state-machine.ts';
 import { bootstrapRecovered, salvage } from './salvage.ts';
 
 /** Describes the surviving member. `peers` are the other members of the recovered cluster. */

@@ -2,8 +2,8 @@ import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/bas
 import type { Descriptor, DurableImage, NodeId } from '@hypersync/interface';
 import { MemoryNetwork } from '@hypersync/network';
 import { DEFAULT_LIMITS } from '@hypersync/sandbox';
+import { KeyValue, type BlobStore, type StateMachine } from '@hypersync/state';
 import { MemoryDisk } from '@hypersync/storage';
-import type { BlobStore } from '../checkpoint/blob-store.ts';
 import { claimForMachine, durableStorage } from '../datadir/durable-storage.ts';
 import { memoryStorage } from '../datadir/node-storage.ts';
 import { createKeyRing } from '../driver/key-ring.ts';
@@ -17,8 +17,6 @@ import { realmSource, type RealmSource } from '../plugins/realms.ts';
 import { EventStream } from '../primitives/event-stream.ts';
 import { ChangeNotifier } from '../primitives/notifier.ts';
 import { systemTime } from '../primitives/time.ts';
-import { KeyValue } from '../state/key-value.ts';
-import type { StateMachine } from '../state/state-machine.ts';
 import { simulateMember } from './simulated-member.ts';
 
 /**

@@ -10,15 +10,22 @@ import {
   type SessionToken,
   type VersionVector,
 } from '@hypersync/interface';
+import {
+  encodeCommand,
+  isCommand,
+  readable,
+  Store,
+  throwIfRefused,
+  toLevel,
+  toOp,
+  UNCHANGED,
+  type Command,
+  type Proposal,
+} from '@hypersync/state';
 import type { OutcomeListener } from '../driver/outcome-listener.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { inlineQuotaOf, storeSettingsOf } from '../epoch/features.ts';
 import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
-import { UNCHANGED } from '../state/key-value.ts';
-import { readable, toLevel, toOp, type Proposal } from '../state/operations.ts';
-import { encodeCommand, isCommand, type Command } from '../store/command.ts';
-import { throwIfRefused } from '../store/refusal.ts';
-import { Store } from '../store/store.ts';
 import type { NodeStats } from '../telemetry/node-stats.ts';
 import { ClientOperation } from './client-operation.ts';
 import { resultGone, resultOf, wasDecided, wasEvictedEarly, type OperationId } from './operation-results.ts';

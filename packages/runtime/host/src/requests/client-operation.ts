@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
+import { boundSequence } from '@hypersync/state';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { featureVersionOf } from '../epoch/features.ts';
-import { boundSequence } from '../state/dedup/bound-sequence.ts';
 import { wasDecided, type OperationId } from './operation-results.ts';
 
 /**

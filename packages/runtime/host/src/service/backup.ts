@@ -4,10 +4,9 @@ import { codes, isHyperSyncError } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import { endOfTurn } from '@hypersync/base/event-loop';
 import { keyAfter, RESERVED_KEYS, type KeyEntry, type KeyRange, type LeaseInfo } from '@hypersync/kv-model';
+import { CLUSTER_OWNER, idsByOwner, SnapshotWriter, type SnapshotHead } from '@hypersync/state';
 import { DEFAULT_SECURITY, securityDigest, unpackSecurity, type SecuritySettings } from '../epoch/security-settings.ts';
 import type { Node } from '../node/node.ts';
-import { SnapshotWriter, type SnapshotHead } from '../state/saved-state.ts';
-import { CLUSTER_OWNER, idsByOwner } from '../store/leases.ts';
 import { localPage, localState } from './local-store.ts';
 
 const onHoldFailed = bestEffortErrorHandler('Updating the lease of a backup');

@@ -10,13 +10,13 @@ import type {
 } from '@hypersync/network';
 import type { AccessGuard } from '@hypersync/network/access';
 import type { KeyWatchBatch, PersonalDataRequest, PersonalDataResult } from '@hypersync/kv-model';
+import { proposed, type Proposal } from '@hypersync/state';
 import type { AuditLog } from '../audit/audit-log.ts';
 import type { Node } from '../node/node.ts';
 import type { StoreOptions, StoreWatch } from '../node/node-store.ts';
 import { reportOf } from '../node/report.ts';
 import type { PlainConfig } from '../plugins/config.ts';
 import type { Committed, ReadAnswer, ReadOptions } from '../requests/calls.ts';
-import { proposed, type Proposal } from '../state/operations.ts';
 import { describeEvent } from '../telemetry/event-texts.ts';
 import { checksumOf, type WatchItem } from '../telemetry/watch-buffer.ts';
 import { executeFor } from './execute-for.ts';

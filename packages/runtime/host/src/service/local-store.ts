@@ -1,13 +1,10 @@
 /** @file Reads of this node's copy of the built-in store, for needs that `NodeStore.execute` does not meet. */
 import type { Position } from '@hypersync/interface';
 import { checkStoreRequest, type KeyEntry, type RangeRequest, type StoreResponse } from '@hypersync/kv-model';
+import { pageOf, Refusal, Store, type StoreState } from '@hypersync/state';
 import type { Node } from '../node/node.ts';
 import { noStoreError } from '../node/store-fallback.ts';
 import type { ReadOptions } from '../requests/calls.ts';
-import { Refusal } from '../store/refusal.ts';
-import { pageOf } from '../store/responses.ts';
-import type { StoreState } from '../store/store-state.ts';
-import { Store } from '../store/store.ts';
 
 /** @throws HS-2019 if the epoch has no store, or the reason why the node has ended or is loading its state. */
 export function localState({ ended, member }: Node): StoreState {

@@ -1,8 +1,7 @@
 /** @file Keeps the reserved keys out of the decision stream of a client that may not back them up. */
 import type { Decision } from '@hypersync/interface';
 import { decodeWrite, isReserved, RESERVED_PREFIX, type KeyRequest } from '@hypersync/kv-model';
-import { isOffer } from '../state/state-offers.ts';
-import { decodeCommand, isCommand, isSlice } from '../store/command.ts';
+import { decodeCommand, isCommand, isOffer, isSlice } from '@hypersync/state';
 
 const NOTHING = new Uint8Array();
 

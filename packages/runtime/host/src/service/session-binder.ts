@@ -8,12 +8,12 @@
  * uses the client's own numbers as long as an older member may do so.
  */
 import { hash } from 'node:crypto';
+import { boundSequence, SEQUENCES_PER_SESSION } from '@hypersync/state';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { commonFeatureVersion, featureVersionOf } from '../epoch/features.ts';
 import type { Node } from '../node/node.ts';
 import { ClientOperation, ownerNumberOf } from '../requests/client-operation.ts';
 import { isRecognized, resultGone, wasDecided, type OperationId } from '../requests/operation-results.ts';
-import { boundSequence, SEQUENCES_PER_SESSION } from '../state/dedup/bound-sequence.ts';
 import { requestChecksum } from './request-checksum.ts';
 
 /** Sessions from this ID on are derived: first those of idempotency keys, and then the bound ones. */

@@ -9,8 +9,8 @@ import {
   type StoreRequest,
   type StoreResponse,
 } from '@hypersync/kv-model';
+import { resultLost } from '@hypersync/state';
 import type { Node } from '../../src/node/node.ts';
-import { resultLost } from '../../src/store/responses.ts';
 import { bytes } from '../migration/harness/store-cluster.ts';
 
 const KEYS = 60;

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { systemRandom } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { MemoryNetwork } from '@hypersync/network';
+import { KeyValue } from '@hypersync/state';
 import { durableStorage, lockDataFolder } from '../../src/datadir/durable-storage.ts';
 import type { KeyRing } from '../../src/driver/key-ring.ts';
 import type { Epoch } from '../../src/epoch/epoch.ts';
@@ -16,7 +17,6 @@ import { plainConfig } from '../../src/plugins/config.ts';
 import { EventStream } from '../../src/primitives/event-stream.ts';
 import { ChangeNotifier } from '../../src/primitives/notifier.ts';
 import { systemTime } from '../../src/primitives/time.ts';
-import { KeyValue } from '../../src/state/key-value.ts';
 import type { Installed } from '../migration/harness/mechanisms.ts';
 import { openUnsandboxedRealm } from '../unsandboxed-realm.ts';
 

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { IS_LONG, IS_STRICT } from '../../../../../test/strict.ts';
 import { mechanismsAt, type Installed } from '../migration/harness/mechanisms.ts';
 import { SEED } from '../migration/simulation.ts';
-import { FILE_DAMAGES } from '../store/file-damage.ts';
+import { FILE_DAMAGES } from '../../../state/test/file-damage.ts';
 import { DamageTrial, type Outcome, type Plan, type Result } from './damage-trial.ts';
 import { FILE_KINDS, type FileKind } from './data-files.ts';
 import { DiskCluster } from './disk-cluster.ts';

@@ -1,8 +1,8 @@
 import type { NodeId } from '@hypersync/interface';
 import { expect } from 'vitest';
+import { Store } from '@hypersync/state';
 import { FEATURE_VERSION } from '../../src/epoch/epoch.ts';
 import type { NodeEvent } from '../../src/epoch/node-event.ts';
-import { Store } from '../../src/store/store.ts';
 import { PATIENCE_MS, storeCluster } from '../migration/harness/store-cluster.ts';
 import type { World, WorldOptions } from '../migration/harness/world.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import type { Store } from '@hypersync/state';
 import { IS_LONG, IS_STRICT } from '../../../../../test/strict.ts';
 import { requiredAuthorizers } from '../../src/migration/compatibility.ts';
-import type { Store } from '../../src/store/store.ts';
 import { ORDERED } from './harness/mechanisms.ts';
 import { bytes, execute, NODES, PATIENCE_MS, storeCluster } from './harness/store-cluster.ts';
 import { inWorld, type World, type WorldOptions } from './harness/world.ts';

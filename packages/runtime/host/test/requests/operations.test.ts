@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { toUtf8 } from '@hypersync/base';
 import type { Decision, Descriptor } from '@hypersync/interface';
 import { encodeWrite } from '@hypersync/kv-model';
-import { proposed, toOp } from '../../src/state/operations.ts';
+import { proposed, toOp } from '@hypersync/state';
 import { SEQUENCER_DESCRIPTOR } from '../sequencer.ts';
 
 const decisionOf = ({ guarantee }: Descriptor, value: Uint8Array, key = ''): Decision =>

@@ -1,12 +1,11 @@
 import { HyperSyncError } from '@hypersync/base';
 import type { Guarantee, Outcome } from '@hypersync/interface';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { KeyValue, ReplicatedState } from '@hypersync/state';
 import { submitWithRetries, type RetryableRequest } from '../../src/requests/retry.ts';
 import { ChangeNotifier } from '../../src/primitives/notifier.ts';
 import type { OutcomeListener } from '../../src/driver/outcome-listener.ts';
 import type { EpochMember } from '../../src/epoch/epoch-member.ts';
-import { KeyValue } from '../../src/state/key-value.ts';
-import { ReplicatedState } from '../../src/state/replicated-state.ts';
 
 const answer = { kind: 'committed', position: { class: 'register' } } as unknown as Outcome;
 

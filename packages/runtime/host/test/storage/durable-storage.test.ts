@@ -2,9 +2,9 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
+import type { StateMachine } from '@hypersync/state';
 import { claimForMachine, durableStorage } from '../../src/datadir/durable-storage.ts';
 import type { EpochEntry } from '../../src/epoch/epoch.ts';
-import type { StateMachine } from '../../src/state/state-machine.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'hypersync data '));
 afterEach(() => rmSync(folder, { recursive: true, force: true }));

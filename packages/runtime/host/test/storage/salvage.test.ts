@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '@hypersync/network';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { KeyValue } from '@hypersync/state';
 import type { Host } from '../../src/plugins/host.ts';
 import { createNode } from '../../src/create-node.ts';
 import { isRefusal } from '../../src/lifecycle/peers.ts';
 import { durableStorage } from '../../src/datadir/durable-storage.ts';
 import type { Node } from '../../src/node/node.ts';
 import { bootstrapRecovered, salvage } from '../../src/recovery/salvage.ts';
-import { KeyValue } from '../../src/state/key-value.ts';
 import { fixtureHost } from '../fixture-host.ts';
 import { realMechanism } from '../real-mechanism.ts';
 

@@ -11,15 +11,13 @@ import {
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { encodeCheckpoint, refOf, type StateMachine } from '@hypersync/state';
 import { openDisk, type Disk, type Finding, type Scrub } from '@hypersync/storage';
 import { openAuditLog } from '../../src/audit/open-audit-log.ts';
 import { auditScrub } from '../../src/audit/scrub-audit.ts';
 import { verifyAudit } from '../../src/audit/verify-audit.ts';
-import { refOf } from '../../src/checkpoint/blob-store.ts';
-import { encodeCheckpoint } from '../../src/checkpoint/checkpoint.ts';
 import { claimForMachine, durableStorage } from '../../src/datadir/durable-storage.ts';
 import type { EpochEntry } from '../../src/epoch/epoch.ts';
-import type { StateMachine } from '../../src/state/state-machine.ts';
 
 const SEGMENT = 'epochs/1/log/0000000001.log';
 const WRITES = 6;

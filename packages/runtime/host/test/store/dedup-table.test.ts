@@ -1,12 +1,17 @@
 import { seededRandom } from '@hypersync/base';
 import { AbiReader, AbiWriter } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
+import {
+  boundSequence,
+  EVICTED_EARLY,
+  ReplicatedState,
+  RESULT_DROPPED,
+  SEQUENCE_REUSED,
+  type StateMachine,
+} from '@hypersync/state';
 import { resultOf, wasEvictedEarly } from '../../src/requests/operation-results.ts';
-import { DedupTable, EVICTED_EARLY } from '../../src/state/dedup-table.ts';
-import { boundSequence } from '../../src/state/dedup/bound-sequence.ts';
-import { RESULT_DROPPED, SEQUENCE_REUSED, WINDOW_OPERATIONS } from '../../src/state/dedup/retention.ts';
-import { ReplicatedState } from '../../src/state/replicated-state.ts';
-import type { StateMachine } from '../../src/state/state-machine.ts';
+import { DedupTable } from '../../../state/src/machine/dedup-table.ts';
+import { WINDOW_OPERATIONS } from '../../../state/src/machine/dedup/retention.ts';
 
 const BOUND_ID = 2 ** 52 + 7;
 

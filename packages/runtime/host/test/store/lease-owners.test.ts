@@ -1,12 +1,9 @@
 import { alternativeLeaseId, encodeSavedEntry, encodeSavedLease, prefixRange } from '@hypersync/kv-model';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { encodeCommand, type Command } from '../../src/store/command.ts';
-import { throwIfRefused } from '../../src/store/refusal.ts';
-import { GEOMETRY } from '../../src/store/settings.ts';
-import { StoreState } from '../../src/store/store-state.ts';
-import { memoryBlobs } from '../../src/checkpoint/blob-store.ts';
+import { encodeCommand, GEOMETRY, memoryBlobs, throwIfRefused, type Command } from '@hypersync/state';
+import { StoreState } from '../../../state/src/kv/store-state.ts';
 import { inWorld } from '../migration/harness/world.ts';
-import { DEFAULT_RULES, Replica } from './replica.ts';
+import { DEFAULT_RULES, Replica } from '../../../state/test/replica.ts';
 
 const bytes = (text: string) => new Uint8Array(Buffer.from(text));
 const grant = (lease: number) => ({ type: 'grant', lease, ttlSeconds: 3600 }) as const;

@@ -1,13 +1,10 @@
 import { toUtf8 } from '@hypersync/base';
 import { prefixRange, type KeepAliveRequest } from '@hypersync/kv-model';
 import { expect, it, onTestFinished } from 'vitest';
+import { encodeCommand, GEOMETRY, throwIfRefused, type Command, type EpochRules } from '@hypersync/state';
 import type { NodeStore } from '../../src/node/node-store.ts';
-import { encodeCommand, type Command } from '../../src/store/command.ts';
-import { throwIfRefused } from '../../src/store/refusal.ts';
-import { GEOMETRY } from '../../src/store/settings.ts';
-import type { EpochRules } from '../../src/store/store-state.ts';
 import { inWorld } from '../migration/harness/world.ts';
-import { DEFAULT_RULES, Replica } from './replica.ts';
+import { DEFAULT_RULES, Replica } from '../../../state/test/replica.ts';
 
 const PATIENT = { timeoutMs: 60_000 };
 const RELEASE = { type: 'revoke', lease: 1, holderStopped: true } as const;

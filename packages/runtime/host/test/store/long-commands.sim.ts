@@ -1,6 +1,5 @@
 import { describe, expect, it, vi } from 'vitest';
-import { readRange } from '../../src/reading/read-range.ts';
-import type { Store } from '../../src/store/store.ts';
+import { readRange, type Store } from '@hypersync/state';
 import { bytes, execute, PATIENCE_MS } from '../migration/harness/store-cluster.ts';
 import { inWorld, type World, type WorldOptions } from '../migration/harness/world.ts';
 

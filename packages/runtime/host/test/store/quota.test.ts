@@ -1,8 +1,8 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { encodeWrite } from '@hypersync/kv-model';
+import { KeyValue } from '@hypersync/state';
 import { hostWith } from '../../../api/test/running.ts';
 import { startCluster } from '../../src/embedded/start-cluster.ts';
-import { KeyValue } from '../../src/state/key-value.ts';
 
 const value = new Uint8Array(300_000);
 

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { Store } from '../../src/store/store.ts';
+import { Store } from '@hypersync/state';
 import { inWorld, type World } from '../migration/harness/world.ts';
 
 const NODES = ['n1', 'n2', 'n3'];

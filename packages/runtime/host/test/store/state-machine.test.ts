@@ -1,12 +1,12 @@
 import { HyperSyncError, seededRandom, toUtf8 } from '@hypersync/base';
 import { describe, expect, it } from 'vitest';
 import { encodeWrite } from '@hypersync/kv-model';
+import { KeyValue, ReplicatedState, UNCHANGED, UNTRACKED } from '@hypersync/state';
 import { EventStream } from '../../src/primitives/event-stream.ts';
 import { SessionPool } from '@hypersync/network';
 import { startCluster } from '../../src/embedded/start-cluster.ts';
-import { DedupTable, UNTRACKED } from '../../src/state/dedup-table.ts';
-import { CHANGED, KeyValue, UNCHANGED } from '../../src/state/key-value.ts';
-import { ReplicatedState } from '../../src/state/replicated-state.ts';
+import { DedupTable } from '../../../state/src/machine/dedup-table.ts';
+import { CHANGED } from '../../../state/src/machine/key-value.ts';
 import { fixtureHost, SEQUENCER } from '../fixture-host.ts';
 import { sequencerSource } from '../sequencer.ts';
 

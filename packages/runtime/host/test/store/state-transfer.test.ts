@@ -1,12 +1,11 @@
 import { toUtf8 } from '@hypersync/base';
 import type { Outcome } from '@hypersync/interface';
 import { expect, it, vi } from 'vitest';
+import { KeyValue, ReplicatedState } from '@hypersync/state';
 import { ChangeNotifier } from '../../src/primitives/notifier.ts';
 import type { OutcomeListener } from '../../src/driver/outcome-listener.ts';
 import { proposeInitialState } from '../../src/lifecycle/state-transfer.ts';
 import type { EpochMember } from '../../src/epoch/epoch-member.ts';
-import { KeyValue } from '../../src/state/key-value.ts';
-import { ReplicatedState } from '../../src/state/replicated-state.ts';
 
 it('offers a state in chunks that the next mechanism accepts', async () => {
   const machine = new KeyValue();

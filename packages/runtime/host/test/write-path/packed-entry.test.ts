@@ -1,10 +1,15 @@
 import { AbiWriter, type Outcome } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
+import {
+  KeyValue,
+  MAX_PACKED_WRITES,
+  packWrite,
+  ReplicatedState,
+  unpackWrites,
+  type PackedWrite,
+  type StateMachine,
+} from '@hypersync/state';
 import { WritePacker } from '../../src/driver/write-packer.ts';
-import { KeyValue } from '../../src/state/key-value.ts';
-import { MAX_PACKED_WRITES, packWrite, unpackWrites, type PackedWrite } from '../../src/state/packed-entry.ts';
-import { ReplicatedState } from '../../src/state/replicated-state.ts';
-import type { StateMachine } from '../../src/state/state-machine.ts';
 
 const write = (session: number, size = 1): PackedWrite => ({
   session,

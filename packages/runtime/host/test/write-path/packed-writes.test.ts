@@ -1,12 +1,12 @@
 import { fromUtf8, toUtf8 } from '@hypersync/base';
 import { AbiWriter, type Decision } from '@hypersync/interface';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { packWrite } from '@hypersync/state';
 import { IS_LONG } from '../../../../../test/strict.ts';
 import { DecisionDigest } from '../../src/audit/decision-digest.ts';
 import type { CreateNodeOptions } from '../../src/create-node.ts';
 import type { Node } from '../../src/node/node.ts';
 import { watchNode } from '../../src/service/watch.ts';
-import { packWrite } from '../../src/state/packed-entry.ts';
 import type { WatchItem } from '../../src/telemetry/watch-buffer.ts';
 import { fixtureHost } from '../fixture-host.ts';
 import { ORDERED } from '../migration/harness/mechanisms.ts';

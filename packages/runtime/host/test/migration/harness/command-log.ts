@@ -1,6 +1,6 @@
 import type { KeyedValues } from '@hypersync/interface';
 import { decodeWrite } from '@hypersync/kv-model';
-import type { StateMachine } from '../../../src/state/state-machine.ts';
+import type { StateMachine } from '@hypersync/state';
 
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);
 

@@ -1,7 +1,6 @@
+import { KeyValue, Store } from '@hypersync/state';
 import type { MigrationTarget } from '../../../src/migration/coordinator.ts';
 import type { Node } from '../../../src/node/node.ts';
-import { KeyValue } from '../../../src/state/key-value.ts';
-import { Store } from '../../../src/store/store.ts';
 import { CommandLog, StreamingCommandLog } from './command-log.ts';
 import type { Conditions } from '../simulation.ts';
 import type { WorldOptions } from './world.ts';

@@ -1,0 +1,65 @@
+import { endOfTurn } from '@hypersync/base/event-loop';
+import type { StreamingStateMachine } from '../machine/state-machine.ts';
+import { readVerified, refOf, type BlobRef, type BlobStore } from './blob-store.ts';
+
+/** Stores a blob durably, unless it exists. */
+export type WriteBlob = (ref: BlobRef, bytes: Uint8Array) => Promise<void>;
+
+/** A machine's state at one position. Later commands do not affect it. */
+export interface Capture {
+  readonly meta: Uint8Array;
+  /**
+   * Writes the blobs that are not stored yet, and returns all blobs of the state. After a failure it may be called
+   * again, unless a command has been applied since the capture.
+   */
+  persist(write: WriteBlob): Promise<readonly BlobRef[]>;
+  /** Called once the checkpoint is durable. The next capture is persisted only after this has finished. */
+  settle(): Promise<void>;
+}
+
+/** How a state machine is saved to checkpoints and loaded from them. Equal states must give equal captures. */
+export interface Persistence {
+  /** A checkpoint is due after this many decisions or bytes of decisions. */
+  readonly interval: { readonly decisions: number; readonly bytes: number };
+  /** Whether a checkpoint is due sooner. It must depend only on the replicated state. */
+  readonly isCheckpointDue: boolean;
+  capture(): Capture;
+  /** Replaces the state with a stored one. */
+  open(meta: Uint8Array, blobs: readonly BlobRef[]): Promise<void>;
+}
+
+const CHUNK_BYTES = 4 * 1024 * 1024;
+
+/** Returns the persistence of an application's state machine that streams its snapshots. Each chunk is one blob. */
+export function streamedPersistence(machine: StreamingStateMachine, blobs: BlobStore): Persistence {
+  return {
+    interval: { decisions: 65_536, bytes: 32 * 1024 * 1024 },
+    isCheckpointDue: false,
+    capture() {
+      let unread: ReturnType<typeof machine.snapshotChunks> | null = machine.snapshotChunks();
+      const persist = async (write: WriteBlob): Promise<readonly BlobRef[]> => {
+        const chunks = unread ?? machine.snapshotChunks();
+        unread = null;
+        const refs: BlobRef[] = [];
+        for await (const chunk of chunks) {
+          if (!(chunk instanceof Uint8Array) || chunk.length === 0 || chunk.length > CHUNK_BYTES)
+            throw new RangeError(`snapshotChunks() must yield Uint8Arrays of 1 to ${CHUNK_BYTES} bytes`);
+          const ref = refOf(chunk);
+          await write(ref, chunk);
+          refs.push(ref);
+        }
+        return refs;
+      };
+      return { meta: new Uint8Array(), persist, settle: async () => {} };
+    },
+    open: (_meta, refs) => machine.restoreChunks(chunksOf(blobs, refs)),
+  };
+}
+
+async function* chunksOf(blobs: BlobStore, refs: readonly BlobRef[]): AsyncGenerator<Uint8Array> {
+  for (const ref of refs) {
+    yield Uint8Array.from(readVerified(blobs, ref));
+    // Let the node answer its peers between chunks.
+    await endOfTurn();
+  }
+}

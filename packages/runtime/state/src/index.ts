@@ -1,0 +1,71 @@
+/** @file The replicated state of a node: the state machine, its checkpoints and the key-value store. */
+export { memoryBlobs, refOf, type BlobRef, type BlobStore } from './checkpoint/blob-store.ts';
+export { CheckpointLog } from './checkpoint/checkpoint-log.ts';
+export { decodeCheckpoint, encodeCheckpoint, isSameCheckpoint, type Checkpoint } from './checkpoint/checkpoint.ts';
+export { damagedBlob, isUnrepairable, unrepairableError, type Damage } from './checkpoint/damage.ts';
+export { DirectoryBlobs } from './checkpoint/directory-blobs.ts';
+export { streamedPersistence, type Persistence } from './checkpoint/persistence.ts';
+export { digestOfCommand, PART_BYTES } from './kv/commands/command-parts.ts';
+export { commandAt, decodeCommand, encodeCommand, isCommand, isSlice, type Command } from './kv/commands/command.ts';
+export { decodePlainPut } from './kv/commands/put-result.ts';
+export { decodePartResult, pageOf, readResponse, resultLost } from './kv/commands/responses.ts';
+export { holdsWithoutKeys, ResponseBudget } from './kv/commands/transaction.ts';
+export { isWithin } from './kv/index/memtable.ts';
+export { boundsOf, type Keyspace } from './kv/keyspace/keyspace.ts';
+export { countKeys, readLeasedKeys } from './kv/keyspace/queries.ts';
+export { StepMeter } from './kv/keyspace/scans.ts';
+export { isVisibleTo, type LeaseTerm } from './kv/leases/lease-term.ts';
+export { CLUSTER_OWNER, idsByOwner, type Lease, type LeaseTable } from './kv/leases/leases.ts';
+export { bytesOfKey, keyOf, keyOfText, type Locator, type RecordView } from './kv/model/record.ts';
+export { Refusal, throwIfRefused } from './kv/model/refusal.ts';
+export {
+  DEFAULT_STORE_SETTINGS,
+  GEOMETRY,
+  KEY_OVERHEAD,
+  maxKeysAt,
+  requestLimitsOf,
+  STORE_SETTING_RANGES,
+  type Geometry,
+  type StoreSettings,
+} from './kv/model/settings.ts';
+export type { EpochRules, StoreState } from './kv/store-state.ts';
+export { Store } from './kv/store.ts';
+export { Watcher, type RecordBatch, type WatcherOptions } from './kv/watches/watchers.ts';
+export { EVICTED_EARLY, UNTRACKED, type OperationResult } from './machine/dedup-table.ts';
+export { boundSequence, SEQUENCES_PER_SESSION } from './machine/dedup/bound-sequence.ts';
+export { RESULT_DROPPED, SEQUENCE_REUSED, SUPERSEDED } from './machine/dedup/retention.ts';
+export { KeyValue, UNCHANGED } from './machine/key-value.ts';
+export {
+  DEFAULT_KEY,
+  proposed,
+  readable,
+  readCoordinates,
+  toLevel,
+  toOp,
+  type KeyedValue,
+  type Proposal,
+} from './machine/operations.ts';
+export {
+  MAX_PACKED_WRITES,
+  PACKED_SESSION,
+  packWrite,
+  unpackWrites,
+  type PackedWrite,
+} from './machine/packed-entry.ts';
+export { ReplicatedState, type LogEntry } from './machine/replicated-state.ts';
+export {
+  snapshotLines,
+  SnapshotReader,
+  SnapshotWriter,
+  type SavedState,
+  type SnapshotEntry,
+  type SnapshotHead,
+} from './machine/saved-state.ts';
+export { BuiltInMachine, isStreaming, type StateMachine } from './machine/state-machine.ts';
+export { encodeOffer, isOffer } from './machine/state-offers.ts';
+export { complete, Slice, type Work } from './machine/work.ts';
+export type { StoredEntry } from './reads/held-log.ts';
+export { Pacer } from './reads/pacer.ts';
+export { readRange } from './reads/read-range.ts';
+export { viewSmallValue } from './reads/small-value.ts';
+export { StoreReader } from './reads/store-reader.ts';
