@@ -11,7 +11,7 @@ type Manifest = Readonly<Record<string, Readonly<Record<string, string>> | undef
 export function buildInputs(checkout: string): string[] {
   const root = realpathSync(checkout);
   const mechanisms = globSync('packages/mechanisms/*/package.json', { cwd: root }).map((path) => dirname(path));
-  const folders = ['installer', 'packages/runtime/cli', 'node_modules/@types/node', ...mechanisms];
+  const folders = ['installer', 'packages/cli', 'node_modules/@types/node', ...mechanisms];
   const packages = new Set(folders.map((folder) => join(root, folder)));
   const links = new Set<string>();
   // The iteration also visits the packages that it adds.

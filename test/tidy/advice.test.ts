@@ -9,7 +9,7 @@ import { NODE_SETTINGS } from '../../packages/runtime/settings/src/node-setting-
 import { filesBelow, read, ROOT } from './source-files.ts';
 
 const PROGRAMS = {
-  hypersync: 'packages/runtime/cli/src/main.ts',
+  hypersync: 'packages/cli/src/main.ts',
   'hyper-install': 'installer/src/main.ts',
   'hyper-publish': 'packages/delivery/publisher/src/main.ts',
   'hyper-registry': 'registry/src/main.ts',

@@ -105,7 +105,7 @@ export const PACKAGES: readonly PackageRules[] = [
   // `hypersync certs` needs network. The runtime re-exports consensus-kit and governance for applications.
   rules(
     8,
-    'packages/runtime/cli',
+    'packages/cli',
     'base interface consensus-kit governance manifest docs network client host api etcd-api federation compliance agents access kv-model settings',
     'commander',
   ),

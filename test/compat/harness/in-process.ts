@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { systemClock, systemRandom } from '@hypersync/base';
 import { openHost, type Host, type TrustAnchor } from '@hypersync/host';
-import type { Environment } from '../../../packages/runtime/cli/src/environment.ts';
-import { programWith, type Finished } from '../../../packages/runtime/cli/test/program.ts';
+import type { Environment } from '../../../packages/cli/src/environment.ts';
+import { programWith, type Finished } from '../../../packages/cli/test/program.ts';
 import type { Stop } from './programs.ts';
 
 /** Verifies and opens an installation with the trust anchor of its own runtime. */

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { systemClock } from '@hypersync/base';
 import { readCommandLine as readInstallerCommandLine } from '../../../installer/src/program.ts';
-import { readCommandLine } from '../../../packages/runtime/cli/src/program.ts';
+import { readCommandLine } from '../../../packages/cli/src/program.ts';
 import { run, type Run } from '../../e2e/harness/vendor.ts';
 import { capture, publisherInProcess, registryInProcess, type Finished } from '../../harness/in-process.ts';
 import { CURRENT, type Checkout } from '../harness/checkout.ts';

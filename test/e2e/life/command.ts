@@ -1,6 +1,6 @@
 /** @file Runs `hypersync` in this process, because starting it would take most of the test's CPU time. */
 import { systemClock, systemRandom } from '@hypersync/base';
-import { programWith } from '../../../packages/runtime/cli/test/program.ts';
+import { programWith } from '../../../packages/cli/test/program.ts';
 import type { Run } from '../harness/vendor.ts';
 
 /** Runs a command with JSON output on the host whose installation is `root`. */

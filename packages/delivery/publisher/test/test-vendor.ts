@@ -54,9 +54,9 @@ export async function makeVendorBox(mechanisms: readonly string[] = CORE): Promi
   const entries = { runtime: 'src/main.ts' };
   const hypersync = { kind: 'runtime', entries, selfContained: [], interfaceRange: '^1.0.0' };
   const cli = { name: '@hypersync/cli', version: '0.1.0', type: 'module', hypersync };
-  write('packages/runtime/cli/package.json', JSON.stringify(cli));
-  write('packages/runtime/cli/src/anchor.ts', 'export const anchor = null;\n');
-  write('packages/runtime/cli/src/main.ts', "import { anchor } from './anchor.ts';\nconsole.log(anchor);\n");
+  write('packages/cli/package.json', JSON.stringify(cli));
+  write('packages/cli/src/anchor.ts', 'export const anchor = null;\n');
+  write('packages/cli/src/main.ts', "import { anchor } from './anchor.ts';\nconsole.log(anchor);\n");
   const clock = fixedClock(NOW);
   const facts = { vendor: 'Acme', registry: 'https://registry.acme.example' };
   await initWorkspace({ directory: join(box, 'vendor'), ...facts, passphrase: PASSPHRASE, clock });

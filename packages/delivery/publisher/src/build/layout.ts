@@ -18,7 +18,7 @@ export function findRuntimeSource(checkout: string): string {
   if (path !== undefined) return join(checkout, path);
   throw new HyperSyncError(
     codes.invalidPackageSource,
-    `${checkout} is not a complete HyperSync checkout: it has no packages/runtime/cli directory.`,
+    `${checkout} is not a complete HyperSync checkout: it has no packages/cli directory.`,
     { hint: 'Omit --source or pass it a complete checkout.' },
   );
 }

@@ -1,0 +1,101 @@
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { systemClock } from '@hypersync/base';
+import { createNode, lockDataFolder } from '@hypersync/host';
+import { freePort } from '@hypersync/network';
+import { afterAll, expect, it } from 'vitest';
+import { hostWith } from '../../../runtime/api/test/running.ts';
+import { Sum } from '../../../examples/src/embedded-sum/sum.ts';
+import { program, programWith } from '../program.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'hypersync recover '));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+it('recover uses the --data-dir of a service, refuses while the node runs, and creates no other directory', async () => {
+  const host = hostWith('raft');
+  const nodes = `n1=127.0.0.1:${await freePort()},n2=127.0.0.1:1,n3=127.0.0.1:2`;
+  expect(await programWith({ clock: systemClock }, null, 'certs', '--nodes', nodes, '--out', folder)).toMatchObject({
+    code: 0,
+  });
+  const config = ['--config', join(folder, 'n1/node.yaml')];
+  const service = [...config, '--data-dir', join(folder, 'services/n1')];
+  const stop = new AbortController();
+  const stdout = { write: () => stop.abort() };
+  await programWith({ interrupted: stop.signal, stdout }, host, 'serve', ...service, '--api-address', '127.0.0.1:0');
+  const recover = (flags: readonly string[]) => program(host, 'recover', ...flags, '--force-new-cluster');
+  const lost = await recover(config);
+  expect(lost).toMatchObject({ code: 65, err: expect.stringMatching(/HS-2050[^]*What to do: .*--data-dir/) });
+  expect(existsSync(join(folder, 'n1/data'))).toBe(false);
+  const data = join(folder, 'services/n1');
+  const release = await lockDataFolder(data);
+  expect((await recover(service)).err).toContain('HS-2026');
+  expect((await programWith({ interrupted: stop.signal }, host, 'serve', ...service)).err).toContain('HS-2026');
+  release();
+  const large = join(folder, 'n1/large.yaml');
+  const more = Array.from({ length: 100 }, (_, i) => `    - { id: m${i}, address: "127.0.0.1:${10 + i}" }\n`);
+  writeFileSync(large, readFileSync(config[1]!, 'utf8').replace(/.*id: n3,.*\n/, `$&${more.join('')}`));
+  const many = await recover([...service, '--config', large]);
+  expect([many.err, readdirSync(join(data, 'epochs'))]).toEqual([expect.stringContaining('HS-2013'), ['1']]);
+  const { ino } = statSync(data);
+  expect(await recover(service)).toMatchObject({ code: 0, out: expect.stringMatching(/Epoch 1\d{5} of raft/) });
+  // It may be a volume of its own, in a container where nothing else can be written.
+  expect([statSync(data).ino, readdirSync(join(folder, 'services'))]).toEqual([ino, ['n1']]);
+  expect(existsSync(join(data, 'before-recovery/1/begin'))).toBe(true);
+});
+
+it('recover and serve leave the data of a custom state machine untouched', async () => {
+  const host = hostWith('raft');
+  const [out, bindAddress] = [join(folder, 'embedded'), `127.0.0.1:${await freePort()}`];
+  await programWith(
+    { clock: systemClock },
+    null,
+    'certs',
+    '--nodes',
+    `n1=${bindAddress},n2=127.0.0.1:1,n3=127.0.0.1:2`,
+    '--out',
+    out,
+  );
+  const dataDir = join(out, 'n1/data');
+  const peers = ['n2', 'n3'].map((id, i) => ({ id, address: `127.0.0.1:${i + 1}` }));
+  const made = createNode({
+    host: await host,
+    nodeId: 'n1',
+    bindAddress,
+    peers,
+    mechanism: 'raft',
+    dataDir,
+    credentials: null,
+  });
+  made.registerStateMachine(new Sum());
+  await (await made.start()).stop({ drainMs: 0 });
+  const config = ['--config', join(out, 'n1/node.yaml')];
+  const refused = { code: 78, err: expect.stringMatching(/HS-2051[^]*state machine[^]*What to do: .*recover\(\)/) };
+  expect(await program(host, 'recover', ...config, '--force-new-cluster')).toMatchObject(refused);
+  const serve = ['serve', ...config, '--api-address', '127.0.0.1:0'];
+  expect(await programWith({ interrupted: AbortSignal.abort() }, host, ...serve)).toMatchObject(refused);
+  expect(readdirSync(join(dataDir, 'epochs'))).toEqual(['1']);
+});
+
+it('recover warns on a node that was removed from the cluster', async () => {
+  const host = hostWith('raft');
+  const out = join(folder, 'removed');
+  const nodes = `a=127.0.0.1:${await freePort()},b=127.0.0.1:${await freePort()}`;
+  await programWith({ clock: systemClock }, null, 'certs', '--nodes', nodes, '--mechanism', 'raft', '--out', out);
+  const configOf = (id: string) => ['--config', join(out, id, 'node.yaml')];
+  const apis = { a: `127.0.0.1:${await freePort()}`, b: `127.0.0.1:${await freePort()}` };
+  const stop = new AbortController();
+  const serving = Object.entries(apis).map(([id, api]) =>
+    programWith({ interrupted: stop.signal }, host, 'serve', ...configOf(id), '--api-address', api),
+  );
+  try {
+    const remove = async () => (await program(host, 'members', 'remove', 'b', '--api', apis.b)).out;
+    await expect.poll(remove, { timeout: 30_000, interval: 500 }).toContain('epoch 2');
+  } finally {
+    stop.abort();
+    await Promise.all(serving);
+  }
+  const recover = async (id: string) => (await program(host, 'recover', ...configOf(id), '--force-new-cluster')).err;
+  expect(await recover('b')).toContain('it was removed from the cluster');
+  expect(await recover('a')).not.toContain('removed');
+});

@@ -1,0 +1,207 @@
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { checkOutput } from '@hypersync/manifest/output-schemas';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { serveCluster, type ServedCluster } from '../../../runtime/client/test/served-cluster.ts';
+import type { Environment } from '../../src/environment.ts';
+import { programWith } from '../program.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'hypersync-store-'));
+let cluster: ServedCluster;
+beforeAll(async () => void (cluster = await serveCluster('raft', 1)));
+afterAll(async () => {
+  await cluster[Symbol.asyncDispose]();
+  rmSync(folder, { recursive: true });
+});
+
+const runWith = (changes: Partial<Environment>, name: string, ...rest: string[]) =>
+  programWith(
+    { cwd: folder, env: { PATH: process.env['PATH'] }, ...changes },
+    null,
+    name,
+    '--clients',
+    cluster.addresses.join(),
+    ...rest,
+  );
+const run = (name: string, ...rest: string[]) => runWith({}, name, ...rest);
+
+/** Runs a command that must succeed, and returns its result after checking it against its schema. */
+async function json(changes: Partial<Environment>, name: string, ...rest: string[]): Promise<Record<string, unknown>> {
+  const { code, out, err } = await runWith(changes, name, '--output', 'json', ...rest);
+  expect(code, err).toBe(0);
+  const result = JSON.parse(out) as { kind: string };
+  checkOutput(result);
+  return result;
+}
+
+/** Runs a command until it has printed `count` lines. */
+async function linesOf(count: number, name: string, ...rest: string[]): Promise<string[]> {
+  const stop = new AbortController();
+  const lines: string[] = [];
+  const write = (text: string): void => void (lines.push(text) === count && stop.abort());
+  expect(await runWith({ stdout: { write }, interrupted: stop.signal }, name, ...rest)).toMatchObject({ code: 0 });
+  return lines;
+}
+
+const input = (text: string) => ({
+  async *stdin() {
+    yield Buffer.from(text);
+  },
+});
+
+it('keys are listed, counted, read at a revision and deleted', async () => {
+  for (const key of ['svc/a', 'svc/b', 'svc0']) await run('propose', key, '1');
+  expect((await run('read', 'svc/', '--prefix')).out).toBe('svc/a = 1\nsvc/b = 1\n');
+  expect(await run('read', '--prefix', 'svc/', '--keys-only', '--limit', '1')).toEqual({
+    code: 0,
+    out: 'svc/a\n',
+    err: 'There are more keys than --limit.\n',
+  });
+  const { count, revision } = await json({}, 'read', '--prefix', 'svc/', '--count');
+  expect(count).toBe(2);
+  expect(await json({}, 'delete', '--prefix', 'svc/')).toMatchObject({ deleted: 2 });
+  expect((await run('delete', 'svc0')).out).toBe('deleted: 1 key\n');
+  expect(await run('read', '--prefix', 'svc', '--fail-if-missing')).toMatchObject({ code: 66, out: '' });
+  const earlier = ['--revision', String(revision)];
+  expect((await run('read', 'svc/a', ...earlier)).out).toBe('1');
+  expect(await json({}, 'read', '--prefix', 'svc/', ...earlier)).toMatchObject({
+    entries: [{ key: 'svc/a' }, { value: '1' }],
+  });
+  await json({}, 'compact', String(Number(revision) + 2));
+  expect((await run('read', 'svc/a', ...earlier)).err).toContain('HS-2401');
+});
+
+it.each([
+  ['delete', '--prefix', ''],
+  ['delete'],
+  ['delete', 'key', '--all'],
+  ['read', 'key', '--count'],
+  ['read', 'key', '--revision', '1.5'],
+  ['watch', '--prefix'],
+  ['watch', 'key', '--after', '1-1'],
+  ['lease', 'grant', '0'],
+  ['lease', 'revoke'],
+  ['lease', 'constructor', '1'],
+  ['propose', 'key', 'value', '--lease', ''],
+])('%s %s %s is a usage error', async (name, ...rest) => {
+  expect(await run(name, ...rest)).toMatchObject({ code: 64, out: '' });
+});
+
+it('keys and values cannot forge the lines of a listing or a watch', async () => {
+  const { kv } = cluster.client();
+  const { revision } = await kv.put('f/a\nf/b = 1', '2\nf/c was deleted\u001b[2J');
+  await kv.put(Buffer.from('f/\xff', 'latin1'), 'x (was "y")');
+  const lines = ['"f/a\\nf/b = 1" = "2\\nf/c was deleted\\x1b[2J"\n', '"f/\\xff" = "x (was \\"y\\")"\n'];
+  expect((await run('read', '--prefix', 'f/')).out).toBe(lines.join(''));
+  expect(await linesOf(2, 'watch', '--prefix', 'f/', '--revision', String(revision))).toEqual(lines);
+});
+
+it('a watch of one key reports its deletion with the previous value', async () => {
+  const { kv } = cluster.client();
+  const from = ['one', '--previous', '--revision', String((await kv.put('one', 'v')).revision)];
+  await kv.put('one more', 'v');
+  await kv.delete('one');
+  expect(await linesOf(2, 'watch', ...from)).toEqual(['one = v\n', 'one was deleted (was "v")\n']);
+  for (const line of await linesOf(2, 'watch', ...from, '--output', 'json')) checkOutput(JSON.parse(line));
+});
+
+it('a lease is granted, renewed, shown and revoked with its keys', async () => {
+  const id = (await run('lease', 'grant', '60')).out.trim();
+  await json({}, 'propose', 'leased', 'a', '--lease', id, '--expected', '');
+  expect((await run('propose', 'leased', 'b', '--lease', id, '--expected', '')).err).toContain('It holds "a".');
+  expect(await json({}, 'lease', 'keep-alive', id, '--once')).toMatchObject({ ttlSeconds: 60 });
+  expect(await linesOf(1, 'lease', 'keep-alive', id)).toEqual([`Keeping lease ${id} alive, with a TTL of 60 s.\n`]);
+  expect(await json({}, 'lease', 'show', id)).toMatchObject({ keys: ['leased'] });
+  expect(await json({}, 'lease', 'list')).toMatchObject({ leases: [{ lease: Number(id) }] });
+  expect(await json({}, 'lease', 'revoke', id)).toMatchObject({ deleted: 1 });
+  expect(await run('lease', 'keep-alive', id)).toMatchObject({ code: 66, err: expect.stringContaining('HS-2403') });
+});
+
+it('txn runs the example in its help, and names a misspelled field', async () => {
+  const example = input((await run('txn', '--help')).out.split('Example input:')[1]!);
+  expect(await json(example, 'txn')).toMatchObject({ succeeded: true, results: [{ put: {} }] });
+  expect((await runWith(example, 'txn')).out).toBe('failed\n  get: 1 key\n    owner = worker-1\n');
+  expect((await runWith(input('{"comprae": []}'), 'txn')).err).toContain('comprae');
+});
+
+describe('lock', () => {
+  const file = (name: string): string => join(folder, name);
+  const started = (name: string) => expect.poll(() => existsSync(file(name)), { timeout: 10_000 }).toBe(true);
+
+  it('passes its arguments unchanged and an increasing fencing token, returns the exit status, and releases the lock', async () => {
+    const script = 'echo "$HYPERSYNC_FENCING_TOKEN $0" >> tokens; exit 7';
+    for (const _ of [1, 2])
+      expect(await run('lock', 'job', '--', 'sh', '-c', script, '$(x) --ttl')).toEqual({ code: 7, out: '', err: '' });
+    const [, first, second] = /^(\d+) \$\(x\) --ttl\n(\d+) /.exec(readFileSync(file('tokens'), 'utf8'))!;
+    expect(Number(second)).toBeGreaterThan(Number(first));
+    expect(await json({}, 'lock', 'job', '--', 'true')).toMatchObject({ name: 'job' });
+    expect(await run('lock', 'job', '--', 'no such program')).toMatchObject({ code: 127 });
+    expect((await run('read', '--prefix', 'job/', '--count')).out).toBe('0\n');
+  });
+
+  it('forwards a signal to the command', async () => {
+    const finished = run('lock', 'job', '--', 'sh', '-c', 'touch ready; exec sleep 30');
+    await started('ready');
+    process.emit('SIGUSR2', 'SIGUSR2');
+    expect((await finished).code).toBe(140);
+  });
+
+  it('kills the command and its children when the lock is lost, even if they ignore SIGTERM', async () => {
+    const script = 'trap "" TERM; (while touch beat; do sleep 0.02; done) & wait';
+    const finished = run('lock', 'lost', '--ttl', '3', '--', 'sh', '-c', script);
+    await started('beat');
+    await run('delete', '--prefix', 'lost/');
+    expect(await finished).toMatchObject({ code: 66, err: expect.stringContaining('Lock "lost" was lost.') });
+    rmSync(file('beat'));
+    await new Promise((resolve) => setTimeout(resolve, 100));
+    expect(existsSync(file('beat'))).toBe(false);
+  });
+
+  it('fails and releases the lock when the watchdog is killed', async () => {
+    const finished = await run('lock', 'watched', '--', 'sh', '-c', 'kill -KILL $PPID; sleep 30');
+    expect(finished).toMatchObject({ code: 75, err: expect.stringContaining('HS-2564') });
+    expect((await run('read', '--prefix', 'watched/', '--count')).out).toBe('0\n');
+  });
+
+  it('says why it waits for a holder whose key was deleted', async () => {
+    const held = await cluster.client().lock('deleted');
+    await run('delete', held.key);
+    let notes = '';
+    const stderr = { write: (text: string) => (notes += text) };
+    const finished = programWith(
+      { stderr, cwd: folder },
+      null,
+      'lock',
+      'deleted',
+      '--clients',
+      cluster.addresses.join(),
+      '--',
+      'true',
+    );
+    await expect.poll(() => notes).toContain('--holder-stopped');
+    await held.release();
+    expect((await finished).code).toBe(0);
+  });
+
+  it('does not start the command if --wait runs out', async () => {
+    await using held = await cluster.client().lock('busy');
+    expect((await run('lock', 'busy', '--wait', '1', '--', 'touch', 'ran')).err).toContain('not acquired within 1 s');
+    expect(existsSync(file('ran'))).toBe(false);
+    expect((await run('read', '--prefix', 'busy/', '--keys-only')).out).toBe(`${held.key}\n`);
+  });
+});
+
+it('without a total order, keys are listed and deleted one by one, and the rest is refused with the reason', async () => {
+  await using other = await serveCluster('merkle-tree', 1);
+  const on = (...argv: string[]) => programWith({}, null, ...argv, '--clients', other.addresses[0]!);
+  for (const key of ['a/1', 'a/2']) await on('propose', key, 'v');
+  expect(await on('delete', 'a/1')).toMatchObject({ code: 0, out: 'deleted: a/1\n' });
+  expect((await on('read', '--prefix', 'a/')).out).toBe('a/2 = v\n');
+  for (const argv of [
+    ['lease', 'grant', '5'],
+    ['watch', 'a/2'],
+    ['lock', 'a'],
+  ])
+    expect((await on(...argv)).err).toContain('need a total order');
+});

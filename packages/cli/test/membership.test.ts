@@ -1,0 +1,127 @@
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { IS_LONG, IS_STRICT } from '../../../test/strict.ts';
+import { hostWith } from '../../runtime/api/test/running.ts';
+import { Workspace } from './served-nodes.ts';
+
+const addCommandsIn = (text: string): readonly string[] => text.match(/hypersync members add.*/g) ?? [];
+
+async function startedCluster(ids: readonly string[], mechanism: string, ...others: string[]) {
+  const space = new Workspace(hostWith(mechanism, ...others));
+  await space.certify(ids, mechanism);
+  const nodes = ids.map((id) => space.serve(space.on(id)));
+  await Promise.all(nodes.map(({ started }) => started));
+  for (const id of ids) await space.succeed(space.on(id), 'status --wait 60');
+  return { space, nodes };
+}
+
+/** CI takes one mechanism with total order and one without. */
+const CRASH_TOLERANT = [
+  'raft',
+  ...(IS_STRICT ? ['crdt'] : []),
+  ...(IS_LONG ? ['quorum', 'paxos', 'merkle-tree', 'vector-clock'] : []),
+];
+
+it.each(CRASH_TOLERANT)(
+  'one %s node grows to three and shrinks again with its data',
+  async (mechanism) => {
+    const { space, nodes } = await startedCluster(['a'], mechanism);
+    expect(nodes[0]!.log()).toContain('too small to tolerate a failure');
+    await space.succeed(space.on('a'), 'propose color blue');
+    const commands = addCommandsIn(await space.certify(['b', 'c'], mechanism));
+    expect(commands).toHaveLength(2);
+    await Promise.all(['b', 'c'].map((id) => space.serve(space.on(id)).started));
+    for (const command of commands) await space.succeed(space.on('a'), command);
+    await space.succeed(space.on('c'), 'status --wait 30');
+    await space.succeed(space.on('c'), 'members remove a');
+    expect((await space.succeed(space.on('c'), 'members remove b')).err).toContain('tolerates no failure');
+    await space.succeed(space.on('c'), 'propose size one');
+    expect((await space.succeed(space.on('c'), 'read color')).out).toMatch(/^blue/);
+  },
+  90_000,
+);
+
+it('a single gossip node accepts a broadcast, which has an empty key', { tags: ['slow'] }, async () => {
+  const { space } = await startedCluster(['a'], 'gossip');
+  expect(await space.run(space.on('a'), ['propose', '', 'hello'].join(' '))).toMatchObject({ code: 0 });
+});
+
+it('rejects a malformed weight or key, and logs a migration that fails', async () => {
+  const { space, nodes } = await startedCluster(['a'], 'raft');
+  const add = `members add b=127.0.0.1:1 --public-key ${'ab'.repeat(32)}`;
+  for (const weight of ['abc', '0', '1.5', '1e3'])
+    expect((await space.run(space.on('a'), `${add} --weight ${weight}`)).err).toContain('--weight must be an integer');
+  expect((await space.run(space.on('a'), `${add}x`)).err).toContain('--public-key must be');
+  const failed = await space.run(space.on('a'), 'migrate start --to raft --protocol-config {"electionTimeoutMs":-1}');
+  expect(failed.err).toContain('HS-2053');
+  expect(nodes[0]!.log()).toMatch(/migration\.failed.*HS-2053/);
+}, 30_000);
+
+// The node with the smaller ID dials, so the refusal reaches the member in two ways.
+it.each(['a', 'z'])(
+  'says that the new node %s does not list the member that was asked',
+  { tags: ['slow'], timeout: 60_000 },
+  async (id) => {
+    const { space } = await startedCluster(['m', 'n'], 'raft');
+    const [add] = addCommandsIn(await space.certify([id], 'raft'));
+    const path = space.on(id)['CONSENSUS_CONFIG']!;
+    const complete = readFileSync(path, 'utf8');
+    writeFileSync(path, complete.replace(/.*id: n,.*\n/, ''));
+    const joiner = space.serve(space.on(id));
+    await joiner.started;
+    const { err } = await space.run(space.on('n'), add!);
+    expect(err).toContain(`HS-2205: node "${id}" does not list node "n" as a member`);
+    expect(err).toContain('List every current member (m, n) under "peers"');
+    expect(err).not.toContain('do not answer');
+    await joiner.stop();
+    writeFileSync(path, complete);
+    await space.serve(space.on(id)).started;
+    await space.succeed(space.on('n'), add!);
+  },
+);
+
+describe('in a Byzantine cluster', { tags: ['slow'] }, () => {
+  const IDS = ['a', 'b', 'c', 'd'];
+
+  it('the printed commands reach the members on this host', async () => {
+    const { space } = await startedCluster(IDS, 'simple-bft', 'raft');
+    const [add] = addCommandsIn(await space.certify(['e'], 'simple-bft'));
+    await space.serve(space.on('e')).started;
+    await space.succeed(space.on('a'), add!);
+    const { out } = await space.succeed(space.on('a'), 'migrate plan --to raft --protocol-config {"max_pending":99}');
+    const start = /hypersync migrate start.*/.exec(out)![0];
+    expect(start).toContain(`'{"max_pending":99}' --allow-weaker`);
+    expect((await space.succeed(space.on('a'), start.replaceAll("'", ''))).out).toContain('raft, epoch 3');
+  }, 90_000);
+
+  it('a command that reaches too few members gives the one to run on each', async () => {
+    const { space } = await startedCluster(IDS, 'simple-bft', 'raft');
+    const alone = join(space.folder, 'host/etc');
+    cpSync(join(space.folder, 'cluster/a'), alone, { recursive: true, filter: (path) => !path.endsWith('/data') });
+    const refused = await space.run(
+      { CONSENSUS_CONFIG: join(alone, 'node.yaml') },
+      'migrate start --to raft --allow-weaker',
+    );
+    expect(refused).toMatchObject({ code: 64, err: expect.stringContaining('--api') });
+    expect((await space.run(space.on('a'), 'members remove d')).err).toContain('HS-2014');
+    const command = /hypersync migrate .*? --partial/.exec(refused.err)![0];
+    const answers = await Promise.all(['a', 'b'].map((id) => space.succeed(space.on(id), command)));
+    for (const { out } of answers) expect(out).toContain('raft, epoch 2');
+  }, 90_000);
+
+  it('says that a new node does not list one of the members that are asked', async () => {
+    const { space } = await startedCluster(IDS, 'pbft');
+    const [add] = addCommandsIn(await space.certify(['e'], 'pbft'));
+    const path = space.on('e')['CONSENSUS_CONFIG']!;
+    writeFileSync(path, readFileSync(path, 'utf8').replace(/.*id: d,.*\n/, ''));
+    await space.serve(space.on('e')).started;
+    expect((await space.run(space.on('d'), add!)).err).toMatch(/"e" is running.*does not list node "d".*"peers"/);
+  }, 90_000);
+
+  it('proof-of-stake answers a write and a read with the default timeouts', async () => {
+    const { space } = await startedCluster(IDS, 'proof-of-stake');
+    await space.succeed(space.on('a'), 'propose color blue');
+    expect((await space.succeed(space.on('b'), 'read color')).out).toMatch(/^blue/);
+  }, 120_000);
+});
