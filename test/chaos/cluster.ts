@@ -6,7 +6,7 @@ import { connect, type Client } from '@hypersync/client';
 import { copyInstallation } from '../e2e/harness/installation.ts';
 import { run, type Run, type Vendor } from '../e2e/harness/vendor.ts';
 import { BackgroundProcess } from '../harness/process.ts';
-import type { Lan } from './lan.ts';
+import type { Lan } from './network/lan.ts';
 
 /** Size of the disk that the disk-full fault fills, in MiB. Several times the size of the log. */
 const SMALL_DISK = 192;

@@ -1,7 +1,7 @@
 import type { Prng } from '@hypersync/consensus-kit';
 import type { Vendor } from '../e2e/harness/vendor.ts';
 import type { HostCluster } from './cluster.ts';
-import type { Lan } from './lan.ts';
+import type { Lan } from './network/lan.ts';
 
 /** The target of a fault. */
 export interface Blow {

@@ -5,7 +5,7 @@ import { issueCertificates } from '@hypersync/network';
 import { hasSmallDisk, type HostCluster } from './cluster.ts';
 import type { Blow, Fault } from './fault.ts';
 import { Attacker, type Target } from './hostile.ts';
-import type { Lan } from './lan.ts';
+import type { Lan } from './network/lan.ts';
 import { damageLog, tearLog } from './log-end.ts';
 import { missingPrograms } from './programs.ts';
 import { DAMAGED_SEGMENT, STATE_DAMAGE } from './state-damage.ts';

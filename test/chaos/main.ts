@@ -7,7 +7,7 @@ import type { Fault } from './fault.ts';
 import { FAULTS, sortOut } from './faults.ts';
 import { formatReport } from './report.ts';
 import { BUSY } from './load.ts';
-import { openLan } from './open-lan.ts';
+import { openLan } from './network/open-lan.ts';
 import { Trial } from './trial.ts';
 
 const USAGE = `usage: npm run chaos -- [options]

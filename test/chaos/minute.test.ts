@@ -3,7 +3,7 @@ import { Vendor } from '../e2e/harness/vendor.ts';
 import { SEED } from '../seed.ts';
 import { QUICK_FAULTS, sortOut } from './faults.ts';
 import { SPARING } from './load.ts';
-import { openLan } from './open-lan.ts';
+import { openLan } from './network/open-lan.ts';
 import { Trial } from './trial.ts';
 
 const report: string[] = [];

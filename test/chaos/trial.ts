@@ -4,7 +4,7 @@ import type { Vendor } from '../e2e/harness/vendor.ts';
 import { HostCluster } from './cluster.ts';
 import type { Fault } from './fault.ts';
 import { checkHistory, assertStoreHistory } from './check-history.ts';
-import type { Lan } from './lan.ts';
+import type { Lan } from './network/lan.ts';
 import { Load, type Pace } from './load.ts';
 import { StoreLoad } from './store-load.ts';
 

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { HostCluster } from '../chaos/cluster.ts';
 import { checkHistory } from '../chaos/check-history.ts';
 import { Load, SPARING } from '../chaos/load.ts';
-import { openLan } from '../chaos/open-lan.ts';
+import { openLan } from '../chaos/network/open-lan.ts';
 import { Vendor } from './harness/vendor.ts';
 import { versionsOf } from './harness/versions.ts';
 

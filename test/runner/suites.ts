@@ -48,7 +48,7 @@ export const SUITES: readonly Suite[] = [
   { name: 'crash', include: ['test/crash/*.test.ts'], timeoutSeconds: 400, isDefault: false },
   {
     name: 'chaos',
-    include: ['test/chaos/*.test.ts', UPGRADES, LIFE, ...(IS_LONG ? [LONG_UPGRADES] : [])],
+    include: ['test/chaos/**/*.test.ts', UPGRADES, LIFE, ...(IS_LONG ? [LONG_UPGRADES] : [])],
     timeoutSeconds: 240,
     isDefault: false,
   },

@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { hostWith } from '../../runtime/api/test/running.ts';
-import { authority, leaf } from '../../runtime/network/test/openssl.ts';
+import { authority, leaf } from '../../runtime/network/test/tls/openssl.ts';
 import { Workspace } from './served-nodes.ts';
 import { IDS, peerPort, sixVariables } from './quick-start-settings.ts';
 

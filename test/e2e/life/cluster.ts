@@ -3,7 +3,7 @@ import { basename, join } from 'node:path';
 import { connect, type Client } from '@hypersync/client';
 import { publicKeyOf } from '../../../packages/cli/src/signing-key.ts';
 import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
-import { LoopbackLan } from '../../chaos/loopback-lan.ts';
+import { LoopbackLan } from '../../chaos/network/loopback-lan.ts';
 import { copyTree, type Run } from '../harness/vendor.ts';
 import { Host } from '../upgrades/hosts.ts';
 import { resultOf, tryCommand } from './command.ts';

@@ -8,7 +8,7 @@ import { sha256Hex, systemClock, toUtf8 } from '@hypersync/base';
 import { connectClient, freePort, trustAnchors, type KeyPair } from '@hypersync/network';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { hostWith } from '../../../runtime/api/test/running.ts';
-import { authority, leaf, openssl } from '../../../runtime/network/test/openssl.ts';
+import { authority, leaf, openssl } from '../../../runtime/network/test/tls/openssl.ts';
 import { program, programWith } from '../program.ts';
 
 const THREE = 'a=127.0.0.1:7001,b=[::1]:7002,c=c.example:7003';

@@ -1,0 +1,424 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { HyperSyncError } from '@hypersync/base';
+import { freePort, type PeerState } from '@hypersync/network';
+import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { KeyValue } from '@hypersync/state';
+import type { Host } from '../../src/plugins/host.ts';
+import { createNode } from '../../src/create-node.ts';
+import { durableStorage } from '../../src/datadir/durable-storage.ts';
+import { encodeEpoch } from '../../src/epoch/epoch.ts';
+import type { NodeDeps } from '../../src/lifecycle/deps.ts';
+import { reportOf } from '../../src/node/report.ts';
+import { describeEvent, type EventDescription } from '../../src/telemetry/event-texts.ts';
+import { fixtureHost } from '../fixture-host.ts';
+import { realMechanism } from '../real-mechanism.ts';
+import { faultyNodes } from '../faulty-nodes.ts';
+
+/**
+ * Fails one call of n3's plugin, after skipping `after` calls of that operation, as on a briefly overloaded machine.
+ */
+function failsOnce(
+  mechanism: string,
+  operation: string,
+  after: number,
+): (id: string, parts: NodeDeps) => Partial<NodeDeps> {
+  let calls = 0;
+  return (id, { openRealm }) => ({
+    openRealm: async (plugin) => {
+      const realm = await openRealm(plugin);
+      if (id !== 'n3' || plugin.id !== mechanism) return realm;
+      return {
+        release: realm.release,
+        call: (asked, request) => {
+          if (asked !== operation || calls++ !== after) return realm.call(asked, request);
+          return Promise.reject(new HyperSyncError('HS-2010', `${operation} did not return in time.`));
+        },
+      };
+    },
+  });
+}
+
+it('a member whose mechanism is not running does not count toward fault tolerance', async () => {
+  const host = await fixtureHost([await realMechanism('raft')]);
+  let isBroken = false;
+  await using nodes = await faultyNodes(host, 'raft', (id, { openRealm }) => ({
+    openRealm: async (plugin) => {
+      const realm = await openRealm(plugin);
+      const broken = new HyperSyncError('HS-2010', 'The plugin does not answer.');
+      const call: typeof realm.call = (...asked) =>
+        isBroken && id === 'n3' ? Promise.reject(broken) : realm.call(...asked);
+      return { release: realm.release, call };
+    },
+  }));
+  const [first, , third] = nodes;
+  const seen = async () => {
+    const { members, mayStillFail } = await reportOf(first);
+    return { mayStillFail, problem: members.at(-1)?.peer?.problem };
+  };
+  await first.propose({ key: 'color', value: 'blue' });
+  await expect.poll(seen).toEqual({ mayStillFail: 1, problem: null });
+  isBroken = true;
+  await first.propose({ key: 'color', value: 'green' });
+  await expect.poll(seen).toEqual({ mayStillFail: 0, problem: 'its mechanism is not running' });
+  expect(await reportOf(third)).toMatchObject({ mayStillFail: 0, fault: { code: 'HS-2010' } });
+  isBroken = false;
+  await expect.poll(seen).toEqual({ mayStillFail: 1, problem: null });
+});
+
+it('a node restarts although convictions have left fewer members than the minimum cluster size', async () => {
+  const host = await fixtureHost([await realMechanism('raft', { minNodes: 4 })]);
+  const dataDir = mkdtempSync(join(tmpdir(), 'hypersync-present-'));
+  onTestFinished(() => rmSync(dataDir, { recursive: true }));
+  const members = ['a', 'b', 'c'].map((id) => ({ id, address: '127.0.0.1:1', weight: 1, publicKey: '' }));
+  const storage = await durableStorage(dataDir, 'a');
+  const epoch = { number: 2, mechanism: 'raft', config: {}, members };
+  await storage.begin({ genesis: { epoch, transferred: { kind: 'nothing' } }, offer: null });
+  const bindAddress = `127.0.0.1:${await freePort()}`;
+  const options = { host, nodeId: 'a', bindAddress, peers: [], mechanism: 'raft', credentials: null };
+  const node = await createNode({ ...options, dataDir }).start();
+  expect(node.epoch.members).toHaveLength(3);
+  await node.stop({ drainMs: 0 });
+  const founded = createNode({ ...options, dataDir: join(dataDir, 'another') }).start();
+  await expect(founded).rejects.toMatchObject({ code: 'HS-2014' });
+});
+
+it('a leader transfers leadership before it takes a large snapshot', async () => {
+  const host = await fixtureHost([await realMechanism('raft')]);
+  const snapshot = (): Uint8Array => new Uint8Array(9_000_000);
+  await using nodes = await faultyNodes(host, 'raft', () => ({
+    machine: Object.assign(new KeyValue(), { snapshot }),
+  }));
+  const value = new Uint8Array(900_000);
+  await nodes[0].propose({ key: 'color', value }, { timeoutMs: 20_000 });
+  const leader = nodes.find(({ id }) => id === nodes[0].leader)!;
+  const leads = (): boolean => leader.leader === leader.id;
+  for (let i = 0; i < 60 && leads(); i++) await leader.propose({ key: 'color', value }, { timeoutMs: 20_000 });
+  expect(leads()).toBe(false);
+});
+
+it('the snapshot threshold after a migration accounts for the size of the transferred state', async () => {
+  const host = await fixtureHost([await realMechanism('raft')]);
+  let snapshots = 0;
+  const snapshot = (): Uint8Array => (snapshots++, new Uint8Array(2_000_000));
+  await using nodes = await faultyNodes(host, 'raft', () => ({
+    machine: Object.assign(new KeyValue(), { snapshot, restore: () => {} }),
+  }));
+  await nodes[0].migration.start({ mechanism: 'raft' });
+  for (const node of nodes) expect(await node.until(() => node.epoch.number === 2, 20_000)).toBe(true);
+  const write = async (times: number): Promise<number> => {
+    snapshots = 0;
+    for (let i = 0; i < times; i++) await nodes[0].propose(new Uint8Array(900_000), { timeoutMs: 20_000 });
+    return snapshots;
+  };
+  expect(await write(3)).toBe(0);
+  expect(await write(3)).toBeGreaterThan(0);
+});
+
+describe('an epoch transition', () => {
+  let host: Host;
+  beforeAll(async () => {
+    host = await fixtureHost(await Promise.all(['raft', 'paxos', 'crdt', 'quorum'].map((id) => realMechanism(id))));
+  });
+
+  /** Starts nodes whose disks cannot store a second epoch while `isFull` returns true. */
+  const withFullDisks = (isFull: () => boolean) =>
+    faultyNodes(host, 'raft', (_, { storage }) => ({
+      storage: {
+        ...storage,
+        begin: async (entry) => {
+          if (isFull() && entry.genesis.epoch.number > 1) throw new HyperSyncError('HS-2027', 'no space left');
+          return storage.begin(entry);
+        },
+      },
+    }));
+
+  it('is retried after a full disk', async () => {
+    let isFull = true;
+    await using nodes = await withFullDisks(() => isFull);
+    const [first] = nodes;
+    await first.propose({ key: 'color', value: 'blue' });
+    // Preload first, so that the one-second timeout does not expire before the epoch ends.
+    await first.migration.plan({ mechanism: 'paxos' });
+    await expect(first.migration.start({ mechanism: 'paxos' }, { timeoutMs: 1000 })).rejects.toMatchObject({
+      code: 'HS-2017',
+    });
+    isFull = false;
+    for (const node of nodes) expect(await node.until(() => node.epoch.number === 2, 20_000)).toBe(true);
+    expect((await first.read('color')).values).toHaveLength(1);
+  });
+
+  it('fails the migration as soon as its coordinator is stopped', async () => {
+    await using nodes = await withFullDisks(() => true);
+    const [first] = nodes;
+    const asked = first.migration.start({ mechanism: 'paxos' }).catch((error: unknown) => error);
+    expect(await first.until(() => first.migration.phase === 'sealing', 20_000)).toBe(true);
+    await first.stop();
+    const late = new Promise((resolve) => setTimeout(resolve, 5000, 'still waiting').unref());
+    expect(await Promise.race([asked, late])).toMatchObject({ code: 'HS-2021' });
+    expect(first.peers).toEqual([]);
+  });
+
+  it.each([
+    ['paxos', 'create', 0],
+    ['crdt', 'inherit', 1], // after the trial import of the preflight
+    ['crdt', 'inherit', 2], // and after the one at the end of the epoch
+  ])('is retried if the mechanism fails to start (%s, %s)', async (mechanism, operation, after) => {
+    await using nodes = await faultyNodes(host, 'raft', failsOnce(mechanism, operation, after));
+    const [first, , third] = nodes;
+    await first.propose({ key: 'color', value: 'blue' });
+    await first.migration.start({ mechanism }, { allowWeaker: true });
+    expect(await third.until(() => third.epoch.number === 2 && third.isReady, 20_000)).toBe(true);
+    expect((await third.read('color', { timeoutMs: 20_000 })).values).toHaveLength(1);
+  });
+
+  it('is refused if the next mechanism cannot import the state', async () => {
+    await using nodes = await faultyNodes(host, 'raft', () => ({}));
+    const [first] = nodes;
+    for (const key of ['a', 'b']) await first.propose({ key, value: new Uint8Array(600_000) });
+    const small = { mechanism: 'crdt', config: { maxStateBytes: 2 ** 20 } };
+    const refused = expect.stringContaining('Node "n1" reports HS-2053: Mechanism "crdt" cannot import');
+    expect((await first.migration.plan(small)).problem).toEqual(refused);
+    await first.migration.start({ mechanism: 'crdt' }, { allowWeaker: true });
+    await expect(first.migration.start(small)).rejects.toMatchObject({ code: 'HS-2053', message: refused });
+    await first.propose({ key: 'c', value: 'goes on' });
+    expect(first.epoch.number).toBe(2);
+    const ends = first.record.noted.filter(({ event }) => event.type === 'sealed');
+    expect(ends).toHaveLength(1);
+    expect(JSON.stringify(ends).length).toBeLessThan(5000);
+  });
+
+  it('keeps the old mechanism if the state has outgrown the next one since the preflight', async () => {
+    await using nodes = await faultyNodes(host, 'raft', () => ({}));
+    const [first] = nodes;
+    const { to, problem } = await first.migration.plan({ mechanism: 'crdt', config: { maxStateBytes: 2 ** 20 } });
+    expect(problem).toBeNull();
+    for (const key of ['a', 'b']) await first.propose({ key, value: new Uint8Array(600_000) });
+    await first.member.driver.seal({ nextEpoch: 2, metadata: encodeEpoch(to) });
+    for (const node of nodes) {
+      expect((await node.read('b')).values).toHaveLength(1);
+      expect(node.epoch).toMatchObject({ number: 2, mechanism: 'raft' });
+    }
+  });
+
+  it('fails one of two concurrent membership changes', async () => {
+    await using nodes = await faultyNodes(host, 'raft', () => ({}));
+    const [first, second] = nodes;
+    const { members } = first.epoch;
+    const ends = await Promise.allSettled([
+      first.migration.start({ mechanism: 'raft', members }),
+      second.migration.start({ mechanism: 'raft', members: members.slice(0, 2) }),
+    ]);
+    expect(ends.filter(({ status }) => status === 'rejected')).toMatchObject([{ reason: { code: 'HS-2054' } }]);
+  });
+
+  it('transfers a state that was still being imported', async () => {
+    await using nodes = await faultyNodes(host, 'quorum', () => ({}));
+    const [first, , third] = nodes;
+    const value = new Uint8Array(500_000);
+    for (let i = 0; i < 8; i++) await first.propose({ key: `key-${i}`, value });
+    await first.migration.start({ mechanism: 'raft' }, { allowWeaker: true });
+    await first.migration.start({ mechanism: 'paxos' });
+    expect(await third.until(() => third.epoch.number === 3, 20_000)).toBe(true);
+    for (const key of ['key-0', 'key-7']) expect((await third.read(key)).values).toHaveLength(1);
+    // Writes made under the quorum mechanism cannot be deduplicated two epochs later either.
+    await expect(first.propose('again', { repeats: 600_000 })).rejects.toMatchObject({ code: 'HS-2058' });
+  });
+
+  it('is refused if it replaces all members at once', async () => {
+    await using nodes = await faultyNodes(host, 'raft', () => ({}));
+    const [first] = nodes;
+    const { members } = first.epoch;
+    await first.migration.start({ mechanism: 'raft', members: members.slice(0, 2) });
+    const plan = await first.migration.plan({ mechanism: 'raft', members: members.slice(2) });
+    expect(plan.problem).toMatch(/Too few current members remain/);
+  });
+
+  it('offers the state even if the mechanism fails its first start', async () => {
+    await using nodes = await faultyNodes(host, 'quorum', failsOnce('raft', 'create', 0));
+    const third = nodes[2];
+    await third.propose({ key: 'color', value: 'blue' });
+    const target = { mechanism: 'raft', members: third.epoch.members.slice(2) };
+    await third.migration.start(target, { allowWeaker: true, timeoutMs: 15_000 });
+    expect((await third.read('color')).values).toHaveLength(1);
+  });
+
+  it('never restarts the previous epoch once the application has the state of the next', async () => {
+    const tried = Promise.withResolvers<void>();
+    await using nodes = await faultyNodes(host, 'raft', (id, { network }) => {
+      if (id !== 'n3') return {};
+      return {
+        // This node receives no mechanism messages, so it misses the end of the epoch.
+        network: (handlers) =>
+          network({ ...handlers, message: (...delivery) => void (delivery[1] === 0 && handlers.message(...delivery)) }),
+        record: async (realm, _plugin, epoch) => {
+          if (epoch === 1) return realm;
+          tried.resolve();
+          throw new HyperSyncError('HS-2027', 'no space left');
+        },
+      };
+    });
+    await nodes[0].migration.start({ mechanism: 'raft' });
+    await tried.promise;
+    await expect(nodes[2].restart()).rejects.toMatchObject({ message: 'The cluster has moved on to epoch 2.' });
+  });
+
+  it('lets a removed member serve again after it is added back', async () => {
+    await using nodes = await faultyNodes(host, 'raft', () => ({}));
+    const [first, , third] = nodes;
+    const { members } = first.epoch;
+    await first.migration.start({ mechanism: 'raft', members: members.slice(0, 2) });
+    expect(await third.until(() => third.ended !== null, 20_000)).toBe(true);
+    await first.migration.start({ mechanism: 'raft', members });
+    expect(await third.until(() => third.epoch.number === 3, 20_000)).toBe(true);
+    await third.propose({ key: 'color', value: 'blue' }, { timeoutMs: 20_000 });
+  });
+
+  it('waits for a new member that reuses the name of an unreachable one', async () => {
+    let isGone = false;
+    await using nodes = await faultyNodes(host, 'raft', (self, { network }) => ({
+      network: async (handlers) => {
+        const transport = await network(handlers);
+        const peers = transport.peers.bind(transport);
+        const send = transport.send.bind(transport);
+        const misses = (id: string): boolean => isGone && self === 'n1' && id === 'n3';
+        transport.peers = () =>
+          peers().map((peer) => (misses(peer.id) ? { ...peer, connected: false, suspected: true } : peer));
+        transport.send = (to, ...message) => !misses(to) && send(to, ...message);
+        return transport;
+      },
+    }));
+    const [first] = nodes;
+    const { members } = first.epoch;
+    await first.migration.start({ mechanism: 'raft', members: members.slice(0, 2) });
+    isGone = true;
+    const plan = first.migration.plan({ mechanism: 'raft', members });
+    await first.propose({ key: 'color', value: 'blue' });
+    isGone = false;
+    expect((await plan).problem).toBeNull();
+  });
+
+  it('delivers the messages that faster members sent early', async () => {
+    const early = Promise.withResolvers<Buffer>();
+    const steps: Buffer[] = [];
+    await using nodes = await faultyNodes(host, 'raft', (id, { network, storage, openRealm }) => {
+      if (id !== 'n3') return {};
+      let heard = 0;
+      return {
+        network: (handlers) =>
+          network({
+            ...handlers,
+            message: (from, channel, bytes, lane) => {
+              if (channel === 2) early.resolve(Buffer.from(bytes));
+              if (channel !== 2 || heard++ === 0) handlers.message(from, channel, bytes, lane);
+            },
+          }),
+        storage: {
+          ...storage,
+          begin: async (entry) => {
+            if (entry.genesis.epoch.number === 2) await early.promise;
+            return storage.begin(entry);
+          },
+        },
+        openRealm: async (plugin) => {
+          const { release, call } = await openRealm(plugin);
+          const noting: typeof call = (operation, request) => {
+            if (operation === 'step') steps.push(Buffer.from(request));
+            return call(operation, request);
+          };
+          return { release, call: noting };
+        },
+      };
+    });
+    await nodes[0].migration.start({ mechanism: 'raft' });
+    const delivery = await early.promise;
+    await expect.poll(() => steps.some((step) => step.includes(delivery)), { timeout: 5000 }).toBe(true);
+  });
+
+  it('drops the previous epoch on the last member to enter the next', async () => {
+    const turn = Promise.withResolvers<void>();
+    const retired: string[] = [];
+    // These members are silent after the epoch ends, so none of them announces its epoch again.
+    await using nodes = await faultyNodes(host, 'quorum', (self, { storage }) => ({
+      storage: {
+        ...storage,
+        async begin(entry) {
+          if (self === 'n3' && entry.genesis.epoch.number === 2) await turn.promise;
+          await storage.begin(entry);
+        },
+        retire: async () => void retired.push(self),
+      },
+    }));
+    const [first, second, last] = nodes;
+    await first.migration.start({ mechanism: 'raft' });
+    await second.until(() => second.epoch.number === 2, 20_000);
+    await last.until(() => last.member.sealed, 20_000);
+    turn.resolve();
+    await expect.poll(() => retired).toContain('n3');
+  });
+
+  it('succeeds for a coordinator that removes itself', async () => {
+    await using nodes = await faultyNodes(host, 'raft', () => ({}));
+    const [first, second] = nodes;
+    const members = first.epoch.members.slice(1);
+    await first.migration.start({ mechanism: 'raft', members }, { timeoutMs: 10_000 });
+    expect(first.ended).toMatchObject({ code: 'HS-2052' });
+    await second.propose({ key: 'color', value: 'blue' }, { timeoutMs: 20_000 });
+    expect(second.epoch.members).toEqual(members);
+  });
+
+  it('is logged as information by a member that it removes', async () => {
+    const failures: EventDescription[] = [];
+    const onEvent: NodeDeps['onEvent'] = (event) => {
+      if (event.type === 'node-failed') failures.push(describeEvent(event));
+    };
+    await using nodes = await faultyNodes(host, 'raft', () => ({ onEvent }));
+    const [first] = nodes;
+    await first.migration.start({ mechanism: 'raft', members: first.epoch.members.slice(1) }, { timeoutMs: 10_000 });
+    const text = expect.stringContaining('it was removed in epoch 2') as string;
+    expect(failures).toEqual([{ id: 'node.failed', level: 'info', text, facts: { code: 'HS-2052' } }]);
+  });
+
+  it('disconnects from members that were only part of a plan', async () => {
+    await using nodes = await faultyNodes(host, 'raft', () => ({}));
+    const [first] = nodes;
+    const newcomer = { id: 'n9', address: '10.0.0.9:7000', weight: 1, publicKey: '' };
+    const plan = await first.migration.plan({ mechanism: 'raft', members: [...first.epoch.members, newcomer] });
+    expect(plan.members).toMatchObject({ n9: 'is unreachable' });
+    expect(first.peers.map(({ id }) => id).toSorted()).toEqual(['n2', 'n3']);
+  });
+});
+
+it('a node that was presumed removed serves again when a member connects', async () => {
+  const host = await fixtureHost([await realMechanism('raft')]);
+  let isCut = false;
+  let changed: (peer: PeerState) => void = () => {};
+  await using nodes = await faultyNodes(host, 'raft', (id, { network }) => ({
+    network: async (handlers) => {
+      const transport = await network(handlers);
+      if (id !== 'n3') return transport;
+      changed = handlers.changed;
+      const problem = 'HS-2205: n1 knows no member n3';
+      return {
+        self: id,
+        connect: (peers) => transport.connect(peers),
+        send: (...message) => transport.send(...message),
+        peers: () => transport.peers().map((peer) => (isCut ? { ...peer, connected: false, problem } : peer)),
+        close: (options) => transport.close(options),
+      };
+    },
+  }));
+  const third = nodes[2];
+  const [peer] = third.peers as [PeerState];
+  isCut = true;
+  vi.useFakeTimers({ toFake: ['setTimeout'] });
+  changed(third.peers[0]!);
+  vi.advanceTimersByTime(10_000);
+  vi.useRealTimers();
+  expect(third.ended).toMatchObject({ code: 'HS-2052' });
+  isCut = false;
+  changed(peer);
+  expect(third.ended).toBeNull();
+  await third.propose({ key: 'color', value: 'blue' }, { timeoutMs: 20_000 });
+});

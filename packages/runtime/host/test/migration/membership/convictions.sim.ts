@@ -1,0 +1,101 @@
+import type { NodeId } from '@hypersync/interface';
+import { ATTACKERS, type AttackerName } from '@hypersync/testkit/consensus';
+import { describe, expect, it } from 'vitest';
+import { describeEvent } from '../../../src/telemetry/event-texts.ts';
+import { inWorld, type World } from '../harness/world.ts';
+
+const MECHANISMS = ['simple-bft', 'pbft', 'tendermint', 'hotstuff', 'proof-of-stake'];
+/** The first leader, so its equivocation shows at once. */
+const FAULTY = 'a';
+const HONEST = ['b', 'c', 'd'];
+const TIMEOUT = 60_000;
+
+/**
+ * Runs a scenario with one attacking member. `guilty` collects the members against which an honest member has reported
+ * proof.
+ */
+async function underAttack(
+  mechanisms: readonly string[],
+  attack: AttackerName,
+  scenario: (world: World, guilty: ReadonlySet<NodeId>) => Promise<void>,
+): Promise<void> {
+  const faulty = { [FAULTY]: ATTACKERS[attack].wrap };
+  const member = (id: NodeId) => ({ publicKey: id });
+  await inWorld({ mechanisms, nodes: [FAULTY, ...HONEST], faulty, member }, (world) => {
+    const guilty = new Set<NodeId>();
+    world.onEvent = (event) => {
+      if (event.type === 'evidence' && event.report.provable) guilty.add(event.report.culprit);
+    };
+    return scenario(world, guilty);
+  });
+}
+
+/** Commits one write through each honest member. */
+async function write(world: World): Promise<void> {
+  const options = { timeoutMs: TIMEOUT };
+  await Promise.all(HONEST.map((id) => world.node(id).propose({ key: id, value: 'v' }, options)));
+}
+
+/** Ends the epoch and returns each honest member's next member list. */
+async function nextMembers(world: World, mechanism: string): Promise<NodeId[][]> {
+  const honest = HONEST.map((id) => world.node(id));
+  await Promise.all(honest.slice(0, 2).map((node) => node.migration.start({ mechanism }, { timeoutMs: TIMEOUT })));
+  expect(await world.notifier.until(() => honest.every((node) => node.epoch.number === 2), TIMEOUT)).toBe(true);
+  return honest.map((node) => node.epoch.members.map(({ id }) => id));
+}
+
+describe.each(MECHANISMS)('%s', (mechanism) => {
+  it('enters the next epoch without a convicted member', async () => {
+    await underAttack([mechanism], 'double-voting', async (world, guilty) => {
+      while (!guilty.has(FAULTY)) await write(world); // Equivocation needs something to vote on.
+      await write(world); // The proof is now in the log.
+      expect(await nextMembers(world, mechanism)).toEqual([HONEST, HONEST, HONEST]);
+      await write(world);
+    });
+  });
+});
+
+/** All these mechanisms check evidence in the same way, so one is enough. */
+it('pbft removes no member because of false accusations', async () => {
+  await underAttack(['pbft'], 'impersonating', async (world, guilty) => {
+    await write(world);
+    const members = await nextMembers(world, 'pbft');
+    for (const next of members) expect(next).toEqual(expect.arrayContaining(HONEST));
+    expect(HONEST.filter((id) => guilty.has(id))).toEqual([]);
+  });
+});
+
+it('a conviction survives epochs, restarts and mechanisms, and readmission needs consent', async () => {
+  await underAttack(['pbft', 'raft'], 'double-voting', async (world, guilty) => {
+    const { members } = world.node('b').epoch;
+    while (!guilty.has(FAULTY)) await write(world);
+    await write(world);
+    await nextMembers(world, 'pbft');
+    const { convictions } = world.node('b');
+    expect(convictions).toMatchObject([{ member: FAULTY, offence: expect.any(String), epoch: 1, publicKey: FAULTY }]);
+    const verdict = `node "${FAULTY}", convicted of ${convictions[0]!.offence} in epoch 1`;
+
+    const start = (id: NodeId) => world.node(id).migration.start({ mechanism: 'raft' }, { allowWeaker: true });
+    await Promise.all(['b', 'c'].map(start));
+    await world.waitFor(() => world.node('d').epoch.number === 3, TIMEOUT, 'd does not follow');
+    const told: string[] = [];
+    world.onEvent = (event) => void (event.type === 'epoch' && told.push(describeEvent(event).text));
+    await world.restart('d');
+    expect([world.node('d').convictions, told]).toEqual([
+      convictions,
+      [`Epoch 3 started with mechanism "raft"; earlier convictions: ${verdict}`],
+    ]);
+
+    const { migration } = world.node('d');
+    const consent = { kind: 'consent', losses: [`the exclusion of ${verdict}`] };
+    const renamed = [...members.slice(1), { ...members[0]!, id: 'z' }];
+    const rekeyed = members.map((member) => ({ ...member, publicKey: `new ${member.id}` }));
+    for (const back of [renamed, rekeyed])
+      expect((await migration.plan({ mechanism: 'raft', members: back })).move).toEqual(consent);
+    await expect(migration.start({ mechanism: 'raft', members })).rejects.toMatchObject({ code: 'HS-2055' });
+    await migration.start({ mechanism: 'raft', members }, { allowWeaker: true });
+    await world.waitFor(() => world.node(FAULTY).epoch.number === 4, TIMEOUT, 'the convicted is not let in');
+    expect(world.node(FAULTY).convictions).toEqual(convictions);
+    expect((await migration.plan({ mechanism: 'raft' })).move).toEqual({ kind: 'direct' });
+  });
+});

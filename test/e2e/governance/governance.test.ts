@@ -1,0 +1,132 @@
+import { appendFileSync, cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import type { GovernanceReport } from '../../../packages/runtime/host/src/index.ts';
+import { BackgroundProcess } from '../../harness/process.ts';
+import { blocksOf, runScript } from '../harness/manual.ts';
+import { NodeHost, type Served } from '../harness/nodes.ts';
+
+const PAGE = 'packages/docs/operations/governance.md';
+const IDS = ['n1', 'n2', 'n3', 'n4'];
+const PATIENTLY = { timeout: 90_000, interval: 500 };
+
+const PROOF_PAGE = 'packages/docs/operations/verifying-certificates.md';
+const COPY = { recursive: true, dereference: true };
+const RECEIPT = `
+import { readFileSync, writeFileSync } from 'node:fs';
+import { deserialize, serialize } from 'node:v8';
+import { connect } from '@hypersync/runtime/client';
+import { isProven } from './verify.mjs';
+const [action, address] = process.argv.slice(2);
+if (action === 'write') {
+  const [ca, certificate, key] = ['ca.crt', 'clients/app/client.crt', 'clients/app/client.key'].map((name) => readFileSync('cluster/' + name, 'utf8'));
+  const client = connect({ addresses: [address], credentials: { ca, certificate, key } });
+  writeFileSync('receipt', serialize(await client.propose('payment', '100')));
+  client.close();
+} else {
+  const asJson = ['command.json', 'rest.json'].map((file) => JSON.parse(readFileSync(file, 'utf8')));
+  for (const receipt of [deserialize(readFileSync('receipt')), ...asJson])
+    console.log(await isProven('epochs.json', 'payment', '100', receipt), await isProven('epochs.json', 'payment', '900', receipt));
+}`;
+
+let host: NodeHost;
+beforeAll(async () => void (host = await NodeHost.create()));
+afterAll(() => host.remove());
+
+/** Starts a node, and writes the port that its API got into its configuration, where commands look for it. */
+async function serve(path: string): Promise<Served> {
+  const served = await host.serve(path);
+  onTestFinished(async () => void (await served.end('SIGKILL')));
+  const others = readFileSync(path, 'utf8').replace(/^ {2}api_address:.*\n/m, '');
+  writeFileSync(path, `${others}  api_address: "${new URL(served.first.api).host}"\n`);
+  return served;
+}
+
+const statusOf = async (path: string): Promise<GovernanceReport> =>
+  (await host.hypersync('governance', 'status', '--config', path)).json as GovernanceReport;
+
+it('runs the example of the manual, and refuses bad input without a change', async () => {
+  const paths = await host.configure('cluster', { ids: IDS, mechanism: 'pbft' });
+  const [served] = await Promise.all(paths.map(serve));
+  const at = ['--config', paths[0]!];
+  const codeOf = async (...args: string[]): Promise<unknown> =>
+    ((await host.hypersync('governance', ...args, ...at)).json as { error?: { code: string } }).error?.code;
+  await host.hypersync('status', '--wait', '60', ...at);
+  expect(await codeOf('stake', 'n1', '5000')).toBe('HS-2601');
+
+  const ran = await runScript(host, blocksOf(PAGE, 'Enable it in a running cluster')[0]!);
+  expect(ran).toMatchObject({ code: 0, stdout: expect.stringMatching(/^3 +n2 +deposited +4000$/m) });
+  expect(ran.stdout).toMatch(/^n2 +5000 .* 25\.0% +no +-$/m);
+  expect(await codeOf('stake', 'n1', '999')).toBe('HS-2602');
+  expect(await codeOf('stake', 'n1', '0')).toBe('HS-2602');
+  expect(await codeOf('enable', '--minimum-stake', '2000')).toBe('HS-2602');
+  expect(await codeOf('stake', 'n1', 'much')).toBe('HS-1002');
+  expect(await statusOf(paths[0]!)).toMatchObject({ epoch: 4, state: 'active', settings: { epochSeconds: 600 } });
+
+  // A write is proved after its epoch has ended and its weights no longer apply.
+  for (const [name, path] of Object.entries({ runtime: 'runtime', 'mechanism-pbft': 'plugins/pbft' }))
+    cpSync(join(host.folder, 'root/current', path), join(host.folder, 'node_modules/@hypersync', name), COPY);
+  writeFileSync(join(host.folder, 'verify.mjs'), blocksOf(PROOF_PAGE, 'Verify a certificate', 'js')[0]!);
+  writeFileSync(join(host.folder, 'receipt.mjs'), RECEIPT);
+  const steps = [
+    `node receipt.mjs write ${/client_address: "(.*)"/.exec(readFileSync(paths[0]!, 'utf8'))![1]}`,
+    'hypersync propose payment 100 --output json --config cluster/n1/node.yaml > command.json',
+    `curl --fail -H 'content-type: application/json' -d '{"key": "payment", "value": "100"}' ${served!.first.api}/v1/proposals > rest.json`,
+    'hypersync governance disable --yes --config cluster/n1/node.yaml',
+    blocksOf(PROOF_PAGE, 'Export the record')[0],
+    'node receipt.mjs verify',
+  ];
+  expect(await runScript(host, steps.join('\n'))).toMatchObject({
+    code: 0,
+    stdout: expect.stringMatching(/^(true false\n){3}$/m),
+  });
+});
+
+it('detects, slashes and expels an equivocating process, and keeps committing', { tags: ['slow'] }, async () => {
+  const [faulty, ...paths] = (await host.configure('attacked', { ids: IDS, mechanism: 'tendermint' })) as [
+    string,
+    string,
+    string,
+    string,
+  ];
+  const settings = blocksOf(PAGE, 'Enable it in a new cluster', 'yaml')[0]!.replaceAll(/^(?=.)/gm, '  ');
+  for (const path of paths) appendFileSync(path, settings);
+  const honest = await Promise.all(paths.map(serve));
+  const ask = async (path: string): Promise<string> => (await fetch(new URL(path, honest[0]!.first.api))).text();
+  expect(await statusOf(paths[0])).toMatchObject({ state: 'active', threat: { level: 'normal' }, forks: [] });
+
+  const { config } = JSON.parse(await ask('/v1/cluster/mechanism')) as { config: object };
+  const program = fileURLToPath(new URL('equivocating-node.ts', import.meta.url));
+  const attacker = new BackgroundProcess(process.execPath, [program, faulty, JSON.stringify(config)], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  onTestFinished(() => void attacker.child.kill('SIGKILL'));
+  await attacker.firstLine();
+  const epochAfterWrite = async (): Promise<number> => {
+    await host.hypersync('propose', 'key', 'before', '--config', paths[0]);
+    return (JSON.parse(await ask('/v1/cluster/governance')) as GovernanceReport).epoch;
+  };
+  await expect.poll(epochAfterWrite, PATIENTLY).toBe(2);
+
+  expect(await ask('/metrics')).toMatch(/^fork_detector_forks_resolved_total 1$/m);
+  await honest[2]!.end('SIGTERM');
+  await serve(paths[2]);
+  const kept = { isMember: true, stake: 1000, weight: 1 / 3, evidence: [] };
+  for (const path of paths)
+    await expect
+      .poll(() => statusOf(path), PATIENTLY)
+      .toMatchObject({
+        threat: { level: 'elevated', threshold: 0.75 },
+        forks: [{ member: 'n1', epoch: 1, status: 'resolved' }],
+        members: [
+          kept,
+          kept,
+          kept,
+          { id: 'n1', isMember: false, stake: 500, weight: 0, evidence: [{ isConviction: true }] },
+        ],
+      });
+  const write = async (): Promise<number | null> =>
+    (await host.hypersync('propose', 'key', 'after', '--config', paths[2])).code;
+  await expect.poll(write, PATIENTLY).toBe(0);
+});
