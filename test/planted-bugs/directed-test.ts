@@ -53,6 +53,8 @@ function runVitest(file: string, name: string, bug: PlantedBug | null): JsonTest
 
 /** Returns a value of `NODE_OPTIONS` that plants the bug in a process and its children, such as Vitest's workers. */
 function nodeOptionsWith(bug: PlantedBug): string {
-  const preload = `import { plantOnLoad } from ${JSON.stringify(LOAD_HOOK)}; plantOnLoad(${JSON.stringify(bug)});`;
+  const preload = `import { disableAssertions, plantOnLoad } from ${JSON.stringify(LOAD_HOOK)};
+    disableAssertions();
+    plantOnLoad(${JSON.stringify(bug)});`;
   return `${process.env['NODE_OPTIONS'] ?? ''} --import=data:text/javascript,${encodeURIComponent(preload)}`;
 }

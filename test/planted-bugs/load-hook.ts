@@ -1,11 +1,11 @@
 import { registerHooks } from 'node:module';
-import { fileUrl, plant, type PlantedBug } from './plant.ts';
+import { fileUrl, plant, type Edit } from './plant.ts';
 
 /**
  * Applies a bug to its file when this process loads it. The file on disk is not changed.
  * @returns A function that tells whether the file has been loaded.
  */
-export function plantOnLoad(bug: PlantedBug): () => boolean {
+export function plantOnLoad(bug: Edit): () => boolean {
   const target = fileUrl(bug);
   let planted = false;
   registerHooks({
@@ -17,6 +17,16 @@ export function plantOnLoad(bug: PlantedBug): () => boolean {
     },
   });
   return () => planted;
+}
+
+/** Disables the production assertions in this process, so that they cannot catch a bug before the test's checks do. */
+export function disableAssertions(): void {
+  plantOnLoad({
+    id: 'disabled-assertions',
+    file: 'packages/base/src/invariant.ts',
+    anchor: 'if (!holds) throw',
+    replacement: 'if (false) throw',
+  });
 }
 
 function textOf(source: string | ArrayBuffer | NodeJS.TypedArray): string {

@@ -20,6 +20,9 @@ export interface PlantedBug {
   readonly run: RunOverrides;
 }
 
+/** A replacement in a source file. */
+export type Edit = Pick<PlantedBug, 'id' | 'file' | 'anchor' | 'replacement'>;
+
 /** Returns null if the anchor occurs exactly once in the file, and otherwise an error message. */
 export function anchorProblem(bug: PlantedBug): string | null {
   const path = join(ROOT, bug.file);
@@ -33,7 +36,7 @@ export function anchorProblem(bug: PlantedBug): string | null {
  * Returns the source with the bug applied.
  * @throws Unless the anchor occurs exactly once.
  */
-export function plant(bug: PlantedBug, source: string): string {
+export function plant(bug: Edit, source: string): string {
   const parts = source.split(bug.anchor);
   if (parts.length !== 2)
     throw new Error(
@@ -42,6 +45,6 @@ export function plant(bug: PlantedBug, source: string): string {
   return parts.join(bug.replacement);
 }
 
-export function fileUrl(bug: PlantedBug): string {
+export function fileUrl(bug: Edit): string {
   return pathToFileURL(join(ROOT, bug.file)).href;
 }

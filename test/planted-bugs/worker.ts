@@ -1,6 +1,6 @@
 // Usage: `node worker.ts JOB`, where JOB is JSON. Prints the findings as one line of JSON. Each bug needs its own
 // process, because a module cannot be unloaded. The bug is applied as the file is loaded and is never written to disk.
-import { plantOnLoad } from './load-hook.ts';
+import { disableAssertions, plantOnLoad } from './load-hook.ts';
 import type { PlantedBug } from './plant.ts';
 import type { Finding, Search } from './search.ts';
 
@@ -9,10 +9,13 @@ export interface Job {
   readonly mechanism: string;
   readonly bug: PlantedBug | null;
   readonly searches: readonly Search[];
+  /** Whether the production assertions stay enabled with the bug. The unmodified code always runs with them. */
+  readonly keepsAssertions?: boolean;
 }
 
 const job = JSON.parse(process.argv[2] ?? 'null') as Job;
 const isPlanted = job.bug === null ? () => true : plantOnLoad(job.bug);
+if (job.bug !== null && job.keepsAssertions !== true) disableAssertions();
 
 // Import these after registering the hook, so that it applies to the mechanism and its libraries.
 const { search } = await import('./search.ts');

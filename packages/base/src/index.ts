@@ -7,6 +7,7 @@ export {
   writeErrorCode,
   type ErrorDetails,
 } from './error.ts';
+export { invariant, InvariantError, type InvariantValues } from './invariant.ts';
 export { codes } from './errors/codes.ts';
 export { ERRORS, EXIT_CODES, describeError, type ErrorCode, type ErrorEntry, type ExitCode } from './errors/table.ts';
 export { canonicalJson, canonicalJsonBytes, type JsonValue, type JsonObject } from './canonical-json.ts';

@@ -1,4 +1,4 @@
-import type { Vector } from '@hypersync/consensus-kit';
+import { invariant, type Vector } from '@hypersync/consensus-kit';
 import { AntiEntropyTimer, EpochEnd, FrontierCut } from '@hypersync/consensus-kit';
 import {
   encodeReceipt,
@@ -184,6 +184,8 @@ export class Crdt implements ConsensusMechanism<G> {
 
   /** Logs, persists and delivers a change. `StableOutput` holds back all later effects until the write is durable. */
   #join(change: Change, origin: Origin): void {
+    const [from, to] = [this.#matrix[this.#self]!, this.#state.vector];
+    invariant(covers(to, from), 'the version vector never falls', { from, to });
     this.#matrix[this.#self] = this.#state.vector;
     this.#log.record(change, this.#state.vector);
     this.#disk.change(change, this.#state.vector);
@@ -246,6 +248,8 @@ export class Crdt implements ConsensusMechanism<G> {
   }
 
   #joinFrom(sender: number, delta: Delta): void {
+    const [issued, claimed] = [this.#state.vector[this.#self]!, delta.upTo[this.#self]!];
+    invariant(claimed <= issued, 'only a member itself issues its dots', { issued, claimed });
     const change = this.#state.join(delta);
     if (change === null) this.#counts.malformed++;
     else this.#join(change, { proposer: this.#members[sender]!, session: 0, sequence: 0 });

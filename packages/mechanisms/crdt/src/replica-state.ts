@@ -1,5 +1,6 @@
 import {
   ByteWriter,
+  invariant,
   type StateWriter,
   type Vector,
   covers,
@@ -148,6 +149,10 @@ export class ReplicaState {
    * @returns The change, or null, with the state untouched, if the parent of an element is missing.
    */
   join(delta: Delta): Change | null {
+    invariant(covers(this.#vector, delta.base), 'a delta is joined after its causes', {
+      base: delta.base,
+      vector: this.#vector,
+    });
     const placement = placementOf(delta.parts, this.#vector, this.#sequences.index, (address) =>
       this.#sequences.find(address),
     );

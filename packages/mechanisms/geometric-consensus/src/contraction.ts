@@ -1,4 +1,5 @@
 /** @file The update rule of one round, and the number of rounds needed to converge. */
+import { invariant } from '@hypersync/consensus-kit';
 import type { GridPoint } from './grid.ts';
 import { safeMidpoint } from './safe-area.ts';
 
@@ -19,7 +20,7 @@ export function nextPoint(points: readonly GridPoint[], f: number, validity: Val
   const dimension = points[0]!.length;
   if (validity === 'box' || dimension === 1) return trimmedMiddle(points, f);
   const middle = safeMidpoint(points, f, round % dimension);
-  if (middle === null) throw new RangeError(`The safe area of ${points.length} points with ${f} faults is empty.`);
+  invariant(middle !== null, 'the safe area of a quorum is not empty', { points: points.length, f, dimension });
   return middle;
 }
 

@@ -1,4 +1,10 @@
-import { ReliableBroadcast, type AgreementProtocol, type Committee, type StateWriter } from '@hypersync/consensus-kit';
+import {
+  invariant,
+  ReliableBroadcast,
+  type AgreementProtocol,
+  type Committee,
+  type StateWriter,
+} from '@hypersync/consensus-kit';
 import type { Micros } from '@hypersync/interface';
 import type { Config } from './config.ts';
 import { nextExtent, nextPoint, sweepLength, sweepsFor } from './contraction.ts';
@@ -77,11 +83,13 @@ export class VectorAgreement implements AgreementProtocol {
   }
 
   join(_now: Micros, reading: Uint8Array): void {
+    invariant(!this.joined, 'a member gives one reading to an agreement');
     this.#send(decodeValue(this.#config.grid, reading)!.point, false);
     this.#advance();
   }
 
   #send(point: GridPoint, final: boolean): void {
+    invariant(!this.#over, 'no value follows the final one', { round: this.#own.length });
     const slot = this.#own.length * this.#committee.n + this.#committee.self;
     this.#own.push(point);
     this.#over = final;
@@ -151,6 +159,8 @@ export class VectorAgreement implements AgreementProtocol {
   #report(round: number): void {
     if (this.#reported.has(round) || this.#values.count(round) < this.#quorum || !this.#values.live(round)) return;
     this.#reported.add(round);
+    const values = this.#values.count(round);
+    invariant(values > 2 * this.#committee.f, 'most reported values are from correct members', { round, values });
     this.#emit({ kind: 'report', round, members: this.#values.membersWith(round) });
   }
 

@@ -1,6 +1,7 @@
 import {
   covers,
   equalVectors,
+  invariant,
   joinVectors,
   raised,
   zeroVector,
@@ -154,6 +155,9 @@ export class RumourStore {
   }
 
   add(rumour: Rumour): void {
+    const { origin, counter } = rumour;
+    const isNew = counter > this.#frontier[origin]! && this.find(origin, counter) === null;
+    invariant(isNew, 'a rumour is stored once', { origin, counter });
     this.#keep(rumour);
     if (rumour.counter === this.#frontier[rumour.origin]! + 1) this.#advance(rumour.origin);
   }
@@ -226,6 +230,7 @@ export class RumourStore {
       let grown = Number.POSITIVE_INFINITY;
       for (let i = 0; i < this.#matrix.length && grown > least; i++) grown = Math.min(grown, this.#matrix[i]![origin]!);
       if (grown === least) continue;
+      invariant(grown > least, 'the stable frontier never falls', { origin, from: least, to: grown });
       this.#stable[origin] = grown;
       this.#mayPrune = true;
     }
@@ -336,6 +341,7 @@ export class RumourStore {
       const floor = Math.min(this.#stable[origin]!, delivered[origin]!, this.#historyStart[origin]!);
       while (this.#pruned[origin]! < floor) {
         const counter = ++this.#pruned[origin]!;
+        invariant(counter <= this.#stable[origin]!, 'a rumour is kept until all members have it', { origin, counter });
         const rumour = kept.get(counter)!;
         kept.delete(counter);
         this.#count--;

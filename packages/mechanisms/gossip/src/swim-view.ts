@@ -1,4 +1,4 @@
-import type { ByteReader, ByteWriter, StateWriter } from '@hypersync/consensus-kit';
+import { invariant, type ByteReader, type ByteWriter, type StateWriter } from '@hypersync/consensus-kit';
 import type { Micros } from '@hypersync/interface';
 
 /** Member states in increasing precedence. Only a member itself announces `left`, on a graceful shutdown. */
@@ -92,6 +92,8 @@ export class SwimView {
 
   /** Marks this member alive in a new incarnation, which overrides all claims about earlier ones. */
   startIncarnation(incarnation: number): void {
+    const own = this.ownIncarnation;
+    invariant(incarnation >= own, "a member's incarnation never falls", { from: own, to: incarnation });
     this.#set(this.#self, { health: 'alive', incarnation, since: 0, accusers: [] });
   }
 

@@ -1,4 +1,4 @@
-import { ByteReader, ByteWriter, type StateWriter } from '@hypersync/consensus-kit';
+import { ByteReader, ByteWriter, invariant, type StateWriter } from '@hypersync/consensus-kit';
 import type { Block } from './chain/block.ts';
 import { readVote, writeVote, type TimeoutCertificate, type Vote } from './chain/certificate.ts';
 
@@ -46,11 +46,17 @@ export class SafetyRules {
 
   /**
    * Records a vote and returns the updated safety record.
-   * @throws RangeError if `allows` forbids the vote. Stopping is safer than signing it.
+   * @throws InvariantError if `allows` forbids the vote. Stopping is safer than signing it.
    */
   vote(block: Block, tc: TimeoutCertificate | null): SafetyRecord {
-    if (!this.allows(block, tc))
-      throw new RangeError(`hotstuff: the safety rules forbid a vote in round ${block.round}`);
+    const { round } = block;
+    const { lastVotedRound, preferredRound } = this.#record;
+    invariant(round > lastVotedRound, 'a replica votes in increasing rounds', { round, lastVotedRound });
+    invariant(this.allows(block, tc), 'a vote obeys the safety rules', {
+      round,
+      qcRound: block.qc.round,
+      preferredRound,
+    });
     this.#record = {
       lastVotedRound: block.round,
       lastVote: voteFor(block, this.#chainLength),

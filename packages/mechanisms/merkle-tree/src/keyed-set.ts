@@ -1,6 +1,8 @@
 import {
   ByteReader,
   ByteWriter,
+  invariant,
+  raised,
   type Vector,
   covers,
   joinVectors,
@@ -107,6 +109,15 @@ export class KeyedSet {
     return row.sequence === this.#vector[this.#members.indexOf(row.author)]! + 1;
   }
 
+  /** Returns the vector that also covers `row`, which must be its author's next. */
+  vectorAfter(row: Row): Vector {
+    const { sequence } = row;
+    const author = this.#members.indexOf(row.author);
+    const last = this.#vector[author]!;
+    invariant(sequence === last + 1, 'writes are applied once and without gaps', { author, sequence, last });
+    return raised(this.#vector, author, sequence);
+  }
+
   includes(row: Row): boolean {
     return row.sequence === 0 || row.sequence <= this.#vector[this.#members.indexOf(row.author)]!;
   }
@@ -164,6 +175,7 @@ export class KeyedSet {
   }
 
   #erase(row: Row): void {
+    invariant(this.#tombstones.has(row.key), 'only deleted keys are collected', { sequence: row.sequence });
     this.#tree = remove(this.#tree, row.key);
     this.#tombstones.delete(row.key);
     this.#size--;

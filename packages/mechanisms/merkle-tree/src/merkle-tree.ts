@@ -1,4 +1,11 @@
-import { AntiEntropyTimer, Authorship, EpochEnd, FrontierCut, type Authored } from '@hypersync/consensus-kit';
+import {
+  AntiEntropyTimer,
+  Authorship,
+  EpochEnd,
+  FrontierCut,
+  invariant,
+  type Authored,
+} from '@hypersync/consensus-kit';
 import { Prng, sameBytes, SessionTable, StableOutput } from '@hypersync/consensus-kit';
 import { encodeReceipt, StateWriter, type Vector } from '@hypersync/consensus-kit';
 import { covers, equalVectors, joinVectors, raised, zeroVector } from '@hypersync/consensus-kit';
@@ -170,7 +177,8 @@ export class MerkleTree implements ConsensusMechanism<G> {
   }
 
   #write(row: Row, origin: Origin): void {
-    this.#take([row], raised(this.#set.vector, this.#self, row.sequence), origin);
+    invariant(!this.#end.frozen, 'a frozen member writes nothing', { sequence: row.sequence });
+    this.#take([row], this.#set.vectorAfter(row), origin);
     this.#spread(this.#authorship.make(this.#output, row, statementOf));
   }
 
@@ -269,7 +277,7 @@ export class MerkleTree implements ConsensusMechanism<G> {
   #takeNext(row = this.#early.takeNext(this.#set)): void {
     if (row !== null && !this.#set.isNext(row)) return this.#early.hold(row);
     for (let next = row; next !== null; next = this.#early.takeNext(this.#set)) {
-      this.#take([next], raised(this.#set.vector, this.#members.indexOf(next.author), next.sequence));
+      this.#take([next], this.#set.vectorAfter(next));
     }
   }
 

@@ -1,7 +1,7 @@
 import type { NodeId } from '@hypersync/interface';
 import { compareBallots, sameBallot, type Ballot } from './ballot.ts';
 import type { AcceptMessage, DecideMessage, SyncMessage } from './messages.ts';
-import { decide, promiseTo, replyAccepted, send, stepDown, type PaxosNode } from './node.ts';
+import { assertPromised, decide, promiseTo, replyAccepted, send, stepDown, type PaxosNode } from './node.ts';
 import { submitQueued } from './proposals.ts';
 import { resendReads } from './reads.ts';
 import { startPull } from './transfer.ts';
@@ -78,6 +78,7 @@ export function onSync(node: PaxosNode, from: NodeId, m: SyncMessage): void {
 
 /** Phase 2b. Within a ballot, logs only grow, so entries that are already present are identical and are skipped. */
 export function onAccept(node: PaxosNode, from: NodeId, m: AcceptMessage): void {
+  assertPromised(node, m.ballot);
   if (!sameBallot(node.accepted, m.ballot)) return;
   const { length } = node.log;
   if (m.from <= length) {

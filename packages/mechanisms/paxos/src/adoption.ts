@@ -5,12 +5,13 @@ import { sizeOfEntry } from './entry.ts';
 import { trackEntry } from './leader-log.ts';
 import type { PromiseMessage } from './messages.ts';
 import type { AcceptorProgress, LeaderState } from './node-types.ts';
-import { decide, send, type PaxosNode } from './node.ts';
+import { assertPromised, decide, send, type PaxosNode } from './node.ts';
 import { submitQueued } from './proposals.ts';
 import { resendReads } from './reads.ts';
 
 /** Accepts the complete initial log in this ballot and starts synchronizing every acceptor that has promised. */
 export function adopt(node: PaxosNode, leading: LeaderState): void {
+  assertPromised(node, leading.ballot);
   node.accepted = leading.ballot;
   node.acceptorDirty = true;
   leading.phase = 'accept';

@@ -1,4 +1,4 @@
-import { EffectsBuilder, type Sessions } from '@hypersync/consensus-kit';
+import { EffectsBuilder, invariant, type Sessions } from '@hypersync/consensus-kit';
 import type {
   DurableImage,
   Epoch,
@@ -10,7 +10,7 @@ import type {
   StoreOp,
   Token,
 } from '@hypersync/interface';
-import { sameBallot, type Ballot } from './ballot.ts';
+import { compareBallots, sameBallot, type Ballot } from './ballot.ts';
 import { readSettings, type Settings } from './config.ts';
 import type { SequenceLog } from './log.ts';
 import { encodeMessage, type Message } from './messages.ts';
@@ -146,6 +146,7 @@ export function send(node: PaxosNode, to: Send['to'], message: Message, gate: Ga
 
 export function promiseTo(node: PaxosNode, ballot: Ballot): void {
   if (sameBallot(node.promise, ballot)) return;
+  invariant(compareBallots(ballot, node.promise) > 0, 'a promise never falls', { from: node.promise.n, to: ballot.n });
   node.promise = ballot;
   node.promisedInRound = node.election.round;
   node.acceptorDirty = true;
@@ -155,6 +156,22 @@ export function decide(node: PaxosNode, decided: number): void {
   if (decided <= node.decided) return;
   node.decided = decided;
   node.decidedDirty = true;
+}
+
+/** Asserts that a step which began at `previousDecided` has left the indexes in order. */
+export function assertIndexes({ log, delivered, decided }: PaxosNode, previousDecided: number): void {
+  invariant(decided >= previousDecided, 'the decided index never falls', { from: previousDecided, to: decided });
+  invariant(decided <= log.length, 'the log holds every decided entry', { decided, length: log.length });
+  invariant(delivered <= decided, 'only decided entries are delivered', { delivered, decided });
+  invariant(log.base <= delivered, 'only delivered entries are trimmed', { base: log.base, delivered });
+}
+
+/** Asserts that this node may accept entries of `ballot`. */
+export function assertPromised({ promise }: PaxosNode, ballot: Ballot): void {
+  invariant(sameBallot(ballot, promise), 'only the promised ballot is accepted', {
+    ballot: ballot.n,
+    promise: promise.n,
+  });
 }
 
 /** Persists the step's changes as one atomic, fsynced batch, then emits its messages, each gated on its writes. */

@@ -19,7 +19,7 @@ import type { Entry } from './entry.ts';
 import { askSuccessor, completeHandover, onTakeOver, onTransfer } from './handover.ts';
 import { advanceDecided, isServing, leaderTick, onAccepted, onPromise, replicate } from './leader.ts';
 import { decodeMessage, type BallotMessage } from './messages.ts';
-import { createNode, flush, type PaxosNode } from './node.ts';
+import { assertIndexes, createNode, flush, type PaxosNode } from './node.ts';
 import {
   expireProposals,
   leaderOf,
@@ -60,10 +60,12 @@ export class Paxos implements ConsensusMechanism<'total-order'> {
 
   step(now: Micros, inputs: readonly Input<'total-order'>[]): Effects<'total-order'> {
     const node = this.#node;
+    const previousDecided = node.decided;
     node.now = now;
     for (const input of inputs) handle(node, input);
     fireTimers(node);
     advance(node);
+    assertIndexes(node, previousDecided);
     flush(node);
     return node.fx.take();
   }

@@ -1,11 +1,19 @@
-import { ByteWriter } from '@hypersync/consensus-kit';
+import { ByteWriter, invariant } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
 import { adopt } from './adoption.ts';
 import { compareBallots, sameBallot, type Ballot } from './ballot.ts';
 import type { Entry } from './entry.ts';
 import type { FetchMessage, Message, SnapshotPart } from './messages.ts';
 import type { AcceptorProgress, Pull } from './node-types.ts';
-import { decide, declineLeadership, isAcceptorDurable, replyAccepted, send, type PaxosNode } from './node.ts';
+import {
+  assertPromised,
+  decide,
+  declineLeadership,
+  isAcceptorDurable,
+  replyAccepted,
+  send,
+  type PaxosNode,
+} from './node.ts';
 import { resolveCovered } from './proposals.ts';
 import { decodePayload, encodePayload, type Snapshot } from './storage.ts';
 
@@ -159,6 +167,8 @@ function complete(node: PaxosNode, pull: Pull): void {
 
 /** Installs the initial log of a new ballot, replacing the local entries after `from`. */
 function replace(node: PaxosNode, pull: Pull): void {
+  assertPromised(node, pull.ballot);
+  invariant(pull.from >= node.decided, 'a decided entry is never replaced', { kept: pull.from, decided: node.decided });
   if (pull.snapshot === null) node.log.truncate(pull.from);
   else install(node, pull.snapshot);
   node.log.append(pull.entries);

@@ -1,4 +1,4 @@
-import type { Ledger, StateWriter } from '@hypersync/consensus-kit';
+import { invariant, type Ledger, type StateWriter } from '@hypersync/consensus-kit';
 import type { Batch } from './wire/batch.ts';
 import type { Certificate, Commit, StableCheckpoint } from './wire/statements.ts';
 
@@ -73,8 +73,8 @@ export class ExecutedLog {
   }
 
   append(entry: LogEntry): void {
-    if (entry.number !== this.executed + 1)
-      throw new RangeError(`pbft: cannot append sequence number ${entry.number} after ${this.executed}`);
+    const { executed } = this;
+    invariant(entry.number === executed + 1, 'batches are executed in sequence', { executed, next: entry.number });
     this.#entries.push(entry);
   }
 
@@ -102,6 +102,7 @@ export class ExecutedLog {
 
   /** Restarts the log after a snapshot and returns the removed entries. */
   reset(number: number, chain: Uint8Array): readonly LogEntry[] {
+    invariant(number >= this.executed, 'a snapshot never replaces newer batches', { number, executed: this.executed });
     const gone = this.#entries;
     this.#entries = [];
     this.#floor = { number, chain };

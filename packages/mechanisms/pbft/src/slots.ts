@@ -1,5 +1,5 @@
 import type { NodeId, Token } from '@hypersync/interface';
-import { type StateWriter, type WeightTable } from '@hypersync/consensus-kit';
+import { invariant, type StateWriter, type WeightTable } from '@hypersync/consensus-kit';
 import { NULL_BATCH, NULL_KEY, type Batch } from './wire/batch.ts';
 import type { Certificate, Claim, Commit } from './wire/statements.ts';
 import { MAX_DIGESTS_PER_NUMBER } from './views/view-change.ts';
@@ -86,6 +86,10 @@ export class Slot {
    */
   claimPrePrepared(): void {
     const { view, digest, key } = this.accepted!;
+    for (const claim of this.prePreparedClaims.values()) {
+      const conflicts = claim.view === view && claim.key !== key;
+      invariant(!conflicts, 'a replica pre-prepares one batch per view and number', { view, number: this.number });
+    }
     if (!this.prePreparedClaims.has(key) && this.prePreparedClaims.size >= MAX_DIGESTS_PER_NUMBER) {
       const others = [...this.prePreparedClaims.values()].filter((claim) => claim.key !== this.preparedClaim?.key);
       this.prePreparedClaims.delete(others.reduce((oldest, one) => (one.view < oldest.view ? one : oldest)).key);
@@ -95,6 +99,8 @@ export class Slot {
 
   claimPrepared(): void {
     const { view, digest, key } = this.accepted!;
+    const last = this.preparedClaim?.view ?? -1;
+    invariant(view > last, 'a replica votes to commit once per view and number', { view, last, number: this.number });
     this.preparedClaim = { number: this.number, view, digest, key };
   }
 
@@ -183,6 +189,7 @@ export class Slots {
 
   /** Raises the low watermark and returns the discarded slots. */
   advance(low: number): Slot[] {
+    invariant(low >= this.#low, 'the low watermark never falls', { from: this.#low, to: low });
     this.#low = low;
     const gone = [...this.#slots.values()].filter(({ number }) => number <= low);
     for (const { number } of gone) this.#slots.delete(number);

@@ -1,4 +1,4 @@
-import type { StateWriter } from '@hypersync/consensus-kit';
+import { invariant, type StateWriter } from '@hypersync/consensus-kit';
 import { ForkDetector, type Vertex } from '@hypersync/governance';
 import type { Checkpoint } from './chain/attestation.ts';
 import type { Block, SignedBlock } from './chain/block.ts';
@@ -67,6 +67,7 @@ export class BlockTree {
 
   add(signed: SignedBlock, state: ChainState): TreeNode {
     const node = nodeOf(state, signed, signed.block.parentKey);
+    invariant(this.#nodes.has(node.parentKey), 'the tree holds the parent of every block', { slot: node.slot });
     this.#nodes.set(node.key, node);
     this.#detector.addVertex(vertexOf(node));
     this.bytes += signed.block.size;
@@ -110,6 +111,9 @@ export class BlockTree {
    * Makes a node the root and removes everything that does not descend from it. Returns the removed competing branches.
    */
   prune(key: string): TreeNode[] {
+    invariant(this.isAncestor(this.#root.key, key), 'a finalized block descends from the last one', {
+      finalizedSlot: this.#root.slot,
+    });
     const path = new Set([this.#root.key, ...this.pathTo(key).map((node) => node.key)]);
     const kept = new Set<string>();
     const stack = [key];

@@ -1,4 +1,4 @@
-import { ByteWriter, EffectsBuilder, WeightTable } from '@hypersync/consensus-kit';
+import { ByteWriter, EffectsBuilder, invariant, WeightTable } from '@hypersync/consensus-kit';
 import type {
   DurableImage,
   Epoch,
@@ -204,6 +204,10 @@ export function adopt(node: QuorumNode, key: string, register: Register): void {
   node.bytes += node.registers.has(key) ? 0 : KEY_OVERHEAD + key.length;
   node.bytes += register.value.length - registerOf(node, key).value.length;
   if (isDurable(node, key)) node.settled.set(key, registerOf(node, key));
+  invariant(compareTags(register.tag, held.tag) >= 0, 'the tag of a register never falls', {
+    from: held.tag.ts,
+    to: register.tag.ts,
+  });
   node.registers.set(key, register);
   node.dirty.add(key);
 }

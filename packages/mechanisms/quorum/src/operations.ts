@@ -1,4 +1,4 @@
-import { validateKey, type Authored, type Rejection } from '@hypersync/consensus-kit';
+import { invariant, validateKey, type Authored, type Rejection } from '@hypersync/consensus-kit';
 import type { Input, NodeId, Position, RejectReason, Ticket, Token } from '@hypersync/interface';
 import type { Message } from './messages.ts';
 import type { Operation } from './node-types.ts';
@@ -131,6 +131,7 @@ function chooseWrite(node: QuorumNode, operation: Operation): void {
   if (!operation.room) return abort(node, operation, 'full');
   const above = Math.max(found.tag.ts, beingSigned(node, operation.key));
   const register = { tag: { ts: issue(node, above), writer: node.self }, value: operation.value, signature: EMPTY };
+  assertUnused(node, operation.key, register.tag.ts);
   operation.chosen = register;
   operation.phase = 'sign';
   const { id, key } = operation;
@@ -198,6 +199,14 @@ function issue(node: QuorumNode, above: number): number {
     node.ceilingDirty = true;
   }
   return ts;
+}
+
+/** Asserts that this node has not used `ts` for the key, and cannot use it again after a restart. */
+function assertUnused(node: QuorumNode, key: string, ts: number): void {
+  const { floor, ceiling } = node;
+  const held = registerOf(node, key).tag.ts;
+  invariant(ts > held, 'a write is newer than the local register', { ts, held });
+  invariant(ts > floor && ts <= ceiling, 'a write uses a reserved timestamp', { ts, floor, ceiling });
 }
 
 function complete(node: QuorumNode, operation: Operation): void {

@@ -1,3 +1,4 @@
+import { invariant } from '@hypersync/consensus-kit';
 import { SUSPECT_PHI, type NodeId } from '@hypersync/interface';
 import { allMembers, isQuorum } from './configuration.ts';
 import { sizeOfEntry } from './entry.ts';
@@ -170,6 +171,7 @@ export function onVoteReply(node: RaftNode, from: NodeId, m: VoteReply): void {
 
 /** Becomes leader and appends a no-op, so that entries from earlier terms get committed (section 8). */
 export function becomeLeader(node: RaftNode): void {
+  invariant(node.votedFor === node.self, 'a leader has voted for itself', { term: node.term });
   node.role = 'leader';
   node.leader = node.self;
   node.votes.clear();

@@ -1,4 +1,4 @@
-import { ByteWriter } from '@hypersync/consensus-kit';
+import { ByteWriter, invariant } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
 import { becomeFollower } from './election.ts';
 import type { AppendMessage, Message, SnapshotChunk } from './messages.ts';
@@ -50,6 +50,7 @@ export function onAppend(node: RaftNode, from: NodeId, m: AppendMessage): void {
     fresh++;
   }
   if (fresh < m.entries.length) {
+    invariant(index > node.commit, 'a committed entry is never replaced', { index, commit: node.commit });
     if (index <= log.lastIndex) log.truncateFrom(index);
     log.append(fresh === 0 ? m.entries : m.entries.slice(fresh));
   }
@@ -112,6 +113,7 @@ function begin(node: RaftNode, from: NodeId, m: SnapshotChunk): IncomingSnapshot
 }
 
 function install(node: RaftNode, from: NodeId, m: SnapshotChunk, payload: Uint8Array): void {
+  invariant(m.index > node.commit, 'a snapshot never replaces newer entries', { index: m.index, commit: node.commit });
   node.incoming = null;
   const content = decodePayload(payload);
   if (content === null) {

@@ -1,5 +1,5 @@
 import type { StoreOp, Token } from '@hypersync/interface';
-import { NONE, withOneMore, withoutFirst, type StateWriter } from '@hypersync/consensus-kit';
+import { invariant, NONE, withOneMore, withoutFirst, type StateWriter } from '@hypersync/consensus-kit';
 import { decodeConfiguration, writeConfiguration, type Configuration } from './configuration.ts';
 import { encodeEntry, memoryOfEntry, sizeOfEntry, writeEntry, type Entry } from './entry.ts';
 import { isPackable, Pack, PACK_ENTRIES } from './pack.ts';
@@ -234,6 +234,10 @@ export class RaftLog {
     while (completed < pending.length && pending[completed]!.token <= token)
       this.#durable = Math.max(this.#durable, pending[completed++]!.index);
     this.#pendingWrites = withoutFirst(pending, completed);
+    invariant(this.#durable <= this.#written, 'only written entries are durable', {
+      durable: this.#durable,
+      written: this.#written,
+    });
   }
 
   clone(): RaftLog {

@@ -1,4 +1,4 @@
-import { EffectsBuilder, NONE, Prng, withOneMore, type Sessions } from '@hypersync/consensus-kit';
+import { EffectsBuilder, invariant, NONE, Prng, withOneMore, type Sessions } from '@hypersync/consensus-kit';
 import type {
   DurableImage,
   Epoch,
@@ -237,9 +237,19 @@ export function isFirstOfNewGroup({ term, log, self, absent }: RaftNode): boolea
 }
 
 export function setTerm(node: RaftNode, term: number, votedFor: NodeId | null): void {
+  invariant(term >= node.term, 'the term never falls', { from: node.term, to: term });
+  invariant(term > node.term || node.votedFor === null, 'a member votes once in a term', { term });
   node.term = term;
   node.votedFor = votedFor;
   node.hardDirty = true;
+}
+
+/** Asserts that a step which began at `previousCommit` has left the indexes in order. */
+export function assertIndexes({ log, delivered, commit }: RaftNode, previousCommit: number): void {
+  invariant(commit >= previousCommit, 'the commit index never falls', { from: previousCommit, to: commit });
+  invariant(commit <= log.lastIndex, 'the log holds every committed entry', { commit, lastIndex: log.lastIndex });
+  invariant(delivered <= commit, 'only committed entries are delivered', { delivered, commit });
+  invariant(log.base.index <= delivered, 'only delivered entries are compacted', { base: log.base.index, delivered });
 }
 
 export function enqueueMessage(node: RaftNode, message: OutgoingMessage): void {

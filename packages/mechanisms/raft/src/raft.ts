@@ -26,7 +26,7 @@ import { acceptLeader, learnCommit, onAppend, onHeartbeat, onSnapshotChunk } fro
 import { guardDeadline, leaseHolds, tryExpireOldLease } from './lease.ts';
 import { advanceChange, announceMembers, onReconfigure } from './membership.ts';
 import { decodeMessage, type Message } from './messages.ts';
-import { createNode, flush, resetElectionTimer, type RaftNode } from './node.ts';
+import { assertIndexes, createNode, flush, resetElectionTimer, type RaftNode } from './node.ts';
 import { expireProposals, onForward, onForwardReply, onPropose, onStop, resendForwards } from './proposals.ts';
 import {
   answerReads,
@@ -59,10 +59,12 @@ export class Raft implements ConsensusMechanism<'total-order'> {
 
   step(now: Micros, inputs: readonly Input<'total-order'>[]): Effects<'total-order'> {
     const node = this.#node;
+    const previousCommit = node.commit;
     node.now = now;
     for (const input of inputs) handle(node, input);
     fireTimers(node);
     advance(node);
+    assertIndexes(node, previousCommit);
     flush(node);
     node.log.pack(node.delivered);
     return node.fx.take();

@@ -1,4 +1,4 @@
-import type { Committee, StateWriter } from '@hypersync/consensus-kit';
+import { invariant, type Committee, type StateWriter } from '@hypersync/consensus-kit';
 import type { Micros } from '@hypersync/interface';
 
 export type Bit = 0 | 1;
@@ -83,6 +83,7 @@ export class BinaryConsensus {
   }
 
   #enter(round: number, estimate: Bit): void {
+    invariant(round === this.#round + 1, 'rounds are entered once and in order', { from: this.#round, to: round });
     this.#round = round;
     this.#sendEstimate(round, estimate);
   }
@@ -179,6 +180,7 @@ export class BinaryConsensus {
    * immediately in round 1 if 1 is the only one.
    */
   #sendAux(now: Micros, round: number, state: Round, usable: readonly Bit[]): void {
+    invariant(!state.sentAux, 'a member votes once in a round', { round });
     const { coordinated, timeoutAt } = state;
     const follows = coordinated !== null && usable.includes(coordinated);
     const unanimous = round === 1 && usable.length === 1 && usable[0] === 1;
@@ -194,6 +196,7 @@ export class BinaryConsensus {
     if (alone === undefined && named.length < n - f) return false;
     const turn = (this.#round % 2) as Bit;
     if (alone === turn && this.#decision === null) {
+      invariant(usable.includes(turn), 'a decided bit was estimated by a quorum', { round: this.#round });
       this.#decision = turn;
       this.#lastRound = this.#round + 2;
     }

@@ -1,4 +1,4 @@
-import type { AgreementProtocol, Committee, StateWriter } from '@hypersync/consensus-kit';
+import { invariant, type AgreementProtocol, type Committee, type StateWriter } from '@hypersync/consensus-kit';
 import type { Micros } from '@hypersync/interface';
 import type { Config } from './config.ts';
 import { scaledBy, sumOf, type Manifold, type Point, type Tangent } from './manifolds/manifold.ts';
@@ -48,6 +48,7 @@ export class Iteration implements AgreementProtocol {
   }
 
   join(_now: Micros, reading: Uint8Array): void {
+    invariant(!this.joined, 'a member gives one reading to an agreement');
     this.#step = 0;
     this.#emit({ kind: 'step', step: 0, point: reading });
   }

@@ -1,4 +1,10 @@
-import { ReliableBroadcast, type AgreementProtocol, type Committee, type StateWriter } from '@hypersync/consensus-kit';
+import {
+  invariant,
+  ReliableBroadcast,
+  type AgreementProtocol,
+  type Committee,
+  type StateWriter,
+} from '@hypersync/consensus-kit';
 import type { Micros } from '@hypersync/interface';
 import { BinaryConsensus, type Bit } from './binary-consensus.ts';
 import { centreOf } from './centre.ts';
@@ -77,6 +83,7 @@ export class SetAgreement implements AgreementProtocol {
   }
 
   join(now: Micros, reading: Uint8Array): void {
+    invariant(!this.joined, 'a member gives one reading to an agreement');
     this.#joined = true;
     this.#broadcast.send(this.#committee.self, reading);
     this.#advance(now);

@@ -1,4 +1,4 @@
-import { ByteReader, ByteWriter, hashKey, type StateWriter } from '@hypersync/consensus-kit';
+import { ByteReader, ByteWriter, hashKey, invariant, type StateWriter } from '@hypersync/consensus-kit';
 import type { Vote } from './vote.ts';
 
 /** What this node has signed, or is about to sign, at one height. It is persisted before the signature is sent. */
@@ -40,11 +40,13 @@ export class Ballots {
 
   /**
    * Records a vote and returns the updated ballot.
-   * @throws RangeError if `allows` forbids the vote. Stopping is safer than signing it.
+   * @throws InvariantError if `allows` forbids the vote. Stopping is safer than signing it.
    */
   mark(vote: Vote): Ballot {
-    if (!this.allows(vote))
-      throw new RangeError(`simple-bft: refusing to sign a conflicting ${vote.kind} vote at height ${vote.height}`);
+    const { height } = vote;
+    const { notarized, finalized, dummy } = this.at(height);
+    if (vote.kind === 'notarize') invariant(notarized === '', 'a replica votes for one block per height', { height });
+    else invariant(!dummy && finalized === '', 'a replica votes once to finalize or skip a height', { height, dummy });
     const key = hashKey(vote.hash);
     if (vote.kind === 'notarize') return this.#set(vote.height, { notarized: key });
     return this.#set(vote.height, vote.kind === 'dummy' ? { dummy: true } : { finalized: key });
@@ -52,8 +54,7 @@ export class Ballots {
 
   /** Records this leader's only proposal at a height. */
   markProposed(height: number, key: string): Ballot {
-    if (this.at(height).proposed !== '')
-      throw new RangeError(`simple-bft: refusing to sign a second proposal at height ${height}`);
+    invariant(this.at(height).proposed === '', 'a leader proposes one block per height', { height });
     return this.#set(height, { proposed: key });
   }
 

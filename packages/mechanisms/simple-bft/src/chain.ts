@@ -1,4 +1,4 @@
-import { hashKey as keyOf, type StateWriter } from '@hypersync/consensus-kit';
+import { hashKey as keyOf, invariant, type StateWriter } from '@hypersync/consensus-kit';
 import { tipOf, type Block, type Tip } from './block.ts';
 import type { Certificate } from './vote.ts';
 
@@ -173,6 +173,8 @@ export class Chain {
 
   /** Advances the tip by one finalized block and prunes the tree. Returns the discarded competing blocks. */
   finalize(block: Block, finalization: Certificate | null, endIndex: number): Block[] {
+    const extendsTip = block.parentHeight === this.tip.height && keyOf(block.parentHash) === this.tip.key;
+    invariant(extendsTip, 'a finalized block extends the last one', { height: block.height, tip: this.tip.height });
     this.#log.push({ block, finalization, notarization: this.notarization(block.height), endIndex });
     this.#logged.set(block.key, block);
     this.tip = tipOf(block);
@@ -190,6 +192,10 @@ export class Chain {
 
   /** Restarts the chain at a snapshot's tip. */
   reset(tip: Tip): void {
+    invariant(tip.height >= this.tip.height, 'the finalized height never falls', {
+      from: this.tip.height,
+      to: tip.height,
+    });
     this.tip = tip;
     this.#log = [];
     this.#logged.clear();

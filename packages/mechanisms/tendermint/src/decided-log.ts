@@ -1,4 +1,4 @@
-import type { StateWriter } from '@hypersync/consensus-kit';
+import { invariant, type StateWriter } from '@hypersync/consensus-kit';
 import type { Decided } from './messages.ts';
 
 export interface LogEntry extends Decided {
@@ -38,6 +38,10 @@ export class DecidedLog {
   }
 
   push(entry: LogEntry): void {
+    const { height } = entry.block.header;
+    const last = this.#base + this.size;
+    invariant(height === last + 1, 'heights are decided once and in order', { height, last });
+    invariant(entry.commit.type === 'precommit', 'only precommits decide a block', { height });
     this.#entries.push(entry);
   }
 

@@ -1,5 +1,5 @@
 import type { Micros, NodeId, Token } from '@hypersync/interface';
-import type { StateWriter } from '@hypersync/consensus-kit';
+import { invariant, type StateWriter } from '@hypersync/consensus-kit';
 import type { Block, Outline } from './chain/block.ts';
 import type { ChainState } from './chain/chain-state.ts';
 import { HeightVotes } from './rounds/height-votes.ts';
@@ -85,6 +85,7 @@ export class Instance {
   }
 
   enter(round: number, now: Micros): void {
+    invariant(round >= this.round, 'the round never falls', { height: this.height, from: this.round, to: round });
     this.round = round;
     this.step = 'propose';
     this.startedAt = now;
@@ -97,6 +98,11 @@ export class Instance {
 
   /** Lines 38 and 39: locks a value. */
   lock(chosen: Chosen): void {
+    invariant(chosen.round >= this.locked.round, 'the locked round never falls', {
+      height: this.height,
+      from: this.locked.round,
+      to: chosen.round,
+    });
     if (this.locked.key !== chosen.key) this.leftRound = this.locked.round;
     this.locked = chosen;
   }

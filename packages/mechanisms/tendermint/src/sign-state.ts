@@ -1,4 +1,4 @@
-import type { StateWriter } from '@hypersync/consensus-kit';
+import { invariant, type StateWriter } from '@hypersync/consensus-kit';
 
 /** The steps in which a correct node signs, in their order within a round. */
 export type SignedStep = 'propose' | 'prevote' | 'precommit';
@@ -23,11 +23,13 @@ export class SignState {
 
   /**
    * Advances the last sign state.
-   * @throws RangeError if `admits` forbids it. Stopping is safer than signing.
+   * @throws InvariantError if `admits` forbids it. Stopping is safer than signing.
    */
   mark(height: number, round: number, step: SignedStep): void {
-    if (!this.admits(height, round, step))
-      throw new RangeError(`tendermint: signing ${step} at ${height}/${round} would regress the last sign state`);
+    invariant(this.admits(height, round, step), 'a validator signs each step once and in order', {
+      last: [this.#height, this.#round, this.#order],
+      next: [height, round, ORDER[step]],
+    });
     this.#height = height;
     this.#round = round;
     this.#order = ORDER[step];

@@ -1,4 +1,5 @@
 import {
+  invariant,
   type StateWriter,
   type Vector,
   covers,
@@ -154,6 +155,14 @@ export class CausalBroadcast {
   }
 
   #advance(event: CausalEvent): void {
+    const { author, counter, past } = event;
+    const delivered = this.#delivered;
+    invariant(counter === delivered[author]! + 1, 'events are delivered once and without gaps', {
+      author,
+      counter,
+      delivered,
+    });
+    invariant(covers(delivered, past), 'an event is delivered after its causes', { past, delivered });
     this.#delivered = raised(this.#delivered, event.author, event.counter);
     this.#matrix[this.#self] = this.#delivered;
     this.#matrixChanged = true;
@@ -203,6 +212,8 @@ export class CausalBroadcast {
     const before = this.#stable;
     const after = meetVectors([...this.#matrix, applied]);
     if (covers(before, after)) return null;
+    invariant(covers(after, before), 'the stable vector never falls', { from: before, to: after });
+    invariant(covers(applied, after), 'only applied events are pruned', { applied, pruned: after });
     for (const [author, log] of this.#unstable.entries()) {
       for (const event of log.splice(0, after[author]! - before[author]!)) {
         if (author === this.#self) this.#ownUnstableBytes -= eventBytes(event);

@@ -2,6 +2,7 @@
  * @file Deterministic building blocks for consensus mechanisms: quorums, codecs, effects, signatures and request
  * handling.
  */
+export { invariant } from '@hypersync/base';
 export { ByteReader, ByteWriter, compareBytes, sameBytes } from './codec.ts';
 export { Prng } from './prng.ts';
 export { WeightTable } from './weights.ts';

@@ -1,4 +1,4 @@
-import type { StateWriter } from '@hypersync/consensus-kit';
+import { invariant, type StateWriter } from '@hypersync/consensus-kit';
 import { tipOf, type FullBlock, type Tip } from './block.ts';
 import type { QuorumCertificate } from './certificate.ts';
 import { isCommitChain, type ChainLength } from '../safety.ts';
@@ -153,6 +153,8 @@ export class BlockTree {
 
   /** Advances the tip by one block and prunes the tree. Returns the discarded competing blocks. */
   commit(full: FullBlock, endIndex: number): FullBlock[] {
+    const { qc, round } = full.block;
+    invariant(qc.key === this.tip.key, 'a committed block extends the last one', { round, tipRound: this.tip.round });
     this.#log.push({ ...full, endIndex });
     this.#remove(full.block.key);
     this.tip = tipOf(full.block);
@@ -173,6 +175,7 @@ export class BlockTree {
 
   /** Restarts the chain at a snapshot's tip. Returns the discarded blocks. */
   reset(tip: Tip): FullBlock[] {
+    invariant(tip.round >= this.tip.round, 'the committed round never falls', { from: this.tip.round, to: tip.round });
     this.tip = tip;
     this.#log = [];
     return this.#forget();

@@ -1,4 +1,4 @@
-import { hashKey, type Signed } from '@hypersync/consensus-kit';
+import { hashKey, invariant, type Signed } from '@hypersync/consensus-kit';
 import type { Micros } from '@hypersync/interface';
 import { becomeStable } from '../checkpointing.ts';
 import { executeReady, hasBatch } from '../executing.ts';
@@ -174,6 +174,8 @@ export function onNewView(s: State, newView: NewView): void {
 }
 
 function enterView(s: State, newView: NewView, plan: NewViewPlan): void {
+  const isAhead = newView.view > s.view || (newView.view === s.view && !s.active);
+  invariant(isAhead, 'views are entered once and in order', { from: s.view, to: newView.view });
   const start = plan.stable.statement.number;
   s.view = newView.view;
   s.active = true;

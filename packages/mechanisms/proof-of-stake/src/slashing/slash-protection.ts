@@ -1,4 +1,4 @@
-import { ByteReader, ByteWriter, type StateWriter } from '@hypersync/consensus-kit';
+import { ByteReader, ByteWriter, invariant, type StateWriter } from '@hypersync/consensus-kit';
 import type { AttestationData } from '../chain/attestation.ts';
 
 /**
@@ -26,18 +26,20 @@ export class SlashProtection {
 
   /**
    * Records a proposal and returns the updated record.
-   * @throws RangeError if `allowsProposal` forbids it. Stopping is safer than being slashed.
+   * @throws InvariantError if `allowsProposal` forbids it. Stopping is safer than being slashed.
    */
   markProposal(slot: number): ProtectionRecord {
-    if (!this.allowsProposal(slot))
-      throw new RangeError(`proof-of-stake: refusing to sign a slashable proposal for slot ${slot}`);
+    const { proposedSlot } = this.record;
+    invariant(slot > proposedSlot, 'a validator proposes in increasing slots', { slot, proposedSlot });
     this.record = { ...this.record, proposedSlot: slot };
     return this.record;
   }
 
   markAttestation(data: AttestationData): ProtectionRecord {
-    if (!this.allowsAttestation(data))
-      throw new RangeError(`proof-of-stake: refusing to sign a slashable attestation for epoch ${data.target.epoch}`);
+    const { source, target } = this.record;
+    const links = { last: [source, target], next: [data.source.epoch, data.target.epoch] };
+    invariant(data.target.epoch > target, 'a validator attests once per target epoch', links);
+    invariant(data.source.epoch >= source, 'an attestation never surrounds an earlier one', links);
     this.record = { ...this.record, source: data.source.epoch, target: data.target.epoch };
     return this.record;
   }

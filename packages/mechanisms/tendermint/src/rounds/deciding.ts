@@ -1,4 +1,4 @@
-import { certifierOf } from '@hypersync/consensus-kit';
+import { certifierOf, invariant } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
 import { recordProof } from '../evidence-pool.ts';
 import { encodeDecisionProof } from '../chain/decision-proof.ts';
@@ -29,6 +29,10 @@ export function decide(s: State, decided: Decided): void {
 
 /** Starts the height after `chain`. Proven offenders are convicted at the end of the epoch as well as of a period. */
 export function moveTo(s: State, chain: State['chain']): void {
+  invariant(chain.height >= s.chain.height, 'the decided height never falls', {
+    from: s.chain.height,
+    to: chain.height,
+  });
   s.chain = chain;
   s.instance = new Instance(chain);
   s.fetch = null;

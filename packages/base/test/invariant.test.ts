@@ -1,0 +1,18 @@
+import { describe, expect, it } from 'vitest';
+import { invariant, InvariantError } from '../src/index.ts';
+
+describe('invariant', () => {
+  it('throws only if the rule is broken', () => {
+    expect(() => invariant(true, 'the term never falls')).not.toThrow();
+    expect(() => invariant(false, 'the term never falls')).toThrow(InvariantError);
+  });
+
+  it('reports the rule and the values', () => {
+    expect(() => invariant(false, 'the term never falls')).toThrow(
+      'The invariant "the term never falls" does not hold.',
+    );
+    expect(() => invariant(false, 'no gaps', { next: NaN, frozen: true, vector: [1, 2] })).toThrow(
+      'The invariant "no gaps" does not hold (next=NaN, frozen=true, vector=[1 2]).',
+    );
+  });
+});
