@@ -3,6 +3,7 @@ import {
   coveredBy,
   decodeStable,
   encodeStable,
+  invariant,
   type CompactionMessage,
   type Signed,
   type Snapshot,
@@ -35,8 +36,8 @@ function snapshotAt(s: State, index: number, state: Uint8Array): Snapshot {
   for (const { signed } of coveredBy(index, ledger, log)) {
     for (const bundle of signed.block.bundles) ledger.apply(bundle);
     const next = applyBlock(chain, signed.block, s.rules);
-    if (typeof next === 'string') throw new RangeError(`proof-of-stake: cannot replay the finalized chain: ${next}`);
-    chain = next;
+    invariant(next.kind === 'valid', 'the finalized chain can be replayed', { slot: signed.block.slot });
+    chain = next.state;
   }
   return { index, place: chain.slot + 1, chain: encodeChainState(chain, s.setup.table), ledger, state };
 }

@@ -173,7 +173,7 @@ export function countOwn(s: State): void {
   for (const [key, { token, block, data, signature }] of s.pendingStatements) {
     if (signature === null || token > s.fx.durable) continue;
     s.pendingStatements.delete(key);
-    if (block !== null) importBlock(s, { block, signature }, self, true);
+    if (block !== null) importBlock(s, { block, signature }, self, 'gossip');
     else takeAttestation(s, { data, validator: self, signature });
   }
 }

@@ -2,6 +2,7 @@ import { hashKey } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
 import type { Attestation, Checkpoint } from './chain/attestation.ts';
 import type { SignedBlock } from './chain/block.ts';
+import type { ChainState } from './chain/chain-state.ts';
 import type { Request } from './chain/registry.ts';
 import type { Stakes } from './chain/schedule.ts';
 import { advance, applyBlock } from './chain/transition.ts';
@@ -24,27 +25,48 @@ const GOSSIP_EPOCHS = 2;
 const MAX_TREE = 4096;
 const MAX_TREE_BYTES = 64 * 1024 * 1024;
 
-/** Imports a block with verified signatures. Returns false if it is rejected or its parent is unknown. */
-export function importBlock(s: State, signed: SignedBlock, from: NodeId, isGossip: boolean): boolean {
+/** How a block arrived: unrequested, as this member's own blocks do too, or in a chain that this member requested. */
+export type BlockSource = 'gossip' | 'sync';
+
+/**
+ * The outcome of an import.
+ * - `imported`: the block was added to the tree.
+ * - `redundant`: the tree has the block, or its slot is already final.
+ * - `orphaned`: its parent is unknown, and will be fetched.
+ * - `ignored`: it exceeds a limit on gossip or on the tree, and may be imported later.
+ * - `invalid`: it breaks a rule of the chain or conflicts with the trusted checkpoint.
+ */
+export type ImportOutcome = 'imported' | 'redundant' | 'orphaned' | 'ignored' | 'invalid';
+
+/** Imports a block with verified signatures. */
+export function importBlock(s: State, signed: SignedBlock, from: NodeId, source: BlockSource): ImportOutcome {
   const { block, signature } = signed;
   accuse(s, block.proposer, s.slasher.proposal(block.proposer, block.slot, block.root, signature));
-  if (s.tree.get(block.key) !== undefined || block.slot <= s.tree.root.slot) return true;
+  const outcome = admitBlock(s, signed, source);
+  if (outcome === 'orphaned') want(s, block.parentRoot, from);
+  if (outcome === 'invalid') s.malformed++;
+  return outcome;
+}
+
+/** Adds a block to the tree if it is new, valid and within the limits. */
+function admitBlock(s: State, signed: SignedBlock, source: BlockSource): ImportOutcome {
+  const { block } = signed;
+  if (s.tree.get(block.key) !== undefined || block.slot <= s.tree.root.slot) return 'redundant';
   const parent = s.tree.get(block.parentKey);
-  if (parent === undefined) {
-    want(s, block.parentRoot, from);
-    return false;
-  }
-  if (isGossip && !isFitForGossip(s, signed)) return false;
-  if (conflictsWithTrusted(s, parent, block.slot)) {
-    s.malformed++;
-    return false;
-  }
-  if (!ensureCapacity(s, parent)) return false;
-  const state = applyBlock(parent.state, block, s.rules);
-  if (typeof state === 'string') {
-    s.malformed++;
-    return false;
-  }
+  if (parent === undefined) return 'orphaned';
+  if (source === 'gossip' && !isFitForGossip(s, signed)) return 'ignored';
+  if (conflictsWithTrusted(s, parent, block.slot)) return 'invalid';
+  if (!ensureCapacity(s, parent)) return 'ignored';
+
+  const next = applyBlock(parent.state, block, s.rules);
+  if (next.kind === 'invalid') return 'invalid';
+  storeBlock(s, signed, next.state);
+  return 'imported';
+}
+
+/** Stores a valid block, and passes its contents to the pools and the fork choice. */
+function storeBlock(s: State, signed: SignedBlock, state: ChainState): void {
+  const { block } = signed;
   const node = s.tree.add(signed, state);
   s.fx.persist([s.setup.journal.block(signed)], false);
   for (const bundle of block.bundles) s.pool.add(bundle, s.ledger);
@@ -57,7 +79,6 @@ export function importBlock(s: State, signed: SignedBlock, from: NodeId, isGossi
   if (isTimely(s, block.slot)) s.fork.boosted ??= block.key;
   raiseCheckpoints(s, node);
   s.wanted.delete(block.key);
-  return true;
 }
 
 function isFitForGossip(s: State, { block }: SignedBlock): boolean {

@@ -136,7 +136,7 @@ function dispatch(s: State, from: NodeId, message: Message): void {
       for (const bundle of message.bundles) s.pool.add(bundle, s.ledger);
       return;
     case 'block':
-      importBlock(s, message.signed, from, true);
+      importBlock(s, message.signed, from, 'gossip');
       return;
     case 'attestations':
       for (const attestation of message.attestations) {

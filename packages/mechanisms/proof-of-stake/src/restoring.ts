@@ -36,9 +36,10 @@ function replay(s: State, { finals, blocks }: Restored): void {
   const run: SignedBlock[] = [];
   for (const { key, link } of finals) {
     const signed = known.get(key);
-    const next = signed === undefined ? 'missing' : applyBlock(state, signed.block, s.rules);
-    if (signed === undefined || typeof next === 'string') throw corrupt();
-    state = next;
+    if (signed === undefined) throw corrupt();
+    const next = applyBlock(state, signed.block, s.rules);
+    if (next.kind === 'invalid') throw corrupt();
+    state = next.state;
     run.push(signed);
     feedSlasher(s, signed);
     if (link === null) continue;
@@ -62,9 +63,9 @@ function restoreBlock(s: State, signed: SignedBlock): void {
   const { block } = signed;
   const parent = s.tree.get(block.parentKey);
   if (parent === undefined || block.slot <= s.tree.root.slot || s.tree.get(block.key) !== undefined) return;
-  const state = applyBlock(parent.state, block, s.rules);
-  if (typeof state === 'string') return;
-  s.tree.add(signed, state);
+  const next = applyBlock(parent.state, block, s.rules);
+  if (next.kind === 'invalid') return;
+  s.tree.add(signed, next.state);
   for (const bundle of block.bundles) s.pool.add(bundle, s.ledger);
   for (const attestation of block.attestations) s.fork.attest(attestation);
   feedSlasher(s, signed);

@@ -89,7 +89,8 @@ function firstAbove(log: readonly LogEntry[], slot: number): number {
 export function onBlocks(s: State, from: NodeId, { blocks }: Of<'blocks'>): void {
   let last = -1;
   for (const signed of blocks) {
-    if (!importBlock(s, signed, from, false)) break;
+    const outcome = importBlock(s, signed, from, 'sync');
+    if (outcome !== 'imported' && outcome !== 'redundant') break;
     last = signed.block.slot;
   }
   if (last < 0) return;

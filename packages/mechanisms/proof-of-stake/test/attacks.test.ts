@@ -10,9 +10,8 @@ import { ForkChoice } from '../src/fork-choice.ts';
 import { raiseCheckpoints } from '../src/importing.ts';
 import { proposerAt, seedOf } from '../src/chain/schedule.ts';
 import { makeSetup, State } from '../src/state.ts';
-import { applyBlock } from '../src/chain/transition.ts';
 import { BlockTree } from '../src/tree.ts';
-import { blockOn, extend, SLOTS, signature, vote, world } from './chain.ts';
+import { blockOn, extend, SLOTS, signature, stateAfter, vote, world } from './chain.ts';
 import { Cluster, EPOCH, type Flight } from './cluster.ts';
 
 /** Known attacks on proof of stake, each run with and without its defense. */
@@ -39,7 +38,7 @@ function observer(boostPercent: number) {
     w,
     fork,
     add(parent: ChainState, block: Block): ChainState {
-      const state = states.get(block.key) ?? (applyBlock(parent, block, w.rules) as ChainState);
+      const state = states.get(block.key) ?? stateAfter(parent, block, w.rules);
       if (!states.has(block.key)) tree.add({ block, signature }, state);
       states.set(block.key, state);
       return state;
@@ -135,7 +134,7 @@ describe('bouncing (a justification released mid-epoch switches validators that 
     const s = new State(setup, 0);
     const grow = (parent: ChainState, slot: number, attestations: Attestation[] = []): ChainState => {
       const block = blockOn(w, parent, slot, { attestations });
-      const state = applyBlock(parent, block, w.rules) as ChainState;
+      const state = stateAfter(parent, block, w.rules);
       const node = s.tree.add({ block, signature }, state);
       raiseCheckpoints(s, node);
       if (atOnce) s.fork.raise(node.unrealized.justified, s.fork.finalized, () => state.stakes);

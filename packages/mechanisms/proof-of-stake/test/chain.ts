@@ -2,7 +2,7 @@ import { WeightTable } from '@hypersync/consensus-kit';
 import type { Attestation, AttestationData } from '../src/chain/attestation.ts';
 import { genesisRoot, makeBlock, type Block } from '../src/chain/block.ts';
 import type { ChainState, Rules } from '../src/chain/chain-state.ts';
-import { genesisState, advance, applyBlock, proposerOf } from '../src/chain/transition.ts';
+import { genesisState, advance, applyBlock, proposerOf, type BlockFault } from '../src/chain/transition.ts';
 import type { Evidence } from '../src/slashing/offences.ts';
 import type { Request } from '../src/chain/registry.ts';
 
@@ -61,9 +61,20 @@ export function extend(
   slot: number,
   body: Parameters<typeof blockOn>[3] = {},
 ): ChainState {
-  const next = applyBlock(parent, blockOn(w, parent, slot, body), w.rules);
-  if (typeof next === 'string') throw new Error(next);
-  return next;
+  return stateAfter(parent, blockOn(w, parent, slot, body), w.rules);
+}
+
+/** Applies a block that must be valid. */
+export function stateAfter(parent: ChainState, block: Block, rules: Rules): ChainState {
+  const next = applyBlock(parent, block, rules);
+  if (next.kind === 'invalid') throw new Error(`The block of slot ${block.slot} is invalid: ${next.fault}.`);
+  return next.state;
+}
+
+/** Returns the rule that a block breaks, or null if it is valid. */
+export function faultOf(parent: ChainState, block: Block, rules: Rules): BlockFault | null {
+  const next = applyBlock(parent, block, rules);
+  return next.kind === 'invalid' ? next.fault : null;
 }
 
 /** One epoch: a block in its first slot, and one in its last that carries the voters' votes for the first. */

@@ -14,11 +14,11 @@ import { decodeProtection, encodeProtection, SlashProtection } from '../src/slas
 import { makeEvidence, offenceOf, type Evidence } from '../src/slashing/offences.ts';
 import { committees, proposerAt, seedOf } from '../src/chain/schedule.ts';
 import { SlotClock } from '../src/slot-clock.ts';
-import { advance, applyBlock, attestingSlot, proposerOf } from '../src/chain/transition.ts';
+import { advance, attestingSlot, proposerOf } from '../src/chain/transition.ts';
 import { BlockTree } from '../src/tree.ts';
 import { Slasher, HISTORY_EPOCHS, type Contradiction } from '../src/slashing/slasher.ts';
 
-import { at, blockOn, epochWith, extend, SLOTS, signature, vote, world } from './chain.ts';
+import { at, blockOn, epochWith, extend, faultOf, SLOTS, signature, stateAfter, vote, world } from './chain.ts';
 
 describe('justification and finalization (Casper FFG)', () => {
   const cases: [Record<string, number> | number, string[], boolean][] = [
@@ -107,10 +107,10 @@ describe('block validity', () => {
   const parent = extend(w, w.genesis, 8);
   const good = vote(parent, 'n1');
   const refusal = (slot: number, body: Parameters<typeof blockOn>[3]): unknown =>
-    applyBlock(parent, blockOn(w, parent, slot, body), w.rules);
+    faultOf(parent, blockOn(w, parent, slot, body), w.rules);
 
   it('accepts a vote with the correct source and target', () => {
-    expect(refusal(9, { attestations: [good] })).toMatchObject({ slot: 9 });
+    expect(refusal(9, { attestations: [good] })).toBeNull();
   });
 
   it.each<[string, Partial<AttestationData>]>([
@@ -120,19 +120,15 @@ describe('block validity', () => {
     ['a slot outside the target epoch', { slot: 7 }],
     ['a slot that has not ended', { slot: 9 }],
   ])('refuses %s', (_what, change) => {
-    expect(refusal(9, { attestations: [vote(parent, 'n1', change)] })).toBe(
-      'an attestation cannot be included in this block',
-    );
+    expect(refusal(9, { attestations: [vote(parent, 'n1', change)] })).toBe('bad-attestation');
   });
 
   it('rejects a duplicate voter, non-members, a wrong proposer, an old slot and a wrong parent', () => {
-    expect(refusal(9, { attestations: [good, good] })).toBe('an attestation cannot be included in this block');
+    expect(refusal(9, { attestations: [good, good] })).toBe('bad-attestation');
     const turn = proposerOf(advance(parent, 9, w.rules), 9, w.rules);
-    expect(refusal(9, { proposer: w.ids.find((id) => id !== turn)! })).toBe(
-      'the block is not from the proposer of its slot',
-    );
-    expect(applyBlock(parent, blockOn(w, parent, 8), w.rules)).toBe('the slot does not increase');
-    expect(applyBlock(w.genesis, blockOn(w, parent, 9), w.rules)).toBe('the parent root does not match');
+    expect(refusal(9, { proposer: w.ids.find((id) => id !== turn)! })).toBe('wrong-proposer');
+    expect(faultOf(parent, blockOn(w, parent, 8), w.rules)).toBe('stale-slot');
+    expect(faultOf(w.genesis, blockOn(w, parent, 9), w.rules)).toBe('wrong-parent');
   });
 });
 
@@ -167,8 +163,8 @@ describe('stake', () => {
   it('is slashed once for duplicate evidence', () => {
     const w = world(4);
     const state = extend(w, w.genesis, 8, { evidence: [evidence('n4')] });
-    expect(applyBlock(state, blockOn(w, state, 9, { evidence: [evidence('n4')] }), w.rules)).toMatch(/evidence/);
-    expect(applyBlock(state, blockOn(w, state, 9, { evidence: [evidence('nobody')] }), w.rules)).toMatch(/evidence/);
+    expect(faultOf(state, blockOn(w, state, 9, { evidence: [evidence('n4')] }), w.rules)).toBe('bad-evidence');
+    expect(faultOf(state, blockOn(w, state, 9, { evidence: [evidence('nobody')] }), w.rules)).toBe('bad-evidence');
   });
 
   it('of inactive validators leaks until finality resumes, and recovers when they return', () => {
@@ -341,7 +337,7 @@ describe('the fork choice (LMD GHOST)', () => {
     const fork = new ForkChoice(rulesOf(boostPercent), makeCheckpoint(0, w.genesis.root), w.genesis.stakes);
     const add = (parent: ChainState, slot: number, mark: Evidence[] = []): ChainState => {
       const block = blockOn(w, parent, slot, { evidence: mark });
-      const state = applyBlock(parent, block, w.rules) as ChainState;
+      const state = stateAfter(parent, block, w.rules);
       tree.add({ block, signature }, state);
       return state;
     };
@@ -444,7 +440,7 @@ describe('the fork choice (LMD GHOST)', () => {
     const fork = new ForkChoice(rulesOf(), makeCheckpoint(0, w.genesis.root), w.genesis.stakes);
     const grow = (parent: ChainState, slot: number, attestations: Attestation[] = []): ChainState => {
       const block = blockOn(w, parent, slot, { attestations });
-      const state = applyBlock(parent, block, w.rules) as ChainState;
+      const state = stateAfter(parent, block, w.rules);
       tree.add({ block, signature }, state);
       return state;
     };
@@ -488,7 +484,7 @@ describe('the block tree', () => {
     const tree = new BlockTree(w.genesis);
     const grow = (parent: ChainState, slot: number): ChainState => {
       const block = blockOn(w, parent, slot);
-      const state = applyBlock(parent, block, w.rules) as ChainState;
+      const state = stateAfter(parent, block, w.rules);
       tree.add({ block, signature }, state);
       return state;
     };

@@ -3,8 +3,7 @@ import { ByteReader } from '@hypersync/consensus-kit';
 import { totalStake, type ChainState } from '../src/chain/chain-state.ts';
 import { isValidating, readRequest, type Request } from '../src/chain/registry.ts';
 import { trackerOf } from '../src/chain/standing.ts';
-import { applyBlock } from '../src/chain/transition.ts';
-import { at, blockOn, epochWith, extend, SLOTS, signature, vote, world, type World } from './chain.ts';
+import { at, blockOn, epochWith, extend, faultOf, SLOTS, signature, vote, world, type World } from './chain.ts';
 import { Cluster, EPOCH } from './cluster.ts';
 
 const capped = (weights: Record<string, number> | number): World => world(weights, 0, { weighting: 'capped' });
@@ -89,7 +88,7 @@ describe('exit and activation', () => {
     expect([...left.stakes.keys()]).toEqual(rest);
     const block = extend(w, state, due * SLOTS);
     const late = blockOn(w, block, due * SLOTS + 1, { attestations: [vote(block, 'n5')] });
-    expect(applyBlock(block, late, w.rules)).toMatch(/attestation cannot be included/);
+    expect(faultOf(block, late, w.rules)).toBe('bad-attestation');
     state = epochWith(w, state, due, rest);
     const back = extend(w, state, (due + 1) * SLOTS, { requests: [request('n5', 2)] });
     let again = extend(w, back, (due + 1) * SLOTS + 3, { attestations: rest.map((id) => vote(back, id)) });
@@ -102,23 +101,19 @@ describe('exit and activation', () => {
     const state = extend(w, w.genesis, 8, { requests: [request('n5', 1)] });
     for (const sequence of [1, 2, 3]) {
       const block = blockOn(w, state, 9, { requests: [request('n5', sequence)] });
-      expect(applyBlock(state, block, w.rules)).toBe('an exit or activation request cannot be included in this block');
+      expect(faultOf(state, block, w.rules)).toBe('bad-request');
     }
     const skipping = blockOn(w, state, 9, { requests: [request('n6', 2)] });
-    expect(applyBlock(state, skipping, w.rules)).toBe('an exit or activation request cannot be included in this block');
+    expect(faultOf(state, skipping, w.rules)).toBe('bad-request');
     const twice = blockOn(w, state, 9, { requests: [request('n6', 1), request('n6', 2)] });
-    expect(applyBlock(state, twice, w.rules)).toBe('an exit or activation request cannot be included in this block');
+    expect(faultOf(state, twice, w.rules)).toBe('bad-request');
   });
 
   it('never leaves fewer than four active validators', () => {
     const w = world(5);
     const state = extend(w, w.genesis, 8, { requests: [request('n5', 1)] });
-    expect(applyBlock(state, blockOn(w, state, 9, { requests: [request('n4', 1)] }), w.rules)).toMatch(
-      /request cannot be included/,
-    );
-    expect(applyBlock(w.genesis, blockOn(world(4), world(4).genesis, 9), w.rules)).toBe(
-      'the parent root does not match',
-    );
+    expect(faultOf(state, blockOn(w, state, 9, { requests: [request('n4', 1)] }), w.rules)).toBe('bad-request');
+    expect(faultOf(w.genesis, blockOn(world(4), world(4).genesis, 9), w.rules)).toBe('wrong-parent');
   });
 
   it('exits are queued in request order, one per epoch in a small cluster', () => {

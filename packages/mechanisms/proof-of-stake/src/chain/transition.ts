@@ -229,33 +229,48 @@ export function isIncludable(state: ChainState, { data, validator }: Attestation
   return sameCheckpoint(target, expectedTarget) && sameCheckpoint(source, expectedSource);
 }
 
+/** The rule of the chain that a block breaks. */
+export type BlockFault =
+  | 'stale-slot'
+  | 'wrong-parent'
+  | 'wrong-proposer'
+  | 'bad-attestation'
+  | 'bad-evidence'
+  | 'bad-request';
+
+export type Transition =
+  | { readonly kind: 'valid'; readonly state: ChainState }
+  | { readonly kind: 'invalid'; readonly fault: BlockFault };
+
+function invalid(fault: BlockFault): Transition {
+  return { kind: 'invalid', fault };
+}
+
 /** Returns the state after a block, or the reason why the block is invalid. Signatures are not verified here. */
-export function applyBlock(parent: ChainState, block: Block, rules: Rules): ChainState | string {
-  if (block.slot <= parent.slot) return 'the slot does not increase';
-  if (block.parentKey !== parent.key) return 'the parent root does not match';
+export function applyBlock(parent: ChainState, block: Block, rules: Rules): Transition {
+  if (block.slot <= parent.slot) return invalid('stale-slot');
+  if (block.parentKey !== parent.key) return invalid('wrong-parent');
   const state = advance(parent, block.slot, rules);
-  if (proposerOf(state, block.slot, rules) !== block.proposer) return 'the block is not from the proposer of its slot';
+  if (proposerOf(state, block.slot, rules) !== block.proposer) return invalid('wrong-proposer');
   const currentVotes = new Set(state.currentVotes);
   const previousVotes = new Set(state.previousVotes);
   for (const attestation of block.attestations) {
     const soFar = { ...state, currentVotes, previousVotes };
-    if (!isIncludable(soFar, attestation, block.slot, rules)) return 'an attestation cannot be included in this block';
+    if (!isIncludable(soFar, attestation, block.slot, rules)) return invalid('bad-attestation');
     (attestation.data.target.epoch === state.epoch ? currentVotes : previousVotes).add(attestation.validator);
   }
   const slashed = new Map(state.slashed);
   for (const { culprit, offence } of block.evidence) {
-    if (slashed.has(culprit) || !rules.table.has(culprit))
-      return 'the evidence is against a non-member or an already slashed member';
+    if (slashed.has(culprit) || !rules.table.has(culprit)) return invalid('bad-evidence');
     slashed.set(culprit, { offence, slot: block.slot });
   }
   const registry = new Map(state.registry);
   for (const request of block.requests) {
-    if (!isRequestDue({ ...state, registry, slashed }, request, rules))
-      return 'an exit or activation request cannot be included in this block';
+    if (!isRequestDue({ ...state, registry, slashed }, request, rules)) return invalid('bad-request');
     registry.set(request.validator, { sequence: request.sequence, slot: block.slot, due: null });
   }
   const opensEpoch = block.slot % rules.slotsPerEpoch === 0;
-  return {
+  const next: ChainState = {
     ...state,
     slot: block.slot,
     root: block.root,
@@ -267,4 +282,5 @@ export function applyBlock(parent: ChainState, block: Block, rules: Rules): Chai
     slashed,
     registry,
   };
+  return { kind: 'valid', state: next };
 }
