@@ -172,7 +172,9 @@ export class Gossip implements ConsensusMechanism<G> {
     if (earlier === 'forgotten') return this.#output.resolve(ticket, { kind: 'unknown' });
     if (earlier !== 'new')
       return this.#output.resolve(ticket, { kind: 'committed', position: this.#positions.fromReceipt(earlier) });
-    const refused = this.#end.frozen ? 'sealed' : this.#store.refusal(op.value.length, this.#config);
+    // A member that was declared lost can learn the final cut without ever freezing.
+    const isClosed = this.#end.frozen || this.#end.limits[this.#self] !== Number.POSITIVE_INFINITY;
+    const refused = isClosed ? 'sealed' : this.#store.refusal(op.value.length, this.#config);
     if (refused !== null) return this.#output.reject(ticket, refused);
     const rumour = { origin: this.#self, counter: this.ownCounter + 1, session, sequence, value: op.value };
     this.#take(rumour);

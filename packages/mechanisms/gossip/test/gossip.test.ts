@@ -31,6 +31,17 @@ describe('rumours', () => {
     expect(order(c, 'e')).toEqual(['lost']);
   });
 
+  it('are refused by a member that has learned that the epoch ended without it', () => {
+    const c = cluster(3);
+    c.step('a', { t: 'stop', ticket: 100, sign: { nextEpoch: 2, metadata: new Uint8Array(0) }, lost: ['c'] });
+    c.elapse(200_000, ({ from, to }) => from !== 'c' && to !== 'c');
+    c.drop();
+    c.propose('c', publish('unaware'));
+    c.elapse(60_000_000);
+    for (const value of ['first', 'second'])
+      expect(c.outcomes.get(c.propose('c', publish(value)))).toMatchObject({ kind: 'rejected', reason: 'sealed' });
+  });
+
   it('are delivered once despite duplication and reordering', () => {
     const c = cluster(2);
     for (let i = 1; i <= 3; i++) {
