@@ -1,3 +1,4 @@
+import { invariant } from '@hypersync/consensus-kit';
 import { witnessTimeout, witnessVote } from './faults/accountability.ts';
 import { EVIDENCE_DEPTH } from './vote-set.ts';
 import type { Block } from './chain/block.ts';
@@ -76,6 +77,7 @@ export function learnTc(s: State, tc: TimeoutCertificate): void {
 }
 
 function enterRound(s: State, round: number): void {
+  invariant(round >= s.round, 'the round never falls', { from: s.round, to: round });
   s.round = round;
   s.roundSince = s.now;
   s.repeats = 0;

@@ -1,12 +1,5 @@
-import {
-  AntiEntropyTimer,
-  Authorship,
-  EpochEnd,
-  FrontierCut,
-  invariant,
-  type Authored,
-} from '@hypersync/consensus-kit';
-import { Prng, sameBytes, SessionTable, StableOutput } from '@hypersync/consensus-kit';
+import { AntiEntropyTimer, Authorship, EpochEnd, FrontierCut, type Authored } from '@hypersync/consensus-kit';
+import { invariant, Prng, sameBytes, SessionTable, StableOutput } from '@hypersync/consensus-kit';
 import { encodeReceipt, StateWriter, type Vector } from '@hypersync/consensus-kit';
 import { covers, equalVectors, joinVectors, raised, zeroVector } from '@hypersync/consensus-kit';
 import type {

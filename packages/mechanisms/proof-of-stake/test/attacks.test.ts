@@ -131,7 +131,7 @@ describe('bouncing (a justification released mid-epoch switches validators that 
     const members = w.ids.map((id) => ({ id, weight: 1 }));
     const config = { weighting: 'stake', slotMs: 12 };
     const setup = makeSetup({ self: 'n1', members, epoch: 1, seed: 1, now: 0, config, applied: 0 }, new Map());
-    const s = new State(setup, 0);
+    const s = new State({ ...setup, rules: { ...setup.rules, genesis: w.rules.genesis } }, 0);
     const grow = (parent: ChainState, slot: number, attestations: Attestation[] = []): ChainState => {
       const block = blockOn(w, parent, slot, { attestations });
       const state = stateAfter(parent, block, w.rules);
