@@ -1,7 +1,7 @@
 import { appendFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { connect, type Client } from '@hypersync/client';
-import { publicKeyOf } from '../../../packages/cli/src/signing-key.ts';
+import { publicKeyOf } from '../../../packages/runtime/server/src/configuration/signing-key.ts';
 import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
 import { LoopbackLan } from '../../chaos/network/loopback-lan.ts';
 import { copyTree, type Run } from '../harness/vendor.ts';

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from '
 import { getPriority, setPriority } from 'node:os';
 import { join } from 'node:path';
 import { connect, type Client } from '@hypersync/client';
-import { publicKeyOf } from '../../../packages/cli/src/signing-key.ts';
+import { publicKeyOf } from '../../../packages/runtime/server/src/configuration/signing-key.ts';
 import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
 import { BackgroundProcess } from '../../harness/process.ts';
 import { copyTree, run, type Run, type Vendor } from '../harness/vendor.ts';

@@ -6,7 +6,7 @@ import { formatAddress, isGeneratedAuthority, loopbackHost, splitAddress } from 
 import { ROLES, type ClientIdentity } from '@hypersync/access';
 import { activeCatalog } from '../catalog.ts';
 import { clusterFiles, listeningAt, type ClusterFile, type NewMember } from '../cluster-files.ts';
-import { publicKeyOf } from '../signing-key.ts';
+import { publicKeyOf } from '../../../runtime/server/src/configuration/signing-key.ts';
 import { membersIn } from '../stored-members.ts';
 import { defaultMechanism } from '../default-mechanism.ts';
 import { offerOfVendor } from '../configuration.ts';

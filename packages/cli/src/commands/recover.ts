@@ -5,9 +5,9 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { nodeAuditPaths, recoverNode } from '@hypersync/host';
 import { bootstrapMembersOf, offerOf, readConfiguration, type ConfigurationFlags } from '../configuration.ts';
 import { usageError, type Context } from '../context.ts';
-import { dataDirOf, hasEpochs } from '../data-directory.ts';
+import { dataDirOf, hasEpochs } from '../../../runtime/server/src/configuration/data-directory.ts';
 import { withInstallation } from '../installation.ts';
-import { withStoredPeerNames } from '../node/peer-names.ts';
+import { withStoredPeerNames } from '../../../runtime/server/src/configuration/peer-names.ts';
 import { quotedList } from '../report.ts';
 
 export interface RecoverFlags extends ConfigurationFlags {

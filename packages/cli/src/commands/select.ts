@@ -5,10 +5,10 @@ import { canonicalSettings } from '@hypersync/settings';
 import type { Selection } from '@hypersync/api';
 import { activeCatalog, noteOtherTiers } from '../catalog.ts';
 import { jsonObjectFlag, type Context } from '../context.ts';
-import { nodesDirOf } from '../data-directory.ts';
+import { nodesDirOf } from '../../../runtime/server/src/configuration/data-directory.ts';
 import { namedApis, ownNode, remotesOf, type NodeFlags } from '../remote/endpoints.ts';
 import { withInstallation } from '../installation.ts';
-import { writeSelection } from '../selection.ts';
+import { writeSelection } from '../../../runtime/server/src/configuration/selection.ts';
 import { shellCommand } from '../shell-command.ts';
 
 export interface SelectFlags extends NodeFlags {

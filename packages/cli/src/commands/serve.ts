@@ -15,25 +15,25 @@ import {
 } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/settings';
 import { podApi, type DiscoverySource } from '@hypersync/network';
-import { AccessReloader } from '../node/access-reloader.ts';
-import { checkMechanism } from '../node/check-mechanism.ts';
+import { AccessReloader } from '../../../runtime/server/src/standalone/access-reloader.ts';
+import { checkMechanism } from '../../../runtime/server/src/configuration/check-mechanism.ts';
 import { checkedConfiguration } from '../node/check-generation.ts';
 import { bootstrapMembersOf, type ConfigurationFlags } from '../configuration.ts';
 import { aborted, type Context } from '../context.ts';
-import { dataDirOf } from '../data-directory.ts';
+import { dataDirOf } from '../../../runtime/server/src/configuration/data-directory.ts';
 import type { Environment } from '../environment.ts';
-import { openEventLog } from '../node/event-log.ts';
+import { openEventLog } from '../event-log.ts';
 import { withInstallation } from '../installation.ts';
-import { serveClients, serveEtcd, startApi, logRefusals } from '../node/node-services.ts';
-import { withPeerNames } from '../node/peer-names.ts';
-import { logQuarantines } from '../node/quarantine-log.ts';
+import { serveClients, serveEtcd, startApi, logRefusals } from '../../../runtime/server/src/server.ts';
+import { withPeerNames } from '../../../runtime/server/src/configuration/peer-names.ts';
+import { logQuarantines } from '../../../runtime/server/src/standalone/quarantine-log.ts';
 import { quotedList } from '../report.ts';
-import { initialSelection, writeSelection } from '../selection.ts';
-import { openNodeAudit } from '../node/security/node-audit.ts';
-import { openSecurity } from '../node/security/own-settings.ts';
-import { notifySystemd } from '../node/systemd.ts';
-import { joinUpgrades, openUpdaterLink } from '../node/upgrades.ts';
-import { OptionalServices } from './serve/optional-services.ts';
+import { initialSelection, writeSelection } from '../../../runtime/server/src/configuration/selection.ts';
+import { openNodeAudit } from '../../../runtime/server/src/audit/node-audit.ts';
+import { openSecurity } from '../../../runtime/server/src/standalone/own-settings.ts';
+import { notifySystemd } from '../systemd.ts';
+import { joinUpgrades, openUpdaterLink } from '../../../runtime/server/src/standalone/upgrades.ts';
+import { OptionalServices } from '../../../runtime/server/src/standalone/optional-services.ts';
 
 /** Runs one node until SIGTERM or SIGINT. */
 export function serve(context: Context, flags: ConfigurationFlags): Promise<number> {

@@ -1,14 +1,14 @@
 import { codes, isHyperSyncError } from '@hypersync/base';
 import type { NodeConfiguration } from '@hypersync/settings';
-import { checkMechanism } from '../node/check-mechanism.ts';
-import { withoutUnusedPolicy } from '../node/security/unused-policy.ts';
+import { checkMechanism } from '../../../runtime/server/src/configuration/check-mechanism.ts';
+import { withoutUnusedPolicy } from '../../../runtime/server/src/configuration/unused-policy.ts';
 import { findConfiguration, offerOf, offerOfVendor, readConfiguration } from '../configuration.ts';
 import { usageError, type Context } from '../context.ts';
-import { dataDirOf } from '../data-directory.ts';
+import { dataDirOf } from '../../../runtime/server/src/configuration/data-directory.ts';
 import { withInstallation } from '../installation.ts';
-import { configuredSelection } from '../selection.ts';
+import { configuredSelection } from '../../../runtime/server/src/configuration/selection.ts';
 import { checkGovernable, loneQuorumWarning } from './governance/check-configuration.ts';
-import { checkOptionalServices } from './serve/optional-services.ts';
+import { checkOptionalServices } from '../../../runtime/server/src/standalone/optional-services.ts';
 
 /**
  * Checks for anything that would prevent `serve` from starting with a file, or with the environment alone. If the
@@ -24,7 +24,8 @@ export async function validate(context: Context, file: string | undefined): Prom
   const { configuration: written, askedPlugin } = await examine(context, flags);
   const configuration = await withoutUnusedPolicy(context, written);
   // Imported lazily, because it pulls in the REST API, which no other command in this chunk needs.
-  const { checkStart, checkHandshake, checkCompliance } = await import('../node/check-start.ts');
+  const { checkStart, checkHandshake, checkCompliance } =
+    await import('../../../runtime/server/src/configuration/check-start.ts');
   checkStart(configuration);
   checkGovernable(context, configuration);
   await checkHandshake(configuration);
@@ -56,8 +57,8 @@ export async function validate(context: Context, file: string | undefined): Prom
 
 async function accessWarnings(configuration: NodeConfiguration): Promise<readonly string[]> {
   if (configuration.accessPolicy === undefined) return [];
-  const { readPolicy } = await import('./access/policy-file.ts');
-  const { warningsAbout } = await import('./access/warnings.ts');
+  const { readPolicy } = await import('../../../runtime/server/src/policy/policy-file.ts');
+  const { warningsAbout } = await import('../../../runtime/server/src/policy/warnings.ts');
   return warningsAbout(await readPolicy(configuration.accessPolicy), configuration);
 }
 

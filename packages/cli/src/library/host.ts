@@ -21,7 +21,7 @@ export {
 } from '@hypersync/host';
 export { parseTokens } from '@hypersync/api';
 export type { PersonalData, PersonalDataService } from '@hypersync/compliance/personal-data';
-export { openPersonalData, type PersonalDataDeps } from '../commands/personal-data/service.ts';
-export { serveNode, type NodeServices, type ServeOptions } from '../node/serve-node.ts';
+export { openPersonalData, type PersonalDataDeps } from '../../../runtime/server/src/personal-data/service.ts';
+export { serveNode, type NodeServices, type ServeOptions } from '../../../runtime/server/src/embedded/options.ts';
 /** The trust anchor of this installation. */
 export { anchor } from '../anchor.ts';

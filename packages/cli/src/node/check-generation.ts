@@ -1,12 +1,12 @@
 import { checkDataDirectory, type Host } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/settings';
-import { checkOptionalServices } from '../commands/serve/optional-services.ts';
+import { checkOptionalServices } from '../../../runtime/server/src/standalone/optional-services.ts';
 import { offerOf, readConfiguration, type ConfigurationFlags } from '../configuration.ts';
 import type { Context } from '../context.ts';
-import { dataDirOf } from '../data-directory.ts';
+import { dataDirOf } from '../../../runtime/server/src/configuration/data-directory.ts';
 import { withInstallation } from '../installation.ts';
-import { checkCompliance, checkHandshake, checkStart } from './check-start.ts';
-import { withoutUnusedPolicy } from './security/unused-policy.ts';
+import { checkCompliance, checkHandshake, checkStart } from '../../../runtime/server/src/configuration/check-start.ts';
+import { withoutUnusedPolicy } from '../../../runtime/server/src/configuration/unused-policy.ts';
 
 /** Reads a node's configuration, and checks it and the files that it names against an installation. */
 export async function checkedConfiguration(

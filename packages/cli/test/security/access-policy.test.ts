@@ -9,8 +9,8 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import type { Operation } from '../../../runtime/api/src/contract/operation.ts';
 import { OPERATIONS } from '../../../runtime/api/src/contract/operations/index.ts';
 import { startRunning, type Running } from '../../../runtime/api/test/running.ts';
-import { PolicyFile } from '../../src/commands/access/policy-file.ts';
-import { serveNode } from '../../src/node/serve-node.ts';
+import { PolicyFile } from '../../../runtime/server/src/policy/policy-file.ts';
+import { serveNode } from '../../../runtime/server/src/embedded/options.ts';
 import { program } from '../program.ts';
 
 const POLICY = `version: 1

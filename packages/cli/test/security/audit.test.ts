@@ -9,7 +9,7 @@ import { DEFAULT_POLICY, permissionsFor, type Action } from '@hypersync/network/
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { nodeLogFiles } from '@hypersync/storage';
 import { systemTime } from '../../../runtime/host/src/primitives/time.ts';
-import { AuditKeeper } from '../../src/commands/audit/keeper.ts';
+import { AuditKeeper } from '../../../runtime/server/src/audit/keeper.ts';
 import { programWith } from '../program.ts';
 
 const DAY_MS = 86_400_000;

@@ -9,9 +9,9 @@ import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { startRunning } from '../../../runtime/api/test/running.ts';
 import { publicKeyOf } from '../../../runtime/host/src/driver/key-ring.ts';
 import { startNodes } from '../../../runtime/host/test/running-nodes.ts';
-import { openPersonalData } from '../../src/commands/personal-data/service.ts';
+import { openPersonalData } from '../../../runtime/server/src/personal-data/service.ts';
 import type { Environment } from '../../src/environment.ts';
-import { serveNode } from '../../src/node/serve-node.ts';
+import { serveNode } from '../../../runtime/server/src/embedded/options.ts';
 import { programWith } from '../program.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'hypersync personal '));

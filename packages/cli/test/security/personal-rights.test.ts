@@ -8,8 +8,8 @@ import { Policy } from '@hypersync/compliance/access';
 import { encodeEntries, encryptBackup, type PersonalDataService } from '@hypersync/compliance/personal-data';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { startRunning } from '../../../runtime/api/test/running.ts';
-import { openPersonalData } from '../../src/commands/personal-data/service.ts';
-import { serveNode, type NodeServices } from '../../src/node/serve-node.ts';
+import { openPersonalData } from '../../../runtime/server/src/personal-data/service.ts';
+import { serveNode, type NodeServices } from '../../../runtime/server/src/embedded/options.ts';
 import { program, programWith } from '../program.ts';
 
 const manual = readFileSync(new URL('../../../docs/applications/personal-data.md', import.meta.url), 'utf8');

@@ -4,7 +4,7 @@ import { OPERATIONS, type OperationId } from '../src/contract/operations/index.t
 import type { Operation } from '../src/contract/operation.ts';
 import { RequestValidator } from '../src/contract/request-validator.ts';
 import { answered, complaints } from './contract.ts';
-import { openEmbeddedSecurity, type EmbeddedSecurity } from '../../../cli/src/node/security/embedded-security.ts';
+import { openEmbeddedSecurity, type EmbeddedSecurity } from '../../server/src/embedded/embedded-security.ts';
 import { FakeUpgrades } from '../../host/test/fake-upgrades.ts';
 import { ask, startRunning, type Running } from './running.ts';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Host, Node } from '@hypersync/host';
 import { effectiveConfig, loadCatalog } from '@hypersync/manifest';
 import type { ClientToken, Role } from '@hypersync/network';
-import { openPersonalData } from '../../../cli/src/commands/personal-data/service.ts';
+import { openPersonalData } from '../../server/src/personal-data/service.ts';
 import { fixtureHost, type PluginFixture } from '../../host/test/fixture-host.ts';
 import { realMechanism } from '../../host/test/real-mechanism.ts';
 import { startNodes } from '../../host/test/running-nodes.ts';

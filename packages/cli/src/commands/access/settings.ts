@@ -5,7 +5,7 @@ import { absolute, integerFlag, usageError, type Context } from '../../context.t
 import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { plain, table } from '../../report.ts';
 import { changeSettings, planChange, readSecurity, type ChangeFlags } from './change.ts';
-import { Policy } from './policy-file.ts';
+import { Policy } from '../../../../runtime/server/src/policy/policy-file.ts';
 import { findingLines, settingRows } from './settings-text.ts';
 
 export interface ShowFlags extends NodeFlags {

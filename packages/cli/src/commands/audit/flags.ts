@@ -1,5 +1,5 @@
 import { absolute, usageError, type Context } from '../../context.ts';
-import { dataDirOf } from '../../data-directory.ts';
+import { dataDirOf } from '../../../../runtime/server/src/configuration/data-directory.ts';
 import { ownNode } from '../../remote/endpoints.ts';
 
 export interface DataDirFlags {

@@ -2,7 +2,7 @@
 import type { Log, LogFields, LogLevel } from '@hypersync/federation';
 import { aborted, type Context } from '../../context.ts';
 import { plain, type Result } from '../../report.ts';
-import { notifySystemd } from '../../node/systemd.ts';
+import { notifySystemd } from '../../systemd.ts';
 
 const LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn', 'error'];
 

@@ -12,7 +12,7 @@ import {
 import { validateDocument } from '@hypersync/manifest';
 import { absolute, usageError, type Context } from '../../context.ts';
 import { quotedList } from '../../report.ts';
-import { invalidKeys, MEMBER_NAME, memberLine, readMemberKeys } from './keys.ts';
+import { invalidKeys, MEMBER_NAME, memberLine, readMemberKeys } from '../../../../runtime/server/src/multisig/keys.ts';
 
 export interface VerifyFlags {
   readonly members: string;

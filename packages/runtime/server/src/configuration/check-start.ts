@@ -10,8 +10,8 @@ import {
   type Credentials,
   type Roster,
 } from '@hypersync/network';
-import { readCredentials, readSigningKey } from '../configuration.ts';
-import { publicKeyOf } from '../signing-key.ts';
+import { readCredentials, readSigningKey } from '../../../../cli/src/configuration.ts';
+import { publicKeyOf } from './signing-key.ts';
 
 /**
  * Checks the configuration and the files it names for anything that would prevent startup. `serve` runs it before doing
@@ -51,7 +51,7 @@ export async function checkHandshake(
 
 /** Checks the key for audit checkpoints. Its code is loaded only if the audit log is configured. */
 export async function checkCompliance({ audit }: NodeConfiguration): Promise<void> {
-  if (audit !== undefined) (await import('../commands/audit/keeper.ts')).readCheckpointKey(audit);
+  if (audit !== undefined) (await import('../audit/keeper.ts')).readCheckpointKey(audit);
 }
 
 /** Returns this node and its peers, as the members that a certificate can identify. */

@@ -1,8 +1,8 @@
 import { ACTIONS, type Action, type ClientIdentity } from '@hypersync/access';
 import { policyWarnings, type Policy } from '@hypersync/compliance/access';
 import type { NodeConfiguration } from '@hypersync/settings';
-import { isApiGuarded, readTokens } from '../../node/check-start.ts';
-import { DIAGNOSTIC } from '../../node/security/enforcement.ts';
+import { isApiGuarded, readTokens } from '../configuration/check-start.ts';
+import { DIAGNOSTIC } from '../security/enforcement.ts';
 
 const LOCAL: ClientIdentity = { name: 'local', role: 'admin' };
 

@@ -1,7 +1,7 @@
 /** @file The security settings of a node that an application serves with `serveNode`. */
 import { codes, HyperSyncError, sha256Hex, toUtf8 } from '@hypersync/base';
 import { DEFAULT_SECURITY, type AuditLog, type Node } from '@hypersync/host';
-import { ServedSecurity, type OwnPolicy, type SecurityServices } from './served-security.ts';
+import { ServedSecurity, type OwnPolicy, type SecurityServices } from '../security/served-security.ts';
 
 export interface EmbeddedSecurity {
   readonly policy: ServedSecurity['policy'];
@@ -54,7 +54,7 @@ interface ChangeablePolicy extends OwnPolicy {
 }
 
 async function openOwnPolicy(first: string, audit: AuditLog | null): Promise<ChangeablePolicy> {
-  const { AccessController, Policy, policyDigest } = await import('../../commands/access/policy-file.ts');
+  const { AccessController, Policy, policyDigest } = await import('../policy/policy-file.ts');
   const parse = async (text: string): ReturnType<typeof Policy.parse> => {
     const policy = await Policy.parse(text, 'policy');
     audit?.note({ by: 'local', event: 'access.policy-loaded', facts: { sha256: sha256Hex(toUtf8(text)) } });

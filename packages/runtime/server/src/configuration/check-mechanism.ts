@@ -2,7 +2,7 @@ import type { Selection } from '@hypersync/api';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { checkNodes, requirePublicKeys, validateMechanismConfig, type Host } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/settings';
-import { hasEpochs } from '../data-directory.ts';
+import { hasEpochs } from './data-directory.ts';
 
 /**
  * Checks that this node can start with a mechanism. The plugin validates its own configuration.

@@ -1,6 +1,6 @@
 import type { NodeConfiguration } from '@hypersync/manifest';
 import { expect, it } from 'vitest';
-import { isApiGuarded } from '../../src/node/check-start.ts';
+import { isApiGuarded } from '../src/configuration/check-start.ts';
 
 const withTls = { apiAddress: '127.0.0.1:8000', apiTokens: null, tls: {} } as NodeConfiguration;
 

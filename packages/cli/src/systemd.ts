@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import type { Environment } from '../environment.ts';
+import type { Environment } from './environment.ts';
 
 /**
  * Reports the service state to systemd if NOTIFY_SOCKET is set (Type=notify). Node.js has no Unix datagram sockets, so

@@ -2,9 +2,9 @@ import { openApi } from '@hypersync/api';
 import { clientHandler, openAuditLog, type Host, type Node } from '@hypersync/host';
 import { openClientService, type ClientToken, type Credentials, type Roster } from '@hypersync/network';
 import type { PersonalDataService } from '@hypersync/compliance/personal-data';
-import { catalogOfHost } from '../catalog.ts';
-import { offer } from '../offer.ts';
-import { openEmbeddedSecurity } from './security/embedded-security.ts';
+import { catalogOfHost } from '../../../../cli/src/catalog.ts';
+import { offer } from '../../../../cli/src/offer.ts';
+import { openEmbeddedSecurity } from './embedded-security.ts';
 
 /** Options for {@link serveNode}. */
 export interface ServeOptions {

@@ -9,7 +9,7 @@ import {
   type Log,
   type Node,
 } from '@hypersync/host';
-import type { Context } from '../context.ts';
+import type { Context } from '../../../../cli/src/context.ts';
 
 /** Opens the socket for the node's updater. A node that cannot have one still runs, and is upgraded by hand. */
 export async function openUpdaterLink(context: Context, host: Host, dataDir: string, log: Log): Promise<UpdaterLink> {

@@ -7,8 +7,8 @@ import { createInterface } from 'node:readline';
 import { socketAddress } from '@hypersync/base/updater';
 import type { Host, Log } from '@hypersync/host';
 import { expect, it, onTestFinished } from 'vitest';
-import type { Context } from '../../src/context.ts';
-import { openUpdaterLink } from '../../src/node/upgrades.ts';
+import type { Context } from '../../../cli/src/context.ts';
+import { openUpdaterLink } from '../src/standalone/upgrades.ts';
 
 it.each([
   ['starting', 'no signal', new AbortController().signal],

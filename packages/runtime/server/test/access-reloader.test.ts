@@ -5,7 +5,7 @@ import { sha256Hex, toUtf8 } from '@hypersync/base';
 import { loadCatalog, readNodeConfiguration } from '@hypersync/manifest';
 import { issueCertificates } from '@hypersync/network';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { AccessReloader } from '../../src/node/access-reloader.ts';
+import { AccessReloader } from '../src/standalone/access-reloader.ts';
 
 const DAY_MS = 86_400_000;
 const { authority } = issueCertificates({ nodes: [] });

@@ -4,7 +4,7 @@ import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import type { PersonalDataService } from '@hypersync/compliance/personal-data';
 import type { AuditLog, AuditRequirements, Host, Log, Node, SecurityProblem, SecuritySettings } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/settings';
-import type { SecurityServices } from '../../node/security/served-security.ts';
+import type { SecurityServices } from '../security/served-security.ts';
 
 export interface ServiceDeps {
   readonly host: Host;

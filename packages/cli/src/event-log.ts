@@ -1,6 +1,6 @@
 import { LOG_LEVELS, openLog, type Log, type LogLevel } from '@hypersync/host';
-import type { Context } from '../context.ts';
-import { plain } from '../report.ts';
+import type { Context } from './context.ts';
+import { plain } from './report.ts';
 
 /** Opens a node's log on stderr: text lines in a terminal, and JSON otherwise for log collectors. */
 export async function openEventLog({ environment, report }: Context, node: string, level: LogLevel): Promise<Log> {

@@ -1,9 +1,9 @@
 import { isHyperSyncError } from '@hypersync/base';
 import { hasAdoptedSecurity } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/settings';
-import type { Context } from '../../context.ts';
-import { dataDirOf, hasEpochs } from '../../data-directory.ts';
-import { plain } from '../../report.ts';
+import type { Context } from '../../../../cli/src/context.ts';
+import { dataDirOf, hasEpochs } from './data-directory.ts';
+import { plain } from '../../../../cli/src/report.ts';
 
 /** Drops a missing or invalid policy file from the configuration of a member whose cluster no longer uses it. */
 export async function withoutUnusedPolicy(
@@ -13,7 +13,7 @@ export async function withoutUnusedPolicy(
   const { accessPolicy, ...rest } = configuration;
   if (accessPolicy === undefined) return configuration;
   try {
-    await (await import('../../commands/access/policy-file.ts')).readPolicy(accessPolicy);
+    await (await import('../policy/policy-file.ts')).readPolicy(accessPolicy);
     return configuration;
   } catch (thrown) {
     const dataDir = dataDirOf(context, configuration);

@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { cannotWrite } from '@hypersync/base';
 import type { NodeConfiguration } from '@hypersync/settings';
-import type { Context } from './context.ts';
+import type { Context } from '../../../../cli/src/context.ts';
 import { replaceFileSync } from '@hypersync/base/durable-write';
 
 /** Returns the directory that holds the default data directories of an installation. */

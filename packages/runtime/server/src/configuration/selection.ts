@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Selection } from '@hypersync/api';
 import { codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
 import type { NodeConfiguration } from '@hypersync/settings';
-import type { Context } from './context.ts';
+import type { Context } from '../../../../cli/src/context.ts';
 import { dataDirOf, nodesDirOf, writeDurably } from './data-directory.ts';
 
 const FILE = 'selection.json';

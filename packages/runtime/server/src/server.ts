@@ -6,10 +6,10 @@ import { clientHandler, reportRefusals, type AuditLog, type Host, type Log, type
 import type { NodeConfiguration } from '@hypersync/settings';
 import { openClientService, type ClientService, type Refusal } from '@hypersync/network';
 import type { DecisionPoint } from '@hypersync/access';
-import { catalogOfHost } from '../catalog.ts';
-import type { AccessReloader } from './access-reloader.ts';
-import { isApiGuarded, rosterOf } from './check-start.ts';
-import type { Context } from '../context.ts';
+import { catalogOfHost } from '../../../cli/src/catalog.ts';
+import type { AccessReloader } from './standalone/access-reloader.ts';
+import { isApiGuarded, rosterOf } from './configuration/check-start.ts';
+import type { Context } from '../../../cli/src/context.ts';
 
 /** The certificates and tokens in force. They change when their files do. */
 type CurrentAccess = Pick<AccessReloader, 'credentials' | 'tokens'>;

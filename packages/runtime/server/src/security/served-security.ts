@@ -18,7 +18,7 @@ import {
   type SecuritySettings,
   type SettingsSummary,
 } from '@hypersync/host';
-import { quotedList } from '../../report.ts';
+import { quotedList } from '../../../../cli/src/report.ts';
 import { buildEnforcement, withoutPolicy, type Enforcement, type EnforcementDeps } from './enforcement.ts';
 import { applyChange, checkPolicy, prefixWarnings, requireAgreement } from './plan-change.ts';
 import { SwitchedPolicy } from './switched-policy.ts';

@@ -1,8 +1,8 @@
 /** @file Reads the security settings that a member's own files give it. */
 import { DEFAULT_SECURITY, type AuditLog, type Log, type SecurityProblem } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/settings';
-import type { Context } from '../../context.ts';
-import { ServedSecurity, type OwnPolicy, type SecurityDeps } from './served-security.ts';
+import type { Context } from '../../../../cli/src/context.ts';
+import { ServedSecurity, type OwnPolicy, type SecurityDeps } from '../security/served-security.ts';
 
 interface OwnSettingsDeps {
   readonly audit: AuditLog;
@@ -20,7 +20,7 @@ export async function openSecurity(
   const { accessPolicy, recoveryAdmin, audit, personalData, multiSignatures } = configuration;
   let ownPolicy: OwnPolicy | null = null;
   if (accessPolicy !== undefined) {
-    const { PolicyFile } = await import('../../commands/access/policy-file.ts');
+    const { PolicyFile } = await import('../policy/policy-file.ts');
     const file = await PolicyFile.open(accessPolicy, deps);
     opened.defer(() => file.close());
     opened.defer(environment.onHangUp(() => void file.reload()));
@@ -32,6 +32,6 @@ export async function openSecurity(
     multiSignatures: multiSignatures !== undefined,
   };
   const warningsAbout: SecurityDeps['warningsAbout'] = async (policy) =>
-    (await import('../../commands/access/warnings.ts')).warningsAbout(policy, configuration);
+    (await import('../policy/warnings.ts')).warningsAbout(policy, configuration);
   return opened.use(await ServedSecurity.open({ ...deps, ownPolicy, ownSettings, recoveryAdmin, warningsAbout }));
 }
