@@ -9,7 +9,7 @@ function describedEvents(): readonly string[] {
   const descriptions = filesBelow('packages/runtime/host/src', (path) => path.endsWith('.ts'))
     .map(read)
     .filter((text) => text.includes('EventDescription'));
-  const listeners = /logRefusals\(\{ (.*?) \}/.exec(read('packages/cli/src/commands/serve.ts'))![1]!;
+  const listeners = /logRefusals\(\{ (.*?) \}/.exec(read('packages/runtime/server/src/server.ts'))![1]!;
   return [
     ...matchesIn(descriptions.join('\n'), /\bid: '([a-z-]+\.[a-z.-]+)'/g),
     ...listeners.split(', ').map((listener) => `${listener.split(':')[0]}.refused`),

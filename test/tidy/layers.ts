@@ -102,11 +102,16 @@ export const PACKAGES: readonly PackageRules[] = [
     'base interface schemas manifest web compliance network host access kv-model settings http-server',
     'fastify ajv',
   ),
-  // `hypersync certs` needs network. The runtime re-exports consensus-kit and governance for applications.
   rules(
     8,
+    'packages/runtime/server',
+    'base governance manifest network host api etcd-api compliance access kv-model settings',
+  ),
+  // `hypersync certs` needs network. The runtime re-exports consensus-kit and governance for applications.
+  rules(
+    9,
     'packages/cli',
-    'base interface consensus-kit governance manifest docs network client host api etcd-api federation compliance agents access kv-model settings',
+    'base interface consensus-kit governance manifest docs network client host api etcd-api server federation compliance agents access kv-model settings',
     'commander',
   ),
   rules(1, 'packages/docs', 'base'),

@@ -2,7 +2,7 @@ import { isIP } from 'node:net';
 import type { Clock, Random } from '@hypersync/base';
 import { formatAddress, issueCertificates, parseAddress, type KeyPair } from '@hypersync/network';
 import type { ClientIdentity } from '@hypersync/access';
-import { newSigningKey, publicKeyOf } from '../../runtime/server/src/configuration/signing-key.ts';
+import { newSigningKey, publicKeyOf } from '@hypersync/server/configuration';
 
 export interface NewMember {
   readonly id: string;

@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs';
 import { LIMITS, readUserText, toUtf8 } from '@hypersync/base';
-import type { Credentials } from '@hypersync/network';
-import type { BootstrapOptions, Host } from '@hypersync/host';
+import type { Host } from '@hypersync/host';
 import type { MechanismOffer } from '@hypersync/manifest';
 import { readNodeConfiguration, type NodeConfiguration, type SettingSources } from '@hypersync/settings';
 import { absolute, type Context } from './context.ts';
@@ -66,34 +65,4 @@ export function offerOf(host: Host, { environment }: Context): MechanismOffer {
 export function offerOfVendor({ environment }: Context): MechanismOffer {
   const { mechanisms, rules } = environment.catalog();
   return { mechanisms: new Map(mechanisms.map(({ id, defaults }) => [id, defaults])), rules };
-}
-
-/**
- * Reads the TLS files; null for plaintext.
- * @throws HS-1004 if a file is unreadable.
- */
-export function readCredentials({ tls }: NodeConfiguration): Credentials | null {
-  if (tls === null) return null;
-  const text = (path: string): string => readUserText(path, LIMITS.keyFileBytes);
-  return { ca: text(tls.ca), certificate: text(tls.certificate), key: text(tls.key) };
-}
-
-export function readSigningKey({ signingKey }: NodeConfiguration): string | null {
-  return signingKey === null ? null : readUserText(signingKey, LIMITS.keyFileBytes);
-}
-
-/**
- * Returns this node and its peers as bootstrap members for the host.
- * @throws HS-1004 if the signing key is unreadable.
- */
-export function bootstrapMembersOf(configuration: NodeConfiguration): BootstrapOptions {
-  const signingKey = readSigningKey(configuration);
-  const peers = configuration.peers.map(({ id, weight, address, publicKey }) => ({
-    id,
-    weight,
-    ...(address === null ? {} : { address }),
-    ...(publicKey === null ? {} : { publicKey }),
-  }));
-  const { nodeId, weight } = configuration;
-  return { nodeId, weight, peers, ...(signingKey === null ? {} : { signingKey }) };
 }

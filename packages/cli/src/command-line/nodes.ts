@@ -28,7 +28,7 @@ export function addNodes(add: Add): void {
     'run one node until SIGTERM or SIGINT',
     async (context, { checkGeneration: generation, ...flags }) =>
       typeof generation === 'string'
-        ? (await import('../node/check-generation.ts')).checkGeneration(context, flags, generation)
+        ? (await import('../commands/serve.ts')).checkGeneration(context, flags, generation)
         : (await import('../commands/serve.ts')).serve(context, flags),
   ).option('--config <file>', CONFIG);
   serve.addOption(serve.createOption('--check-generation <number>', 'check a generation and exit').hideHelp());

@@ -89,7 +89,7 @@ async function warnIfUnlisted({ report }: Context, remote: Remote, id: string): 
   try {
     const { policy: text } = (await readSecurity(remote)).settings;
     if (text === null) return;
-    const { Policy } = await import('../../../runtime/server/src/policy/policy-file.ts');
+    const { Policy } = await import('@hypersync/server/policy');
     const { ruleSet } = await Policy.parse(text, 'the policy in force');
     if (!ruleSet.deniesUnlisted || ruleSet.principals.has(id)) return;
     report.note(

@@ -3,11 +3,10 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { nodeAuditPaths, recoverNode } from '@hypersync/host';
-import { bootstrapMembersOf, offerOf, readConfiguration, type ConfigurationFlags } from '../configuration.ts';
+import { bootstrapMembersOf, dataDirOf, hasEpochs, withStoredPeerNames } from '@hypersync/server/configuration';
+import { offerOf, readConfiguration, type ConfigurationFlags } from '../configuration.ts';
 import { usageError, type Context } from '../context.ts';
-import { dataDirOf, hasEpochs } from '../../../runtime/server/src/configuration/data-directory.ts';
 import { withInstallation } from '../installation.ts';
-import { withStoredPeerNames } from '../../../runtime/server/src/configuration/peer-names.ts';
 import { quotedList } from '../report.ts';
 
 export interface RecoverFlags extends ConfigurationFlags {
@@ -33,7 +32,7 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
   return withInstallation(context, undefined, async (host) => {
     const configuration = readConfiguration(context, flags, offerOf(host, context));
     const self = configuration.nodeId;
-    const dataDir = dataDirOf(context, configuration);
+    const dataDir = dataDirOf(context.root, configuration);
     if (!hasEpochs(dataDir))
       throw new HyperSyncError(codes.invalidEpoch, `${dataDir} contains no epoch to recover.`, {
         hint: 'If the node runs as a service, or otherwise with --data-dir, pass the same --data-dir here.',

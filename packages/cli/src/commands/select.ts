@@ -1,14 +1,13 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { validateMechanismConfig } from '@hypersync/host';
 import { offeredMechanism, parseTier, tierCovers, tierName } from '@hypersync/manifest';
+import { nodesDirOf, writeSelection } from '@hypersync/server/configuration';
 import { canonicalSettings } from '@hypersync/settings';
 import type { Selection } from '@hypersync/api';
 import { activeCatalog, noteOtherTiers } from '../catalog.ts';
 import { jsonObjectFlag, type Context } from '../context.ts';
-import { nodesDirOf } from '../../../runtime/server/src/configuration/data-directory.ts';
 import { namedApis, ownNode, remotesOf, type NodeFlags } from '../remote/endpoints.ts';
 import { withInstallation } from '../installation.ts';
-import { writeSelection } from '../../../runtime/server/src/configuration/selection.ts';
 import { shellCommand } from '../shell-command.ts';
 
 export interface SelectFlags extends NodeFlags {
@@ -66,7 +65,7 @@ function selectForInstallation(context: Context, selection: Selection): Promise<
       const message = `${mechanism} rejects ${problem.key}: it must be ${problem.allowed} (${problem.reason}).`;
       throw new HyperSyncError(codes.invalidMechanismConfig, message);
     }
-    writeSelection(nodesDirOf(context), selection);
+    writeSelection(nodesDirOf(context.root), selection);
     context.report.result(
       { schemaVersion: 1, kind: 'selection', mechanism, nodes: [] },
       `New nodes of this installation will start with ${mechanism}, unless their configuration names a mechanism.`,

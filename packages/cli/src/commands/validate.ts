@@ -1,14 +1,11 @@
 import { codes, isHyperSyncError } from '@hypersync/base';
+import { checkConfiguration, checkMechanism, configuredSelection, dataDirOf } from '@hypersync/server/configuration';
 import type { NodeConfiguration } from '@hypersync/settings';
-import { checkMechanism } from '../../../runtime/server/src/configuration/check-mechanism.ts';
-import { withoutUnusedPolicy } from '../../../runtime/server/src/configuration/unused-policy.ts';
 import { findConfiguration, offerOf, offerOfVendor, readConfiguration } from '../configuration.ts';
 import { usageError, type Context } from '../context.ts';
-import { dataDirOf } from '../../../runtime/server/src/configuration/data-directory.ts';
 import { withInstallation } from '../installation.ts';
-import { configuredSelection } from '../../../runtime/server/src/configuration/selection.ts';
+import { plain } from '../report.ts';
 import { checkGovernable, loneQuorumWarning } from './governance/check-configuration.ts';
-import { checkOptionalServices } from '../../../runtime/server/src/standalone/optional-services.ts';
 
 /**
  * Checks for anything that would prevent `serve` from starting with a file, or with the environment alone. If the
@@ -22,20 +19,14 @@ export async function validate(context: Context, file: string | undefined): Prom
       'No configuration file was given, none exists in the default locations, and CONSENSUS_NODE_ID is not set.',
     );
   const { configuration: written, askedPlugin } = await examine(context, flags);
-  const configuration = await withoutUnusedPolicy(context, written);
-  // Imported lazily, because it pulls in the REST API, which no other command in this chunk needs.
-  const { checkStart, checkHandshake, checkCompliance } =
-    await import('../../../runtime/server/src/configuration/check-start.ts');
-  checkStart(configuration);
+  const warn = (message: string): void => context.report.note(plain(`Warning: ${message}`));
+  const configuration = await checkConfiguration(written, { host: null, root: context.root, warn });
   checkGovernable(context, configuration);
-  await checkHandshake(configuration);
-  await checkCompliance(configuration);
-  await checkOptionalServices(configuration, null);
   const { nodeId: node, protocol, peers } = configuration;
   const members = peers.length + 1;
   const loneQuorum = loneQuorumWarning(context, configuration);
   const warnings = [...(loneQuorum === null ? [] : [loneQuorum]), ...(await accessWarnings(configuration))];
-  for (const warning of warnings) context.report.note(`Warning: ${warning}`);
+  for (const warning of warnings) warn(warning);
   const body = {
     schemaVersion: 1,
     kind: 'configuration',
@@ -57,8 +48,7 @@ export async function validate(context: Context, file: string | undefined): Prom
 
 async function accessWarnings(configuration: NodeConfiguration): Promise<readonly string[]> {
   if (configuration.accessPolicy === undefined) return [];
-  const { readPolicy } = await import('../../../runtime/server/src/policy/policy-file.ts');
-  const { warningsAbout } = await import('../../../runtime/server/src/policy/warnings.ts');
+  const { readPolicy, warningsAbout } = await import('@hypersync/server/policy');
   return warningsAbout(await readPolicy(configuration.accessPolicy), configuration);
 }
 
@@ -78,7 +68,8 @@ async function examine(context: Context, flags: { readonly config?: string }): P
     return await withInstallation(context, undefined, async (host) => {
       const configuration = readConfiguration(context, flags, offerOf(host, context));
       const selection = configuredSelection(configuration);
-      if (selection !== null) await checkMechanism(host, configuration, dataDirOf(context, configuration), selection);
+      if (selection !== null)
+        await checkMechanism(host, configuration, dataDirOf(context.root, configuration), selection);
       return { configuration, askedPlugin: selection !== null };
     });
   } catch (thrown) {

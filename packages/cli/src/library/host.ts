@@ -21,7 +21,8 @@ export {
 } from '@hypersync/host';
 export { parseTokens } from '@hypersync/api';
 export type { PersonalData, PersonalDataService } from '@hypersync/compliance/personal-data';
-export { openPersonalData, type PersonalDataDeps } from '../../../runtime/server/src/personal-data/service.ts';
-export { serveNode, type NodeServices, type ServeOptions } from '../../../runtime/server/src/embedded/options.ts';
+export { openPersonalData, type PersonalDataDeps } from '@hypersync/server/personal-data';
+export { serveNode } from './serve-node.ts';
+export type { NodeServices, ServeOptions } from '@hypersync/server';
 /** The trust anchor of this installation. */
 export { anchor } from '../anchor.ts';

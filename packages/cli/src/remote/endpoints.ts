@@ -1,9 +1,9 @@
 import { LIMITS, readUserText, tokenIn } from '@hypersync/base';
 import { connect, type Client } from '@hypersync/client';
+import { isApiGuarded, readCredentials } from '@hypersync/server/configuration';
 import type { NodeConfiguration } from '@hypersync/settings';
 import { formatAddress, loopbackHost, parseAddress, type ClientCredentials } from '@hypersync/network';
-import { isApiGuarded } from '../../../runtime/server/src/configuration/check-start.ts';
-import { findConfiguration, offerOfVendor, readConfiguration, readCredentials } from '../configuration.ts';
+import { findConfiguration, offerOfVendor, readConfiguration } from '../configuration.ts';
 import { aborted, absolute, usageError, type Context } from '../context.ts';
 import { plain, type Reporter } from '../report.ts';
 import { Remote } from './remote.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { loadCatalog, readNodeConfiguration, type NodeConfiguration } from '@hypersync/manifest';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { publicKeyOf } from '../../../runtime/server/src/configuration/signing-key.ts';
+import { publicKeyOf } from '@hypersync/server/configuration';
 import { program } from '../program.ts';
 
 const THREE = 'a=10.0.0.1:7000,b=b.cluster.local:7000,c=127.0.0.1:7003';

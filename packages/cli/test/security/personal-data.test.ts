@@ -6,12 +6,12 @@ import { fixedClock } from '@hypersync/base';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { freePort } from '@hypersync/network';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { openPersonalData } from '@hypersync/server/personal-data';
 import { startRunning } from '../../../runtime/api/test/running.ts';
 import { publicKeyOf } from '../../../runtime/host/src/driver/key-ring.ts';
 import { startNodes } from '../../../runtime/host/test/running-nodes.ts';
-import { openPersonalData } from '../../../runtime/server/src/personal-data/service.ts';
 import type { Environment } from '../../src/environment.ts';
-import { serveNode } from '../../../runtime/server/src/embedded/options.ts';
+import { serveNode } from '../../src/library/serve-node.ts';
 import { programWith } from '../program.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'hypersync personal '));

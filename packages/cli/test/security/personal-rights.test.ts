@@ -7,9 +7,10 @@ import { connect, type PersonalData } from '@hypersync/client';
 import { Policy } from '@hypersync/compliance/access';
 import { encodeEntries, encryptBackup, type PersonalDataService } from '@hypersync/compliance/personal-data';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import type { NodeServices } from '@hypersync/server';
+import { openPersonalData } from '@hypersync/server/personal-data';
 import { startRunning } from '../../../runtime/api/test/running.ts';
-import { openPersonalData } from '../../../runtime/server/src/personal-data/service.ts';
-import { serveNode, type NodeServices } from '../../../runtime/server/src/embedded/options.ts';
+import { serveNode } from '../../src/library/serve-node.ts';
 import { program, programWith } from '../program.ts';
 
 const manual = readFileSync(new URL('../../../docs/applications/personal-data.md', import.meta.url), 'utf8');

@@ -1,125 +1,145 @@
-import { join } from 'node:path';
-import { openApi, type Api, type Selection } from '@hypersync/api';
-import type { ErrorCode } from '@hypersync/base';
-import type { EtcdApi } from '@hypersync/etcd-api';
-import { clientHandler, reportRefusals, type AuditLog, type Host, type Log, type Node } from '@hypersync/host';
-import type { NodeConfiguration } from '@hypersync/settings';
-import { openClientService, type ClientService, type Refusal } from '@hypersync/network';
+/** @file The listeners of a node: the REST API, the client port and the etcd API. */
 import type { DecisionPoint } from '@hypersync/access';
-import { catalogOfHost } from '../../../cli/src/catalog.ts';
-import type { AccessReloader } from './standalone/access-reloader.ts';
-import { isApiGuarded, rosterOf } from './configuration/check-start.ts';
-import type { Context } from '../../../cli/src/context.ts';
+import { openApi, type Api, type ApiOptions } from '@hypersync/api';
+import { errorFrom, type ErrorCode } from '@hypersync/base';
+import type { PersonalDataService } from '@hypersync/compliance/personal-data';
+import type { EtcdApi, EtcdApiOptions } from '@hypersync/etcd-api';
+import { clientHandler, reportRefusals, type AuditLog, type Host, type Log, type Node } from '@hypersync/host';
+import type { Catalog } from '@hypersync/manifest';
+import {
+  openClientService,
+  type ClientService,
+  type ClientToken,
+  type Credentials,
+  type Refusal,
+  type Roster,
+} from '@hypersync/network';
 
-/** The certificates and tokens in force. They change when their files do. */
-type CurrentAccess = Pick<AccessReloader, 'credentials' | 'tokens'>;
-
-export interface ApiDeps {
+/** How a node is served. A listener that is null stays closed. */
+export interface ServerConfiguration {
   readonly host: Host;
-  readonly current: CurrentAccess;
+  readonly catalog: Catalog;
+  readonly api: ApiListener | null;
+  readonly clients: Listener | null;
+  readonly etcd: Omit<EtcdApiOptions, 'node' | keyof GrpcOptions> | null;
+  /** The certificates and tokens in force. Each listener reads them when it opens. */
+  readonly access: {
+    readonly credentials: Credentials | null;
+    readonly tokens: readonly ClientToken[] | null;
+  };
   readonly policy: DecisionPoint;
-  readonly audit: AuditLog;
-  readonly log: Log;
-  /** Absent if a mechanism is already chosen. */
-  readonly select?: (selection: Selection) => Promise<void>;
+  readonly audit: AuditLog | null;
+  /** Returns the members that a certificate can identify. */
+  readonly roster: () => Roster;
+}
+
+interface Listener {
+  /** The `host:port` to listen on. */
+  readonly listen: string;
+  /** Whether the node runs without the listener if its port is taken. */
+  readonly isOptional?: boolean;
+}
+
+interface ApiListener extends Listener, Pick<ApiOptions, 'select' | 'certificates'> {
+  /** Whether callers must authenticate. If they need not, the API also serves plain HTTP. */
+  readonly isGuarded: boolean;
+}
+
+/** A server that answers probes. Disposing of it closes the REST API. */
+export interface Server extends AsyncDisposable {
+  readonly api: Api | null;
+  /** Serves a node whose security settings are in force. Dispose of the result before the node stops. */
+  serve(served: ServedNode): Promise<GrpcListeners>;
+}
+
+interface ServedNode {
+  readonly node: Node;
+  /** Returns null while personal data is off. */
+  readonly personalData: () => PersonalDataService | null;
+  /** The peer port, if its refusals are to be reported with the others. */
+  readonly peers: RefusalSource | null;
+}
+
+interface GrpcListeners extends AsyncDisposable {
+  readonly clients: ClientService | null;
+  readonly etcd: EtcdApi | null;
+}
+
+interface RefusalSource {
+  refusals(): ReadonlyMap<ErrorCode, Refusal>;
 }
 
 /**
- * Opens the REST API; null if none is configured. If the node has TLS, the API serves the node's certificate and
- * accepts client certificates. An open API also serves plain HTTP.
+ * Opens the server of a standalone or an embedded node. The REST API opens at once, so that it answers probes while the
+ * node starts and stops. The other listeners open in {@link Server.serve}.
+ *
+ * @throws HS-2312 if the API would be unprotected beyond loopback, and HS-2313 if it cannot listen.
  */
-export async function startApi(
-  { environment }: Context,
-  configuration: NodeConfiguration,
-  { host, current, policy, audit, log, select }: ApiDeps,
-): Promise<Api | null> {
-  const { apiAddress } = configuration;
-  if (apiAddress === null) return null;
-  const { credentials } = current;
-  const tokens = isApiGuarded(configuration) ? (current.tokens ?? []) : null;
-  let node: Node | null = null;
-  const api = await openApi({
-    host,
-    catalog: catalogOfHost(environment.catalog(), host),
-    node: null,
-    listen: apiAddress,
-    tokens,
-    policy,
-    roster: () => rosterOf(configuration, node?.peers ?? configuration.peers),
-    ...(credentials !== null && (tokens === null ? { optionalTls: credentials } : { tls: credentials })),
-    ...(select === undefined ? {} : { select }),
-    audit,
-    certificates: (): Record<string, string> =>
-      current.credentials === null ? {} : { peers: current.credentials.certificate },
-    logger: log,
-  });
+export async function openServer(configuration: ServerConfiguration, log: Log): Promise<Server> {
+  const api = await openRestApi(configuration, log);
   return {
-    ...api,
-    attach(started) {
-      node = started;
-      api.attach(started);
+    api,
+    async serve(served) {
+      const { node, peers, personalData } = served;
+      api?.attach(node);
+      api?.attachPersonalData?.(personalData());
+
+      await using opened = new AsyncDisposableStack();
+      const clients = await openClientPort(served, configuration, log);
+      opened.defer(() => clients?.close());
+      const etcd = await openEtcd(node, configuration, log);
+      opened.defer(() => etcd?.close());
+      if (etcd !== null) api?.attachMetrics?.(() => etcd.metrics());
+      opened.defer(logRefusals({ peers, clients, etcd, api }, configuration.audit, log));
+
+      const kept = opened.move();
+      return { clients, etcd, [Symbol.asyncDispose]: () => kept.disposeAsync() };
+    },
+    async [Symbol.asyncDispose]() {
+      await api?.close();
     },
   };
 }
 
-interface ClientDeps extends Pick<ApiDeps, 'audit' | 'policy'> {
-  /** Returns null while personal data is off. */
-  readonly personalData: Parameters<typeof clientHandler>[2];
+async function openRestApi(configuration: ServerConfiguration, log: Log): Promise<Api | null> {
+  const { api, host, catalog, access, policy, audit, roster } = configuration;
+  if (api === null) return null;
+  const { isGuarded, isOptional = false, ...options } = api;
+  const { credentials } = access;
+  const opening = openApi({
+    ...options,
+    host,
+    catalog,
+    node: null,
+    tokens: isGuarded ? (access.tokens ?? []) : null,
+    policy,
+    roster,
+    logger: log,
+    ...(credentials !== null && (isGuarded ? { tls: credentials } : { optionalTls: credentials })),
+    ...(audit !== null && { audit }),
+  });
+  return isOptional ? skipIfPortIsTaken(opening, 'api_address', log) : opening;
 }
 
-/**
- * Opens the client service; null if none is configured. It accepts the same tokens as the REST API, and the
- * certificates of members and of clients with a role.
- */
-export async function serveClients(
-  node: Node,
-  configuration: NodeConfiguration,
-  { credentials, tokens }: CurrentAccess,
-  { audit, policy, personalData }: ClientDeps,
+async function openClientPort(
+  { node, personalData }: ServedNode,
+  configuration: ServerConfiguration,
+  log: Log,
 ): Promise<ClientService | null> {
-  const { clientAddress: listen } = configuration;
-  if (listen === null) return null;
-  return openClientService({
-    listen,
-    tokens,
-    roster: () => rosterOf(configuration, node.peers),
-    policy,
-    handler: clientHandler(node, audit, personalData),
-    ...(credentials === null ? { insecure: true } : { credentials }),
-  });
+  const { clients, audit } = configuration;
+  if (clients === null) return null;
+  const { listen, isOptional = false } = clients;
+  const handler = clientHandler(node, audit, personalData);
+  const opening = openClientService({ ...grpcOptions(configuration), listen, handler });
+  return isOptional ? skipIfPortIsTaken(opening, 'client_address', log) : opening;
 }
 
-interface EtcdDeps extends Pick<ApiDeps, 'current' | 'audit' | 'policy' | 'log'> {
-  /** The REST API, which exports the metrics. */
-  readonly api: Api | null;
-  readonly dataDir: string;
-}
-
-/** Opens the etcd v3 API; null if it is not configured. It accepts the same clients as the client service. */
-export async function serveEtcd(
-  node: Node,
-  configuration: NodeConfiguration,
-  { current: { credentials, tokens }, audit, policy, api, dataDir, log }: EtcdDeps,
-): Promise<EtcdApi | null> {
-  const { etcdAddress: listen, etcdAdvertisedAddress, clusterName, advertisedAddress } = configuration;
-  if (listen === undefined) return null;
+async function openEtcd(node: Node, configuration: ServerConfiguration, log: Log): Promise<EtcdApi | null> {
+  const { etcd: options, audit } = configuration;
+  if (options === null) return null;
   const { openEtcdApi } = await import('@hypersync/etcd-api');
-  const etcd = await openEtcdApi({
-    ...configuration.etcd,
-    node,
-    listen,
-    clusterName,
-    tokens,
-    roster: () => rosterOf(configuration, node.peers),
-    policy,
-    audit,
-    spoolDirectory: configuration.dataDir,
-    membersFile: join(dataDir, 'etcd-members'),
-    ...(etcdAdvertisedAddress === undefined ? {} : { advertisedAddress: etcdAdvertisedAddress }),
-    ...(advertisedAddress == null ? {} : { peerAddress: advertisedAddress }),
-    ...(credentials === null ? { insecure: true } : { credentials }),
-  });
-  api?.attachMetrics?.(() => etcd.metrics());
+  const etcd = await openEtcdApi({ ...options, ...grpcOptions(configuration), node, audit });
+
   const { address, maxConnections } = etcd;
   log.info({ event: 'etcd.listening', address, maxConnections }, `The etcd API is listening on ${address}.`);
   if (!etcd.isAdvertisedHostCertified)
@@ -132,17 +152,34 @@ export async function serveEtcd(
   return etcd;
 }
 
-/** A listener that counts rejections; null if the listener is not configured. */
-type RefusalSource = { refusals(): ReadonlyMap<ErrorCode, Refusal> } | null;
+type GrpcOptions = Pick<EtcdApiOptions, 'tokens' | 'policy' | 'roster' | 'credentials' | 'insecure'>;
 
-/** Reports each listener's rejections to the log and the audit log. Returns a function that stops reporting. */
-export function logRefusals(
-  listeners: Readonly<Record<string, RefusalSource>>,
-  { audit, log }: Pick<ApiDeps, 'audit' | 'log'>,
+/** Returns the options with which the client port and the etcd API accept the same callers. */
+function grpcOptions({ access, policy, roster }: ServerConfiguration): GrpcOptions {
+  const { credentials, tokens } = access;
+  return { tokens, policy, roster, ...(credentials === null ? { insecure: true } : { credentials }) };
+}
+
+async function skipIfPortIsTaken<T>(opening: Promise<T>, setting: string, log: Log): Promise<T | null> {
+  try {
+    return await opening;
+  } catch (thrown) {
+    const { code, message, cause } = errorFrom(thrown);
+    if ((cause as NodeJS.ErrnoException | undefined)?.syscall !== 'listen') throw thrown;
+    log.warn({ event: 'listener.skipped', code }, `${message} Set ${setting} to a free address, or to off.`);
+    return null;
+  }
+}
+
+/** Reports each listener's refusals to the log and the audit log. Returns a function that stops reporting. */
+function logRefusals(
+  listeners: Readonly<Record<string, RefusalSource | null>>,
+  audit: AuditLog | null,
+  log: Log,
 ): () => void {
   const counts = Object.entries(listeners).map(([name, one]) => [name, () => one?.refusals() ?? new Map()] as const);
   return reportRefusals(Object.fromEntries(counts), ({ id: event, text, facts }) => {
     log.warn({ event, ...facts }, text);
-    audit.note({ by: 'node', event, facts });
+    audit?.note({ by: 'node', event, facts });
   });
 }

@@ -7,17 +7,16 @@ import { createInterface } from 'node:readline';
 import { socketAddress } from '@hypersync/base/updater';
 import type { Host, Log } from '@hypersync/host';
 import { expect, it, onTestFinished } from 'vitest';
-import type { Context } from '../../../cli/src/context.ts';
 import { openUpdaterLink } from '../src/standalone/upgrades.ts';
 
 it.each([
   ['starting', 'no signal', new AbortController().signal],
   ['stopping', 'a signal that came before it opened its socket', AbortSignal.abort()],
-])('a node tells its updater that it is %s after %s', async (phase, _, interrupted) => {
+])('a node tells its updater that it is %s after %s', async (phase, _, signal) => {
   const dataDir = mkdtempSync(join(tmpdir(), 'hypersync link '));
   onTestFinished(() => rmSync(dataDir, { recursive: true }));
-  const context = { environment: { interrupted }, root: null } as Context;
-  using _link = await openUpdaterLink(context, { generation: 2 } as Host, dataDir, {} as Log);
+  const deps = { host: { generation: 2 } as Host, root: null, signal };
+  using _link = await openUpdaterLink(deps, dataDir, {} as Log);
   using address = socketAddress(dataDir);
   const socket = connect(address.path);
   onTestFinished(() => void socket.destroy());

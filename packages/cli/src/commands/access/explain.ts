@@ -12,13 +12,13 @@ import {
   type Role,
 } from '@hypersync/access';
 import { isDataOwner, isPurpose, isReserved, prefixRange, RESERVED_PREFIX, SHARED_DATA } from '@hypersync/kv-model';
+import { readTokens } from '@hypersync/server/configuration';
+import { readPolicy } from '@hypersync/server/policy';
 import type { NodeConfiguration } from '@hypersync/settings';
 import { absolute, usageError, type Context } from '../../context.ts';
-import { readTokens } from '../../../../runtime/server/src/configuration/check-start.ts';
 import { ownNode, remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { plain } from '../../report.ts';
 import { readSecurity, type SecurityState } from './change.ts';
-import { readPolicy } from '../../../../runtime/server/src/policy/policy-file.ts';
 
 export interface ExplainFlags extends Omit<NodeFlags, 'key' | 'clients'> {
   readonly policy?: string;

@@ -1,11 +1,11 @@
 /** @file `hypersync access show`, `apply`, `adopt` and `set`. */
 import { LIMITS, readUserText } from '@hypersync/base';
 import { SECURITY_LIMITS, type AuditRequirements, type SecurityChange } from '@hypersync/host';
+import { Policy } from '@hypersync/server/policy';
 import { absolute, integerFlag, usageError, type Context } from '../../context.ts';
 import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { plain, table } from '../../report.ts';
 import { changeSettings, planChange, readSecurity, type ChangeFlags } from './change.ts';
-import { Policy } from '../../../../runtime/server/src/policy/policy-file.ts';
 import { findingLines, settingRows } from './settings-text.ts';
 
 export interface ShowFlags extends NodeFlags {

@@ -1,5 +1,5 @@
+import { dataDirOf } from '@hypersync/server/configuration';
 import { absolute, usageError, type Context } from '../../context.ts';
-import { dataDirOf } from '../../../../runtime/server/src/configuration/data-directory.ts';
 import { ownNode } from '../../remote/endpoints.ts';
 
 export interface DataDirFlags {
@@ -10,7 +10,7 @@ export interface DataDirFlags {
 export function resolveDataDir(context: Context, flags: DataDirFlags, folder: string | undefined): string {
   if (folder !== undefined) return absolute(context.environment, folder);
   const configuration = ownNode(context, flags);
-  if (configuration !== null) return dataDirOf(context, configuration);
+  if (configuration !== null) return dataDirOf(context.root, configuration);
   throw usageError('No node was specified. Pass its data directory, or its configuration file with --config.');
 }
 

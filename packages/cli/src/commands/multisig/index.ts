@@ -10,9 +10,9 @@ import {
   type MultiSignatureCertificate,
 } from '@hypersync/host/multisig';
 import { validateDocument } from '@hypersync/manifest';
+import { invalidKeys, MEMBER_NAME, memberLine, readMemberKeys } from '@hypersync/server/multisig';
 import { absolute, usageError, type Context } from '../../context.ts';
 import { quotedList } from '../../report.ts';
-import { invalidKeys, MEMBER_NAME, memberLine, readMemberKeys } from '../../../../runtime/server/src/multisig/keys.ts';
 
 export interface VerifyFlags {
   readonly members: string;

@@ -10,13 +10,10 @@ import {
   type Credentials,
   type Roster,
 } from '@hypersync/network';
-import { readCredentials, readSigningKey } from '../../../../cli/src/configuration.ts';
+import { readCredentials, readSigningKey } from './key-files.ts';
 import { publicKeyOf } from './signing-key.ts';
 
-/**
- * Checks the configuration and the files it names for anything that would prevent startup. `serve` runs it before doing
- * anything else, and `validate` runs it too.
- */
+/** Checks the addresses, the certificates, the signing key and the tokens. */
 export function checkStart(configuration: NodeConfiguration): void {
   const { bindAddress, clientAddress, apiAddress, etcdAddress } = configuration;
   const credentials = readCredentials(configuration);
@@ -47,11 +44,6 @@ export async function checkHandshake(
   credentials = readCredentials(configuration),
 ): Promise<void> {
   if (configuration.tls !== null && credentials !== null) await tryHandshake(credentials, configuration.tls);
-}
-
-/** Checks the key for audit checkpoints. Its code is loaded only if the audit log is configured. */
-export async function checkCompliance({ audit }: NodeConfiguration): Promise<void> {
-  if (audit !== undefined) (await import('../audit/keeper.ts')).readCheckpointKey(audit);
 }
 
 /** Returns this node and its peers, as the members that a certificate can identify. */

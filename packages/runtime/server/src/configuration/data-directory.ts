@@ -1,16 +1,15 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { cannotWrite } from '@hypersync/base';
-import type { NodeConfiguration } from '@hypersync/settings';
-import type { Context } from '../../../../cli/src/context.ts';
 import { replaceFileSync } from '@hypersync/base/durable-write';
+import type { NodeConfiguration } from '@hypersync/settings';
 
 /** Returns the directory that holds the default data directories of an installation. */
-export const nodesDirOf = ({ root }: Context): string => `${root}/nodes`;
+export const nodesDirOf = (root: string | null): string => `${root}/nodes`;
 
 /** Returns a node's data directory. */
-export function dataDirOf(context: Context, { dataDir, nodeId }: NodeConfiguration): string {
-  return dataDir ?? `${nodesDirOf(context)}/${nodeId}`;
+export function dataDirOf(root: string | null, { dataDir, nodeId }: NodeConfiguration): string {
+  return dataDir ?? `${nodesDirOf(root)}/${nodeId}`;
 }
 
 /** Whether the node has been part of a cluster. A failed first start leaves an empty directory. */

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { codes, HyperSyncError, LIMITS, parseJson, readUserText, toUtf8 } from '@hypersync/base';
 import type { Log } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/settings';
-import { readCredentials } from '../../../../cli/src/configuration.ts';
 import { writeDurably } from './data-directory.ts';
 import { identifyPeers } from './identify-peers.ts';
+import { readCredentials } from './key-files.ts';
 
 const FILE = 'peer-names.json';
 

@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import type { Selection } from '@hypersync/api';
 import { codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
 import type { NodeConfiguration } from '@hypersync/settings';
-import type { Context } from '../../../../cli/src/context.ts';
 import { dataDirOf, nodesDirOf, writeDurably } from './data-directory.ts';
 
 const FILE = 'selection.json';
@@ -17,12 +16,12 @@ export function configuredSelection({ protocol: { type, config } }: NodeConfigur
  * Returns the mechanism to bootstrap with: the one named in the configuration, else the one selected for this node or
  * its installation, else the default. Returns null if the node must wait for a selection.
  */
-export function initialSelection(context: Context, configuration: NodeConfiguration): Selection | null {
+export function initialSelection(root: string | null, configuration: NodeConfiguration): Selection | null {
   const configured = configuredSelection(configuration);
   if (configured !== null && configuration.derived?.includes('protocol.type') !== true) return configured;
-  const own = readSelection(dataDirOf(context, configuration));
+  const own = readSelection(dataDirOf(root, configuration));
   if (own !== null) return own;
-  const shared = readSelection(nodesDirOf(context));
+  const shared = readSelection(nodesDirOf(root));
   return shared === null
     ? configured
     : { ...shared, config: { ...shared.config, ...configuration.protocol.config } as Selection['config'] };

@@ -1,14 +1,13 @@
 import { isHyperSyncError } from '@hypersync/base';
 import { hasAdoptedSecurity } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/settings';
-import type { Context } from '../../../../cli/src/context.ts';
-import { dataDirOf, hasEpochs } from './data-directory.ts';
-import { plain } from '../../../../cli/src/report.ts';
+import { hasEpochs } from './data-directory.ts';
 
 /** Drops a missing or invalid policy file from the configuration of a member whose cluster no longer uses it. */
 export async function withoutUnusedPolicy(
-  context: Context,
   configuration: NodeConfiguration,
+  dataDir: string,
+  warn: (message: string) => void,
 ): Promise<NodeConfiguration> {
   const { accessPolicy, ...rest } = configuration;
   if (accessPolicy === undefined) return configuration;
@@ -16,11 +15,10 @@ export async function withoutUnusedPolicy(
     await (await import('../policy/policy-file.ts')).readPolicy(accessPolicy);
     return configuration;
   } catch (thrown) {
-    const dataDir = dataDirOf(context, configuration);
     if (!isHyperSyncError(thrown) || !hasEpochs(dataDir) || !(await hasAdoptedSecurity(dataDir, rest.nodeId)))
       throw thrown;
     const advice = 'The cluster decides the policy, so remove access_policy_file.';
-    context.report.note(plain(`Warning: ${thrown.message} ${advice}`));
+    warn(`${thrown.message} ${advice}`);
     return rest;
   }
 }

@@ -18,7 +18,6 @@ import {
   type SecuritySettings,
   type SettingsSummary,
 } from '@hypersync/host';
-import { quotedList } from '../../../../cli/src/report.ts';
 import { buildEnforcement, withoutPolicy, type Enforcement, type EnforcementDeps } from './enforcement.ts';
 import { applyChange, checkPolicy, prefixWarnings, requireAgreement } from './plan-change.ts';
 import { SwitchedPolicy } from './switched-policy.ts';
@@ -149,7 +148,8 @@ export class ServedSecurity implements NodeSecurity, Disposable {
     const isNew = after.policy !== null && (source === 'files' || after.policy !== before.policy);
     const warnings = isNew ? [...((await this.#deps.warningsAbout?.(policy)) ?? [])] : [];
     warnings.push(...prefixWarnings(change));
-    if (silent.length > 0) warnings.push(`The files of ${quotedList(silent)} could not be compared.`);
+    const names = silent.map((id) => `"${id}"`).join(', ');
+    if (silent.length > 0) warnings.push(`The files of ${names} could not be compared.`);
     return { source, before, after, warnings };
   }
 

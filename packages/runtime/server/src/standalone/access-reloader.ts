@@ -5,7 +5,7 @@ import type { AuditLog, Log, NewNode, SecurityProblem } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/settings';
 import type { ClientService, ClientToken, Credentials } from '@hypersync/network';
 import { checkHandshake, checkTls, readTokens } from '../configuration/check-start.ts';
-import { readCredentials } from '../../../../cli/src/configuration.ts';
+import { readCredentials } from '../configuration/key-files.ts';
 import { ExpiryWarning } from './expiry-warning.ts';
 
 /** The contents of a node's TLS files and token file. Each is null if it is not configured. */

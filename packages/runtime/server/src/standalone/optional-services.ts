@@ -17,15 +17,6 @@ export interface ServiceDeps {
 /** How long a service that has failed to start waits for the next attempt. */
 const RETRY_MS = 5000;
 
-/** Checks what would keep a service from starting. Without an installation, the tier is not checked. */
-export async function checkOptionalServices(configuration: NodeConfiguration, host: Host | null): Promise<void> {
-  const { nodeId, multiSignatures } = configuration;
-  if (multiSignatures === undefined) return;
-  const { checkKeys, checkTier } = await import('../multisig/service.ts');
-  if (host !== null) checkTier(host);
-  checkKeys(nodeId, multiSignatures);
-}
-
 /** Runs personal data, multi-signatures and the maintenance of the audit log. Dispose of it before the node stops. */
 export class OptionalServices implements SecurityServices, AsyncDisposable {
   readonly #node: Node;

@@ -1,21 +1,20 @@
 /** @file Reads the security settings that a member's own files give it. */
 import { DEFAULT_SECURITY, type AuditLog, type Log, type SecurityProblem } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/settings';
-import type { Context } from '../../../../cli/src/context.ts';
 import { ServedSecurity, type OwnPolicy, type SecurityDeps } from '../security/served-security.ts';
 
 interface OwnSettingsDeps {
   readonly audit: AuditLog;
   readonly log: Log;
   readonly opened: AsyncDisposableStack;
+  readonly onReload: (listener: () => void) => () => void;
   readonly otherProblems: () => readonly SecurityProblem[];
 }
 
 /** Puts the settings of a node's configuration in force. They stop when `opened` is disposed. */
 export async function openSecurity(
-  { environment }: Context,
   configuration: NodeConfiguration,
-  { opened, ...deps }: OwnSettingsDeps,
+  { opened, onReload, ...deps }: OwnSettingsDeps,
 ): Promise<ServedSecurity> {
   const { accessPolicy, recoveryAdmin, audit, personalData, multiSignatures } = configuration;
   let ownPolicy: OwnPolicy | null = null;
@@ -23,7 +22,7 @@ export async function openSecurity(
     const { PolicyFile } = await import('../policy/policy-file.ts');
     const file = await PolicyFile.open(accessPolicy, deps);
     opened.defer(() => file.close());
-    opened.defer(environment.onHangUp(() => void file.reload()));
+    opened.defer(onReload(() => void file.reload()));
     ownPolicy = file;
   }
   const ownSettings = {

@@ -9,13 +9,22 @@ import {
   type Log,
   type Node,
 } from '@hypersync/host';
-import type { Context } from '../../../../cli/src/context.ts';
+
+interface LinkDeps {
+  readonly host: Host;
+  readonly root: string | null;
+  readonly signal: AbortSignal;
+}
 
 /** Opens the socket for the node's updater. A node that cannot have one still runs, and is upgraded by hand. */
-export async function openUpdaterLink(context: Context, host: Host, dataDir: string, log: Log): Promise<UpdaterLink> {
-  const link = new UpdaterLink(host.generation, context.root);
+export async function openUpdaterLink(
+  { host, root, signal }: LinkDeps,
+  dataDir: string,
+  log: Log,
+): Promise<UpdaterLink> {
+  const link = new UpdaterLink(host.generation, root);
   // An updater takes a process that ends without this notice for a crash. The signal may have arrived already.
-  addAbortListener(context.environment.interrupted, () => link.tell({ phase: 'stopping' }));
+  addAbortListener(signal, () => link.tell({ phase: 'stopping' }));
   try {
     await link.listen(dataDir);
   } catch (thrown) {

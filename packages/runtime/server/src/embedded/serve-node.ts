@@ -1,0 +1,49 @@
+import { openAuditLog, type Log, type Node } from '@hypersync/host';
+import type { Catalog } from '@hypersync/manifest';
+import { openServer, type ServerConfiguration } from '../server.ts';
+import { openEmbeddedSecurity } from './embedded-security.ts';
+import type { NodeServices, ServeOptions } from './options.ts';
+
+const SILENT: Log = { debug() {}, info() {}, warn() {}, error() {} };
+
+/** Serves a node that an application has started and will stop. If it throws, nothing stays open. */
+export async function serveEmbeddedNode(node: Node, options: ServeOptions, catalog: Catalog): Promise<NodeServices> {
+  const { host, clientAddress, apiAddress, credentials, auditDir, log = SILENT } = options;
+  const tokens = options.tokens ?? (credentials === null ? null : []);
+
+  await using opened = new AsyncDisposableStack();
+  const audit = auditDir === undefined ? null : await openAuditLog({ directory: auditDir, node: node.id });
+  opened.defer(() => audit?.close());
+  const security = await openEmbeddedSecurity(node, options.policy, audit);
+  opened.defer(() => security.close());
+
+  const configuration: ServerConfiguration = {
+    host,
+    catalog,
+    api: apiAddress === undefined ? null : { listen: apiAddress, isGuarded: tokens !== null },
+    clients: clientAddress === undefined ? null : { listen: clientAddress },
+    etcd: null,
+    access: { credentials: credentials ?? null, tokens },
+    policy: security.policy,
+    audit,
+    roster: () => ({ self: node.id, members: node.isMember ? node.epoch.members : [] }),
+  };
+  const server = opened.use(await openServer(configuration, log));
+  const { clients } = opened.use(
+    await server.serve({ node, personalData: () => options.personalData ?? null, peers: null }),
+  );
+
+  const kept = opened.move();
+  return {
+    clientAddress: clients?.address ?? null,
+    apiUrl: server.api?.address ?? null,
+    reload: (next) => {
+      for (const listener of [clients, server.api]) listener?.reload(next);
+    },
+    changeTokens: (next) => {
+      for (const listener of [clients, server.api]) listener?.changeTokens(next);
+    },
+    changePolicy: (next) => security.changePolicy(next),
+    close: () => kept.disposeAsync(),
+  };
+}

@@ -1,0 +1,2 @@
+/** @file Personal data on a running node. */
+export { openPersonalData, type PersonalDataDeps } from './service.ts';

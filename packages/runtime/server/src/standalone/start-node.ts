@@ -1,0 +1,161 @@
+import type { Api, Selection } from '@hypersync/api';
+import { codes, HyperSyncError } from '@hypersync/base';
+import {
+  createNode,
+  lockDataFolder,
+  logEvents,
+  type Host,
+  type Log,
+  type Node,
+  type SecurityProblem,
+} from '@hypersync/host';
+import type { Catalog } from '@hypersync/manifest';
+import type { NodeConfiguration } from '@hypersync/settings';
+import { openNodeAudit } from '../audit/node-audit.ts';
+import { rosterOf } from '../configuration/check-start.ts';
+import { dataDirOf } from '../configuration/data-directory.ts';
+import { bootstrapMembersOf } from '../configuration/key-files.ts';
+import { withPeerNames } from '../configuration/peer-names.ts';
+import { initialSelection } from '../configuration/selection.ts';
+import { openServer, type ServerConfiguration } from '../server.ts';
+import { AccessReloader } from './access-reloader.ts';
+import { OptionalServices } from './optional-services.ts';
+import { listenersOf, nodeOptions, openTraces, type Variables } from './options.ts';
+import { openSecurity } from './own-settings.ts';
+import { pendingSelection, type PendingSelection } from './pending-selection.ts';
+import { logQuarantines } from './quarantine-log.ts';
+import { joinUpgrades, openUpdaterLink } from './upgrades.ts';
+
+/** What a standalone node takes from its installation and its process. */
+export interface StandaloneDeps {
+  readonly host: Host;
+  readonly catalog: Catalog;
+  /** The root of the installation, which holds the default data directory. */
+  readonly root: string | null;
+  /** The variables that configure tracing and Kubernetes discovery. */
+  readonly env: Variables;
+  /** Aborts when the process is asked to stop. */
+  readonly signal: AbortSignal;
+  /** Registers a listener for requests to reload the node's files. Returns a function that removes it. */
+  readonly onReload: (listener: () => void) => () => void;
+  /** Called if the node has to wait until a mechanism is selected through the API at this URL. */
+  readonly onAwaitingSelection: (apiUrl: string) => Promise<void>;
+}
+
+/** A running node. Disposing of it closes its listeners, stops it and unlocks its data directory. */
+export interface StandaloneNode extends AsyncDisposable {
+  readonly node: Node;
+  /** The bound address of each listener; null if it is not open. */
+  readonly addresses: Readonly<Record<'api' | 'clients' | 'etcd', string | null>>;
+}
+
+/**
+ * Starts and serves a node with the result of `checkConfiguration`. Unless it returns a node, nothing stays open.
+ *
+ * @returns Null if the signal aborts while the node waits for a mechanism or for the names of its peers.
+ */
+export async function startStandaloneNode(
+  configuration: NodeConfiguration,
+  log: Log,
+  deps: StandaloneDeps,
+): Promise<StandaloneNode | null> {
+  const { host, catalog, root, env, signal, onReload } = deps;
+  const dataDir = dataDirOf(root, configuration);
+  const options = nodeOptions(host, configuration, dataDir, env);
+
+  await using opened = new AsyncDisposableStack();
+  opened.defer(await lockDataFolder(dataDir));
+  const link = opened.use(await openUpdaterLink(deps, dataDir, log));
+  const { audit, problems } = await openNodeAudit(dataDir, configuration.nodeId, log);
+  opened.defer(() => audit.close());
+
+  const access = new AccessReloader(configuration, { log, audit });
+  opened.defer(access.watch());
+  opened.defer(onReload(() => void access.reload()));
+  const otherProblems = (): readonly SecurityProblem[] => [...access.problems, ...problems()];
+  const security = await openSecurity(configuration, { audit, log, opened, onReload, otherProblems });
+
+  let node: Node | undefined = undefined;
+  const initial = initialSelection(root, configuration);
+  const pending = pendingSelection(host, configuration, dataDir);
+  const listeners = listenersOf(configuration, dataDir);
+  const serverConfiguration: ServerConfiguration = {
+    ...listeners,
+    api: listeners.api && {
+      ...listeners.api,
+      ...(initial === null && { select: pending.select }),
+      certificates: () => (access.credentials === null ? {} : { peers: access.credentials.certificate }),
+    },
+    host,
+    catalog,
+    access,
+    policy: security.policy,
+    audit,
+    roster: () => rosterOf(configuration, node?.peers ?? configuration.peers),
+  };
+  const server = opened.use(await openServer(serverConfiguration, log));
+  const { api } = server;
+  access.attach({ api });
+
+  const selection = initial ?? (await awaitSelection(pending, api, deps));
+  if (selection === null) return null;
+  const named = await withPeerNames(configuration, { dataDir, log, signal });
+  if (named === null) return null;
+
+  const logEvent = logEvents(log);
+  const traces = openTraces(configuration, env, log);
+  opened.defer(() => traces?.close());
+  const created = createNode({
+    ...options,
+    ...bootstrapMembersOf(named),
+    ...selection,
+    credentials: access.credentials,
+    ...(traces === null ? {} : { traces }),
+    witness: (event) => {
+      logEvent(event);
+      audit.witness(event);
+    },
+  });
+  node = opened.adopt(await created.start().catch(link.failStart), (started) => started.stop());
+
+  const services = opened.use(new OptionalServices(node, configuration, { host, dataDir, api, audit, log }));
+  await security.attach(node, services);
+  services.requireStarted();
+  opened.use(await joinUpgrades(node, { host, dataDir, link, log, audit }));
+  access.attach({ node: created });
+
+  const { clients, etcd } = opened.use(
+    await server.serve({ node, personalData: () => services.personalData, peers: created }),
+  );
+  access.attach({ clients, etcd });
+  warnIfSmall(node, log);
+  opened.defer(logQuarantines(host, node, log));
+
+  const kept = opened.move();
+  return {
+    node,
+    addresses: { api: api?.address ?? null, clients: clients?.address ?? null, etcd: etcd?.address ?? null },
+    [Symbol.asyncDispose]: () => kept.disposeAsync(),
+  };
+}
+
+async function awaitSelection(
+  pending: PendingSelection,
+  api: Api | null,
+  deps: StandaloneDeps,
+): Promise<Selection | null> {
+  if (api === null)
+    throw new HyperSyncError(
+      codes.invalidConfiguration,
+      'The configuration names no mechanism, and there is no API through which to select one.',
+      { hint: 'Set protocol.type, or set api_address and then run hypersync select.' },
+    );
+  await deps.onAwaitingSelection(api.address);
+  return pending.wait(deps.signal);
+}
+
+function warnIfSmall(node: Node, log: Log): void {
+  if (!node.isMember || node.epoch.members.length >= node.descriptor.faults.minNodes) return;
+  const advice = 'Add members with hypersync members add before using it in production.';
+  log.warn({ event: 'cluster.small' }, `The cluster is too small to tolerate a failure. ${advice}`);
+}
