@@ -1,7 +1,8 @@
-import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, type ErrorCode } from '@hypersync/base';
+import { backoffDelay } from '@hypersync/base/backoff';
 import { MISSING, type ContainerSummary } from '../protocol/workload.ts';
-import { isActive, type Container, type ContainerDetails } from './engine/container.ts';
-import { finalNameOf, versionOf } from './engine/labels.ts';
+import { isActive, type Container } from './engine/container.ts';
+import { finalNameOf } from './engine/labels.ts';
 import type { FailureLog } from './failure-log.ts';
 import type { KeyedQueue } from './keyed-queue.ts';
 import { deploy, type DeployContext } from './lifecycle/deploy.ts';
@@ -9,7 +10,8 @@ import { ownContainer, ownContainers } from './lifecycle/inspect.ts';
 import type { Leadership } from './lifecycle/leadership.ts';
 import { namesToRecover, recover, recoverForDeploy, startFailure } from './lifecycle/recover.ts';
 import { removeContainer } from './lifecycle/stop.ts';
-import { changeFromRecord, describeContainer, isStopped, supersedes } from './records/convert.ts';
+import { planAction, planRepair } from './reconcile-plan.ts';
+import { changeFromRecord, describeContainer } from './records/convert.ts';
 import type { RecordCache } from './records/record-cache.ts';
 import type { DeploymentRecord, RecordedContainer } from './records/record.ts';
 
@@ -22,6 +24,15 @@ export interface ReconcilerContext extends DeployContext {
 
 const MAX_RETRY_DELAY_MS = 300_000;
 
+/** The next attempt to deploy a recorded container. */
+interface Retry {
+  /** The number of earlier retries under the same `maxMs`. */
+  readonly number: number;
+  /** The longest delay for the kind of failure. */
+  readonly maxMs: number;
+  readonly dueAt: number;
+}
+
 /** Brings the engine and the records into agreement during one leadership. Of the two, the newer version wins. */
 export class Reconciler {
   readonly #context: ReconcilerContext;
@@ -29,7 +40,7 @@ export class Reconciler {
   readonly #pending = new Map<string, Promise<void>>();
   /** The version of each container that has run here. It is not started again, since an operator may have ended it. */
   readonly #started = new Map<string, number>();
-  readonly #retries = new Map<string, { readonly delayMs: number; readonly dueAt: number }>();
+  readonly #retries = new Map<string, Retry>();
 
   constructor(context: ReconcilerContext) {
     this.#context = context;
@@ -95,27 +106,32 @@ export class Reconciler {
 
   /** Changes the engine as the record requires. */
   async #follow(leadership: Leadership, name: string, record: DeploymentRecord): Promise<void> {
-    const { version, container: recorded } = record;
     // A drained container may be outdated, so it does not start yet.
     await recoverForDeploy(leadership, name);
     const local = await ownContainer(leadership, name);
-    const isOutdated = supersedes(record, local);
-    if (local !== null && versionOf(local) > version) return recover(leadership, name, 'all');
-    if (recorded === null) {
-      await removeContainer(leadership, name);
-      if (local !== null) leadership.log('info', 'Removed a container.', { container: name });
-      return;
+    const action = planAction(record, local, this.#started.get(name));
+    switch (action.kind) {
+      case 'leave-stopped':
+        return;
+      case 'keep':
+        return recover(leadership, name, 'all');
+      case 'remove':
+        await removeContainer(leadership, name);
+        if (local !== null) leadership.log('info', 'Removed a container.', { container: name });
+        return;
+      case 'deploy': {
+        const isDeployed = await this.#deployIfDue(leadership, name, record.version, action.recorded);
+        // If the recorded version cannot start, an older one that was drained is better than none.
+        await recover(leadership, name, 'all');
+        if (!isDeployed) return;
+        break;
+      }
+      case 'start':
+      case 'adopt':
+        await resume(leadership, name, record);
     }
-    if (recorded.isStopped && recorded.id !== local?.id) return;
-    if (this.#started.get(name) === version) return recover(leadership, name, 'all');
-
-    const isDeployed = isOutdated && (await this.#deployIfDue(leadership, name, version, recorded));
-    // If the recorded version cannot start, an older one that was drained is better than none.
-    await recover(leadership, name, 'all');
-    if (isOutdated && !isDeployed) return;
-    if (!isOutdated) await startUnlessStoppedHere(leadership, name, recorded);
-    this.#started.set(name, version);
-    if (recorded.id !== local?.id) warnOfLocalData(leadership, name, recorded);
+    this.#started.set(name, record.version);
+    if (action.recorded.id !== local?.id) warnOfLocalData(leadership, name, action.recorded);
   }
 
   /** Returns whether it deployed. Retries become rarer, because each one can interrupt an older container. */
@@ -136,39 +152,47 @@ export class Reconciler {
     } catch (thrown) {
       leadership.accepting.throwIfAborted();
       const { code, message: error, hint } = errorFrom(thrown);
-      const { checkMs } = this.#context;
-      const longestMs = code === codes.containerStartFailed ? MAX_RETRY_DELAY_MS : 4 * checkMs;
-      const delayMs = Math.min(retry === undefined ? checkMs : 2 * retry.delayMs, longestMs);
-      this.#retries.set(name, { delayMs, dueAt: performance.now() + delayMs });
+      const retryInMs = this.#scheduleRetry(name, code);
       leadership.log('error', 'Cannot start a container that the environment should run.', {
         ...fields,
         code,
         error,
         hint,
-        retryInMs: delayMs,
+        retryInMs,
       });
       return false;
     }
   }
 
+  /** Schedules the next deploy after one that failed with `code`, and returns the delay in ms. */
+  #scheduleRetry(name: string, code: ErrorCode): number {
+    const { checkMs } = this.#context;
+    const maxMs = code === codes.containerStartFailed ? MAX_RETRY_DELAY_MS : 4 * checkMs;
+    const last = this.#retries.get(name);
+    const number = last?.maxMs === maxMs ? last.number + 1 : 0;
+    const delayMs = backoffDelay({ firstMs: checkMs, maxMs }, number);
+    this.#retries.set(name, { number, maxMs, dueAt: performance.now() + delayMs });
+    return delayMs;
+  }
+
   /** Changes the record to describe the container on this engine, unless the record is newer. */
   async #repairRecord(leadership: Leadership, name: string): Promise<void> {
     const { records } = this.#context;
-    const record = records.get(name);
-    const local = await ownContainer(leadership, name);
-    if (local !== null && record?.isUsable && record.container !== null && versionOf(local) === record.version) {
-      const container = { ...record.container, ...observe(local, record.container) };
-      const hasChanged = container.id !== record.container.id || container.isStopped !== record.container.isStopped;
-      if (hasChanged || record.needsRewrite) await records.put(leadership, name, { ...record, container });
-    } else if (local !== null && versionOf(local) >= (record?.version ?? 1)) {
-      await records.put(leadership, name, await describeContainer(leadership, local));
-    } else if (record?.isUsable === false) {
-      throw new HyperSyncError(
-        codes.deploymentRecordsUnavailable,
-        `The record of ${name} is unusable. ${record.problem}`,
-      );
-    } else if (record?.needsRewrite) {
-      await records.put(leadership, name, record);
+    const repair = planRepair(records.get(name), await ownContainer(leadership, name));
+    switch (repair.kind) {
+      case 'keep':
+        return;
+      case 'write':
+        await records.put(leadership, name, repair.record);
+        return;
+      case 'describe':
+        await records.put(leadership, name, await describeContainer(leadership, repair.local));
+        return;
+      case 'unusable':
+        throw new HyperSyncError(
+          codes.deploymentRecordsUnavailable,
+          `The record of ${name} is unusable. ${repair.problem}`,
+        );
     }
   }
 }
@@ -178,19 +202,11 @@ function describes({ container }: DeploymentRecord, local: Container | undefined
   return container.id === local?.id && container.isStopped !== isActive(local);
 }
 
-/** Returns the state to record. A container that was stopped elsewhere and has not run here since changes nothing. */
-function observe(local: ContainerDetails, recorded: RecordedContainer): Pick<RecordedContainer, 'id' | 'isStopped'> {
-  return recorded.isStopped && !isActive(local) ? recorded : { id: local.id, isStopped: isStopped(local) };
-}
-
-/** A stop by hand counts only if no leader has run the container on another engine since. */
-async function startUnlessStoppedHere(
-  leadership: Leadership,
-  name: string,
-  recorded: RecordedContainer,
-): Promise<void> {
+/** Undoes an agent's stop of the container, and then starts it if it still should run and does not. */
+async function resume(leadership: Leadership, name: string, record: DeploymentRecord): Promise<void> {
+  await recover(leadership, name, 'all');
   const local = await ownContainer(leadership, name);
-  if (local === null || isActive(local) || (recorded.id === local.id && isStopped(local))) return;
+  if (local === null || planAction(record, local).kind !== 'start') return;
   const refusal = await leadership.engine.start(local.id);
   if (refusal !== null) throw startFailure(name, refusal);
   leadership.log('info', 'Started a container that the environment should run.', {
