@@ -124,9 +124,20 @@ interface Term {
   readonly owner: Owner;
   /** The role's signal for this leadership. */
   readonly leading: AbortSignal;
-  /** Exists from the start of the adoption until the engine fails or the fence refuses the token. */
-  reconciler: Reconciler | null;
 }
+
+/**
+ * The agent's standing on its engine. It follows the role, but lags behind it while calls to the engine are pending.
+ * - `reading-fence`: the agent does not know who led last on the engine.
+ * - `witness`: it has no claim. If it was the last to lead there, `cleanup` settles what it left.
+ * - `claimed`: the fence has its token, and it has yet to adopt the containers.
+ * - `leading`: it has begun the adoption. If the engine fails or the fence refuses the token, it is `claimed` again.
+ */
+type Phase =
+  | { readonly kind: 'reading-fence' }
+  | { readonly kind: 'witness'; readonly cleanup: FormerLeader | null }
+  | { readonly kind: 'claimed'; readonly term: Term }
+  | { readonly kind: 'leading'; readonly term: Term; readonly reconciler: Reconciler };
 
 class EngineHandover implements Handover {
   readonly #options: HandoverOptions;
@@ -137,10 +148,7 @@ class EngineHandover implements Handover {
   readonly #closing = new AbortController();
   readonly #passes = new Set<Promise<void>>();
   #removeHooks: readonly (() => void)[] = [];
-  #term: Term | null = null;
-  #formerLeader: FormerLeader | null = null;
-  /** Whether the agent knows who led last on its engine. */
-  #hasReadFence = false;
+  #phase: Phase = { kind: 'reading-fence' };
   #pendingRequests = 0;
   #deploys: readonly DeploySummary[] = [];
 
@@ -172,7 +180,7 @@ class EngineHandover implements Handover {
   status(): HandoverStatus {
     const { role, monitor } = this.#context;
     const enabled = monitor.failure === null;
-    const isOwner = enabled && this.#term?.leading === role.signal && this.#term.reconciler !== null;
+    const isOwner = enabled && this.#phase.kind === 'leading' && this.#phase.term.leading === role.signal;
     const containers = isOwner ? [...new Set(monitor.containers.map(finalNameOf))].sort() : [];
     return { enabled, reason: monitor.failure, containers };
   }
@@ -180,7 +188,8 @@ class EngineHandover implements Handover {
   workload(): Workload {
     const { monitor } = this.#context;
     if (!monitor.isAvailable) return { engine: 'unavailable', containers: [], deploys: this.#deploys };
-    const missing = this.#term?.leading.aborted === false ? (this.#term.reconciler?.missing() ?? []) : [];
+    const phase = this.#phase;
+    const missing = phase.kind === 'leading' && !phase.term.leading.aborted ? phase.reconciler.missing() : [];
     const containers = [...monitor.containers, ...missing]
       .map(({ name, image, state }) => ({ name, image, state }))
       .sort((a, b) => (a.name < b.name ? -1 : 1))
@@ -198,7 +207,7 @@ class EngineHandover implements Handover {
       const result = await this.#runRequest(request.name, (leadership) =>
         deployRequested(leadership, request, this.#context),
       );
-      this.#term?.reconciler?.noteDeploy(result.container);
+      if (this.#phase.kind === 'leading') this.#phase.reconciler.noteDeploy(result.container);
       log('info', 'Deployed a container.', { ...fields, fencingToken });
       this.#addDeploy({ ...summary, outcome: 'deployed', code: null });
       return result;
@@ -236,7 +245,7 @@ class EngineHandover implements Handover {
     for (const remove of this.#removeHooks) remove();
     this.#startPass();
     await Promise.all([...this.#passes, queue.settled()]);
-    await this.#formerLeader?.finish();
+    if (this.#phase.kind === 'witness') await this.#phase.cleanup?.finish();
     monitor.close();
     rescuer.close();
   }
@@ -289,26 +298,36 @@ class EngineHandover implements Handover {
     void pass.then(() => this.#passes.delete(pass));
   }
 
+  get #term(): Term | null {
+    return 'term' in this.#phase ? this.#phase.term : null;
+  }
+
+  /** Changes the phase. A witness's duties end with its phase. */
+  #enter(next: Phase): void {
+    if (this.#phase.kind === 'witness') this.#phase.cleanup?.cancel();
+    this.#phase = next;
+  }
+
   async #actAsLeader(leading: AbortSignal): Promise<void> {
-    const { monitor, log } = this.#context;
-    if (this.#term?.leading !== leading) {
-      // If this leadership ends before it has claimed the engine, the fence says which claim is left to clean up.
-      this.#formerLeader?.cancel();
-      this.#formerLeader = null;
-      this.#term = null;
-      this.#hasReadFence = false;
-    }
-    if (monitor.failure !== null) return this.#forgetAdoption();
+    // If this leadership ends before it has claimed the engine, the fence says which claim is left to clean up.
+    if (this.#term?.leading !== leading) this.#enter({ kind: 'reading-fence' });
+    if (this.#context.monitor.failure !== null) return this.#forgetAdoption();
     const leadership = await this.#claimEngine(leading).catch((thrown: unknown) => {
       if (!leading.aborted) this.#forgetAdoption();
       throw thrown;
     });
     const term = this.#term;
     if (term?.leading !== leading) return;
-    if (term.reconciler !== null) return term.reconciler.reconcile(leadership);
-    term.reconciler = new Reconciler(this.#context);
-    await term.reconciler.reconcile(leadership).catch((thrown: unknown) => {
-      term.reconciler = null;
+    if (this.#phase.kind === 'leading') await this.#phase.reconciler.reconcile(leadership);
+    else await this.#adopt(term, leadership);
+  }
+
+  async #adopt(term: Term, leadership: Leadership): Promise<void> {
+    const { monitor, log } = this.#context;
+    const reconciler = new Reconciler(this.#context);
+    this.#enter({ kind: 'leading', term, reconciler });
+    await reconciler.reconcile(leadership).catch((thrown: unknown) => {
+      if (this.#term === term) this.#forgetAdoption();
       throw thrown;
     });
     await monitor.check();
@@ -320,26 +339,26 @@ class EngineHandover implements Handover {
   }
 
   #forgetAdoption(): void {
-    if (this.#term !== null) this.#term.reconciler = null;
+    if (this.#phase.kind === 'leading') this.#enter({ kind: 'claimed', term: this.#phase.term });
   }
 
   async #actAsWitness(): Promise<void> {
     const { monitor, failures } = this.#context;
-    if (this.#term !== null) {
-      this.#formerLeader = new FormerLeader(this.#term.owner, 'demotion', this.#context);
-      this.#term = null;
-    }
-    if (!this.#hasReadFence && monitor.failure === null) await failures.attempt(() => this.#resumeEarlierClaim());
-    await this.#formerLeader?.proceed();
+    const term = this.#term;
+    if (term !== null)
+      this.#enter({ kind: 'witness', cleanup: new FormerLeader(term.owner, 'demotion', this.#context) });
+    if (this.#phase.kind === 'reading-fence' && monitor.failure === null)
+      await failures.attempt(() => this.#resumeEarlierClaim());
+    if (this.#phase.kind === 'witness') await this.#phase.cleanup?.proceed();
   }
 
   /** Takes up the duties of an earlier leadership of this agent, such as that of a process that crashed. */
   async #resumeEarlierClaim(): Promise<void> {
     const { environment, nodeId, role } = this.#options;
     const owner = await latestOwner(await this.#context.monitor.connect(), environment);
-    if (this.#hasReadFence || role.amLeader()) return;
-    this.#hasReadFence = true;
-    if (owner?.nodeId === nodeId) this.#formerLeader = new FormerLeader(owner, 'restart', this.#context);
+    if (this.#phase.kind !== 'reading-fence' || role.amLeader()) return;
+    const cleanup = owner?.nodeId === nodeId ? new FormerLeader(owner, 'restart', this.#context) : null;
+    this.#enter({ kind: 'witness', cleanup });
   }
 
   /** Records the token of the leadership that `leading` belongs to, and returns the means to act under it. */
@@ -359,9 +378,7 @@ class EngineHandover implements Handover {
     const prepare = (): Promise<void> => checkFence(engine.guardedBy({ confirm }), owner);
     await prepare();
     confirm();
-    this.#formerLeader?.cancel();
-    if (this.#term?.leading !== leading) this.#term = { owner, leading, reconciler: null };
-    this.#hasReadFence = true;
+    if (this.#term?.leading !== leading) this.#enter({ kind: 'claimed', term: { owner, leading } });
     return { owner, engine: engine.guardedBy({ prepare, confirm }), stopSeconds, signal, accepting, log };
   }
 }
