@@ -1,18 +1,14 @@
-import type { ServerHttp2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
 import type { SecureContextOptions } from 'node:tls';
 import { Server, ServerCredentials, type ServerDuplexStream, type ServiceDefinition, type status } from '@grpc/grpc-js';
 import { LIMITS } from '@hypersync/base';
-import { WINDOW } from './dialer.ts';
 import { peerOf } from './connection-limiter.ts';
+import { ServedConnection, watchSessions } from './served-connection.ts';
 import { openSocketServer } from './socket-server.ts';
 
 export type Call = ServerDuplexStream<Buffer, Buffer>;
 
 const KEEPALIVE = { 'grpc.keepalive_time_ms': 10_000, 'grpc.keepalive_timeout_ms': 10_000 };
-
-/** Maximum size of everything that an unauthenticated client sends in one call, in bytes. */
-const ANONYMOUS_CALL_BYTES = 4096;
 
 /** A gRPC method. Each is served as a bidirectional stream, which the other kinds of method equal on the wire. */
 export interface Method {
@@ -96,7 +92,7 @@ export async function listen(options: ListenOptions): Promise<GrpcListener> {
     'grpc.max_concurrent_streams': options.streams ?? 16,
     ...(options.keepalive === true ? KEEPALIVE : {}),
   });
-  const connections = new Map<string, IdleGuard>();
+  const connections = new Map<string, ServedConnection>();
   for (const { path, accept } of [options, ...(options.otherMethods ?? [])]) {
     const serve = (call: Call): void => {
       const connection = connections.get(call.getPeer());
@@ -104,10 +100,9 @@ export async function listen(options: ListenOptions): Promise<GrpcListener> {
       const accepted = accept(call, connection.socket);
       if (accepted === false) return;
       connection.track(call);
-      if (accepted === 'anonymous') return limitInput(call, connection.socket);
+      if (accepted === 'anonymous') return connection.markAnonymous(path);
       if (connection.isAuthenticated) return;
-      connection.authenticated(options.keepsIdle === true);
-      enlargeWindow(call);
+      connection.markAuthenticated(options.keepsIdle === true);
       server.admit(connection.socket);
     };
     grpc.addService({ stream: streamMethod(path) }, { stream: serve });
@@ -121,11 +116,12 @@ export async function listen(options: ListenOptions): Promise<GrpcListener> {
       refused('a second connection from the same address and port', socket.remoteAddress);
       return void socket.destroy();
     }
-    connections.set(peer, new IdleGuard(socket, handshakeMs));
+    connections.set(peer, new ServedConnection(socket, handshakeMs));
     socket.once('close', () => connections.delete(peer));
     injector.injectConnection(socket);
   };
   const server = await openSocketServer({ ...options, protocols: ['h2'], handshakeMs, open });
+  const stopWatching = watchSessions((session) => connections.get(peerOf(session.socket))?.attach(session));
   return {
     address: server.address,
     reload: (next) => server.reload(next),
@@ -136,66 +132,7 @@ export async function listen(options: ListenOptions): Promise<GrpcListener> {
       else grpc.forceShutdown();
       await server.close(graceMs);
       grpc.forceShutdown();
+      stopWatching();
     },
   };
-}
-
-/**
- * Closes a connection that has had no accepted call for the timeout. A rejected client could otherwise leave it
- * half-open and hold a connection slot forever.
- */
-class IdleGuard {
-  readonly socket: Socket;
-  readonly #timeoutMs: number;
-  isAuthenticated = false;
-  #mayIdle = false;
-  #calls = 0;
-  #timer: NodeJS.Timeout | undefined;
-
-  constructor(socket: Socket, timeoutMs: number) {
-    this.socket = socket;
-    this.#timeoutMs = timeoutMs;
-    this.#wait();
-  }
-
-  authenticated(mayIdle: boolean): void {
-    this.isAuthenticated = true;
-    this.#mayIdle = mayIdle;
-  }
-
-  track(call: Call): void {
-    if (this.#mayIdle) return;
-    clearTimeout(this.#timer);
-    this.#calls++;
-    call.once('close', () => {
-      if (--this.#calls === 0 && !this.#mayIdle) this.#wait();
-    });
-  }
-
-  #wait(): void {
-    this.#timer = setTimeout(() => this.socket.destroy(), this.#timeoutMs).unref();
-  }
-}
-
-/**
- * Enlarges the server's flow-control window. grpc-js has that option only for clients, and the default of 64 KiB per
- * round trip limits throughput on high-latency links.
- */
-function enlargeWindow(call: Call): void {
-  const { session } = http2StreamOf(call);
-  session?.settings({ initialWindowSize: WINDOW });
-  session?.setLocalWindowSize(WINDOW);
-}
-
-/** Closes the connection if a call sends too much. grpc-js would otherwise buffer a message of the full frame size. */
-function limitInput(call: Call, socket: Socket): void {
-  let received = 0;
-  http2StreamOf(call).on('data', ({ length }: Buffer) => {
-    received += length;
-    if (received > ANONYMOUS_CALL_BYTES) socket.destroy();
-  });
-}
-
-function http2StreamOf(call: Call): ServerHttp2Stream {
-  return (call as unknown as { call: { stream: ServerHttp2Stream } }).call.stream;
 }
