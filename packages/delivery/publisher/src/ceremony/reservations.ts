@@ -1,8 +1,8 @@
 /** @file Keeps a routine renewal from signing the root or targets version that an open ceremony has proposed. */
-import { readdirSync, existsSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { fromUtf8, LIMITS } from '@hypersync/base';
-import { readBounded } from '../durable-files.ts';
+import { codes, isHyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
+import { diskError, readBounded } from '../durable-files.ts';
 import type { OfflineRole } from './deferral.ts';
 
 /** For each proposed role, the time until which it is not renewed, in ms since the Unix epoch. */
@@ -11,23 +11,49 @@ export type Reservations = Readonly<Partial<Record<OfflineRole, number>>>;
 /** A reservation ends this long before the published metadata expires, so that an abandoned ceremony does no harm. */
 export const RESERVATION_MARGIN_MS = 14 * 86_400_000;
 
+/** Well above the nesting of any pending change. */
+const MAX_DEPTH = 64;
+
 export function ceremoniesFolder(directory: string): string {
   return join(directory, 'ceremonies');
 }
 
-/** Checks whether an open ceremony of a workspace has reserved a role's next version. */
+/**
+ * Checks whether an open ceremony of a workspace has reserved a role's next version.
+ * @throws The error of the disk if a ceremony cannot be read, because it may hold a reservation.
+ */
 export function isReserved(directory: string, role: OfflineRole, now: number): boolean {
-  const folder = ceremoniesFolder(directory);
-  if (!existsSync(folder)) return false;
-  return readdirSync(folder).some((name) => now < (readReservations(join(folder, name))[role] ?? 0));
+  return listCeremonies(ceremoniesFolder(directory)).some((path) => {
+    const reserved = fieldOf(readCeremony(path), 'reserved');
+    const until = fieldOf(reserved, role);
+    return typeof until === 'number' && now < until;
+  });
 }
 
-/** A damaged ceremony cannot be finished, so it reserves nothing. */
-function readReservations(path: string): Reservations {
+function listCeremonies(folder: string): readonly string[] {
   try {
-    const text = fromUtf8(readBounded(path, LIMITS.pendingCeremonyBytes) ?? new Uint8Array());
-    return (JSON.parse(text) as { reserved?: Reservations }).reserved ?? {};
-  } catch {
-    return {};
+    return readdirSync(folder)
+      .filter((name) => name.endsWith('.json'))
+      .map((name) => join(folder, name));
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return [];
+    throw diskError(folder, cause);
   }
+}
+
+/** Returns null if the file is gone or damaged. Such a ceremony cannot be finished, so it reserves nothing. */
+function readCeremony(path: string): JsonValue {
+  const maxBytes = LIMITS.pendingCeremonyBytes;
+  try {
+    const bytes = readBounded(path, maxBytes);
+    return bytes === null ? null : parseJson(bytes, { maxBytes, maxDepth: MAX_DEPTH, source: path });
+  } catch (thrown) {
+    const code = isHyperSyncError(thrown) ? thrown.code : null;
+    if (code === codes.malformedJson || code === codes.limitExceeded) return null;
+    throw thrown;
+  }
+}
+
+function fieldOf(value: unknown, name: string): unknown {
+  return typeof value === 'object' && value !== null ? Reflect.get(value, name) : undefined;
 }
