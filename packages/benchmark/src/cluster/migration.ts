@@ -35,7 +35,7 @@ async function thereAndBack(clients: readonly Client[]): Promise<readonly Benchm
     for (const [mechanism, measured] of Object.entries(gaps)) {
       // Leaving pbft needs the request at two members, because one may be Byzantine.
       const asked = clients.slice(0, mechanism === 'raft' ? 2 : 1);
-      await Promise.all(asked.map((client) => client.admin('migrate', { mechanism, allowWeaker: true })));
+      await Promise.all(asked.map((client) => client.migrate({ mechanism, allowWeaker: true })));
       await setTimeout(SETTLE_MS);
       measured.push(counters.takeGap());
     }

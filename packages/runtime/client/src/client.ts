@@ -1,28 +1,8 @@
-import { codes, HyperSyncError, isHyperSyncError, LIMITS, systemRandom, type JsonValue } from '@hypersync/base';
-import {
-  extended,
-  NEW_SESSION,
-  type NodeId,
-  type Position,
-  type ReadLevel,
-  type SessionToken,
-} from '@hypersync/interface';
-import {
-  connectClient,
-  assertValidKey,
-  SessionPool,
-  isStoreRefusal,
-  type ExecuteOptions,
-  type StoreConnection,
-  type ClientOptions,
-  type CommittedAnswer,
-  type ResumePosition,
-  type ProposeRequest,
-} from '@hypersync/network';
+import { codes, HyperSyncError, systemRandom, type JsonValue } from '@hypersync/base';
+import { NEW_SESSION, type ReadLevel, type SessionToken } from '@hypersync/interface';
+import { connectClient, type StoreConnection, type ClientOptions, type ResumePosition } from '@hypersync/network';
 import {
   checkKeyWatch,
-  checkStoreRequest,
-  isStoreQuery,
   type KeyWatchBatch,
   type KeyWatchRequest,
   type StoreRequest,
@@ -36,11 +16,21 @@ import { Leases } from './leases.ts';
 import { Lock, type LockDeps, type LockOptions } from './lock.ts';
 import { LockQueue } from './lock-queue.ts';
 import { PersonalData } from './personal-data.ts';
+import type { MigrationRequest, MigrationSummary, NodeStatus } from './requests/administration.ts';
+import { Dispatcher } from './requests/dispatcher.ts';
+import {
+  deleteRequest,
+  putRequest,
+  tookEffect,
+  type Found,
+  type WriteOptions,
+  type Written,
+} from './requests/values.ts';
 import { ResumableKeyWatch } from './resumable-key-watch.ts';
-import { asIndeterminate, Retrier } from './retry.ts';
+import { Retrier } from './retry.ts';
 import type { RequestOptions } from './store-access.ts';
 import { ResumableWatch, type WatchEvent } from './resumable-watch.ts';
-import { bytesOf, comparisonOf, Value, type Writable } from './value.ts';
+import { bytesOf, Value, type Writable } from './value.ts';
 
 export type ConnectOptions = ClientOptions & {
   /** Timeout for a call, including retries, in ms. @default 30000 */
@@ -62,44 +52,6 @@ export type ConnectOptions = ClientOptions & {
   readonly session?: SessionToken;
 };
 
-export interface WriteOptions {
-  /**
-   * Compare-and-set: write only if the key holds this value, or, for null, only if it has no value. Requires total
-   * order.
-   */
-  readonly expected?: Writable | undefined;
-  readonly timeoutMs?: number;
-}
-
-/** Result of a write. */
-export interface Written<T> {
-  /** False only if the `expected` comparison failed. Every other failure is thrown. */
-  readonly success: boolean;
-  readonly value: T;
-  /**
-   * After a failed comparison, what the key held when the node replied; null if it had no value. It is absent with
-   * `faulty`, which does not trust a single node, and from a node of version 0.1.
-   */
-  readonly current?: Value | null;
-  readonly position: Position;
-  /**
-   * Transferable proof of the decision, verified with `isDecided` from the mechanism's package. Empty if the mechanism
-   * has no such proof, or if the node that answered has caught up on the decision without it.
-   */
-  readonly certificate: Uint8Array;
-  readonly node: NodeId;
-}
-
-/** Result of a read. */
-export interface Found {
-  /** The newest value; undefined if the key has none. */
-  readonly value: Value | undefined;
-  /** All values. There are several if the mechanism keeps concurrent writes as siblings. */
-  readonly values: readonly Value[];
-  readonly position: Position;
-  readonly node: NodeId;
-}
-
 /** Long enough for proof-of-stake, which takes more than 10 s to finalize some writes. */
 const DEFAULT_TIMEOUT_MS = 30_000;
 
@@ -108,6 +60,9 @@ const DEFAULT_TIMEOUT_MS = 30_000;
  * unanswered requests.
  * A write takes effect at most once. Mechanisms without total order cannot deduplicate retries, so there a write that
  * may have taken effect fails with HS-2058 instead of being retried.
+ *
+ * Under total order, use `kv` for keys. `propose`, `read`, `update` and `delete` reach the same keys without revisions,
+ * and are for applications that must also run under the other mechanisms or that need a decision's certificate.
  */
 export class Client {
   /** Ranges, transactions and watches of keys, with revisions. */
@@ -116,18 +71,17 @@ export class Client {
   readonly personalData: PersonalData;
   readonly #connection: StoreConnection;
   readonly #retrier: Retrier;
-  readonly #sessions: SessionPool;
-  #session: SessionToken;
+  readonly #dispatcher: Dispatcher;
 
   constructor(options: ConnectOptions) {
     this.#connection = connectionFor(options);
     const leave = options.addresses.length > 1 ? () => this.#connection.leave() : null;
     this.#retrier = new Retrier(options.timeoutMs ?? DEFAULT_TIMEOUT_MS, leave);
-    this.#sessions = new SessionPool(options.random ?? systemRandom);
-    this.#session = options.session ?? NEW_SESSION;
+    const random = options.random ?? systemRandom;
+    this.#dispatcher = new Dispatcher(this.#connection, this.#retrier, random, options.session ?? NEW_SESSION);
     this.personalData = new PersonalData((request) => this.#connection.personalData(request), this.#retrier);
     this.kv = new KeyValueStore(this);
-    this.leases = new Leases(this, options.random ?? systemRandom);
+    this.leases = new Leases(this, random);
   }
 
   /**
@@ -135,7 +89,7 @@ export class Client {
    * the client. The token is plain data, so another process can continue the session.
    */
   get session(): SessionToken {
-    return this.#session;
+    return this.#dispatcher.session;
   }
 
   /**
@@ -146,13 +100,10 @@ export class Client {
    * @throws HS-2210 to HS-2213 for authentication, permission, limit and connection errors.
    */
   async propose<T extends Writable>(key: string, value: T, options: WriteOptions = {}): Promise<Written<T>> {
-    const { expected } = comparisonOf(options);
-    const request = expected === undefined ? {} : ({ kind: 'compare', ...(expected && { expected }) } as const);
-    const { result, position, certificate, node, current } = await this.#write(
-      { key, value: bytesOf(value), ...request },
-      options,
-    );
-    const written = { success: expected === undefined || result?.[0] === 1, value, position, certificate, node };
+    const request = putRequest(key, value, options);
+    const answer = await this.#dispatcher.write(request, options.timeoutMs);
+    const { position, certificate, node, current } = answer;
+    const written = { success: tookEffect(request, answer), value, position, certificate, node };
     return current === undefined ? written : { ...written, current: current && new Value(current) };
   }
 
@@ -171,12 +122,8 @@ export class Client {
       const { values, position } = await this.read(key, options);
       const value = merge(values);
       if (position.class === 'causal') {
-        const {
-          result: _result,
-          current: _current,
-          ...facts
-        } = await this.#write({ key, value: bytesOf(value), seen: position }, options);
-        return { success: true, value, ...facts };
+        const answer = await this.#dispatcher.write({ key, value: bytesOf(value), seen: position }, options.timeoutMs);
+        return { success: true, value, position: answer.position, certificate: answer.certificate, node: answer.node };
       }
       const current = values.at(-1)?.bytes ?? null;
       const written = await this.propose(key, value, { ...options, expected: current });
@@ -194,16 +141,13 @@ export class Client {
    * @param mutation Bytes from `encodeMutation` of the mechanism's package.
    */
   async mutate(key: string, mutation: Uint8Array, options: Pick<WriteOptions, 'timeoutMs'> = {}): Promise<void> {
-    await this.#write({ key, value: mutation, kind: 'mutate' }, options);
+    await this.#dispatcher.write({ key, value: mutation, kind: 'mutate' }, options.timeoutMs);
   }
 
   /** Deletes a key, if the mechanism supports deletion. Returns false only if the `expected` comparison failed. */
   async delete(key: string, options: WriteOptions = {}): Promise<boolean> {
-    const { expected } = comparisonOf(options);
-    const kind = expected === undefined ? 'delete' : 'compare-delete';
-    const request = { key, value: new Uint8Array(), kind, ...(expected && { expected }) } as const;
-    const { result } = await this.#write(request, options);
-    return expected === undefined || result?.[0] === 1;
+    const request = deleteRequest(key, options);
+    return tookEffect(request, await this.#dispatcher.write(request, options.timeoutMs));
   }
 
   /**
@@ -211,19 +155,13 @@ export class Client {
    * result, if any.
    */
   async submit(command: Writable, options: Pick<WriteOptions, 'timeoutMs'> = {}): Promise<Value | null> {
-    const { result } = await this.#write({ value: bytesOf(command) }, options);
+    const { result } = await this.#dispatcher.write({ value: bytesOf(command) }, options.timeoutMs);
     return result === null ? null : new Value(result);
   }
 
   /** Reads a key at the given consistency level; by default, the strongest that the mechanism supports. */
   async read(key: string, options: { readonly level?: ReadLevel; readonly timeoutMs?: number } = {}): Promise<Found> {
-    const { level, timeoutMs } = options;
-    assertValidKey(key, Number.MAX_SAFE_INTEGER);
-    const request = level === undefined ? { key } : { key, level };
-    // An eventual read does not wait for the node to catch up with the session.
-    const after = (): object => (level === 'eventual' ? {} : this.#after);
-    const answer = await this.#retrier.run(timeoutMs, () => this.#connection.read({ ...request, ...after() }));
-    this.#follow(answer.position);
+    const answer = await this.#dispatcher.read(key, options.level, options.timeoutMs);
     const values = answer.values.map((bytes) => new Value(bytes));
     return { ...answer, values, value: values.at(-1) };
   }
@@ -244,17 +182,11 @@ export class Client {
    * @throws HS-2060 or HS-2401 to HS-2405 if the store refuses it. It has then changed nothing.
    * @throws The errors of `propose`.
    */
-  async execute<Request extends StoreRequest>(
+  execute<Request extends StoreRequest>(
     request: Request,
-    { timeoutMs, level }: RequestOptions = {},
+    options: RequestOptions = {},
   ): Promise<StoreResponse<Request>> {
-    checkStoreRequest(request);
-    const send = (options: ExecuteOptions) =>
-      this.#connection.execute(request, options) as Promise<StoreResponse<Request>>;
-    if (!isStoreQuery(request)) return await this.#once(timeoutMs, send);
-    return await this.#retrier.run(timeoutMs, () =>
-      send({ ...(level && { level }), ...(level !== 'eventual' && this.#after) }),
-    );
+    return this.#dispatcher.execute(request, options);
   }
 
   /**
@@ -283,11 +215,26 @@ export class Client {
   }
 
   /** Returns the node's status: mechanism, leader, members and remaining fault tolerance. */
+  async nodeStatus(): Promise<NodeStatus> {
+    return (await this.status()) as NodeStatus;
+  }
+
+  /** Returns what a migration would do and what prevents it, without starting it. */
+  async planMigration(request: MigrationRequest): Promise<MigrationSummary> {
+    return (await this.admin('plan', { ...request })) as MigrationSummary;
+  }
+
+  /** Asks the node to migrate the cluster to another mechanism. The request is not retried. */
+  async migrate(request: MigrationRequest): Promise<MigrationSummary> {
+    return (await this.admin('migrate', { ...request })) as MigrationSummary;
+  }
+
+  /** Like {@link nodeStatus}, as plain JSON. */
   status(): Promise<JsonValue> {
     return this.#retrier.run(undefined, () => this.#connection.status());
   }
 
-  /** Runs an admin command: `plan` or `migrate`, each with the body `{ mechanism }`. */
+  /** Like {@link planMigration} for the command `plan` and {@link migrate} for `migrate`, as plain JSON. */
   admin(command: string, body: JsonValue): Promise<JsonValue> {
     return this.#connection.admin(command, body);
   }
@@ -300,47 +247,6 @@ export class Client {
 
   #lockDeps(name: string): LockDeps {
     return { kv: this.kv, leases: this.leases, queue: new LockQueue(this.kv, name) };
-  }
-
-  async #write(request: Omit<ProposeRequest, 'session'>, { timeoutMs }: WriteOptions): Promise<CommittedAnswer> {
-    const { key, value, expected } = request;
-    if (key !== undefined) assertValidKey(key, LIMITS.storeKeyBytes);
-    // A node closes the connection on an oversized message, which would fail every other request in flight.
-    const bytes = value.length + (expected?.length ?? 0);
-    if (bytes > LIMITS.proposalBytes)
-      throw new HyperSyncError(
-        codes.limitExceeded,
-        `The write is ${bytes} bytes long; the limit is ${LIMITS.proposalBytes}.`,
-      );
-    const answer = await this.#once(timeoutMs, (operation) => this.#connection.propose({ ...operation, ...request }));
-    this.#follow(answer.position);
-    return answer;
-  }
-
-  /** Retries `send` with one session and sequence, so that it takes effect at most once. */
-  async #once<T>(timeoutMs: number | undefined, send: (operation: ExecuteOptions) => Promise<T>): Promise<T> {
-    let retried = false;
-    const attempt = (session: NonNullable<ExecuteOptions['session']>, repeats: number): Promise<T> => {
-      retried = repeats > 0;
-      const isPlain = !retried && this.#session.epoch === 0;
-      return send(isPlain ? { session } : { session, ...(retried && { repeats }), ...this.#after });
-    };
-    try {
-      return await this.#sessions.use((id, sequence) =>
-        this.#retrier.run(timeoutMs, (repeats) => attempt({ id, sequence }, repeats)),
-      );
-    } catch (error) {
-      // Unless the store has decided it, a rejected retry does not prove that an earlier attempt had no effect.
-      throw retried && isHyperSyncError(error) && !isStoreRefusal(error) ? asIndeterminate(error) : error;
-    }
-  }
-
-  get #after(): { readonly after?: SessionToken } {
-    return this.#session.epoch === 0 ? {} : { after: this.#session };
-  }
-
-  #follow(position: Position): void {
-    if (position.class === 'causal') this.#session = extended(this.#session, position);
   }
 }
 

@@ -1,7 +1,9 @@
 /** @file Cluster client: keys, transactions, leases, locks and watches, with failover and deduplicated retries. */
 import { Client, type ConnectOptions } from './client.ts';
 
-export { Client, type ConnectOptions, type Found, type WriteOptions, type Written } from './client.ts';
+export { Client, type ConnectOptions } from './client.ts';
+export type { MigrationRequest, MigrationSummary, NodeStatus } from './requests/administration.ts';
+export type { Found, WriteOptions, Written } from './requests/values.ts';
 export type { WatchEvent } from './resumable-watch.ts';
 export { HyperSyncError, isHyperSyncError } from '@hypersync/base';
 export type { LogPosition, ResumePosition } from '@hypersync/network';

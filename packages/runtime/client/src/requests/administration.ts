@@ -1,0 +1,34 @@
+/** @file The requests and answers about the cluster itself. They name only the fields that every release supports. */
+import type { JsonObject } from '@hypersync/base';
+import type { Guarantee, NodeId } from '@hypersync/interface';
+
+/** A node's view of itself and its cluster. */
+export interface NodeStatus extends JsonObject {
+  readonly node: NodeId;
+  readonly epoch: number;
+  readonly mechanism: { readonly id: string; readonly version: string; readonly guarantee: Guarantee };
+  readonly leader: NodeId | null;
+  readonly members: readonly { readonly id: NodeId; readonly weight: number }[];
+  /** How many more members can fail before the quorum is lost. It is negative if the quorum is lost. */
+  readonly mayStillFail: number;
+  /** Why the mechanism is not running, or null if it is. */
+  readonly fault: { readonly code: string; readonly message: string } | null;
+}
+
+export interface MigrationRequest {
+  readonly mechanism: string;
+  /** Settings of the mechanism that override the current ones, or the defaults if the mechanism changes. */
+  readonly config?: JsonObject;
+  /** Whether to accept a mechanism with a weaker guarantee. @default false */
+  readonly allowWeaker?: boolean;
+}
+
+/** What a migration does, and what prevents it. */
+export interface MigrationSummary extends JsonObject {
+  readonly from: { readonly epoch: number; readonly mechanism: string };
+  readonly to: { readonly number: number; readonly mechanism: string };
+  /** The number of members that must each receive the request. */
+  readonly askers: number;
+  /** Why the migration cannot start, or null if it can. */
+  readonly problem: string | null;
+}

@@ -1,0 +1,65 @@
+/** @file The reads and writes of single keys, which do not need the built-in store. */
+import type { NodeId, Position } from '@hypersync/interface';
+import type { CommittedAnswer, ProposeRequest } from '@hypersync/network';
+import { bytesOf, comparisonOf, type Value, type Writable } from '../value.ts';
+
+export interface WriteOptions {
+  /**
+   * Compare-and-set: write only if the key holds this value, or, for null, only if it has no value. Requires total
+   * order.
+   */
+  readonly expected?: Writable | undefined;
+  readonly timeoutMs?: number;
+}
+
+/** Result of a write. */
+export interface Written<T> {
+  /** False only if the `expected` comparison failed. Every other failure is thrown. */
+  readonly success: boolean;
+  readonly value: T;
+  /**
+   * After a failed comparison, what the key held when the node replied; null if it had no value. It is absent with
+   * `faulty`, which does not trust a single node, and from a node of version 0.1.
+   */
+  readonly current?: Value | null;
+  readonly position: Position;
+  /**
+   * Transferable proof of the decision, verified with `isDecided` from the mechanism's package. Empty if the mechanism
+   * has no such proof, or if the node that answered has caught up on the decision without it.
+   */
+  readonly certificate: Uint8Array;
+  readonly node: NodeId;
+}
+
+/** Result of a read. */
+export interface Found {
+  /** The newest value; undefined if the key has none. */
+  readonly value: Value | undefined;
+  /** All values. There are several if the mechanism keeps concurrent writes as siblings. */
+  readonly values: readonly Value[];
+  readonly position: Position;
+  readonly node: NodeId;
+}
+
+type Write = Omit<ProposeRequest, 'session'>;
+
+/** The result of a conditional write is this one byte if its comparison held. */
+const COMPARISON_HELD = 1;
+
+export function putRequest(key: string, value: Writable, options: WriteOptions): Write {
+  const { expected } = comparisonOf(options);
+  const put = { key, value: bytesOf(value) };
+  return expected === undefined ? put : { ...put, kind: 'compare', ...(expected && { expected }) };
+}
+
+export function deleteRequest(key: string, options: WriteOptions): Write {
+  const { expected } = comparisonOf(options);
+  const kind = expected === undefined ? 'delete' : 'compare-delete';
+  return { key, value: new Uint8Array(), kind, ...(expected && { expected }) };
+}
+
+/** Returns false only for a conditional write whose comparison failed. */
+export function tookEffect({ kind }: Write, { result }: CommittedAnswer): boolean {
+  const isConditional = kind === 'compare' || kind === 'compare-delete';
+  return !isConditional || result?.[0] === COMPARISON_HELD;
+}

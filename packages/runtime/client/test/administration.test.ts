@@ -1,0 +1,15 @@
+import { expect, it } from 'vitest';
+import { serveCluster } from './served-cluster.ts';
+
+it('plans a migration without starting it, and reports the new epoch after one', async () => {
+  await using cluster = await serveCluster('raft', 3);
+  const client = cluster.client({ addresses: cluster.addresses.slice(0, 1) });
+  await client.propose('key', 'value');
+  const request = { mechanism: 'raft', config: { maxInflightAppends: 7 } };
+  const summary = { from: { epoch: 1, mechanism: 'raft' }, to: { number: 2, ...request }, askers: 1, problem: null };
+
+  expect(await client.planMigration(request)).toMatchObject(summary);
+  expect(await client.nodeStatus()).toMatchObject({ epoch: 1, mechanism: { id: 'raft' }, fault: null });
+  expect(await client.migrate(request)).toMatchObject(summary);
+  expect((await client.nodeStatus()).epoch).toBe(2);
+});
