@@ -14,7 +14,13 @@ const GROUPS: Readonly<Record<string, () => Promise<readonly BenchmarkRow[]>>> =
   server: async () => (await import('./server.ts')).serverRows(),
   fleet: async () => (await import('./registry-fleet.ts')).fleetRows(),
   simulator: async () => (await import('./simulator.ts')).simulatorRows(),
-  curves: async () => (await import('./mechanisms/curves.ts')).curveRows(),
+  curves: async () => {
+    const { curveRow, measureCurves } = await import('./mechanisms/curves.ts');
+    const { writeCurvePages } = await import('./mechanisms/curve-pages.ts');
+    const curves = await measureCurves();
+    writeCurvePages(curves);
+    return curves.map(curveRow);
+  },
   storage: async () => (await import('./storage.ts')).storageRows(),
   'sandbox-overhead': async () => (await import('./sandbox.ts')).sandboxRows(),
   record: async () => (await import('./sandbox.ts')).recordRows(),

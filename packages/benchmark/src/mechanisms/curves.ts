@@ -1,13 +1,9 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import type { Complexity, ConvergentOp, Guarantee, MechanismPlugin } from '@hypersync/interface';
 import { loadCatalog } from '@hypersync/manifest';
 import { runSimulation, type SimulationReport } from '@hypersync/testkit/consensus';
 import { growth } from '../growth.ts';
 import { pluginOf } from '../plugins.ts';
 import type { BenchmarkRow } from '../result.ts';
-import { lineChart } from './svg.ts';
 
 const SIZES = [4, 8, 16, 32];
 /** Larger cluster sizes for the three BFT protocols whose message complexity is usually compared. */
@@ -22,9 +18,6 @@ const INCLUDES_IDLE_TRAFFIC = 'gossip';
  * needs longer for its slots.
  */
 const DURATION = { usual: 1_000_000, 'proof-of-stake': 60_000_000 } as const;
-const PAGES = fileURLToPath(new URL('../../../docs/benchmarks/', import.meta.url));
-/** The same figures as data, for `hypersync compare` and `recommend`. */
-const COSTS = new URL('../../../../manifests/measured-costs.yaml', import.meta.url);
 
 /** The largest growth exponent accepted for each declared complexity, with a margin for lower-order terms. */
 const ALLOWED: Readonly<Record<Complexity, number>> = {
@@ -42,52 +35,43 @@ interface Point {
   readonly bytes: number;
 }
 
-/**
- * Measures messages and bytes per decision by cluster size, in the simulator without faults. Returns one row per
- * mechanism, which compares the growth exponent with the declared complexity, and writes a page with charts for each.
- */
-export async function curveRows(): Promise<readonly BenchmarkRow[]> {
-  const rows: BenchmarkRow[] = [];
-  const costs = new Map<string, readonly Point[]>();
-  mkdirSync(PAGES, { recursive: true });
+/** The cost per decision of one mechanism, by cluster size. */
+export interface Curve {
+  readonly id: string;
+  readonly title: string;
+  readonly declared: Complexity;
+  /** The measured growth exponent of the number of messages. */
+  readonly exponent: number;
+  readonly points: readonly Point[];
+  readonly includesIdleTraffic: boolean;
+}
+
+/** Measures messages and bytes per decision by cluster size, in the simulator without faults. */
+export async function measureCurves(): Promise<readonly Curve[]> {
+  const curves: Curve[] = [];
   for (const { id, title } of loadCatalog().mechanisms) {
     const plugin = await pluginOf(id);
     // Approximate agreement has no sequence of decisions to divide by; its rounds are measured apart.
     if (plugin === null || plugin.descriptor.guarantee === 'approximate') continue;
     const points = (FAR_MECHANISMS.includes(id) ? FAR : SIZES).map((nodes) => measure(plugin, nodes));
     const exponent = growth(points.map(({ nodes, messages }) => ({ size: nodes, cost: messages })));
-    const { normal } = plugin.descriptor.cost;
-    const words = `${normal}: at most ${ALLOWED[normal]}`;
-    const budget = { words, met: exponent <= ALLOWED[normal] };
-    rows.push({
-      group: 'curves',
-      what: `${id}: growth exponent of messages per decision`,
-      unit: '',
-      ours: exponent,
-      peer: null,
-      budget,
-    });
-    writePage(id, title, normal, exponent, points);
-    costs.set(id, points);
+    const declared = plugin.descriptor.cost.normal;
+    curves.push({ id, title, declared, exponent, points, includesIdleTraffic: id === INCLUDES_IDLE_TRAFFIC });
   }
-  writeFileSync(COSTS, costsAsYaml(costs));
-  return rows;
+  return curves;
 }
 
-function costsAsYaml(costs: ReadonlyMap<string, readonly Point[]>): string {
-  const rows = [...costs].map(([id, points]) => {
-    const figures = points.map(({ nodes, messages }) => `{ nodes: ${nodes}, messages: ${messages.toFixed(1)} }`);
-    return `  ${id}: [${figures.join(', ')}]`;
-  });
-  return [
-    '# Made by `npm run bench -- curves`; do not edit. Messages that all nodes together send for one decision, measured in the',
-    '# simulator without faults. Approximate agreement has no sequence of decisions to divide by.',
-    'schemaVersion: 1',
-    'kind: measured-costs',
-    'mechanisms:',
-    ...rows,
-    '',
-  ].join('\n');
+/** Compares a curve's growth with the declared complexity. */
+export function curveRow({ id, declared, exponent }: Curve): BenchmarkRow {
+  const allowed = ALLOWED[declared];
+  return {
+    group: 'curves',
+    what: `${id}: growth exponent of messages per decision`,
+    unit: '',
+    ours: exponent,
+    peer: null,
+    budget: { words: `${declared}: at most ${allowed}`, met: exponent <= allowed },
+  };
 }
 
 type Totals = Pick<SimulationReport, 'decisions' | 'messages' | 'messageBytes'>;
@@ -120,36 +104,4 @@ function run<G extends Guarantee>(plugin: MechanismPlugin<G>, nodes: number, max
 export function mutations(plugin: MechanismPlugin): { operation?: () => ConvergentOp } {
   if (plugin.descriptor.operations.join() !== 'mutate') return {};
   return { operation: () => ({ kind: 'mutate', key: 'counter', value: Uint8Array.of(1, 1, 0, 1) }) };
-}
-
-function writePage(id: string, title: string, declared: Complexity, exponent: number, points: readonly Point[]): void {
-  const pictureOf = (what: 'messages' | 'bytes'): string =>
-    lineChart({
-      title: `${title}: ${what} per decision`,
-      x: 'nodes',
-      y: `${what} per decision`,
-      points: points.map((point) => ({ x: point.nodes, y: point[what] })),
-    });
-  const table = points.map(
-    ({ nodes, messages, bytes }) =>
-      `| ${nodes} | ${messages.toFixed(1)} | ${Math.round(bytes).toLocaleString('en-US')} |`,
-  );
-  const text = [
-    '<!-- Generated by `npm run bench -- curves`; do not edit. -->',
-    `# ${title}: cost per decision`,
-    '',
-    'Messages and bytes that all nodes send per decision, measured in the simulator with no faults, four clients, 16-byte values',
-    `and one seed. Idle traffic (heartbeats, anti-entropy) is ${id === INCLUDES_IDLE_TRAFFIC ? 'included' : 'excluded by taking the difference of two runs'}.\n\nThe declared message complexity is ${declared}. The measured growth is n^${exponent.toFixed(2)}.`,
-    '',
-    `![Messages per decision by cluster size](${id}.svg)`,
-    `![Bytes per decision by cluster size](${id}-bytes.svg)`,
-    '',
-    '| Nodes | Messages per decision | Bytes per decision |',
-    '|---|---|---|',
-    ...table,
-    '',
-  ].join('\n');
-  writeFileSync(join(PAGES, `${id}.md`), text);
-  writeFileSync(join(PAGES, `${id}.svg`), pictureOf('messages'));
-  writeFileSync(join(PAGES, `${id}-bytes.svg`), pictureOf('bytes'));
 }
