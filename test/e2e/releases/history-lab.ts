@@ -22,7 +22,7 @@ import {
 import { changeCatalog } from '../../../packages/delivery/publisher/src/publication/change-catalog.ts';
 import { withChannelAt } from '../../../packages/delivery/publisher/src/releases/advance-channel.ts';
 import { readLineup, withRelease } from '../../../packages/delivery/publisher/src/releases/draft.ts';
-import { releaseIn } from '../../../packages/delivery/publisher/src/releases/history.ts';
+import { requireRelease } from '../../../packages/delivery/publisher/src/releases/history.ts';
 import { artifactOf } from '../../../packages/delivery/publisher/src/tree/catalog-state.ts';
 import { removeTree, setup } from '../harness/shared.ts';
 import { PASSPHRASE, Vendor } from '../harness/vendor.ts';
@@ -57,7 +57,7 @@ async function addHistory(workspace: Workspace): Promise<void> {
   await publish(workspace, passphrase, { stage: 'candidate' });
   await changeCatalog(workspace, passphrase, {}, async (state, context) => {
     let { draft } = context;
-    const first = readLineup(draft, releaseIn(state, 1));
+    const first = readLineup(draft, requireRelease(state, 1));
     for (const version of versions) {
       const plugins = new Map(first.plugins).set(RAFT, {
         ...first.plugins.get(RAFT)!,
@@ -68,7 +68,7 @@ async function addHistory(workspace: Workspace): Promise<void> {
         { ...first, plugins },
         { name: `v${version}`, notes: Buffer.from(`"Raft ${version}"`) },
       );
-      draft = withChannelAt(draft, 'stable', releaseIn(draft.state, draft.state.release));
+      draft = withChannelAt(draft, 'stable', requireRelease(draft.state, draft.state.release));
     }
     return draft;
   });

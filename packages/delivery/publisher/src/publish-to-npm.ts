@@ -13,7 +13,7 @@ import { METADATA_PACKAGE, publishPackage, type Secret } from '@hypersync/regist
 import { bundlesIn } from './additional-evidence/bundle-files.ts';
 import { packTarball } from './build/tarball.ts';
 import { readListed } from './releases/draft.ts';
-import { releaseIn } from './releases/history.ts';
+import { requireRelease } from './releases/history.ts';
 import {
   compareVersions,
   isQuarantined,
@@ -101,7 +101,7 @@ export async function mirroredContent(
     if (index === undefined) continue;
     for (const entry of (await listReleases(tier, index.sha512, carry)).mirrored) {
       for (const file of filesOfRelease(tier, entry)) await carry(file);
-      for (const [name, [version]] of Object.entries(releaseIn(state, entry.number).packages))
+      for (const [name, [version]] of Object.entries(requireRelease(state, entry.number).packages))
         released.add(`${name}@${version}`);
     }
   }

@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { fromUtf8 } from '@hypersync/base';
 import { BUNDLE_KINDS, bundleExtension } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
-import { releaseIn, releasesOf } from '../releases/history.ts';
+import { requireRelease, releasesOf } from '../releases/history.ts';
 import { artifactsIn, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
 import { packagePath } from '../tree/npm-metadata.ts';
 import { deferralOf } from '../ceremony/deferral.ts';
@@ -84,7 +84,7 @@ function needsCheck(
 ): (artifact: PublishedArtifact) => boolean {
   const offered = Object.values(state.channels ?? {})
     .flatMap(releasesOf)
-    .map((number) => releaseIn(state, number));
+    .map((number) => requireRelease(state, number));
   const kinds = BUNDLE_KINDS.filter((kind) => kind !== 'witnessed' || isWitnessed);
   return ({ entry: { name, version } }) =>
     offered.some(({ packages }) => packages[name]?.[0] === version) ||

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { STABLE, TIERS, type Catalog, type TierManifest } from '@hypersync/manifest';
 import { readManifests, type Draft } from '../releases/draft.ts';
-import { channelIn, channelStatus, releaseIn, stableRelease } from '../releases/history.ts';
+import { findChannel, channelStatus, requireRelease, stableRelease } from '../releases/history.ts';
 import { artifactsIn, yankLevel, type CatalogState } from '../tree/catalog-state.ts';
 import { tierContents } from '../tree/tier-contents.ts';
 import { manifestDifferences, otherChanges } from './differences.ts';
@@ -36,11 +36,11 @@ export function planPublication(before: Draft, after: Draft, catalog: Catalog | 
 
 function channelOutlook(before: Draft, after: Draft, channel: string): readonly ChannelOutlook[] {
   const [from = null, to = null] = [before, after].map(({ state }) => {
-    const record = channelIn(state, channel);
+    const record = findChannel(state, channel);
     return record && channelStatus(record);
   });
   if (isDeepStrictEqual(from, to)) return [];
-  const start = from?.release ?? channelIn(before.state, STABLE)?.release;
+  const start = from?.release ?? findChannel(before.state, STABLE)?.release;
   if (to === null || start === undefined) return [{ channel, from, to, moves: [] }];
   const pairs: (readonly [number, number])[] = [[start, to.release]];
   const [was, is] = [from?.rollout?.release, to.rollout?.release];
@@ -58,7 +58,7 @@ function channelOutlook(before: Draft, after: Draft, channel: string): readonly 
 
 function compareReleases(before: Draft, from: number | null, after: Draft, to: number | null): readonly TierOutlook[] {
   const read = (draft: Draft, number: number | null): readonly TierManifest[] =>
-    number === null ? [] : readManifests(draft, releaseIn(draft.state, number));
+    number === null ? [] : readManifests(draft, requireRelease(draft.state, number));
   const earlier = read(before, from);
   return (from === to ? earlier : read(after, to)).map((manifest) =>
     tierOutlook(

@@ -3,7 +3,7 @@ import { parseLicenseKeys } from '@hypersync/entitlement';
 import { STABLE } from '@hypersync/manifest';
 import { Snapshot, Targets, Timestamp } from '@tufjs/models';
 import { withChannel, withCopy, type Draft } from '../releases/draft.ts';
-import { channelIn, stableRelease } from '../releases/history.ts';
+import { findChannel, stableRelease } from '../releases/history.ts';
 import { withRecall } from '../releases/recall.ts';
 import type { TufHeads } from '../tree/tuf-author.ts';
 import type { SeenMetadata } from './seen-metadata.ts';
@@ -44,7 +44,7 @@ export function skipReleases(start: Draft, seen: readonly SeenMetadata[], skip: 
   const stable = stableRelease(draft.state);
   if (stable !== null && stable.number <= release) {
     draft = withCopy(draft, stable);
-    const rollout = channelIn(draft.state, STABLE)?.rollout ?? null;
+    const rollout = findChannel(draft.state, STABLE)?.rollout ?? null;
     draft = withChannel(draft, STABLE, { release: draft.state.release, rollout });
   }
   for (const [name, channel] of Object.entries(draft.state.channels ?? {})) {

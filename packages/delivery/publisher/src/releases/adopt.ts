@@ -7,7 +7,7 @@ import { artifactsIn, withArtifact, type CatalogState, type PublishedArtifact } 
 import { packagePath } from '../tree/npm-metadata.ts';
 import { namesIn } from '../tree/tree-transaction.ts';
 import { packagesIn, readManifests, withChannel, type Draft } from './draft.ts';
-import { channelIn, stableRelease } from './history.ts';
+import { findChannel, stableRelease } from './history.ts';
 import { placementIn, placementsIn, type Placement } from './placement.ts';
 import type { ReleaseRecord } from './records.ts';
 import { isStableOnlyRuntime } from './runtime-support.ts';
@@ -45,7 +45,7 @@ export function withPublishedRelease(
   const state = withPlacements({ ...draft, state: { ...draft.state, releases } }, catalog());
   return withChannel({ ...draft, state }, STABLE, {
     release: number,
-    rollout: channelIn(state, STABLE)?.rollout ?? null,
+    rollout: findChannel(state, STABLE)?.rollout ?? null,
   });
 }
 

@@ -10,7 +10,7 @@ import {
   type PublishedArtifact,
 } from '../tree/catalog-state.ts';
 import { readLineup, tiersOf, withChannel, withCopy, type Draft } from './draft.ts';
-import { channelIn, isStableOnly, releaseIn, stableRelease } from './history.ts';
+import { findChannel, isStableOnly, requireRelease, stableRelease } from './history.ts';
 import type { Lineup } from './lineup.ts';
 import type { ReleaseRecord } from './records.ts';
 
@@ -25,7 +25,7 @@ export function checkChannel(state: CatalogState, name: string): void {
       { hint: 'Use up to 32 lower-case letters, digits and hyphens, starting with a letter.' },
     );
   }
-  if (channelIn(state, name) !== null || Object.keys(state.channels ?? {}).length < MAX_CHANNELS) return;
+  if (findChannel(state, name) !== null || Object.keys(state.channels ?? {}).length < MAX_CHANNELS) return;
   throw new HyperSyncError(codes.releaseRefused, `There are already ${MAX_CHANNELS} channels, which is the limit.`, {
     hint: 'Remove one with hyper-publish channel remove.',
   });
@@ -55,7 +55,7 @@ export function requireAllTiers(state: CatalogState, record: ReleaseRecord): voi
 /** Points a channel at a release and ends its rollout. The channel's next release starts from this one's versions. */
 export function withChannelAt(draft: Draft, name: string, record: ReleaseRecord): Draft {
   const { state } = draft;
-  const old = releaseIn(state, channelIn(state, name)?.release ?? record.number);
+  const old = requireRelease(state, findChannel(state, name)?.release ?? record.number);
   if (name === STABLE) requireAllTiers(state, record);
   else requireIndexSupport(state, record);
   // Released installers refuse a stable release whose number is lower than one that they have seen.

@@ -8,7 +8,7 @@ import type { Workspace } from '../workspace.ts';
 import { checkChannel, requireAllTiers, requireIndexSupport, withChannelAt } from './advance-channel.ts';
 import { changeReleases } from './change-releases.ts';
 import { withChannel, type Draft } from './draft.ts';
-import { channelIn, releaseIn, stableNumber } from './history.ts';
+import { findChannel, requireRelease, stableNumber } from './history.ts';
 import type { ChannelRecord, ReleaseRecord, RolloutRecord } from './records.ts';
 
 const MAX_CUSTOMERS = 2000;
@@ -54,11 +54,11 @@ export async function setChannel(
   return changeReleases(workspace, passphrase, options, (state, { draft }) => {
     checkChannel(state, name);
     if (request.expected !== undefined) rolloutOf(state, request);
-    const channel = channelIn(state, name) ?? { release: stableNumber(state), rollout: null };
-    const named = releaseIn(state, request.release);
-    const rolling = releaseIn(state, channel.rollout?.release ?? named.number);
+    const channel = findChannel(state, name) ?? { release: stableNumber(state), rollout: null };
+    const named = requireRelease(state, request.release);
+    const rolling = requireRelease(state, channel.rollout?.release ?? named.number);
     const record = isSameRelease(rolling, named) ? rolling : named;
-    const current = releaseIn(state, channel.release);
+    const current = requireRelease(state, channel.release);
     const isForAll = percent === 100 || (percent === undefined && customers.length === 0);
     checkOpenRollout(state, name, record);
     // A recall can leave a rollout with the contents that the channel already has. It is completed like any other.
@@ -68,7 +68,7 @@ export async function setChannel(
           `Every host of ${name} already gets release ${releaseLabel(record)}.`,
           'Roll out another release.',
         );
-      return channelIn(state, name) === null ? withChannelAt(draft, name, current) : draft;
+      return findChannel(state, name) === null ? withChannelAt(draft, name, current) : draft;
     }
     checkPromotable(state, record, current);
     return isForAll ? withChannelAt(draft, name, record) : withRollout(draft, request, channel, record);
@@ -117,7 +117,7 @@ export async function removeChannel(
   return changeReleases(workspace, passphrase, options, (before) => {
     if (name === STABLE)
       throw refusal(`The channel ${STABLE} cannot be removed.`, 'Point it at another release instead.');
-    if (channelIn(before, name) === null)
+    if (findChannel(before, name) === null)
       throw new HyperSyncError(codes.releaseNotFound, `There is no channel ${JSON.stringify(name.slice(0, 40))}.`);
     const { [name]: _removed, ...channels } = before.channels ?? {};
     const state = artifactsIn(before)
@@ -137,7 +137,7 @@ function withRollout(
   const { state, now } = draft;
   requireIndexSupport(state, record);
   if (request.channel === STABLE) requireAllTiers(state, record);
-  else requireIndexSupport(state, releaseIn(state, release));
+  else requireIndexSupport(state, requireRelease(state, release));
   const old = rollout ?? {
     release: record.number,
     earlier: [],
@@ -164,9 +164,9 @@ function isSameRelease(a: ReleaseRecord, b: ReleaseRecord): boolean {
 
 /** Refuses to replace or widen a rollout in passing. */
 function checkOpenRollout(state: CatalogState, name: string, record: ReleaseRecord): void {
-  const rollout = channelIn(state, name)?.rollout ?? null;
+  const rollout = findChannel(state, name)?.rollout ?? null;
   if (rollout === null) return;
-  const rolling = releaseIn(state, rollout.release);
+  const rolling = requireRelease(state, rollout.release);
   const subject = `The rollout of release ${releaseLabel(rolling)} to ${name}`;
   if (rollout.earlier.includes(record.number))
     throw refusal(
@@ -202,7 +202,7 @@ function rolloutOf(
   state: CatalogState,
   { channel, expected }: ChannelChange,
 ): ChannelRecord & { readonly rollout: RolloutRecord } {
-  const { release, rollout } = channelIn(state, channel) ?? { release: 0, rollout: null };
+  const { release, rollout } = findChannel(state, channel) ?? { release: 0, rollout: null };
   if (rollout === null)
     throw new HyperSyncError(
       codes.releaseNotFound,

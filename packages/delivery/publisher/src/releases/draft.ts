@@ -13,7 +13,7 @@ import { readBounded } from '../durable-files.ts';
 import type { CatalogState } from '../tree/catalog-state.ts';
 import type { TreeFile } from '../tree/tree-transaction.ts';
 import { isoSeconds } from '../tree/tuf-author.ts';
-import { lineupIn, manifestsOf, type Lineup } from './lineup.ts';
+import { rebuildLineup, manifestsOf, type Lineup } from './lineup.ts';
 import type { ChannelRecord, ReleaseRecord } from './records.ts';
 
 /** The next state, and the files that it needs and the tree does not have yet. */
@@ -63,7 +63,7 @@ export function readManifests(
 }
 
 export function readLineup(draft: Draft, record: ReleaseRecord): Lineup {
-  return lineupIn(draft.state, readManifests(draft, record), record.ownTiers);
+  return rebuildLineup(draft.state, readManifests(draft, record), record.ownTiers);
 }
 
 /** Reads a release's notes as they are stored. */
@@ -133,7 +133,7 @@ export function withCurrentSignatures(draft: Draft, record: ReleaseRecord): Draf
     .flatMap(({ runtime, plugins }) => [runtime, ...plugins])
     .every(({ name, version, bundle }) => draft.state.packages[name]?.[version]?.entry.bundle.sha512 === bundle.sha512);
   if (isCurrent) return draft;
-  const lineup = lineupIn(draft.state, published, record.ownTiers);
+  const lineup = rebuildLineup(draft.state, published, record.ownTiers);
   const { manifests, files } = stored(manifestsOf(lineup, record.number, record.issued));
   return { ...withRecord(draft, { ...record, manifests }), artifacts: [...draft.artifacts, ...files] };
 }

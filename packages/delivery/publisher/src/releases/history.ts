@@ -40,26 +40,26 @@ export function channelStatus({ release, rollout }: ChannelRecord): ChannelStatu
   return { release, rollout: shown };
 }
 
-export function channelIn({ channels = {} }: CatalogState, name: string): ChannelRecord | null {
+export function findChannel({ channels = {} }: CatalogState, name: string): ChannelRecord | null {
   return (Object.hasOwn(channels, name) ? channels[name] : undefined) ?? null;
 }
 
 /** Returns the number of the release that all of `stable` has. Released installers accept no higher floor. */
 export function stableNumber(state: CatalogState): number {
-  return channelIn(state, STABLE)?.release ?? state.release;
+  return findChannel(state, STABLE)?.release ?? state.release;
 }
 
 /** Returns the release that all of `stable` has, or null before the first publication. */
 export function stableRelease(state: CatalogState): ReleaseRecord | null {
-  const channel = channelIn(state, STABLE);
-  return channel === null ? null : releaseIn(state, channel.release);
+  const channel = findChannel(state, STABLE);
+  return channel === null ? null : requireRelease(state, channel.release);
 }
 
 /**
  * Looks up a release by its number or name. A name stands for the newest release that has it.
  * @throws HS-1790 if there is none.
  */
-export function releaseIn({ releases = [] }: CatalogState, release: number | string): ReleaseRecord {
+export function requireRelease({ releases = [] }: CatalogState, release: number | string): ReleaseRecord {
   const number = typeof release === 'number' ? release : releaseNumberIn(release);
   const found = releases.findLast((record) => (number === null ? record.name === release : record.number === number));
   if (found !== undefined) return found;

@@ -5,7 +5,7 @@ import { bestVersion, isInChannel, type PublishedArtifact } from '../tree/catalo
 import { RUNTIME, tierContents } from '../tree/tier-contents.ts';
 import { withChannelAt } from './advance-channel.ts';
 import { readLineup, tiersOf, withRelease, type Draft } from './draft.ts';
-import { channelIn, releaseIn, stableRelease } from './history.ts';
+import { findChannel, requireRelease, stableRelease } from './history.ts';
 import { isSameLineup, tierFacts, type Lineup, type PlacedPlugin, type TierFacts } from './lineup.ts';
 import type { Placement } from './placement.ts';
 import type { ReleaseRecord } from './records.ts';
@@ -31,8 +31,8 @@ export interface NextRelease {
  */
 export function withNextRelease(draft: Draft, request: NextRelease): Draft {
   const { state } = draft;
-  const channel = channelIn(state, request.channel);
-  const current = channel === null ? stableRelease(state) : releaseIn(state, channel.release);
+  const channel = findChannel(state, request.channel);
+  const current = channel === null ? stableRelease(state) : requireRelease(state, channel.release);
   if (current === null && request.channel !== STABLE) {
     throw new HyperSyncError(
       codes.releaseRefused,
@@ -48,7 +48,7 @@ export function withNextRelease(draft: Draft, request: NextRelease): Draft {
   if (current !== null && base !== null && isSameLineup(lineup, base) && hasLabels(current, name, notes))
     return channel === null ? withChannelAt(draft, request.channel, current) : draft;
   if (channel?.rollout != null) {
-    const rolling = releaseLabel(releaseIn(state, channel.rollout.release));
+    const rolling = releaseLabel(requireRelease(state, channel.rollout.release));
     throw new HyperSyncError(
       codes.releaseRefused,
       `Release ${rolling} is being rolled out to ${request.channel}, so the channel takes no new release.`,
@@ -69,7 +69,7 @@ export function withNextRelease(draft: Draft, request: NextRelease): Draft {
   }
   checkSettings(draft, lineup, base);
   const next = withRelease(draft, lineup, { name, notes });
-  return withChannelAt(next, request.channel, releaseIn(next.state, next.state.release));
+  return withChannelAt(next, request.channel, requireRelease(next.state, next.state.release));
 }
 
 /** Returns null if there is no runtime or no complete tier yet. */

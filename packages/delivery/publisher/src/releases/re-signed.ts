@@ -1,7 +1,7 @@
 import { STABLE } from '@hypersync/manifest';
 import { artifactsIn, type CatalogState } from '../tree/catalog-state.ts';
 import { withChannel, withCopy, withCurrentSignatures, type Draft } from './draft.ts';
-import { channelIn, stableRelease } from './history.ts';
+import { findChannel, stableRelease } from './history.ts';
 
 /**
  * Puts the signatures that a change has replaced into every release that is not retired, so that pinned hosts get them
@@ -25,6 +25,6 @@ export function withReplacedSignatures(start: Draft, before: CatalogState): Draf
   const copied = withCopy(draft, stable);
   return withChannel(copied, STABLE, {
     release: copied.state.release,
-    rollout: channelIn(draft.state, STABLE)?.rollout ?? null,
+    rollout: findChannel(draft.state, STABLE)?.rollout ?? null,
   });
 }

@@ -10,7 +10,7 @@ import {
   type PublishedArtifact,
 } from '../tree/catalog-state.ts';
 import { readLineup, readNotes, withChannel, withCopy, withRelease, type Draft } from './draft.ts';
-import { releaseIn } from './history.ts';
+import { requireRelease } from './history.ts';
 import { isSameLineup, type Lineup } from './lineup.ts';
 import type { ReleaseRecord } from './records.ts';
 
@@ -31,7 +31,7 @@ export function withRecall(start: Draft, recalled: PublishedArtifact): Draft {
     if (replacement === null) return pointer.release;
     const key = `${pointer.release} ${replacement.entry.version}`;
     if (!successors.has(key)) {
-      draft = withSuccessor(draft, releaseIn(draft.state, pointer.release), replacement);
+      draft = withSuccessor(draft, requireRelease(draft.state, pointer.release), replacement);
       successors.set(key, draft.state.release);
     }
     return successors.get(key) ?? pointer.release;
@@ -85,9 +85,9 @@ function replacementFor(
   recalled: PublishedArtifact,
 ): PublishedArtifact | null {
   const { name, version } = recalled.entry;
-  const [current] = releaseIn(state, release).packages[name] ?? [];
+  const [current] = requireRelease(state, release).packages[name] ?? [];
   if (current === undefined) return null;
-  const [original] = first === undefined ? [] : (releaseIn(state, first).packages[name] ?? []);
+  const [original] = first === undefined ? [] : (requireRelease(state, first).packages[name] ?? []);
   const needsIndex = channel !== STABLE || first !== undefined;
   const best = bestVersion(state, name, (artifact) => {
     if (artifact.entry.version === current) return true;

@@ -5,7 +5,7 @@ import type { ChangeOptions, ChangeResult } from '../publication/change-catalog.
 import type { Workspace } from '../workspace.ts';
 import { changeReleases } from './change-releases.ts';
 import { withCurrentSignatures, withRecord } from './draft.ts';
-import { releaseIn, releasesOf } from './history.ts';
+import { requireRelease, releasesOf } from './history.ts';
 
 export interface RetireRequest {
   /** The names or numbers of the releases. A name stands for every release that has it. */
@@ -32,8 +32,8 @@ export async function retireReleases(
         releasesOf(channel).map((number) => [number, name] as const),
       ),
     );
-    const named = new Set(request.releases.map((release) => releaseIn(state, release).number));
-    const limit = request.before === undefined ? 0 : releaseIn(state, request.before).number;
+    const named = new Set(request.releases.map((release) => requireRelease(state, release).number));
+    const limit = request.before === undefined ? 0 : requireRelease(state, request.before).number;
     const chosen = (state.releases ?? []).filter(
       ({ number, name }) =>
         named.has(number) ||

@@ -43,7 +43,7 @@ describe('key files', () => {
     fresh.remove();
   });
 
-  it('that others can read are refused before they are opened', () => {
+  it('are refused if other users can read them', () => {
     chmodSync(keyFile('root-1'), 0o640);
     const ring = openKeyring(vendor.workspace, vendor.passphrase);
     expect(() => ring.signer('root-1')).toThrow(

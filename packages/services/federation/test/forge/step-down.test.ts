@@ -49,7 +49,7 @@ describe('a switchover', () => {
     ]);
   });
 
-  it('to the leader keeps it and its term', async () => {
+  it('keeps the term if its target is the current leader', async () => {
     const first = await threeNodes();
     expect(await first.switchTo('a')).toBe('a');
     const { report, events } = await restart(first);
