@@ -1,5 +1,6 @@
 import { codes, formatSize, HyperSyncError, parseSize } from '@hypersync/base';
 import { STORE_SETTING_RANGES, type NodeReport, type StoreSettings } from '@hypersync/host';
+import { hasFeature } from '@hypersync/kv-model';
 import type { AuthorizerFlags } from '../remote/authorizers.ts';
 import { integerFlag, usageError, type Context } from '../context.ts';
 import { remoteOf } from '../remote/endpoints.ts';
@@ -79,7 +80,7 @@ function sizeIn(size: string, setting: keyof StoreSettings, subject: string, exa
 }
 
 function requireRequestLimits({ featureVersion = 1 }: NodeReport): void {
-  if (featureVersion >= 3) return;
+  if (hasFeature(featureVersion, 'etcdLimits')) return;
   throw new HyperSyncError(
     codes.unsupportedOperation,
     `Changing the limits on a request needs feature version 3, and this cluster is at ${featureVersion}.`,
@@ -92,7 +93,7 @@ function requireStore({ mechanism: { id, guarantee }, featureVersion = 1 }: Node
     throw new HyperSyncError(codes.unsupportedOperation, `Mechanism "${id}" has its own limits on the state.`, {
       hint: `hypersync info ${id} lists its settings. Change them with hypersync migrate start --to ${id} --protocol-config JSON.`,
     });
-  if (featureVersion === 1)
+  if (!hasFeature(featureVersion, 'revisionedStore'))
     throw new HyperSyncError(
       codes.unsupportedOperation,
       'Changing the quota or the history needs feature version 2, and this cluster is at 1.',

@@ -2,7 +2,7 @@
 import { codes, concatBytes, errorFrom, toUtf8 } from '@hypersync/base';
 import type { Client } from '@hypersync/client';
 import type { NodeReport } from '@hypersync/host';
-import { encodeSavedEntry, isClaimLeaseId, type LeaseInfo } from '@hypersync/kv-model';
+import { encodeSavedEntry, hasFeature, isClaimLeaseId, type LeaseInfo } from '@hypersync/kv-model';
 import type { Context } from '../context.ts';
 import { watchingKeyBackups } from './key-backup-records.ts';
 
@@ -48,7 +48,7 @@ async function listClaimLeases(client: Client): Promise<readonly LeaseInfo[]> {
     if (leases.length === 0) return [];
     // At feature version 3, the ID of an etcd lease can map into the same range.
     const { featureVersion } = (await client.status()) as Pick<NodeReport, 'featureVersion'>;
-    return featureVersion === 2 ? leases : [];
+    return hasFeature(featureVersion, 'revisionedStore') && !hasFeature(featureVersion, 'lockClaims') ? leases : [];
   } catch (thrown) {
     // A restore does not need the right to make these requests.
     if (errorFrom(thrown).code !== codes.clientForbidden) throw thrown;

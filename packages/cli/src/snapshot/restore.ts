@@ -8,6 +8,7 @@ import { encodeWrite } from '@hypersync/network';
 import {
   encodeSavedEntry,
   encodeSavedLease,
+  hasFeature,
   isReserved,
   PERSONAL_VALUES,
   rangeContains,
@@ -167,7 +168,7 @@ async function leasesToDeclare(
     if (owners.size > 0 || errorFrom(thrown).code !== codes.clientForbidden) throw thrown;
     return {};
   })) as Pick<NodeReport, 'featureVersion'>;
-  if (featureVersion >= 3)
+  if (hasFeature(featureVersion, 'savedLeases'))
     return leases.map(([id, ttl]) => encodeSavedLease(Number(id), ttl, owners.get(Number(id)), head.wideLeases?.[id]));
   if (head.wideLeases !== undefined)
     report.note("The leases are restored without etcd's 64-bit IDs, which need feature version 3.");

@@ -2,7 +2,7 @@
 import { codes, formatSize, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { Client } from '@hypersync/client';
 import type { NodeReport, SnapshotEntry, SnapshotHead } from '@hypersync/host';
-import { RAISE_FEATURE_VERSION, VERSION_2_LIMITS } from '@hypersync/kv-model';
+import { hasFeature, RAISE_FEATURE_VERSION, VERSION_2_LIMITS } from '@hypersync/kv-model';
 
 /** Finds the first thing in a backup that is beyond the limits of feature version 2. */
 export class VersionFit {
@@ -26,7 +26,7 @@ export class VersionFit {
     if (found === null) return;
     const { featureVersion = 1 } = (await client.status()) as Pick<NodeReport, 'featureVersion'>;
     // At version 1 the keys are written one by one, without their leases.
-    if (featureVersion !== 2) return;
+    if (!hasFeature(featureVersion, 'revisionedStore') || hasFeature(featureVersion, 'etcdLimits')) return;
     throw new HyperSyncError(
       codes.limitExceeded,
       `${file} has ${found}, which needs feature version 3. Nothing was restored.`,

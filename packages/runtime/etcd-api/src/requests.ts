@@ -1,6 +1,6 @@
 /** @file Checks etcd's key-value requests as etcd does, and translates them for the store. */
 import { codes } from '@hypersync/base';
-import { checkStoreRequest } from '@hypersync/kv-model';
+import { checkStoreRequest, hasFeature } from '@hypersync/kv-model';
 import type * as store from '@hypersync/network';
 import type { Backend } from './backend.ts';
 import { clamp, NO_BYTES, rangeOf, UNREACHED } from './convert.ts';
@@ -77,7 +77,7 @@ function comparisonOf(compare: Compare, backend: Backend): store.Comparison {
   if (target === 'value')
     return { ...range, operator, target, operand: given.case === target ? given.value : NO_BYTES };
   const operand = given.case === target ? given.value : 0n;
-  if (target === 'lease' && backend.node.store.limits.featureVersion >= 3)
+  if (target === 'lease' && hasFeature(backend.node.store.limits.featureVersion, 'wideLeases'))
     return { ...range, operator, target, operand: 0, wideOperand: String(operand) };
   if (operand >= 0n) return { ...range, operator, target, operand: clamp(operand) };
   // The store has no negative numbers. Every key is greater than one, so the result is the same for all keys.

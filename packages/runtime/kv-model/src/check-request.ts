@@ -3,6 +3,7 @@
  * they can change only with the cluster feature version.
  */
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { hasFeature } from './features.ts';
 import { rangeContains } from './model.ts';
 import type {
   Comparison,
@@ -91,7 +92,7 @@ function checkComparison(comparison: Comparison, limits: RequestLimits): void {
 }
 
 function requireWideLeases({ featureVersion }: RequestLimits): void {
-  if (featureVersion >= 3) return;
+  if (hasFeature(featureVersion, 'wideLeases')) return;
   throw new HyperSyncError(
     codes.unsupportedOperation,
     'A lease ID outside 1 to 2^53 - 2 needs feature version 3, which hypersync feature-version raise selects.',

@@ -1,4 +1,5 @@
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { hasFeature } from './features.ts';
 import type { KeyRequest, TxnRequest } from './model.ts';
 
 /** The limits on one request, which depend on the cluster. */
@@ -32,7 +33,7 @@ export const HIGHEST_LIMITS: RequestLimits = {
 
 /** Returns the limits that every member enforces when it applies a command. */
 export function highestLimitsAt(featureVersion: number): RequestLimits {
-  return featureVersion >= 3 ? HIGHEST_LIMITS : VERSION_2_LIMITS;
+  return hasFeature(featureVersion, 'etcdLimits') ? HIGHEST_LIMITS : VERSION_2_LIMITS;
 }
 
 export const RAISE_FEATURE_VERSION = 'Upgrade every member, and then run hypersync feature-version raise.';
@@ -75,7 +76,7 @@ function checkedTxnBytes(request: TxnRequest, limits: RequestLimits): number {
 
 function checkBytes(bytes: number, limits: RequestLimits): void {
   // Below feature version 3, a request is one proposal, and has the limit of those.
-  if (limits.featureVersion < 3 || bytes <= limits.requestBytes) return;
+  if (!hasFeature(limits.featureVersion, 'etcdLimits') || bytes <= limits.requestBytes) return;
   throw new HyperSyncError(
     codes.limitExceeded,
     `The request has ${bytes} bytes of keys and values; the limit is ${limits.requestBytes}.`,
@@ -88,7 +89,7 @@ function checkBytes(bytes: number, limits: RequestLimits): void {
 
 function checkOperations(txn: TxnRequest, outer: Nested, total: number, limits: RequestLimits): void {
   const { featureVersion, txnOperations } = limits;
-  if (featureVersion < 3) {
+  if (!hasFeature(featureVersion, 'etcdLimits')) {
     if (total <= txnOperations) return;
     throw tooManyOperations(`${txnOperations} operations and as many comparisons`, RAISE_FEATURE_VERSION);
   }

@@ -81,3 +81,4 @@ export {
 } from './abi/state-transfer.ts';
 export type { AbiValue } from './abi/values.ts';
 export { BorderReader, BorderWriter, type BorderValue } from './deprecated.ts';
+export { MECHANISM_FEATURES } from './features.ts';

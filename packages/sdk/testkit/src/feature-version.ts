@@ -1,6 +1,6 @@
-import type { MechanismInit } from '@hypersync/interface';
+import { MECHANISM_FEATURES, type MechanismInit } from '@hypersync/interface';
 
 /** Returns what a host adds to a mechanism's initialization at a feature version. The default is the newest. */
 export function featuresAt(featureVersion = 3): Pick<MechanismInit, 'featureVersion'> {
-  return featureVersion >= 3 ? { featureVersion } : {};
+  return featureVersion >= MECHANISM_FEATURES.featureVersionInInit ? { featureVersion } : {};
 }

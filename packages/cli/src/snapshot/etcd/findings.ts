@@ -1,7 +1,7 @@
 /** @file Says what an import of an etcd snapshot leaves out. */
 import { formatSize, LIMITS } from '@hypersync/base';
 import type { EtcdSnapshotFile } from '@hypersync/etcd-api/snapshot';
-import { highestLimitsAt, RESERVED_PREFIX } from '@hypersync/kv-model';
+import { hasFeature, highestLimitsAt, RESERVED_PREFIX } from '@hypersync/kv-model';
 import { counted } from '../../commands/personal-data/shared.ts';
 import type { Context } from '../../context.ts';
 import { printableKey } from './printable-key.ts';
@@ -48,8 +48,9 @@ export function reportFindings({ report }: Context, file: EtcdSnapshotFile, surv
   if (unfitKeys.length + unfitLeases.length > 0) report.note('It cannot take:');
   for (const key of unfitKeys)
     report.note(`  The key "${key.key}" of revision ${key.modRevision}: ${why(key, survey)}.`);
-  const leaseFault =
-    survey.featureVersion < 3 ? 'its ID or its TTL is too large' : 'its ID collides or its TTL is too long';
+  const leaseFault = hasFeature(survey.featureVersion, 'wideLeases')
+    ? 'its ID collides or its TTL is too long'
+    : 'its ID or its TTL is too large';
   for (const id of unfitLeases) report.note(`  The lease ${id}: ${leaseFault}.`);
   return { checksum: hasChecksum, bytes, leases: survey.leases.size, leftOut, unfitKeys, unfitLeases };
 }

@@ -3,7 +3,7 @@ import { codes, formatSize, HyperSyncError, LIMITS, sha256Hex, toUtf8 } from '@h
 import type { Client } from '@hypersync/client';
 import { EtcdSnapshotFile } from '@hypersync/etcd-api/snapshot';
 import { FEATURE_VERSION, type NodeReport, type SnapshotHead, type StateUsage } from '@hypersync/host';
-import { encodeSavedEntry, encodeSavedLease, RAISE_FEATURE_VERSION } from '@hypersync/kv-model';
+import { encodeSavedEntry, encodeSavedLease, hasFeature, RAISE_FEATURE_VERSION } from '@hypersync/kv-model';
 import { counted } from '../../commands/personal-data/shared.ts';
 import type { Context } from '../../context.ts';
 import { commitRestore, type Uploaded } from '../commit.ts';
@@ -65,7 +65,7 @@ export async function importEtcdSnapshot(
       hint: 'Stop the clients. Then run the command with --exact to replace their keys, or as it is to merge.',
     });
   await commitRestore(context, client, uploaded);
-  if (exact && survey.featureVersion < 3) await grantEmptyLeases(client, source);
+  if (exact && !hasFeature(survey.featureVersion, 'savedLeases')) await grantEmptyLeases(client, source);
   const moved = exact ? {} : await reportMovedLeases(context, client, source);
   const fields = { exact, atomic: true, security: 'absent', ...moved, etcd: findings };
   const outcome = `was ${exact ? 'restored' : 'merged'} from etcd's revision ${head.revision}`;
@@ -100,7 +100,7 @@ async function readTarget(client: Client): Promise<{ readonly featureVersion: nu
       `Mechanism "${mechanism.id}" has neither revisions nor leases, which a snapshot of etcd needs.`,
       { hint: 'Migrate to a total-order mechanism, as with hypersync migrate start --to raft.' },
     );
-  if (featureVersion < 2)
+  if (!hasFeature(featureVersion, 'revisionedStore'))
     throw new HyperSyncError(
       codes.unsupportedOperation,
       'Feature version 1 has neither revisions nor leases, which a snapshot of etcd needs.',
@@ -125,7 +125,7 @@ function refuseUnfit({ path, survey, findings: { unfitKeys, unfitLeases } }: Sou
   if (parts.length === 0) return;
   const isVersionBound = unfitLeases.length > 0 || unfitKeys.some(({ reason }) => reason === 'value-too-large');
   const remedy =
-    survey.featureVersion < 3 && isVersionBound
+    !hasFeature(survey.featureVersion, 'etcdLimits') && isVersionBound
       ? `Feature version 3 takes larger values, and etcd's leases. ${RAISE_FEATURE_VERSION}`
       : 'Change them in etcd, and take another snapshot.';
   throw new HyperSyncError(
@@ -186,7 +186,7 @@ async function* encoded(
   exact: boolean,
   omitted: OmittedKeys,
 ): AsyncGenerator<Uint8Array> {
-  if (survey.featureVersion >= 3)
+  if (hasFeature(survey.featureVersion, 'savedLeases'))
     for (const { id, ttlSeconds, wideId, keys } of survey.leases.values())
       if (exact || keys > 0) yield encodeSavedLease(id, ttlSeconds, '', wideId);
   const progress = progressOf(context, 'Sent', survey.entries);

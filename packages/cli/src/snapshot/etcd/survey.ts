@@ -3,6 +3,7 @@ import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { EtcdKey, EtcdLease, EtcdSnapshotFile } from '@hypersync/etcd-api/snapshot';
 import { KEY_OVERHEAD, maxKeysAt } from '@hypersync/host';
 import {
+  hasFeature,
   highestLimitsAt,
   isReserved,
   isWideLeaseId,
@@ -58,7 +59,11 @@ export class EtcdSurvey {
     for (const { id: etcdId, ttlSeconds } of leases) {
       const id = narrowLeaseId(etcdId);
       const wideId = isWideLeaseId(etcdId) ? String(etcdId) : undefined;
-      if (ttlSeconds > leaseSeconds || taken.has(id) || (wideId !== undefined && featureVersion < 3)) {
+      if (
+        ttlSeconds > leaseSeconds ||
+        taken.has(id) ||
+        (wideId !== undefined && !hasFeature(featureVersion, 'wideLeases'))
+      ) {
         this.unfitLeases.add(etcdId);
         continue;
       }
@@ -126,7 +131,9 @@ export async function surveyFile(
   const maxKeys = maxKeysAt(featureVersion);
   for (const [id, { keys }] of survey.leases) {
     if (keys <= maxKeys) continue;
-    const hint = featureVersion < 3 ? RAISE_FEATURE_VERSION : 'Move some to another lease, and take another snapshot.';
+    const hint = hasFeature(featureVersion, 'etcdLimits')
+      ? 'Move some to another lease, and take another snapshot.'
+      : RAISE_FEATURE_VERSION;
     throw refuse(`${keys} keys on the lease ${leaseText(id)}`, maxKeys, hint);
   }
   return survey;

@@ -6,6 +6,7 @@
  */
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
+import { hasFeature } from '@hypersync/kv-model';
 import { FEATURE_VERSION } from '../epoch/epoch.ts';
 import { GuardedFile, readExpendable } from './guarded-file.ts';
 
@@ -13,7 +14,7 @@ const MAX_BYTES = 256;
 const VERSIONED = /\(node (\S+) at feature version (\d+);/;
 
 function contentOf(self: NodeId, featureVersion: number): string {
-  if (featureVersion === 1) return self;
+  if (!hasFeature(featureVersion, 'versionedRecords')) return self;
   return `a newer HyperSync release (node ${self} at feature version ${featureVersion}; run hyper-install upgrade)`;
 }
 

@@ -13,6 +13,7 @@ import {
   type Sealed,
   type Status,
 } from '@hypersync/interface';
+import { hasFeature } from '@hypersync/kv-model';
 import type { Realm } from '@hypersync/sandbox';
 import {
   BuiltInMachine,
@@ -265,7 +266,8 @@ export class EpochMember {
       now: this.deps.time.monotonic(),
       config: mechanismConfigOf(this.genesis.epoch),
       applied: this.state.logIndex,
-      ...(featureVersion >= 3 && this.deps.plugin.predatesFeatureVersion !== true && { featureVersion }),
+      ...(hasFeature(featureVersion, 'featureVersionInInit') &&
+        this.deps.plugin.predatesFeatureVersion !== true && { featureVersion }),
     };
   }
 

@@ -8,6 +8,7 @@ import {
   type JsonValue,
 } from '@hypersync/base';
 import { AbiReader, AbiWriter, encodeEntries, readEntries, type KeyedValues, type NodeId } from '@hypersync/interface';
+import { hasFeature } from '@hypersync/kv-model';
 import {
   decodeCheckpoint,
   encodeCheckpoint,
@@ -144,7 +145,12 @@ export function decodeEpoch(bytes: Uint8Array, source: string): Epoch {
       `${source} needs feature version ${featureVersion}, but this runtime supports only up to ${FEATURE_VERSION}.`,
     );
   if (featureVersion === undefined && isEpoch(value) && hasNoFeatures(value)) return value;
-  if (isCount(featureVersion) && featureVersion >= 2 && isEpoch(epoch) && hasValidFeatures(epoch, featureVersion))
+  if (
+    isCount(featureVersion) &&
+    hasFeature(featureVersion, 'versionedRecords') &&
+    isEpoch(epoch) &&
+    hasValidFeatures(epoch, featureVersion)
+  )
     return { ...(epoch as Epoch), featureVersion };
   throw new HyperSyncError(codes.invalidEpoch, `${source} does not contain a valid epoch record.`);
 }
@@ -154,8 +160,10 @@ function hasNoFeatures({ store, governance, unattended, security }: Epoch): bool
 }
 
 function hasValidFeatures({ store = {}, governance, unattended, security }: Epoch, featureVersion: number): boolean {
-  if (security !== undefined && (featureVersion < 3 || !isSecurityRecord(security))) return false;
-  if (unattended !== undefined && (featureVersion < 3 || !isUpgradePolicy(unattended))) return false;
+  if (security !== undefined && (!hasFeature(featureVersion, 'securitySettings') || !isSecurityRecord(security)))
+    return false;
+  if (unattended !== undefined && (!hasFeature(featureVersion, 'upgradePolicy') || !isUpgradePolicy(unattended)))
+    return false;
   return isStoreSettings(store) && (governance === undefined || isGovernanceRecord(governance));
 }
 
@@ -202,7 +210,7 @@ export function encodeGenesis(genesis: Genesis): Uint8Array {
   if (transferred.kind === 'own') writer.bytes(transferred.state);
   if (transferred.kind === 'keyed') encodeEntries(writer, transferred.entries);
   if (transferred.kind === 'checkpoint') writer.bytes(encodeCheckpoint(transferred.checkpoint));
-  if (epoch.featureVersion !== undefined) writer.uint(revision);
+  if (hasFeature(epoch.featureVersion, 'revisionedStore')) writer.uint(revision);
   if (hasHistory(epoch)) writer.list(history, (segment) => writer.bytes(segment));
   if (ledger !== undefined) writeLedger(writer, ledger);
   if (convictions.length > 0) writeConvictions(writer, convictions);
@@ -214,7 +222,7 @@ export function decodeGenesis(bytes: Uint8Array, source: string): Genesis {
     const reader = new AbiReader(bytes, true);
     const epoch = decodeEpoch(reader.bytes(), source);
     const transferred = readTransferredState(reader, KINDS[reader.byte()]);
-    const revision = epoch.featureVersion === undefined ? {} : { revision: reader.uint() };
+    const revision = hasFeature(epoch.featureVersion, 'revisionedStore') ? { revision: reader.uint() } : {};
     const segments = hasHistory(epoch) ? reader.list(() => reader.bytes()) : [];
     const history = segments.length === 0 ? {} : { history: segments };
     const ledger = epoch.governance === undefined ? {} : { ledger: readLedger(reader) };
@@ -230,7 +238,7 @@ export function decodeGenesis(bytes: Uint8Array, source: string): Genesis {
 }
 
 /** Whether the genesis of this epoch carries the members and weights of the earlier ones. */
-export const hasHistory = ({ featureVersion = 1 }: Epoch): boolean => featureVersion >= 3;
+export const hasHistory = ({ featureVersion }: Epoch): boolean => hasFeature(featureVersion, 'epochHistory');
 
 function readTransferredState(reader: AbiReader, kind: TransferredState['kind'] | undefined): TransferredState {
   switch (kind) {

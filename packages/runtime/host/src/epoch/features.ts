@@ -1,18 +1,6 @@
-/**
- * @file The cluster feature version, which says what the log, the peer messages and the data directory may contain. It
- * is part of the epoch record, so the members agree on it, and it never decreases.
- *
- * 1. The state is in memory, and snapshots pass through the mechanism.
- * 2. The state is on disk, in checkpoints. The built-in store has revisions, transactions, leases and key watches.
- *    A log entry can hold several writes.
- * 3. The deduplication table keeps an operation when it drops its result. Leases keep their remaining time across
- *    restarts, and disk space returns without further writes. Leases can have an owner, and the ranges of
- *    commands skip the reserved keys. The epoch record can hold an upgrade policy and
- *    the security settings. A genesis holds the members and weights of earlier epochs. Requests have etcd's limits:
- *    a command can span several log entries, and a lease can have a 64-bit ID. The store keeps claims on locks.
- *    The Byzantine mechanisms exchange messages that confirm a read without a log entry.
- */
+/** @file The fields of an epoch record that depend on its feature version. `FEATURES` lists what each version adds. */
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { hasFeature } from '@hypersync/kv-model';
 import { DEFAULT_STORE_SETTINGS, STORE_SETTING_RANGES, type StoreSettings } from '@hypersync/state';
 import { FEATURE_VERSION, isStoreSettings, type Epoch } from './epoch.ts';
 import { isSecuritySettings, packSecurity, type SecuritySettings } from './security-settings.ts';
@@ -22,9 +10,11 @@ export type Features = Pick<Epoch, 'featureVersion' | 'store'>;
 
 export const featureVersionOf = (epoch: Pick<Epoch, 'featureVersion'>): number => epoch.featureVersion ?? 1;
 
-export const hasCheckpoints = (epoch: Pick<Epoch, 'featureVersion'>): boolean => featureVersionOf(epoch) >= 2;
+export const hasCheckpoints = (epoch: Pick<Epoch, 'featureVersion'>): boolean =>
+  hasFeature(epoch.featureVersion, 'checkpoints');
 
-export const hasPackedEntries = (epoch: Pick<Epoch, 'featureVersion'>): boolean => featureVersionOf(epoch) >= 2;
+export const hasPackedEntries = (epoch: Pick<Epoch, 'featureVersion'>): boolean =>
+  hasFeature(epoch.featureVersion, 'packedEntries');
 
 /**
  * Returns the newest feature version that this runtime and another one both support. Every runtime that reports its
@@ -49,9 +39,10 @@ export function nextFeatures(
   const store = { ...current?.store, ...wanted.store };
   if (!Number.isInteger(featureVersion) || featureVersion < lowest || featureVersion > FEATURE_VERSION)
     throw invalid(`The feature version must be from ${lowest} to ${FEATURE_VERSION}; it cannot be lowered.`);
-  if (Object.keys(store).length === 0) return featureVersion === 1 ? {} : { featureVersion };
-  if (featureVersion === 1) throw invalid('The settings of the store need feature version 2.');
-  if (featureVersion === 2 && (store.requestBytes ?? store.txnOperations) !== undefined)
+  if (Object.keys(store).length === 0) return hasFeature(featureVersion, 'versionedRecords') ? { featureVersion } : {};
+  if (!hasFeature(featureVersion, 'revisionedStore'))
+    throw invalid('The settings of the store need feature version 2.');
+  if (!hasFeature(featureVersion, 'etcdLimits') && (store.requestBytes ?? store.txnOperations) !== undefined)
     throw invalid('The limits on the size of a request and of a transaction need feature version 3.');
   if (isStoreSettings(store)) return { featureVersion, store };
   const ranges = Object.entries(STORE_SETTING_RANGES).map(([name, { min, max }]) => `${name} from ${min} to ${max}`);
@@ -85,7 +76,7 @@ export function withUpgradePolicy(next: Epoch, current: Epoch, change: UpgradePo
 /** @throws HS-2019 if an epoch of this feature version cannot hold an upgrade policy. */
 export function requireUpgradePolicySupport(epoch: Pick<Epoch, 'featureVersion'>): void {
   const version = featureVersionOf(epoch);
-  if (version >= 3) return;
+  if (hasFeature(version, 'upgradePolicy')) return;
   throw new HyperSyncError(
     codes.unsupportedOperation,
     `Unattended upgrades need feature version 3, and this cluster is at ${version}.`,
@@ -103,7 +94,7 @@ export function requireUpgradePolicySupport(epoch: Pick<Epoch, 'featureVersion'>
 export function withSecurity(next: Epoch, current: Epoch, change: SecuritySettings | undefined): Epoch {
   if (change === undefined) return current.security === undefined ? next : { ...next, security: current.security };
   const version = featureVersionOf(next);
-  if (version < 3)
+  if (!hasFeature(version, 'securitySettings'))
     throw new HyperSyncError(
       codes.unsupportedOperation,
       `A cluster needs feature version 3 to decide its security settings, and this one is at ${version}.`,

@@ -1,6 +1,7 @@
 /** @file Builds and checks the governance part of a request to end an epoch. */
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { Descriptor } from '@hypersync/interface';
+import { hasFeature } from '@hypersync/kv-model';
 import type { ClusterMember, Epoch, Genesis } from '../epoch/epoch.ts';
 import {
   DEFAULT_GOVERNANCE,
@@ -76,7 +77,7 @@ function requireGovernable({ featureVersion }: Epoch, descriptor: Descriptor): v
       codes.governanceUnavailable,
       `Governance needs a Byzantine total-order mechanism, which "${descriptor.id}" is not.`,
     );
-  if (featureVersion === undefined)
+  if (!hasFeature(featureVersion, 'governance'))
     throw new HyperSyncError(codes.governanceUnavailable, 'Governance needs feature version 2, not 1.', {
       hint: 'Upgrade every member, and then run hypersync feature-version raise.',
     });

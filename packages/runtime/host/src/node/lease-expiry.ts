@@ -1,4 +1,5 @@
 import { backgroundErrorHandler } from '@hypersync/base/background-errors';
+import { hasFeature } from '@hypersync/kv-model';
 import type { LeaseTable, LeaseTerm, Store } from '@hypersync/state';
 import type { Health } from '../health/health.ts';
 import type { Time } from '../primitives/time.ts';
@@ -67,7 +68,7 @@ export class LeaseExpiry {
       if (this.#overdue(store, store.leaseClock.now()).length > 0) void this.#vote(store);
       else this.#waitingSince = null;
     }
-    const isReportDue = store.rules.featureVersion >= 3 && this.#now >= this.#reportAt;
+    const isReportDue = hasFeature(store.rules.featureVersion, 'durableLeaseTime') && this.#now >= this.#reportAt;
     if (isAvailable && isReportDue && !this.#isReporting) void this.#report(store);
   }
 

@@ -3,6 +3,7 @@ import type { ReadLevel } from '@hypersync/interface';
 import {
   checkKeyWatch,
   checkStoreRequest,
+  hasFeature,
   isStoreQuery,
   type DeleteRequest,
   type KeyWatchBatch,
@@ -271,7 +272,8 @@ export class NodeStore {
   #propose(store: Store, command: StoreCommand, options: StoreOptions): Promise<StoreResponse> {
     const version = this.#featureVersion;
     const op = new CommandOp(commandAt(version, command, options.actor));
-    const isLarge = op.value.length > LIMITS.proposalBytes && version >= 3 && command.type !== 'restore-chunk';
+    const isLarge =
+      op.value.length > LIMITS.proposalBytes && hasFeature(version, 'etcdLimits') && command.type !== 'restore-chunk';
     const committed = isLarge ? this.#largeCommands.propose(op.value, options) : this.#node.propose(op, options);
     return committed.then(({ answer }) => {
       const revision = command.type === 'put' ? decodePlainPut(answer) : null;
@@ -288,7 +290,7 @@ export class NodeStore {
 
   /** From feature version 3 on, the store itself skips the reserved keys. */
   async #proposeAroundReserved(store: Store, request: KeyCommand, options: StoreOptions): Promise<StoreResponse> {
-    const isSplit = this.#featureVersion < 3;
+    const isSplit = !hasFeature(this.#featureVersion, 'storeSkipsReservedKeys');
     const count: CountKeys = (range, limit) =>
       store.isUsable ? complete(countKeys(store.state.keyspace, range, limit)) : 0;
     const command = isSplit ? (splitRanges(request, count) as KeyCommand) : request;

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
+import { hasFeature } from '@hypersync/kv-model';
 import { boundSequence } from '@hypersync/state';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { featureVersionOf } from '../epoch/features.ts';
 import { wasDecided, type OperationId } from './operation-results.ts';
 
 /**
@@ -43,7 +43,7 @@ export class IdempotentOperation extends ClientOperation {
   }
 
   idIn({ genesis, state }: EpochMember): OperationId {
-    if (featureVersionOf(genesis.epoch) < 3 || wasDecided(state, this)) return this;
+    if (!hasFeature(genesis.epoch.featureVersion, 'boundSessions') || wasDecided(state, this)) return this;
     return { id: this.id, sequence: boundSequence(ownerNumberOf(this.#client), this.sequence, 0) };
   }
 }

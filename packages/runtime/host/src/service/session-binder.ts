@@ -8,9 +8,10 @@
  * uses the client's own numbers as long as an older member may do so.
  */
 import { hash } from 'node:crypto';
+import { hasFeature } from '@hypersync/kv-model';
 import { boundSequence, SEQUENCES_PER_SESSION } from '@hypersync/state';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { commonFeatureVersion, featureVersionOf } from '../epoch/features.ts';
+import { commonFeatureVersion } from '../epoch/features.ts';
 import type { Node } from '../node/node.ts';
 import { ClientOperation, ownerNumberOf } from '../requests/client-operation.ts';
 import { isRecognized, resultGone, wasDecided, type OperationId } from '../requests/operation-results.ts';
@@ -93,7 +94,7 @@ class BoundOperation extends ClientOperation {
   idIn(member: EpochMember): OperationId {
     const { descriptor, genesis, state } = member;
     if (descriptor.guarantee !== 'total-order') return this.#bound;
-    if (featureVersionOf(genesis.epoch) < 3 && this.#staysUnbound(member))
+    if (!hasFeature(genesis.epoch.featureVersion, 'boundSessions') && this.#staysUnbound(member))
       return wasDecided(state, this.#bound) ? this.#bound : this;
     // The earlier decision may be this client's or another's, so it is neither repeated nor revealed.
     if (this.id < FIRST_DERIVED && wasDecided(state, this) && !wasDecided(state, this.#bound)) throw resultGone();
@@ -120,7 +121,9 @@ function findOlderMembers({ id: self, health: { members } }: Pick<Node, 'id' | '
   const own = members.find(({ id }) => id === self)?.versions;
   if (own == null) return 'absent';
   const hasOlder = members.some(({ state, versions }) =>
-    versions === null ? state === 'up' : commonFeatureVersion(own.runtime, versions.runtime) < 3,
+    versions === null
+      ? state === 'up'
+      : !hasFeature(commonFeatureVersion(own.runtime, versions.runtime), 'boundSessions'),
   );
   if (hasOlder) return 'present';
   return members.some(({ versions }) => versions === null) ? 'possible' : 'absent';

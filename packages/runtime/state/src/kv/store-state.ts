@@ -1,6 +1,7 @@
 import { LIMITS } from '@hypersync/base';
 import { AbiReader, AbiWriter, type KeyedValues, type NodeId } from '@hypersync/interface';
 import {
+  hasFeature,
   rangeContains,
   type KeyRange,
   type KeyWrite,
@@ -270,7 +271,8 @@ export class StoreState {
       case 'compact':
         keyspace.checkRevision(command.revision);
         this.#compactTo = Math.max(this.#compactTo, command.revision);
-        if (rules.featureVersion >= 3) this.#reclaimBefore = Math.max(this.#reclaimBefore, command.revision);
+        if (hasFeature(rules.featureVersion, 'idleReclamation'))
+          this.#reclaimBefore = Math.max(this.#reclaimBefore, command.revision);
         return { type: 'compact' };
       case 'restore-begin':
         return { type: 'restore-begin', offset: (yield* this.#beginRestore(command, rules)).offset };
@@ -429,4 +431,5 @@ export class StoreState {
   }
 }
 
-const clusterOwner = ({ featureVersion }: EpochRules): string => (featureVersion >= 3 ? CLUSTER_OWNER : '');
+const clusterOwner = ({ featureVersion }: EpochRules): string =>
+  hasFeature(featureVersion, 'leaseOwners') ? CLUSTER_OWNER : '';

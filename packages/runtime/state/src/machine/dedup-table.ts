@@ -1,4 +1,5 @@
 import type { AbiReader, AbiWriter } from '@hypersync/interface';
+import { hasFeature } from '@hypersync/kv-model';
 import type { Retention } from './dedup/retention.ts';
 import type { OperationResult, Session } from './dedup/session.ts';
 import { SessionList } from './dedup/session-list.ts';
@@ -32,7 +33,7 @@ export class DedupTable {
   /** @param maxBytes Limit on the total size of the results. */
   constructor(maxBytes = Number.POSITIVE_INFINITY, featureVersion = 1) {
     const onEvicted = ({ usedAt }: Session): void => void (this.evictedUntil = Math.max(this.evictedUntil, usedAt));
-    const Rules = featureVersion >= 3 ? WindowRetention : SessionRetention;
+    const Rules = hasFeature(featureVersion, 'retryWindow') ? WindowRetention : SessionRetention;
     this.#retention = new Rules(this.#sessions, maxBytes, onEvicted);
   }
 

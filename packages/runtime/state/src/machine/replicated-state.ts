@@ -1,4 +1,5 @@
 import { AbiReader, AbiWriter, type Decision, type NodeId } from '@hypersync/interface';
+import { FEATURES, hasFeature } from '@hypersync/kv-model';
 import { isOffer, OfferCollector } from './state-offers.ts';
 import { DedupTable, type OperationResult } from './dedup-table.ts';
 import { UNCHANGED } from './key-value.ts';
@@ -75,8 +76,8 @@ export class ReplicatedState {
   }
 
   /** Starts a new epoch, whose decisions are indexed from 1 again. The state is kept. */
-  enter(epoch: number, isPacking = false, featureVersion = isPacking ? 2 : 1): void {
-    if (featureVersion >= 3 && this.#featureVersion < 3)
+  enter(epoch: number, isPacking = false, featureVersion: number = isPacking ? FEATURES.packedEntries : 1): void {
+    if (hasFeature(featureVersion, 'retryWindow') && !hasFeature(this.#featureVersion, 'retryWindow'))
       this.#dedup = DedupTable.read(new AbiReader(this.encodeDedupTable(), true), undefined, featureVersion);
     this.#featureVersion = featureVersion;
     this.#epoch = epoch;

@@ -1,4 +1,4 @@
-import type { Epoch, Input, Micros, NodeId, Token } from '@hypersync/interface';
+import { MECHANISM_FEATURES, type Epoch, type Input, type Micros, type NodeId, type Token } from '@hypersync/interface';
 import type { EffectsBuilder } from '../effects-builder.ts';
 import type { StateWriter } from '../state-writer.ts';
 import type { WeightTable } from '../weights.ts';
@@ -57,7 +57,6 @@ interface Round {
   readonly voted: Map<NodeId, number>;
 }
 
-const FEATURE_VERSION = 3;
 /** After a round has timed out, reads are ordered at once for this many timeouts, so that they do not all wait. */
 const BACKOFF_TIMEOUTS = 4;
 
@@ -96,7 +95,7 @@ export class QuorumReads {
   accept(replica: ReadingReplica, read: Read): void {
     const { fx, now, ledger, requestTracker } = replica;
     if (read.level !== 'linearizable') return requestTracker.accept(fx, now, read, ledger);
-    const isSupported = (this.#options.featureVersion ?? 0) >= FEATURE_VERSION;
+    const isSupported = (this.#options.featureVersion ?? 0) >= MECHANISM_FEATURES.quorumReads;
     if (!isSupported || now < this.#backoffUntil) return this.#order(replica, [read]);
     if (this.#pending < this.#options.maxPending) return void this.#queue.push(read);
     fx.open(read.ticket);

@@ -8,8 +8,10 @@ import {
   checkStoreRequest,
   COMPARISON_OPERATORS,
   COMPARISON_TARGETS,
+  hasFeature,
   highestLimitsAt,
   type Comparison,
+  type Feature,
   type KeyRange,
   type KeyRequest,
   type LeaseActor,
@@ -68,7 +70,14 @@ const TYPES = [
 ] as const;
 
 const INTERNAL_TYPES: ReadonlySet<string> = new Set(['expire', 'maintain', 'uptime', 'lease-ages', 'part', 'join']);
-const VERSION_3_TYPES: ReadonlySet<string> = new Set(['lease-ages', 'part', 'join', 'wide-grant', 'claim', 'release']);
+const REQUIRED_FEATURES: Readonly<Partial<Record<(typeof TYPES)[number], Feature>>> = {
+  'lease-ages': 'durableLeaseTime',
+  part: 'etcdLimits',
+  join: 'etcdLimits',
+  'wide-grant': 'wideLeases',
+  claim: 'lockClaims',
+  release: 'lockClaims',
+};
 
 /** Takes the place of the target of a comparison that has a wide operand. */
 const WIDE_LEASE_TARGET = COMPARISON_TARGETS.length;
@@ -77,9 +86,10 @@ export function isInternal(command: Command): command is InternalCommand {
   return INTERNAL_TYPES.has(command.type);
 }
 
-/** Returns the lowest feature version whose log may have a command of this type and actor. */
-function featureVersionFor(command: Command): number {
-  return VERSION_3_TYPES.has(encodedType(command)) || command.actor !== undefined ? 3 : 2;
+/** Whether the log may have a command of this type and actor at a feature version. */
+function isAllowedAt(featureVersion: number, command: Command): boolean {
+  if (command.actor !== undefined && !hasFeature(featureVersion, 'leaseOwners')) return false;
+  return hasFeature(featureVersion, REQUIRED_FEATURES[encodedType(command)] ?? 'revisionedStore');
 }
 
 function encodedType(command: Command | RangeRequest): (typeof TYPES)[number] {
@@ -91,7 +101,7 @@ function encodedType(command: Command | RangeRequest): (typeof TYPES)[number] {
 
 /** Returns the command to propose for a request, without what is ignored at the feature version. */
 export function commandAt(featureVersion: number, request: StoreCommand, actor: LeaseActor | undefined): Command {
-  if (featureVersion >= 3) return actor === undefined ? request : { ...request, actor };
+  if (hasFeature(featureVersion, 'leaseOwners')) return actor === undefined ? request : { ...request, actor };
   if (request.type === 'keep-alive' || request.type === 'revoke') return { type: request.type, lease: request.lease };
   return request;
 }
@@ -131,7 +141,7 @@ export function decodeCommand(bytes: Uint8Array, featureVersion = Number.POSITIV
     if (command.type === 'range') return null;
     if (!isInternal(command)) checkStoreRequest(command, highestLimitsAt(featureVersion));
     const decoded = actor === undefined ? command : { ...command, actor };
-    return featureVersion < featureVersionFor(decoded) ? null : decoded;
+    return isAllowedAt(featureVersion, decoded) ? decoded : null;
   } catch {
     return null;
   }

@@ -1,4 +1,4 @@
-import { aroundReserved, keyAfter, RESERVED_KEYS, type DeleteRequest } from '@hypersync/kv-model';
+import { aroundReserved, hasFeature, keyAfter, RESERVED_KEYS, type DeleteRequest } from '@hypersync/kv-model';
 import type { Work } from '../../machine/work.ts';
 import type { IsolatedKeyspace } from '../keyspace/isolated-keyspace.ts';
 import { boundsOf, quotaSize } from '../keyspace/keyspace.ts';
@@ -27,7 +27,7 @@ export interface PlannedDelete {
 /** @throws Refusal if one request may not cover this many keys. */
 export function checkKeyCount(keys: number, featureVersion: number): void {
   const most = maxKeysAt(featureVersion);
-  if (keys > most) throw new Refusal('too-many-keys', featureVersion >= 3 ? most : 0);
+  if (keys > most) throw new Refusal('too-many-keys', hasFeature(featureVersion, 'etcdLimits') ? most : 0);
 }
 
 /** The deletes of one command. All are planned before the first is performed, and both happen in the same order. */

@@ -3,6 +3,7 @@ import type { AbiReader, AbiWriter } from '@hypersync/interface';
 import {
   alternativeLeaseId,
   decodeSavedEntries,
+  hasFeature,
   highestLimitsAt,
   isWideIdOf,
   KEY_BACKUP_RECORDS,
@@ -62,7 +63,7 @@ export class Restore {
       throw new Refusal('restore-invalid', this.offset);
     }
     // Release 0.2.0 fails to decode such an entry, and so stages none of the chunk.
-    if (featureVersion < 3 && decoded.entries.some(({ owner }) => owner !== undefined))
+    if (!hasFeature(featureVersion, 'savedLeases') && decoded.entries.some(({ owner }) => owner !== undefined))
       throw new Refusal('restore-invalid', this.offset);
     for (const entry of decoded.entries) {
       this.#stage(keyspace, entry, featureVersion);
@@ -87,9 +88,10 @@ export class Restore {
     if (length !== this.offset || this.#partial.length > 0) throw new Refusal('restore-invalid', this.offset);
     const { keys } = keyspace.state.staged!.space;
     if (this.declaresLeases && !this.exact) yield* this.#separateOwners(keyspace, leases);
-    if (featureVersion >= 3) yield* this.#keepKeyBackupRecords(keyspace, featureVersion);
+    if (hasFeature(featureVersion, 'restoreKeepsKeyBackups'))
+      yield* this.#keepKeyBackupRecords(keyspace, featureVersion);
     this.#activate(keyspace, leases, quotaBytes);
-    if (featureVersion >= 3 && this.exact) leases.claims.restoredAt = keyspace.state.revision;
+    if (hasFeature(featureVersion, 'lockClaims') && this.exact) leases.claims.restoredAt = keyspace.state.revision;
     return keys;
   }
 

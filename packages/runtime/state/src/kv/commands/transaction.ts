@@ -1,11 +1,12 @@
-import type {
-  Comparison,
-  DeleteRequest,
-  KeyRequest,
-  KeyResult,
-  LeaseActor,
-  PutRequest,
-  RangeRequest,
+import {
+  hasFeature,
+  type Comparison,
+  type DeleteRequest,
+  type KeyRequest,
+  type KeyResult,
+  type LeaseActor,
+  type PutRequest,
+  type RangeRequest,
 } from '@hypersync/kv-model';
 import type { Work } from '../../machine/work.ts';
 import { checkKeyCount, Deletions, type PlannedDelete } from './deletions.ts';
@@ -56,7 +57,7 @@ export class Transaction {
     this.#keyspace = keyspace;
     this.#leases = leases;
     this.#revision = keyspace.state.revision + 1;
-    this.#scope = { revision: LATEST, skipsReserved: featureVersion >= 3 };
+    this.#scope = { revision: LATEST, skipsReserved: hasFeature(featureVersion, 'storeSkipsReservedKeys') };
   }
 
   /** @throws Refusal */

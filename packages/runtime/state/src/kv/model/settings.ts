@@ -1,5 +1,5 @@
 import { LIMITS } from '@hypersync/base';
-import { highestLimitsAt, type RequestLimits } from '@hypersync/kv-model';
+import { hasFeature, highestLimitsAt, type RequestLimits } from '@hypersync/kv-model';
 
 /** The limits of the built-in store. They affect the results of commands, so all members must use the same. */
 export interface StoreSettings {
@@ -29,14 +29,14 @@ export const STORE_SETTING_RANGES = {
 /** Returns the limits that a member checks before it proposes a request. */
 export function requestLimitsOf(featureVersion: number, settings: Partial<StoreSettings> = {}): RequestLimits {
   const highest = highestLimitsAt(featureVersion);
-  if (featureVersion < 3) return highest;
+  if (!hasFeature(featureVersion, 'etcdLimits')) return highest;
   const { requestBytes = LIMITS.defaultStoreRequestBytes, txnOperations = LIMITS.txnOperations } = settings;
   return { ...highest, requestBytes, txnOperations };
 }
 
 /** Returns the most keys that one request may delete or compare, and that one lease may hold. */
 export function maxKeysAt(featureVersion: number): number {
-  return featureVersion >= 3 ? LIMITS.requestKeys : LIMITS.deleteKeys;
+  return hasFeature(featureVersion, 'etcdLimits') ? LIMITS.requestKeys : LIMITS.deleteKeys;
 }
 
 export const KEY_OVERHEAD = 16;

@@ -1,0 +1,7 @@
+/** The cluster feature version from which a mechanism may use each feature. See `MechanismInit.featureVersion`. */
+export const MECHANISM_FEATURES = {
+  /** The host passes the feature version to the mechanism. */
+  featureVersionInInit: 3,
+  /** The members exchange messages that confirm a read without a log entry. */
+  quorumReads: 3,
+} as const;
