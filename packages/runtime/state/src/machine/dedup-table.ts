@@ -44,8 +44,8 @@ export class DedupTable {
   find(session: number, sequence: number): OperationResult | undefined {
     const known = this.#retention.sessionOf(session, sequence);
     if (known === undefined) return undefined;
-    const at = known.placeOf(sequence);
-    return at >= 0 ? known.answers[at] : this.#retention.judge(known, sequence);
+    const answer = known.answerOf(sequence);
+    return answer === undefined ? this.#retention.judge(known, sequence) : answer;
   }
 
   /**
@@ -53,18 +53,15 @@ export class DedupTable {
    * `EVICTED_EARLY` or `UNTRACKED`. Members may differ in which of these they return.
    */
   indexOf(session: number, sequence: number): number {
-    const known = this.#retention.sessionOf(session, sequence);
-    const at = known?.placeOf(sequence) ?? -1;
-    if (at >= 0) return known!.indexes[at]!;
+    const index = this.#retention.sessionOf(session, sequence)?.indexOf(sequence);
+    if (index !== undefined) return index;
     if (this.#retention.wasEvictedEarly(session, sequence)) return EVICTED_EARLY;
     return this.#isTracking && !this.#hasUntracked ? 0 : UNTRACKED;
   }
 
   /** Sets the index of an operation's decision, if the table has the operation. */
   setIndex(session: number, sequence: number, index: number): void {
-    const known = this.#retention.sessionOf(session, sequence);
-    const at = known?.placeOf(sequence) ?? -1;
-    if (at >= 0) known!.indexes[at] = index;
+    this.#retention.sessionOf(session, sequence)?.setIndex(sequence, index);
   }
 
   /** Stores the result of a new operation. Session 0 means no session and is ignored. */
@@ -102,14 +99,10 @@ export class DedupTable {
 
   /** Encodes the operations' indexes, in the order of `write`. */
   writeIndexes(writer: AbiWriter): void {
-    this.#sessions.forEach(({ indexes }) => {
-      for (const index of indexes) writer.uint(index);
-    });
+    this.#sessions.forEach((session) => session.writeIndexes(writer));
   }
 
   readIndexes(reader: AbiReader): void {
-    this.#sessions.forEach(({ indexes }) => {
-      for (const at of indexes.keys()) indexes[at] = reader.uint();
-    });
+    this.#sessions.forEach((session) => session.readIndexes(reader));
   }
 }

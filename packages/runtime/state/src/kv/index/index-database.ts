@@ -2,9 +2,11 @@ import { once } from 'node:events';
 import { rmSync, statSync } from 'node:fs';
 import type { DatabaseSync, StatementSync } from 'node:sqlite';
 import { pathToFileURL } from 'node:url';
-import { Worker } from 'node:worker_threads';
-import { isHyperSyncError, type HyperSyncError } from '@hypersync/base';
+import type { Worker } from 'node:worker_threads';
+import { errorFrom, InvariantError, isHyperSyncError, type HyperSyncError } from '@hypersync/base';
 import { storageError } from '@hypersync/storage';
+import { startCheckpointer, type CheckpointMode } from './checkpointer.ts';
+import { isResourceError } from './sqlite-codes.ts';
 
 /** Reports that the index is damaged, and returns the error to throw. */
 export type ReportDamage = (what: string) => HyperSyncError;
@@ -17,6 +19,9 @@ export const ROOT_ID = 1;
 
 const definitionOf = (table: Table): string => `CREATE TABLE ${table} (id INTEGER PRIMARY KEY, bytes BLOB)`;
 
+/** How long a connection waits for the lock of another one. */
+const BUSY_TIMEOUT_MS = 10_000;
+
 const SETTINGS = `
   PRAGMA journal_mode = WAL;
   PRAGMA synchronous = NORMAL;
@@ -26,26 +31,6 @@ const SETTINGS = `
 
 /** These take effect only before anything else has been written. */
 const LAYOUT = 'PRAGMA page_size = 4096; PRAGMA auto_vacuum = FULL;';
-
-/**
- * Copies the write-ahead log into the database file on request. It has its own thread because it waits for fsync. The
- * first write after a checkpoint syncs the log's new header, so this thread also makes that one, which changes nothing.
- */
-const CHECKPOINTER = `
-  const { parentPort, workerData } = process.getBuiltinModule('node:worker_threads');
-  const database = new (process.getBuiltinModule('node:sqlite').DatabaseSync)(workerData, { timeout: 10000 });
-  database.exec('PRAGMA synchronous = NORMAL');
-  parentPort.on('message', (mode) => {
-    database.exec('PRAGMA wal_checkpoint(' + mode + '); PRAGMA user_version = 0');
-    parentPort.postMessage(null);
-  });`;
-
-/**
- * The result codes that say nothing about the file's content: SQLITE_PERM, BUSY, NOMEM, FULL and CANTOPEN, and the
- * IOERR codes WRITE, FSYNC, DIR_FSYNC, TRUNCATE, NOMEM and SHMSIZE, which a full disk or a quota can cause.
- */
-const RESOURCE_CODES = [3, 5, 7, 13, 14];
-const EXTENDED_RESOURCE_CODES = [778, 1034, 1290, 1546, 3082, 4874];
 
 /**
  * The SQLite file of the key index: tables of numbered blobs, with atomic transactions. It does not verify the blobs.
@@ -65,7 +50,7 @@ export class IndexDatabase {
     this.#damaged = damaged;
     // Loaded here, so that commands which run no node do not pay for it.
     const sqlite = process.getBuiltinModule('node:sqlite');
-    this.#database = this.#run(() => new sqlite.DatabaseSync(locationOf(path, mode), { timeout: 10_000 }));
+    this.#database = this.#run(() => new sqlite.DatabaseSync(locationOf(path, mode), { timeout: BUSY_TIMEOUT_MS }));
     this.#inode = inodeOf(path);
   }
 
@@ -158,14 +143,11 @@ export class IndexDatabase {
    *
    * @param mode `TRUNCATE` also returns the log's disk space.
    */
-  async checkpoint(mode: 'PASSIVE' | 'TRUNCATE'): Promise<void> {
+  async checkpoint(mode: CheckpointMode): Promise<void> {
     if (this.#path === ':memory:') return;
     this.#checkIdentity();
-    const worker = (this.#checkpointer ??= new Worker(CHECKPOINTER, {
-      eval: true,
-      workerData: locationOf(this.#path, 'rw'),
-      execArgv: [],
-    }));
+    this.#checkpointer ??= startCheckpointer(locationOf(this.#path, 'rw'), BUSY_TIMEOUT_MS);
+    const worker = this.#checkpointer;
     worker.ref();
     worker.postMessage(mode, []);
     try {
@@ -220,10 +202,9 @@ export class IndexDatabase {
   }
 
   #classify(thrown: unknown): HyperSyncError {
-    if (isHyperSyncError(thrown)) return thrown;
+    if (isHyperSyncError(thrown) || thrown instanceof InvariantError) return errorFrom(thrown);
     const { errcode, message } = thrown as Error & { readonly errcode?: number };
-    if (errcode === undefined || RESOURCE_CODES.includes(errcode & 0xff) || EXTENDED_RESOURCE_CODES.includes(errcode))
-      return storageError(thrown, `Cannot use ${this.#path}`);
+    if (errcode === undefined || isResourceError(errcode)) return storageError(thrown, `Cannot use ${this.#path}`);
     return this.#damaged(`SQLite reports "${message}"`);
   }
 }

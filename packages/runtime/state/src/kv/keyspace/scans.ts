@@ -50,29 +50,47 @@ type Visitor = (key: Key, version: Version) => boolean;
  */
 export function* visitKeys(keyspace: IsolatedKeyspace, bounds: Bounds, revision: number, visit: Visitor): Work {
   const meter = new StepMeter();
-  for (let { from } = bounds; ;) {
-    let last: IndexEntry | null = null;
-    for (const entry of keyspace.scanLatest({ from, to: bounds.to }, revision)) {
-      const [key, latest] = entry;
-      if (meter.isFullAfter(latest.size)) {
-        last = entry;
-        break;
-      }
-      const version = latest.modRevision > revision ? nearVersion(keyspace, latest, revision, meter) : latest;
-      if (version !== null && version.modRevision > revision) {
-        last = [key, version];
-        break;
-      }
-      if (version !== null && version.size !== DELETED && !visit(key, version)) return;
+  let { from } = bounds;
+  for (;;) {
+    const pausedAt = visitUntilPause(keyspace, { from, to: bounds.to }, revision, meter, visit);
+    if (pausedAt === null) return;
+
+    const [key, later] = pausedAt;
+    const version = yield* versionAt(keyspace, later, revision, meter);
+    if (exists(version)) {
+      const goesOn = visit(key, version);
+      if (!goesOn) return;
     }
-    if (last === null) return;
-    const [key, latest] = last;
-    const version = yield* versionAt(keyspace, latest, revision, meter);
-    if (version !== null && version.size !== DELETED && !visit(key, version)) return;
     from = `${key}\0`;
     if (from === bounds.to) return;
     yield;
   }
+}
+
+/** Visits keys for one step. Returns the next key with the oldest version read so far, or null if the visit is over. */
+function visitUntilPause(
+  keyspace: IsolatedKeyspace,
+  bounds: Bounds,
+  revision: number,
+  meter: StepMeter,
+  visit: Visitor,
+): IndexEntry | null {
+  for (const entry of keyspace.scanLatest(bounds, revision)) {
+    const [key, latest] = entry;
+    if (meter.isFullAfter(latest.size)) return entry;
+
+    const version = latest.modRevision > revision ? nearVersion(keyspace, latest, revision, meter) : latest;
+    if (version !== null && version.modRevision > revision) return [key, version];
+    if (!exists(version)) continue;
+
+    const goesOn = visit(key, version);
+    if (!goesOn) break;
+  }
+  return null;
+}
+
+function exists(version: Version | null): version is Version {
+  return version !== null && version.size !== DELETED;
 }
 
 /** How a request reads its ranges. */
@@ -87,8 +105,14 @@ export function* visitRange(keyspace: IsolatedKeyspace, range: KeyRange, scope: 
   const parts = scope.skipsReserved ? aroundReserved(range) : null;
   if (parts === null) return yield* visitKeys(keyspace, boundsOf(range), scope.revision, visit);
   let goesOn = true;
-  const visitPart: Visitor = (key, version) => (goesOn = visit(key, version));
-  for (const part of parts) if (goesOn) yield* visitKeys(keyspace, boundsOf(part), scope.revision, visitPart);
+  const visitPart: Visitor = (key, version) => {
+    goesOn = visit(key, version);
+    return goesOn;
+  };
+  for (const part of parts) {
+    yield* visitKeys(keyspace, boundsOf(part), scope.revision, visitPart);
+    if (!goesOn) return;
+  }
 }
 
 /**
@@ -105,9 +129,15 @@ export function* visitPage(
   let left = request.limit || Number.POSITIVE_INFINITY;
   let more = false;
   yield* visitRange(keyspace, request, { revision: request.revision || revision, skipsReserved }, (key, version) => {
-    more = left-- === 0 || !budget.take(key.length + (request.keysOnly === true ? 0 : version.size));
-    if (!more) visit(key, version);
-    return !more;
+    const bytes = request.keysOnly === true ? key.length : key.length + version.size;
+    if (left === 0 || !budget.take(bytes)) {
+      more = true;
+      return false;
+    }
+
+    left--;
+    visit(key, version);
+    return true;
   });
   return more;
 }
@@ -120,9 +150,10 @@ export function nearVersion(
   meter: StepMeter,
 ): LogRecord | null {
   let record = keyspace.recordAt(from.locator);
-  for (let isFull = false; !isFull && record !== null && record.modRevision > revision;) {
-    isFull = meter.isFullAfter(record.length);
+  while (record !== null && record.modRevision > revision) {
+    const isFull = meter.isFullAfter(record.length);
     record = keyspace.recordAt(record.previous);
+    if (isFull) break;
   }
   return record;
 }

@@ -34,17 +34,17 @@ export class SessionRetention implements Retention {
   }
 
   /** The floor is not part of this encoding, so it must not decide anything. */
-  judge({ isFull, sequences }: Session, sequence: number): OperationResult | undefined {
-    return isFull && sequence < sequences[0]! ? SUPERSEDED : undefined;
+  judge(session: Session, sequence: number): OperationResult | undefined {
+    return session.isFullAbove(sequence) ? SUPERSEDED : undefined;
   }
 
   record(id: number, sequence: number, answer: OperationResult, now: number): void {
     const session = this.#sessions.use(id, 0);
-    if (session.isFull) this.#bytes -= sizeOf(session.answers[0]);
-    else this.#count++;
-    session.add(sequence, answer, ++this.#clock);
+    if (!session.isFull) this.#count++;
+    this.#clock++;
+    const replaced = session.add(sequence, answer, this.#clock);
     session.usedAt = now;
-    this.#bytes += sizeOf(answer);
+    this.#bytes += sizeOf(answer) - sizeOf(replaced);
     if (this.#count > WINDOW_OPERATIONS) this.#evictOldest();
     while (this.#bytes > this.#maxBytes && this.#sessions.size > 1) this.#evictOldest();
     if (this.#clock % WINDOW_OPERATIONS !== 0) return;
@@ -58,15 +58,14 @@ export class SessionRetention implements Retention {
 
   write(writer: AbiWriter): void {
     writer.uint(this.#sessions.size);
-    this.#sessions.forEach(({ id, sequences, answers }) => {
-      writer.uint(id);
-      writer.uint(sequences.length);
-      for (let at = 0; at < answers.length; at++) {
-        const answer = answers[at]!;
-        writer.uint(sequences[at]!);
+    this.#sessions.forEach((session) => {
+      writer.uint(session.id);
+      writer.uint(session.size);
+      session.forEach((sequence, answer) => {
+        writer.uint(sequence);
         writer.flag(answer !== null);
         if (answer !== null) writer.bytes(answer);
-      }
+      });
     });
   }
 
@@ -76,12 +75,16 @@ export class SessionRetention implements Retention {
 
   #evictOldest(): void {
     const { oldest } = this.#sessions;
-    const { id, sequences, answers, stamps } = oldest;
     this.#sessions.remove(oldest);
-    this.#count -= sequences.length;
-    for (const answer of answers) this.#bytes -= sizeOf(answer);
-    if (this.#clock - Math.max(...stamps) < WINDOW_OPERATIONS)
-      this.#evicted.set(id, [...(this.#evictedFrom(id) ?? []), ...sequences].slice(-SESSION_DEPTH));
+    this.#count -= oldest.size;
+    const sequences = [...(this.#evictedFrom(oldest.id) ?? [])];
+    let isEarly = false;
+    oldest.forEach((sequence, answer, stamp) => {
+      sequences.push(sequence);
+      this.#bytes -= sizeOf(answer);
+      if (this.#clock - stamp < WINDOW_OPERATIONS) isEarly = true;
+    });
+    if (isEarly) this.#evicted.set(oldest.id, sequences.slice(-SESSION_DEPTH));
     this.#onEvicted(oldest);
   }
 }

@@ -50,14 +50,13 @@ export class WindowRetention implements Retention {
   judge(session: Session, sequence: number): OperationResult | undefined {
     if (session.hasPassed(sequence)) return SUPERSEDED;
     if (session.owner === 0) return undefined;
-    const { sequences } = session;
-    const at = session.placeAtOrBefore(sequence);
-    if (at >= 0 && haveSameCounter(sequence, sequences[at]!)) return SEQUENCE_REUSED;
-    return at + 1 < sequences.length && haveSameCounter(sequence, sequences[at + 1]!) ? SEQUENCE_REUSED : undefined;
+    return session.hasNeighbor(sequence, haveSameCounter) ? SEQUENCE_REUSED : undefined;
   }
 
   record(id: number, sequence: number, answer: OperationResult, now: number): void {
-    this.#add(id, sequence, answer, ++this.#clock).usedAt = now;
+    this.#clock++;
+    const session = this.#add(id, sequence, answer, this.#clock);
+    session.usedAt = now;
     if (this.#count > WINDOW_OPERATIONS + BATCH_OPERATIONS) this.#dropOldOperations();
     if (largeSizeOf(answer) > 0 && this.#largeBytes > this.#maxBytes) this.#dropOldResults();
   }
@@ -69,15 +68,17 @@ export class WindowRetention implements Retention {
   write(writer: AbiWriter): void {
     writer.uint(WINDOW_FORMAT);
     writer.uint(this.#sessions.size);
-    this.#sessions.forEach(({ id, floor, sequences, answers, stamps }) => {
-      writer.uint(id);
-      writer.uint(floor + 1);
-      writer.uint(sequences.length);
-      for (let at = 0; at < sequences.length; at++) {
-        writer.uint(sequences[at]! - (at === 0 ? 0 : sequences[at - 1]!));
-        writer.uint(this.#clock - stamps[at]!);
-        writeResult(writer, answers[at]!);
-      }
+    this.#sessions.forEach((session) => {
+      writer.uint(session.id);
+      writer.uint(session.floor + 1);
+      writer.uint(session.size);
+      let previous = 0;
+      session.forEach((sequence, answer, stamp) => {
+        writer.uint(sequence - previous);
+        writer.uint(this.#clock - stamp);
+        writeResult(writer, answer);
+        previous = sequence;
+      });
     });
   }
 
@@ -96,28 +97,27 @@ export class WindowRetention implements Retention {
 
   #add(id: number, sequence: number, answer: OperationResult, stamp: number): Session {
     const session = this.#sessions.use(id, ownerOf(id, sequence));
-    if (session.isFull) this.#largeBytes -= largeSizeOf(session.answers[0]);
-    else this.#count++;
-    session.add(sequence, answer, stamp);
-    this.#largeBytes += largeSizeOf(answer);
+    if (!session.isFull) this.#count++;
+    const replaced = session.add(sequence, answer, stamp);
+    this.#largeBytes += largeSizeOf(answer) - largeSizeOf(replaced);
     return session;
   }
 
   /** Drops all but the newest `WINDOW_OPERATIONS`. */
   #dropOldOperations(): void {
     const expired: number[] = [];
-    this.#sessions.forEach(({ stamps }) => {
-      for (const stamp of stamps) if (this.#clock - stamp >= WINDOW_OPERATIONS) expired.push(stamp);
+    this.#sessions.forEach((session) => {
+      session.forEach((_sequence, _answer, stamp) => {
+        if (this.#clock - stamp >= WINDOW_OPERATIONS) expired.push(stamp);
+      });
     });
     const lastDropped = Float64Array.from(expired).sort()[this.#count - WINDOW_OPERATIONS - 1]!;
     this.#sessions.forEach((session) => {
-      for (let at = session.stamps.length - 1; at >= 0; at--) {
-        if (session.stamps[at]! > lastDropped) continue;
-        this.#largeBytes -= largeSizeOf(session.answers[at]);
+      for (const answer of session.removeUpTo(lastDropped)) {
+        this.#largeBytes -= largeSizeOf(answer);
         this.#count--;
-        session.removeAt(at);
       }
-      if (session.sequences.length > 0) return;
+      if (session.size > 0) return;
       this.#sessions.remove(session);
       this.#onEvicted(session);
     });
@@ -125,15 +125,17 @@ export class WindowRetention implements Retention {
 
   /** The newest result always stays, because its client has not received it yet. */
   #dropOldResults(): void {
-    const large: { readonly answers: OperationResult[]; readonly at: number; readonly stamp: number }[] = [];
-    this.#sessions.forEach(({ answers, stamps }) => {
-      for (let at = 0; at < answers.length; at++)
-        if (largeSizeOf(answers[at]) > 0) large.push({ answers, at, stamp: stamps[at]! });
+    const large: { readonly session: Session; readonly sequence: number; readonly stamp: number }[] = [];
+    this.#sessions.forEach((session) => {
+      session.forEach((sequence, answer, stamp) => {
+        if (largeSizeOf(answer) > 0) large.push({ session, sequence, stamp });
+      });
     });
-    for (const { answers, at } of large.sort((a, b) => a.stamp - b.stamp).slice(0, -1)) {
+    large.sort((a, b) => a.stamp - b.stamp);
+    for (const { session, sequence } of large.slice(0, -1)) {
       if (this.#largeBytes <= KEPT_SHARE * this.#maxBytes) return;
-      this.#largeBytes -= largeSizeOf(answers[at]);
-      answers[at] = RESULT_DROPPED;
+      this.#largeBytes -= largeSizeOf(session.answerOf(sequence));
+      session.setAnswer(sequence, RESULT_DROPPED);
     }
   }
 }
