@@ -38,7 +38,7 @@ async function startServed(options: Partial<CreateNodeOptions>) {
   const running = await startRunning({ nodes: 1, node: () => options });
   const node = running.nodes[0]!;
   const services = await serveNode(node, { host: running.host, credentials: null, clientAddress: '127.0.0.1:0' });
-  await node.read('', { timeoutMs: 20_000 });
+  await node.readBarrier({ timeoutMs: 20_000 });
   const { store } = node;
   return {
     store,

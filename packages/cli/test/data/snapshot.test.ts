@@ -23,7 +23,7 @@ async function startServed(options: Partial<CreateNodeOptions> = {}, mechanism =
   const [node, auditDir] = [running.nodes[0]!, newPath()];
   const addresses = { clientAddress: '127.0.0.1:0', apiAddress: '127.0.0.1:0' };
   const services = await serveNode(node, { host: running.host, credentials: null, auditDir, ...addresses });
-  await node.read('', { timeoutMs: 20_000 });
+  await node.readBarrier({ timeoutMs: 20_000 });
   const target = ['--api', services.apiUrl!, '--clients', services.clientAddress!];
   return {
     node,

@@ -38,7 +38,7 @@ export const KV: Service = {
       guard.require(permissionsFor('history:compact'));
       backend.requireStore();
       // The store accepts the revision of the last compaction again, whereas etcd refuses it.
-      await backend.node.read('');
+      await backend.node.readBarrier();
       const compacted = backend.node.store.status?.compactRevision ?? 0;
       if (request.revision < 0n || (compacted > 0 && request.revision <= compacted)) throw etcdError('compacted');
       if (request.revision === 0n) return { header: backend.header() };

@@ -181,7 +181,7 @@ describe('health', () => {
   it('needs no credentials, and tells a lost quorum from a dead node', async () => {
     await using cluster = await startRunning({ nodes: 2 });
     const [node, other] = cluster.nodes;
-    await node!.read('');
+    await node!.readBarrier();
     const api = await open({ node: node!, tokens: TOKENS });
     using client = new TestClient(api.address);
     const check = client.method(`${HEALTH}/Check`, HealthCheckRequestSchema, HealthCheckResponseSchema);

@@ -118,7 +118,7 @@ describe('Snapshot', () => {
     const tokens = (['write', 'admin'] as const).map((role) => ({ name: role, role, sha256: sha256Hex(bytes(role)) }));
     const audit = { record, note: () => {} } as unknown as AuditLog;
     api = await openEtcdApi({ node, listen: '127.0.0.1:0', insecure: true, tokens, audit, spoolDirectory: folder });
-    await node.read('', { timeoutMs: 20_000 });
+    await node.readBarrier({ timeoutMs: 20_000 });
   });
   afterAll(async () => {
     await api.close();

@@ -76,7 +76,7 @@ export function hashService(): Service {
     const { backend, guard } = exchange;
     guard.require(PERMISSIONS);
     backend.requireStore();
-    if (backend.node.isReady) await backend.node.read('', { timeoutMs: CATCH_UP_MS }).catch(onCatchUpFailed);
+    if (backend.node.isReady) await backend.node.readBarrier({ timeoutMs: CATCH_UP_MS }).catch(onCatchUpFailed);
     const response = previous.then(() => hashWithRetries(exchange, revision));
     previous = Promise.allSettled([response]);
     return response;

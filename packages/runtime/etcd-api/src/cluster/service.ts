@@ -33,7 +33,7 @@ async function memberList(
   // A removed member has an outdated list.
   if (node.ended?.code === codes.nodeNotInCluster) throw node.ended;
   if (!node.isMember) throw etcdError('noLeader');
-  if (linearizable && node.store.isAvailable) await node.read('');
+  if (linearizable && node.store.isAvailable) await node.readBarrier();
   await directory.refresh();
   const urlsOf = (address: string | null): string[] => (address ? [`${hasTls ? 'https' : 'http'}://${address}`] : []);
   const members = node.health.members.map(({ id, address }) => ({

@@ -77,7 +77,7 @@ export class Probes {
     const read = async (): Promise<null> => {
       this.#backend.requireStore();
       if (!this.#backend.node.isReady) throw etcdError('noLeader');
-      await this.#backend.node.read('', { timeoutMs: READ_TIMEOUT_MS });
+      await this.#backend.node.readBarrier({ timeoutMs: READ_TIMEOUT_MS });
       return null;
     };
     this.#read ??= read()

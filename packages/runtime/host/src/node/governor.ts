@@ -22,7 +22,7 @@ const REPEAT_MS = 10_000;
 const YIELD_MS = 20_000;
 
 /** The parts of a node that its governor uses. */
-interface GovernedNode extends Pick<StoreHost, 'id' | 'member' | 'ended' | 'propose' | 'read'> {
+interface GovernedNode extends Pick<StoreHost, 'id' | 'member' | 'ended' | 'propose' | 'readBarrier'> {
   readonly peers: readonly PeerState[];
   readonly migration: Pick<Migration, 'isCoordinating' | 'phase'>;
 }
@@ -135,7 +135,7 @@ export class Governor {
     const { member, reachable, samples } = round;
     const uptimes = [...reachable.values()].map((count) => Math.floor((count * WHOLE) / samples));
     const op = new CommandOp({ type: 'uptime', epoch: member.genesis.epoch.number, uptimes });
-    await (member.state.machine instanceof Store ? this.#node.propose(op) : this.#node.read(''));
+    await (member.state.machine instanceof Store ? this.#node.propose(op) : this.#node.readBarrier());
     round.reportedAt = this.#now;
   }
 }

@@ -118,7 +118,7 @@ export class LeaseExpiry {
     try {
       const at = store.leaseClock.now();
       const since = (this.#waitingSince ??= this.#now);
-      await this.#node.read('', { timeoutMs: BARRIER_TIMEOUT_MS });
+      await this.#node.readBarrier({ timeoutMs: BARRIER_TIMEOUT_MS });
       this.#waitingSince = null;
       const tookMs = Math.min(this.#now - since, STALLED_BARRIER_MS);
       const waitMs = Math.max(tookMs > SLOW_BARRIER_MS ? tookMs : 0, this.#graceUntil - this.#now);

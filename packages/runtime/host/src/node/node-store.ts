@@ -197,7 +197,7 @@ export class NodeStore {
       barrier: async () => {
         checkKeyWatch(request);
         this.#store();
-        await this.#node.read('', callOptions);
+        await this.#node.readBarrier(callOptions);
       },
       sharesChanges,
       omitsCompactedPrevious,
@@ -262,7 +262,7 @@ export class NodeStore {
 
   async #queryAfterBarrier(query: StoreQuery, options: StoreOptions): Promise<StoreResponse> {
     try {
-      await this.#node.read('', { isBarrier: true, ...options });
+      await this.#node.readBarrier(options);
       return await this.#query(query, options);
     } catch (thrown) {
       return asError(thrown);

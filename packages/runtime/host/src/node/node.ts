@@ -304,6 +304,14 @@ export class Node {
     return this.#traced('read', options, read);
   }
 
+  /**
+   * Waits until this node has applied everything that a read at the given level must see, and returns that position.
+   * Throws the errors of `read`.
+   */
+  readBarrier(options: ReadOptions = {}): Promise<Pick<ReadAnswer, 'position'>> {
+    return this.read('', { ...options, isBarrier: true });
+  }
+
   /** @internal Callback form of `read`, for the client service. */
   readFor(caller: Caller<ReadAnswer>, key: string, options: ReadOptions): void {
     if (this.#traces !== undefined) settle(caller, this.read(key, options));
@@ -320,7 +328,7 @@ export class Node {
   async entries(options: CallOptions = {}): Promise<SavedState> {
     const mechanism = this.descriptor.id;
     if (needsAllToSeal(this.descriptor)) return { mechanism, ...(await exportState(this.member)) };
-    await this.read('', options);
+    await this.readBarrier(options);
     const { descriptor, genesis, state } = this.member;
     const entries = descriptor.guarantee === 'total-order' ? state.machine.entries?.() : undefined;
     if (entries === undefined)

@@ -15,6 +15,6 @@ export interface StoreHost {
   readonly health: Health;
   readonly leader: NodeId | null;
   propose(proposal: Proposal, options?: ProposeOptions): Promise<Committed>;
-  read(key: string, options?: ReadOptions): Promise<ReadAnswer>;
+  readBarrier(options?: ReadOptions): Promise<Pick<ReadAnswer, 'position'>>;
   entries(options?: CallOptions): Promise<SavedState>;
 }

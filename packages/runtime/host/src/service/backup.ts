@@ -130,7 +130,7 @@ async function holdHistory(node: Node): Promise<number | undefined> {
     return lease;
   } catch (thrown) {
     if (!isHyperSyncError(thrown) || thrown.code !== codes.limitExceeded) throw thrown;
-    await node.read('');
+    await node.readBarrier();
     return undefined;
   }
 }

@@ -40,7 +40,7 @@ export async function readEntry(
   { key, revision }: Pick<RangeRequest, 'key' | 'revision'>,
   options: ReadOptions,
 ): Promise<EntryReading> {
-  const { position } = await node.read('', options);
+  const { position } = await node.readBarrier(options);
   const page = localPage(node, { type: 'range', key, revision });
   return { entry: page.entries[0], revision: revision ?? page.revision, position };
 }

@@ -80,7 +80,7 @@ class DeferredWatch implements NodeWatch {
 /** Waits until the node has applied everything that was decided before. Returns false if it cannot, for now. */
 async function catchUp(node: Node): Promise<boolean> {
   try {
-    await node.read('');
+    await node.readBarrier();
     return true;
   } catch (thrown) {
     onCatchUpFailed(thrown);

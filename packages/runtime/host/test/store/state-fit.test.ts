@@ -9,7 +9,7 @@ const SMALL_CRDT = { mechanism: 'crdt', config: { maxStateBytes: 1_048_576 } };
 const put = (world: World, key: string | Uint8Array, size = 1, lease = 0) =>
   world.node('n1').store.execute({ type: 'put', key: Buffer.from(key), value: new Uint8Array(size), lease });
 
-const appliedEverywhere = (world: World) => Promise.all(NODES.map((id) => world.node(id).read('')));
+const appliedEverywhere = (world: World) => Promise.all(NODES.map((id) => world.node(id).readBarrier()));
 
 /** Watches the method that loads the whole state into memory. */
 function spyOnExport() {
