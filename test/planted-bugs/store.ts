@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { registerHooks } from 'node:module';
 import { fileURLToPath } from 'node:url';
+import { disableAssertions } from './load-hook.ts';
 
 const SEEDS = 40;
 
@@ -32,6 +33,7 @@ async function search([, file, correct, wrong]: (typeof BUGS)[number]): Promise<
     load: (url, context, next) =>
       url === target.href ? { ...next(url, context), source: source.replace(correct, wrong) } : next(url, context),
   });
+  disableAssertions();
   const { Trial } = await import('../../packages/runtime/state/test/trial.ts');
   try {
     for (let seed = 1; seed <= SEEDS; seed++) await new Trial(seed, 2 + (Math.floor(seed / 2) % 2)).run(600);

@@ -1,5 +1,6 @@
 import { codes } from './errors/codes.ts';
 import { ERRORS, type ErrorCode, type ExitCode } from './errors/table.ts';
+import { InvariantError } from './invariant.ts';
 import { redact } from './redact.ts';
 
 /** Machine-readable context of an error, printed under `details` in JSON output. It must not contain secrets. */
@@ -88,5 +89,6 @@ export function cannotWrite(path: string, cause: unknown, hint?: string): HyperS
 export function errorFrom(thrown: unknown): HyperSyncError {
   if (isHyperSyncError(thrown)) return thrown;
   const message = thrown instanceof Error ? thrown.message : String(thrown);
-  return new HyperSyncError(codes.unexpected, message, { cause: thrown });
+  const code = thrown instanceof InvariantError ? codes.invariantBroken : codes.unexpected;
+  return new HyperSyncError(code, message, { cause: thrown });
 }

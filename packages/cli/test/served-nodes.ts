@@ -12,6 +12,7 @@ export type Variables = Readonly<Record<string, string>>;
 export interface ServedNode {
   /** Resolves to the line that the node prints once it runs. */
   readonly started: Promise<string>;
+  readonly ended: Promise<Finished>;
   readonly log: () => string;
   readonly hangUp: () => void;
   readonly stop: () => Promise<number>;
@@ -32,8 +33,12 @@ export class Workspace {
   }
 
   /** Runs a command line without quoting, such as `propose color blue`. */
-  run(env: Variables, line: string): Promise<Finished> {
-    return programWith(this.#machine(env), this.#host, ...line.replace(/^hypersync /, '').split(' '));
+  run(env: Variables, line: string, interrupted: AbortSignal = new AbortController().signal): Promise<Finished> {
+    return programWith(
+      { ...this.#machine(env), interrupted },
+      this.#host,
+      ...line.replace(/^hypersync /, '').split(' '),
+    );
   }
 
   /** Runs a command that must succeed. */
@@ -84,7 +89,7 @@ export class Workspace {
       interrupted.abort();
       return (await ended).code;
     };
-    const node = { started: started.promise, log: () => log, hangUp: () => hangUp(), stop };
+    const node = { started: started.promise, ended, log: () => log, hangUp: () => hangUp(), stop };
     this.#nodes.push(node);
     return node;
   }

@@ -67,6 +67,14 @@ export const BASE_ERRORS = {
     exit: 73,
     http: 500,
   },
+  'HS-1010': {
+    title: 'Broken invariant',
+    cause:
+      'The mechanism or the store found that its own state breaks a rule that must always hold. The cause is a bug or faulty memory. The member stopped before it sent or stored the result.',
+    hint: 'Copy the data directory, report the message to your vendor, and start the member again. If only this member keeps stopping, check its memory and replace it.',
+    exit: 70,
+    http: 500,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -80,4 +88,5 @@ export const BASE_CODES = {
   invalidConfiguration: 'HS-1007',
   limitExceeded: 'HS-1008',
   fileUnwritable: 'HS-1009',
+  invariantBroken: 'HS-1010',
 } as const satisfies Record<string, keyof typeof BASE_ERRORS>;

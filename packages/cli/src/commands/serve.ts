@@ -10,7 +10,7 @@ import { withInstallation } from '../installation.ts';
 import { plain, quotedList } from '../report.ts';
 import { notifySystemd } from '../systemd.ts';
 
-/** Runs one node until SIGTERM or SIGINT. */
+/** Runs one node until SIGTERM or SIGINT, or until it breaks an invariant. */
 export function serve(context: Context, flags: ConfigurationFlags): Promise<number> {
   const { environment, root } = context;
   return withInstallation(context, undefined, async (host) => {
@@ -28,7 +28,8 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
     if (running === null) return 0;
 
     await announce(context, running, configuration);
-    await aborted(environment.interrupted);
+    const fatalError = await Promise.race([running.node.fatalError, aborted(environment.interrupted).then(() => null)]);
+    if (fatalError !== null) throw fatalError;
     log.info({ event: 'node.stopping' }, 'The node is stopping: transferring leadership and answering open requests.');
     await notifySystemd(environment, 'stopping', 'Transferring leadership');
     return 0;

@@ -40,6 +40,8 @@ export const REPLY = {
   threw: 1,
   /** The plugin returned a value that the interface does not allow, or that is too large. */
   broke: 2,
+  /** The plugin threw an `InvariantError`. */
+  invariant: 3,
 } as const;
 
 /** Bytes that a plugin may allocate in ArrayBuffers during one call. A worker's `resourceLimits` do not cover them. */

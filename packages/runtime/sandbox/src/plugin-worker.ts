@@ -250,12 +250,13 @@ export interface Realm {
 /**
  * Returns a reply's payload.
  *
- * @throws HS-2009 if it is an error reply.
+ * @throws HS-1010 if the plugin reports a broken invariant, or HS-2009 for any other error reply.
  */
 function contentOf(reply: Uint8Array, name: string, operation: Operation): Uint8Array {
   const kind = reply[0];
   if (kind === REPLY.ok) return reply.subarray(1);
   const output = new AbiReader(reply.subarray(1), false).text();
+  if (kind === REPLY.invariant) throw invariantBroken(name, operation, output);
   const how = kind === REPLY.threw ? 'it threw an exception' : 'its reply violates the interface';
   throw callFailed(name, operation, `${how}: ${JSON.stringify(output)}`);
 }
@@ -274,6 +275,12 @@ function callFailed(name: string, operation: Operation, why: string): HyperSyncE
       details: { plugin: name, operation },
     },
   );
+}
+
+function invariantBroken(name: string, operation: Operation, output: string): HyperSyncError {
+  // The plugin controls the text, which goes to logs and terminals.
+  const message = output.replaceAll(/\p{C}/gu, ' ');
+  return new HyperSyncError(codes.invariantBroken, message, { details: { plugin: name, operation } });
 }
 
 function faultOf(error: { code?: unknown; message?: unknown } | null): HyperSyncError {

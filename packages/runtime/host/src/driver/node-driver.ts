@@ -239,7 +239,11 @@ export class NodeDriver {
 
   async status(): Promise<Status> {
     if (this.#ended !== null) throw this.#ended;
-    return decodeStatus(await this.#options.realm.call('status', new Uint8Array()));
+    const reply = await this.#options.realm.call('status', new Uint8Array()).catch((error: HyperSyncError) => {
+      if (error.code === codes.invariantBroken) this.fail(error);
+      throw error;
+    });
+    return decodeStatus(reply);
   }
 
   /** Stops the driver. Pending requests resolve as `unknown`, because no answer can arrive any more. */

@@ -1,4 +1,4 @@
-import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, invariant } from '@hypersync/base';
 import type { Install } from '@hypersync/interface';
 import {
   decodeCheckpoint,
@@ -132,6 +132,10 @@ export class CheckpointSnapshots implements Snapshots {
     // The next incarnation of the mechanism loads it again, so that its first decision follows what it was told.
     signal.throwIfAborted();
     this.#loaded = this.#indexOf(checkpoint);
+    invariant(this.#loaded >= state.logIndex, 'the applied index never falls', {
+      from: state.logIndex,
+      to: this.#loaded,
+    });
     state.resume(this.#loaded, dedup);
     this.#missing = null;
     this.#last = async () => checkpoint;

@@ -1,4 +1,4 @@
-import { codes, errorFrom, HyperSyncError, isHyperSyncError, toUtf8 } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, InvariantError, isHyperSyncError, toUtf8 } from '@hypersync/base';
 import {
   wantsClock,
   type Decision,
@@ -357,7 +357,7 @@ export class EpochMember {
     try {
       yield* state.applyInSteps({ index, proposer, writes: packed ?? [entry], decided, finish });
     } catch (cause) {
-      if (this.#hasStore && isHyperSyncError(cause)) throw cause;
+      if (cause instanceof InvariantError || (this.#hasStore && isHyperSyncError(cause))) throw cause;
       const message = `Node "${this.self}" cannot apply decision ${index}: ${(cause as Error).message}.`;
       throw new HyperSyncError(codes.pluginViolatedInterface, message, { cause });
     }

@@ -1,4 +1,4 @@
-import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import type { Lane, NodeId, Sealed } from '@hypersync/interface';
 import type { PeerState, Transport, TransportHandlers } from '@hypersync/network';
@@ -12,6 +12,7 @@ import { CatchUp, GRACE_MS, ownEpoch, validateGenesis, type OwnEpoch } from './c
 import type { EpochManagerEvents, NodeDeps } from './deps.ts';
 import { EpochReports } from './epoch-reports.ts';
 import { Exclusion } from './exclusion.ts';
+import { Failures } from './failures.ts';
 import { loadMember } from './load-member.ts';
 import { NodeState } from './node-state.ts';
 import { PreviousEpoch } from './previous-epoch.ts';
@@ -44,6 +45,7 @@ export class EpochManager {
   /** Collects the members' signatures on each epoch's genesis. */
   readonly certifier: EpochCertifier;
   readonly health: HealthMonitor;
+  readonly failures: Failures;
   #transport: Transport | null = null;
   #member: EpochMember | null = null;
   #catchUp: CatchUp | null = null;
@@ -109,12 +111,18 @@ export class EpochManager {
       self: deps.self,
       member: () => this.#member,
       peers: () => this.peers,
-      excluded: (reason) => this.#fail(reason),
+      excluded: (reason) => this.failures.report(reason),
     });
     this.#supervisor = new Supervisor({
       isCurrent: (member) => member === this.#member,
       restart: () => this.restart(),
-      restartFailed: (member, error) => this.#onFailure(member, error),
+      restartFailed: (member, error) => this.failures.onMemberFailed(member, error),
+    });
+    this.failures = new Failures(deps, events, {
+      supervisor: this.#supervisor,
+      current: () => this.#member,
+      previous: () => this.#previous.member,
+      announce: () => this.#announceToAll(),
     });
   }
 
@@ -154,7 +162,7 @@ export class EpochManager {
     const options = { session: this.#randomSeed() + 1, notifier: this.#events.notifier, cancelled };
     // Offer our state even if the start fails: the mechanism will be restarted, and no other member may have a state to
     // offer.
-    await member.run().finally(() => void proposeInitialState(member, this.#offer, options));
+    await this.failures.run(member).finally(() => void proposeInitialState(member, this.#offer, options));
   }
 
   /** Connects to prospective members so that they can be asked about a migration. An empty list disconnects them. */
@@ -165,12 +173,12 @@ export class EpochManager {
 
   /** Why the current mechanism is not running; null while it runs or the node is switching epochs. */
   get fault(): HyperSyncError | null {
-    return this.#entering ? null : this.member.driver.ended;
+    return this.failures.fatal ?? (this.#entering ? null : this.member.driver.ended);
   }
 
   /** Why this node no longer participates, because it was stopped or excluded; otherwise null. */
   get ended(): HyperSyncError | null {
-    return this.#ended ?? this.#exclusion.reason;
+    return this.#ended ?? this.failures.refusal ?? this.#exclusion.reason;
   }
 
   /**
@@ -217,7 +225,7 @@ export class EpochManager {
 
   /** Stops serving until the process is restarted or the node enters another epoch. */
   halt(reason: HyperSyncError): void {
-    this.#member?.retire(reason).catch((thrown: unknown) => this.#fail(errorFrom(thrown)));
+    this.#member?.retire(reason).catch(this.failures.report);
     this.#exclusion.exclude(reason);
     this.#announceToAll();
   }
@@ -257,7 +265,7 @@ export class EpochManager {
       seed: this.#randomSeed,
       current: () => this.#member,
       onSealed: (member, end) => this.#onSealed(member, end),
-      onFailure: (member, error) => this.#onFailure(member, error),
+      onFailure: (member, error) => this.failures.onMemberFailed(member, error),
     });
   }
 
@@ -270,7 +278,7 @@ export class EpochManager {
       this.#catchUp?.replace(own);
       this.certifier.enter(subjectToCertify(member, own));
     }
-    await this.run().catch((thrown: unknown) => this.#onFailure(member, errorFrom(thrown)));
+    await this.run().catch((thrown: unknown) => this.failures.onMemberFailed(member, thrown));
   }
 
   /**
@@ -329,7 +337,7 @@ export class EpochManager {
       isCurrent() ? this.#reloader.correctGenesis(this.member, genesis) : undefined;
     const failed = (thrown: unknown): void => {
       this.#catchUp?.adoptionFailed();
-      this.#fail(errorFrom(thrown));
+      this.failures.report(thrown);
     };
     if (isCurrent()) this.#supervisor.enqueue(() => correct().catch(failed));
     else this.#enter(async () => ({ genesis, offer: null }));
@@ -387,7 +395,7 @@ export class EpochManager {
       if (entry === null || entry.genesis.epoch.number < this.#storedEpoch) return;
       const { genesis } = entry;
       const { number, members } = genesis.epoch;
-      if (this.#ended !== null || number <= (this.#member?.genesis.epoch.number ?? 0)) return;
+      if (this.#supervisor.isStopped || number <= (this.#member?.genesis.epoch.number ?? 0)) return;
       if (!members.some(({ id }) => id === this.#deps.self)) return this.#exclusion.excludeFrom(genesis);
       this.#deps.checkPlugin?.(genesis.epoch);
       await this.#deps.storage.begin(entry);
@@ -402,10 +410,10 @@ export class EpochManager {
       this.#dropPrevious();
       this.#previous.member = previous?.sealed === true ? previous : null;
       this.#switchTo(entered);
-      await this.run().catch((thrown: unknown) => this.#onFailure(entered, errorFrom(thrown)));
+      await this.run().catch((thrown: unknown) => this.failures.onMemberFailed(entered, thrown));
     };
     const failed = (thrown: unknown): void => {
-      this.#fail(errorFrom(thrown));
+      this.failures.report(thrown);
       // The previous epoch has ended, so retrying is the only way forward. The cause, such as a full disk, may be
       // temporary.
       if (this.#deps.autoRestart) this.#supervisor.scheduleTransition(() => this.#enter(find));
@@ -426,21 +434,9 @@ export class EpochManager {
   #dropPrevious(): void {
     const isConnected = this.#previous.member !== null;
     const current = this.#member?.genesis.epoch.number ?? 0;
-    this.#previous.drop(current).catch((thrown: unknown) => this.#fail(errorFrom(thrown)));
+    this.#previous.drop(current).catch(this.failures.report);
     if (isConnected) this.#connect();
   }
 
-  #onFailure(member: EpochMember, error: HyperSyncError): void {
-    if (member !== this.#member) return;
-    this.#fail(error);
-    this.#announceToAll();
-    if (this.#deps.autoRestart) this.#supervisor.scheduleRestart(member);
-  }
-
   readonly #randomSeed = (): number => new DataView(this.#deps.random.bytes(4).buffer).getUint32(0);
-
-  #fail(error: HyperSyncError): void {
-    this.#events.emit({ type: 'node-failed', node: this.#deps.self, error });
-    this.#events.notifier.notify();
-  }
 }

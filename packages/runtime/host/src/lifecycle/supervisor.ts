@@ -26,6 +26,10 @@ export class Supervisor {
     this.#options = options;
   }
 
+  get isStopped(): boolean {
+    return this.#stopped;
+  }
+
   /** Runs `task` after all tasks queued before it, unless `stop` was called. The task must handle its own errors. */
   enqueue(task: () => Promise<void>): void {
     if (!this.#stopped) this.#queue = this.#queue.then(task);

@@ -262,6 +262,14 @@ export class Node {
   }
 
   /**
+   * Resolves to the report (HS-1010) if the mechanism or the store breaks an invariant. The node then refuses all
+   * requests and cannot be restarted. Call `stop` and end the process.
+   */
+  get fatalError(): Promise<HyperSyncError> {
+    return this.#epochs.failures.whenFatal;
+  }
+
+  /**
    * Proposes an operation and waits until it is committed under the mechanism's guarantee. Retries when that is safe,
    * also across an epoch change.
    *

@@ -78,7 +78,7 @@ export async function reportOf(node: Node): Promise<Required<NodeReport>> {
   const status = (node.ended ?? node.fault) === null ? await node.status().catch(() => null) : null;
   const state = (node.ended ?? node.fault) === null ? await stateUsageOf(node.member) : null;
   const { descriptor, epoch, member, leader, health } = node;
-  const fault = node.ended ?? node.fault;
+  const fault = node.fault?.code === codes.invariantBroken ? node.fault : (node.ended ?? node.fault);
   const peers = new Map(node.peers.map((peer) => [peer.id, peer]));
   const members = epoch.members.map(({ id, weight }, i) => {
     const peer = peers.get(id);

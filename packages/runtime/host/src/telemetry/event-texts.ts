@@ -131,7 +131,7 @@ function describeFailure({
   // A planned removal has the same ID, because programs recognize it by that and the code.
   if (code === codes.nodeNotInCluster && details['planned'] === true)
     return { id: 'node.failed', level: 'info', text: `${code}: ${message} It can now be stopped.`, facts: { code } };
-  const steps = code === codes.storageCorrupt ? ` ${hint}` : '';
+  const steps = code === codes.storageCorrupt || code === codes.invariantBroken ? ` ${hint}` : '';
   return { id: 'node.failed', level: 'error', text: `${code}: ${message}${steps}`, facts: { code } };
 }
 

@@ -70,10 +70,19 @@ export function call(operation: number, length: number): number {
     outbox = writer.buffer;
     return writer.length;
   } catch (thrown) {
-    return errorReply(REPLY.threw, thrown);
+    return errorReply(isInvariantError(thrown) ? REPLY.invariant : REPLY.threw, thrown);
   } finally {
     credit = Math.min(credit, unused());
     if (request.length > MAX_KEPT_INBOX_BYTES) useInbox(DEFAULT_INBOX_BYTES);
+  }
+}
+
+function isInvariantError(thrown: unknown): boolean {
+  try {
+    return thrown instanceof Error && thrown.name === 'InvariantError';
+  } catch {
+    // The value has a getter or a proxy trap that throws.
+    return false;
   }
 }
 

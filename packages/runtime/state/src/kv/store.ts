@@ -1,4 +1,4 @@
-import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, invariant } from '@hypersync/base';
 import { endOfTurn } from '@hypersync/base/event-loop';
 import type { KeyedValues, NodeId } from '@hypersync/interface';
 import { decodeWrite } from '@hypersync/kv-model';
@@ -93,6 +93,18 @@ export class Store extends BuiltInMachine implements Persistence {
   begin(value: Uint8Array, proposer: NodeId): Uint8Array | null | Work<Uint8Array | null> {
     const { state } = this;
     this.#recent?.add(value);
+    const { revision, compactRevision } = state.keyspace.state;
+    try {
+      const begun = this.#begin(state, value, proposer);
+      assertRevisions(state, revision, compactRevision);
+      return begun;
+    } catch (thrown) {
+      throw this.#fail(thrown);
+    }
+  }
+
+  #begin(state: StoreState, value: Uint8Array, proposer: NodeId): Uint8Array | null | Work<Uint8Array | null> {
+    const from = state.keyspace.state.revision;
     try {
       if (!isCommand(value)) {
         const write = decodeWrite(value);
@@ -105,8 +117,10 @@ export class Store extends BuiltInMachine implements Persistence {
       this.onCommand();
       return encodeResult(result, state.keyspace.state.revision);
     } catch (thrown) {
-      if (thrown instanceof Refusal) return thrown.encode();
-      throw this.#fail(thrown);
+      if (!(thrown instanceof Refusal)) throw thrown;
+      const to = state.keyspace.state.revision;
+      invariant(to === from, 'a refused write changes nothing', { from, to });
+      return thrown.encode();
     }
   }
 
@@ -195,12 +209,14 @@ export class Store extends BuiltInMachine implements Persistence {
   *#run<T>(state: StoreState, work: Work<T>): Work<T> {
     if (this.#waitersTurn !== null) yield this.#waitersTurn;
     this.#waitersTurn = null;
+    const { revision, compactRevision } = state.keyspace.state;
     for (;;) {
       if (this.state !== state) throw new HyperSyncError(codes.nodeNotRunning, 'The state has been replaced.');
       this.#isBusy = true;
       let step: ReturnType<typeof work.next>;
       try {
         step = work.next();
+        assertRevisions(state, revision, compactRevision);
       } catch (thrown) {
         throw this.#fail(thrown);
       }
@@ -246,4 +262,15 @@ export class Store extends BuiltInMachine implements Persistence {
     this.#becomeIdle();
     return (this.#unusable = errorFrom(thrown));
   }
+}
+
+/**
+ * Asserts that a command has left the revisions in order, given those from before it. Records and the usage that is
+ * counted from them are not asserted on. They come from the disk, so an error in them is damage, which is repaired.
+ */
+function assertRevisions({ keyspace }: StoreState, before: number, compactedBefore: number): void {
+  const { revision, compactRevision: compacted } = keyspace.state;
+  invariant(revision >= before, 'the revision never falls', { from: before, to: revision });
+  invariant(compacted >= compactedBefore, 'a compaction is never undone', { from: compactedBefore, to: compacted });
+  invariant(compacted <= revision, 'the current revision is never compacted', { compacted, revision });
 }

@@ -1,3 +1,4 @@
+import { invariant } from '@hypersync/base';
 import { AbiReader, AbiWriter, type Decision, type NodeId } from '@hypersync/interface';
 import { FEATURES, hasFeature } from '@hypersync/kv-model';
 import { isOffer, OfferCollector } from './state-offers.ts';
@@ -157,6 +158,10 @@ export class ReplicatedState {
     } finally {
       this.#entry = null;
     }
+    invariant(index === this.#logIndex + 1, 'the state is not replaced during an entry', {
+      index,
+      applied: this.#logIndex,
+    });
     this.#entryOffset = 0;
     this.#logIndex = index;
   }

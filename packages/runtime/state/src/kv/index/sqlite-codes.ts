@@ -1,4 +1,4 @@
-/** @file SQLite's result codes, which `node:sqlite` does not export. An extended code's low byte is its primary code. */
+/** @file SQLite's result codes. An extended code's low byte is its primary code. */
 
 const SQLITE_PERM = 3;
 const SQLITE_BUSY = 5;

@@ -1,3 +1,4 @@
+import { invariant } from '@hypersync/base';
 import type { KeyEntry, KeyRange, WideLeaseId } from '@hypersync/kv-model';
 import type { BlobStore } from '../../checkpoint/blob-store.ts';
 import type { Obsolete } from '../index/index-root.ts';
@@ -179,6 +180,7 @@ export class Keyspace {
   /** Puts or deletes a key as part of the current revision. Returns the version that it replaces, if any. */
   write(key: Key, value: Uint8Array | null, lease: number, wideLease?: WideLeaseId): Version | undefined {
     const { revision, active, former, staged, compactRevision } = this.state;
+    invariant(revision > compactRevision, 'the compacted history is never written to', { revision, compactRevision });
     const latest = this.#latest(key);
     const old = latest?.size === DELETED ? undefined : latest;
     // Only some members still know of a compacted delete, so the record must not refer to one.

@@ -1,0 +1,100 @@
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochManagerEvents, NodeDeps } from './deps.ts';
+import type { Supervisor } from './supervisor.ts';
+
+interface FailingNode {
+  readonly supervisor: Supervisor;
+  readonly current: () => EpochMember | null;
+  readonly previous: () => EpochMember | null;
+  /** Tells the peers whether the mechanism is running. */
+  readonly announce: () => void;
+}
+
+/**
+ * Reports a node's failures and decides what follows. A failed mechanism restarts. A broken invariant stops the node
+ * for the rest of its life, because a restart would hide a bug that can lose or corrupt data.
+ */
+export class Failures {
+  readonly #deps: NodeDeps;
+  readonly #events: EpochManagerEvents;
+  readonly #node: FailingNode;
+  readonly #stopped = Promise.withResolvers<HyperSyncError>();
+  #fatal: HyperSyncError | null = null;
+
+  constructor(deps: NodeDeps, events: EpochManagerEvents, node: FailingNode) {
+    this.#deps = deps;
+    this.#events = events;
+    this.#node = node;
+  }
+
+  /** The operator's report of a broken invariant; null if there is none. */
+  get fatal(): HyperSyncError | null {
+    return this.#fatal;
+  }
+
+  get whenFatal(): Promise<HyperSyncError> {
+    return this.#stopped.promise;
+  }
+
+  /** What clients get in place of {@link fatal}. Its code makes them try another member. */
+  get refusal(): HyperSyncError | null {
+    if (this.#fatal === null) return null;
+    return new HyperSyncError(codes.nodeNotRunning, `Node "${this.#deps.self}" has stopped with ${this.#fatal.code}.`);
+  }
+
+  /** Starts a member's mechanism, unless an invariant was broken while the member was loading. */
+  async run(member: EpochMember): Promise<void> {
+    if (this.#fatal !== null) return member.retire(this.#fatal);
+    try {
+      await member.run();
+    } catch (thrown) {
+      const error = errorFrom(thrown);
+      if (error.code === codes.invariantBroken) this.#stop(member, error);
+      throw this.#fatal ?? thrown;
+    }
+  }
+
+  /** Handles a failure outside a running mechanism. */
+  readonly report = (thrown: unknown): void => {
+    const error = errorFrom(thrown);
+    if (error.code === codes.invariantBroken) this.#stop(this.#node.current(), error);
+    else this.#emit(error);
+  };
+
+  /** Handles a failure that has ended a member's mechanism. */
+  onMemberFailed(member: EpochMember, thrown: unknown): void {
+    const error = errorFrom(thrown);
+    if (error.code === codes.invariantBroken) return this.#stop(member, error);
+    if (member !== this.#node.current()) return;
+    this.#emit(error);
+    this.#node.announce();
+    if (this.#deps.autoRestart) this.#node.supervisor.scheduleRestart(member);
+  }
+
+  #stop(failed: EpochMember | null, cause: HyperSyncError): void {
+    if (this.#fatal !== null) return;
+    const { supervisor, current, previous, announce } = this.#node;
+    const fatal = this.#describe(failed, cause);
+    this.#fatal = fatal;
+    void supervisor.stop();
+    for (const member of [current(), previous()]) member?.retire(fatal).catch(this.report);
+    this.#emit(fatal);
+    announce();
+    this.#stopped.resolve(fatal);
+  }
+
+  #describe(failed: EpochMember | null, cause: HyperSyncError): HyperSyncError {
+    const { self: node, bootstrap } = this.#deps;
+    const { number: epoch, mechanism } = (failed?.genesis ?? bootstrap).epoch;
+    const source = 'plugin' in cause.details ? 'mechanism' : 'store';
+    const who = `Node "${node}", running ${mechanism} in epoch ${epoch},`;
+    const message = `${who} has stopped because of a fault in its ${source}. ${cause.message}`;
+    return new HyperSyncError(cause.code, message, { details: { node, mechanism, epoch, source }, cause });
+  }
+
+  #emit(error: HyperSyncError): void {
+    this.#events.emit({ type: 'node-failed', node: this.#deps.self, error });
+    this.#events.notifier.notify();
+  }
+}
