@@ -1,29 +1,16 @@
 /** @file Converts the spellings that people use for federation settings to the form that the schema checks. */
 import type { JsonValue } from '@hypersync/base';
+import { parseDuration } from '@hypersync/base/duration';
 import type { FederationSetting } from './federation-setting-names.ts';
 import { READERS } from './layered-settings.ts';
 
 /** Returns text that it cannot convert unchanged, so that validation reports it. */
 type Reader = (text: string) => JsonValue;
 
-const UNIT_MS: Readonly<Record<string, number>> = {
-  ms: 1,
-  sec: 1000,
-  s: 1000,
-  min: 60_000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-};
-const DURATION_PART = /(\d{1,9}(?:\.\d{1,9})?) ?(ms|sec|s|min|m|h|d) ?/gy;
-
 /** Reads a number of seconds, or a duration such as `500ms`, `3m` or `1h30m`, in any case. */
 export function readSeconds(text: string): number | string {
-  const parts = [...text.toLowerCase().matchAll(DURATION_PART)];
-  const isDuration = parts.length > 0 && parts.map(([part]) => part).join('').length === text.length;
-  if (!isDuration) return READERS.number(text);
-  const ms = parts.reduce((sum, [, amount, unit = '']) => sum + Number(amount) * (UNIT_MS[unit] ?? 0), 0);
-  return Math.round(ms) / 1000;
+  const ms = parseDuration(text.toLowerCase());
+  return ms === null ? READERS.number(text) : Math.round(ms) / 1000;
 }
 
 /** Reads a size as Docker does, for which `2g`, `2GB` and `2GiB` are the same. */

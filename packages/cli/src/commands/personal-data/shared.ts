@@ -1,11 +1,10 @@
 /** @file What the `personal-data` commands have in common. */
 import { LIMITS } from '@hypersync/base';
+import { parseDuration } from '@hypersync/base/duration';
 import type { BackupStatus } from '@hypersync/compliance/personal-data';
 import { integerFlag, usageError, type Context } from '../../context.ts';
 import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { plain } from '../../report.ts';
-
-const SECONDS = { s: 1, m: 60, h: 3600, d: 86_400 } as const;
 
 export function post<T>(context: Context, flags: NodeFlags, action: string, body?: object): Promise<T> {
   return remoteOf(context, flags).request<T>('POST', `/v1/personal-data/${action}`, body);
@@ -18,10 +17,9 @@ export function print({ report }: Context, facts: object, text: string | Buffer)
 
 /** Parses a period such as `90d`. `what` names it in an error. */
 export function secondsIn(period: string, what = 'A retention period'): number {
-  const [, count, unit] = /^(\d+)([smhd])$/.exec(period) ?? [];
-  if (count === undefined) throw usageError(`${what} is a number with s, m, h or d, such as 90d.`);
-  const seconds = String(Number(count) * SECONDS[unit as keyof typeof SECONDS]);
-  return integerFlag(seconds, `${what} in seconds`, { most: LIMITS.retentionSeconds });
+  const ms = parseDuration(period);
+  if (ms === null) throw usageError(`${what} is a number with s, m, h or d, such as 90d.`);
+  return integerFlag(String(ms / 1000), `${what} in seconds`, { most: LIMITS.retentionSeconds });
 }
 
 export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;

@@ -1,4 +1,5 @@
 /** @file The text form of a maintenance window: `DAYS START LENGTH [ZONE]`, as in `sat,sun 02:00 3h Europe/Berlin`. */
+import { parseDuration } from '@hypersync/base/duration';
 import {
   isKnownTimeZone,
   UPGRADE_POLICY_RULES as RULES,
@@ -45,8 +46,8 @@ function parseDays(text: string): readonly Weekday[] {
 }
 
 function parseLength(text: string): number {
-  const [, hours = '0', minutes = '0'] = /^(?:(\d+)h)?(?:(\d+)m)?$/.exec(text) ?? [];
-  const length = Number(hours) * 60 + Number(minutes);
+  const length = (parseDuration(text) ?? 0) / 60_000;
+  if (!Number.isInteger(length)) throw invalid('The length of a window must be in whole minutes', text);
   const { min, max } = RULES.minutes;
   if (length >= min && length <= max) return length;
   throw invalid(`The length of a window must be from ${formatLength(min)} to ${formatLength(max)}`, text);

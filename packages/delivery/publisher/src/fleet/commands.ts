@@ -1,4 +1,5 @@
 import { cannotWrite, toUtf8 } from '@hypersync/base';
+import { parseDuration } from '@hypersync/base/duration';
 import { SILENT_DAYS } from '@hypersync/base/host-report';
 import type { Command } from 'commander';
 import { wholeNumber, type Action, type AddCommand } from '../cli/command.ts';
@@ -22,7 +23,6 @@ interface AdvanceFlags {
 
 const REPORTS_HELP =
   "where the registry stores reports (default: HYPERSYNC_REPORTS, or reports in the tree's bucket or the workspace)";
-const UNIT_MS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
 /** Adds the commands that read the reports of hosts. */
 export function addFleetCommands(program: Command, add: AddCommand): void {
@@ -87,7 +87,8 @@ const advance: Action<AdvanceFlags> = async (context, flags) => {
   const { channel, reports, dryRun = false } = flags;
   const policy = {
     steps: flags.steps.split(',').map(Number),
-    stepMs: milliseconds(flags.stepTime),
+    // The check of the policy refuses NaN.
+    stepMs: parseDuration(flags.stepTime) ?? NaN,
     haltAfter: wholeNumber('--halt-after', flags.haltAfter, 0),
   };
   // A scheduled run without a passphrase must fail now, and not when a rollout has to be halted.
@@ -101,12 +102,6 @@ const advance: Action<AdvanceFlags> = async (context, flags) => {
   const lines = rollouts.map((rollout) => describeStep(rollout, dryRun));
   context.console.result({ kind: 'fleet-advance', dryRun, rollouts }, lines.join('\n') || 'No rollout is in progress.');
 };
-
-/** Returns NaN, which no policy accepts, if the text is not a duration. */
-function milliseconds(duration: string): number {
-  const [, count, unit = ''] = /^(\d{1,6})([smhd])$/.exec(duration) ?? [];
-  return Number(count) * (UNIT_MS[unit] ?? NaN);
-}
 
 function describeStep(rollout: AdvancedRollout, dryRun: boolean): string {
   const { channel, release, percent, failedCustomers } = rollout;

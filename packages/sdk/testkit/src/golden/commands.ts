@@ -1,4 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
+import { parseDuration } from '@hypersync/base/duration';
 import type { Guarantee, MechanismPlugin, Micros, NodeId, Op, ReadLevel } from '@hypersync/interface';
 import type { ScriptNode } from './script-node.ts';
 import { ScriptWorld } from './script-world.ts';
@@ -268,9 +269,9 @@ function countOf(word: string): number {
 }
 
 function timeOf(word = ''): Micros {
-  const match = /^(\d+(?:\.\d+)?)(us|ms|s)$/.exec(word);
-  if (match === null) return fail(`"${word}" is not a duration. Use a form such as 150ms.`);
-  return Math.round(Number(match[1]) * { us: 1, ms: 1000, s: 1_000_000 }[match[2] as 'us' | 'ms' | 's']);
+  const ms = parseDuration(word);
+  if (ms === null) return fail(`"${word}" is not a duration. Use a form such as 150ms.`);
+  return Math.round(ms * 1000);
 }
 
 function fail(what: string): never {
