@@ -1,4 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
+import { TokenBucket } from '@hypersync/base/token-bucket';
 
 /** A customer may make this many seconds' worth of requests at once, because an installation is a burst of about 50. */
 const BURST_SECONDS = 60;
@@ -10,12 +11,12 @@ export interface RateLimitOptions {
   readonly customers?: ReadonlyMap<string, number>;
 }
 
-/** Limits each customer's requests with the generic cell rate algorithm. All licenses of a customer share its limit. */
+/** Limits each customer's requests with a token bucket. All licenses of a customer share its limit. */
 export class RateLimits {
   readonly #options: RateLimitOptions;
   readonly #now: () => number;
-  /** When each customer will have its whole burst again, in ms. Only signed licenses add entries. */
-  readonly #restoredAt = new Map<string, number>();
+  /** The bucket of each customer. Only signed licenses add entries. */
+  readonly #buckets = new Map<string, TokenBucket>();
 
   /** @param now A monotonic clock, in ms. */
   constructor(options: RateLimitOptions, now: () => number = () => performance.now()) {
@@ -27,12 +28,14 @@ export class RateLimits {
   take(customer: string): void {
     const rate = this.#options.customers?.get(customer) ?? this.#options.perCustomer;
     if (rate === 0) return;
-    const now = this.#now();
-    const restoredAt = Math.max(now, this.#restoredAt.get(customer) ?? now) + 1000 / rate;
-    const excessMs = Math.round(restoredAt - now - 1000 * BURST_SECONDS);
-    if (excessMs <= 0) return void this.#restoredAt.set(customer, restoredAt);
+    let bucket = this.#buckets.get(customer);
+    if (bucket === undefined) {
+      bucket = new TokenBucket(rate, { monotonic: () => this.#now() * 1000 }, rate * BURST_SECONDS);
+      this.#buckets.set(customer, bucket);
+    }
+    if (bucket.take()) return;
     throw new HyperSyncError(codes.customerRateLimited, `This customer may make ${rate} requests per second.`, {
-      details: { retryAfter: Math.ceil(excessMs / 1000) },
+      details: { retryAfter: Math.ceil(bucket.secondsUntilToken) },
     });
   }
 }

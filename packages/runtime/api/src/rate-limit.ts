@@ -1,5 +1,6 @@
 import { codes, HyperSyncError, LIMITS, type Clock } from '@hypersync/base';
-import { TokenBucket, type TransportTime } from '@hypersync/network';
+import { TokenBucket } from '@hypersync/base/token-bucket';
+import type { TransportTime } from '@hypersync/network';
 
 /** Maximum number of buckets. The least recently used one is evicted first. */
 const MAX_CALLERS = 10_000;

@@ -1,6 +1,6 @@
 import { LIMITS } from '@hypersync/base';
+import { TokenBucket } from '@hypersync/base/token-bucket';
 import { systemTime, type TransportTime } from '../primitives/time.ts';
-import { TokenBucket } from '../primitives/token-bucket.ts';
 import { Quota } from './quota.ts';
 import type { ClientLimits, SessionDeps } from './session.ts';
 

@@ -1,4 +1,5 @@
 import { codes, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
+import type { TokenBucket } from '@hypersync/base/token-bucket';
 import { BatchWriter } from '../rpc/batch-writer.ts';
 import {
   type Permission,
@@ -31,7 +32,6 @@ import type { Call } from '../grpc/listener.ts';
 import { encodeCommitted, encodeValues } from '../rpc/fast-codec.ts';
 import { encodeKeyChanges, encodePage } from '../rpc/fast-list-codec.ts';
 import { encodeExecuted } from '../rpc/fast-store-codec.ts';
-import type { TokenBucket } from '../primitives/token-bucket.ts';
 
 /** Limits for one client, across all its connections. */
 export interface ClientLimits extends QuotaLimits {
