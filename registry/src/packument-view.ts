@@ -1,8 +1,8 @@
 import { toUtf8, type JsonObject, type JsonValue } from '@hypersync/base';
+import { isObject } from '@hypersync/base/shape';
 import { newestVersion, tierCovers, tiersCoveredBy, yankOf, type TierId } from '@hypersync/manifest';
 import { tierOf } from './access.ts';
 import { baseOf } from './tree/tree-files.ts';
-import { isObject } from './json.ts';
 import type { Package, Tree } from './tree/tree.ts';
 
 /**

@@ -1,10 +1,10 @@
 import { codes, isHyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
 import { LRUCache } from 'lru-cache';
+import { isObject } from '@hypersync/base/shape';
 import { yankOf } from '@hypersync/manifest';
 import { admit, licenseNeeded, notFound, refuseQuarantined, tierOf, type Needed } from './access.ts';
 import type { Identity } from './authentication.ts';
 import { bytesContent, JSON_TYPE, jsonContent, tarballContent, type Content, type Redirect } from './content.ts';
-import { isObject } from './json.ts';
 import { METADATA_PACKAGE, type MetadataPackages } from './metadata-package.ts';
 import { resolveMetadataPackage } from './metadata-routes.ts';
 import { distTags, renderPackument, versionManifest, visibleVersions, type Visibility } from './packument-view.ts';

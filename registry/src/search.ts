@@ -1,7 +1,7 @@
 import type { JsonObject } from '@hypersync/base';
+import { isObject } from '@hypersync/base/shape';
 import { tierCovers } from '@hypersync/manifest';
 import { distTags, visibleVersions, type Visibility } from './packument-view.ts';
-import { isObject } from './json.ts';
 import type { Package, Tree } from './tree/tree.ts';
 
 const MOST = 250;

@@ -1,5 +1,5 @@
 import { isHyperSyncError, LIMITS, parseJson, type JsonObject } from '@hypersync/base';
-import { isObject } from '../json.ts';
+import { isObject } from '@hypersync/base/shape';
 import { readFileOf } from './tree-files.ts';
 
 /** The current metadata of one TUF role. */

@@ -7,6 +7,7 @@ import {
   type Clock,
   type JsonObject,
 } from '@hypersync/base';
+import { isObject } from '@hypersync/base/shape';
 import { parseLicenseKeys, type LicenseKeySet } from '@hypersync/entitlement';
 import {
   parseAccessTable,
@@ -21,7 +22,6 @@ import {
   type VersionAccess,
 } from '@hypersync/manifest';
 import { join } from 'node:path';
-import { isObject } from '../json.ts';
 import { readSignedRoles, type SignedRole } from './signed-roles.ts';
 import { openSignedState } from './signed-state.ts';
 import { bundlePaths, packumentPath, readFileOf } from './tree-files.ts';

@@ -2,7 +2,7 @@
  * @file The messages between a node and its updater, one JSON object per line. Each side repeats its whole state, so
  * a restart of either loses nothing. A node can name a release or a channel and say when, and nothing else.
  */
-import { count, flag, list, nullable, oneOf, record, text, textUpTo } from './shape.ts';
+import { count, flag, list, nullable, oneOf, record, text, textUpTo } from '../shape.ts';
 
 export const MAX_NOTES_LENGTH = 16_000;
 

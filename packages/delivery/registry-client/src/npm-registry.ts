@@ -1,10 +1,11 @@
 import { codes, HyperSyncError, type JsonObject } from '@hypersync/base';
+import { isObject } from '@hypersync/base/shape';
 import { checkMetadataPath, checkVersion } from './http/address.ts';
 import type { Connection } from './connection.ts';
 import { downloadExactly, downloadUnsigned } from './download.ts';
 import { displayUrl } from './http/failures.ts';
 import { bundleFile, checkSize } from './hypersync-registry.ts';
-import { distOf, fetchPackument, isObject, matchesDist, notPackument, packumentUrl, tarballUrl } from './packument.ts';
+import { distOf, fetchPackument, matchesDist, notPackument, packumentUrl, tarballUrl } from './packument.ts';
 import type { Registry } from './registry-interface.ts';
 import { isGzip } from './http/response.ts';
 

@@ -1,5 +1,6 @@
 import { codes, HyperSyncError, LIMITS, parseJson, type JsonObject, type JsonValue } from '@hypersync/base';
 import { createHash } from 'node:crypto';
+import { isObject } from '@hypersync/base/shape';
 import { appendPath, splitName } from './http/address.ts';
 import type { Connection } from './connection.ts';
 import { displayUrl } from './http/failures.ts';
@@ -69,8 +70,4 @@ export function matchesDist({ integrity, shasum }: JsonObject, tarball: Uint8Arr
   }
   if (typeof shasum !== 'string' || !/^[0-9a-f]{40}$/i.test(shasum)) return null;
   return shasum.toLowerCase() === digest('sha1').toString('hex');
-}
-
-export function isObject(value: JsonValue | undefined): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

@@ -1,4 +1,5 @@
 import { canonicalJsonBytes, parseJson, type JsonValue } from '@hypersync/base';
+import { isObject } from '@hypersync/base/shape';
 import type { MetadataStore } from './metadata-store.ts';
 
 /**
@@ -37,15 +38,11 @@ export async function writeHighWaterMarks(store: MetadataStore, marks: HighWater
 }
 
 function isHighWaterMarks(value: unknown): value is HighWaterMarks {
-  if (!isRecord(value) || !isCounter(value['rootVersion']) || !isCounter(value['signedTime'])) return false;
-  if (!isStrings(value['onlineKeys']) || !isRecord(value['releases'])) return false;
+  if (!isObject(value) || !isCounter(value['rootVersion']) || !isCounter(value['signedTime'])) return false;
+  if (!isStrings(value['onlineKeys']) || !isObject(value['releases'])) return false;
   return Object.values(value['releases']).every(
-    (entry) => isRecord(entry) && isCounter(entry['release']) && isStrings(entry['keys']),
+    (entry) => isObject(entry) && isCounter(entry['release']) && isStrings(entry['keys']),
   );
-}
-
-export function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 export function isCounter(value: unknown): value is number {

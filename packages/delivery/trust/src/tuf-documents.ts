@@ -1,5 +1,6 @@
 import { createPublicKey } from 'node:crypto';
 import { codes, HyperSyncError, LIMITS, parseJson, sha512Hex, type JsonValue } from '@hypersync/base';
+import { isObject } from '@hypersync/base/shape';
 import { Metadata, MetadataKind, type Root, type Snapshot, type Targets, type Timestamp } from '@tufjs/models';
 import { withTrustError } from './trust-error.ts';
 import { verifyOnce } from './verify-once.ts';
@@ -78,14 +79,14 @@ function metadataFrom<K extends RoleKind>(kind: K, value: JsonValue): Metadata<D
 
 /** Checks the raw document for fields that @tufjs/models would silently default, and for oversized maps. */
 function checkShape(kind: RoleKind, value: JsonValue, what: string): void {
-  const signed = isRecord(value) ? value['signed'] : undefined;
-  if (!isRecord(value) || !isRecord(signed)) throw malformed(what, 'is not a signed document');
+  const signed = isObject(value) ? value['signed'] : undefined;
+  if (!isObject(value) || !isObject(signed)) throw malformed(what, 'is not a signed document');
   const needed = { root: ['keys', 'roles'], timestamp: ['meta'], snapshot: ['meta'], targets: ['targets'] }[kind];
-  for (const member of needed) if (!isRecord(signed[member])) throw malformed(what, `has no object "${member}"`);
+  for (const member of needed) if (!isObject(signed[member])) throw malformed(what, `has no object "${member}"`);
   const delegations = signed['delegations'];
-  const delegated = isRecord(delegations) ? delegations['roles'] : undefined;
+  const delegated = isObject(delegations) ? delegations['roles'] : undefined;
   if (sizeOf(delegated) > LIMITS.tufDelegations) throw malformed(what, `delegates to ${sizeOf(delegated)} roles`);
-  const delegatedKeys = isRecord(delegations) ? delegations['keys'] : undefined;
+  const delegatedKeys = isObject(delegations) ? delegations['keys'] : undefined;
   const maps = [
     value['signatures'],
     delegatedKeys,
@@ -240,8 +241,4 @@ function checkCounter(value: number, what: string): void {
 
 export function malformed(what: string, problem: string): HyperSyncError {
   return new HyperSyncError(codes.malformedMetadata, `${what} ${problem}.`);
-}
-
-function isRecord(value: JsonValue | undefined): value is { readonly [key: string]: JsonValue | undefined } {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { status } from '@grpc/grpc-js';
 import type { DecisionPoint } from '@hypersync/access';
 import { sha256Hex } from '@hypersync/base';
-import { shape } from '@hypersync/base/updater';
+import * as shape from '@hypersync/base/shape';
 import type { Node } from '@hypersync/host';
 import { issueCertificates, type ClientToken } from '@hypersync/network';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';

@@ -1,5 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import { shape } from '@hypersync/base/updater';
+import * as shape from '@hypersync/base/shape';
 import type { Node } from '@hypersync/host';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { MemberDirectory } from '../src/cluster/member-directory.ts';

@@ -1,4 +1,5 @@
 /** @file Describes what a key holder signs. Every line is derived from the documents themselves. */
+import { isObject } from '@hypersync/base/shape';
 import type { Ceremony } from './ceremony-file.ts';
 import type { OfflineRole } from './deferral.ts';
 import { describePermit } from './permit.ts';
@@ -52,8 +53,4 @@ function listDifferences(path: string, before: readonly unknown[], after: readon
     ...old.filter(isShown).map((item) => `- ${path}: ${item}`),
     ...next.filter(isShown).map((item) => `+ ${path}: ${item}`),
   ];
-}
-
-function isObject(value: unknown): value is object {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

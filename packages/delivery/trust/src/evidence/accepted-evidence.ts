@@ -1,6 +1,7 @@
 /** @file What a host remembers about the evidence policies that it has accepted. */
 import { parseJson, toUtf8 } from '@hypersync/base';
-import { isCounter, isRecord, isStrings } from '../high-water-marks.ts';
+import { isObject } from '@hypersync/base/shape';
+import { isCounter, isStrings } from '../high-water-marks.ts';
 import type { MetadataStore } from '../metadata-store.ts';
 
 /** Like the other high-water marks, a damaged record is treated as empty. The compiled-in anchor key still applies. */
@@ -31,6 +32,6 @@ export async function writeAcceptedEvidence(store: MetadataStore, accepted: Acce
 }
 
 function isAcceptedEvidence(value: unknown): value is AcceptedEvidence {
-  if (!isRecord(value) || !isStrings(value['anchorKeys']) || !isCounter(value['version'])) return false;
-  return isRecord(value['demands']) && Object.values(value['demands']).every(isStrings);
+  if (!isObject(value) || !isStrings(value['anchorKeys']) || !isCounter(value['version'])) return false;
+  return isObject(value['demands']) && Object.values(value['demands']).every(isStrings);
 }

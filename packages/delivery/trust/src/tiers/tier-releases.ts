@@ -1,5 +1,6 @@
 /** @file Verifies a tier's release index, and loads the releases that it lists. */
 import { codes, HyperSyncError, isSha512Hex, LIMITS, parseJson } from '@hypersync/base';
+import { isObject } from '@hypersync/base/shape';
 import {
   checkReleaseIndex,
   pageOf,
@@ -12,7 +13,7 @@ import {
   type ReleaseIndex,
   type TierId,
 } from '@hypersync/manifest';
-import { isCounter, isRecord } from '../high-water-marks.ts';
+import { isCounter } from '../high-water-marks.ts';
 import { parseSignedDocument } from '../signed-document.ts';
 import { withTrustError } from '../trust-error.ts';
 import { checkSignatures, malformed } from '../tuf-documents.ts';
@@ -74,9 +75,9 @@ export async function loadReleases(deps: TierDeps, tier: TierId, floor: number):
 /** Returns the digest that the snapshot gives for a tier's index. */
 function listedIndex({ state }: TierDeps, tier: TierId): FileDigest | null {
   const listed = state.snapshot.signed.unrecognizedFields['releases'];
-  const digest = isRecord(listed) ? listed[tier] : undefined;
+  const digest = isObject(listed) ? listed[tier] : undefined;
   if (digest === undefined) return null;
-  if (isRecord(digest) && isCounter(digest['size']) && isSha512Hex(digest['sha512']))
+  if (isObject(digest) && isCounter(digest['size']) && isSha512Hex(digest['sha512']))
     return { size: digest['size'], sha512: digest['sha512'] };
   throw malformed('snapshot.json', `lists the releases of ${tier} without a length and a SHA-512 digest`);
 }

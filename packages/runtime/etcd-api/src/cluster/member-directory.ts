@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { codes } from '@hypersync/base';
 import { backgroundErrorHandler } from '@hypersync/base/background-errors';
-import { shape } from '@hypersync/base/updater';
+import * as shape from '@hypersync/base/shape';
 import type { Node } from '@hypersync/host';
 import { hasCode } from '../errors.ts';
 import { isMemberRecord, MemberRecords, type MemberRecord } from './member-records.ts';

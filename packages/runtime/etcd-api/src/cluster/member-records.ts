@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { sha256Hex } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import { replaceFileSync } from '@hypersync/base/durable-write';
-import { shape } from '@hypersync/base/updater';
+import * as shape from '@hypersync/base/shape';
 
 export interface MemberRecord {
   readonly id: string;

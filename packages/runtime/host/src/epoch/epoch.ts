@@ -7,6 +7,7 @@ import {
   parseJson,
   type JsonValue,
 } from '@hypersync/base';
+import { isObject } from '@hypersync/base/shape';
 import { AbiReader, AbiWriter, encodeEntries, readEntries, type KeyedValues, type NodeId } from '@hypersync/interface';
 import { hasFeature } from '@hypersync/kv-model';
 import {
@@ -138,7 +139,7 @@ export function encodeEpoch({ featureVersion, ...epoch }: Epoch): Uint8Array {
  */
 export function decodeEpoch(bytes: Uint8Array, source: string): Epoch {
   const value = parseJson(bytes, { maxBytes: LIMITS.epochBytes, maxDepth: 7, source });
-  const { featureVersion, epoch } = isRecord(value) ? value : {};
+  const { featureVersion, epoch } = isObject(value) ? value : {};
   if (isCount(featureVersion) && featureVersion > FEATURE_VERSION)
     throw new HyperSyncError(
       codes.storageFormatTooNew,
@@ -168,9 +169,9 @@ function hasValidFeatures({ store = {}, governance, unattended, security }: Epoc
 }
 
 function isEpoch(value: unknown): value is Epoch {
-  if (!isRecord(value) || !isCount(value['number']) || typeof value['mechanism'] !== 'string') return false;
+  if (!isObject(value) || !isCount(value['number']) || typeof value['mechanism'] !== 'string') return false;
   const { config, members } = value;
-  if (!isRecord(config) || !Object.values(config).every(isPlain)) return false;
+  if (!isObject(config) || !Object.values(config).every(isPlain)) return false;
   return Array.isArray(members) && members.every(isClusterMember) && areSorted(members);
 }
 
@@ -178,20 +179,17 @@ export function isStoreSettings(value: unknown): value is Partial<StoreSettings>
   const ranges: ReadonlyMap<string, { min: number; max: number }> = new Map(Object.entries(STORE_SETTING_RANGES));
   const isInRange = ([name, number]: [string, unknown]): boolean =>
     isCount(number) && ranges.has(name) && number >= ranges.get(name)!.min && number <= ranges.get(name)!.max;
-  return isRecord(value) && Object.entries(value).every(isInRange);
+  return isObject(value) && Object.entries(value).every(isInRange);
 }
 
 function isClusterMember(value: unknown): value is ClusterMember {
-  if (!isRecord(value) || !isCount(value['weight'])) return false;
+  if (!isObject(value) || !isCount(value['weight'])) return false;
   return [value['id'], value['address'], value['publicKey']].every((text) => typeof text === 'string');
 }
 
 /** Whether the members are sorted by ID, without duplicates. */
 const areSorted = (members: readonly ClusterMember[]): boolean =>
   members.every(({ id }, i) => i === 0 || members[i - 1]!.id < id);
-
-const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) > 0;
 const isPlain = (value: unknown): boolean => ['string', 'number', 'boolean'].includes(typeof value);

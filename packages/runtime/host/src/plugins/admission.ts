@@ -8,6 +8,7 @@ import {
   type JsonObject,
   type JsonValue,
 } from '@hypersync/base';
+import { isObject } from '@hypersync/base/shape';
 import { decodeValue, INTERFACE_VERSION, OP_KINDS, type Descriptor, type Guarantee } from '@hypersync/interface';
 import { interfaceAccepts, type PluginEntry } from '@hypersync/manifest';
 import type { Realm } from '@hypersync/sandbox';
@@ -187,10 +188,6 @@ export function asDescriptor(value: JsonValue, source: string): Descriptor {
   if (!isObject(faults) || !Number.isSafeInteger(faults['minNodes'])) refuse('faults');
   if (!isObject(capabilities) || !isOneOf(capabilities['snapshot'], ['none', 'log', 'state'])) refuse('capabilities');
   return value as unknown as Descriptor;
-}
-
-function isObject(value: JsonValue | undefined): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 function isOneOf(value: JsonValue | undefined, allowed: readonly string[]): boolean {

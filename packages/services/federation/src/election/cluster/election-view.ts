@@ -1,7 +1,8 @@
+import { anyText, flag, nullable, number, oneOf, optional, type Fields } from '@hypersync/base/shape';
 import type { Client, Entry } from '@hypersync/client';
 import type { Candidate } from '../../protocol/messages.ts';
 import { ENGINE_STATES, type EngineState } from '../../protocol/workload.ts';
-import { decode, is, type EnvironmentKeys, type Shape } from './keys.ts';
+import { decode, type EnvironmentKeys } from './keys.ts';
 
 /** The part of a registration that changes while the agent runs. An agent of version 0.2.0 publishes none of it. */
 export interface CandidateState {
@@ -46,20 +47,20 @@ export interface ElectionView {
   readonly switchover: Switchover | undefined;
 }
 
-const REGISTRATION: Shape<Registration> = {
-  nodeId: is.text,
-  instanceId: is.text,
-  address: is.textOrNull,
-  preferred: is.boolean,
-  priority: is.number,
-  epoch: is.number,
-  ttlSeconds: is.number,
-  engine: is.optional(is.oneOf(ENGINE_STATES)),
-  isWaiting: is.optional(is.boolean),
-  resignedTerm: is.optional(is.number),
-  acceptedSwitchover: is.optional(is.text),
+const REGISTRATION: Fields<Registration> = {
+  nodeId: anyText,
+  instanceId: anyText,
+  address: nullable(anyText),
+  preferred: flag,
+  priority: number,
+  epoch: number,
+  ttlSeconds: number,
+  engine: optional(oneOf(...ENGINE_STATES)),
+  isWaiting: optional(flag),
+  resignedTerm: optional(number),
+  acceptedSwitchover: optional(anyText),
 };
-const SWITCHOVER: Shape<Switchover> = { id: is.text, instanceId: is.text };
+const SWITCHOVER: Fields<Switchover> = { id: anyText, instanceId: anyText };
 
 export function registrationIn(entry: Entry): Registration | undefined {
   return decode<Registration>(entry, REGISTRATION);

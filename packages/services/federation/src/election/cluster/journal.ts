@@ -1,6 +1,7 @@
 import { LIMITS } from '@hypersync/base';
+import type { Fields } from '@hypersync/base/shape';
 import { compare, op, type Client, type Lock } from '@hypersync/client';
-import { decode, type Shape } from './keys.ts';
+import { decode } from './keys.ts';
 
 const DIGITS = 12;
 const SEQUENCE = new RegExp(`^\\d{${DIGITS}}$`);
@@ -14,9 +15,9 @@ export interface Numbered<T> {
 export class Journal<T extends object> {
   readonly #client: Client;
   readonly #prefix: string;
-  readonly #shape: Shape<T>;
+  readonly #shape: Fields<T>;
 
-  constructor(client: Client, prefix: string, shape: Shape<T>) {
+  constructor(client: Client, prefix: string, shape: Fields<T>) {
     this.#client = client;
     this.#prefix = prefix;
     this.#shape = shape;

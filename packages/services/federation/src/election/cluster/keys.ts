@@ -1,4 +1,5 @@
 /** @file Where a federation keeps its state in a cluster, and how the values are decoded. */
+import { record, type Fields } from '@hypersync/base/shape';
 import type { Entry, Keys } from '@hypersync/client';
 
 export const ROOT = 'federation/';
@@ -33,40 +34,20 @@ export function keysOf(environment: string): EnvironmentKeys {
   };
 }
 
-type Check = (value: unknown) => boolean;
-
-/** A check for each field of a stored value. */
-export type Shape<T> = Readonly<Record<keyof T, Check>>;
-
-export const is = {
-  text: (value: unknown): boolean => typeof value === 'string',
-  textOrNull: (value: unknown): boolean => value === null || typeof value === 'string',
-  number: Number.isFinite,
-  boolean: (value: unknown): boolean => typeof value === 'boolean',
-  oneOf(values: readonly unknown[]): Check {
-    return (value) => values.includes(value);
-  },
-  optional(check: Check): Check {
-    return (value) => value === undefined || check(value);
-  },
-};
-
 /** Decodes a JSON object. Any client of the cluster can write these keys, so any other value is ignored. */
-export function decode<T>(entry: Entry, shape: Shape<T>): T | undefined {
+export function decode<T>(entry: Entry, shape: Fields<T>): T | undefined {
   return pickFields(jsonIn(entry), shape);
 }
 
 /** Decodes a JSON array, without the items that have another shape. */
-export function decodeList<T>(entry: Entry, shape: Shape<T>): T[] {
+export function decodeList<T>(entry: Entry, shape: Fields<T>): T[] {
   const items = jsonIn(entry);
   return Array.isArray(items) ? items.flatMap((item) => pickFields(item, shape) ?? []) : [];
 }
 
-function pickFields<T>(value: unknown, shape: Shape<T>): T | undefined {
-  if (typeof value !== 'object' || value === null) return undefined;
-  const fields = new Map(Object.entries(value).filter(([name]) => Object.hasOwn(shape, name)));
-  const isValid = Object.entries<Check>(shape).every(([name, check]) => check(fields.get(name)));
-  return isValid ? (Object.fromEntries(fields) as T) : undefined;
+function pickFields<T>(value: unknown, shape: Fields<T>): T | undefined {
+  if (!record<T>(shape)(value)) return undefined;
+  return Object.fromEntries(Object.entries(value as object).filter(([name]) => Object.hasOwn(shape, name))) as T;
 }
 
 function jsonIn({ value }: Entry): unknown {

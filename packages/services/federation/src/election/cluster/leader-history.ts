@@ -1,17 +1,18 @@
+import { anyText, nullable, number, oneOf, type Fields } from '@hypersync/base/shape';
 import type { Client, Lock } from '@hypersync/client';
 import { HISTORY_KINDS, HISTORY_REASONS, type HistoryEntry } from '../../protocol/messages.ts';
 import { Journal } from './journal.ts';
-import { is, keysOf, type Shape } from './keys.ts';
+import { keysOf } from './keys.ts';
 
 type Event = Omit<HistoryEntry, 'sequence' | 'environment' | 'nodes'>;
 
-const EVENT: Shape<Event> = {
-  at: is.text,
-  kind: is.oneOf(HISTORY_KINDS),
-  reason: is.oneOf(HISTORY_REASONS),
-  leader: is.textOrNull,
-  term: is.number,
-  previous: is.textOrNull,
+const EVENT: Fields<Event> = {
+  at: anyText,
+  kind: oneOf(...HISTORY_KINDS),
+  reason: oneOf(...HISTORY_REASONS),
+  leader: nullable(anyText),
+  term: number,
+  previous: nullable(anyText),
 };
 
 /** The leader changes of an environment. Each leader records its own while it holds the lock, by its own clock. */

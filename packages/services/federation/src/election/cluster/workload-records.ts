@@ -1,22 +1,23 @@
 import { LIMITS } from '@hypersync/base';
+import { anyText, nullable, number, oneOf, type Fields } from '@hypersync/base/shape';
 import type { Client, Lease } from '@hypersync/client';
 import { DEPLOY_OUTCOMES, type ContainerSummary, type DeploySummary, type Workload } from '../../protocol/workload.ts';
 import { Journal } from './journal.ts';
-import { decodeList, is, keysOf, type Shape } from './keys.ts';
+import { decodeList, keysOf } from './keys.ts';
 
 /** How long a list is assumed to stay as it was written. A restore or a delete can change it. */
 const VERIFY_MS = 5000;
 
-const CONTAINER: Shape<ContainerSummary> = { name: is.text, image: is.text, state: is.text };
-const DEPLOY: Shape<DeploySummary> = {
-  id: is.text,
-  at: is.text,
-  node: is.text,
-  fencingToken: is.number,
-  name: is.text,
-  image: is.text,
-  outcome: is.oneOf(DEPLOY_OUTCOMES),
-  code: is.textOrNull,
+const CONTAINER: Fields<ContainerSummary> = { name: anyText, image: anyText, state: anyText };
+const DEPLOY: Fields<DeploySummary> = {
+  id: anyText,
+  at: anyText,
+  node: anyText,
+  fencingToken: number,
+  name: anyText,
+  image: anyText,
+  outcome: oneOf(...DEPLOY_OUTCOMES),
+  code: nullable(anyText),
 };
 
 /** The containers of each agent and the deploys of an environment, as `federation status` shows them. */

@@ -1,10 +1,10 @@
 /**
- * @file Checks of the JSON that is exchanged during an upgrade. They ignore unknown fields, because the two sides may
- * belong to different releases.
+ * @file Checks of the shape of JSON that another process has sent or stored. They ignore unknown fields, because the
+ * two sides may belong to different releases.
  */
-import { isHyperSyncError } from '../error.ts';
-import { LIMITS } from '../limits.ts';
-import { parseJson } from '../parse-json.ts';
+import { isHyperSyncError } from './error.ts';
+import { LIMITS } from './limits.ts';
+import { parseJson } from './parse-json.ts';
 
 export type Shape<T> = (value: unknown) => value is T;
 
@@ -22,6 +22,8 @@ export function textUpTo(maxLength: number): Shape<string> {
 }
 
 export const text = textUpTo(MAX_TEXT_LENGTH);
+export const anyText = (value: unknown): value is string => typeof value === 'string';
+export const number = (value: unknown): value is number => Number.isFinite(value);
 export const flag = (value: unknown): value is boolean => typeof value === 'boolean';
 export const count = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) >= 0;
 
@@ -33,11 +35,23 @@ export function nullable<T>(shape: Shape<T>): Shape<T | null> {
   return (value): value is T | null => value === null || shape(value);
 }
 
+export function optional<T>(shape: Shape<T>): Shape<T | undefined> {
+  return (value): value is T | undefined => value === undefined || shape(value);
+}
+
 export function list<T>(shape: Shape<T>): Shape<readonly T[]> {
   return (value): value is readonly T[] => Array.isArray(value) && value.every(shape);
 }
 
-export function record<T>(fields: { readonly [Name in keyof T]-?: Shape<T[Name]> }): Shape<T> {
+/** Whether a value is an object other than null or an array. */
+export function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+/** A check for each field of an object. */
+export type Fields<T> = { readonly [Name in keyof T]-?: Shape<T[Name]> };
+
+export function record<T>(fields: Fields<T>): Shape<T> {
   const checks = Object.entries<Shape<unknown>>(fields);
   return (value): value is T =>
     typeof value === 'object' && value !== null && checks.every(([name, check]) => check(Reflect.get(value, name)));
