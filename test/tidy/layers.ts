@@ -130,7 +130,7 @@ export const PACKAGES: readonly PackageRules[] = [
   rules(
     7,
     'packages/benchmark',
-    'access agents client compliance federation base interface governance host manifest trust store testkit',
+    'access agents client compliance federation base interface governance host manifest network trust store testkit',
     '@grpc/grpc-js @nats-io/transport-node',
   ),
 ];
@@ -197,6 +197,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
   'packages/runtime/network/src': [
     'generated',
     'primitives',
+    'protobuf',
     'tls',
     'grpc',
     'discovery',

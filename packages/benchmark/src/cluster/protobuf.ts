@@ -1,21 +1,11 @@
 /** @file The part of protobuf's wire format that etcd's messages use: integers and length-delimited fields. */
+import { delimitedField, varintField, WIRE_TYPES } from '@hypersync/network/protobuf';
 
-const [VARINT, LENGTH_DELIMITED] = [0, 2];
-
-function varint(value: number): readonly number[] {
-  const bytes: number[] = [];
-  let rest = value;
-  for (; rest >= 128; rest = Math.floor(rest / 128)) bytes.push((rest % 128) | 128);
-  bytes.push(rest);
-  return bytes;
-}
-
-/** Encodes a field whose number is below 16. Text is UTF-8, and a list holds the fields of a nested message. */
+/** Encodes a field. Text is UTF-8, and a list holds the fields of a nested message. */
 export function field(number: number, content: number | string | Buffer | readonly Buffer[]): Buffer {
-  if (typeof content === 'number') return Buffer.of((number << 3) | VARINT, ...varint(content));
+  if (typeof content === 'number') return varintField(number, content);
   if (typeof content === 'string') return field(number, Buffer.from(content));
-  if (!Buffer.isBuffer(content)) return field(number, Buffer.concat(content));
-  return Buffer.concat([Buffer.of((number << 3) | LENGTH_DELIMITED, ...varint(content.length)), content]);
+  return delimitedField(number, Buffer.isBuffer(content) ? [content] : content);
 }
 
 /** A cursor over the fields of a message. It copies nothing. */
@@ -40,7 +30,7 @@ export class FieldReader {
     const tag = this.#varint();
     this.number = tag >> 3;
     this.integer = this.#varint();
-    if ((tag & 7) !== VARINT) this.#at += this.integer;
+    if ((tag & 7) !== WIRE_TYPES.varint) this.#at += this.integer;
     if (this.#at > this.#end) throw new RangeError('A protobuf message is truncated.');
     return true;
   }

@@ -2,7 +2,8 @@
  * @file The messages of `Put` without the protobuf library's reflection, which costs more than the rest of this package
  * does for a write. A test compares the results with those of the generated code.
  */
-import { BinaryReader, WireType } from '@bufbuild/protobuf/wire';
+import { BinaryReader } from '@bufbuild/protobuf/wire';
+import { delimitedTag, fieldBytes, varintBytes, varintTag, writeField } from '@hypersync/network/protobuf';
 import { NO_BYTES } from './convert.ts';
 import type { PutRequest } from './generated/rpc_pb.ts';
 
@@ -31,24 +32,18 @@ export function readPutRequest(frame: Uint8Array): PutFields {
   return put;
 }
 
-const HEADER_TAG = (1 << 3) | WireType.LengthDelimited;
-const REVISION_TAG = (3 << 3) | WireType.Varint;
-/** The size of the largest safe integer as a varint. */
-const MAX_VARINT_BYTES = 8;
+const HEADER_TAG = delimitedTag(1);
+const REVISION_TAG = varintTag(3);
 
 /**
  * Encodes a response that has only a header.
- * @param others The header's encoded fields except the revision. They are too short to need a second byte of length.
+ * @param others The header's encoded fields except the revision.
  */
 export function encodeHeaderOnly(others: Uint8Array, revision: number): Buffer {
-  const frame = Buffer.allocUnsafe(others.length + MAX_VARINT_BYTES + 3);
-  frame.set(others, 2);
-  let at = others.length + 2;
-  frame[at++] = REVISION_TAG;
-  let rest = revision;
-  for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) frame[at++] = (rest % 0x80) | 0x80;
-  frame[at++] = rest;
-  frame[0] = HEADER_TAG;
-  frame[1] = at - 2;
-  return frame.subarray(0, at);
+  const length = others.length + 1 + varintBytes(revision);
+  const frame = Buffer.allocUnsafe(fieldBytes(length));
+  const at = writeField(frame, 0, HEADER_TAG, length);
+  frame.set(others, at);
+  writeField(frame, at + others.length, REVISION_TAG, revision);
+  return frame;
 }

@@ -1,10 +1,11 @@
 /** @file etcd's Range over the scans of the store, which neither sorts nor filters. */
 import { FIRST_NARROWED_ID, type KeyEntry, type KeyRange, type RangeRequest as PageRequest } from '@hypersync/kv-model';
+import { fieldBytes, numberField } from '@hypersync/network/protobuf';
 import { Answer, MAX_MESSAGE_BYTES } from './answers/answer.ts';
 import { join, type Body } from './answers/body.ts';
 import { MIN_PIECE_BYTES } from './answers/memory.ts';
 import { ReturnedEntries, Selection, type Order, type SelectionOptions } from './answers/selection.ts';
-import { fieldBytes, numberField, viewBytes, writeEntry, type Entry } from './answers/wire.ts';
+import { viewBytes, writeEntry, type Entry } from './answers/wire.ts';
 import type { Backend } from './backend.ts';
 import { clamp, rangeOf, sizeOf } from './convert.ts';
 import { etcdError } from './errors.ts';

@@ -1,11 +1,11 @@
 import { codes, errorFrom, type HyperSyncError } from '@hypersync/base';
 import type { StoreWatch } from '@hypersync/host';
 import type { KeyRange } from '@hypersync/kv-model';
+import { numberField } from '@hypersync/network/protobuf';
 import { Answer, MAX_MESSAGE_BYTES } from './answers/answer.ts';
 import { join } from './answers/body.ts';
 import { eventOf, Events } from './answers/events.ts';
 import type { MessageBatch } from './answers/message-batch.ts';
-import { numberField } from './answers/wire.ts';
 import { clamp } from './convert.ts';
 import { etcdError, hasCode } from './errors.ts';
 import type { Exchange } from './exchange.ts';

@@ -1,5 +1,6 @@
 /** @file Encoded messages whose length is known, and whose bytes are produced only when they can be sent. */
-import { fieldBytes, fieldPrefix, type Chunk, type ValueChunk } from './wire.ts';
+import { fieldBytes, fieldPrefix } from '@hypersync/network/protobuf';
+import type { Chunk, ValueChunk } from './wire.ts';
 
 export interface Body {
   readonly length: number;

@@ -1,9 +1,10 @@
 import type { StoredEntry } from '@hypersync/host';
 import type { KeyChange, KeyEntry } from '@hypersync/kv-model';
+import { fieldBytes } from '@hypersync/network/protobuf';
 import { WatchResponseSchema } from '../generated/rpc_pb.ts';
 import { NUMBER_BYTES, type Answer } from './answer.ts';
 import type { Body } from './body.ts';
-import { encodeEvent, eventBytes, eventChunks, fieldBytes, type Chunk, type EntryView } from './wire.ts';
+import { encodeEvent, eventBytes, eventChunks, type Chunk, type EntryView } from './wire.ts';
 
 const EVENTS_FIELD = WatchResponseSchema.field.events.number;
 const NO_ENTRY = 0;

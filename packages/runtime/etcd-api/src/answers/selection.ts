@@ -1,8 +1,9 @@
 import type { KeyEntry } from '@hypersync/kv-model';
+import { fieldBytes } from '@hypersync/network/protobuf';
 import { NUMBER_BYTES, type Answer } from './answer.ts';
 import { FIELDS_PER_CHUNK, type Body } from './body.ts';
 import { sortedIndexes, ValueOrder } from './sort.ts';
-import { entryBytes, entryChunks, fieldBytes, viewBytes, writeEntry } from './wire.ts';
+import { entryBytes, entryChunks, viewBytes, writeEntry } from './wire.ts';
 import type { Chunk, Entry, EntrySource, WriteFields } from './wire.ts';
 
 /** An order other than that of the keys. Entries that tie stay in the order in which they were added. */

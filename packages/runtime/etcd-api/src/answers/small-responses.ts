@@ -3,7 +3,7 @@
  * times as much. A test compares them with those of the generated code.
  */
 import type { KeyResult, TxnResult } from '@hypersync/kv-model';
-import { fieldPrefix, numberField } from './wire.ts';
+import { fieldPrefix, numberField } from '@hypersync/network/protobuf';
 import { NO_BYTES } from '../convert.ts';
 import * as etcd from '../generated/rpc_pb.ts';
 import { encode } from '../methods.ts';

@@ -2,9 +2,18 @@
  * @file The protobuf encoding of entries and events. A response must state its length before its content, so this
  * computes sizes without reading values, and leaves the values to be copied in later.
  */
-import { WireType } from '@bufbuild/protobuf/wire';
 import type { RecordView, StoredEntry } from '@hypersync/host';
 import { etcdLeaseId } from '@hypersync/kv-model';
+import {
+  delimitedTag,
+  fieldBytes,
+  fieldPrefix,
+  int64Field,
+  numberBytes,
+  varintTag,
+  writeField,
+  writeNumber,
+} from '@hypersync/network/protobuf';
 
 /** An entry without its value. The key has one character for each byte, and a deleted key has a negative size. */
 export type Entry = Pick<
@@ -39,49 +48,9 @@ export type Chunk = Uint8Array | ValueChunk | WriteFields | null;
 
 const [KEY, CREATE_REVISION, MOD_REVISION, VERSION, VALUE, LEASE] = [1, 2, 3, 4, 5, 6];
 const [EVENT_TYPE, EVENT_ENTRY, EVENT_PREVIOUS] = [1, 2, 3];
-const DELETE_TYPE = Uint8Array.of(EVENT_TYPE << 3, 1);
+const DELETE_TYPE = Uint8Array.of(varintTag(EVENT_TYPE), 1);
 
-function varintBytes(value: number): number {
-  let bytes = 1;
-  for (let limit = 0x80; value >= limit; limit *= 0x80) bytes++;
-  return bytes;
-}
-
-function writeVarint(target: Uint8Array, start: number, value: number): number {
-  let at = start;
-  let rest = value;
-  for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) target[at++] = (rest & 0x7f) | 0x80;
-  target[at] = rest;
-  return at + 1;
-}
-
-/** Every field here has a number below 16, and so a tag of one byte. */
-function writeField(target: Uint8Array, at: number, field: number, type: WireType, value: number): number {
-  target[at] = (field << 3) | type;
-  return writeVarint(target, at + 1, value);
-}
-
-const writeNumber = (target: Uint8Array, at: number, field: number, value: number): number =>
-  value === 0 ? at : writeField(target, at, field, WireType.Varint, value);
-
-const numberBytes = (value: number): number => (value === 0 ? 0 : 1 + varintBytes(value));
-
-/** Returns the size of a field whose content has this length. */
-export const fieldBytes = (length: number): number => 1 + varintBytes(length) + length;
-
-/** Encodes the tag and the length of a field. */
-export function fieldPrefix(field: number, length: number): Uint8Array {
-  const prefix = Buffer.allocUnsafe(1 + varintBytes(length));
-  writeField(prefix, 0, field, WireType.LengthDelimited, length);
-  return prefix;
-}
-
-function leaseField(entry: Numbers): Uint8Array {
-  const bytes = [LEASE << 3];
-  let rest = BigInt.asUintN(64, etcdLeaseId(entry));
-  for (; rest >= 0x80n; rest >>= 7n) bytes.push(Number(rest & 0x7fn) | 0x80);
-  return Uint8Array.of(...bytes, Number(rest));
-}
+const leaseField = (entry: Numbers): Uint8Array => int64Field(LEASE, etcdLeaseId(entry));
 
 const leaseBytes = (entry: Numbers): number =>
   entry.wideLease === undefined ? numberBytes(entry.lease) : leaseField(entry).length;
@@ -96,7 +65,7 @@ function writeMiddle(target: Uint8Array, start: number, entry: Numbers, valueLen
   let at = writeNumber(target, start, CREATE_REVISION, entry.createRevision);
   at = writeNumber(target, at, MOD_REVISION, entry.modRevision);
   at = writeNumber(target, at, VERSION, entry.version);
-  return valueLength <= 0 ? at : writeField(target, at, VALUE, WireType.LengthDelimited, valueLength);
+  return valueLength <= 0 ? at : writeField(target, at, delimitedTag(VALUE), valueLength);
 }
 
 /** Returns the size of a `KeyValue`. */
@@ -115,8 +84,8 @@ export function* entryChunks(field: number, source: EntrySource, entry: Entry, k
   const size = keysOnly ? 0 : Math.max(entry.size, 0);
   const lease = entry.lease === 0 ? null : leaseField(entry);
   const head = Buffer.allocUnsafe(fieldBytes(length) - size - (lease?.length ?? 0));
-  let at = writeField(head, 0, field, WireType.LengthDelimited, length);
-  at = writeField(head, at, KEY, WireType.LengthDelimited, entry.key.length);
+  let at = writeField(head, 0, delimitedTag(field), length);
+  at = writeField(head, at, delimitedTag(KEY), entry.key.length);
   at += head.write(entry.key, at, 'latin1');
   writeMiddle(head, at, entry, size);
   yield head;
@@ -129,8 +98,8 @@ export function writeEntry(target: Buffer, start: number, field: number, view: E
   const { bytes, keyAt, keyLength } = view;
   const valueAt = keyAt + keyLength;
   const size = keysOnly ? 0 : view.size;
-  let at = writeField(target, start, field, WireType.LengthDelimited, viewBytes(view, keysOnly));
-  at = writeField(target, at, KEY, WireType.LengthDelimited, keyLength);
+  let at = writeField(target, start, delimitedTag(field), viewBytes(view, keysOnly));
+  at = writeField(target, at, delimitedTag(KEY), keyLength);
   at += bytes.copy(target, at, keyAt, valueAt);
   at = writeMiddle(target, at, view, size);
   if (size > 0) at += bytes.copy(target, at, valueAt, valueAt + size);
@@ -138,13 +107,6 @@ export function writeEntry(target: Buffer, start: number, field: number, view: E
   const lease = leaseField(view);
   target.set(lease, at);
   return at + lease.length;
-}
-
-/** Encodes a field that holds a number or a flag. It is empty for 0, which is the default. */
-export function numberField(field: number, value: number): Uint8Array {
-  const bytes = Buffer.allocUnsafe(numberBytes(value));
-  writeNumber(bytes, 0, field, value);
-  return bytes;
 }
 
 /** Returns the size of an `Event`. */
@@ -171,7 +133,7 @@ export function encodeEvent(field: number, entry: EntryView, previous: EntryView
   const type = entry.size < 0 ? DELETE_TYPE.length : 0;
   const length = type + fieldBytes(viewBytes(entry)) + (previous === null ? 0 : fieldBytes(viewBytes(previous)));
   const event = Buffer.allocUnsafe(fieldBytes(length));
-  let at = writeField(event, 0, field, WireType.LengthDelimited, length);
+  let at = writeField(event, 0, delimitedTag(field), length);
   if (type > 0) event.set(DELETE_TYPE, at);
   at = writeEntry(event, at + type, EVENT_ENTRY, entry);
   if (previous !== null) writeEntry(event, at, EVENT_PREVIOUS, previous);

@@ -1,9 +1,7 @@
 /** @file Turns a protobuf message into etcd's JSON while its bytes arrive, so that a large one is never held whole. */
 import { ScalarType, type DescField, type DescMessage } from '@bufbuild/protobuf';
+import { WIRE_TYPES } from '@hypersync/network/protobuf';
 import { etcdNameOf } from './field-names.ts';
-
-const VARINT = 0;
-const LENGTH_DELIMITED = 2;
 
 /** A message whose fields are being read. */
 interface Level {
@@ -64,7 +62,7 @@ export class JsonTranscoder {
     if (tag === null || number === null) return false;
     const wireType = Number(tag) & 7;
     const field = level.schema.fields.find((one) => one.number === Number(tag) >>> 3);
-    if (field === undefined || (wireType !== VARINT && wireType !== LENGTH_DELIMITED))
+    if (field === undefined || (wireType !== WIRE_TYPES.varint && wireType !== WIRE_TYPES.delimited))
       throw new TypeError(`${level.schema.name} has no field with the tag ${tag}.`);
     if (field.message !== undefined) {
       this.#writeField(level, field, '{');
@@ -72,10 +70,10 @@ export class JsonTranscoder {
       return true;
     }
     const start = this.#at;
-    if (wireType === LENGTH_DELIMITED) this.#at += Number(number);
+    if (wireType === WIRE_TYPES.delimited) this.#at += Number(number);
     if (this.#at > this.#bytes.length) return false;
     if (number === 0 && field.fieldKind !== 'list') return true;
-    if (wireType === VARINT) this.#writeField(level, field, numberAsJson(field, number));
+    if (wireType === WIRE_TYPES.varint) this.#writeField(level, field, numberAsJson(field, number));
     else if (field.scalar === ScalarType.BYTES)
       this.#writeField(level, field, `"${this.#bytes.toString('base64', start, this.#at)}"`);
     else this.#writeField(level, field, JSON.stringify(this.#bytes.toString('utf8', start, this.#at)));

@@ -2,6 +2,7 @@
  * @file The parts of an OTLP trace export that a node uses. The types are the JSON encoding, and the field numbers are
  * those of trace.proto, resource.proto and common.proto in opentelemetry-proto.
  */
+import { delimitedField, fixed32Field, fixed64Field, varintField } from '@hypersync/network/protobuf';
 
 export const SERVER_KIND = 2;
 export const ERROR_STATUS = 2;
@@ -41,9 +42,9 @@ export function encodeJson({ resource: attributes, spans }: SpanBatch): Buffer {
 
 /** Encodes a batch as an `ExportTraceServiceRequest` in protobuf. */
 export function encodeProtobuf({ resource, spans }: SpanBatch): Buffer {
-  const attributes = resource.map((attribute) => delimited(1, attributeFields(attribute)));
-  const scopeSpans = [delimited(1, [text(1, SCOPE)]), ...spans.map((span) => delimited(2, spanFields(span)))];
-  return delimited(1, [delimited(1, attributes), delimited(2, scopeSpans)]);
+  const attributes = resource.map((attribute) => delimitedField(1, attributeFields(attribute)));
+  const scopeSpans = [delimitedField(1, [text(1, SCOPE)]), ...spans.map((span) => delimitedField(2, spanFields(span)))];
+  return delimitedField(1, [delimitedField(1, attributes), delimitedField(2, scopeSpans)]);
 }
 
 function spanFields(span: Span): readonly Buffer[] {
@@ -53,47 +54,19 @@ function spanFields(span: Span): readonly Buffer[] {
     text(3, span.traceState),
     id(4, span.parentSpanId),
     text(5, span.name),
-    integer(6, span.kind),
-    fixed64(7, span.startTimeUnixNano),
-    fixed64(8, span.endTimeUnixNano),
-    ...span.attributes.map((attribute) => delimited(9, attributeFields(attribute))),
-    delimited(15, [text(2, span.status.message), integer(3, span.status.code ?? 0)]),
-    fixed32(16, span.flags),
+    varintField(6, span.kind),
+    fixed64Field(7, BigInt(span.startTimeUnixNano)),
+    fixed64Field(8, BigInt(span.endTimeUnixNano)),
+    ...span.attributes.map((attribute) => delimitedField(9, attributeFields(attribute))),
+    delimitedField(15, [text(2, span.status.message), varintField(3, span.status.code ?? 0)]),
+    fixed32Field(16, span.flags),
   ];
 }
 
 function attributeFields({ key, value }: Attribute): readonly Buffer[] {
-  const field = 'stringValue' in value ? text(1, value.stringValue) : integer(3, Number(value.intValue));
-  return [text(1, key), delimited(2, [field])];
+  const field = 'stringValue' in value ? text(1, value.stringValue) : varintField(3, Number(value.intValue));
+  return [text(1, key), delimitedField(2, [field])];
 }
 
-const WIRE_TYPES = { varint: 0, fixed64: 1, delimited: 2, fixed32: 5 } as const;
-
-const tag = (field: number, type: keyof typeof WIRE_TYPES): Buffer => varint(field * 8 + WIRE_TYPES[type]);
-const text = (field: number, value = ''): Buffer => delimited(field, [Buffer.from(value)]);
-const id = (field: number, hex = ''): Buffer => delimited(field, [Buffer.from(hex, 'hex')]);
-const integer = (field: number, value: number): Buffer => Buffer.concat([tag(field, 'varint'), varint(value)]);
-
-function delimited(field: number, parts: readonly Buffer[]): Buffer {
-  const content = Buffer.concat(parts);
-  return Buffer.concat([tag(field, 'delimited'), varint(content.length), content]);
-}
-
-function fixed64(field: number, digits: string): Buffer {
-  const bytes = Buffer.alloc(8);
-  bytes.writeBigUInt64LE(BigInt(digits));
-  return Buffer.concat([tag(field, 'fixed64'), bytes]);
-}
-
-function fixed32(field: number, value: number): Buffer {
-  const bytes = Buffer.alloc(4);
-  bytes.writeUInt32LE(value);
-  return Buffer.concat([tag(field, 'fixed32'), bytes]);
-}
-
-function varint(value: number): Buffer {
-  const bytes: number[] = [];
-  let rest = value;
-  for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) bytes.push((rest % 0x80) + 0x80);
-  return Buffer.from([...bytes, rest]);
-}
+const text = (field: number, value = ''): Buffer => delimitedField(field, [Buffer.from(value)]);
+const id = (field: number, hex = ''): Buffer => delimitedField(field, [Buffer.from(hex, 'hex')]);

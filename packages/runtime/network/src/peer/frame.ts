@@ -2,6 +2,7 @@
  * @file Hand-written codec for `Frame` of peer.proto, which is on the hot path. A test compares it with the generated
  * code.
  */
+import { fieldBytes, numberBytes, varintBytes, WIRE_TYPES, writeField } from '../protobuf/fields.ts';
 
 /** A message, or a fragment of one. */
 export interface Part {
@@ -38,16 +39,12 @@ const UNKNOWN = 0x20;
 
 /** Encodes a frame with one allocation and one copy. Zero-valued fields are omitted, as in proto3. */
 export function encodeFrame(parts: readonly Part[], { ping, pong }: Beat): Buffer {
-  let size = (ping === null ? 0 : 1 + varintSize(ping)) + (pong === null ? 0 : 1 + varintSize(pong));
-  for (const part of parts) {
-    const length = partSize(part);
-    size += 1 + varintSize(length) + length;
-  }
+  let size = (ping === null ? 0 : 1 + varintBytes(ping)) + (pong === null ? 0 : 1 + varintBytes(pong));
+  for (const part of parts) size += fieldBytes(partSize(part));
   const frame = Buffer.allocUnsafe(size);
   let at = 0;
   for (const part of parts) {
-    frame[at++] = PARTS;
-    at = writeVarint(frame, at, partSize(part));
+    at = writeField(frame, at, PARTS, partSize(part));
     at = writePart(frame, at, part);
   }
   if (ping !== null) at = writeField(frame, at, PING, ping);
@@ -56,11 +53,7 @@ export function encodeFrame(parts: readonly Part[], { ping, pong }: Beat): Buffe
 }
 
 function partSize({ channel, remaining, payload }: Part): number {
-  return (
-    (channel === 0 ? 0 : 1 + varintSize(channel)) +
-    (remaining === 0 ? 0 : 1 + varintSize(remaining)) +
-    (payload.length === 0 ? 0 : 1 + varintSize(payload.length) + payload.length)
-  );
+  return numberBytes(channel) + numberBytes(remaining) + (payload.length === 0 ? 0 : fieldBytes(payload.length));
 }
 
 function writePart(frame: Buffer, start: number, { channel, remaining, payload }: Part): number {
@@ -71,26 +64,6 @@ function writePart(frame: Buffer, start: number, { channel, remaining, payload }
   at = writeField(frame, at, PAYLOAD, payload.length);
   frame.set(payload, at);
   return at + payload.length;
-}
-
-function writeField(frame: Buffer, at: number, tag: number, value: number): number {
-  frame[at] = tag;
-  return writeVarint(frame, at + 1, value);
-}
-
-function varintSize(value: number): number {
-  return value < 0x80 ? 1 : value < 0x4000 ? 2 : value < 0x200000 ? 3 : value < 0x10000000 ? 4 : 5;
-}
-
-function writeVarint(frame: Buffer, start: number, value: number): number {
-  let at = start;
-  let rest = value;
-  while (rest > 0x7f) {
-    frame[at++] = (rest & 0x7f) | 0x80;
-    rest >>>= 7;
-  }
-  frame[at++] = rest;
-  return at;
 }
 
 /**
@@ -172,13 +145,13 @@ class Cursor {
   skip(tag: number): void {
     const type = tag & 7;
     if (tag < UNKNOWN) this.#fail();
-    else if (type === 0) {
+    else if (type === WIRE_TYPES.varint) {
       const start = this.at;
       while (this.at < this.#end && (this.bytes[this.at] ?? 0) > 0x7f) this.at++;
       if (++this.at > this.#end || this.at - start > 10) this.#fail();
-    } else if (type === 2) this.at = this.span();
-    else if (type === 1 || type === 5) {
-      this.at += type === 1 ? 8 : 4;
+    } else if (type === WIRE_TYPES.delimited) this.at = this.span();
+    else if (type === WIRE_TYPES.fixed64 || type === WIRE_TYPES.fixed32) {
+      this.at += type === WIRE_TYPES.fixed64 ? 8 : 4;
       if (this.at > this.#end) this.#fail();
     } else this.#fail();
   }

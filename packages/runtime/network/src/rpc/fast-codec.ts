@@ -4,8 +4,9 @@
  * Each result is a view that is valid only until the next call.
  */
 import type { Position } from '@hypersync/interface';
+import { listOfOne } from './list-of-one.ts';
 import type { CommittedAnswer, ProposeRequest, ReadRequest, ValuesAnswer } from './messages.ts';
-import { bytes, count, listOfOne, newWriter, text } from './wire-fields.ts';
+import { bytes, count, newWriter, text } from '../protobuf/fields.ts';
 
 const [fields, item] = [newWriter(), newWriter()];
 

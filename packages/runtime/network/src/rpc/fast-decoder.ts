@@ -6,7 +6,7 @@
 import { AbiReader } from '@hypersync/interface';
 import type { Answer, Committed, Propose, Request } from '../generated/client_pb.ts';
 import { readExecute, readExecuted } from './fast-store-decoder.ts';
-import { delimitedTag as delimited, varintTag as varint } from './wire-fields.ts';
+import { delimitedTag as delimited, varintTag as varint } from '../protobuf/fields.ts';
 
 const EMPTY = new Uint8Array();
 const LARGEST_ID = 0xffff_ffff;

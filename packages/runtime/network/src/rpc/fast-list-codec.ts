@@ -6,7 +6,7 @@
 import { AbiWriter } from '@hypersync/interface';
 import type { KeyChange, KeyWatchBatch, RangeRequest, StoreResponse } from '@hypersync/kv-model';
 import { writeEntry, writeNumber } from './fast-store-codec.ts';
-import { count, delimitedTag, flag, newWriter } from './wire-fields.ts';
+import { delimitedField, fieldPrefix, flag, newWriter, numberField } from '../protobuf/fields.ts';
 
 /** The fields of `Answer`, and that of a range in `Executed`. */
 const EXECUTED = 7;
@@ -18,7 +18,6 @@ const ENTRY_OVERHEAD = 64;
 /** Encoded fields, which are copied only once, when the reply is complete. */
 type Parts = readonly Uint8Array[];
 
-const scratch = newWriter();
 const changeWriter = newWriter();
 const encodedChanges = new WeakMap<KeyChange, Uint8Array>();
 
@@ -44,24 +43,16 @@ function changeField(change: KeyChange): Uint8Array {
   flag(changeWriter, 1, change.type === 'delete');
   writeEntry(changeWriter, 2, change.entry);
   if (change.previous !== undefined) writeEntry(changeWriter, 3, change.previous);
-  const field = Buffer.concat(nest(1, [changeWriter.written()]));
+  const field = delimitedField(1, [changeWriter.written()]);
   encodedChanges.set(change, field);
   return field;
 }
 
 function answer(id: number, field: number, outcome: Parts): Uint8Array {
-  return Buffer.concat(nest(1, [numberField(1, id), ...nest(field, outcome)]));
+  return delimitedField(1, [numberField(1, id), ...nest(field, outcome)]);
 }
 
 function nest(field: number, message: Parts): Parts {
-  scratch.reset();
-  scratch.byte(delimitedTag(field));
-  scratch.uint(message.reduce((sum, { length }) => sum + length, 0));
-  return [scratch.take(), ...message];
-}
-
-function numberField(field: number, value: number): Uint8Array {
-  scratch.reset();
-  count(scratch, field, value);
-  return scratch.take();
+  const length = message.reduce((sum, part) => sum + part.length, 0);
+  return [fieldPrefix(field, length), ...message];
 }

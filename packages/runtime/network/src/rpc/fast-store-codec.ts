@@ -7,8 +7,9 @@ import type { AbiWriter } from '@hypersync/interface';
 import { COMPARISON_OPERATORS } from '@hypersync/kv-model';
 import type { Comparison, KeyEntry, KeyRange, KeyRequest, KeyResult } from '@hypersync/kv-model';
 import type { StoreRequest, StoreResponse, StoreResult } from '@hypersync/kv-model';
+import { listOfOne } from './list-of-one.ts';
 import type { ExecuteOptions } from './messages.ts';
-import { bytes, count, flag, listOfOne, nested, newWriter, nonEmptyBytes, text, varintTag } from './wire-fields.ts';
+import { bytes, count, flag, nested, newWriter, nonEmptyBytes, text, varintTag } from '../protobuf/fields.ts';
 
 /** The fields of `execute` in `Request`, and of `executed` in `Answer`. */
 const EXECUTE = 8;

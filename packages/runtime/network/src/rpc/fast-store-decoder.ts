@@ -4,7 +4,7 @@
  */
 import { AbiReader } from '@hypersync/interface';
 import type * as pb from '../generated/client_pb.ts';
-import { delimitedTag, varintTag } from './wire-fields.ts';
+import { delimitedTag, varintTag } from '../protobuf/fields.ts';
 
 const EMPTY = new Uint8Array();
 /** No field has this tag. */
