@@ -54,6 +54,12 @@ it.for(SOURCE_ROOTS)('%s has no import cycle between files', (root) => {
   expect(cycles(importGraph(root))).toEqual([]);
 });
 
+it('no folder has more than 25 TypeScript files', () => {
+  const files = filesBelow('.', (path) => path.endsWith('.ts'));
+  const crowded = [...Map.groupBy(files, (path) => dirname(path))].filter(([, own]) => own.length > 25);
+  expect(crowded.map(([folder, own]) => `${folder} has ${own.length} files. Split it by subject.`)).toEqual([]);
+});
+
 it('the folder checks detect an upward import and a cycle', () => {
   const graph = new Map([
     ['low/a.ts', ['high/b.ts']],

@@ -73,6 +73,13 @@ describe('the package layers', () => {
     expect(upward).toEqual([]);
   });
 
+  it('keep the runtime independent of the services', () => {
+    const reachable = new Set(PACKAGES.filter(({ path }) => path.startsWith('packages/runtime/')));
+    // The iteration also visits the packages that it adds.
+    for (const rules of reachable) for (const short of rules.imports) reachable.add(byName.get(`@hypersync/${short}`)!);
+    expect([...reachable].map(({ path }) => path).filter((path) => path.startsWith('packages/services/'))).toEqual([]);
+  });
+
   it('name every package of the workspace', () => {
     const packages = filesBelow('.', (path) => path.endsWith('/package.json'))
       .map((path) => dirname(path))

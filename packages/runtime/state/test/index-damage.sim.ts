@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { codes, isHyperSyncError } from '@hypersync/base';
 import { Prng } from '@hypersync/consensus-kit';
 import { expect, it } from 'vitest';
+import { SEED } from '../../../../test/seed.ts';
 import { IS_LONG } from '../../../../test/strict.ts';
 import { isWithin } from '../src/kv/index/memtable.ts';
 import type { Key } from '../src/kv/model/record.ts';
-import { SEED } from '../../host/test/migration/simulation.ts';
 import { contentOf, FILE_DAMAGES, ROW_DAMAGES } from './file-damage.ts';
 import { ALL_KEYS, StoreOnDisk } from './index-fixture.ts';
 

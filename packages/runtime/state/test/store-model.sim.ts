@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { SEED } from '../../../../test/seed.ts';
 import { IS_LONG } from '../../../../test/strict.ts';
-import { SEED } from '../../host/test/migration/simulation.ts';
 import { Trial } from './trial.ts';
 
 const COMMANDS = 600;
