@@ -1,6 +1,6 @@
 /** @file The reports that hosts send to their vendor, and how a registry stores them for the publisher. */
-import { toUtf8 } from './bytes.ts';
-import { sha256Hex } from './digest.ts';
+import { toUtf8 } from './encoding/bytes.ts';
+import { sha256Hex } from './encoding/digest.ts';
 
 /** The ways in which a release can fail on a host. */
 export const FAILURES = ['self-test-failed', 'verification-failed', 'rolled-back'] as const;

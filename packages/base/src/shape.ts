@@ -4,7 +4,7 @@
  */
 import { isHyperSyncError } from './error.ts';
 import { LIMITS } from './limits.ts';
-import { parseJson } from './parse-json.ts';
+import { parseJson } from './encoding/parse-json.ts';
 
 export type Shape<T> = (value: unknown) => value is T;
 

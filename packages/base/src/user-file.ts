@@ -3,7 +3,7 @@
  * certificates. Editors, shells and mail clients save these in many forms, which this module reduces to one.
  */
 import { closeSync, openSync, readSync } from 'node:fs';
-import { concatBytes } from './bytes.ts';
+import { concatBytes } from './encoding/bytes.ts';
 import { HyperSyncError } from './error.ts';
 import { codes } from './errors/codes.ts';
 

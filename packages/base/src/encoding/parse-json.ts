@@ -1,6 +1,6 @@
-import { codes } from './errors/codes.ts';
+import { codes } from '../errors/codes.ts';
 import type { JsonValue } from './canonical-json.ts';
-import { HyperSyncError } from './error.ts';
+import { HyperSyncError } from '../error.ts';
 import { fromUtf8 } from './bytes.ts';
 
 /** The limits for {@link parseJson}. */
