@@ -1,4 +1,5 @@
 import { codes, errorFrom, isHyperSyncError, systemRandom, type HyperSyncError, type Random } from '@hypersync/base';
+import { TokenBucket } from '@hypersync/base/token-bucket';
 import type { Micros, NodeId, Position } from '@hypersync/interface';
 import { systemTime, type Time } from '../primitives/time.ts';
 import { exportSpans, type CollectorOptions } from './otlp-export.ts';
@@ -49,9 +50,9 @@ export class Traces {
   readonly #options: TracesOptions;
   readonly #random: Random;
   readonly #time: Time;
+  readonly #rootSpans: TokenBucket;
   #cancel = (): void => {};
   #waiting: Span[] = [];
-  #rootSpans = 0;
   #hasFailed = false;
   #exports = 0;
   readonly #closed = new AbortController();
@@ -60,6 +61,7 @@ export class Traces {
     this.#options = options;
     this.#random = options.random ?? systemRandom;
     this.#time = options.time ?? systemTime;
+    this.#rootSpans = new TokenBucket(ROOT_SPANS_PER_SECOND, this.#time);
     this.#wait();
   }
 
@@ -105,7 +107,6 @@ export class Traces {
 
   /** Exports the buffered spans. */
   async flush(): Promise<void> {
-    this.#rootSpans = 0;
     if (this.#waiting.length === 0 || this.#exports === MAX_EXPORTS) return;
     const spans = this.#waiting;
     this.#waiting = [];
@@ -142,7 +143,7 @@ export class Traces {
   #sample(parent: TraceContext | null): string | null {
     const { sampler } = this.#options;
     if (parent !== null && (sampler?.followsParent ?? true)) return parent.isSampled ? parent.traceId : null;
-    if (sampler === undefined) return this.#rootSpans++ < ROOT_SPANS_PER_SECOND ? this.#id(16) : null;
+    if (sampler === undefined) return this.#rootSpans.take() ? this.#id(16) : null;
     const traceId = parent?.traceId ?? this.#id(16);
     // The decision depends only on the random end of the ID, so that all nodes agree on it.
     return Number.parseInt(traceId.slice(-13), 16) < sampler.ratio * 16 ** 13 ? traceId : null;

@@ -42,7 +42,7 @@ async function collector(status: () => number = () => 200) {
   const failures: HyperSyncError[] = [];
   const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}/v1/traces`;
   // Export only when the test calls `flush`.
-  const time = { ...systemTime, wake: () => () => {} };
+  const time = { ...systemTime, monotonic: () => 0, wake: () => () => {} };
   const traces = new Traces({ endpoint, node: 'n1', failed: (error) => failures.push(error), time });
   open.push(traces);
   return { spans, failures, traces };
