@@ -4,9 +4,11 @@ import {
   createNode,
   lockDataFolder,
   logEvents,
+  type AuditLog,
   type Host,
   type Log,
   type Node,
+  type NodeEvent,
   type SecurityProblem,
 } from '@hypersync/host';
 import type { Catalog } from '@hypersync/manifest';
@@ -17,6 +19,7 @@ import { dataDirOf } from '../configuration/data-directory.ts';
 import { bootstrapMembersOf } from '../configuration/key-files.ts';
 import { withPeerNames } from '../configuration/peer-names.ts';
 import { initialSelection } from '../configuration/selection.ts';
+import type { ServedSecurity } from '../security/served-security.ts';
 import { openServer, type ServerConfiguration } from '../server.ts';
 import { AccessReloader } from './access-reloader.ts';
 import { OptionalServices } from './optional-services.ts';
@@ -66,14 +69,7 @@ export async function startStandaloneNode(
   await using opened = new AsyncDisposableStack();
   opened.defer(await lockDataFolder(dataDir));
   const link = opened.use(await openUpdaterLink(deps, dataDir, log));
-  const { audit, problems } = await openNodeAudit(dataDir, configuration.nodeId, log);
-  opened.defer(() => audit.close());
-
-  const access = new AccessReloader(configuration, { log, audit });
-  opened.defer(access.watch());
-  opened.defer(onReload(() => void access.reload()));
-  const otherProblems = (): readonly SecurityProblem[] => [...access.problems, ...problems()];
-  const security = await openSecurity(configuration, { audit, log, opened, onReload, otherProblems });
+  const { audit, access, security } = await openAccessControl(configuration, { dataDir, log, opened, onReload });
 
   let node: Node | undefined = undefined;
   const initial = initialSelection(root, configuration);
@@ -102,7 +98,6 @@ export async function startStandaloneNode(
   const named = await withPeerNames(configuration, { dataDir, log, signal });
   if (named === null) return null;
 
-  const logEvent = logEvents(log);
   const traces = openTraces(configuration, env, log);
   opened.defer(() => traces?.close());
   const created = createNode({
@@ -111,10 +106,7 @@ export async function startStandaloneNode(
     ...selection,
     credentials: access.credentials,
     ...(traces === null ? {} : { traces }),
-    witness: (event) => {
-      logEvent(event);
-      audit.witness(event);
-    },
+    witness: witnessOf(log, audit),
   });
   node = opened.adopt(await created.start().catch(link.failStart), (started) => started.stop());
 
@@ -136,6 +128,37 @@ export async function startStandaloneNode(
     node,
     addresses: { api: api?.address ?? null, clients: clients?.address ?? null, etcd: etcd?.address ?? null },
     [Symbol.asyncDispose]: () => kept.disposeAsync(),
+  };
+}
+
+interface AccessControlDeps extends Pick<StandaloneDeps, 'onReload'> {
+  readonly dataDir: string;
+  readonly log: Log;
+  readonly opened: AsyncDisposableStack;
+}
+
+/** Opens the audit log, and puts the node's certificates, tokens and policy in force until `opened` is disposed. */
+async function openAccessControl(
+  configuration: NodeConfiguration,
+  { dataDir, log, opened, onReload }: AccessControlDeps,
+): Promise<{ readonly audit: AuditLog; readonly access: AccessReloader; readonly security: ServedSecurity }> {
+  const { audit, problems } = await openNodeAudit(dataDir, configuration.nodeId, log);
+  opened.defer(() => audit.close());
+
+  const access = new AccessReloader(configuration, { log, audit });
+  opened.defer(access.watch());
+  opened.defer(onReload(() => void access.reload()));
+  const otherProblems = (): readonly SecurityProblem[] => [...access.problems, ...problems()];
+  const security = await openSecurity(configuration, { audit, log, opened, onReload, otherProblems });
+  return { audit, access, security };
+}
+
+/** Returns a function that writes a node's events to both logs. */
+function witnessOf(log: Log, audit: AuditLog): (event: NodeEvent) => void {
+  const logEvent = logEvents(log);
+  return (event) => {
+    logEvent(event);
+    audit.witness(event);
   };
 }
 
