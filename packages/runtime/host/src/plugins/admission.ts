@@ -1,13 +1,4 @@
-import {
-  canonicalJson,
-  codes,
-  HyperSyncError,
-  LIMITS,
-  parseJson,
-  sha512Hex,
-  type JsonObject,
-  type JsonValue,
-} from '@hypersync/base';
+import { canonicalJson, codes, HyperSyncError, LIMITS, parseJson, sha512Hex, type JsonValue } from '@hypersync/base';
 import { isObject } from '@hypersync/base/shape';
 import { decodeValue, INTERFACE_VERSION, OP_KINDS, type Descriptor, type Guarantee } from '@hypersync/interface';
 import { interfaceAccepts, type PluginEntry } from '@hypersync/manifest';

@@ -1,13 +1,7 @@
 import { LIMITS } from '@hypersync/base';
 import { AbiReader, AbiWriter, type KeyedValues, type NodeId } from '@hypersync/interface';
-import {
-  hasFeature,
-  rangeContains,
-  type KeyRange,
-  type KeyWrite,
-  type RestoreBeginRequest,
-  type StoreResult,
-} from '@hypersync/kv-model';
+import { hasFeature, rangeContains } from '@hypersync/kv-model';
+import type { KeyRange, KeyWrite, RestoreBeginRequest, StoreResult } from '@hypersync/kv-model';
 import type { BlobRef, BlobStore } from '../checkpoint/blob-store.ts';
 import { CHANGED, UNCHANGED } from '../machine/key-value.ts';
 import { complete, type Work } from '../machine/work.ts';
