@@ -9,9 +9,9 @@ export { digestOfCommand, PART_BYTES } from './kv/commands/command-parts.ts';
 export { commandAt, decodeCommand, encodeCommand, isCommand, isSlice, type Command } from './kv/commands/command.ts';
 export { decodePlainPut } from './kv/commands/put-result.ts';
 export { decodePartResult, pageOf, readResponse, resultLost } from './kv/commands/responses.ts';
-export { holdsWithoutKeys, ResponseBudget } from './kv/commands/transaction.ts';
+export { ResponseBudget } from './kv/commands/transaction.ts';
 export { isWithin } from './kv/index/memtable.ts';
-export { boundsOf, type Keyspace } from './kv/keyspace/keyspace.ts';
+export { boundsOf } from './kv/keyspace/keyspace.ts';
 export { countKeys, readLeasedKeys } from './kv/keyspace/queries.ts';
 export { StepMeter } from './kv/keyspace/scans.ts';
 export { isVisibleTo, type LeaseTerm } from './kv/leases/lease-term.ts';
@@ -30,11 +30,17 @@ export {
 } from './kv/model/settings.ts';
 export type { EpochRules, StoreState } from './kv/store-state.ts';
 export { Store } from './kv/store.ts';
-export { Watcher, type RecordBatch, type WatcherOptions } from './kv/watches/watchers.ts';
-export { EVICTED_EARLY, UNTRACKED, type OperationResult } from './machine/dedup-table.ts';
+export type { RecordBatch, WatcherOptions } from './kv/watches/watchers.ts';
 export { boundSequence, SEQUENCES_PER_SESSION } from './machine/dedup/bound-sequence.ts';
-export { RESULT_DROPPED, SEQUENCE_REUSED, SUPERSEDED } from './machine/dedup/retention.ts';
 export { KeyValue, UNCHANGED } from './machine/key-value.ts';
+export {
+  isRecognized,
+  resultGone,
+  resultOf,
+  wasDecided,
+  wasEvictedEarly,
+  type OperationId,
+} from './machine/operation-results.ts';
 export {
   DEFAULT_KEY,
   proposed,
@@ -65,7 +71,10 @@ export { BuiltInMachine, isStreaming, type StateMachine } from './machine/state-
 export { encodeOffer, isOffer } from './machine/state-offers.ts';
 export { complete, Slice, type Work } from './machine/work.ts';
 export type { StoredEntry } from './reads/held-log.ts';
+export { KeyWatch } from './reads/key-watch.ts';
 export { Pacer } from './reads/pacer.ts';
+export { QueryScheduler } from './reads/query-scheduler.ts';
 export { readRange } from './reads/read-range.ts';
 export { viewSmallValue } from './reads/small-value.ts';
+export { joinResults, skipsReserved, splitRanges, type CountKeys } from './reads/split-ranges.ts';
 export { StoreReader } from './reads/store-reader.ts';

@@ -24,18 +24,24 @@ import {
   countKeys,
   decodePlainPut,
   isVisibleTo,
+  joinResults,
   keyOf,
+  KeyWatch,
   Pacer,
+  QueryScheduler,
   readLeasedKeys,
   readRange,
   readResponse,
   Refusal,
   requestLimitsOf,
   resultLost,
+  skipsReserved,
+  splitRanges,
   StepMeter,
   Store,
   StoreReader,
   viewSmallValue,
+  type CountKeys,
   type Lease,
   type RecordBatch,
   type RecordView,
@@ -47,10 +53,7 @@ import {
 import { FEATURE_VERSION } from '../epoch/epoch.ts';
 import { featureVersionOf } from '../epoch/features.ts';
 import { CommandOp, type CallOptions, type ProposeOptions } from '../requests/calls.ts';
-import { KeyWatch } from './key-watch.ts';
 import { LargeCommands } from './large-commands.ts';
-import { QueryScheduler } from './query-scheduler.ts';
-import { joinResults, skipsReserved, splitRanges, type CountKeys } from './split-ranges.ts';
 import { executeWithoutStore, noStoreError } from './store-fallback.ts';
 import type { StoreHost } from './store-host.ts';
 import type { StoreHousekeeping } from './store-housekeeping.ts';

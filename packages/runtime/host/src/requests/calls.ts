@@ -14,12 +14,17 @@ import {
   encodeCommand,
   isCommand,
   readable,
+  resultGone,
+  resultOf,
   Store,
   throwIfRefused,
   toLevel,
   toOp,
   UNCHANGED,
+  wasDecided,
+  wasEvictedEarly,
   type Command,
+  type OperationId,
   type Proposal,
 } from '@hypersync/state';
 import type { OutcomeListener } from '../driver/outcome-listener.ts';
@@ -28,7 +33,6 @@ import { inlineQuotaOf, storeSettingsOf } from '../epoch/features.ts';
 import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
 import type { NodeStats } from '../telemetry/node-stats.ts';
 import { ClientOperation } from './client-operation.ts';
-import { resultGone, resultOf, wasDecided, wasEvictedEarly, type OperationId } from './operation-results.ts';
 import type { RequestTarget, RetryableRequest, Success } from './retry.ts';
 
 export interface CallOptions {

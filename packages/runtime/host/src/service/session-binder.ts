@@ -9,12 +9,18 @@
  */
 import { hash } from 'node:crypto';
 import { hasFeature } from '@hypersync/kv-model';
-import { boundSequence, SEQUENCES_PER_SESSION } from '@hypersync/state';
+import {
+  boundSequence,
+  isRecognized,
+  resultGone,
+  SEQUENCES_PER_SESSION,
+  wasDecided,
+  type OperationId,
+} from '@hypersync/state';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { commonFeatureVersion } from '../epoch/features.ts';
 import type { Node } from '../node/node.ts';
 import { ClientOperation, ownerNumberOf } from '../requests/client-operation.ts';
-import { isRecognized, resultGone, wasDecided, type OperationId } from '../requests/operation-results.ts';
 import { requestChecksum } from './request-checksum.ts';
 
 /** Sessions from this ID on are derived: first those of idempotency keys, and then the bound ones. */

@@ -1,11 +1,11 @@
 import { HyperSyncError, seededRandom, toUtf8 } from '@hypersync/base';
 import { describe, expect, it } from 'vitest';
 import { encodeWrite } from '@hypersync/kv-model';
-import { KeyValue, ReplicatedState, UNCHANGED, UNTRACKED } from '@hypersync/state';
+import { KeyValue, ReplicatedState, UNCHANGED } from '@hypersync/state';
 import { EventStream } from '../../src/primitives/event-stream.ts';
 import { SessionPool } from '@hypersync/network';
 import { startCluster } from '../../src/embedded/start-cluster.ts';
-import { DedupTable } from '../../../state/src/machine/dedup-table.ts';
+import { DedupTable, UNTRACKED } from '../../../state/src/machine/dedup-table.ts';
 import { CHANGED } from '../../../state/src/machine/key-value.ts';
 import { fixtureHost, SEQUENCER } from '../fixture-host.ts';
 import { sequencerSource } from '../sequencer.ts';

@@ -1,17 +1,12 @@
 import { seededRandom } from '@hypersync/base';
 import { AbiReader, AbiWriter } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
-import {
-  boundSequence,
-  EVICTED_EARLY,
-  ReplicatedState,
-  RESULT_DROPPED,
-  SEQUENCE_REUSED,
-  type StateMachine,
-} from '@hypersync/state';
-import { resultOf, wasEvictedEarly } from '../../src/requests/operation-results.ts';
-import { DedupTable } from '../../../state/src/machine/dedup-table.ts';
-import { WINDOW_OPERATIONS } from '../../../state/src/machine/dedup/retention.ts';
+import { boundSequence } from '../src/machine/dedup/bound-sequence.ts';
+import { resultOf, wasEvictedEarly } from '../src/machine/operation-results.ts';
+import { DedupTable, EVICTED_EARLY } from '../src/machine/dedup-table.ts';
+import { RESULT_DROPPED, SEQUENCE_REUSED, WINDOW_OPERATIONS } from '../src/machine/dedup/retention.ts';
+import { ReplicatedState } from '../src/machine/replicated-state.ts';
+import type { StateMachine } from '../src/machine/state-machine.ts';
 
 const BOUND_ID = 2 ** 52 + 7;
 

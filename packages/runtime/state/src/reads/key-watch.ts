@@ -1,16 +1,12 @@
 import { endOfTurn } from '@hypersync/base/event-loop';
 import type { KeyChange, KeyWatchBatch, KeyWatchRequest } from '@hypersync/kv-model';
-import {
-  Refusal,
-  Watcher,
-  type Keyspace,
-  type Pacer,
-  type RecordBatch,
-  type Store,
-  type StoredEntry,
-  type StoreReader,
-  type WatcherOptions,
-} from '@hypersync/state';
+import type { Keyspace } from '../kv/keyspace/keyspace.ts';
+import { Refusal } from '../kv/model/refusal.ts';
+import type { Store } from '../kv/store.ts';
+import { Watcher, type RecordBatch, type WatcherOptions } from '../kv/watches/watchers.ts';
+import type { StoredEntry } from './held-log.ts';
+import type { Pacer } from './pacer.ts';
+import type { StoreReader } from './store-reader.ts';
 
 export interface KeyWatchDeps extends WatcherOptions {
   /** Throws if the node has ended or its epoch has no store. */

@@ -19,7 +19,8 @@ import {
   type RangeResult,
   type TxnRequest,
 } from '@hypersync/kv-model';
-import { holdsWithoutKeys, resultLost } from '@hypersync/state';
+import { resultLost } from '../kv/commands/responses.ts';
+import { holdsWithoutKeys } from '../kv/commands/transaction.ts';
 
 /** Returns the number of keys that this node has in a range, up to a limit. It may be out of date. */
 export type CountKeys = (range: KeyRange, limit: number) => number;

@@ -1,14 +1,8 @@
 /** @file What a member's deduplication table says about an operation, as a result or an error for its client. */
 import { codes, HyperSyncError } from '@hypersync/base';
-import {
-  EVICTED_EARLY,
-  RESULT_DROPPED,
-  SEQUENCE_REUSED,
-  SUPERSEDED,
-  UNTRACKED,
-  type OperationResult,
-  type ReplicatedState,
-} from '@hypersync/state';
+import { EVICTED_EARLY, UNTRACKED, type OperationResult } from './dedup-table.ts';
+import { RESULT_DROPPED, SEQUENCE_REUSED, SUPERSEDED } from './dedup/retention.ts';
+import type { ReplicatedState } from './replicated-state.ts';
 
 /** The session and sequence number by which the cluster recognizes the retries of an operation. */
 export interface OperationId {

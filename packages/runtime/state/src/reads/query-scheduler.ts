@@ -1,5 +1,5 @@
 import { endOfTurn } from '@hypersync/base/event-loop';
-import { Slice, type Work } from '@hypersync/state';
+import { Slice, type Work } from '../machine/work.ts';
 
 /**
  * Runs a node's queries. The first step of each runs at once, which is all that most need. The others share one slice
