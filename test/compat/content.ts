@@ -1,5 +1,5 @@
 /** @file What the generator writes into the fixtures and the tests expect back. Stored fixtures depend on it. */
-import { isSince020, type Release } from './releases.ts';
+import type { Release } from './releases.ts';
 
 export type Entries = ReadonlyMap<string, string>;
 
@@ -24,13 +24,14 @@ const OTHERS = [
   { mechanism: 'riemannian-barycenter', size: 4, value: '[0, 0, 1]' },
 ];
 
-/** Every mechanism at the release's newest feature version, and Raft and PBFT at version 1 as well. */
+/** Every mechanism at the release's newest feature version, and Raft and PBFT at each earlier one as well. */
 export function storedClusters(release: Release): readonly StoredCluster[] {
   const ordered = Object.entries(TOTAL_ORDER).map(([mechanism, size]) => ({ mechanism, size }));
-  const unraised = ordered.filter(({ mechanism }) => isSince020(release) && ['raft', 'pbft'].includes(mechanism));
+  const unraised = ordered.filter(({ mechanism }) => ['raft', 'pbft'].includes(mechanism));
+  const earlier = Array.from({ length: release.featureVersion - 1 }, (_, i) => i + 1);
   return [
     ...[...ordered, ...OTHERS].map((one) => ({ ...one, featureVersion: release.featureVersion })),
-    ...unraised.map((one) => ({ ...one, featureVersion: 1 })),
+    ...earlier.flatMap((featureVersion) => unraised.map((one) => ({ ...one, featureVersion }))),
   ].map((one) => ({ ...one, name: `${one.mechanism}-v${one.featureVersion}` }));
 }
 
@@ -54,3 +55,29 @@ export const AGENTS = [
   { id: 'worker-1', capabilities: ['resize'], groups: ['workers'] },
   { id: 'worker-2', capabilities: ['crop', 'resize'], groups: [] },
 ];
+
+/** What the cluster named `secured` holds. All of it needs feature version 3. */
+export const SECURED = {
+  /** These two keys are on leases of the tenant and of the administrator. */
+  tenantKey: 'tenants/acme/session',
+  adminKey: 'services/admin',
+  /** A lock whose holder has lost its lease, but not its claim. */
+  lock: 'locks/invoices',
+  /** A value that spans several log entries, on a lease with a 64-bit ID. */
+  wide: { key: 'wide', value: 'x'.repeat(1_500_000), lease: 2n ** 63n - 1n },
+  /** A write with an idempotency key, which a later write has replaced. */
+  retried: { key: 'retried', value: 'earlier' },
+  txnOperations: 200,
+} as const;
+
+/** The second release of the vendor in the `rollout` archive. */
+export const ROLLOUT = {
+  name: '2020.1',
+  notes: 'Gossip is faster.',
+  gossip: '1.1.0',
+  percent: 25,
+  coreNodes: 7,
+} as const;
+
+export const ENVIRONMENT = 'production';
+export const CONTAINER = { image: 'local/app:1', env: { TOKEN: 'a secret' }, restart: 'on-failure' } as const;

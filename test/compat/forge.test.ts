@@ -1,9 +1,12 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { forgeDeploymentStore } from '../../packages/services/federation/src/index.ts';
+import { ENVIRONMENT } from './content.ts';
 import { readJson } from './harness/checkout.ts';
+import { expectRecordedContainer, type EngineState } from './harness/containers.ts';
 import { currentInstallation } from './harness/deployment.ts';
 import { fixture, Scratch } from './harness/fixture.ts';
-import { isSince020, RELEASES } from './releases.ts';
+import { isSince020, isSince030, RELEASES } from './releases.ts';
 import { electionReport, withForge } from './harness/services.ts';
 
 it.for(RELEASES.filter(isSince020))(
@@ -17,6 +20,22 @@ it.for(RELEASES.filter(isSince020))(
       expect(stored.history.entries).not.toEqual([]);
       const { leader } = await forge.report(electionReport('third', 3));
       expect(leader).toMatchObject({ leader: 'third', term: recorded.leader.term + 1 });
+    });
+  },
+);
+
+it.for(RELEASES.filter(isSince030))(
+  'a new leader starts the container that $version recorded, on a new engine and on the one that drained it',
+  async (release) => {
+    using copy = new Scratch(await fixture(release, 'services'));
+    const drained = readJson(copy.path, 'engine.json') as EngineState;
+    const [id, { state }] = drained.containers[0]!;
+    expect(state).toBe('exited');
+    await withForge(await currentInstallation(), join(copy.path, 'forge-with-containers'), async (forge) => {
+      await forge.report(electionReport('second', 2));
+      const deployments = forgeDeploymentStore(forge, { environment: ENVIRONMENT, nodeId: 'second' });
+      expect(await expectRecordedContainer(deployments, drained)).toBe(id);
+      expect(await expectRecordedContainer(deployments)).not.toBe(id);
     });
   },
 );

@@ -1,3 +1,4 @@
+import { gte } from 'semver';
 import { IS_LONG } from '../strict.ts';
 
 export interface Release {
@@ -11,10 +12,11 @@ export interface Release {
 export const RELEASES: readonly Release[] = [
   { version: '0.1.0', commit: 'ed3201405f03', featureVersion: 1 },
   { version: '0.2.0', commit: 'af9a812178dd', featureVersion: 2 },
+  { version: '0.3.0', commit: '4ba95012bafd', featureVersion: 3 },
 ];
 
-/** The releases whose programs the tests run: the oldest and the newest. */
-export const LIVE_RELEASES: readonly Release[] = [RELEASES[0]!, RELEASES.at(-1)!];
+/** The releases whose programs most tests run: the oldest and the newest, and all of them in the long run. */
+export const LIVE_RELEASES: readonly Release[] = IS_LONG ? RELEASES : [RELEASES[0]!, RELEASES.at(-1)!];
 
 /** Whether an expensive check runs for a release. The long run checks every release, and other runs the chosen one. */
 export function isSampled(release: Release, chosen: 'oldest' | 'newest'): boolean {
@@ -22,6 +24,11 @@ export function isSampled(release: Release, chosen: 'oldest' | 'newest'): boolea
 }
 
 /** Whether a release has what 0.2.0 added, such as the state on disk, the forge, buckets and ceremonies. */
-export function isSince020({ featureVersion }: Release): boolean {
-  return featureVersion >= 2;
+export function isSince020({ version }: Release): boolean {
+  return gte(version, '0.2.0');
+}
+
+/** Whether a release has what 0.3.0 added, such as channels, the updater, key backups and container records. */
+export function isSince030({ version }: Release): boolean {
+  return gte(version, '0.3.0');
 }

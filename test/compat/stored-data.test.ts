@@ -1,18 +1,20 @@
-import { globSync, readFileSync } from 'node:fs';
+import { appendFileSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Host } from '@hypersync/host';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { AT_ONCE } from '../e2e/harness/nodes.ts';
+import { afterAll, beforeAll, describe, expect, it, type TestContext } from 'vitest';
+import { bytes, TestClient, tlsChannel } from '../../packages/runtime/etcd-api/test/client.ts';
+import { freePort } from '../../packages/runtime/network/src/index.ts';
+import { clusterDeploymentStore } from '../../packages/services/federation/src/index.ts';
 import type { Run } from '../e2e/harness/vendor.ts';
 import { IS_LONG } from '../strict.ts';
 import { Cluster, eventually } from './harness/cluster.ts';
 import * as content from './content.ts';
+import { expectRecordedContainer } from './harness/containers.ts';
 import { currentInstallation } from './harness/deployment.ts';
+import { explainFailure } from './harness/explain-failure.ts';
 import { fixture } from './harness/fixture.ts';
 import { openInstallation, outputInProcess, startInProcess } from './harness/in-process.ts';
-import { isSince020, RELEASES, type Release } from './releases.ts';
-
-vi.setConfig(AT_ONCE);
+import { isSince020, isSince030, RELEASES, type Release } from './releases.ts';
 
 const MIGRATED_ENTRIES = new Map([...content.SMALL_ENTRIES, ...content.LARGE_ENTRIES]);
 
@@ -20,19 +22,24 @@ let host: Host;
 beforeAll(async () => void (host = await openInstallation(await currentInstallation())));
 afterAll(() => host?.close());
 
-async function open(release: Release, name: string): Promise<Cluster> {
-  return Cluster.open(join(await fixture(release, 'clusters'), name), await currentInstallation());
+async function open(test: TestContext, release: Release, name: string): Promise<Cluster> {
+  const stored = join(await fixture(release, 'clusters'), name);
+  return explainFailure(test, await Cluster.open(stored, await currentInstallation()));
 }
 
-async function start(cluster: Cluster): Promise<void> {
-  await cluster.startWith(cluster.ids, (...args) => startInProcess(host, ...args));
+async function createEmpty(test: TestContext): Promise<Cluster> {
+  return explainFailure(test, await Cluster.configure(await currentInstallation(), 'raft', 1));
+}
+
+async function start(cluster: Cluster, ...settings: readonly string[]): Promise<void> {
+  await cluster.startWith(cluster.ids, (...args) => startInProcess(host, ...args, ...settings));
 }
 
 function hypersync(...args: readonly string[]): Promise<Run['json']> {
   return outputInProcess(host, ...args);
 }
 
-/** Returns what the released runtime printed about the cluster's snapshot and audit log. */
+/** Returns what the released runtime printed about the cluster. */
 function recordedOutput({ directory }: Cluster): Run['json'] {
   return JSON.parse(readFileSync(join(directory, 'output.json'), 'utf8').replaceAll('<dir>', directory));
 }
@@ -46,15 +53,24 @@ async function expectLease(cluster: Cluster): Promise<void> {
   expect(await client.kv.get(content.LEASED_KEY)).toBeUndefined();
 }
 
+async function expectPolicy(cluster: Cluster): Promise<void> {
+  const { kv } = await cluster.client(cluster.ids, 'shop');
+  await kv.put('tenants/acme/cart', 'full');
+  for (const key of ['tenants/acme/invoices/1', 'tenants/other/cart']) {
+    await expect(kv.put(key, 'paid')).rejects.toMatchObject({ code: 'HS-2211' });
+  }
+}
+
 /**
- * Returns the stored clusters of a release that this run opens. Every run opens all Raft clusters, and PBFT at each
- * release's newest feature version. The seed assigns each other mechanism to one release, so that their time does not
- * grow with the number of releases.
+ * Returns the stored clusters of a release that this run opens. Every run opens Raft and PBFT at each release's
+ * newest feature version, and Raft at the one before. The seed assigns each other mechanism to one release, so that
+ * their time does not grow with the number of releases.
  */
 function sampledClusters(release: Release): readonly content.StoredCluster[] {
   const seed = Number(process.env['HYPERSYNC_SEED'] ?? 1);
   return content.storedClusters(release).filter(({ mechanism, featureVersion }, i) => {
-    if (IS_LONG || mechanism === 'raft') return true;
+    if (IS_LONG) return true;
+    if (mechanism === 'raft') return featureVersion >= release.featureVersion - 1;
     if (mechanism === 'pbft') return featureVersion === release.featureVersion;
     return RELEASES[(seed + i) % RELEASES.length] === release;
   });
@@ -68,8 +84,9 @@ function sampledFeatureVersions({ featureVersion }: Release): readonly number[] 
 describe.for(RELEASES)('the data that $version stored', (release) => {
   for (const { name, mechanism, featureVersion, value } of sampledClusters(release)) {
     const title = `${mechanism} at feature version ${featureVersion} serves all stored data from every node`;
-    it.concurrent(title, async () => {
-      await using cluster = await open(release, name);
+    // One cluster at a time: its nodes share this event loop, and more of them would miss their protocols' timeouts.
+    it(title, async (test) => {
+      await using cluster = await open(test, release, name);
       await start(cluster);
       if (value !== undefined) {
         await cluster.expectEntries(cluster.ids, new Map([['value', value]]));
@@ -82,8 +99,8 @@ describe.for(RELEASES)('the data that $version stored', (release) => {
   }
 
   describe.for(sampledFeatureVersions(release))('at feature version %i', (version) => {
-    it('data directories open after a migration and log compaction, and the audit chain continues', async () => {
-      await using cluster = await open(release, `migrated-v${version}`);
+    it('data directories open after a migration and log compaction, and the audit chain continues', async (test) => {
+      await using cluster = await open(test, release, `migrated-v${version}`);
       const flags = cluster.configFlags('n1');
       const { audit } = recordedOutput(cluster);
       expect(await hypersync('audit', 'verify', ...flags)).toMatchObject(audit);
@@ -106,11 +123,11 @@ describe.for(RELEASES)('the data that $version stored', (release) => {
       expect(after.entries).toBeGreaterThan(audit.entries);
     });
 
-    it('a backup verifies and restores into a new cluster', async () => {
-      await using source = await open(release, `migrated-v${version}`);
+    it('a backup verifies and restores into a new cluster', async (test) => {
+      await using source = await open(test, release, `migrated-v${version}`);
       const file = join(source.directory, 'backup.snapshot');
       expect(await hypersync('snapshot', 'verify', file)).toMatchObject(recordedOutput(source).snapshot);
-      await using target = await Cluster.configure(await currentInstallation(), 'raft', 1);
+      await using target = await createEmpty(test);
       await start(target);
       await hypersync('snapshot', 'restore', file, ...(version >= 2 ? ['--exact'] : []), ...target.configFlags('n1'));
       await target.expectEntries(target.ids, MIGRATED_ENTRIES);
@@ -122,8 +139,8 @@ describe.for(RELEASES)('the data that $version stored', (release) => {
 });
 
 describe.for(RELEASES.filter(isSince020))('the compliance data that $version stored', (release) => {
-  it('data keys decrypt personal data on every node, and an erased subject stays erased', async () => {
-    await using cluster = await open(release, 'compliance');
+  it('data keys decrypt personal data on every node, an erased subject stays erased, and the policy holds', async (test) => {
+    await using cluster = await open(test, release, 'compliance');
     await start(cluster);
     for (const id of cluster.ids) {
       const personalData = (...args: string[]): Promise<Run['json']> =>
@@ -137,20 +154,11 @@ describe.for(RELEASES.filter(isSince020))('the compliance data that $version sto
     }
     const erased = await hypersync('personal-data', 'export', content.ERASED_SUBJECT[0], ...cluster.configFlags('n1'));
     expect(erased.values).toEqual([]);
+    await expectPolicy(cluster);
   });
 
-  it('the access policy allows and denies the same requests', async () => {
-    await using cluster = await open(release, 'compliance');
-    await start(cluster);
-    const { kv } = await cluster.client(cluster.ids, 'shop');
-    await kv.put('tenants/acme/cart', 'full');
-    for (const key of ['tenants/acme/invoices/1', 'tenants/other/cart']) {
-      await expect(kv.put(key, 'paid')).rejects.toMatchObject({ code: 'HS-2211' });
-    }
-  });
-
-  it('audit checkpoints verify with their key, and a legal hold stays in force', async () => {
-    await using cluster = await open(release, 'compliance');
+  it('audit checkpoints verify with their key, and a legal hold stays in force', async (test) => {
+    await using cluster = await open(test, release, 'compliance');
     const vault = join(cluster.directory, 'vault/n1');
     expect(globSync('*', { cwd: vault })).not.toEqual([]);
     const checkpoints = ['--checkpoints', vault, '--public-key', join(cluster.directory, 'audit.pub')];
@@ -158,5 +166,77 @@ describe.for(RELEASES.filter(isSince020))('the compliance data that $version sto
     expect(await hypersync('audit', 'holds', ...cluster.configFlags('n1'))).toMatchObject({
       holds: [{ name: 'case-17' }],
     });
+  });
+});
+
+describe.for(RELEASES.filter(isSince030))('the additions of feature version 3 that $version stored', (release) => {
+  const { SECURED } = content;
+
+  /** Checks what a backup carries too: the policy, the leases' owners, a 64-bit lease and a tenant's personal data. */
+  async function expectSecuredData(cluster: Cluster, etcdAddress: string): Promise<void> {
+    await expectPolicy(cluster);
+    const [admin, tenant] = [await cluster.client(cluster.ids), await cluster.client(cluster.ids, 'shop')];
+    const renewAsTenant = async (key: string): Promise<unknown> =>
+      tenant.leases.renew((await admin.kv.get(key))!.lease);
+    expect(await renewAsTenant(SECURED.tenantKey)).toBe(content.LEASE_SECONDS);
+    await expect(renewAsTenant(SECURED.adminKey)).rejects.toMatchObject({ code: 'HS-2403' });
+
+    using etcd = new TestClient(etcdAddress, {}, tlsChannel(cluster.credentials()));
+    const [wide] = (await etcd.range({ key: bytes(SECURED.wide.key) })).kvs;
+    expect(wide?.lease).toBe(SECURED.wide.lease);
+    expect(Buffer.from(SECURED.wide.value).equals(wide!.value)).toBe(true);
+
+    const valuesOf = async (subject: string): Promise<unknown> =>
+      (await hypersync('personal-data', 'export', subject, '--tenant', 'acme', ...cluster.configFlags('n1'))).values;
+    await eventually(async () =>
+      expect(await valuesOf(content.KEPT_SUBJECT[0])).toMatchObject([{ value: content.PERSONAL_VALUE }]),
+    );
+    expect(await valuesOf(content.ERASED_SUBJECT[0])).toEqual([]);
+  }
+
+  it('the cluster keeps its settings, past epochs, leases and record of key backups', async (test) => {
+    await using cluster = await open(test, release, 'secured');
+    const etcdAddress = `127.0.0.1:${await freePort()}`;
+    await start(cluster, '--etcd-address', etcdAddress);
+    await expectSecuredData(cluster, etcdAddress);
+    const ask = (...args: string[]): Promise<Run['json']> => hypersync(...args, ...cluster.configFlags('n1'));
+    const { access, unattended, epochs, personalData } = recordedOutput(cluster);
+    expect((await ask('access', 'show')).settings).toMatchObject(access.settings);
+    expect((await ask('upgrade', 'auto')).policy).toMatchObject(unattended.policy);
+    expect(await ask('governance', 'epochs')).toMatchObject(epochs);
+    expect((await ask('personal-data', 'status')).keys.backups).toMatchObject([personalData.keys.backups[0]]);
+    expect(await ask('quota')).toMatchObject({ txnOperations: SECURED.txnOperations });
+  });
+
+  it('a retry is recognized, a claim delays the next holder, and a recorded container starts', async (test) => {
+    await using cluster = await open(test, release, 'secured');
+    await start(cluster);
+    const client = await cluster.client(cluster.ids);
+    await cluster.proposeOnce('n1', SECURED.retried);
+    expect((await client.kv.get(SECURED.retried.key))?.value.text()).toBe('later');
+
+    const waiting = new AbortController();
+    const onDelay = (): void => waiting.abort(new Error('The lock is claimed.'));
+    await expect(client.lock(SECURED.lock, { signal: waiting.signal, onDelay })).rejects.toThrow('is claimed');
+
+    await expectRecordedContainer(clusterDeploymentStore(client, content.ENVIRONMENT));
+  });
+
+  it('the backups of the store and of the data keys restore into a new cluster', async (test) => {
+    const stored = join(await fixture(release, 'clusters'), 'secured');
+    await using target = await createEmpty(test);
+    const etcdAddress = `127.0.0.1:${await freePort()}`;
+    // The restored settings demand signed audit checkpoints, whose key is each member's own.
+    const audit = { checkpoint_key_file: join(stored, 'audit.key'), checkpoint_dir: '../vault' };
+    appendFileSync(join(target.directory, 'n1/node.yaml'), `  audit: ${JSON.stringify(audit)}\n`);
+    await start(target, '--etcd-address', etcdAddress);
+    const ask = (...args: string[]): Promise<Run['json']> => hypersync(...args, ...target.configFlags('n1'));
+    await ask('snapshot', 'restore', join(stored, 'backup.snapshot'), '--exact');
+    await eventually(async () => expect((await ask('personal-data', 'status')).keys.complete).toBe(true));
+    const keys = [join(stored, 'keys.backup'), '--passphrase-file', join(stored, 'passphrase'), '--accept-expired'];
+    expect(await ask('personal-data', 'keys', 'restore', ...keys)).toMatchObject({
+      backup: { liveKeys: 1, destroyedKeys: 1 },
+    });
+    await expectSecuredData(target, etcdAddress);
   });
 });

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { copyTree, type Run } from '../e2e/harness/vendor.ts';
+import { copyTree } from '../e2e/harness/vendor.ts';
 import { IS_LONG } from '../strict.ts';
 import { BUCKET_TREE, serveBucket } from './harness/bucket.ts';
 import { CURRENT } from './harness/checkout.ts';
@@ -16,13 +16,8 @@ import {
 } from './harness/deployment.ts';
 import { Scratch } from './harness/fixture.ts';
 import { output, runtimeOf } from './harness/programs.ts';
-import { isSampled, isSince020, RELEASES } from './releases.ts';
+import { isSampled, isSince020, LIVE_RELEASES, RELEASES } from './releases.ts';
 import { breakingLibraryChanges } from './surface/libraries.ts';
-
-/** Returns what the released programs printed about the deployment. */
-function recordedOutput({ directory }: Deployment): Run['json'] {
-  return JSON.parse(readFileSync(join(directory, 'output.json'), 'utf8').replaceAll('<deployment>', directory));
-}
 
 describe.for(RELEASES)('the vendor and the host that $version stored', (release) => {
   let released: Deployment;
@@ -34,14 +29,14 @@ describe.for(RELEASES)('the vendor and the host that $version stored', (release)
 
   it('the current publisher lists the same keys and licenses', async () => {
     using copy = released.copy();
-    expect(await copy.publish(CURRENT, 'keys', 'list')).toMatchObject(recordedOutput(copy).keys);
-    expect(await copy.publish(CURRENT, 'license', 'show')).toMatchObject(recordedOutput(copy).licenses);
+    expect(await copy.publish(CURRENT, 'keys', 'list')).toMatchObject(copy.recordedOutput().keys);
+    expect(await copy.publish(CURRENT, 'license', 'show')).toMatchObject(copy.recordedOutput().licenses);
   });
 
   it('the current installer reports the same packages, evidence and generations', async () => {
     using copy = released.copy();
     for (const command of ['verify', 'generations']) {
-      expect(await copy.install(upgraded.installer, command)).toMatchObject(recordedOutput(copy)[command]);
+      expect(await copy.install(upgraded.installer, command)).toMatchObject(copy.recordedOutput()[command]);
     }
   });
 
@@ -54,13 +49,15 @@ describe.for(RELEASES)('the vendor and the host that $version stored', (release)
     it('the current installer rolls the upgrade back', async () => {
       using copy = upgraded.copy();
       await copy.install(copy.installer, 'rollback', '--to', '1');
-      expect(versionsByName(installedPackages(copy.root))).toEqual(versionsByName(released.builds()));
+      expect(versionsByName(installedPackages(copy.root))).toEqual(versionsByName(released.hostBuilds()));
     });
   }
 
-  it('the installed libraries keep their exports and types', async () => {
-    expect(await breakingLibraryChanges(released.root, upgraded.root)).toEqual([]);
-  });
+  if (LIVE_RELEASES.includes(release)) {
+    it('the installed libraries keep their exports and types', async () => {
+      expect(await breakingLibraryChanges(released.root, upgraded.root)).toEqual([]);
+    });
+  }
 
   it('the current installer accepts the offline bundle with the license', async () => {
     using host = new Scratch();
@@ -68,7 +65,7 @@ describe.for(RELEASES)('the vendor and the host that $version stored', (release)
     expect(await released.shell.output(upgraded.installer, 'plan', ...flags)).toMatchObject({ pending: true });
     if (!isSampled(release, 'oldest')) return;
     expect(await released.shell.output(upgraded.installer, ...flags)).toMatchObject({ selfTest: { ok: true } });
-    expect(versionsByName(installedPackages(host.path))).toEqual(versionsByName(released.builds()));
+    expect(versionsByName(installedPackages(host.path))).toEqual(versionsByName(released.hostBuilds()));
   });
 
   it('the current runtime opens the installation and runs its plugins', async () => {
@@ -96,7 +93,7 @@ describe.for(RELEASES.filter(isSince020))('the evidence, bucket and ceremony tha
     using bucket = await serveBucket(objects.path);
     using copy = released.copy(bucket.env);
     copyTree(join(copy.directory, 'vendor-with-bucket'), copy.workspace);
-    const [yanked] = copy.builds();
+    const [yanked] = copy.hostBuilds();
     await copy.publish(CURRENT, 'yank', `${yanked!.name}@${yanked!.version}`, '--level', 'warn', '--reason', 'a test');
     await copy.shell.outputInProcess('hyper-registry', 'fsck', '--tree', BUCKET_TREE);
     await copy.shell.withRegistry(CURRENT, BUCKET_TREE, async (url) => {

@@ -8,7 +8,8 @@ import { copyTree, type Run } from '../../e2e/harness/vendor.ts';
 import { Cluster, eventually } from '../harness/cluster.ts';
 import * as content from '../content.ts';
 import { output, runtimeOf } from '../harness/programs.ts';
-import { isSince020, type Release } from '../releases.ts';
+import { isSince020, isSince030, type Release } from '../releases.ts';
+import { fillSecured } from './secured-cluster.ts';
 
 const POLICY = `version: 1
 roles:
@@ -17,7 +18,7 @@ principals:
   shop: { tenant: acme, roles: [application] }
 rules:
   - { name: own-keys, effect: allow, roles: [application], actions: ["keys:*"], prefixes: ["tenants/\${tenant}/"] }
-  - { name: status, effect: allow, roles: [application], actions: ["cluster:read"] }
+  - { name: status, effect: allow, roles: [application], actions: ["cluster:read", "leases:write"] }
   - { name: sealed, effect: deny, tenants: ["*"], actions: ["keys:write"], prefixes: ["tenants/\${tenant}/invoices/"] }
 `;
 
@@ -33,7 +34,7 @@ const COMPLIANCE_SETTINGS = `    access_policy_file: ../policy.yaml
 export async function writeClusters(release: Release, root: string, directory: string): Promise<void> {
   const store = async (stored: content.StoredCluster, fill: (cluster: Cluster) => Promise<void>): Promise<void> => {
     await using cluster = await Cluster.configure(root, stored.mechanism, stored.size);
-    if (stored.name === 'compliance') configureCompliance(cluster);
+    if (['compliance', 'secured'].includes(stored.name)) configureCompliance(cluster);
     const isNewest = stored.featureVersion === release.featureVersion;
     await cluster.start(cluster.ids, root, ...(isNewest ? [] : ['--feature-version', `${stored.featureVersion}`]));
     await fill(cluster);
@@ -41,6 +42,10 @@ export async function writeClusters(release: Release, root: string, directory: s
     copyTree(cluster.directory, join(directory, stored.name));
   };
   const steps: (() => Promise<void>)[] = [];
+  if (isSince030(release)) {
+    const stored = { name: 'secured', mechanism: 'raft', size: 1, featureVersion: release.featureVersion };
+    await store(stored, (cluster) => fillSecured(cluster, root));
+  }
   for (let featureVersion = 1; featureVersion <= release.featureVersion; featureVersion++) {
     const stored = { name: `migrated-v${featureVersion}`, mechanism: 'paxos', size: 3, featureVersion };
     steps.push(() => store(stored, (cluster) => fillMigrated(cluster, root, featureVersion)));
@@ -57,7 +62,10 @@ export async function writeClusters(release: Release, root: string, directory: s
   const work = async (): Promise<void> => {
     for (const step of queue) await step();
   };
-  await Promise.all([work(), work(), work()]);
+  // Wait for every worker before failing, so that no node is left running.
+  for (const result of await Promise.allSettled([work(), work(), work()])) {
+    if (result.status === 'rejected') throw result.reason;
+  }
 }
 
 async function fillPlain(cluster: Cluster, { value }: content.StoredCluster): Promise<void> {

@@ -6,10 +6,11 @@ import { join } from 'node:path';
 import { setup } from '../../e2e/harness/shared.ts';
 import { checkOut, CURRENT } from '../harness/checkout.ts';
 import { archivePath, commandLinePath, fixture, Scratch, writeArchive, type ArchiveName } from '../harness/fixture.ts';
-import { isSince020, RELEASES, type Release } from '../releases.ts';
+import { isSince020, isSince030, RELEASES, type Release } from '../releases.ts';
 import { commandLineSurface } from '../surface/command-line.ts';
 import { writeClusters } from './clusters.ts';
 import { writeDelivery } from './delivery.ts';
+import { writeRollout } from './rollout.ts';
 import { writeServices } from './services.ts';
 
 /** Writes the archives that do not exist yet. Delete one to write it again. */
@@ -24,8 +25,10 @@ async function generate(release: Release): Promise<void> {
   };
   await write('delivery', async (directory) => writeDelivery(release, await checkOut(release), directory));
   const root = join(await fixture(release, 'delivery'), 'host');
-  if (isSince020(release)) await write('services', (directory) => writeServices(root, directory));
+  if (isSince020(release)) await write('services', (directory) => writeServices(release, root, directory));
   await write('clusters', (directory) => writeClusters(release, root, directory));
+  if (isSince030(release)) await write('rollout', (directory) => writeRollout(release, directory));
+  if (existsSync(commandLinePath(release))) return;
   const commandLine = await commandLineSurface(await checkOut(release));
   writeFileSync(commandLinePath(release), `${commandLine.join('\n')}\n`);
 }

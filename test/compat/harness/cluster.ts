@@ -7,20 +7,25 @@ import { pathToFileURL } from 'node:url';
 import type { Client } from '@hypersync/client';
 import { freePort, issueCertificates, type KeyPair } from '../../../packages/runtime/network/src/index.ts';
 import { Scratch } from './fixture.ts';
-import { output, runtimeOf, Shell, type Stop } from './programs.ts';
+import { output, runtimeOf, Shell, type Server } from './programs.ts';
 
 /** How long a node may take to start, catch up or converge on a busy machine. */
-export const EVENTUALLY = { timeout: 60_000, interval: 100 };
+export const EVENTUALLY = { timeout: 180_000, interval: 100 };
 
 interface Member {
   readonly config: string;
   readonly clientAddress: string;
   readonly apiAddress: string;
-  stop?: Stop;
+  server?: Server;
+  /** The member's view of the cluster just before the cluster was disposed of. */
+  lastStatus?: string;
 }
 
 /** Released plugins whose backup stays unready in a view change that it started alone. It still serves clients. */
 const MAY_STAY_UNREADY = ['pbft 1.0.0', 'pbft 1.0.1'];
+
+const DESCRIBED_LOG_LINES = 25;
+const STATUS_TIMEOUT_MS = 5000;
 
 const ADDRESS = /127\.0\.0\.1:\d+/g;
 
@@ -98,6 +103,7 @@ export class Cluster implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     for (const client of this.#clients) client.close();
+    await Promise.all([...this.#members.values()].map(recordStatus));
     await this.stop(this.ids, 'SIGKILL');
     this.#scratch[Symbol.dispose]();
   }
@@ -112,11 +118,11 @@ export class Cluster implements AsyncDisposable {
   }
 
   /** Starts nodes with a function that runs a `hypersync` command line, and waits until each is ready. */
-  async startWith(ids: readonly string[], start: (...args: readonly string[]) => Promise<Stop>): Promise<void> {
+  async startWith(ids: readonly string[], start: (...args: readonly string[]) => Promise<Server>): Promise<void> {
     const startOne = async (id: string): Promise<void> => {
       const member = this.#member(id);
       // A read under proof-of-stake waits for finality, which takes longer than the default timeout of one attempt.
-      member.stop = await start('serve', '--config', member.config, '--protocol-timeout', '30s');
+      member.server = await start('serve', '--config', member.config, '--protocol-timeout', '30s');
     };
     // Wait for every start before failing, so that no process is left running.
     for (const result of await Promise.allSettled(ids.map(startOne))) {
@@ -126,7 +132,32 @@ export class Cluster implements AsyncDisposable {
   }
 
   async stop(ids: readonly string[], signal?: NodeJS.Signals): Promise<void> {
-    await Promise.all(ids.flatMap((id) => this.#member(id).stop?.(signal) ?? []));
+    await Promise.all(ids.flatMap((id) => this.#member(id).server?.stop(signal) ?? []));
+  }
+
+  /** Returns each member's last status and the end of its log. It also works after disposal. */
+  describe(): string {
+    const sections = [...this.#members].map(([id, { server, lastStatus = 'unknown' }]) => {
+      const log = server?.output().trimEnd().split('\n').slice(-DESCRIBED_LOG_LINES) ?? ['It has not started.'];
+      return [`Node "${id}", with the status ${lastStatus}`, ...log].join('\n  ');
+    });
+    return sections.join('\n');
+  }
+
+  /** Proposes a value through a node's REST API, with the key as the idempotency key. */
+  async proposeOnce(id: string, proposal: { readonly key: string; readonly value: string }): Promise<void> {
+    const response = await fetch(`http://${this.#member(id).apiAddress}/v1/proposals`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json', 'idempotency-key': proposal.key },
+      body: JSON.stringify(proposal),
+    });
+    assert.ok(response.ok, await response.text());
+  }
+
+  /** The TLS credentials of a client. */
+  credentials(identity = 'app'): Record<'ca' | 'certificate' | 'key', string> {
+    const file = (name: string): string => readFileSync(join(this.directory, 'clients', identity, name), 'utf8');
+    return { ca: file('ca.crt'), certificate: file('client.crt'), key: file('client.key') };
   }
 
   get(id: string, path: string): Promise<Response> {
@@ -142,10 +173,9 @@ export class Cluster implements AsyncDisposable {
   async client(ids: readonly string[], identity = 'app'): Promise<Client> {
     const library = pathToFileURL(join(this.#clientRoot, 'current/runtime/client.mjs')).href;
     const { connect } = (await import(library)) as typeof import('@hypersync/client');
-    const file = (name: string): string => readFileSync(join(this.directory, 'clients', identity, name), 'utf8');
     const client = connect({
       addresses: ids.map((id) => this.#member(id).clientAddress),
-      credentials: { ca: file('ca.crt'), certificate: file('client.crt'), key: file('client.key') },
+      credentials: this.credentials(identity),
       timeoutMs: EVENTUALLY.timeout,
     });
     this.#clients.push(client);
@@ -189,4 +219,12 @@ export class Cluster implements AsyncDisposable {
   #member(id: string): Member {
     return this.#members.get(id)!;
   }
+}
+
+async function recordStatus(member: Member): Promise<void> {
+  if (member.server === undefined) return;
+  const signal = AbortSignal.timeout(STATUS_TIMEOUT_MS);
+  member.lastStatus = await fetch(`http://${member.apiAddress}/v1/cluster`, { signal })
+    .then((response) => response.text())
+    .catch((thrown: unknown) => `unknown (${String(thrown)})`);
 }

@@ -74,12 +74,23 @@ export class Deployment implements Disposable {
     return this.shell.output(installer, ...args, '--root', this.root);
   }
 
+  /** Returns what the released programs printed about the deployment. */
+  recordedOutput(): Run['json'] {
+    const text = readFileSync(join(this.directory, 'output.json'), 'utf8');
+    return JSON.parse(text.replaceAll('<deployment>', this.directory));
+  }
+
   builds(): readonly Build[] {
     const files = globSync('builds/*.json', { cwd: this.workspace }).sort();
     return files.map((file) => {
       const { name, version, sha512 } = readJson(this.workspace, file) as Build;
       return { name, version, sha512 };
     });
+  }
+
+  /** The builds of the runtime and the plugins, without the libraries of the SDK. */
+  hostBuilds(): readonly Build[] {
+    return this.builds().filter(isForHosts);
   }
 
   /** Takes over those builds of another workspace whose file names match a glob pattern. */
@@ -99,6 +110,10 @@ export class Deployment implements Disposable {
   }
 }
 
+function isForHosts({ name }: Pick<Package, 'name'>): boolean {
+  return /\/(runtime|mechanism-.+)$/.test(name);
+}
+
 export function installedPackages(root: string): readonly Package[] {
   const directories = ['runtime', ...globSync('plugins/*', { cwd: join(root, 'current') })];
   return directories.map((directory) => readPackage(join(root, 'current', directory)));
@@ -111,17 +126,20 @@ export function versionsByName(packages: readonly Pick<Package, 'name' | 'versio
 /** The version of each published package according to the working tree. */
 export function currentVersions(): Record<string, string> {
   const packages = CURRENT.packages().map(({ name, version }) => ({ name: name.replace('/cli', '/runtime'), version }));
-  return versionsByName(packages.filter(({ name }) => /\/(runtime|mechanism-.+)$/.test(name)));
+  return versionsByName(packages.filter(isForHosts));
 }
 
 /**
  * The fixture of a release, with a clock that starts at the time at which it was written. It is shared between tests,
  * as are the deployments below, so do not change them.
  */
-export async function releasedDeployment(release: Release): Promise<Deployment> {
-  const directory = await fixture(release, 'delivery');
+export async function releasedDeployment(
+  release: Release,
+  name: 'delivery' | 'rollout' = 'delivery',
+): Promise<Deployment> {
+  const directory = await fixture(release, name);
   // All test processes must use the same offset, or one would see metadata from its future.
-  const clock = await madeOnce(`clock-${release.version}`, async (folder) => {
+  const clock = await madeOnce(`clock-${release.version}-${name}`, async (folder) => {
     const writtenAt = Date.parse(readFileSync(join(directory, 'written-at'), 'utf8'));
     writeFileSync(join(folder, 'offset'), String(writtenAt - Date.now()));
   });

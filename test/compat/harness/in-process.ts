@@ -5,7 +5,7 @@ import { systemClock, systemRandom } from '@hypersync/base';
 import { openHost, type Host, type TrustAnchor } from '@hypersync/host';
 import type { Environment } from '../../../packages/cli/src/environment.ts';
 import { programWith, type Finished } from '../../../packages/cli/test/program.ts';
-import type { Stop } from './programs.ts';
+import type { Server } from './programs.ts';
 
 /** Verifies and opens an installation with the trust anchor of its own runtime. */
 export async function openInstallation(root: string): Promise<Host> {
@@ -22,16 +22,26 @@ export async function outputInProcess(host: Host, ...args: readonly string[]): P
 }
 
 /** Starts a server with the plugins of `host`, and resolves once it has printed its first line. */
-export async function startInProcess(host: Host, ...args: readonly string[]): Promise<Stop> {
+export async function startInProcess(host: Host, ...args: readonly string[]): Promise<Server> {
   const interrupted = new AbortController();
   const started = Promise.withResolvers<void>();
-  const ended = run(host, args, { interrupted: interrupted.signal, stdout: { write: () => started.resolve() } });
-  void ended.then(({ code, err }) => started.reject(new Error(`${args.join(' ')} exited with ${code}:\n${err}`)));
+  let log = '';
+  const stderr = { write: (text: string) => void (log += text) };
+  const ended = run(host, args, {
+    stderr,
+    interrupted: interrupted.signal,
+    stdout: { write: () => started.resolve() },
+  });
+  void ended.then(
+    ({ code }) => started.reject(new Error(`${args.join(' ')} exited with ${code}:\n${log}`)),
+    started.reject,
+  );
   await started.promise;
-  return async () => {
+  const stop = async (): Promise<void> => {
     interrupted.abort();
     await ended;
   };
+  return { stop, output: () => log };
 }
 
 /** Runs a command line on the real clock. The commands share `host`, so none may close it. */

@@ -11,7 +11,11 @@ import {
 import { BackgroundProcess } from '../../harness/process.ts';
 import { CURRENT, type Checkout } from './checkout.ts';
 
-export type Stop = (signal?: NodeJS.Signals) => Promise<void>;
+export interface Server {
+  readonly stop: (signal?: NodeJS.Signals) => Promise<void>;
+  /** Returns what it has printed so far. */
+  readonly output: () => string;
+}
 
 const IN_PROCESS = { 'hyper-publish': publisherInProcess, 'hyper-registry': registryInProcess };
 
@@ -35,6 +39,11 @@ export class Shell {
     return new Shell({ ...this.#surroundings.env, ...env }, this.#offsetMs);
   }
 
+  /** The time of this shell's programs. */
+  get now(): Date {
+    return new Date(Date.now() + this.#offsetMs);
+  }
+
   /** Like `output`, for a program of the working tree, which runs in this process. */
   async outputInProcess(program: keyof typeof IN_PROCESS, ...args: readonly string[]): Promise<Run['json']> {
     const { code, stdout, stderr } = await IN_PROCESS[program](
@@ -54,11 +63,11 @@ export class Shell {
   }
 
   /** Starts a server and resolves once it has printed its first line. */
-  async startServer(script: string, ...args: readonly string[]): Promise<Stop> {
+  async startServer(script: string, ...args: readonly string[]): Promise<Server> {
     const env = { ...process.env, ...this.#surroundings.env };
     const server = new BackgroundProcess(process.execPath, [script, ...args], { env });
     await server.firstLine();
-    return (signal) => server.stop(signal);
+    return { stop: (signal) => server.stop(signal), output: () => server.output() };
   }
 
   /** Serves a registry tree with the `hyper-registry` of a checkout while `use` runs. */
@@ -69,7 +78,7 @@ export class Shell {
     const stop =
       checkout === CURRENT
         ? await serveRegistryInProcess(flags, this.#surroundings)
-        : await this.startServer(checkout.program('hyper-registry'), 'serve', ...flags);
+        : (await this.startServer(checkout.program('hyper-registry'), 'serve', ...flags)).stop;
     try {
       return await use(url);
     } finally {

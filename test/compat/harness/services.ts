@@ -3,8 +3,9 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { freePort } from '../../../packages/runtime/network/src/index.ts';
 import type * as Federation from '../../../packages/services/federation/src/index.ts';
+import type { StandInEngine } from '../../../packages/services/federation/test/stand-in-engine.ts';
 import { BackgroundProcess } from '../../harness/process.ts';
-import { FORGE_SEAL } from '../content.ts';
+import { ENVIRONMENT, FORGE_SEAL } from '../content.ts';
 import { runtimeOf, Shell } from './programs.ts';
 
 export function importLibrary<T>(root: string, name: string): Promise<T> {
@@ -22,7 +23,7 @@ export async function withForge<T>(
   const client = new ForgeClient({ address: `http://${address}`, seals: new Seals([FORGE_SEAL]) });
   const flags = ['--listen', address, '--data-dir', directory];
   const shell = new Shell({ DOMINION_SEAL: FORGE_SEAL });
-  const stop = await shell.startServer(runtimeOf(root), 'federation', 'forge', ...flags);
+  const { stop } = await shell.startServer(runtimeOf(root), 'federation', 'forge', ...flags);
   try {
     return await use(client);
   } finally {
@@ -34,7 +35,7 @@ export async function withForge<T>(
 /** Returns the report of an agent that has elected itself. */
 export function electionReport(nodeId: string, epoch: number): Federation.ConsensusReport {
   return {
-    environment: 'production',
+    environment: ENVIRONMENT,
     nodeId,
     instanceId: `${nodeId}-1`,
     method: 'highest-epoch',
@@ -58,4 +59,40 @@ export async function withNats<T>(directory: string, use: (url: string) => Promi
   await using server = new BackgroundProcess('nats-server', args, { env, stdio: ['ignore', 'ignore', 'pipe'] });
   await server.until('Server is ready');
   return await use(`nats://127.0.0.1:${port}`);
+}
+
+/** Runs `use` with an agent that leads in `term` and manages the containers of an engine. It drains them at the end. */
+export async function withLeader(
+  { engineAddressFrom, openHandover, Role, Seals }: typeof Federation,
+  { nodeId, term, engine, deployments }: LeaderOptions,
+  use: (handover: Federation.Handover) => Promise<unknown>,
+): Promise<void> {
+  const role = new Role({ nodeId });
+  const handover = await openHandover({
+    environment: ENVIRONMENT,
+    nodeId,
+    role,
+    deployments,
+    seals: new Seals([FORGE_SEAL]),
+    engine: engineAddressFrom({ DOCKER_HOST: engine.host }),
+    log: () => {},
+    onDemotion: 'drain',
+    stopSeconds: 0,
+    startupMs: 0,
+    drainMs: 0,
+  });
+  try {
+    role.setLeader(nodeId, { fencingToken: term });
+    await use(handover);
+  } finally {
+    role.setLeader(null);
+    await handover.close();
+  }
+}
+
+interface LeaderOptions {
+  readonly nodeId: string;
+  readonly term: number;
+  readonly engine: StandInEngine;
+  readonly deployments: Federation.DeploymentStore;
 }

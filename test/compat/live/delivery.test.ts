@@ -13,7 +13,7 @@ import {
   type Deployment,
 } from '../harness/deployment.ts';
 import { output, runtimeOf } from '../harness/programs.ts';
-import { isSampled, LIVE_RELEASES } from '../releases.ts';
+import { isSampled, isSince030, LIVE_RELEASES, RELEASES } from '../releases.ts';
 import { fieldsOf } from '../surface/json.ts';
 import { missing } from '../surface/missing.ts';
 
@@ -62,55 +62,7 @@ describe.for(LIVE_RELEASES)('the programs of $version', (release) => {
     await copy.install(copy.installer, 'verify');
     await output(runtimeOf(copy.root), 'list');
     await copy.install(copy.installer, 'rollback', '--to', '1');
-    expect(versionsByName(installedPackages(copy.root))).toEqual(versionsByName(released.builds()));
-  });
-
-  it('its installer sees only what has reached all of stable, and its runtime is in no other channel', async () => {
-    using copy = released.copy();
-    await copy.publish(CURRENT, 'build', 'gossip', '--version', '9.0.0');
-    await expect(copy.publish(CURRENT, 'publish', '--channel', 'beta')).rejects.toThrow('HS-1791');
-    copy.copyBuilds(await rebuiltDeployment(release), 'runtime-*');
-    // This starts the history, and gives a workspace of 0.1.0 its evidence policy.
-    await copy.publish(CURRENT, 'publish', '--stage', 'candidate');
-    await copy.shell.withRegistry(CURRENT, copy.tree, async (url) => {
-      const plan = (installer = copy.installer, ...flags: string[]) =>
-        copy.install(installer, 'plan', '--registry', url, ...flags);
-      const before = await plan();
-      await copy.publish(
-        CURRENT,
-        'publish',
-        'gossip@9.0.0',
-        `runtime@${currentVersions()['@hypersync/runtime']}`,
-        '--channel',
-        'beta',
-      );
-      await copy.publish(CURRENT, 'channel', 'set', 'stable', '2', '--customer', 'Customer');
-      const license = join(copy.directory, 'later.jwt');
-      await copy.publish(CURRENT, 'license', 'issue', '--customer', 'Customer', '--tier', TIER, '--out', license);
-      expect(await plan(copy.installer, '--license', license)).toEqual(before);
-      const { installer } = await upgradedDeployment(release);
-      expect(await plan(installer)).toMatchObject({ release: 2 });
-      await copy.publish(CURRENT, 'channel', 'set', 'stable', '2');
-      expect(await plan()).toMatchObject({ release: 2, pending: true });
-      // A host that has the released runtime can stay on it, although no other host can install it any more.
-      expect(await plan(installer, '--release', '1')).toMatchObject({ release: 1, pending: false, pinned: true });
-      await expect(plan(installer, '--release', '1', '--tier', 'core')).rejects.toThrow('HS-1621');
-    });
-  });
-
-  it('the current installer gets stable from its registry, which serves no index', async () => {
-    const upgraded = await upgradedDeployment(release);
-    using copy = upgraded.copy();
-    for (const tier of ['core', TIER]) {
-      const plan = await copy.shell.withRegistry(await checkOut(release), copy.tree, (url) => {
-        rmSync(join(copy.root, `trust/${tier}.releases.json`), { force: true });
-        return copy.install(copy.installer, 'plan', '--tier', tier, '--registry', url);
-      });
-      expect(plan).toMatchObject({
-        release: 2,
-        warnings: expect.arrayContaining([expect.stringContaining('list of releases')]),
-      });
-    }
+    expect(versionsByName(installedPackages(copy.root))).toEqual(versionsByName(released.hostBuilds()));
   });
 
   it('its installer accepts a license from the current publisher', async () => {
@@ -156,3 +108,57 @@ describe.for(LIVE_RELEASES)('the programs of $version', (release) => {
     expect(missing(fieldsOf(before), fieldsOf(after))).toEqual([]);
   });
 });
+
+describe.for(RELEASES.filter((one) => !isSince030(one)))(
+  'the programs of $version, which has no channels',
+  (release) => {
+    it('its installer sees only what has reached all of stable, and its runtime is in no other channel', async () => {
+      using copy = (await releasedDeployment(release)).copy();
+      await copy.publish(CURRENT, 'build', 'gossip', '--version', '9.0.0');
+      await expect(copy.publish(CURRENT, 'publish', '--channel', 'beta')).rejects.toThrow('HS-1791');
+      copy.copyBuilds(await rebuiltDeployment(release), 'runtime-*');
+      // This starts the history, and gives a workspace of 0.1.0 its evidence policy.
+      await copy.publish(CURRENT, 'publish', '--stage', 'candidate');
+      await copy.shell.withRegistry(CURRENT, copy.tree, async (url) => {
+        const plan = (installer = copy.installer, ...flags: string[]) =>
+          copy.install(installer, 'plan', '--registry', url, ...flags);
+        const before = await plan();
+        await copy.publish(
+          CURRENT,
+          'publish',
+          'gossip@9.0.0',
+          `runtime@${currentVersions()['@hypersync/runtime']}`,
+          '--channel',
+          'beta',
+        );
+        await copy.publish(CURRENT, 'channel', 'set', 'stable', '2', '--customer', 'Customer');
+        const license = join(copy.directory, 'later.jwt');
+        await copy.publish(CURRENT, 'license', 'issue', '--customer', 'Customer', '--tier', TIER, '--out', license);
+        expect(await plan(copy.installer, '--license', license)).toEqual(before);
+        const { installer } = await upgradedDeployment(release);
+        expect(await plan(installer)).toMatchObject({ release: 2 });
+        await copy.publish(CURRENT, 'channel', 'set', 'stable', '2');
+        expect(await plan()).toMatchObject({ release: 2, pending: true });
+        // A host that has the released runtime can stay on it, although no other host can install it any more.
+        expect(await plan(installer, '--release', '1')).toMatchObject({ release: 1, pending: false, pinned: true });
+        await expect(plan(installer, '--release', '1', '--tier', 'core')).rejects.toThrow('HS-1621');
+      });
+    });
+
+    if (!isSampled(release, 'oldest')) return;
+    it('the current installer gets stable from its registry, which serves no index', async () => {
+      const upgraded = await upgradedDeployment(release);
+      using copy = upgraded.copy();
+      for (const tier of ['core', TIER]) {
+        const plan = await copy.shell.withRegistry(await checkOut(release), copy.tree, (url) => {
+          rmSync(join(copy.root, `trust/${tier}.releases.json`), { force: true });
+          return copy.install(copy.installer, 'plan', '--tier', tier, '--registry', url);
+        });
+        expect(plan).toMatchObject({
+          release: 2,
+          warnings: expect.arrayContaining([expect.stringContaining('list of releases')]),
+        });
+      }
+    });
+  },
+);

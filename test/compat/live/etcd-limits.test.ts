@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { bytes, TestClient, tlsChannel } from '../../../packages/runtime/etcd-api/test/client.ts';
@@ -18,9 +17,7 @@ it('the programs of release 0.2.0 work with a 64-bit lease, the longest TTL and 
   const address = `127.0.0.1:${await freePort()}`;
   await cluster.start(cluster.ids, await currentInstallation(), '--etcd-address', address);
   const hypersync = (...args: string[]) => output(runtimeOf(released.root), ...args, ...cluster.configFlags('n1'));
-  const file = (name: string) => readFileSync(join(cluster.directory, 'clients/app', name), 'utf8');
-  const pem = { ca: file('ca.crt'), certificate: file('client.crt'), key: file('client.key') };
-  using etcd = new TestClient(address, {}, tlsChannel(pem));
+  using etcd = new TestClient(address, {}, tlsChannel(cluster.credentials()));
   const client = await cluster.client(cluster.ids);
   const watch = client.kv.watch('large', { previous: true });
   await watch.next();

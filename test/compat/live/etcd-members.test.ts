@@ -1,5 +1,3 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import * as etcd from '../../../packages/runtime/etcd-api/src/generated/rpc_pb.ts';
 import { bytes, TestClient, tlsChannel } from '../../../packages/runtime/etcd-api/test/client.ts';
@@ -16,9 +14,7 @@ it('a member of release 0.2.0 keeps voting while an upgraded one asks it for its
   await cluster.start(cluster.ids, released.root);
   await cluster.stop(['n1']);
   await cluster.start(['n1'], current, '--etcd-address', first);
-  const file = (name: string): string => readFileSync(join(cluster.directory, 'clients/app', name), 'utf8');
-  const pem = { ca: file('ca.crt'), certificate: file('client.crt'), key: file('client.key') };
-  using client = new TestClient(first, {}, tlsChannel(pem));
+  using client = new TestClient(first, {}, tlsChannel(cluster.credentials()));
   const list = client.method(
     '/etcdserverpb.Cluster/MemberList',
     etcd.EmptyRequestSchema,

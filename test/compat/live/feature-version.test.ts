@@ -8,7 +8,7 @@ import { IS_LONG } from '../../strict.ts';
 import { Cluster } from '../harness/cluster.ts';
 import { releasedDeployment, upgradedDeployment } from '../harness/deployment.ts';
 import { output, runtimeOf } from '../harness/programs.ts';
-import { isSince020, LIVE_RELEASES } from '../releases.ts';
+import { isSince020, RELEASES } from '../releases.ts';
 
 /** Returns the digest of every file below a directory. */
 function contentsOf(directory: string): Readonly<Record<string, string>> {
@@ -22,15 +22,17 @@ const CLUSTERS = [
   ['raft', 3],
 ] as const;
 
-describe.for(LIVE_RELEASES)('a cluster formed by $version', (release) => {
-  const clusters = CLUSTERS.filter((_, i) => IS_LONG || LIVE_RELEASES[i] === release);
+const OUTDATED_RELEASES = RELEASES.filter(({ featureVersion }) => featureVersion < FEATURE_VERSION);
+
+describe.for(OUTDATED_RELEASES)('a cluster formed by $version', (release) => {
+  const clusters = CLUSTERS.filter((_, i) => IS_LONG || OUTDATED_RELEASES.indexOf(release) % CLUSTERS.length === i);
   const refusal =
     release.featureVersion === 1
       ? 'the data of a newer HyperSync release'
       : `this data directory needs feature version ${FEATURE_VERSION}`;
 
   it.for(clusters)('raises its feature version once all members are upgraded, with %s', async ([mechanism, size]) => {
-    const [released, upgraded] = [await releasedDeployment(release), await upgradedDeployment(release)];
+    const [released, upgraded] = [await releasedDeployment(release), await upgradedDeployment(RELEASES.at(-1)!)];
     await using cluster = await Cluster.configure(released.root, mechanism, size);
     const { ids } = cluster;
     const [first, last] = [ids[0]!, ids.at(-1)!];

@@ -2,16 +2,17 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@hypersync/client';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { versionsOf } from '../../e2e/harness/versions.ts';
+import { IS_LONG } from '../../strict.ts';
 import { Cluster, EVENTUALLY } from '../harness/cluster.ts';
 import { releasedDeployment, upgradedDeployment } from '../harness/deployment.ts';
-import { isSampled, LIVE_RELEASES } from '../releases.ts';
+import { RELEASES } from '../releases.ts';
 import { fieldsOf } from '../surface/json.ts';
 import { missing } from '../surface/missing.ts';
 
 const CLUSTERS = [
   ['raft', 3],
-  ['pbft', 4],
   ['crdt', 3],
+  ['pbft', 4],
 ] as const;
 
 /** Errors after which a client cannot know whether its write took effect. A restart may cause them. */
@@ -69,12 +70,12 @@ async function nodeSurface(cluster: Cluster, id: string) {
   return lines;
 }
 
-describe.for(LIVE_RELEASES)('a rolling upgrade from $version under writes from its client', (release) => {
-  // feature-version.test.ts also upgrades a PBFT cluster of the oldest release and a Raft cluster of the newest.
-  const clusters = CLUSTERS.filter(([mechanism]) => isSampled(release, mechanism === 'raft' ? 'oldest' : 'newest'));
+describe.for(RELEASES)('a rolling upgrade from $version under writes from its client', (release) => {
+  // feature-version.test.ts also upgrades a PBFT cluster of 0.1.0 and a Raft cluster of 0.2.0.
+  const clusters = CLUSTERS.filter((_, i) => IS_LONG || RELEASES.indexOf(release) % CLUSTERS.length === i);
 
   it.for(clusters)('loses no write and no metric with %s', async ([mechanism, size]) => {
-    const [released, upgraded] = [await releasedDeployment(release), await upgradedDeployment(release)];
+    const [released, upgraded] = [await releasedDeployment(release), await upgradedDeployment(RELEASES.at(-1)!)];
     await using cluster = await Cluster.configure(released.root, mechanism, size);
     const { ids } = cluster;
     await cluster.start(ids, released.root);
