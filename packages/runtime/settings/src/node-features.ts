@@ -1,4 +1,5 @@
 import { formatSize, LIMITS, parseSize } from '@hypersync/base';
+import { hasFeature, type Feature } from '@hypersync/kv-model';
 import type { NodeSettings } from './node-settings.ts';
 
 export interface FeatureConfiguration {
@@ -35,23 +36,23 @@ export function featuresOf(settings: NodeSettings): FeatureConfiguration {
     ...(requestSize !== undefined && { requestBytes: sizeIn(settings, 'request_size', requestSize) }),
     ...(txnOperations !== undefined && { txnOperations }),
   };
-  if (featureVersion === 2 && (requestSize ?? txnOperations) !== undefined)
-    throw settings.errorAt(['consensus', 'feature_version'], {
-      message: 'is 2, but request_size and txn_operations under "state" need feature version 3.',
-      fix: 'Remove feature_version, or those settings.',
-    });
-  if (featureVersion === 1 && Object.keys(store).length > 0)
+  if (lacks(settings, 'revisionedStore') && Object.keys(store).length > 0)
     throw settings.errorAt(['consensus', 'feature_version'], {
       message: 'is 1, but the settings under "state" need feature version 2.',
       fix: 'Remove feature_version, or the settings under "state".',
+    });
+  if (lacks(settings, 'etcdLimits') && (requestSize ?? txnOperations) !== undefined)
+    throw settings.errorAt(['consensus', 'feature_version'], {
+      message: 'is 2, but request_size and txn_operations under "state" need feature version 3.',
+      fix: 'Remove feature_version, or those settings.',
     });
   return { ...(featureVersion !== undefined && { featureVersion }), store, ...governanceOf(settings) };
 }
 
 function governanceOf(settings: NodeSettings): Pick<FeatureConfiguration, 'governance'> {
-  const { feature_version: featureVersion, governance } = settings.document.consensus;
+  const { governance } = settings.document.consensus;
   if (governance?.enabled !== true) return {};
-  if (featureVersion === 1)
+  if (lacks(settings, 'governance'))
     throw settings.errorAt(['consensus', 'feature_version'], {
       message: 'is 1, but governance needs feature version 2.',
       fix: 'Remove feature_version, or the settings under "governance".',
@@ -74,4 +75,10 @@ function sizeIn(settings: NodeSettings, name: keyof typeof SIZES, size: string |
     message: `is not a size from ${formatSize(min)} to ${formatSize(max)}.`,
     fix: `Write it like ${example}.`,
   });
+}
+
+/** Whether the file asks for a feature version without this feature. The default version has all features. */
+function lacks(settings: NodeSettings, feature: Feature): boolean {
+  const { feature_version: featureVersion } = settings.document.consensus;
+  return featureVersion !== undefined && !hasFeature(featureVersion, feature);
 }
