@@ -1,9 +1,11 @@
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { fixedClock } from '@hypersync/base';
+import { fixedClock, toUtf8 } from '@hypersync/base';
 import { runInstaller, type InstallerEnvironment, type SelfTestOutcome } from '@hypersync/installer';
+import { capabilityPath } from '@hypersync/manifest/builds';
 import type { Registry, RegistryOptions } from '@hypersync/registry-client';
 import { fakeRegistry, MemoryDisk, memoryLockFiles, type FakeVendor } from '@hypersync/testkit';
+import { runtimeFiles } from '../../packages/sdk/testkit/src/fakes/vendor-artifacts.ts';
 
 export interface Run {
   readonly code: number;
@@ -40,16 +42,23 @@ export class Host {
     this.disk.makeDirectory('/tmp', 0o777);
   }
 
+  /** Publishes a runtime that declares these capabilities. */
+  async publishRuntime(version: string, ...capabilities: string[]): Promise<void> {
+    const files = runtimeFiles(version, 'export {};');
+    for (const name of capabilities) files.set(capabilityPath(name), toUtf8(name));
+    await this.vendor.addRuntime(version, { files });
+    this.vendor.publish();
+  }
+
   file(path: string, text: string): string {
     if (this.disk.stat(path) !== null) this.disk.remove(path);
     this.disk.writeFile(path, new TextEncoder().encode(text), 0o644);
     return path;
   }
 
-  async run(...argv: string[]): Promise<Run> {
-    const out: string[] = [];
-    const err: string[] = [];
-    const code = await runInstaller({
+  /** Returns the environment of a command whose output goes to `out` and `err`. */
+  environment(argv: string[] = [], out: string[] = [], err: string[] = []): InstallerEnvironment {
+    return {
       argv,
       env: {},
       cwd: '/tmp',
@@ -69,7 +78,13 @@ export class Host {
       confirm: null,
       locks: memoryLockFiles(),
       ...this.overrides,
-    });
+    };
+  }
+
+  async run(...argv: string[]): Promise<Run> {
+    const out: string[] = [];
+    const err: string[] = [];
+    const code = await runInstaller(this.environment(argv, out, err));
     const stdout = out.join('');
     let json: unknown = null;
     try {

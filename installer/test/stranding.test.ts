@@ -52,6 +52,21 @@ it.each([`${ROOT}/nodes/n1`, '/var/lib/hypersync-nodes/n1', '/srv/updated', '/sr
   },
 );
 
+it('judges a runtime by the feature version that it declares, and not by its number', async () => {
+  const host = await hostThatRan('0.3.0');
+  enterEpoch(host, `${ROOT}/nodes/n1`, { number: 1, mechanism: 'gossip', featureVersion: 3 });
+  for (const version of ['0.1.5', '0.2.0']) {
+    await host.publishRuntime(version, 'feature-version-3', 'unknown-to-this-installer');
+    expect(await host.run('upgrade', '--yes')).toMatchObject({
+      code: 0,
+      stderr: expect.not.stringContaining('feature version'),
+    });
+  }
+  expect(await host.run('rollback')).toMatchObject({ code: 0, stderr: expect.not.stringContaining('feature version') });
+  await host.publishRuntime('7.0.0', 'feature-version-2');
+  expect((await host.run('upgrade', '--yes')).stderr).toMatch(/HS-1652.*runtime 7\.0\.0 does not support/s);
+});
+
 it('finds a stopped node without an updater once its data directory is linked into the root', async () => {
   const host = await hostThatRan('0.2.0', '0.3.0');
   enterEpoch(host, '/srv/stopped', { number: 1, mechanism: 'raft', featureVersion: 3 });

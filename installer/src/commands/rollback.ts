@@ -4,6 +4,7 @@ import type { StoreState, VerifiedGeneration } from '@hypersync/store';
 import { selfTestOrRollBack } from '../activation/apply.ts';
 import type { SelfTestReport } from '../activation/self-test.ts';
 import { anchorOf, checkInterrupted, type Context } from '../context.ts';
+import { activeManifest } from '../installed.ts';
 import { refuseStranding } from '../nodes/stranding.ts';
 import { featureVersionWarning } from '../planning/runtime-downgrade.ts';
 import { afterRollback, intactChoice, withChoice } from '../releases/choice.ts';
@@ -28,7 +29,7 @@ export async function rollback(context: Context, to: number | null): Promise<num
       const target = verified.id;
       const active = before.generations.find(({ current }) => current)?.lock ?? null;
       await refuseStranding(context, { manifest: verified.manifest, mechanisms: Object.keys(verified.lock.plugins) });
-      const warning = featureVersionWarning(active?.runtime.version ?? null, verified.lock.runtime.version);
+      const warning = featureVersionWarning(activeManifest(context)?.runtime, verified.manifest.runtime);
       if (warning !== null) report.progress({ event: 'warning', message: warning });
       checkInterrupted(context);
       const changed = before.current !== target;

@@ -1,17 +1,17 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { parseLicenseKeys, signedLicense, type License } from '@hypersync/entitlement';
 import { parseTier, tierCovers, tierName, yankOf, type RevocationList, type TierManifest } from '@hypersync/manifest';
+import { runtimeCapabilities } from '@hypersync/manifest/builds';
 import { newestCatalog } from '@hypersync/store';
 import { anchorOf, type Context } from '../context.ts';
 import { activeManifest } from '../installed.ts';
-import { supportsFeatureVersion } from '../planning/runtime-downgrade.ts';
 import { newestRevocations } from '../sources/revocations.ts';
 import type { LocalNode } from './data-directory.ts';
 import { findNodes } from './find-nodes.ts';
 
 /** What the nodes would start with after a change. */
 export interface Target {
-  /** Gives the runtime's version, the plugins and the tier's limits. */
+  /** Gives the runtime, the plugins and the tier's limits. */
   readonly manifest: TierManifest;
   /** The mechanisms that would be installed. */
   readonly mechanisms: readonly string[];
@@ -102,7 +102,7 @@ function obstaclesOf(node: LocalNode, { manifest, mechanisms, license = null }: 
       remedy: `Migrate its cluster first with "hypersync migrate start --to MECHANISM" (one of: ${mechanisms.join(', ')}), or choose a tier and release with ${node.mechanism}.`,
     });
   }
-  if (!supportsFeatureVersion(manifest.runtime.version, node.featureVersion)) {
+  if (runtimeCapabilities(manifest.runtime).featureVersion < node.featureVersion) {
     found.push({
       kind: 'features',
       reason: `its data is at feature version ${node.featureVersion}, which runtime ${manifest.runtime.version} does not support`,

@@ -84,7 +84,8 @@ export async function makePlan(context: Context, origin: Origin): Promise<Planne
   if (pending && selection.isFrozen) throw cannotRewrite(manifest.release, damage);
   const signers = lock !== null && selection.isFrozen ? describeRevokedSigners(lock, origin.catalog.policy) : null;
   const untested = !pending && current?.health !== 'healthy';
-  const downgrade = featureVersionWarning(lock?.runtime.version ?? null, manifest.runtime.version);
+  const active = lock && activeManifest(context);
+  const downgrade = featureVersionWarning(active?.runtime, manifest.runtime);
   return {
     lock,
     plan: {
@@ -107,7 +108,7 @@ export async function makePlan(context: Context, origin: Origin): Promise<Planne
       warnings: [
         ...selection.warnings,
         ...(signers === null ? [] : [signers]),
-        ...describeTierChanges(lock && activeManifest(context), manifest),
+        ...describeTierChanges(active, manifest),
         ...withdrawn.filter((one) => isNoteworthy(one, changes)).map(describeWithdrawal),
         ...checks.filter((check) => check.status === 'warn').map((check) => check.message),
         ...(downgrade === null ? [] : [downgrade]),

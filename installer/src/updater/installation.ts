@@ -1,7 +1,7 @@
 /** @file The updater's changes to a real installation. They take the same locks and checks as the commands. */
 import { codes, errorFrom, HyperSyncError, type ErrorCode } from '@hypersync/base';
 import { MAX_NOTES_LENGTH, shape, type Offer, type Order, type Selector } from '@hypersync/base/updater';
-import { isOlderVersion } from '@hypersync/manifest';
+import { runtimeCapabilities } from '@hypersync/manifest/builds';
 import type { WriteSession } from '@hypersync/store';
 import { prepare } from '../activation/apply.ts';
 import { verifyGeneration } from '../commands/verify.ts';
@@ -18,8 +18,6 @@ import type { Job, NodePaths } from './journal.ts';
 import { refuseRecalled } from './recalls.ts';
 import type { Installation, Prepared } from './updater.ts';
 
-/** The first runtime whose nodes talk to an updater. */
-const FIRST_RUNTIME = '0.3.0';
 /** The updaters of several nodes may share an installation, and prepare one after another. */
 const LOCK_WAIT_MS = 10 * 60_000;
 
@@ -107,7 +105,7 @@ export class HostInstallation implements Installation {
 
   async #plan(origin: Origin): Promise<Plan> {
     const { release, runtime } = origin.manifest.manifest;
-    if (isOlderVersion(runtime.version, FIRST_RUNTIME))
+    if (!runtimeCapabilities(runtime).updater)
       throw refusal(`Release ${release} has runtime ${runtime.version}, whose nodes do not work with an updater.`);
     return (await makePlan(this.#context, origin)).plan;
   }

@@ -21,6 +21,17 @@ const coreVersions = async (): Promise<Record<string, string>> => {
 };
 
 describe('publish', () => {
+  it('takes a runtime into another channel only if it declares the release index, whatever its number', async () => {
+    await run();
+    await vendor.build('0.2.0', ['runtime']);
+    expect(await run({ channel: 'beta' })).toMatchObject({ written: true });
+
+    const source = join(vendor.checkout, 'packages/cli/package.json');
+    writeFileSync(source, readFileSync(source, 'utf8').replace('release-index', 'updater'));
+    await vendor.build('7.0.0', ['runtime']);
+    await expect(run({ channel: 'beta' })).rejects.toMatchObject({ code: 'HS-1791' });
+  });
+
   it('writes a tree in which a customer verifies every artifact', async () => {
     const { plan, written } = await run();
     expect(written).toBe(true);

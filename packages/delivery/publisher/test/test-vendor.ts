@@ -52,7 +52,13 @@ export async function makeVendorBox(mechanisms: readonly string[] = CORE): Promi
   write('LICENSE', 'license\n');
   for (const id of mechanisms) writeMechanism(write, id, '');
   const entries = { runtime: 'src/main.ts' };
-  const hypersync = { kind: 'runtime', entries, selfContained: [], interfaceRange: '^1.0.0' };
+  const hypersync = {
+    kind: 'runtime',
+    capabilities: ['release-index'],
+    entries,
+    selfContained: [],
+    interfaceRange: '^1.0.0',
+  };
   const cli = { name: '@hypersync/cli', version: '0.1.0', type: 'module', hypersync };
   write('packages/cli/package.json', JSON.stringify(cli));
   write('packages/cli/src/anchor.ts', 'export const anchor = null;\n');

@@ -26,5 +26,6 @@ export const descriptor: Descriptor<'register'> = {
     membership: 'none',
     snapshot: 'state',
     stop: 'frontier',
+    maxFeatureVersion: 3,
   },
 };

@@ -1,6 +1,8 @@
 import { sha512Hex, toUtf8, type JsonValue } from '@hypersync/base';
 import type { MechanismFacts, PluginEntry, TierManifest } from '@hypersync/manifest';
+import { capabilityPath } from '@hypersync/manifest/builds';
 import type { VerifiedPlugin } from '@hypersync/store';
+import { FEATURE_VERSION } from '../src/epoch/epoch.ts';
 import { admitGeneration, type Host } from '../src/plugins/host.ts';
 import { runtimePartsWithoutWarmUp } from '../../sandbox/test/bundle.ts';
 import { SEQUENCER_DESCRIPTOR, sequencerSource } from './sequencer.ts';
@@ -64,14 +66,20 @@ export function verifiedPlugin(made: PluginFixture): VerifiedPlugin {
   };
 }
 
+/** Returns the manifest entry of a runtime that declares a feature version. */
+export function runtimeEntry(version: string, featureVersion = FEATURE_VERSION): TierManifest['runtime'] {
+  const digest = { size: 1, sha512: '0'.repeat(128) };
+  const files = [{ path: capabilityPath(`feature-version-${featureVersion}`), ...digest }];
+  const artifact = { name: '@hypersync/runtime', version, tarball: digest, bundle: digest, files };
+  return { ...artifact, entry: 'runtime.mjs', interfaceRange: '^1.0.0', node: '>=24' };
+}
+
 export async function fixtureHost(
   made: readonly PluginFixture[] = [SEQUENCER],
   manifest: Partial<TierManifest> = {},
   license: { token: string | null; keys: Uint8Array } = { token: null, keys: new Uint8Array() },
 ): Promise<Host> {
   const plugins = made.map(verifiedPlugin);
-  const digest = { size: 1, sha512: '0'.repeat(128) };
-  const runtime = { name: '@hypersync/runtime', version: '1.0.0', tarball: digest, bundle: digest, files: [] };
   return admitGeneration(
     {
       id: 1,
@@ -85,7 +93,7 @@ export async function fixtureHost(
         maxNodes: 8,
         support: '',
         evidence: { bundle: true, provenance: false, license: false },
-        runtime: { ...runtime, entry: 'runtime.mjs', interfaceRange: '^1.0.0', node: '>=24' },
+        runtime: runtimeEntry('1.0.0'),
         plugins: plugins.map(({ entry }) => entry),
         ...manifest,
       },

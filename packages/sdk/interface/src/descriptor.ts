@@ -57,6 +57,11 @@ export interface Capabilities {
    */
   readonly snapshot: 'none' | 'log' | 'state';
   readonly stop: 'none' | 'stop-sign' | 'frontier';
+  /**
+   * The newest cluster feature version at which this build understands every message that another build of the
+   * mechanism may send. A host does not run it at a later one. Without it, the plugin runs at every feature version.
+   */
+  readonly maxFeatureVersion?: number;
 }
 
 /** Static facts about a mechanism, signed with the plugin and checked by the host when it loads it. */

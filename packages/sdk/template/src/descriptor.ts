@@ -28,5 +28,7 @@ export const descriptor: Descriptor<'register'> = {
     membership: 'none',
     snapshot: 'none',
     stop: 'none',
+    // A cluster cannot raise its feature version above this while a member runs this build.
+    maxFeatureVersion: 3,
   },
 };

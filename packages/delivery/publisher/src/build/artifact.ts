@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { codes, fromUtf8, HyperSyncError, sha512Hex, toUtf8, type JsonObject } from '@hypersync/base';
 import { OLDEST_NODE } from '@hypersync/base/old-node';
 import type { ArtifactFile, CatalogEntry } from '@hypersync/manifest';
+import { capabilityPath } from '@hypersync/manifest/builds';
 import { bundle, readSourcePackage, type SourcePackage } from './bundle.ts';
 import type { CompiledTypes } from './declarations.ts';
 import { findRuntimeSource } from './layout.ts';
@@ -107,7 +108,7 @@ export async function buildRuntime(
   const source = readSourcePackage(request.directory);
   const subject = { ...source, name: request.name, version: request.version ?? source.version };
   const { checkout, directory } = request;
-  const { entries, alone, together, copied } = runtimeEntries(directory);
+  const { entries, alone, together, copied, capabilities } = runtimeEntries(directory);
   const replace = new Map([
     [join(directory, 'src', 'anchor.ts'), anchorModule(request.anchor)],
     [join(directory, 'src', 'offer.ts'), offerModule(request.offer)],
@@ -125,6 +126,7 @@ export async function buildRuntime(
   const files = filesWithLibraries(request, subject, [...modules], libraries);
   for (const [name, text] of code) files.set(name, toUtf8(text));
   for (const [name, path] of Object.entries(copied)) files.set(name, readSourceFile(join(directory, path)));
+  for (const name of capabilities) files.set(capabilityPath(name), toUtf8(`${name}\n`));
   return finish({ kind: 'runtime', ...subject, mechanism: null, interface: request.interfaceRange }, files);
 }
 
@@ -147,18 +149,20 @@ function offerModule(json: string): string {
 
 /**
  * Reads the `hypersync` field of the runtime's package.json: the entry points by output name, those that must be single
- * files because they are evaluated from their text, the chunk groups (see `BundleRequest.together`), and the files to
- * copy unchanged, by their path in the package.
+ * files because they are evaluated from their text, the chunk groups (see `BundleRequest.together`), the files to
+ * copy unchanged, by their path in the package, and the names of the capabilities that the runtime declares.
  */
 function runtimeEntries(directory: string): {
   readonly entries: Readonly<Record<string, string>>;
   readonly alone: readonly string[];
   readonly together: readonly string[];
   readonly copied: Readonly<Record<string, string>>;
+  readonly capabilities: readonly string[];
 } {
   const { hypersync = {} } = readSourcePackage(directory) as {
     readonly hypersync?: {
       readonly kind?: string;
+      readonly capabilities?: readonly string[];
       readonly entries?: Readonly<Record<string, string>>;
       readonly selfContained?: readonly string[];
       readonly together?: readonly string[];
@@ -172,11 +176,12 @@ function runtimeEntries(directory: string): {
     );
   }
   const entries = Object.entries(hypersync.entries).map(([name, path]) => [name, join(directory, path)] as const);
-  const { selfContained = [], together = [], files = {} } = hypersync;
+  const { selfContained = [], together = [], files = {}, capabilities = [] } = hypersync;
   return {
     entries: Object.fromEntries(entries),
     alone: selfContained,
     copied: files,
+    capabilities,
     together: together.map((path) => join(directory, path)),
   };
 }

@@ -2,11 +2,11 @@
 import { codes, HyperSyncError, sha512Hex } from '@hypersync/base';
 import { OLDEST_NODE } from '@hypersync/base/old-node';
 import { BUNDLE_KINDS } from '@hypersync/manifest';
+import { runtimeCapabilities } from '@hypersync/manifest/builds';
 import type { StoredBuild } from '../builds.ts';
 import { signEvidence, signForNpm } from '../evidence.ts';
 import { newestSigner, type Keyring } from '../keyring.ts';
 import type { Placement } from '../releases/placement.ts';
-import { isStableOnlyRuntime } from '../releases/runtime-support.ts';
 import type { PackageFacts, PublishedArtifact } from '../tree/catalog-state.ts';
 import { packagePath, shasumOf } from '../tree/npm-metadata.ts';
 import type { TreeFile } from '../tree/tree-transaction.ts';
@@ -40,7 +40,7 @@ export function unsignedVersion(build: StoredBuild, placement: Placement | null,
     facts,
     stage: 'candidate',
     ...(placement !== null && { placement }),
-    ...(facts.kind === 'runtime' && isStableOnlyRuntime(tarball) && { stableOnly: true }),
+    ...(facts.kind === 'runtime' && !runtimeCapabilities(build).releaseIndex && { stableOnly: true }),
     shasum: shasumOf(tarball),
     published: new Date(now).toISOString(),
     signedBy: '',

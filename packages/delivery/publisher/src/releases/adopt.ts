@@ -2,15 +2,14 @@
 import { join } from 'node:path';
 import { isHyperSyncError, LIMITS } from '@hypersync/base';
 import { parseTierManifest, STABLE, TIERS, type Catalog, type TierManifest } from '@hypersync/manifest';
+import { runtimeCapabilities } from '@hypersync/manifest/builds';
 import { readBounded } from '../durable-files.ts';
 import { artifactsIn, withArtifact, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
-import { packagePath } from '../tree/npm-metadata.ts';
 import { namesIn } from '../tree/tree-transaction.ts';
 import { packagesIn, readManifests, withChannel, type Draft } from './draft.ts';
 import { findChannel, stableRelease } from './history.ts';
 import { placementIn, placementsIn, type Placement } from './placement.ts';
 import type { ReleaseRecord } from './records.ts';
-import { isStableOnlyRuntime } from './runtime-support.ts';
 
 /**
  * Records the release that the tiers' TUF roles list as the release of `stable`, unless the state knows it already.
@@ -54,10 +53,7 @@ function withPlacements({ tree, state }: Draft, catalog: Catalog): CatalogState 
   const released = releasedPlacements(tree);
   const completed = (artifact: PublishedArtifact): PublishedArtifact => {
     const { entry, facts } = artifact;
-    if (facts.kind === 'runtime') {
-      const tarball = readBounded(join(tree, packagePath(entry.name, entry.version, 'tgz')), LIMITS.tarballBytes);
-      return tarball === null || isStableOnlyRuntime(tarball) ? { ...artifact, stableOnly: true } : artifact;
-    }
+    if (facts.kind === 'runtime' && !runtimeCapabilities(entry).releaseIndex) return { ...artifact, stableOnly: true };
     if (facts.kind !== 'plugin' || artifact.placement !== undefined) return artifact;
     const placement = released.get(`${entry.name}@${entry.version}`) ?? placementIn(catalog, facts.mechanism);
     return placement === null ? artifact : { ...artifact, placement };

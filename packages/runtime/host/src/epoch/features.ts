@@ -17,14 +17,6 @@ export const hasPackedEntries = (epoch: Pick<Epoch, 'featureVersion'>): boolean 
   hasFeature(epoch.featureVersion, 'packedEntries');
 
 /**
- * Returns the newest feature version that this runtime and another one both support. Every runtime that reports its
- * version supports feature version 2.
- */
-export function commonFeatureVersion(ownRuntime: string, otherRuntime: string): number {
-  return otherRuntime !== ownRuntime && otherRuntime.startsWith('0.2.') ? 2 : FEATURE_VERSION;
-}
-
-/**
  * Returns the fields with which an epoch record changes the feature version or the store's settings. A cluster that is
  * being bootstrapped has no `current`.
  *

@@ -17,12 +17,14 @@ export const PEER_CHANNEL = 0;
  * - `forgot` says that the receiver presented a different storage ID earlier in this epoch.
  * - `vouch` carries the sender's signature for the epoch certificate.
  * - `progress` is the sender's periodic {@link Progress} report.
+ * - `supports` is the sender's {@link Declaration} of what its build can do.
  * - `outdated` says that the receiver's given run started with a shorter log than the receiver had reported earlier.
  *
  * A node ignores message types that it does not know.
  */
 export type PeerMessage =
   | ProgressMessage
+  | Declaration
   | TransferMessage
   | CallMessage
   | {
@@ -73,6 +75,19 @@ export interface Progress {
   readonly prepared: string;
 }
 
+/** The newest feature version that a member's runtime supports, and the newest that its running plugin does. */
+export interface FeatureSupport {
+  readonly runtime: number;
+  readonly plugin: number;
+}
+
+/** It is a message of its own, because a released node drops a report that has further fields. */
+export interface Declaration extends FeatureSupport {
+  readonly t: 'supports';
+  /** The `run` of the sender's reports. */
+  readonly run: number;
+}
+
 export type ProgressMessage = Progress | { readonly t: 'outdated'; readonly epoch: number; readonly run: number };
 
 export type MigrationMessage = Extract<PeerMessage, { t: 'prepare' | 'ready' | 'over' }>;
@@ -91,6 +106,7 @@ const TAGS = [
   'outdated',
   ...TRANSFER_TAGS,
   ...CALL_TAGS,
+  'supports',
 ] as const satisfies readonly PeerMessage['t'][];
 
 export function encodePeerMessage(message: PeerMessage): Uint8Array {
@@ -138,6 +154,9 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
       break;
     case 'progress':
       writeProgress(writer, message);
+      break;
+    case 'supports':
+      for (const count of [message.run, message.runtime, message.plugin]) writer.uint(count);
       break;
     case 'outdated':
       writer.uint(message.epoch);
@@ -237,6 +256,8 @@ function read(reader: AbiReader, t: PeerMessage['t'] | undefined): PeerMessage {
       };
     case 'progress':
       return readProgress(reader);
+    case 'supports':
+      return { t, run: reader.uint(), runtime: reader.uint(), plugin: reader.uint() };
     case 'outdated':
       return { t, epoch: reader.uint(), run: reader.uint() };
     case undefined:

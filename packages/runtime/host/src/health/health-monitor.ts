@@ -1,11 +1,13 @@
 import type { HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
-import type { Epoch } from '../epoch/epoch.ts';
+import { FEATURE_VERSION, type Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { includesHonestMember } from '../epoch/fault-model.ts';
-import type { Progress } from '../epoch/peer-messages.ts';
+import type { FeatureSupport, Progress } from '../epoch/peer-messages.ts';
+import { pluginFeatureVersion, type AdmittedPlugin } from '../plugins/admission.ts';
 import { judgeHealth, type Health, type MemberFacts } from './health.ts';
+import { PeerBuilds } from './peer-builds.ts';
 import { ProgressExchange, type ProgressDeps } from './progress-exchange.ts';
 
 /** The state of the node that a {@link HealthMonitor} observes. */
@@ -18,10 +20,11 @@ export interface MonitoredNode {
   readonly peerEpochs: { readonly behind: readonly NodeId[]; absenceOf(peer: NodeId): string | null };
 }
 
-export interface MonitorDeps extends Omit<ProgressDeps, 'own' | 'run' | 'applied' | 'connectedPeers'> {
+export interface MonitorDeps extends Omit<ProgressDeps, 'own' | 'support' | 'run' | 'applied' | 'connectedPeers'> {
   readonly node: MonitoredNode;
   /** Without it, the node sends no progress reports. */
   readonly reporting: Reporting | undefined;
+  readonly plugin: (mechanism: string) => AdmittedPlugin;
   /** Returns 32 random bits. */
   readonly random: () => number;
 }
@@ -43,6 +46,7 @@ export interface MigrationReadiness {
 /** Gathers the facts about a node and its peers from which {@link judgeHealth} judges. */
 export class HealthMonitor {
   readonly progress: ProgressExchange;
+  readonly builds = new PeerBuilds();
   readonly #deps: MonitorDeps;
   /** Distinguishes this process from earlier ones on the same data directory. */
   readonly #run: number;
@@ -58,6 +62,7 @@ export class HealthMonitor {
       ...deps,
       run: this.#run,
       own: () => this.#ownProgress(),
+      support: () => this.#ownSupport(),
       applied: () => node.member.state.applied,
       connectedPeers,
     });
@@ -97,6 +102,13 @@ export class HealthMonitor {
     return this.#deps.node.peerEpochs.absenceOf(peer);
   }
 
+  /** Returns what a member's build supports, or null if it sends no reports. */
+  supportOf(id: NodeId): FeatureSupport | null {
+    const { self, node, reporting } = this.#deps;
+    if (id === self && reporting !== undefined) return this.#ownSupport();
+    return this.builds.supportOf(id, node.member.descriptor.id);
+  }
+
   /** Records the outcome of this node's preflight checks for an epoch, which the other members then learn. */
   async trackPreflight(epoch: Epoch, checks: Promise<void>): Promise<void> {
     const candidate = { epoch, isReady: false };
@@ -129,6 +141,14 @@ export class HealthMonitor {
       return { runtime: reporting.runtimeVersion, plugin: node.member.descriptor.version };
     const report = this.progress.lastReportOf(id);
     return report === null ? null : { runtime: report.runtime, plugin: report.plugin };
+  }
+
+  #ownSupport(): FeatureSupport {
+    const { node, plugin } = this.#deps;
+    const ofPlugin = node.isMember
+      ? pluginFeatureVersion(plugin(node.member.genesis.epoch.mechanism))
+      : FEATURE_VERSION;
+    return { runtime: FEATURE_VERSION, plugin: Math.min(FEATURE_VERSION, ofPlugin) };
   }
 
   #ownProgress(): Progress | null {

@@ -1,7 +1,7 @@
 import type { Lane, NodeId } from '@hypersync/interface';
 import type { StorageIds } from '../datadir/storage-ids.ts';
 import { includesHonestMember, type FaultModel } from '../epoch/fault-model.ts';
-import type { PeerMessage, Progress, ProgressMessage } from '../epoch/peer-messages.ts';
+import type { FeatureSupport, PeerMessage, Progress, ProgressMessage } from '../epoch/peer-messages.ts';
 import { HeadHistory, MAX_LAG_MS } from './head-history.ts';
 import { LogMarks } from './log-marks.ts';
 
@@ -21,6 +21,8 @@ export interface ProgressDeps {
   readonly now: () => number;
   /** Returns this node's report, or null if it has none to send. */
   readonly own: () => Progress | null;
+  /** Returns what this node's build supports. */
+  readonly support: () => FeatureSupport;
   readonly connectedPeers: () => readonly NodeId[];
   readonly send: (to: NodeId, message: PeerMessage, lane: Lane) => boolean;
   readonly storageIds: StorageIds;
@@ -66,6 +68,7 @@ export class ProgressExchange {
   readonly #introduced: Readonly<Record<Lane, Set<NodeId>>> = { control: new Set(), bulk: new Set() };
   #epoch: Tracked | null = null;
   #sent = { at: Number.NEGATIVE_INFINITY, text: '' };
+  #declaredAt = Number.NEGATIVE_INFINITY;
   #savedAt: number;
   #timer: NodeJS.Timeout | undefined;
 
@@ -112,7 +115,7 @@ export class ProgressExchange {
   introduce(to: NodeId, lane: Lane): void {
     if (this.#introduced[lane].has(to)) return;
     const own = this.#deps.own();
-    if (own === null || this.#deps.send(to, own, lane)) this.#introduced[lane].add(to);
+    if (own === null || (this.#declare(to, lane) && this.#deps.send(to, own, lane))) this.#introduced[lane].add(to);
   }
 
   receive(from: NodeId, message: ProgressMessage): void {
@@ -179,10 +182,20 @@ export class ProgressExchange {
     return head;
   }
 
+  /** The declaration precedes the first report on each lane, so that a peer never takes this node for an older one. */
+  #declare(to: NodeId, lane: Lane): boolean {
+    const { send, run, support } = this.#deps;
+    return send(to, { t: 'supports', run, ...support() }, lane);
+  }
+
   #tick(): void {
     const { own, now, connectedPeers, send } = this.#deps;
     const progress = own();
     if (progress === null) return;
+    if (now() - this.#declaredAt >= REPEAT_MS) {
+      this.#declaredAt = now();
+      for (const peer of connectedPeers()) this.#declare(peer, 'control');
+    }
     const text = JSON.stringify(progress);
     if (text !== this.#sent.text || now() - this.#sent.at >= REPEAT_MS) {
       this.#sent = { at: now(), text };

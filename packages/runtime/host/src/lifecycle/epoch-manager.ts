@@ -77,6 +77,7 @@ export class EpochManager {
       self: deps.self,
       node: this,
       reporting: deps.reporting,
+      plugin: (mechanism) => deps.plugin(mechanism),
       random: this.#randomSeed,
       now: () => deps.time.monotonic() / 1000,
       send: (to, message, lane) => this.send(to, message, lane),
@@ -97,7 +98,7 @@ export class EpochManager {
     this.#reloader = new Reloader({ state: this.state, storage, load: (genesis) => this.#load(genesis) });
     this.#router = new PeerRouter({
       transfer: (from, message) => this.state.receive(from, message),
-      progress: this.health.progress,
+      health: this.health,
       current: () => this.#member,
       previous: () => this.#previous.member,
       catchUp: () => this.#catchUp,

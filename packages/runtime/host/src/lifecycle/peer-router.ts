@@ -4,7 +4,7 @@ import type { EpochCertifier } from '../epoch/certifier.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { decodePeerMessage, PEER_CHANNEL, type MigrationMessage } from '../epoch/peer-messages.ts';
 import { isTransferMessage, type TransferMessage } from '../epoch/transfer-messages.ts';
-import type { ProgressExchange } from '../health/progress-exchange.ts';
+import type { HealthMonitor } from '../health/health-monitor.ts';
 import { GRACE_MS, type CatchUp } from './catch-up.ts';
 import type { EpochReports } from './epoch-reports.ts';
 
@@ -16,7 +16,7 @@ export interface PeerRoutes {
   readonly previous: () => EpochMember | null;
   readonly catchUp: () => CatchUp | null;
   readonly certifier: Pick<EpochCertifier, 'receive'>;
-  readonly progress: Pick<ProgressExchange, 'receive' | 'isOutdated'>;
+  readonly health: Pick<HealthMonitor, 'progress' | 'builds'>;
   readonly reports: Pick<EpochReports, 'peerIgnored'>;
   readonly migration: (from: NodeId, message: MigrationMessage) => void;
   readonly call?: ((from: NodeId, message: CallMessage) => void) | undefined;
@@ -76,7 +76,7 @@ export class PeerRouter {
     if (channel === PEER_CHANNEL) return this.#receiveControl(from, bytes);
     const catchUp = this.#routes.catchUp();
     if (catchUp !== null && catchUp.reasonToIgnore(from) !== null) return;
-    if (this.#routes.progress.isOutdated(from)) return;
+    if (this.#routes.health.progress.isOutdated(from)) return;
     const current = this.#routes.current();
     const previous = this.#routes.previous();
     const member = [current, previous].find((one) => one?.genesis.epoch.number === channel);
@@ -91,14 +91,16 @@ export class PeerRouter {
   #receiveControl(from: NodeId, bytes: Uint8Array): void {
     const message = decodePeerMessage(bytes);
     if (message === null) return;
-    const { migration, certifier, progress, reports, epochAnnounced } = this.#routes;
+    this.#routes.health.builds.observe(from, message);
+    if (message.t === 'supports') return;
+    const { migration, certifier, health, reports, epochAnnounced } = this.#routes;
     if (message.t === 'prepare' || message.t === 'ready' || message.t === 'over') return migration(from, message);
     if (isTransferMessage(message)) return this.#routes.transfer(from, message);
     if (isCallMessage(message)) return this.#routes.call?.(from, message);
     if (message.t === 'vouch') return certifier.receive(from, message);
     const catchUp = this.#routes.catchUp();
     if (message.t === 'progress' || message.t === 'outdated')
-      return catchUp?.reasonToIgnore(from) == null ? progress.receive(from, message) : undefined;
+      return catchUp?.reasonToIgnore(from) == null ? health.progress.receive(from, message) : undefined;
     catchUp?.receive(from, message);
     const reason = message.t === 'life' ? catchUp?.reasonToIgnore(from) : null;
     if (reason != null) reports.peerIgnored(reason, from);

@@ -13,7 +13,7 @@ import { governEpoch } from '../governance/ledger.ts';
 import { withConfiguredWeights, withGovernance, type GovernanceChange } from '../governance/requests.ts';
 import { assessMigration, requiredAuthorizers, type MigrationAssessment } from './compatibility.ts';
 import { lostInTransfer, lostOperations, lostWithMembers, withLosses } from './losses.ts';
-import { UNREACHABLE } from './preflight-exchange.ts';
+import { describeReadiness, type Readiness } from './readiness.ts';
 
 /** The mechanism, settings and members that the next epoch should have. */
 export interface MigrationTarget {
@@ -81,20 +81,20 @@ export function requestEpoch(
  * Judges the move from a member's epoch to the requested one.
  *
  * @param next The descriptor of the requested mechanism.
- * @param members Each member's preflight result.
+ * @param results Each member's preflight result.
  * @param connectionProblem Returns why this node is not connected to a member, if it knows.
  */
 export function buildPlan(
   member: EpochMember,
   to: Epoch,
   next: Descriptor,
-  members: MigrationPlan['members'],
+  results: ReadonlyMap<NodeId, Readiness>,
   connectionProblem: ConnectionProblem = () => null,
 ): MigrationPlan {
   const { genesis, descriptor, state } = member;
   const current = genesis.epoch;
   const nextIds = new Set(to.members.map(({ id }) => id));
-  const lost = Object.keys(members).filter((id) => members[id] === UNREACHABLE && !nextIds.has(id));
+  const lost = [...results.keys()].filter((id) => results.get(id)?.kind === 'unreachable' && !nextIds.has(id));
   const returning = readmitted(genesis.convictions ?? [], current.members, to.members);
   const move = withLosses(assessMigration(descriptor, next), [
     ...lostOperations(state.machine, next),
@@ -104,9 +104,10 @@ export function buildPlan(
   ]);
   const expected = governEpoch(to, next, { ...genesis, convicted: [], uptimeReports: new Map() }).epoch;
   const problem =
-    move.kind === 'refused' ? move.reason : findObstacle(member, expected, next, { members, lost, connectionProblem });
+    move.kind === 'refused' ? move.reason : findObstacle(member, expected, next, { results, lost, connectionProblem });
   const askers = requiredAuthorizers(descriptor, current.members, current.config);
   const from = { epoch: current.number, mechanism: current.mechanism };
+  const members = Object.fromEntries([...results].map(([id, result]) => [id, describeReadiness(result)]));
   return { from, to, lost, move, askers, members, problem };
 }
 
@@ -119,18 +120,17 @@ function findObstacle(
   to: Epoch,
   next: Descriptor,
   {
-    members,
+    results,
     lost,
     connectionProblem,
-  }: Pick<MigrationPlan, 'members' | 'lost'> & { connectionProblem: ConnectionProblem },
+  }: Pick<MigrationPlan, 'lost'> & { results: ReadonlyMap<NodeId, Readiness>; connectionProblem: ConnectionProblem },
 ): string | null {
   // Ignore objections from departing members. Otherwise a Byzantine member, or one with a full disk, could never be
   // removed.
   const nextIds = new Set(to.members.map(({ id }) => id));
-  const notReady = Object.entries(members).filter(([id, problem]) => problem !== '' && nextIds.has(id));
-  const reasons = notReady.map(([id, problem]) => `Node "${id}" ${problem}`).join('; ');
-  const refusal = notReady.find(([, problem]) => problem !== UNREACHABLE);
-  if (refusal !== undefined) return reasons;
+  const notReady = [...results].filter(([id, { kind }]) => kind !== 'ready' && nextIds.has(id));
+  const reasons = notReady.map(([id, result]) => `Node "${id}" ${describeReadiness(result)}`).join('; ');
+  if (notReady.some(([, { kind }]) => kind !== 'unreachable')) return reasons;
   if (featureVersionOf(to) > featureVersionOf(current) && notReady.length > 0)
     return `${reasons}. Every member must confirm that it supports feature version ${featureVersionOf(to)}`;
   const unknown = notReady.filter(([id]) => !current.members.some((member) => member.id === id));

@@ -1,9 +1,10 @@
-import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { decodeEpoch, encodeEpoch, type Epoch } from '../epoch/epoch.ts';
-import { featureVersionOf, hasCheckpoints } from '../epoch/features.ts';
+import { featureVersionOf } from '../epoch/features.ts';
 import type { MigrationMessage, PeerMessage } from '../epoch/peer-messages.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
+import { describeReadiness, readinessOfPeer, type Readiness } from './readiness.ts';
 
 /**
  * A peer's reachability. `pending` means that it is neither connected nor suspected, as just after a start or a brief
@@ -18,6 +19,8 @@ export interface PreflightDeps {
   readonly presence: (member: NodeId) => Presence;
   /** Returns why this node is not connected to a member; null if it is, or if the reason is unknown. */
   readonly connectionProblem?: (member: NodeId) => string | null;
+  /** Returns the newest feature version that a member's runtime has declared; null if it has not. */
+  readonly declaredFeatureVersion?: (member: NodeId) => number | null;
   /** Connects to prospective members. An empty list disconnects them. */
   readonly invite: (members: Epoch['members']) => void;
   /** Runs this node's preflight checks for an epoch, and throws the first problem found. */
@@ -30,8 +33,13 @@ interface ExchangeDeps extends PreflightDeps {
   readonly waitUntil: (condition: () => boolean, timeoutMs: number) => Promise<boolean>;
 }
 
-/** The preflight result of a member that did not answer. */
-export const UNREACHABLE = 'is unreachable';
+/** A `prepare` request of this node, with the answers so far. */
+interface Request {
+  readonly epoch: Uint8Array;
+  readonly featureVersion: number;
+  readonly answers: Map<NodeId, Readiness>;
+}
+
 /** Slightly longer than the longest reconnect backoff. */
 const CONNECT_MS = 6_000;
 const PREPARE_MS = 10_000;
@@ -46,8 +54,8 @@ const PEER_PREPARE_TTL_MS = CONNECT_MS + PREPARE_MS;
 /** Asks the members whether they are ready for an epoch, and answers the same question from them. */
 export class PreflightExchange {
   readonly #deps: ExchangeDeps;
-  /** This node's pending `prepare` requests by ID, with the answers so far. */
-  readonly #requests = new Map<number, { readonly epoch: Uint8Array; readonly answers: Map<NodeId, string> }>();
+  /** This node's pending `prepare` requests by ID. */
+  readonly #requests = new Map<number, Request>();
   /** Number of unanswered `prepare` requests from each peer. They are handled one at a time. */
   readonly #pendingByPeer = new Map<NodeId, number>();
   #answering = Promise.resolve();
@@ -80,7 +88,7 @@ export class PreflightExchange {
   receive(from: NodeId, message: MigrationMessage): void {
     if (message.t === 'prepare') return this.#queue(from, message);
     if (message.t === 'over') this.#peerPrepares.delete(from);
-    else this.#requests.get(message.id)?.answers.set(from, message.problem);
+    else this.#recordAnswer(from, message);
     this.#deps.notifier.notify();
   }
 
@@ -97,9 +105,9 @@ export class PreflightExchange {
    * Runs the preflight checks on every current and prospective member, and returns their results. It stops waiting for
    * answers once the current epoch has ended.
    */
-  async askAll(to: Epoch, current: Epoch, until: number): Promise<Record<NodeId, string>> {
+  async askAll(to: Epoch, current: Epoch, until: number): Promise<ReadonlyMap<NodeId, Readiness>> {
     const { self, send, presence } = this.#deps;
-    const answers = new Map<NodeId, string>();
+    const answers = new Map<NodeId, Readiness>();
     const known = new Set(current.members.map((member) => member.id));
     const newcomers = to.members.filter((member) => !known.has(member.id));
     const all = [...known, ...newcomers.map((member) => member.id)].sort();
@@ -113,7 +121,7 @@ export class PreflightExchange {
     await this.#waitFor(awaited, CONNECT_MS, until);
     const id = ++this.#lastId;
     const epoch = encodeEpoch(to);
-    this.#requests.set(id, { epoch, answers });
+    this.#requests.set(id, { epoch, featureVersion: featureVersionOf(to), answers });
     for (const other of others) {
       this.#contacted.add(other);
       send(other, { t: 'prepare', id, epoch });
@@ -123,7 +131,7 @@ export class PreflightExchange {
     const isSilent = (other: NodeId): boolean => !answers.has(other) && presence(other) === 'connected';
     const silent = (): NodeId[] => (this.#deps.epochNumber() === current.number ? others.filter(isSilent) : []);
     await this.#waitFor(silent, PREPARE_MS, until).finally(() => this.#requests.delete(id));
-    return Object.fromEntries(all.map((member) => [member, explained(answers.get(member) ?? UNREACHABLE, to)]));
+    return new Map(all.map((member) => [member, answers.get(member) ?? { kind: 'unreachable' }]));
   }
 
   /**
@@ -141,9 +149,15 @@ export class PreflightExchange {
       );
   }
 
+  #recordAnswer(from: NodeId, { id, problem }: Extract<PeerMessage, { t: 'ready' }>): void {
+    const request = this.#requests.get(id);
+    const declared = this.#deps.declaredFeatureVersion?.(from) ?? null;
+    request?.answers.set(from, readinessOfPeer(problem, request.featureVersion, declared));
+  }
+
   #queue(from: NodeId, { id, epoch }: Extract<PeerMessage, { t: 'prepare' }>): void {
     const waiting = this.#pendingByPeer.get(from) ?? 0;
-    if (waiting >= MAX_PENDING_PER_PEER) return this.#answer(from, id, 'has too many pending migration requests');
+    if (waiting >= MAX_PENDING_PER_PEER) return this.#answer(from, id, { kind: 'busy' });
     this.#pendingByPeer.set(from, waiting + 1);
     this.#answering = this.#answering.then(async () => {
       this.#answer(from, id, await this.#preflightProposal(from, epoch));
@@ -151,36 +165,26 @@ export class PreflightExchange {
     });
   }
 
-  #answer(to: NodeId, id: number, problem: string): void {
-    this.#deps.send(to, { t: 'ready', id, problem: problem.slice(0, 1000).toWellFormed() });
+  #answer(to: NodeId, id: number, readiness: Readiness): void {
+    this.#deps.send(to, { t: 'ready', id, problem: describeReadiness(readiness).slice(0, 1000).toWellFormed() });
   }
 
-  async #preflightProposal(from: NodeId, bytes: Uint8Array): Promise<string> {
+  async #preflightProposal(from: NodeId, bytes: Uint8Array): Promise<Readiness> {
     try {
       const epoch = decodeEpoch(bytes, `The migration request from node "${from}"`);
       this.#peerPrepares.set(from, { at: performance.now(), epoch: epoch.number });
       return await this.#runPreflight(epoch, from);
-    } catch (thrown) {
-      return `cannot read the request: ${asClause(thrown as Error)}`;
+    } catch (error) {
+      return { kind: 'unreadable', error };
     }
   }
 
-  async #runPreflight(epoch: Epoch, coordinator: NodeId): Promise<string> {
+  async #runPreflight(epoch: Epoch, coordinator: NodeId): Promise<Readiness> {
     try {
       await this.#deps.preflight(epoch, coordinator);
-      return '';
-    } catch (thrown) {
-      return isHyperSyncError(thrown) ? `reports ${thrown.code}: ${asClause(thrown)}` : `failed: ${String(thrown)}`;
+      return { kind: 'ready' };
+    } catch (error) {
+      return { kind: 'failed', error };
     }
   }
-}
-
-/** Returns an error's message without its final period, to be embedded in a longer sentence. */
-const asClause = ({ message }: Error): string => message.replace(/\.$/, '');
-
-/** Rewords the answer of an older release to an epoch record with a feature version that it does not know. */
-function explained(answer: string, to: Epoch): string {
-  return hasCheckpoints(to) && /describes no epoch|but this runtime supports only up to/.test(answer)
-    ? `runs a release that does not support feature version ${featureVersionOf(to)}`
-    : answer;
 }

@@ -10,6 +10,7 @@ import type { EpochMember } from '../epoch/epoch-member.ts';
 import { needsAllToSeal } from '../epoch/fault-model.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import { adaptiveQuorumOf } from '../epoch/threat.ts';
+import type { FeatureSupport } from '../epoch/peer-messages.ts';
 import type { Health } from '../health/health.ts';
 import type { MigrationReadiness } from '../health/health-monitor.ts';
 import { Integrity } from '../integrity/integrity.ts';
@@ -139,6 +140,7 @@ export class Node {
       descriptorOf: (mechanism) => deps.plugin(mechanism).descriptor,
       defaultsOf: (mechanism) => plainConfig(deps.plugin(mechanism).entry.config),
       presence: (member) => presenceOf(this.peers.find(({ id }) => id === member)),
+      declaredFeatureVersion: (member) => this.#epochs.health.builds.declarationOf(member)?.runtime ?? null,
       connectionProblem: (member) => this.peers.find(({ id }) => id === member)?.problem ?? null,
       assess: ({ to, lost }) => this.personalData.assess(to, deps.plugin(to.mechanism).descriptor, lost),
       invite: (members) => this.#epochs.invite(members),
@@ -219,6 +221,11 @@ export class Node {
   /** The state of the connection to each peer. */
   get peers(): readonly PeerState[] {
     return this.#epochs.peers;
+  }
+
+  /** @internal Returns the feature versions that a member's build supports, or null if it sends no reports. */
+  supportOf(member: NodeId): FeatureSupport | null {
+    return this.#epochs.health.supportOf(member);
   }
 
   /** Returns why a reachable member is not participating, or null if no reason is known. */

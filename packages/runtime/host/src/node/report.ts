@@ -1,14 +1,13 @@
 import { codes, type HyperSyncError } from '@hypersync/base';
 import type { Descriptor, NodeId, Status } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
-import { commonFeatureVersion, featureVersionOf } from '../epoch/features.ts';
+import { featureVersionOf } from '../epoch/features.ts';
 import type { Health, MemberHealth } from '../health/health.ts';
 import type { MigrationReadiness } from '../health/health-monitor.ts';
 import type { IntegrityReport } from '../integrity/integrity.ts';
 import { stateUsageOf, type StateUsage } from '../lifecycle/state-usage.ts';
 import type { MigrationPhase } from '../migration/coordinator.ts';
 import type { Node } from './node.ts';
-import { pluginFeatureVersion } from './plugin-support.ts';
 
 /** One member, as the reporting node sees it. */
 export interface MemberReport {
@@ -98,19 +97,17 @@ export async function reportOf(node: Node): Promise<Required<NodeReport>> {
     health,
     migrationTarget: node.migrationTarget,
     featureVersion: featureVersionOf(epoch),
-    availableFeatureVersion: Math.max(featureVersionOf(epoch), supportedByAll(node.id, epoch.mechanism, health)),
+    availableFeatureVersion: Math.max(featureVersionOf(epoch), supportedByAll(node, health)),
     state,
     integrity: node.integrity.report,
   };
 }
 
-/** Returns the highest feature version that every member is known to support. Release 0.1.0 reports no versions. */
-function supportedByAll(self: NodeId, mechanism: string, { members }: Health): number {
-  const ownRuntime = members.find(({ id }) => id === self)?.versions?.runtime ?? '';
-  const supportedBy = ({ state, versions }: MemberHealth): number => {
-    if (state !== 'up' || versions === null) return 1;
-    const ofRuntime = commonFeatureVersion(ownRuntime, versions.runtime);
-    return Math.min(ofRuntime, pluginFeatureVersion(mechanism, versions.plugin));
+/** Returns the highest feature version that every member is known to support. */
+function supportedByAll(node: Node, { members }: Health): number {
+  const supportedBy = ({ id, state }: MemberHealth): number => {
+    const support = state === 'up' ? node.supportOf(id) : null;
+    return support === null ? 1 : Math.min(support.runtime, support.plugin);
   };
   return Math.min(...members.map(supportedBy));
 }

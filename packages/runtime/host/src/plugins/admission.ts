@@ -2,6 +2,7 @@ import { canonicalJson, codes, HyperSyncError, LIMITS, parseJson, sha512Hex, typ
 import { isObject } from '@hypersync/base/shape';
 import { decodeValue, INTERFACE_VERSION, OP_KINDS, type Descriptor, type Guarantee } from '@hypersync/interface';
 import { interfaceAccepts, type PluginEntry } from '@hypersync/manifest';
+import { releasedPluginFeatureVersion } from '@hypersync/manifest/builds';
 import type { Realm } from '@hypersync/sandbox';
 import type { VerifiedPlugin } from '@hypersync/store';
 
@@ -22,7 +23,7 @@ export interface AdmittedPlugin {
   readonly additionalEvidence?: VerifiedPlugin['additionalEvidence'];
   /** Throws HS-1212 if the plugin has been quarantined. It must be called before each evaluation of `module`. */
   readonly assertLoadable?: () => Promise<void>;
-  /** Set if it is installed with a runtime before 0.3.0, whose sandbox refuses `MechanismInit.featureVersion`. */
+  /** Set if it is installed with a runtime whose sandbox refuses `MechanismInit.featureVersion`. */
   readonly predatesFeatureVersion?: boolean;
 }
 
@@ -62,6 +63,11 @@ export function admitPlugin(verified: VerifiedPlugin, interfaceRange: string): A
     evidence,
     additionalEvidence,
   };
+}
+
+/** Returns the newest feature version at which a plugin can run, or infinity if it has no limit. */
+export function pluginFeatureVersion({ id, entry, descriptor }: AdmittedPlugin): number {
+  return descriptor.capabilities.maxFeatureVersion ?? releasedPluginFeatureVersion(id, entry);
 }
 
 /**
@@ -177,8 +183,16 @@ export function asDescriptor(value: JsonValue, source: string): Descriptor {
   if (!isOneOf(value['authentication'], ['channel', 'signed'])) refuse('authentication');
   const { faults, capabilities } = value;
   if (!isObject(faults) || !Number.isSafeInteger(faults['minNodes'])) refuse('faults');
-  if (!isObject(capabilities) || !isOneOf(capabilities['snapshot'], ['none', 'log', 'state'])) refuse('capabilities');
+  if (!isObject(capabilities) || !isOneOf(capabilities['snapshot'], ['none', 'log', 'state']))
+    return refuse('capabilities');
+  const { maxFeatureVersion } = capabilities;
+  if (maxFeatureVersion !== undefined && !isPositiveInteger(maxFeatureVersion))
+    refuse('capabilities.maxFeatureVersion');
   return value as unknown as Descriptor;
+}
+
+function isPositiveInteger(value: JsonValue): boolean {
+  return typeof value === 'number' && Number.isSafeInteger(value) && value > 0;
 }
 
 function isOneOf(value: JsonValue | undefined, allowed: readonly string[]): boolean {

@@ -1,5 +1,7 @@
 import { codes, fromUtf8, HyperSyncError, isHyperSyncError, systemClock } from '@hypersync/base';
+import { hasFeature } from '@hypersync/kv-model';
 import type { MechanismFacts, RevocationList, TierManifest } from '@hypersync/manifest';
+import { runtimeCapabilities } from '@hypersync/manifest/builds';
 import type { SandboxCode } from '@hypersync/sandbox';
 import {
   followNewestCatalog,
@@ -116,7 +118,8 @@ export async function admitGeneration(
 ): Promise<Host> {
   const { manifest } = verified;
   const plugins = new Map<string, AdmittedPlugin>();
-  const predatesFeatureVersion = /^0\.[12]\./.test(manifest.runtime.version);
+  const { featureVersion } = runtimeCapabilities(manifest.runtime);
+  const predatesFeatureVersion = !hasFeature(featureVersion, 'featureVersionInInit');
   for (const [id, plugin] of verified.plugins) {
     const assertLoadable = async (): Promise<void> => quarantines?.assertLoadable(plugin.entry);
     plugins.set(id, {

@@ -18,7 +18,6 @@ import {
   type OperationId,
 } from '@hypersync/state';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { commonFeatureVersion } from '../epoch/features.ts';
 import type { Node } from '../node/node.ts';
 import { ClientOperation, ownerNumberOf } from '../requests/client-operation.ts';
 import { requestChecksum } from './request-checksum.ts';
@@ -31,6 +30,7 @@ const MAX_CACHED = 65_536;
 /** How long the answer to whether there are older members is reused. */
 const MEMBERS_CACHED_MS = 20;
 
+type BindingNode = Pick<Node, 'id' | 'health' | 'supportOf'>;
 type OlderMembers = 'present' | 'possible' | 'absent';
 
 interface Client {
@@ -43,13 +43,13 @@ interface Client {
 const isRandom = (id: number): boolean => id >= 2 ** 32 && id <= 2 ** 48;
 
 export class SessionBinder {
-  readonly #node: Pick<Node, 'id' | 'health'>;
+  readonly #node: BindingNode;
   readonly #clients = new Map<string, Client>();
   #cachedSessions = 0;
   #olderMembers: OlderMembers = 'possible';
   #checkedAt = Number.NEGATIVE_INFINITY;
 
-  constructor(node: Pick<Node, 'id' | 'health'>) {
+  constructor(node: BindingNode) {
     this.#node = node;
   }
 
@@ -122,15 +122,13 @@ function boundSessionId(client: string, session: number, range: number): number 
   return FIRST_BOUND + (digest[6]! & 0x07) * 2 ** 48 + digest.readUIntBE(0, 6);
 }
 
-/** Release 0.1.0 reports no versions. Nor do the nodes of an in-process cluster, which all run this release. */
-function findOlderMembers({ id: self, health: { members } }: Pick<Node, 'id' | 'health'>): OlderMembers {
-  const own = members.find(({ id }) => id === self)?.versions;
-  if (own == null) return 'absent';
-  const hasOlder = members.some(({ state, versions }) =>
-    versions === null
-      ? state === 'up'
-      : !hasFeature(commonFeatureVersion(own.runtime, versions.runtime), 'boundSessions'),
+/** Release 0.1.0 sends no reports. Nor do the nodes of an in-process cluster, which all run this release. */
+function findOlderMembers(node: BindingNode): OlderMembers {
+  if (node.supportOf(node.id) === null) return 'absent';
+  const members = node.health.members.map(({ id, state }) => ({ state, support: node.supportOf(id) }));
+  const hasOlder = members.some(({ state, support }) =>
+    support === null ? state === 'up' : !hasFeature(support.runtime, 'boundSessions'),
   );
   if (hasOlder) return 'present';
-  return members.some(({ versions }) => versions === null) ? 'possible' : 'absent';
+  return members.some(({ support }) => support === null) ? 'possible' : 'absent';
 }

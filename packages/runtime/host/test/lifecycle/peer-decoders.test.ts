@@ -16,6 +16,7 @@ const messages: fc.Arbitrary<PeerMessage> = fc.oneof(
   fc.record({ t: fc.constant('ready' as const), id: count, problem: text }),
   fc.record({ t: fc.constant('vouch' as const), epoch: count, beginning: text, plugin: text, signature: bytes }),
   fc.record({ t: fc.constant('life' as const), epoch: count, record: text, life: text }),
+  fc.record({ t: fc.constant('supports' as const), run: count, runtime: count, plugin: count }),
   fc.record({ t: fc.constant('outdated' as const), epoch: count, run: count }),
   fc.record({
     t: fc.constant('progress' as const),

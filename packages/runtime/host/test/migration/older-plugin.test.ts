@@ -1,35 +1,50 @@
+import type { Descriptor } from '@hypersync/interface';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { NodeEvent } from '../../src/epoch/node-event.ts';
 import { defaultFeatureVersion } from '../../src/node/plugin-support.ts';
 import { reportOf } from '../../src/node/report.ts';
 import type { Host } from '../../src/plugins/host.ts';
-import { fixtureHost } from '../fixture-host.ts';
+import { fixtureHost, runtimeEntry, type PluginFixture } from '../fixture-host.ts';
 import { realMechanism } from '../real-mechanism.ts';
 import { startNodes } from '../running-nodes.ts';
 
-const TOO_OLD = 'mechanism-pbft 1.0.1 is too old for feature version 3';
+const TOO_OLD = 'mechanism-pbft 7.0.0 is too old for feature version 3';
 
-describe('a Byzantine plugin that does not know the read messages', () => {
+/** Returns PBFT as if it had been built with this number and this declaration. */
+async function pbftBuild(version: string, maxFeatureVersion: number): Promise<PluginFixture> {
+  const pbft = await realMechanism('pbft');
+  const original = pbft.descriptor as Descriptor;
+  const source = pbft.source
+    .replaceAll(`"${original.version}"`, `"${version}"`)
+    .replace(/(?<=maxFeatureVersion: ?)\d+/, `${maxFeatureVersion}`);
+  const descriptor = { ...original, version, capabilities: { ...original.capabilities, maxFeatureVersion } };
+  return { source, descriptor };
+}
+
+it.for(['0.1.5', '0.2.0', '1.0.0', '7.0.0'])(
+  'the default feature version of packages numbered %s is the one that they declare',
+  async (version) => {
+    const defaultWith = async (ofRuntime: number, ofPlugin: number): Promise<number> =>
+      defaultFeatureVersion(
+        await fixtureHost([await pbftBuild(version, ofPlugin)], { runtime: runtimeEntry(version, ofRuntime) }),
+      );
+    expect([await defaultWith(3, 3), await defaultWith(2, 3), await defaultWith(3, 2)]).toEqual([3, 2, 2]);
+  },
+);
+
+describe('a plugin that declares feature version 2', () => {
   let current: Host;
   let older: Host;
   beforeAll(async () => {
     const raft = await realMechanism('raft');
-    const pbft = await realMechanism('pbft');
-    const source = pbft.source.replaceAll(`"${pbft.descriptor.version}"`, '"1.0.1"');
-    current = await fixtureHost([raft, pbft]);
-    older = await fixtureHost([raft, { source, descriptor: { ...pbft.descriptor, version: '1.0.1' } }]);
+    // The numbers suggest the opposite of what the builds declare.
+    current = await fixtureHost([raft, await pbftBuild('1.0.0', 3)], { runtime: runtimeEntry('0.2.0') });
+    older = await fixtureHost([raft, await pbftBuild('7.0.0', 2)], { runtime: runtimeEntry('7.0.0') });
   });
 
   it('makes feature version 2 the default of a new cluster, whatever its mechanism', async () => {
     await using running = await startNodes({ host: older, mechanism: 'raft', nodes: 1 });
     expect(running.nodes[0]?.epoch.featureVersion).toBe(2);
-  });
-
-  it('is not needed for that default in an installation of an older release', async () => {
-    const raft = await realMechanism('raft');
-    const host = await fixtureHost([raft], { runtime: { ...current.manifest.runtime, version: '0.2.0' } });
-    expect(defaultFeatureVersion(host)).toBe(2);
-    expect(defaultFeatureVersion(current)).toBe(3);
   });
 
   it('prevents raising the feature version until it is upgraded, and cannot come back afterwards', async () => {

@@ -113,19 +113,22 @@ describe.for([2, 3])('at feature version %i', (featureVersion) => {
   });
 
   it("a write keeps the client's numbers only at version 2, while a member runs an older release", () => {
-    const idWith = (runtime: string | null, state: string, id: number): number => {
-      const own = { id: 'a', state: 'up', versions: { runtime: '0.3.0' } };
-      const members = [own, { id: 'b', state, versions: runtime && { runtime } }];
-      const binder = new SessionBinder({ id: 'a', health: { members } } as unknown as Node);
+    const idWith = (runtime: number | null, state: string, id: number): number => {
+      const members = [
+        { id: 'a', state: 'up' },
+        { id: 'b', state },
+      ];
+      const supportOf = (member: string): unknown => (member === 'a' ? { runtime: 3 } : runtime && { runtime });
+      const binder = new SessionBinder({ id: 'a', health: { members }, supportOf } as unknown as Node);
       return binder.bind('acme', { id, sequence: 1 }, {}).idIn(one.member).id;
     };
-    const keeps = (runtime: string | null, state: string): boolean[] =>
+    const keeps = (runtime: number | null, state: string): boolean[] =>
       [9, RANDOM_ID + 9].map((id) => idWith(runtime, state, id) === id);
     const mayKeep = featureVersion === 2;
-    expect(keeps('0.2.0', 'down')).toEqual([mayKeep, mayKeep]);
+    expect(keeps(2, 'down')).toEqual([mayKeep, mayKeep]);
     expect(keeps(null, 'up')).toEqual([mayKeep, mayKeep]);
     expect(keeps(null, 'down')).toEqual([false, mayKeep]);
-    expect(keeps('0.3.1', 'up')).toEqual([false, false]);
+    expect(keeps(3, 'up')).toEqual([false, false]);
   });
 });
 

@@ -44,6 +44,14 @@ describe('checks before any plugin code runs', () => {
     expect(() => admit({ edit }, range)).toThrow(expect.objectContaining({ code: 'HS-2004' }));
   });
 
+  it.each([0, 2.5, '3', null])('rejects %j as the newest feature version: HS-2005', (maxFeatureVersion) => {
+    const descriptor = {
+      ...SEQUENCER_DESCRIPTOR,
+      capabilities: { ...SEQUENCER_DESCRIPTOR.capabilities, maxFeatureVersion },
+    };
+    expect(() => admit({ descriptor })).toThrow(expect.objectContaining({ code: 'HS-2005' }));
+  });
+
   it('accepts its own and earlier minor versions, with any patch version', () => {
     expect(hostRange('1.4.2')).toBe('>=1.0.0 <1.5.0');
   });

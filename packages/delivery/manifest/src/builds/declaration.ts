@@ -1,0 +1,37 @@
+/**
+ * @file How a runtime declares what it can do: with one file for each capability, below `capabilities/` in its package.
+ * A tier manifest lists every file, so the declaration is signed, and an installer knows it before the download. A new
+ * field would not do, because released installers refuse unknown fields.
+ */
+import type { ArtifactEntry } from '../tier-manifest.ts';
+
+/** A package as a tier manifest lists it. */
+export type Build = Pick<ArtifactEntry, 'version' | 'files'>;
+
+export interface RuntimeCapabilities {
+  /** The newest cluster feature version that it supports. It supports all earlier ones too. */
+  readonly featureVersion: number;
+  /** Whether it reads the release index, and so can run a release other than that of `stable`. */
+  readonly releaseIndex: boolean;
+  /** Whether its nodes talk to an updater. */
+  readonly updater: boolean;
+}
+
+const FOLDER = 'capabilities/';
+
+/** Returns the path of the file that declares a capability. Its content has no meaning. */
+export function capabilityPath(name: string): string {
+  return FOLDER + name;
+}
+
+/** Returns what a runtime declares, or null if it declares nothing. Unknown capabilities are ignored. */
+export function declaredCapabilities({ files }: Build): RuntimeCapabilities | null {
+  const names = files.filter(({ path }) => path.startsWith(FOLDER)).map(({ path }) => path.slice(FOLDER.length));
+  if (names.length === 0) return null;
+  const featureVersions = names.flatMap((name) => /^feature-version-(\d+)$/.exec(name)?.[1] ?? []);
+  return {
+    featureVersion: Math.max(1, ...featureVersions.map(Number)),
+    releaseIndex: names.includes('release-index'),
+    updater: names.includes('updater'),
+  };
+}

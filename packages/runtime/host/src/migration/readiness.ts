@@ -1,0 +1,54 @@
+/** @file The result of a member's preflight checks, and its wording in plans and in the `ready` message. */
+import { isHyperSyncError } from '@hypersync/base';
+import { isReleasedFeatureRefusal } from '@hypersync/manifest/builds';
+
+export type Readiness =
+  | { readonly kind: 'ready' }
+  | { readonly kind: 'unreachable' }
+  /** The member's runtime does not support the epoch's feature version. */
+  | { readonly kind: 'unsupported'; readonly featureVersion: number }
+  /** This node has too many unanswered requests of the coordinator. */
+  | { readonly kind: 'busy' }
+  /** This node cannot decode the epoch record, or one of its checks has failed. */
+  | { readonly kind: 'unreadable' | 'failed'; readonly error: unknown }
+  /** A peer has objected in these words, which are only for people to read. */
+  | { readonly kind: 'refused'; readonly detail: string };
+
+/** Words a result to follow the member's name. The text is empty if the member is ready. */
+export function describeReadiness(readiness: Readiness): string {
+  switch (readiness.kind) {
+    case 'ready':
+      return '';
+    case 'unreachable':
+      return 'is unreachable';
+    case 'unsupported':
+      return `runs a release that does not support feature version ${readiness.featureVersion}`;
+    case 'busy':
+      return 'has too many pending migration requests';
+    case 'unreadable':
+      return `cannot read the request: ${asClause(readiness.error)}`;
+    case 'failed': {
+      const { error } = readiness;
+      return isHyperSyncError(error) ? `reports ${error.code}: ${asClause(error)}` : `failed: ${String(error)}`;
+    }
+    case 'refused':
+      return readiness.detail;
+  }
+}
+
+/**
+ * Interprets the `problem` of a peer's `ready` message about an epoch of `featureVersion`.
+ *
+ * @param declared The newest feature version that the peer's runtime has declared, if any.
+ */
+export function readinessOfPeer(problem: string, featureVersion: number, declared: number | null): Readiness {
+  if (problem === '') return { kind: 'ready' };
+  // A declaration outlives a rollback to a release that sends no reports, so the released answers always count.
+  const isUnsupported = (declared !== null && declared < featureVersion) || isReleasedFeatureRefusal(problem);
+  return isUnsupported ? { kind: 'unsupported', featureVersion } : { kind: 'refused', detail: problem };
+}
+
+/** Returns an error's message without its final period, to be embedded in a longer sentence. */
+function asClause(error: unknown): string {
+  return (error instanceof Error ? error.message : String(error)).replace(/\.$/, '');
+}

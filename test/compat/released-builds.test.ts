@@ -1,0 +1,36 @@
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import {
+  releasedPluginFeatureVersion,
+  runtimeCapabilities,
+} from '../../packages/delivery/manifest/src/builds/index.ts';
+import type { TierManifest } from '../../packages/delivery/manifest/src/index.ts';
+import { readJson } from './harness/checkout.ts';
+import { fixture } from './harness/fixture.ts';
+import { isSince030, RELEASES } from './releases.ts';
+
+/** Later releases declare their capabilities. */
+const UNDECLARED = RELEASES.slice(0, 3);
+const WITH_QUORUM_READS = ['hotstuff', 'pbft', 'simple-bft', 'tendermint'];
+
+describe.for(UNDECLARED)('the packages of $version', (release) => {
+  it.for(['0.1.5', '0.2.0', '0.3.0', '1.0.0', '1.0.2', '7.0.0'])(
+    'are recognized under the number %s',
+    async (version) => {
+      const installed = join(await fixture(release, 'delivery'), 'host/current');
+      const { runtime, plugins } = readJson(installed, 'manifest.json') as TierManifest;
+      const { featureVersion } = release;
+      const expected = { featureVersion, releaseIndex: isSince030(release), updater: isSince030(release) };
+      // A vendor may have changed either the code or the README.
+      for (const changed of ['.mjs', '.md']) {
+        const isKept = ({ path }: { readonly path: string }): boolean => !path.endsWith(changed);
+        expect(runtimeCapabilities({ version, files: runtime.files.filter(isKept) })).toEqual(expected);
+        for (const { mechanism, files } of plugins) {
+          const limit = WITH_QUORUM_READS.includes(mechanism.id) ? Math.max(2, featureVersion) : Infinity;
+          const build = { version, files: files.filter(isKept) };
+          expect(releasedPluginFeatureVersion(mechanism.id, build), mechanism.id).toBe(limit);
+        }
+      }
+    },
+  );
+});
