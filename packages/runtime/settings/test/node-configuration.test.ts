@@ -1,8 +1,9 @@
 import { isHyperSyncError, toUtf8 } from '@hypersync/base';
+import { loadCatalog } from '@hypersync/manifest';
 import { describe, expect, it } from 'vitest';
-import { readSchemas } from '../src/compile-validators.ts';
-import { loadCatalog, readNodeConfiguration, type NodeConfiguration } from '../src/index.ts';
-import { NODE_SETTINGS } from '../../../runtime/settings/src/node-setting-names.ts';
+import { readSchemas } from '../../../delivery/manifest/src/compile-validators.ts';
+import { readNodeConfiguration, type NodeConfiguration } from '../src/index.ts';
+import { NODE_SETTINGS } from '../src/node-setting-names.ts';
 
 const catalog = loadCatalog();
 const offer = {
