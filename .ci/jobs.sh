@@ -65,7 +65,7 @@ job_searches() {
 }
 
 job_planted-bugs() {
-  npm run -s planted-bugs
+  npm run -s planted-bugs -- --from "$HYPERSYNC_FIRST_SEED"
   npx --no node test/planted-bugs/store.ts
 }
 

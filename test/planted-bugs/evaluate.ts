@@ -9,6 +9,7 @@ const WORKER = fileURLToPath(new URL('worker.ts', import.meta.url));
 const NO_TIME_LIMIT = Number.MAX_SAFE_INTEGER;
 /** To show that a state check or directed test is needed, its bug must go undetected in this many ordinary runs. */
 const SEEDS_WITHOUT_CHECK = 20;
+const NEW_SEEDS_PER_SCENARIO = 5;
 
 type Caught = Finding['caught'];
 
@@ -78,6 +79,23 @@ async function cleanRuns(
       results.set(bug, caught !== null && caught.seed <= finding.seeds ? caught : null);
   });
   return found.map(({ bug }) => results.get(bug) ?? null);
+}
+
+/**
+ * Runs the unmodified code on new seeds in the scenarios that were written for the bugs, and returns the violations.
+ * Liveness is not checked, because a scenario's time limits are tuned to the seeds that catch its bug.
+ */
+export async function searchScenarios(
+  mechanism: string,
+  bugs: readonly PlantedBug[],
+  from: number,
+): Promise<readonly { readonly bug: PlantedBug; readonly caught: NonNullable<Caught> }[]> {
+  const seeded = bugs.filter(({ run }) => (run.explorer ?? run.check ?? run.test) === undefined);
+  const distinct = [...new Map(seeded.map((bug) => [JSON.stringify(bug.run), bug])).values()];
+  const limits = { seeds: NEW_SEEDS_PER_SCENARIO, cpuSeconds: NO_TIME_LIMIT };
+  const searches = distinct.map(({ run }) => ({ run, limits, from, ignore: ['liveness'] }));
+  const findings = await work({ mechanism, bug: null, searches });
+  return findings.flatMap(({ caught }, i) => (caught === null ? [] : [{ bug: distinct[i]!, caught }]));
 }
 
 /**

@@ -2,7 +2,7 @@
 // the limits, and the unmodified code must pass on the same seeds.
 import { parseArgs } from 'node:util';
 import { mechanismsWithBugs, plantedBugs } from './catalogue.ts';
-import { evaluateBugs, type Verdict } from './evaluate.ts';
+import { evaluateBugs, searchScenarios, type Verdict } from './evaluate.ts';
 import { ledgerOf, writeLedger, type Ledger } from './ledger.ts';
 import type { PlantedBug } from './plant.ts';
 import { simulationOfMechanism } from '../sim/simulations.ts';
@@ -13,6 +13,7 @@ const USAGE = `usage: npm run planted-bugs -- [--mechanism ID]... [options]
   --bug ID         bug to plant, repeatable (default: all)
   --seeds N        maximum seeds per bug (default: 1000)
   --seconds N      maximum CPU seconds per bug (default: 60)
+  --from N         also run the unmodified code in each bug's scenario on a few seeds from N
   --jobs N         number of worker processes (default: 2)
   --ledger         record the results in the mechanism's planted-bugs.ledger.json and in test/planted-bugs/ledger.md
 
@@ -25,6 +26,7 @@ interface Options {
   readonly bugs: readonly string[];
   readonly seeds: number;
   readonly seconds: number;
+  readonly from: number | null;
   readonly jobs: number;
   readonly ledger: boolean;
 }
@@ -37,14 +39,15 @@ function parse(args: readonly string[]): Options | 'help' {
       bug: { type: 'string', multiple: true },
       seeds: { type: 'string', default: '1000' },
       seconds: { type: 'string', default: '60' },
+      from: { type: 'string' },
       jobs: { type: 'string', default: '2' },
       ledger: { type: 'boolean', default: false },
       help: { type: 'boolean', default: false },
     },
   });
   if (values.help) return 'help';
-  const count = (key: 'seeds' | 'seconds' | 'jobs'): number => {
-    if (!/^[1-9]\d{0,8}$/.test(values[key])) throw new Error(`--${key} must be a positive integer.`);
+  const count = (key: 'seeds' | 'seconds' | 'from' | 'jobs'): number => {
+    if (!/^[1-9]\d{0,8}$/.test(values[key] ?? '')) throw new Error(`--${key} must be a positive integer.`);
     return Number(values[key]);
   };
   if (values.ledger && values.bug !== undefined)
@@ -55,6 +58,7 @@ function parse(args: readonly string[]): Options | 'help' {
     bugs: values.bug ?? [],
     seeds: count('seeds'),
     seconds: count('seconds'),
+    from: values.from === undefined ? null : count('from'),
     jobs: count('jobs'),
   };
 }
@@ -87,8 +91,19 @@ async function main(options: Options): Promise<boolean> {
     const ledger = ledgerOf(mechanism, names, verdicts);
     good = report(ledger, verdicts) && good;
     if (options.ledger) writeLedger(ledger);
+    if (options.from !== null) good = (await tryNewSeeds(mechanism, bugs, options.from)) && good;
   }
   return good;
+}
+
+async function tryNewSeeds(mechanism: string, bugs: readonly PlantedBug[], from: number): Promise<boolean> {
+  const violations = await searchScenarios(mechanism, bugs, from);
+  for (const { bug, caught } of violations) {
+    const replay = `npm run planted-bugs -- --mechanism ${mechanism} --bug ${bug.id} --from ${caught.seed}`;
+    process.stdout.write(`  The unmodified code fails: ${caught.message}\n  replay: ${replay}\n`);
+  }
+  process.stdout.write(`${mechanism}: ${violations.length} violations in the bugs' scenarios from seed ${from}\n`);
+  return violations.length === 0;
 }
 
 function row(bug: PlantedBug, finding: Verdict['finding']): string {

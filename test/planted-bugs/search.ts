@@ -25,6 +25,8 @@ export interface Search {
   readonly run: RunOverrides;
   readonly limits: SearchLimits;
   readonly ignore?: readonly string[];
+  /** The first seed. The default is 1. */
+  readonly from?: number;
 }
 
 /** The result of a search. `seeds` is the number of seeds run. If the bug was caught, the last seed caught it. */
@@ -79,8 +81,8 @@ function sizeOf(
   return drawn.members === undefined ? { nodes: drawn.nodes! } : { members: drawn.members };
 }
 
-/** Runs seeds from 1 until one shows a violation or a limit is reached. */
-export function search(simulation: ComplianceOptions, { run, limits, ignore = [] }: Search): Finding {
+/** Runs consecutive seeds until one shows a violation or a limit is reached. */
+export function search(simulation: ComplianceOptions, { run, limits, ignore = [], from = 1 }: Search): Finding {
   const start = process.cpuUsage();
   const spent = (): number => {
     const { user, system } = process.cpuUsage(start);
@@ -93,16 +95,17 @@ export function search(simulation: ComplianceOptions, { run, limits, ignore = []
     return { caught, seeds: 1, cpuSeconds: spent(), events: 0 };
   }
   let events = 0;
-  let seed = 0;
-  while (seed < limits.seeds && spent() < limits.cpuSeconds) {
-    seed++;
+  let seeds = 0;
+  while (seeds < limits.seeds && spent() < limits.cpuSeconds) {
+    const seed = from + seeds;
+    seeds++;
     const report = runSimulation({ ...runOf(simulation, run, seed), ignore });
     events += report.events;
     if (report.violation === null) continue;
     const { check, message } = report.violation;
-    return { caught: { check, message, seed }, seeds: seed, cpuSeconds: spent(), events };
+    return { caught: { check, message, seed }, seeds, cpuSeconds: spent(), events };
   }
-  return { caught: null, seeds: seed, cpuSeconds: spent(), events };
+  return { caught: null, seeds, cpuSeconds: spent(), events };
 }
 
 function exploreSmallWorld(

@@ -44,14 +44,17 @@ it('the jobs for each change run the checks and every suite, with the slow tests
 });
 
 describe('a scheduled job', () => {
-  it.each(['searches', 'migrations', 'chaos', 'life'])('%s takes a new seed, which repeats the run', async (job) => {
-    const first = await dryRun(`start_job ${job}`);
-    const second = await dryRun(`start_job ${job}`);
-    expect(second.lines.slice(1, -1)).not.toEqual(first.lines.slice(1, -1));
+  it.each(['searches', 'planted-bugs', 'migrations', 'chaos', 'life'])(
+    '%s takes a new seed, which repeats the run',
+    async (job) => {
+      const first = await dryRun(`start_job ${job}`);
+      const second = await dryRun(`start_job ${job}`);
+      expect(second.lines.slice(1, -1)).not.toEqual(first.lines.slice(1, -1));
 
-    const [, seed] = /HYPERSYNC_FIRST_SEED=(\d+) \.ci\/run /.exec(first.lines[0]!)!;
-    expect(await dryRun(`start_job ${job}`, { HYPERSYNC_FIRST_SEED: seed })).toEqual(first);
-  });
+      const [, seed] = /HYPERSYNC_FIRST_SEED=(\d+) \.ci\/run /.exec(first.lines[0]!)!;
+      expect(await dryRun(`start_job ${job}`, { HYPERSYNC_FIRST_SEED: seed })).toEqual(first);
+    },
+  );
 
   it('ends with the command that repeats it when it fails', async () => {
     const { code, lines } = await dryRun('start_job samples', { HYPERSYNC_FIRST_SEED: '7', NPM_STATUS: '3' });

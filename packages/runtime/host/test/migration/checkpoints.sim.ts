@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { IS_LONG, IS_STRICT } from '../../../../../test/strict.ts';
 import { decodePeerMessage, encodePeerMessage } from '../../src/epoch/peer-messages.ts';
+import { SEED } from '../../../../../test/seed.ts';
 import { crashAt } from './crash-points.ts';
 import { assertOneHistory } from './guarantees.ts';
 import { ORDERED } from './harness/mechanisms.ts';
 import { runRounds } from './rounds.ts';
-import { SEED } from './simulation.ts';
 import { commandsOf, STATES } from './harness/states.ts';
 import { bytes, execute, NODES, PATIENCE_MS, storeCluster, Writer } from './harness/store-cluster.ts';
 import { storm } from './storms.ts';

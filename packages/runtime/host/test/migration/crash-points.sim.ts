@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { SEED } from '../../../../../test/seed.ts';
 import { crashAt } from './crash-points.ts';
-import { SEED } from './simulation.ts';
 
 const conditions = { seed: SEED };
 

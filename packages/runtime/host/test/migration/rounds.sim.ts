@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import { SEED } from '../../../../../test/seed.ts';
 import { runRounds } from './rounds.ts';
-import { SEED } from './simulation.ts';
 
 /** `npm run migrations` runs more rounds. */
 it('a cluster migrates back and forth under load and crashes, and keeps every guarantee', async () => {

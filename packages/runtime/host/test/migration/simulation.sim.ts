@@ -4,8 +4,9 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { withDeadline } from '@hypersync/network';
 import { expect, it } from 'vitest';
+import { SEED } from '../../../../../test/seed.ts';
 import { runRounds } from './rounds.ts';
-import { SEED, Simulation } from './simulation.ts';
+import { Simulation } from './simulation.ts';
 import { inWorld } from './harness/world.ts';
 
 const MAIN = fileURLToPath(new URL('main.ts', import.meta.url));

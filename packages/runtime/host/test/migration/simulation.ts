@@ -3,9 +3,6 @@ import { crc32 } from 'node:zlib';
 import { Prng } from '@hypersync/consensus-kit';
 import { VirtualClock } from './harness/virtual-clock.ts';
 
-/** The seed for tests. It is fixed unless `HYPERSYNC_SEED` is set. */
-export const SEED = Number(process.env['HYPERSYNC_SEED'] ?? 1);
-
 /** Minimum and maximum delays in microseconds, modeled on a local network, an SSD and a worker thread. */
 const TAKES = {
   message: [50, 500],

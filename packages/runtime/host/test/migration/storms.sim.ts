@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { SEED } from './simulation.ts';
+import { SEED } from '../../../../../test/seed.ts';
 import { storm } from './storms.ts';
 
 /** `npm run migrations -- --storms N` runs many seeds. */

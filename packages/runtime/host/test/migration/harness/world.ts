@@ -15,11 +15,12 @@ import type { GovernanceSettings } from '../../../src/epoch/governance-record.ts
 import { governEpoch } from '../../../src/governance/ledger.ts';
 import { withGovernance } from '../../../src/governance/requests.ts';
 import { systemTime, type Time } from '../../../src/primitives/time.ts';
+import { SEED } from '../../../../../../test/seed.ts';
 import { Oracle } from './oracle.ts';
 import { SimulatedDataDirectory, openRealm, simulatedKeys, type Incarnation } from './machine.ts';
 import { mechanismsAt, type Installed } from './mechanisms.ts';
 import { SimulatedNetwork } from './network.ts';
-import { SEED, Simulation, type Conditions, type Simulated } from '../simulation.ts';
+import { Simulation, type Conditions, type Simulated } from '../simulation.ts';
 
 /**
  * Called at each action of a node that peers or its next incarnation can observe. `about` is the message type or a
