@@ -4,10 +4,12 @@ import { existsSync, globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { removeTree } from './e2e/harness/shared.ts';
 import { COMPILE_CACHE } from './runner/compile-cache.ts';
+import { createMemoryFolder } from './runner/memory-disk.ts';
 import { pathsIn, select, type Selection } from './runner/selection.ts';
 import { INTEGRATION_FILES, SUITES } from './runner/suites.ts';
-import { summarize, type FileReport } from './runner/summary.ts';
+import { progressLine, summarize, type FileReport } from './runner/summary.ts';
 import { IS_STRICT } from './strict.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -20,8 +22,8 @@ const CHECKS = [
   'tsc -p packages/services/federation/src/view',
   'oxlint --type-aware --deny-warnings',
   'oxfmt --check',
-  'knip --no-progress --no-config-hints',
 ];
+const SLOW_CHECKS = ['knip --no-progress --no-config-hints'];
 
 function execute([command = '', ...args]: readonly string[], env: Readonly<Record<string, string>> = {}): boolean {
   const { status } = spawnSync(join(bin, command), args, {
@@ -37,12 +39,14 @@ function execute([command = '', ...args]: readonly string[], env: Readonly<Recor
   return status === 0;
 }
 
-function runCheck(command: string): FileReport {
+function runCheck(command: string, index: number, all: readonly string[]): FileReport {
   const start = performance.now();
   const isClean = execute(command.split(' '));
   const seconds = (performance.now() - start) / 1000;
   const failures = isClean ? [] : ['see its output above'];
-  return { suite: 'check', path: command, seconds, passed: isClean ? 1 : 0, failures, skipped: [] };
+  const report = { suite: 'check', path: command, seconds, passed: isClean ? 1 : 0, failures, skipped: [] };
+  process.stdout.write(`${progressLine(report, index + 1, all.length)}\n`);
+  return report;
 }
 
 function runVitest({ suites, vitestArgs, isQuick }: Selection): readonly FileReport[] {
@@ -50,11 +54,23 @@ function runVitest({ suites, vitestArgs, isQuick }: Selection): readonly FileRep
   const report = join(folder, 'report.json');
   const projects = suites.flatMap((name) => ['--project', name]);
   const hasReporter = vitestArgs.some((arg) => arg.startsWith('--reporter'));
-  const reporters = [...(hasReporter ? [] : ['--reporter=dot']), '--reporter=./test/runner/reporter.ts'];
+  const reporters = [
+    ...(hasReporter ? [] : ['--reporter=./test/runner/progress.ts']),
+    '--reporter=./test/runner/reporter.ts',
+  ];
   const command = ['vitest', 'run', '--config', 'test/vitest.config.ts', ...projects, ...reporters, ...vitestArgs];
   // The compile cache would distort coverage. Child processes use it in either case; see preload.ts.
   const cache = vitestArgs.includes('--coverage') ? {} : { NODE_COMPILE_CACHE: COMPILE_CACHE };
-  const isClean = execute(command, { ...cache, HYPERSYNC_REPORT: report, HYPERSYNC_QUICK: isQuick ? '1' : '0' });
+  const memoryFolder = isQuick ? createMemoryFolder() : null;
+  // Ctrl-C also reaches Vitest. This process outlives it to remove the folders.
+  process.once('SIGINT', () => process.exit(130));
+  const isClean = execute(command, {
+    ...cache,
+    ...(memoryFolder !== null && { TMPDIR: memoryFolder }),
+    HYPERSYNC_REPORT: report,
+    HYPERSYNC_QUICK: isQuick ? '1' : '0',
+  });
+  if (memoryFolder !== null) removeTree(memoryFolder);
   const files = existsSync(report) ? (JSON.parse(readFileSync(report, 'utf8')) as FileReport[]) : [];
   rmSync(folder, { recursive: true, force: true });
   if (isClean || files.some(({ failures }) => failures.length > 0)) return files;
@@ -67,18 +83,20 @@ const paths = pathsIn(selection.vitestArgs);
 // Vitest takes these as substrings, so a typo would run other tests or silently none.
 const unknown = paths.filter((path) => !existsSync(resolve(root, path)));
 if (unknown.length > 0) {
-  const suites = ['check', ...SUITES.map(({ name }) => name)].join(', ');
+  const suites = ['all', 'check', ...SUITES.map(({ name }) => name)].join(', ');
   process.stderr.write(`npm test: there is no path or suite ${unknown.join(', ')}. The suites are ${suites}.\n`);
   process.exit(64);
 }
-const checks = selection.hasChecks ? CHECKS.map(runCheck) : [];
+const commands = selection.isQuick ? CHECKS : [...CHECKS, ...SLOW_CHECKS];
+const checks = selection.hasChecks ? commands.map(runCheck) : [];
 const tests = selection.suites.length > 0 ? runVitest(selection) : [];
 const { text, isSuccess } = summarize([...checks, ...tests], IS_STRICT);
 const integrationFiles = globSync(
   paths.map((path) => join(path, INTEGRATION_FILES)),
   { cwd: root, exclude: ['**/node_modules/**'] },
 );
-if (integrationFiles.length > 0 && !selection.suites.includes('integration'))
+if (selection.isQuick) process.stdout.write('\nSlow tests were left out. To run those too, run: npm test -- all\n');
+if ((selection.isAll || integrationFiles.length > 0) && !selection.suites.includes('integration'))
   process.stdout.write(
     '\nTests that need outside programs were left out. To run those, add the argument "integration".\n',
   );

@@ -2,7 +2,9 @@ import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
 import { LongestFirst } from './runner/sequencer.ts';
+import { quickFilesOf } from './runner/quick-files.ts';
 import { INTEGRATION_FILES, SUITES, type Suite } from './runner/suites.ts';
+import { IS_QUICK } from './strict.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 /** Vitest defaults to one worker fewer than there are cores. Cluster tests mostly wait, so two cores can run three. */
@@ -22,7 +24,9 @@ const SHORT_RUN_FLAGS = [
   '--invocation-count-for-turbofan=30000',
 ];
 
-function project({ name, include, exclude = [], timeoutSeconds }: Suite): TestProjectInlineConfiguration {
+function project(suite: Suite): TestProjectInlineConfiguration {
+  const { name, exclude = [], timeoutSeconds } = suite;
+  const include = IS_QUICK ? quickFilesOf(suite) : suite.include;
   const isIntegration = name === 'integration';
   return {
     test: {
@@ -30,9 +34,9 @@ function project({ name, include, exclude = [], timeoutSeconds }: Suite): TestPr
       root,
       include: [...include],
       exclude: ['**/node_modules/**', '**/dist/**', '.*/**', ...(isIntegration ? [] : [INTEGRATION_FILES]), ...exclude],
-      tags: [
-        { name: 'slow', description: 'A plain `npm test` skips it.', skip: process.env['HYPERSYNC_QUICK'] === '1' },
-      ],
+      tags: [{ name: 'slow', description: 'A plain `npm test` skips it.', skip: IS_QUICK }],
+      // Each compliance test then simulates one seed. Seed 2 has faults in every test that takes any.
+      env: IS_QUICK && name === 'sim' ? { HYPERSYNC_SEED: process.env['HYPERSYNC_SEED'] ?? '2' } : {},
       // The e2e and chaos suites add network addresses, which makes Chromium drop its queued requests.
       sequence: { groupOrder: isIntegration ? 2 : 1 },
       // Integration tests spend much of their time waiting for servers.

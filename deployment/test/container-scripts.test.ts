@@ -1,3 +1,4 @@
+// @module-tag slow
 // With stand-ins. What the scripts make of a real Helm and control plane: kubernetes/main.ts.
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

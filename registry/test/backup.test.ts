@@ -1,3 +1,4 @@
+// @module-tag slow
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { fixedClock } from '@hypersync/base';
 import { execFileSync } from 'node:child_process';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { fixedClock, sha512Hex, sha512Integrity } from '@hypersync/base';
 import { writeVendorTree } from '@hypersync/testkit';
 import { readdirSync, rmSync } from 'node:fs';

@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
+import { COMPILE_CACHE } from '../runner/compile-cache.ts';
 import { anchorProblem, type PlantedBug } from './plant.ts';
 import type { Finding, SearchLimits } from './search.ts';
 import type { Job } from './worker.ts';
@@ -106,6 +107,8 @@ export async function work(job: Job): Promise<readonly Finding[]> {
   const name = job.bug?.id ?? 'unmodified code';
   const child = spawn(process.execPath, ['--disable-warning=ExperimentalWarning', WORKER, JSON.stringify(job)], {
     stdio: ['ignore', 'pipe', 'pipe'],
+    // Loading takes longer than most searches. The cache is checked against the source that has the bug.
+    env: { NODE_COMPILE_CACHE: COMPILE_CACHE, ...process.env },
   });
   let output = '';
   let complaint = '';

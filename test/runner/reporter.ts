@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import type { Reporter, TestCase, TestModule } from 'vitest/node';
+import { IS_QUICK } from '../strict.ts';
 import type { FileReport, Skip } from './summary.ts';
 
 /** Writes the results to the path in HYPERSYNC_REPORT. Vitest's own JSON report does not distinguish projects. */
@@ -9,7 +10,7 @@ export default class FileReporter implements Reporter {
   }
 }
 
-function reportOf(module: TestModule): FileReport {
+export function reportOf(module: TestModule): FileReport {
   const failures = [...module.children.allTests('failed')].map(({ fullName }) => fullName);
   if (failures.length === 0 && !module.ok()) {
     // Include the error in the summary, because long logs are often truncated to their end.
@@ -36,7 +37,7 @@ function noteOf(test: TestCase): string | undefined {
 }
 
 function describeSkip(test: TestCase): Skip {
-  const isLeftOut = test.tags.includes('slow') && process.env['HYPERSYNC_QUICK'] === '1';
-  const fallback = isLeftOut ? 'slow; they run when their suite or file is named' : 'their set-up failed or skipped';
+  const isLeftOut = test.tags.includes('slow') && IS_QUICK;
+  const fallback = isLeftOut ? 'they are slow' : 'their set-up failed or skipped';
   return { name: test.name, reason: noteOf(test) ?? fallback };
 }

@@ -1,12 +1,22 @@
 import { describe, expect, it } from 'vitest';
+import { PACKAGES } from '../tidy/layers.ts';
 import { pathsIn, select } from './selection.ts';
-import { summarize, type FileReport } from './summary.ts';
+import { quickFilesOf } from './quick-files.ts';
+import { SUITES } from './suites.ts';
+import { progressLine, summarize, type FileReport } from './summary.ts';
 
 describe('the arguments of npm test', () => {
   it('select the checks and the quick suites by default, and everything in strict mode', () => {
     expect(select([], false)).toMatchObject({ hasChecks: true, isQuick: true });
     expect(select([], false).suites).not.toContain('integration');
     expect(select([], true)).toMatchObject({ isQuick: false, suites: expect.arrayContaining(['integration']) });
+  });
+
+  it('select the checks and every suite with "all", and the integration suite only if it is named too', () => {
+    const names = SUITES.map(({ name }) => name);
+    const suites = names.filter((name) => name !== 'integration');
+    expect(select(['all'], false)).toMatchObject({ hasChecks: true, isQuick: false, suites, vitestArgs: [] });
+    expect(select(['all', 'integration'], false).suites).toEqual(names);
   });
 
   it('pass a path on to Vitest, without the checks and with its slow tests', () => {
@@ -30,6 +40,22 @@ describe('the arguments of npm test', () => {
   });
 });
 
+describe('a plain npm test', () => {
+  const files = SUITES.flatMap(quickFilesOf);
+  const packages = PACKAGES.map(({ path }) => path);
+
+  it('has tests of every package with code', () => {
+    const untested = packages.filter((path) => !files.some((file) => file.startsWith(`${path}/`)));
+    expect(untested).toEqual(['schemas', 'manifests']);
+  });
+
+  it('has the compliance suite of every mechanism, and the chain from publishing to a migration', () => {
+    const mechanisms = packages.filter((path) => path.startsWith('packages/mechanisms/'));
+    const wanted = [...mechanisms.map((path) => `${path}/test/compliance.test.ts`), 'test/e2e/smoke.test.ts'];
+    expect(wanted.filter((path) => !files.includes(path))).toEqual([]);
+  });
+});
+
 describe('the summary of a run', () => {
   const file = (facts: Partial<FileReport>): FileReport => ({
     suite: 'unit',
@@ -46,6 +72,12 @@ describe('the summary of a run', () => {
     const { text, isSuccess } = summarize([file({ skipped }), file({ path: 'b.test.ts', seconds: 9999 })], false);
     expect(text).toMatch(/b\.test\.ts\n.*a\.test\.ts\n\n2 skipped: no IPv6\n2 passed, 0 failed, 2 skipped\n$/);
     expect(isSuccess).toBe(true);
+  });
+
+  it('follows a line of progress for each file', () => {
+    expect(progressLine(file({}), 7, 120)).toBe('[  7/120] ok        1.0 s  unit    a.test.ts');
+    expect(progressLine(file({ failures: ['x'] }), 1, 1)).toContain('FAILED');
+    expect(progressLine(file({ passed: 0 }), 1, 1)).toContain('skipped');
   });
 
   it('fails if a test failed or none ran', () => {

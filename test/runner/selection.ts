@@ -9,6 +9,8 @@ export interface Selection {
   readonly vitestArgs: readonly string[];
   /** Whether it skips the tests with the tag `slow`. */
   readonly isQuick: boolean;
+  /** Whether the argument `all` was given. */
+  readonly isAll: boolean;
 }
 
 /** The Vitest options that take the next argument as a name, which may equal that of a suite. */
@@ -21,22 +23,23 @@ export function pathsIn(vitestArgs: readonly string[]): readonly string[] {
   return paths.map((path) => path.replace(/:\d+$/, ''));
 }
 
-/** Interprets the arguments of `npm test`: names of suites, `check`, and anything that Vitest accepts. */
+/** Interprets the arguments of `npm test`: names of suites, `check`, `all`, and anything that Vitest accepts. */
 export function select(args: readonly string[], isStrict: boolean): Selection {
-  const known = new Set(['check', ...SUITES.map(({ name }) => name)]);
+  if (args.length === 0) {
+    const suites = SUITES.filter(({ isDefault }) => isStrict || isDefault).map(({ name }) => name);
+    return { hasChecks: true, suites, vitestArgs: [], isQuick: !isStrict, isAll: false };
+  }
+  const known = new Set(['all', 'check', ...SUITES.map(({ name }) => name)]);
   const isSuite = (arg: string, index: number): boolean => known.has(arg) && !NAME_OPTIONS.has(args[index - 1] ?? '');
   const named = args.filter(isSuite);
   const vitestArgs = args.filter((arg, index) => !isSuite(arg, index));
-  if (named.length > 0) {
+  const isAll = named.includes('all');
+  if (named.length > 0 && !isAll) {
     const suites = named.filter((name) => name !== 'check');
-    return { hasChecks: named.includes('check'), suites, vitestArgs, isQuick: false };
+    return { hasChecks: named.includes('check'), suites, vitestArgs, isQuick: false, isAll };
   }
-  if (args.length === 0) {
-    const suites = SUITES.filter(({ isDefault }) => isStrict || isDefault).map(({ name }) => name);
-    return { hasChecks: true, suites, vitestArgs, isQuick: !isStrict };
-  }
-  // The tests of a folder must pass on a machine without outside programs, so those that need one are opt-in.
-  const hasIntegration = isStrict || args.some((arg) => arg.includes('.integration'));
+  // The tests must pass on a machine without outside programs, so those that need one are opt-in.
+  const hasIntegration = isStrict || named.includes('integration') || args.some((arg) => arg.includes('.integration'));
   const suites = SUITES.map(({ name }) => name).filter((name) => hasIntegration || name !== 'integration');
-  return { hasChecks: false, suites, vitestArgs, isQuick: false };
+  return { hasChecks: isAll, suites, vitestArgs, isQuick: false, isAll };
 }

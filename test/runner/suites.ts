@@ -8,6 +8,8 @@ export interface Suite {
   readonly timeoutSeconds: number;
   /** Whether a plain `npm test` runs it. */
   readonly isDefault: boolean;
+  /** The files that a plain `npm test` runs instead of `include`, if nearly all of those are slow. */
+  readonly quickInclude?: readonly string[];
 }
 
 /** Tests that need outside programs. They belong to the `integration` suite, wherever they are. */
@@ -36,11 +38,18 @@ export const SUITES: readonly Suite[] = [
     timeoutSeconds: 120,
     isDefault: true,
   },
-  { name: 'attacks', include: ['test/attacks/*.test.ts'], timeoutSeconds: 120, isDefault: true },
-  { name: 'sim', include: [COMPLIANCE, '{packages,test}/**/*.sim.ts'], timeoutSeconds: 240, isDefault: true },
+  { name: 'attacks', include: ['test/attacks/*.test.ts'], timeoutSeconds: 120, isDefault: false },
+  {
+    name: 'sim',
+    include: [COMPLIANCE, '{packages,test}/**/*.sim.ts'],
+    quickInclude: [COMPLIANCE],
+    timeoutSeconds: 240,
+    isDefault: true,
+  },
   {
     name: 'e2e',
     include: ['test/{e2e,clients}/**/*.test.ts'],
+    quickInclude: ['test/e2e/smoke.test.ts'],
     exclude: [UPGRADES, LIFE, LONG_UPGRADES],
     timeoutSeconds: 240,
     isDefault: true,

@@ -38,6 +38,18 @@ export function summarize(files: readonly FileReport[], isStrict: boolean): Summ
   return { text: `\n${lines.join('\n')}\n`, isSuccess: failures.length === 0 };
 }
 
+/** Describes a file or static check that has just ended, as number `done` of `total`. */
+export function progressLine(
+  { suite, path, seconds, passed, failures }: FileReport,
+  done: number,
+  total: number,
+): string {
+  const place = `[${String(done).padStart(String(total).length)}/${total}]`;
+  const success = passed > 0 ? 'ok' : 'skipped';
+  const result = failures.length > 0 ? 'FAILED' : success;
+  return `${place} ${result.padEnd(7)} ${seconds.toFixed(1).padStart(5)} s  ${suite.padEnd(7)} ${path}`;
+}
+
 /** A suite's seconds are the sum over its files, which run concurrently. */
 function suiteTable(files: readonly FileReport[]): readonly string[] {
   const row = (name: string, cells: readonly (string | number)[]): string =>

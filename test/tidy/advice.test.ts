@@ -1,3 +1,4 @@
+// @module-tag slow
 /** @file Every setting, flag, command and variable that an error recommends must exist. */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -126,7 +127,8 @@ it('the error tables recommend only what exists', () => {
 });
 
 it('the hints in the source recommend only what exists', () => {
-  const hints = SOURCES.filter((path) => !path.includes('base/src/errors/')).flatMap((path) =>
+  const mayAdvise = (path: string): boolean => /hint|advice|remedy|\bfix\b|usageError/i.test(read(path));
+  const hints = SOURCES.filter((path) => !path.includes('base/src/errors/') && mayAdvise(path)).flatMap((path) =>
     adviceIn(parseSync(path, read(path), { lang: 'ts' }).program).map((text) => ({ path, text })),
   );
   expect(hints.length).toBeGreaterThan(100);

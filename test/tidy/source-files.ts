@@ -26,18 +26,21 @@ export function read(path: string): string {
   return readFileSync(join(ROOT, path), 'utf8');
 }
 
+const knownImports = new Map<string, string[]>();
+
 /** Every module specifier of a file: static imports and re-exports, and dynamic imports of a literal. */
 export function importsOf(path: string): string[] {
-  const { module, program } = parseSync(path, read(path), { lang: 'ts', sourceType: 'module' });
+  const imports = knownImports.get(path) ?? parseImports(path);
+  knownImports.set(path, imports);
+  return imports;
+}
+
+/** Reads only the module record, because building the syntax tree takes much longer. */
+function parseImports(path: string): string[] {
+  const { module } = parseSync(path, read(path), { lang: 'ts', sourceType: 'module' });
   const specifiers = new Set(module.staticImports.map((entry) => entry.moduleRequest.value));
-  for (const statement of program.body) {
-    if (
-      (statement.type === 'ExportNamedDeclaration' || statement.type === 'ExportAllDeclaration') &&
-      statement.source
-    ) {
-      specifiers.add(statement.source.value);
-    }
-  }
+  for (const { moduleRequest } of module.staticExports.flatMap(({ entries }) => entries))
+    if (moduleRequest !== null) specifiers.add(moduleRequest.value);
   for (const entry of module.dynamicImports) {
     const literal = read(path).slice(entry.moduleRequest.start, entry.moduleRequest.end);
     const match = /^['"](.+)['"]$/.exec(literal);

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { openRegistry } from '@hypersync/registry-client';
 import { createFakeVendor } from '@hypersync/testkit';
 import { spawn } from 'node:child_process';

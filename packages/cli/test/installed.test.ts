@@ -1,3 +1,4 @@
+// @module-tag slow
 import { selfTest } from '@hypersync/host';
 import { describe, expect, it } from 'vitest';
 import { fixtureHost, SEQUENCER } from '../../runtime/host/test/fixture-host.ts';

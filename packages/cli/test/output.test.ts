@@ -1,3 +1,4 @@
+// @module-tag slow
 import type { Host } from '@hypersync/host';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { describe, expect, it } from 'vitest';

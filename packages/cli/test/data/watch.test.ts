@@ -1,3 +1,4 @@
+// @module-tag slow
 import { connect } from '@hypersync/client';
 import { clientHandler } from '@hypersync/host';
 import { openClientService } from '@hypersync/network';

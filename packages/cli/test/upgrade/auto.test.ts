@@ -1,3 +1,4 @@
+// @module-tag slow
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { expect, it } from 'vitest';
 import { hostWith } from '../../../runtime/api/test/running.ts';

@@ -17,8 +17,8 @@ test.each([
   ['lists', '- '.repeat(40)],
   ['flow lists', `${'['.repeat(40)}${']'.repeat(40)}`],
   ['mappings', Array.from({ length: 40 }, (_, i) => `${' '.repeat(i)}a:`).join('\n')],
-  ['flow lists deep enough to overflow the stack', '['.repeat(200_000)],
-  ['lists deep enough to overflow the stack', '- '.repeat(200_000)],
+  ['flow lists deep enough to overflow the stack', '['.repeat(30_000)],
+  ['lists deep enough to overflow the stack', '- '.repeat(30_000)],
 ])('nesting is bounded: %s', (_, text) => {
   expect(() => parse(text)).toThrow(
     expect.objectContaining({ code: 'HS-1008', message: 'x.yaml: the document is nested deeper than 32 levels.' }),

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { loadCatalog } from '@hypersync/manifest';

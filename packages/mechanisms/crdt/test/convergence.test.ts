@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, it } from 'vitest';
 import type { Micros } from '@hypersync/interface';
 import { Cluster } from '@hypersync/testkit/log-cluster';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, it } from 'vitest';
 import type { NodeId } from '@hypersync/interface';
 import { Cluster, TIMEOUT } from './cluster.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, it } from 'vitest';
 import { makeBatch, type Batch } from '../src/wire/batch.ts';
 import { Cluster, TIMEOUT } from './cluster.ts';

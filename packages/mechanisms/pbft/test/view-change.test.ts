@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, it } from 'vitest';
 import { makeBatch } from '../src/wire/batch.ts';
 import type { Claim } from '../src/wire/statements.ts';

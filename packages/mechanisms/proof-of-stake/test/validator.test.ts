@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, it } from 'vitest';
 import { flawsOf, proofIn } from '@hypersync/testkit/certificates';
 import { isDecided } from '../src/decision.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, it } from 'vitest';
 import { AgreementSeries, type Committee } from '@hypersync/consensus-kit';
 import { simulate, type Invariant } from '@hypersync/testkit/consensus';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { issueCertificates, type KeyPair, type Role } from '@hypersync/network';
 import { fixedClock, LIMITS } from '@hypersync/base';
 import type { Host } from '@hypersync/host';

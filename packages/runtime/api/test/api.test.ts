@@ -1,3 +1,4 @@
+// @module-tag slow
 import { createConnection } from 'node:net';
 import type { Worker } from 'node:worker_threads';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

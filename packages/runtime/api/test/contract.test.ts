@@ -1,3 +1,4 @@
+// @module-tag slow
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { EXAMPLES } from '../src/contract/examples.ts';
 import { OPERATIONS, type OperationId } from '../src/contract/operations/index.ts';

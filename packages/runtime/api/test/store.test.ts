@@ -1,3 +1,4 @@
+// @module-tag slow
 import { LIMITS } from '@hypersync/base';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { openApi } from '../src/index.ts';

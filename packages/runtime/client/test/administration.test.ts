@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, it } from 'vitest';
 import { serveCluster } from './served-cluster.ts';
 

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { setTimeout as sleep } from 'node:timers/promises';
 import { clientHandler } from '@hypersync/host';
 import type { ClientHandler } from '@hypersync/network';

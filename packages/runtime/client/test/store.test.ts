@@ -1,3 +1,4 @@
+// @module-tag slow
 import { codes, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
 import { clientHandler } from '@hypersync/host';
 import { openClientService } from '@hypersync/network';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { codes, LIMITS } from '@hypersync/base';
 import { narrowLeaseId } from '@hypersync/kv-model';
 import { describe, expect, it } from 'vitest';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { once } from 'node:events';
 import { request as requestHttp, type IncomingMessage, type OutgoingHttpHeaders } from 'node:http';
 import { connect } from 'node:http2';

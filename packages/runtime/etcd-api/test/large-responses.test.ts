@@ -1,3 +1,4 @@
+// @module-tag slow
 import { crc32 } from 'node:zlib';
 import { fromBinary, type MessageInitShape } from '@bufbuild/protobuf';
 import { status } from '@grpc/grpc-js';

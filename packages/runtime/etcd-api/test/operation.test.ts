@@ -1,3 +1,4 @@
+// @module-tag slow
 import { connect } from 'node:http2';
 import { status } from '@grpc/grpc-js';
 import { codes } from '@hypersync/base';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import type { Member } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
 import { quorumOf } from '../src/epoch/quorum.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, it } from 'vitest';
 import { fixtureHost } from './fixture-host.ts';
 import { realMechanism } from './real-mechanism.ts';

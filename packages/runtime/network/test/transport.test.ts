@@ -1,3 +1,4 @@
+// @module-tag slow
 import { connect as connectHttp2 } from 'node:http2';
 import { connect } from 'node:tls';
 import { SUSPECT_PHI } from '@hypersync/interface';

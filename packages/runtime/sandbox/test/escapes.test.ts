@@ -256,7 +256,7 @@ describe('defense in depth', () => {
   });
 });
 
-describe.concurrent('resources', () => {
+describe.concurrent('resources', { tags: ['slow'] }, () => {
   const loop = (statement: string): string =>
     `export default { descriptor: {}, describeMessage() { ${statement}; return 'done'; } };`;
 

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, it, onTestFinished } from 'vitest';
 import { codes, HyperSyncError, toUtf8 } from '@hypersync/base';
 import { AbiWriter, encodeInit, type MechanismInit, type MechanismPlugin } from '@hypersync/interface';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { encodeSavedEntry } from '@hypersync/network';
 import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';

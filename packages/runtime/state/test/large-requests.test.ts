@@ -1,3 +1,4 @@
+// @module-tag slow
 import { codes, LIMITS } from '@hypersync/base';
 import { etcdLeaseId, narrowLeaseId, RESERVED_PREFIX, type StoreCommand } from '@hypersync/kv-model';
 import { describe, expect, it, onTestFinished } from 'vitest';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { encodeWrite } from '@hypersync/kv-model';
 import { collectGarbage } from '@hypersync/testkit';
 import { expect, it } from 'vitest';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Pacer } from '../src/reads/pacer.ts';
 import { StoreReader } from '../src/reads/store-reader.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, it } from 'vitest';
 import type { Recovery } from '../src/wal/recover.ts';
 import { FakeFiles, type FakeFault, type Tear } from './storage-fake.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import type { HyperSyncError } from '@hypersync/base';
 import { AbiWriter } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';

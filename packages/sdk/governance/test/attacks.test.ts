@@ -1,3 +1,4 @@
+// @module-tag slow
 import { afterAll, describe, expect, it } from 'vitest';
 import { ByteWriter, Prng, sha256, WeightTable } from '@hypersync/consensus-kit';
 import { IS_LONG } from '../../../../test/strict.ts';

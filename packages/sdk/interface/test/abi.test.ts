@@ -1,3 +1,4 @@
+// @module-tag slow
 import { fileURLToPath } from 'node:url';
 import { readFileSync, globSync } from 'node:fs';
 import * as fc from 'fast-check';

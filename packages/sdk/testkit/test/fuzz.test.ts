@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { ConsensusMechanism, MechanismPlugin } from '@hypersync/interface';
 import { fuzz } from '../src/consensus.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, it } from 'vitest';
 import type { MechanismPlugin } from '@hypersync/interface';
 import { runSimulation, simulate, type SimulationOptions } from '../src/consensus.ts';

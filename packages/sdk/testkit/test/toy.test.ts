@@ -1,3 +1,4 @@
+// @module-tag slow
 import { mechanismCompliance } from '../src/consensus.ts';
 import { toySynod } from './fixtures/toy-synod.ts';
 

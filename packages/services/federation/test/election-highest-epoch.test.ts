@@ -1,3 +1,4 @@
+// @module-tag slow
 import { codes, HyperSyncError } from '@hypersync/base';
 import { beforeEach, expect, it, vi } from 'vitest';
 import type { HighestEpochOptions } from '../src/election/election.ts';

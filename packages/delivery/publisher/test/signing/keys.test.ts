@@ -1,3 +1,4 @@
+// @module-tag slow
 import { createPublicKey, verify } from 'node:crypto';
 import { chmodSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, onTestFinished, test } from 'vitest';
 import { longestMessageOf } from '../../src/keys/message-sizes.ts';
 import { runSigning } from '../run-cli.ts';

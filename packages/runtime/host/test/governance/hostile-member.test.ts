@@ -1,3 +1,4 @@
+// @module-tag slow
 import { sha512Hex, toUtf8 } from '@hypersync/base';
 import { openTransport, type GrpcTransport } from '@hypersync/network';
 import { beforeAll, describe, expect, it } from 'vitest';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { Prng } from '@hypersync/consensus-kit';
 import { expect, it } from 'vitest';
 import { IS_LONG, IS_STRICT } from '../../../../../test/strict.ts';

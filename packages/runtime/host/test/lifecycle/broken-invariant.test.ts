@@ -1,3 +1,4 @@
+// @module-tag slow
 import { codes, toUtf8 } from '@hypersync/base';
 import type { Store } from '@hypersync/state';
 import { afterEach, describe, expect, it, vi } from 'vitest';

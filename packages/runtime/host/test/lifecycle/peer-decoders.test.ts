@@ -1,3 +1,4 @@
+// @module-tag slow
 import { isHyperSyncError } from '@hypersync/base';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import type { Descriptor } from '@hypersync/interface';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { NodeEvent } from '../../src/epoch/node-event.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { fromUtf8, toUtf8 } from '@hypersync/base';
 import { connect, type Client, type ConnectOptions } from '@hypersync/client';
 import { openClientService, type ClientHandler } from '@hypersync/network';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { toUtf8 } from '@hypersync/base';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import type { Cluster } from '../../src/embedded/cluster.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { sha256Hex, toUtf8 } from '@hypersync/base';
 import type { StoreRequest } from '@hypersync/kv-model';
 import { connectClient, openClientService } from '@hypersync/network';

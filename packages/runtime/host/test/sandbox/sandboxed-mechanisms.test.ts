@@ -1,3 +1,4 @@
+// @module-tag slow
 import { loadCatalog, effectiveConfig } from '@hypersync/manifest';
 import { expect, it } from 'vitest';
 import { selfTest } from '../../src/embedded/self-test.ts';

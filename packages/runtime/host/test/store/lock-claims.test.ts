@@ -1,3 +1,4 @@
+// @module-tag slow
 import { toUtf8 } from '@hypersync/base';
 import { prefixRange, type KeepAliveRequest } from '@hypersync/kv-model';
 import { expect, it, onTestFinished } from 'vitest';

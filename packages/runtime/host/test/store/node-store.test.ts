@@ -1,3 +1,4 @@
+// @module-tag slow
 import { prefixRange } from '@hypersync/network';
 import { expect, it } from 'vitest';
 import { inWorld, type World } from '../migration/harness/world.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { seededRandom } from '@hypersync/base';
 import {
   COMPARISON_OPERATORS,

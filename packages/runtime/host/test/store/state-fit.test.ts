@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { Store } from '@hypersync/state';
 import { inWorld, type World } from '../migration/harness/world.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { HyperSyncError, seededRandom, toUtf8 } from '@hypersync/base';
 import { describe, expect, it } from 'vitest';
 import { encodeWrite } from '@hypersync/kv-model';

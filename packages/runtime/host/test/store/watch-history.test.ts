@@ -1,3 +1,4 @@
+// @module-tag slow
 import { connect, type ResumePosition } from '@hypersync/client';
 import { openClientService } from '@hypersync/network';
 import { expect, it, onTestFinished, vi } from 'vitest';

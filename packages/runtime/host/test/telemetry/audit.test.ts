@@ -1,3 +1,4 @@
+// @module-tag slow
 import { HyperSyncError } from '@hypersync/base';
 import type { Decision } from '@hypersync/interface';
 import { describe, expect, it, vi } from 'vitest';

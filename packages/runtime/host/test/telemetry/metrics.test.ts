@@ -1,3 +1,4 @@
+// @module-tag slow
 import { issueCertificates } from '@hypersync/network';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Host } from '../../src/plugins/host.ts';

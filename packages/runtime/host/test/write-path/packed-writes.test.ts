@@ -1,3 +1,4 @@
+// @module-tag slow
 import { fromUtf8, toUtf8 } from '@hypersync/base';
 import { AbiWriter, type Decision } from '@hypersync/interface';
 import { describe, expect, it, onTestFinished } from 'vitest';

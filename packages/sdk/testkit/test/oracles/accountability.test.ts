@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, it } from 'vitest';
 import type { Effects, MechanismPlugin } from '@hypersync/interface';
 import { checkAccountability, colluders, runSimulation, VIOLATION_KINDS } from '../../src/consensus.ts';

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** @file `POST /deploy` over HTTP. */
 import { LIMITS } from '@hypersync/base';
 import fastify from 'fastify';

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** @file How the client finds and talks to an engine. */
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,3 +1,4 @@
+// @module-tag slow
 /** @file Handover when the role changes or the engine fails at the worst moment. */
 import { describe, expect, it } from 'vitest';
 import { LIMITS } from '@hypersync/base';

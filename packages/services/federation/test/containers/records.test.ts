@@ -1,3 +1,4 @@
+// @module-tag slow
 /** @file The records of what an environment should run, when the store fails or its content cannot be trusted. */
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { describe, expect, it } from 'vitest';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, it } from 'vitest';
 import { IS_LONG } from '../../../../../test/strict.ts';
 import { CONTRACT } from './engine-contract.ts';

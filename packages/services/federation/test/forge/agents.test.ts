@@ -1,3 +1,4 @@
+// @module-tag slow
 /** @file Real elections against a real forge. Heartbeats keep their interval of 60 s, so no test can wait for one. */
 import { codes, fixedClock, HyperSyncError, systemClock } from '@hypersync/base';
 import { issueCertificates } from '@hypersync/network';
