@@ -12,7 +12,7 @@ const USAGE = `usage: npm run planted-bugs -- [--mechanism ID]... [options]
   --mechanism ID   mechanism to test, repeatable (default: all that have test/planted-bugs.yaml)
   --bug ID         bug to plant, repeatable (default: all)
   --seeds N        maximum seeds per bug (default: 1000)
-  --seconds N      maximum CPU seconds per bug (default: 60)
+  --seconds N      maximum CPU seconds per bug (default: 600)
   --from N         also run the unmodified code in each bug's scenario on a few seeds from N
   --jobs N         number of worker processes (default: 2)
   --ledger         record the results in the mechanism's planted-bugs.ledger.json and in test/planted-bugs/ledger.md
@@ -38,7 +38,7 @@ function parse(args: readonly string[]): Options | 'help' {
       mechanism: { type: 'string', multiple: true },
       bug: { type: 'string', multiple: true },
       seeds: { type: 'string', default: '1000' },
-      seconds: { type: 'string', default: '60' },
+      seconds: { type: 'string', default: '600' },
       from: { type: 'string' },
       jobs: { type: 'string', default: '2' },
       ledger: { type: 'boolean', default: false },
