@@ -97,7 +97,10 @@ async function main(options: Options): Promise<boolean> {
 }
 
 async function tryNewSeeds(mechanism: string, bugs: readonly PlantedBug[], from: number): Promise<boolean> {
-  const violations = await searchScenarios(mechanism, bugs, from);
+  // A crash-tolerant mechanism keeps only some of its guarantees under attack. Its own tests check which.
+  const { model } = (await simulationOfMechanism(mechanism)).plugin.descriptor.faults;
+  const tolerated = bugs.filter(({ run }) => model === 'byzantine' || run.attackers === undefined);
+  const violations = await searchScenarios(mechanism, tolerated, from);
   for (const { bug, caught } of violations) {
     const replay = `npm run planted-bugs -- --mechanism ${mechanism} --bug ${bug.id} --from ${caught.seed}`;
     process.stdout.write(`  The unmodified code fails: ${caught.message}\n  replay: ${replay}\n`);
