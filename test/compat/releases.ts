@@ -15,12 +15,9 @@ export const RELEASES: readonly Release[] = [
   { version: '0.3.0', commit: '4ba95012bafd', featureVersion: 3 },
 ];
 
-/** The releases whose programs most tests run: the oldest and the newest, and all of them in the long run. */
-export const LIVE_RELEASES: readonly Release[] = IS_LONG ? RELEASES : [RELEASES[0]!, RELEASES.at(-1)!];
-
-/** Whether an expensive check runs for a release. The long run checks every release, and other runs the chosen one. */
-export function isSampled(release: Release, chosen: 'oldest' | 'newest'): boolean {
-  return IS_LONG || release === RELEASES.at(chosen === 'oldest' ? 0 : -1);
+/** Whether an expensive check runs for a release. The long run checks every release, and other runs the chosen ones. */
+export function isSampled(release: Release, chosen: 'oldest' | 'later'): boolean {
+  return IS_LONG || chosen === (release === RELEASES[0] ? 'oldest' : 'later');
 }
 
 /** Whether a release has what 0.2.0 added, such as the state on disk, the forge, buckets and ceremonies. */

@@ -6,6 +6,7 @@ import { bytes, TestClient, tlsChannel } from '../../packages/runtime/etcd-api/t
 import { freePort } from '../../packages/runtime/network/src/index.ts';
 import { clusterDeploymentStore } from '../../packages/services/federation/src/index.ts';
 import type { Run } from '../e2e/harness/vendor.ts';
+import { SEED } from '../seed.ts';
 import { IS_LONG } from '../strict.ts';
 import { Cluster, eventually } from './harness/cluster.ts';
 import * as content from './content.ts';
@@ -67,12 +68,11 @@ async function expectPolicy(cluster: Cluster): Promise<void> {
  * their time does not grow with the number of releases.
  */
 function sampledClusters(release: Release): readonly content.StoredCluster[] {
-  const seed = Number(process.env['HYPERSYNC_SEED'] ?? 1);
   return content.storedClusters(release).filter(({ mechanism, featureVersion }, i) => {
     if (IS_LONG) return true;
     if (mechanism === 'raft') return featureVersion >= release.featureVersion - 1;
     if (mechanism === 'pbft') return featureVersion === release.featureVersion;
-    return RELEASES[(seed + i) % RELEASES.length] === release;
+    return RELEASES[(SEED + i) % RELEASES.length] === release;
   });
 }
 

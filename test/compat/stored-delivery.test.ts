@@ -16,7 +16,7 @@ import {
 } from './harness/deployment.ts';
 import { Scratch } from './harness/fixture.ts';
 import { output, runtimeOf } from './harness/programs.ts';
-import { isSampled, isSince020, LIVE_RELEASES, RELEASES } from './releases.ts';
+import { isSampled, isSince020, RELEASES } from './releases.ts';
 import { breakingLibraryChanges } from './surface/libraries.ts';
 
 describe.for(RELEASES)('the vendor and the host that $version stored', (release) => {
@@ -45,7 +45,7 @@ describe.for(RELEASES)('the vendor and the host that $version stored', (release)
     expect(versionsByName(installedPackages(upgraded.root))).toEqual(currentVersions());
   });
 
-  if (isSampled(release, 'newest')) {
+  if (isSampled(release, 'later')) {
     it('the current installer rolls the upgrade back', async () => {
       using copy = upgraded.copy();
       await copy.install(copy.installer, 'rollback', '--to', '1');
@@ -53,11 +53,9 @@ describe.for(RELEASES)('the vendor and the host that $version stored', (release)
     });
   }
 
-  if (LIVE_RELEASES.includes(release)) {
-    it('the installed libraries keep their exports and types', async () => {
-      expect(await breakingLibraryChanges(released.root, upgraded.root)).toEqual([]);
-    });
-  }
+  it('the installed libraries keep their exports and types', async () => {
+    expect(await breakingLibraryChanges(released.root, upgraded.root)).toEqual([]);
+  });
 
   it('the current installer accepts the offline bundle with the license', async () => {
     using host = new Scratch();

@@ -1,6 +1,7 @@
 import { availableParallelism, loadavg } from 'node:os';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import type { TestContext } from 'vitest';
+import { SEED } from '../../seed.ts';
 import type { Cluster } from './cluster.ts';
 
 /**
@@ -14,7 +15,7 @@ export function explainFailure(test: TestContext, cluster: Cluster): Cluster {
   test.onTestFailed(({ task }) => {
     const [median, longest] = [delay.percentile(50), delay.max].map((ns) => Math.round(ns / 1e6));
     const lines = [
-      `HYPERSYNC_SEED was ${process.env['HYPERSYNC_SEED'] ?? 1}.`,
+      `HYPERSYNC_SEED was ${SEED}.`,
       `The load average was ${loadavg()[0]} on ${availableParallelism()} cores.`,
       `A timer of 50 ms took ${median} ms at the median, and ${longest} ms at most.`,
       cluster.describe(),

@@ -13,7 +13,7 @@ import {
   type Deployment,
 } from '../harness/deployment.ts';
 import { output, runtimeOf } from '../harness/programs.ts';
-import { isSampled, isSince030, LIVE_RELEASES, RELEASES } from '../releases.ts';
+import { isSampled, isSince030, RELEASES } from '../releases.ts';
 import { fieldsOf } from '../surface/json.ts';
 import { missing } from '../surface/missing.ts';
 
@@ -50,7 +50,7 @@ async function registrySurface(url: string, { license, root }: Deployment) {
   return lines;
 }
 
-describe.for(LIVE_RELEASES)('the programs of $version', (release) => {
+describe.for(RELEASES)('the programs of $version', (release) => {
   let released: Deployment;
   beforeAll(async () => void (released = await releasedDeployment(release)));
 
@@ -81,7 +81,7 @@ describe.for(LIVE_RELEASES)('the programs of $version', (release) => {
     expect(installed).toMatchObject({ selfTest: { ok: true } });
     expect(JSON.stringify(await copy.shell.output(copy.installer, 'verify', ...root))).toContain('plugins-2');
 
-    if (!isSampled(release, 'newest')) return;
+    if (!isSampled(release, 'later')) return;
     await copy.publish(CURRENT, 'bundle', '--tier', TIER, '--out', copy.bundle);
     const upgraded = await copy.install(copy.installer, 'upgrade', '--offline', copy.bundle);
     expect(upgraded).toMatchObject({ changed: true, selfTest: { ok: true } });
@@ -145,7 +145,6 @@ describe.for(RELEASES.filter((one) => !isSince030(one)))(
       });
     });
 
-    if (!isSampled(release, 'oldest')) return;
     it('the current installer gets stable from its registry, which serves no index', async () => {
       const upgraded = await upgradedDeployment(release);
       using copy = upgraded.copy();

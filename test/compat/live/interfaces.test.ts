@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { run } from '../../e2e/harness/vendor.ts';
 import { checkOut, CURRENT, type Checkout } from '../harness/checkout.ts';
 import { commandLinePath } from '../harness/fixture.ts';
-import { LIVE_RELEASES, RELEASES } from '../releases.ts';
+import { RELEASES } from '../releases.ts';
 import { commandLineSurface } from '../surface/command-line.ts';
 import { restSurface, schemaSurface } from '../surface/json.ts';
 import { missing } from '../surface/missing.ts';
@@ -31,19 +31,19 @@ it('every command and flag of every release still exists', async () => {
 });
 
 it('every export of the releases and every member of its types still exists', async () => {
-  const checkouts = await Promise.all(LIVE_RELEASES.map(checkOut));
+  const checkouts = await Promise.all(RELEASES.map(checkOut));
   const changes = breakingTypeChangesOfEach(
     checkouts.map((one) => one.packages()),
     CURRENT.packages(),
   );
-  expect(LIVE_RELEASES.flatMap(({ version }, i) => changes[i]!.map((change) => `${version}: ${change}`))).toEqual([]);
+  expect(RELEASES.flatMap(({ version }, i) => changes[i]!.map((change) => `${version}: ${change}`))).toEqual([]);
 });
 
 it('the released examples and mechanisms compile against the current packages', async () => {
   const project = mkdtempSync(join(tmpdir(), 'hypersync-compat-'));
   onTestFinished(() => rmSync(project, { recursive: true }));
   const files: string[] = [];
-  for (const release of LIVE_RELEASES) {
+  for (const release of RELEASES) {
     const released = await checkOut(release);
     const sources = released.find('packages/**/{examples,mechanisms/*}/src/**/*.ts');
     expect(sources.length).toBeGreaterThan(0);
@@ -58,7 +58,7 @@ it('the released examples and mechanisms compile against the current packages', 
   expect(await run(process.execPath, [tsc, '-p', project, '--singleThreaded'])).toMatchObject({ stdout: '', code: 0 });
 });
 
-describe.for(LIVE_RELEASES)('the interfaces of $version', (release) => {
+describe.for(RELEASES)('the interfaces of $version', (release) => {
   it.for([
     ['REST route', restSurface],
     ['JSON field', schemaSurface],

@@ -2,10 +2,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@hypersync/client';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { versionsOf } from '../../e2e/harness/versions.ts';
-import { IS_LONG } from '../../strict.ts';
 import { Cluster, EVENTUALLY } from '../harness/cluster.ts';
 import { releasedDeployment, upgradedDeployment } from '../harness/deployment.ts';
-import { RELEASES } from '../releases.ts';
+import { isSampled, RELEASES } from '../releases.ts';
 import { fieldsOf } from '../surface/json.ts';
 import { missing } from '../surface/missing.ts';
 
@@ -72,7 +71,7 @@ async function nodeSurface(cluster: Cluster, id: string) {
 
 describe.for(RELEASES)('a rolling upgrade from $version under writes from its client', (release) => {
   // feature-version.test.ts also upgrades a PBFT cluster of 0.1.0 and a Raft cluster of 0.2.0.
-  const clusters = CLUSTERS.filter((_, i) => IS_LONG || RELEASES.indexOf(release) % CLUSTERS.length === i);
+  const clusters = CLUSTERS.filter(([mechanism]) => isSampled(release, mechanism === 'raft' ? 'oldest' : 'later'));
 
   it.for(clusters)('loses no write and no metric with %s', async ([mechanism, size]) => {
     const [released, upgraded] = [await releasedDeployment(release), await upgradedDeployment(RELEASES.at(-1)!)];

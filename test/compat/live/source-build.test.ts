@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { IS_LONG } from '../../strict.ts';
 import { checkOut, CURRENT } from '../harness/checkout.ts';
 import { releasedDeployment, versionsByName, type Build } from '../harness/deployment.ts';
-import { LIVE_RELEASES, type Release } from '../releases.ts';
+import { RELEASES, type Release } from '../releases.ts';
 
 /**
  * Returns the released builds, and those that the current publisher makes from the released checkout.
@@ -26,11 +26,11 @@ async function buildFromSource(
 }
 
 it('build --source builds the packages of the oldest release', async () => {
-  const { released, rebuilt } = await buildFromSource(LIVE_RELEASES[0]!, IS_LONG ? [] : ['raft', 'tendermint']);
+  const { released, rebuilt } = await buildFromSource(RELEASES[0]!, IS_LONG ? [] : ['raft', 'tendermint']);
   expect(versionsByName(rebuilt)).toEqual(versionsByName(released));
 });
 
-it('build --source reproduces the published bytes of the newest release', async () => {
-  const { released, rebuilt } = await buildFromSource(LIVE_RELEASES.at(-1)!, []);
+it.for(RELEASES.slice(1))('build --source reproduces the published bytes of $version', async (release) => {
+  const { released, rebuilt } = await buildFromSource(release, []);
   expect(rebuilt).toEqual(released);
 });
