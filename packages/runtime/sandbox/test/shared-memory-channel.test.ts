@@ -21,7 +21,7 @@ describe('the shared-memory channel', () => {
   const open = async () => {
     const [channel, gate] = [new SharedMemoryChannel(), new Int32Array(new SharedArrayBuffer(4))];
     const workerData = {
-      url: `${import.meta.dirname}/../../src/sandbox/shared-memory-channel.ts`,
+      url: `${import.meta.dirname}/../src/shared-memory-channel.ts`,
       memory: channel.memory,
       gate,
     };
