@@ -10,6 +10,7 @@ import { Host, type Run } from '../../../installer/test/fixture.ts';
 import { currentAnchor, issueWorkspaceLicense } from '../../../packages/delivery/publisher/src/index.ts';
 import { runCli, runSigning } from '../../../packages/delivery/publisher/test/run-cli.ts';
 import { vendorThat, type VendorBox } from '../../../packages/delivery/publisher/test/test-vendor.ts';
+import { toyDescriptor } from '../../../packages/delivery/publisher/test/toy-descriptor.ts';
 import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
 
 export const RAFT = '@hypersync/mechanism-raft';
@@ -109,7 +110,7 @@ export class World implements AsyncDisposable {
       join(folder, 'src/index.ts'),
       `const known = ${JSON.stringify(Object.keys(defaults))};
       export default {
-        descriptor: { id: 'ledger', version: '', interfaceVersion: '1.0.0', guarantee: 'total-order' },
+        descriptor: ${toyDescriptor('ledger')},
         validateConfig: (config) => Object.keys(config).filter((key) => !known.includes(key)).map((key) => ({ key, reason: 'is unknown' })),
       };`,
     );

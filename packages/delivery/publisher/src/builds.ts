@@ -85,15 +85,16 @@ export async function buildPackages(workspace: Workspace, options: BuildOptions)
       libraries.length === 0 ? [] : sources.flatMap(({ exports }) => [...exports.values()]),
     );
     const onBuild = (id: string): void => workspace.onProgress({ step: 'build', detail: id });
+    const onNote = (detail: string): void => workspace.onProgress({ step: 'note', detail });
     const made: StoredBuild[] = [];
     for (const id of ids) {
       onBuild(id);
-      const request = { checkout, directory: sourceOf(checkout, id), types, ...stamp };
+      const request = { checkout, directory: sourceOf(checkout, id), types, onNote, ...stamp };
       made.push(id === 'runtime' ? await runtime(workspace, request, catalog) : await buildPlugin(request));
     }
     for (const { directory, entry } of folders) {
       onBuild(entry.id);
-      made.push(await buildPlugin({ checkout, directory, entry, ...stamp }));
+      made.push(await buildPlugin({ checkout, directory, entry, onNote, ...stamp }));
     }
     return [...made, ...(await buildSdk(libraries, { checkout, sources, types, onBuild, ...stamp }))];
   });

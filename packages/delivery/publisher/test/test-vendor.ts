@@ -23,6 +23,7 @@ import {
 import { readBounded } from '../src/durable-files.ts';
 import { ownCheckout } from '../src/own-checkout.ts';
 import { anchorFrom } from '../src/publication/self-check.ts';
+import { toyDescriptor } from './toy-descriptor.ts';
 
 export const CORE = ['crdt', 'gossip', 'merkle-tree', 'simple-bft', 'vector-clock'];
 /** Every mechanism in the catalog, so that all tiers are complete. */
@@ -118,7 +119,7 @@ function writeMechanism(write: ReturnType<typeof writerIn>, id: string, text: st
   write(`${packageDir}/README.md`, `# ${id}\n`);
   write(
     `${packageDir}/src/index.ts`,
-    `const descriptor = { id: '${id}', version: 'unset', interfaceVersion: '1.0.0' };\nexport default { descriptor, create: () => null };\n${text}`,
+    `const descriptor = ${toyDescriptor(id)};\nexport default { descriptor, create: () => null };\n${text}`,
   );
 }
 

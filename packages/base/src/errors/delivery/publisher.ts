@@ -93,8 +93,9 @@ export const PUBLISHER_ERRORS = {
   },
   'HS-1713': {
     title: 'Invalid package source',
-    cause: 'The source directory of a mechanism, the runtime or the installer lacks a file that the build requires.',
-    hint: 'Check that --source points to a complete HyperSync checkout. The message names the missing file.',
+    cause:
+      'The source directory of a mechanism, the runtime or the installer lacks a file that the build requires, or a plugin has an invalid descriptor.',
+    hint: 'Check that --source points to a complete HyperSync checkout, or correct the plugin. The message names the file.',
     exit: 65,
     http: 500,
   },

@@ -8,7 +8,7 @@ import { bundle, readSourcePackage, type SourcePackage } from './bundle.ts';
 import type { CompiledTypes } from './declarations.ts';
 import { findRuntimeSource } from './layout.ts';
 import { buildLibraries, type Libraries } from './libraries.ts';
-import { checkCatalogEntry, loadPlugin } from './plugin-module.ts';
+import { checkCatalogEntry, descriptorFile, loadPlugin } from './plugin-module.ts';
 import { softwareBillOfMaterials } from './sbom.ts';
 import { packTarball } from './tarball.ts';
 
@@ -40,6 +40,8 @@ export interface BuildRequest {
   readonly types?: CompiledTypes;
   /** The catalog entry of a vendor's own mechanism, whose `directory` is outside the checkout. */
   readonly entry?: CatalogEntry;
+  /** Called for a likely mistake that does not prevent the build. */
+  readonly onNote?: (note: string) => void;
 }
 
 /**
@@ -68,6 +70,7 @@ export async function buildPlugin(request: BuildRequest): Promise<BuiltArtifact>
   });
   const code = made.files.get('plugin.mjs') ?? '';
   const plugin = await loadPlugin(code, entry);
+  const descriptor = descriptorFile(plugin, entry, request.onNote);
   const expected = `@hypersync/mechanism-${plugin.descriptor.id}`;
   if (expected !== subject.name) {
     throw new HyperSyncError(
@@ -86,7 +89,7 @@ export async function buildPlugin(request: BuildRequest): Promise<BuiltArtifact>
   const modules = made.modules.filter((id) => id !== stamp);
   const files = filesWithLibraries(request, subject, modules, libraries);
   files.set('plugin.mjs', toUtf8(code));
-  files.set('descriptor.json', toUtf8(`${JSON.stringify(plugin.descriptor, null, 2)}\n`));
+  files.set('descriptor.json', descriptor);
   return finish(
     { kind: 'plugin', ...subject, mechanism: plugin.descriptor.id, interface: plugin.descriptor.interfaceVersion },
     files,

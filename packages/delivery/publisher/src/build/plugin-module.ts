@@ -1,7 +1,8 @@
-import { codes, HyperSyncError } from '@hypersync/base';
+import { canonicalJson, codes, HyperSyncError, toUtf8, type JsonValue } from '@hypersync/base';
 import type { CatalogEntry } from '@hypersync/manifest';
+import { readDescriptor, unknownCapabilities, type SignedDescriptor } from '@hypersync/manifest/descriptor';
 
-/** The members of a plugin that the publisher reads. The host validates the rest. */
+/** The members of a plugin that the publisher reads. */
 export interface PluginModule {
   readonly descriptor: { readonly id: string; readonly interfaceVersion: string; readonly guarantee: string };
   readonly validateConfig?: (
@@ -23,6 +24,50 @@ export async function loadPlugin(code: string, path: string): Promise<PluginModu
     throw new HyperSyncError(codes.packageNotSelfContained, `${path} fails when it is loaded: ${String(thrown)}`, {
       hint: 'Correct the code that runs at the top level of the module.',
     });
+  }
+}
+
+/**
+ * Returns the plugin's `descriptor.json`, after checking it as a host will. Hosts ignore an unknown capability, so that
+ * is only noted.
+ * @throws HS-1713 if a host would refuse it.
+ */
+export function descriptorFile(
+  { descriptor }: PluginModule,
+  path: string,
+  onNote?: (note: string) => void,
+): Uint8Array {
+  const source = `The descriptor of ${path}`;
+  const refusal = (message: string): HyperSyncError =>
+    new HyperSyncError(codes.invalidPackageSource, message, {
+      hint: 'Correct the descriptor, because no host would load this plugin. Its type is Descriptor in @hypersync/interface.',
+    });
+  if (!survivesJson(descriptor))
+    throw refusal(`${source} has a value that is not plain data, such as a function or Infinity.`);
+
+  const bytes = toUtf8(`${JSON.stringify(descriptor, null, 2)}\n`);
+  let checked: SignedDescriptor;
+  try {
+    checked = readDescriptor(bytes, source);
+  } catch (thrown) {
+    throw refusal((thrown as Error).message);
+  }
+
+  for (const { key, nearest } of unknownCapabilities(checked.descriptor)) {
+    const suggestion = nearest === null ? '' : `; did you mean "${nearest}"?`;
+    onNote?.(
+      `${descriptor.id} declares the unknown capability ${JSON.stringify(key)}, which hosts ignore${suggestion}`,
+    );
+  }
+  return bytes;
+}
+
+/** A host compares the descriptor that the module exports with the one in the file. */
+function survivesJson(value: JsonValue): boolean {
+  try {
+    return canonicalJson(value) === canonicalJson(JSON.parse(JSON.stringify(value)) as JsonValue);
+  } catch {
+    return false;
   }
 }
 

@@ -1,4 +1,4 @@
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { buildPlugin, buildRuntime } from '../../src/build/artifact.ts';
 import { bundle } from '../../src/build/bundle.ts';
 import { packTarball } from '../../src/build/tarball.ts';
+import { toyDescriptor } from '../toy-descriptor.ts';
 
 let box = '';
 const checkouts: string[] = [];
@@ -29,7 +30,7 @@ function makeCheckout(folder: string): string {
   write('plugin/README.md', '# toy\n');
   write(
     'plugin/src/index.ts',
-    "import { kit } from 'kit';\nconst descriptor = { id: 'toy', version: 'unset', interfaceVersion: '1.0.0' } as const;\nexport default { descriptor, create: (n: number) => kit(n) };\n",
+    `import { kit } from 'kit';\nconst descriptor = ${toyDescriptor('toy')} as const;\nexport default { descriptor, create: (n: number) => kit(n) };\n`,
   );
   write(
     'cli/package.json',
@@ -143,6 +144,21 @@ describe('a plugin', () => {
     const checkout = makeCheckout(mkdtempSync(join(box, 'bad-')));
     writeFileSync(join(checkout, 'plugin/src/index.ts'), `${line}\nexport default { descriptor: { id: 'toy' } };\n`);
     await expect(plugin(checkout)).rejects.toMatchObject({ code: 'HS-1708', message: expect.stringContaining(words) });
+  });
+
+  it.each([
+    ['capabilities.maxFeatureVersion = 0', 'maxFeatureVersion must be an integer'],
+    ['capabilities.maxFeatureVersion = 2.5', 'maxFeatureVersion must be an integer'],
+    ['capabilities.maxFeatureVersion = "3"', 'maxFeatureVersion must be an integer'],
+    ['capabilities.maxFeatureVersion = Infinity', 'not plain data'],
+    ['capabilities = { snapshots: "none" }', 'capabilities.snapshot is missing'],
+    ['operations = ["put"]', 'operations is missing or invalid'],
+    ['cost = () => 1', 'not plain data'],
+    ['built = new Date(0)', 'not plain data'],
+  ])('is refused with %s in its descriptor', async (change, words) => {
+    const checkout = makeCheckout(mkdtempSync(join(box, 'bad-')));
+    appendFileSync(join(checkout, 'plugin/src/index.ts'), `descriptor.${change};\n`);
+    await expect(plugin(checkout)).rejects.toMatchObject({ code: 'HS-1713', message: expect.stringContaining(words) });
   });
 
   it('is refused under the name of another mechanism', async () => {

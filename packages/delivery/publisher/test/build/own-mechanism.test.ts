@@ -54,6 +54,13 @@ describe('a mechanism in a folder outside the checkout', () => {
     expect(notes()).toHaveLength(2);
   });
 
+  it('is built with a note if it has an unknown capability', async () => {
+    edit('src/descriptor.ts', 'maxFeatureVersion', 'maxFeatureVerison')();
+    await build();
+    const detail = expect.stringMatching(/"maxFeatureVerison".*did you mean "maxFeatureVersion"/);
+    expect(events).toContainEqual({ step: 'note', detail });
+  });
+
   it('is reproducible from any path, with typed libraries and third-party code', async () => {
     const complete = (path: string): string => {
       mkdirSync(join(path, 'node_modules/old'), { recursive: true });

@@ -1,8 +1,8 @@
-import { canonicalJson, codes, HyperSyncError, LIMITS, parseJson, sha512Hex, type JsonValue } from '@hypersync/base';
-import { isObject } from '@hypersync/base/shape';
-import { decodeValue, INTERFACE_VERSION, OP_KINDS, type Descriptor, type Guarantee } from '@hypersync/interface';
+import { canonicalJson, codes, HyperSyncError, sha512Hex } from '@hypersync/base';
+import { decodeValue, INTERFACE_VERSION, type Descriptor } from '@hypersync/interface';
 import { interfaceAccepts, type PluginEntry } from '@hypersync/manifest';
 import { releasedPluginFeatureVersion } from '@hypersync/manifest/builds';
+import { readDescriptor } from '@hypersync/manifest/descriptor';
 import type { Realm } from '@hypersync/sandbox';
 import type { VerifiedPlugin } from '@hypersync/store';
 
@@ -136,69 +136,4 @@ function checkAgainstManifest(descriptor: Descriptor, entry: PluginEntry): void 
       );
     }
   }
-}
-
-const DEPTH = 8;
-
-/** A parsed descriptor and its canonical JSON, by which descriptors are compared. */
-export interface SignedDescriptor {
-  readonly descriptor: Descriptor;
-  readonly canonical: string;
-}
-
-/**
- * Parses and validates `descriptor.json`.
- *
- * @throws HS-2005 if it is invalid.
- */
-export function readDescriptor(bytes: Uint8Array, source: string): SignedDescriptor {
-  let value: JsonValue;
-  try {
-    value = parseJson(bytes, { maxBytes: LIMITS.configBytes, maxDepth: DEPTH, source });
-  } catch (cause) {
-    throw new HyperSyncError(codes.invalidDescriptor, (cause as Error).message, { cause });
-  }
-  return { descriptor: asDescriptor(value, source), canonical: canonicalJson(value) };
-}
-
-/**
- * Validates every descriptor field that the driver relies on.
- *
- * @throws HS-2005, naming the invalid field.
- */
-export function asDescriptor(value: JsonValue, source: string): Descriptor {
-  const refuse = (field: string): never => {
-    throw new HyperSyncError(codes.invalidDescriptor, `${source}: ${field} is missing or invalid.`);
-  };
-  if (!isObject(value)) return refuse('the descriptor');
-  for (const field of ['id', 'version', 'interfaceVersion', 'finality']) {
-    if (typeof value[field] !== 'string' || value[field] === '') refuse(field);
-  }
-  const guarantee = value['guarantee'];
-  if (typeof guarantee !== 'string' || !Object.hasOwn(OP_KINDS, guarantee)) return refuse('guarantee');
-  const kinds: readonly string[] = OP_KINDS[guarantee as Guarantee];
-  if (!isListOf(value['operations'], kinds)) refuse('operations');
-  if (!isListOf(value['reads'], ['linearizable', 'lease', 'sequential', 'causal', 'eventual'])) refuse('reads');
-  if (!isOneOf(value['timing'], ['asynchronous', 'partially-synchronous', 'synchronous-slots'])) refuse('timing');
-  if (!isOneOf(value['authentication'], ['channel', 'signed'])) refuse('authentication');
-  const { faults, capabilities } = value;
-  if (!isObject(faults) || !Number.isSafeInteger(faults['minNodes'])) refuse('faults');
-  if (!isObject(capabilities) || !isOneOf(capabilities['snapshot'], ['none', 'log', 'state']))
-    return refuse('capabilities');
-  const { maxFeatureVersion } = capabilities;
-  if (maxFeatureVersion !== undefined && !isPositiveInteger(maxFeatureVersion))
-    refuse('capabilities.maxFeatureVersion');
-  return value as unknown as Descriptor;
-}
-
-function isPositiveInteger(value: JsonValue): boolean {
-  return typeof value === 'number' && Number.isSafeInteger(value) && value > 0;
-}
-
-function isOneOf(value: JsonValue | undefined, allowed: readonly string[]): boolean {
-  return typeof value === 'string' && allowed.includes(value);
-}
-
-function isListOf(value: JsonValue | undefined, allowed: readonly string[]): boolean {
-  return Array.isArray(value) && value.length > 0 && value.every((item) => allowed.includes(item as string));
 }
