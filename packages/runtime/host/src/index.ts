@@ -79,6 +79,7 @@ export type { StoredEntry } from '@hypersync/state';
 export type { StoreReader } from '@hypersync/state';
 export type { NodeStore, StoreOptions, StoreStatus, StoreWatch } from './node/node-store.ts';
 export { FEATURE_VERSION } from './epoch/epoch.ts';
+export { pluginsLimitedTo } from './node/plugin-support.ts';
 export { featureVersionOf, requireUpgradePolicySupport, storeSettingsOf, withSecurity } from './epoch/features.ts';
 export type { RecordView } from '@hypersync/state';
 export type { StoreSettings } from '@hypersync/state';

@@ -4,6 +4,7 @@
  */
 import { codes, HyperSyncError } from '@hypersync/base';
 import { FEATURES } from '@hypersync/kv-model';
+import type { PluginEntry } from '@hypersync/manifest';
 import { runtimeCapabilities } from '@hypersync/manifest/builds';
 import { FEATURE_VERSION, type Epoch } from '../epoch/epoch.ts';
 import { featureVersionOf } from '../epoch/features.ts';
@@ -19,6 +20,15 @@ export function defaultFeatureVersion(host: Host): number {
   const ofSandbox = Math.max(FEATURES.checkpoints, runtimeCapabilities(host.manifest.runtime).featureVersion);
   const ofPlugins = host.mechanisms.map(({ id }) => pluginFeatureVersion(host.plugin(id)));
   return Math.min(FEATURE_VERSION, ofSandbox, ...ofPlugins);
+}
+
+/** Returns the installed plugins that keep the default of a new cluster from being above this feature version. */
+export function pluginsLimitedTo(host: Host, featureVersion: number): readonly PluginEntry[] {
+  if (featureVersion >= FEATURE_VERSION) return [];
+  return host.mechanisms
+    .map(({ id }) => host.plugin(id))
+    .filter((plugin) => pluginFeatureVersion(plugin) === featureVersion)
+    .map(({ entry }) => entry);
 }
 
 /** @throws HS-1007 if the installed plugin of the epoch's mechanism is too old for the epoch's feature version. */

@@ -2,8 +2,10 @@ import type { Api, Selection } from '@hypersync/api';
 import { codes, HyperSyncError } from '@hypersync/base';
 import {
   createNode,
+  featureVersionOf,
   lockDataFolder,
   logEvents,
+  pluginsLimitedTo,
   type AuditLog,
   type Host,
   type Log,
@@ -121,6 +123,7 @@ export async function startStandaloneNode(
   );
   access.attach({ clients, etcd });
   warnIfSmall(node, log);
+  if (configuration.features?.featureVersion === undefined) warnOfLimitingPlugins(host, node, log);
   opened.defer(logQuarantines(host, node, log));
 
   const kept = opened.move();
@@ -175,6 +178,22 @@ async function awaitSelection(
     );
   await deps.onAwaitingSelection(api.address);
   return pending.wait(deps.signal);
+}
+
+/** Names the plugins, used or not, that have lowered the feature version of the cluster's first epoch. */
+function warnOfLimitingPlugins(host: Host, node: Node, log: Log): void {
+  if (!node.isMember || node.epoch.number !== 1) return;
+  const featureVersion = featureVersionOf(node.epoch);
+  for (const { name, version, mechanism } of pluginsLimitedTo(host, featureVersion)) {
+    const advice =
+      mechanism.id === node.epoch.mechanism
+        ? 'A later version needs a newer build of the plugin.'
+        : `If this cluster need not migrate to ${mechanism.id}, see hypersync feature-version to raise it.`;
+    log.warn(
+      { event: 'feature-version.limited', plugin: name, featureVersion },
+      `A new cluster starts at feature version ${featureVersion}, the newest that the installed plugin ${name} ${version} supports. ${advice}`,
+    );
+  }
 }
 
 function warnIfSmall(node: Node, log: Log): void {
