@@ -19,6 +19,8 @@ interface InUse {
 }
 
 interface Readiness {
+  /** The kind of the plan. A raise keeps the mechanism, so it is `refused` only if that cannot end an epoch. */
+  readonly kind?: 'direct' | 'consent' | 'refused';
   /** Why each member is not ready, worded to follow its name. */
   readonly problems: Readonly<Record<string, string>>;
   /** What prevents the raise; null if nothing does. */
@@ -27,6 +29,8 @@ interface Readiness {
 
 const READY: Readiness = { problems: {}, reason: null };
 const CONSEQUENCE = 'This cannot be undone: afterwards, no member can be rolled back to a release before 0.3.0.';
+const NO_EPOCH_END_REMEDY =
+  'A raise starts a new epoch. Ask your vendor for a build of the mechanism that can end one, or move the data to a new cluster.';
 /** What each feature version adds, worded to follow its number. */
 const ADDITIONS: ReadonlyMap<number, string> = new Map([
   [2, 'keeps the state on disk, and adds revisions, transactions, leases and key watches'],
@@ -54,7 +58,7 @@ export async function featureVersion(context: Context, flags: FeatureVersionFlag
   if (action === undefined) return print(current, readiness, readinessText(current, readiness));
   if (readiness.reason !== null)
     throw new HyperSyncError(codes.migrationNotPossible, `The feature version cannot be raised: ${readiness.reason}.`, {
-      hint: 'Upgrade and start every member, and remove those that are permanently lost. Nothing has changed.',
+      hint: `${remedyFor(readiness)} Nothing has changed.`,
     });
   if (flags.yes !== true)
     throw new HyperSyncError(
@@ -86,13 +90,20 @@ async function outdatedNode(remote: Remote): Promise<Readiness> {
   return { problems: { [node]: problem }, reason: `Node "${node}" ${problem}` };
 }
 
-function readinessText(current: number, { problems, reason }: Readiness): string {
+function remedyFor({ kind, problems }: Readiness): string {
+  if (kind === 'refused') return NO_EPOCH_END_REMEDY;
+  if (Object.keys(problems).length === 0) return 'Resolve the problem given in the message.';
+  return 'Upgrade and start every member, and remove those that are permanently lost.';
+}
+
+function readinessText(current: number, { kind, problems, reason }: Readiness): string {
   const additions = [...ADDITIONS].flatMap(([version, what]) =>
     version > current ? `Version ${version} ${what}.` : [],
   );
   const head = [`The cluster is at feature version ${current}.`, ...additions].join('\n');
   if (reason === null)
     return `${head}\nEvery member is ready. ${CONSEQUENCE}\nTo raise it, run: hypersync feature-version raise --yes`;
+  if (kind === 'refused') return [head, plain(`It cannot be raised: ${reason}.`), NO_EPOCH_END_REMEDY].join('\n');
   const members = Object.entries(problems).map(([id, why]) => plain(`  node "${id}" ${why}`));
   const obstacle = members.length === 0 ? [plain(`${reason}.`)] : ['These members are not ready:', ...members];
   return [head, 'It cannot be raised yet.', ...obstacle].join('\n');
