@@ -1,0 +1,73 @@
+// @module-tag slow
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { fixtureHost, type PluginFixture } from '../../../runtime/host/test/fixture-host.ts';
+import { SEQUENCER_DESCRIPTOR, sequencerSource } from '../../../runtime/host/test/sequencer.ts';
+import { Workspace, type Variables } from '../served-nodes.ts';
+
+/** Returns a mechanism that is not in the compiled-in catalog, and cannot end an epoch. */
+function ownPlugin(id: string, maxFeatureVersion = 3): PluginFixture {
+  const capabilities = { ...SEQUENCER_DESCRIPTOR.capabilities, stop: 'none', maxFeatureVersion };
+  const descriptor = { ...SEQUENCER_DESCRIPTOR, id, capabilities };
+  const declaration = `const descriptor = ${JSON.stringify(descriptor)};`;
+  return {
+    source: sequencerSource((text) => text.replace(/const descriptor = .*/, declaration)),
+    descriptor,
+    edit: (entry) => ({ ...entry, profile: { ...entry.profile, memoryBytes: 2 ** 20, diskBytes: 2 ** 20 } }),
+  };
+}
+
+/** Installs `sequencer` and other plugins, and configures node `a` for the former. */
+async function install(...others: readonly PluginFixture[]): Promise<Workspace> {
+  const plugins = [ownPlugin('sequencer'), ...others];
+  const host = fixtureHost(plugins, { support: 'community' });
+  const space = new Workspace(host);
+  for (const { descriptor } of plugins) {
+    const folder = join(space.folder, 'current/plugins', descriptor.id);
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(join(folder, 'descriptor.json'), JSON.stringify(descriptor));
+  }
+  writeFileSync(join(space.folder, 'current/manifest.json'), JSON.stringify((await host).manifest));
+  await space.certify(['a'], 'sequencer');
+  return space;
+}
+
+/** Starts node `a`, and returns its log so far. */
+async function serve(space: Workspace, settings: Variables = {}): Promise<string> {
+  const node = space.serve({ ...space.on('a'), ...settings });
+  expect(await node.started).not.toContain('The node ended');
+  return node.log();
+}
+
+it('client commands accept the installed mechanisms, and the built-in ones even with a damaged manifest', async () => {
+  const space = await install();
+  expect(await serve(space)).not.toContain('feature-version.limited');
+  for (const line of ['status --wait 20', 'propose color blue', 'feature-version'])
+    await space.succeed(space.on('a'), line);
+
+  const naming = (type: string): Variables => ({ ...space.on('a'), CONSENSUS_PROTOCOL_TYPE: type });
+  expect((await space.run(naming('sequenzer'), 'feature-version')).err).toContain('did you mean "sequencer"');
+  await space.succeed(naming('pbft'), 'feature-version');
+  writeFileSync(join(space.folder, 'current/manifest.json'), '{');
+  await space.succeed(naming('pbft'), 'feature-version');
+}, 30_000);
+
+it('certs adds a member to a cluster of a vendor’s own mechanism', async () => {
+  await (await install()).succeed({}, 'certs --nodes b=127.0.0.1:7100 --out cluster');
+});
+
+it('the log names an unused plugin that lowers the feature version of a new cluster', async () => {
+  const log = await serve(await install(ownPlugin('oldest', 1), ownPlugin('older', 2)));
+  expect(log.match(/feature-version\.limited.*/g)).toEqual([
+    expect.stringMatching(/feature version 1, .*mechanism-oldest 1\.0\.0/),
+  ]);
+}, 30_000);
+
+it('feature-version gives the remedy for a mechanism that cannot end an epoch', async () => {
+  const space = await install(ownPlugin('oldest', 1));
+  expect(await serve(space, { CONSENSUS_FEATURE_VERSION: '1' })).not.toContain('feature-version.limited');
+  const remedy = /does not support ending an epoch[^]*a build of the mechanism that can end one/;
+  expect((await space.run(space.on('a'), 'feature-version')).out).toMatch(remedy);
+  expect((await space.run(space.on('a'), 'feature-version raise --yes')).err).toMatch(remedy);
+}, 30_000);
