@@ -7,13 +7,20 @@ export class InvariantError extends RangeError {
   override readonly name: string = 'InvariantError';
 
   constructor(rule: string, values: InvariantValues = {}) {
-    const shown = Object.entries(values).map(([name, value]) => `${name}=${format(value)}`);
+    const named = typeof values === 'object' && values !== null && !ArrayBuffer.isView(values) ? values : { values };
+    const shown = Object.entries(named).map(([name, value]) => `${name}=${format(value)}`);
     super(`The invariant "${rule}" does not hold${shown.length === 0 ? '' : ` (${shown.join(', ')})`}.`);
   }
 }
 
-function format(value: InvariantValues[string]): string {
-  return typeof value === 'object' ? `[${value.join(' ')}]` : String(value);
+/** A caller without types can pass anything. Of what may be users' data, only the type is shown. */
+function format(value: unknown): string {
+  if (isShown(value)) return String(value);
+  return Array.isArray(value) && value.every(isShown) ? `[${value.join(' ')}]` : `<${typeof value}>`;
+}
+
+function isShown(value: unknown): boolean {
+  return value === null || ['number', 'bigint', 'boolean', 'undefined'].includes(typeof value);
 }
 
 /**
