@@ -14,3 +14,14 @@ it('plans a migration without starting it, and reports the new epoch after one',
   expect(await client.migrate(request)).toMatchObject(summary);
   expect((await client.nodeStatus()).epoch).toBe(2);
 });
+
+it('a malformed migration request is refused with the name of the field', async () => {
+  await using cluster = await serveCluster('raft', 1);
+  const client = cluster.client();
+
+  await expect(client.migrate({ to: 'raft' } as never)).rejects.toThrow('the field "mechanism"');
+  await expect(client.planMigration('raft' as never)).rejects.toThrow('the field "mechanism"');
+  await expect(client.migrate({ mechanism: 'raft', config: 5 as never })).rejects.toThrow('the field "config"');
+  await expect(client.admin('move', { mechanism: 'raft' })).rejects.toThrow('"move" is unknown');
+  expect((await client.nodeStatus()).epoch).toBe(1);
+});

@@ -27,6 +27,11 @@ export interface MigrationRequest {
 export interface MigrationSummary extends JsonObject {
   readonly from: { readonly epoch: number; readonly mechanism: string };
   readonly to: { readonly number: number; readonly mechanism: string };
+  /** Whether the migration keeps every guarantee, loses some and so needs `allowWeaker`, or is impossible. */
+  readonly move:
+    | { readonly kind: 'direct' }
+    | { readonly kind: 'consent'; readonly losses: readonly string[] }
+    | { readonly kind: 'refused'; readonly reason: string };
   /** The number of members that must each receive the request. */
   readonly askers: number;
   /** Why the migration cannot start, or null if it can. */

@@ -157,7 +157,9 @@ export class Migration {
   async start(target: MigrationTarget, options: MigrationOptions = {}): Promise<MigrationPlan> {
     this.#requireIdle();
     const until = performance.now() + (options.timeoutMs ?? 30_000);
-    const { fromEpoch = this.#epoch.number, allowWeaker = false } = options;
+    const { fromEpoch = this.#epoch.number } = options;
+    // The string "false" from a caller without types is not consent.
+    const allowWeaker = options.allowWeaker === true;
     this.#phase = 'preparing';
     this.#isCancelled = false;
     try {

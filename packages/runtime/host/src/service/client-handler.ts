@@ -1,4 +1,4 @@
-import { codes, HyperSyncError, type JsonValue } from '@hypersync/base';
+import type { JsonValue } from '@hypersync/base';
 import type { NodeId, Op } from '@hypersync/interface';
 import type {
   ClientHandler,
@@ -15,10 +15,10 @@ import type { AuditLog } from '../audit/audit-log.ts';
 import type { Node } from '../node/node.ts';
 import type { StoreOptions, StoreWatch } from '../node/node-store.ts';
 import { reportOf } from '../node/report.ts';
-import type { PlainConfig } from '../plugins/config.ts';
 import type { Committed, ReadAnswer, ReadOptions } from '../requests/calls.ts';
 import { describeEvent } from '../telemetry/event-texts.ts';
 import { checksumOf, type WatchItem } from '../telemetry/watch-buffer.ts';
+import { readAdminRequest } from './admin-request.ts';
 import { executeFor } from './execute-for.ts';
 import { migrateFor } from './migrate-for.ts';
 import { QuorumWatchdog } from './quorum-watchdog.ts';
@@ -155,29 +155,13 @@ function toClientEvent(node: Node, event: WatchItem, seesReserved: () => boolean
   return { type: 'decision', position, proposer, certificate, applied: event.applied, checksum, ...proposal };
 }
 
-interface MigrationBody {
-  readonly mechanism?: string;
-  readonly config?: PlainConfig;
-  readonly allowWeaker?: boolean;
-}
-
 async function administer(
   node: Node,
   command: string,
   body: JsonValue,
   administrator: Parameters<typeof migrateFor>[0],
 ): Promise<JsonValue> {
-  const { mechanism, config, allowWeaker = false } = (body ?? {}) as MigrationBody;
-  if ((command !== 'migrate' && command !== 'plan') || typeof mechanism !== 'string') {
-    throw new HyperSyncError(
-      codes.invalidConfiguration,
-      `The admin command ${JSON.stringify(command.slice(0, 40))} is unknown or has an invalid body.`,
-      {
-        hint: 'The commands are "plan" and "migrate". Both take { "mechanism": "<id>" }.',
-      },
-    );
-  }
-  const target = { mechanism, ...(config === undefined ? {} : { config }) };
+  const { target, allowWeaker } = readAdminRequest(command, body);
   if (command === 'plan') return plain(await node.migration.plan(target));
   return plain(await migrateFor(administrator, node, target, { allowWeaker }));
 }
