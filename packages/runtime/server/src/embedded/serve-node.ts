@@ -1,14 +1,14 @@
-import { openAuditLog, type Log, type Node } from '@hypersync/host';
+import { openAuditLog, type Node } from '@hypersync/host';
 import type { Catalog } from '@hypersync/manifest';
 import { openServer, type ServerConfiguration } from '../server.ts';
+import { applicationLog } from './application-log.ts';
 import { openEmbeddedSecurity } from './embedded-security.ts';
 import type { NodeServices, ServeOptions } from './options.ts';
 
-const SILENT: Log = { debug() {}, info() {}, warn() {}, error() {} };
-
 /** Serves a node that an application has started and will stop. If it throws, nothing stays open. */
 export async function serveEmbeddedNode(node: Node, options: ServeOptions, catalog: Catalog): Promise<NodeServices> {
-  const { host, clientAddress, apiAddress, credentials, auditDir, log = SILENT } = options;
+  const { host, clientAddress, apiAddress, credentials, auditDir } = options;
+  const log = applicationLog(options.log);
   const tokens = options.tokens ?? (credentials === null ? null : []);
 
   await using opened = new AsyncDisposableStack();
