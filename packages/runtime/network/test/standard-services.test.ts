@@ -114,6 +114,16 @@ describe('the health service', () => {
     expect([status.UNAVAILABLE, status.CANCELLED, status.INTERNAL]).toContain(await code);
   });
 
+  it('limits the size of a request on an authenticated connection too', async () => {
+    const node = new ProbedNode();
+    const service = await open(node);
+    // The channels to one address share a connection.
+    send(service, CLIENT_METHOD, [encodeRequest(1, { case: 'watch', value: {} })], 'read-token');
+    await eventually(() => expect(node.watching).toBe(1));
+    ask(service, 'Check', request('x'.repeat(500_000)));
+    await eventually(() => expect(node.watching).toBe(0));
+  });
+
   it('streams each change of readiness, and the shutdown', async () => {
     const node = new ProbedNode();
     node.ready = false;

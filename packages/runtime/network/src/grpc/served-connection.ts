@@ -4,7 +4,7 @@ import type { Http2Session, IncomingHttpHeaders, ServerHttp2Stream } from 'node:
 import type { Socket } from 'node:net';
 import { WINDOW } from './dialer.ts';
 
-/** Maximum size of everything that an unauthenticated client sends in one call, in bytes. */
+/** Maximum size of everything that a client sends in a call that needs no authentication, in bytes. */
 const ANONYMOUS_CALL_BYTES = 4096;
 
 const STREAM_CREATED = 'http2.server.stream.created';
@@ -57,7 +57,7 @@ export class ServedConnection {
     if (localAddress !== this.socket.localAddress || localPort !== this.socket.localPort) return;
     this.#session = session;
     session.on('stream', (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
-      if (!this.#isAuthenticated) this.#limitInput(stream, headers[':path'] ?? '');
+      this.#limitInput(stream, headers[':path'] ?? '');
     });
   }
 
