@@ -3,7 +3,7 @@ import type { HyperSyncError } from '@hypersync/base';
 import { type Config, canonicalSetting, canonicalSettings } from './mechanism-settings.ts';
 import { nearestOf } from '@hypersync/document-parser';
 import { defaultMechanismIn, isLoopback, loopbackBeside, PORT_OFFSETS } from './node-defaults.ts';
-import { milliseconds } from './duration.ts';
+import { boundedDuration, milliseconds } from './duration.ts';
 import { etcdOf, type EtcdConfiguration } from './node-etcd.ts';
 import { featuresOf, type FeatureConfiguration } from './node-features.ts';
 import { NodeSettings } from './node-settings.ts';
@@ -156,7 +156,7 @@ export function readNodeConfiguration(sources: SettingSources, offer: MechanismO
     discovery: discoveryOf(consensus.discovery),
     protocol: {
       type,
-      timeoutMs: milliseconds(protocol.timeout),
+      timeoutMs: boundedDuration(settings, ['protocol', 'timeout'], protocol.timeout, { min: '1ms' }),
       retries: protocol.retries,
       config: canonicalSettings(protocol.config),
     },
@@ -167,7 +167,8 @@ export function readNodeConfiguration(sources: SettingSources, offer: MechanismO
     ...(security.recovery_admin !== undefined && { recoveryAdmin: security.recovery_admin }),
     ...(consensus.audit !== undefined && { audit: auditOf(settings) }),
     suspectThreshold: faults.suspect_threshold,
-    heartbeatIntervalMs: milliseconds(faults.heartbeat_interval),
+    // Released runtimes start with an interval of zero, so it is not refused.
+    heartbeatIntervalMs: Math.max(1, milliseconds(faults.heartbeat_interval)),
     maxClockErrorMs: milliseconds(faults.max_clock_error),
   };
 }
@@ -199,7 +200,8 @@ function auditOf(settings: NodeSettings): AuditConfiguration {
     const fix = 'Set both checkpoint_key_file and checkpoint_dir.';
     throw settings.errorAt(['consensus', 'audit'], { message: `lacks the key "${key}", which checkpoints need.`, fix });
   };
-  const intervalMs = milliseconds(audit.checkpoint_interval ?? '10m');
+  const { checkpoint_interval: interval = '10m' } = audit;
+  const intervalMs = boundedDuration(settings, ['audit', 'checkpoint_interval'], interval, { min: '1s' });
   const signs = Object.keys(audit).some((key) => key.startsWith('checkpoint_'));
   return {
     retentionDays: audit.retention_days ?? null,

@@ -1,5 +1,5 @@
 import { formatSize, parseSize } from '@hypersync/base';
-import { milliseconds } from './duration.ts';
+import { boundedDuration } from './duration.ts';
 import type { NodeSettings } from './node-settings.ts';
 
 /** The settings under `etcd` that were given. The etcd API has the defaults. */
@@ -23,14 +23,16 @@ const MIN_RESPONSE_MEMORY = 16 * 2 ** 20;
 export function etcdOf(settings: NodeSettings): EtcdConfiguration {
   const { etcd = {} } = settings.document.consensus;
   const { progress_notify_interval: progress, keepalive_interval: interval, keepalive_timeout: timeout } = etcd;
+  const duration = (key: string, text: string): number =>
+    boundedDuration(settings, ['etcd', key], text, { min: '1ms', max: '7d' });
   return {
     ...(etcd.max_connections !== undefined && { connections: etcd.max_connections }),
     ...(etcd.max_concurrent_streams !== undefined && { streams: etcd.max_concurrent_streams }),
     ...(etcd.max_client_requests !== undefined && { clientRequests: etcd.max_client_requests }),
     ...(etcd.max_client_watches !== undefined && { clientWatches: etcd.max_client_watches }),
-    ...(progress !== undefined && { progressMs: milliseconds(progress) }),
-    ...(interval !== undefined && { keepaliveIntervalMs: milliseconds(interval) }),
-    ...(timeout !== undefined && { keepaliveTimeoutMs: milliseconds(timeout) }),
+    ...(progress !== undefined && { progressMs: duration('progress_notify_interval', progress) }),
+    ...(interval !== undefined && { keepaliveIntervalMs: duration('keepalive_interval', interval) }),
+    ...(timeout !== undefined && { keepaliveTimeoutMs: duration('keepalive_timeout', timeout) }),
     ...(etcd.response_memory !== undefined && { responseMemoryBytes: memoryIn(settings, etcd.response_memory) }),
   };
 }

@@ -134,8 +134,16 @@ describe('a configuration', () => {
     ['1.5s', 1500],
     ['2m', 120_000],
     ['1h', 3_600_000],
+    ['1h30m', 5_400_000],
+    ['0s', 1],
   ])('%s is a duration', (text, ms) => {
     expect(read(null, { flags: { ...FLAGS, 'heartbeat-interval': text } }).heartbeatIntervalMs).toBe(ms);
+  });
+
+  it.each(['0s', '0.1ms'])('refuses a request timeout of %s, within which no request can succeed', (text) => {
+    expect(refusal(SEED.replace('timeout: 5s', `timeout: ${text}`)).message).toBe(
+      `/etc/hypersync/node.yaml:14:5: $.consensus.protocol.timeout is ${text}; it must be at least 1ms.`,
+    );
   });
 });
 
@@ -346,7 +354,7 @@ describe('the settings of the etcd API', () => {
     expect(etcd).toEqual({ connections: 20_000, progressMs: 600_000, responseMemoryBytes: 2 ** 30 });
   });
 
-  it.each(['response_memory: 1MiB', 'keepalive_interval: 0s'])('refuse %s', (setting) => {
+  it.each(['response_memory: 1MiB', 'keepalive_interval: 0s', 'keepalive_timeout: 8d'])('refuse %s', (setting) => {
     expect(refusal(file(setting)).message).toContain(setting.split(':')[0]);
   });
 });

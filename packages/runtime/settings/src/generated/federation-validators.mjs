@@ -6,7 +6,7 @@ export const FEDERATION_VALIDATORS = (() => {
 const schema35 = {"$schema":"https://json-schema.org/draft/2020-12/schema","$id":"https://hypersync.io/schemas/federation-configuration.schema.json","title":"federation-configuration","description":"The file bridge.runtime.yaml of hypersync federation. Top-level sections other than consensus belong to other programs.","type":"object","properties":{"consensus":{"type":"object","description":"the settings of the agent and the forge","default":{},"properties":{"node_id":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$","description":"1 to 128 characters of A-Z a-z 0-9 . _ -, starting with a letter or digit: the name of this agent, unique in its environment"},"environment":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$","description":"1 to 128 characters of A-Z a-z 0-9 . _ -, starting with a letter or digit: the environment, whose agents elect one leader"},"enabled":{"type":"boolean","description":"whether this agent stands for election; if not, it stays a witness","default":true},"election_method":{"enum":["highest-epoch","consensus-lease","highest_epoch","consensus_lease"],"description":"the election method (default: consensus-lease if a cluster is configured, and otherwise highest-epoch)"},"interval":{"type":["number","string"],"minimum":0.05,"maximum":86400,"description":"a number or a duration such as 1m30s: the seconds between elections","default":180,"pattern":"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},"leader_poll_interval":{"type":["number","string"],"minimum":0.05,"maximum":86400,"description":"a number or a duration such as 1m30s: the seconds between two requests for the leader to the forge","default":10,"pattern":"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},"stale_threshold":{"type":["number","string"],"minimum":0.1,"maximum":86400,"description":"a number or a duration such as 1m30s: the seconds of silence after which an agent is stale","default":300,"pattern":"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},"lease_ttl":{"type":["integer","string"],"minimum":1,"maximum":86400,"default":10,"description":"a number or a duration such as 1m30s: the whole seconds for which a consensus-lease leadership outlives its agent","pattern":"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},"takeover_delay":{"type":["number","string"],"minimum":0,"maximum":86400,"description":"a number or a duration such as 1m30s: the seconds that a better candidate waits before a consensus-lease leader resigns (default: twice its lease_ttl)","pattern":"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},"priority":{"type":"integer","minimum":-1000000,"maximum":1000000,"default":0,"description":"the weight of this agent; the higher one wins"},"preferred_leader":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$","description":"1 to 128 characters of A-Z a-z 0-9 . _ -, starting with a letter or digit: the agent that wins whenever it is active"},"epoch":{"type":"integer","minimum":0,"maximum":9007199254740991,"description":"the epoch of this agent (default: its start time in Unix seconds)"},"seal_file":{"type":"string","minLength":1,"maxLength":4096,"description":"a file with one seal on each line; the first signs, and all are accepted"},"log_level":{"enum":["debug","info","warn","error"],"default":"info","description":"the lowest level that is logged"},"heartbeat":{"type":"object","description":"the heartbeats","default":{},"properties":{"enabled":{"type":"boolean","description":"whether this agent sends heartbeats to the forge","default":true},"interval":{"type":["number","string"],"minimum":0.05,"maximum":86400,"description":"a number or a duration such as 1m30s: the seconds between heartbeats","default":60,"pattern":"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"}},"additionalProperties":false},"api":{"type":"object","description":"the agent's HTTP server","default":{},"properties":{"listen":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$","description":"host:port on which the agent serves HTTP (default: 127.0.0.1:7878, or a free port if that is taken)"},"advertise":{"type":"string","maxLength":512,"pattern":"^(https?)://[^\\s/?#@]+(/[^\\s?#]*)?$","description":"an http or https URL without credentials or query, at which other hosts reach this agent"},"tls_cert":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM certificate chain with which the agent serves HTTPS"},"tls_key":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM key of that certificate"},"deploy_token_file":{"type":"string","minLength":1,"maxLength":4096,"description":"a file with one bearer token for POST /deploy on each line"}},"additionalProperties":false},"cluster":{"type":"object","description":"the cluster that grants the lease","default":{},"properties":{"clients":{"type":"string","minLength":1,"maxLength":4096,"description":"comma-separated host:port of client services"},"node_config":{"type":"string","minLength":1,"maxLength":4096,"description":"the configuration file of a local node, which supplies address and credentials"},"token_file":{"type":"string","minLength":1,"maxLength":4096,"description":"a file that contains a bearer token for the cluster"},"ca":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM CA certificate of the cluster"},"cert":{"type":"string","minLength":1,"maxLength":4096,"description":"a PEM client certificate, as an alternative to a token"},"key":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM key of the client certificate"}},"additionalProperties":false},"handover":{"type":"object","description":"the container handover","default":{},"properties":{"enabled":{"type":"boolean","description":"whether the agent uses the container engine","default":true},"on_demotion":{"enum":["release","drain"],"default":"release","description":"what a demoted leader does with its containers: leave them running, or stop them"},"drain_delay":{"type":["number","string"],"minimum":0,"maximum":86400,"description":"a number or a duration such as 1m30s: the seconds before a drain stops the containers","default":10,"pattern":"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},"stop_timeout":{"type":["integer","string"],"minimum":0,"maximum":3600,"default":10,"description":"a number or a duration such as 1m30s: the whole seconds between SIGTERM and SIGKILL for a container","pattern":"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},"startup_wait":{"type":["number","string"],"minimum":0,"maximum":86400,"description":"a number or a duration such as 1m30s: the seconds for which a new container must stay up","default":1,"pattern":"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},"check_interval":{"type":["number","string"],"minimum":0.05,"maximum":86400,"description":"a number or a duration such as 1m30s: the seconds between checks of the container engine","default":5,"pattern":"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},"network":{"type":"string","pattern":"^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$","description":"1 to 128 characters of A-Z a-z 0-9 . _ -, starting with a letter or digit: the default network of deployed containers"},"allowed_host_paths":{"type":"array","maxItems":256,"description":"the host paths that a deploy may mount, with everything below them","items":{"type":"string","maxLength":4096,"pattern":"^/[^:]*(:ro)?$","description":"an absolute path, with the suffix :ro to allow only reading"}},"allowed_volumes":{"type":"array","maxItems":256,"description":"the volumes that a deploy may name","items":{"type":"string","maxLength":4096,"pattern":"^[A-Za-z0-9._*-]+$","description":"the name of a volume, in which * stands for any text"}},"allowed_labels":{"type":"array","maxItems":256,"description":"the labels that a deploy may set","items":{"type":"string","maxLength":4096,"pattern":"^\\S+$","description":"the key of a label, in which * stands for any text"}},"max_memory":{"type":["integer","string"],"minimum":6291456,"maximum":9007199254740991,"pattern":"^[0-9]{1,15}(\\.[0-9]{1,3})? ?([kmgt]|[KMGT]iB)$","description":"bytes or a size such as 512MiB: the most memory of a container"},"max_cpus":{"type":"number","minimum":0.01,"maximum":4096,"description":"the most CPUs of a container"},"max_pids":{"type":"integer","minimum":1,"maximum":4194304,"description":"the most processes of a container"}},"additionalProperties":false},"forge":{"type":"object","description":"the forge","default":{},"properties":{"url":{"type":"string","maxLength":512,"pattern":"^(dominion|https?)://[^\\s/?#@]+(/[^\\s?#]*)?$","description":"a dominion://, https:// or http:// URL without credentials or query, at which agents reach the forge"},"ca":{"type":"string","minLength":1,"maxLength":4096,"description":"PEM CA certificates that agents trust for the forge, in addition to the usual ones"},"timeout":{"type":["number","string"],"minimum":0.05,"maximum":86400,"description":"a number or a duration such as 1m30s: the seconds that a request to the forge may take","default":5,"pattern":"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},"listen":{"type":"string","pattern":"^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$","description":"host:port on which the forge serves HTTP","default":"127.0.0.1:7879"},"data_dir":{"type":"string","minLength":1,"maxLength":4096,"description":"the data directory of the forge"},"tls_cert":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM certificate chain with which the forge serves HTTPS"},"tls_key":{"type":"string","minLength":1,"maxLength":4096,"description":"the PEM key of that certificate"}},"additionalProperties":false},"ledger_forward":{"type":"boolean","description":"whether the forge forwards its history to the ledger (default: true if the ledger has a url)"},"ledger":{"type":"object","description":"the ledger","default":{},"properties":{"url":{"type":"string","maxLength":512,"pattern":"^(https?)://[^\\s/?#@]+(/[^\\s#]*)?$","description":"an http or https URL without credentials, to which the forge posts its history"},"token_file":{"type":"string","minLength":1,"maxLength":4096,"description":"a file that contains a bearer token for the ledger"},"ca":{"type":"string","minLength":1,"maxLength":4096,"description":"PEM CA certificates that the forge trusts for the ledger, in addition to the usual ones"}},"additionalProperties":false}},"additionalProperties":false}},"additionalProperties":true};
 const func1 = Object.prototype.hasOwnProperty;
 const pattern65 = new RegExp("^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$", "u");
-const pattern67 = new RegExp("^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$", "u");
+const pattern51 = new RegExp("^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$", "u");
 const pattern74 = new RegExp("^(\\[[0-9A-Fa-f:.]+\\]|[^\\s:/\\[\\]]{1,253}):([0-9]{1,4}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$", "u");
 const pattern75 = new RegExp("^(https?)://[^\\s/?#@]+(/[^\\s?#]*)?$", "u");
 const pattern81 = new RegExp("^/[^:]*(:ro)?$", "u");
@@ -168,7 +168,7 @@ return false;
 }
 if(errors === _errs12){
 if(typeof data5 === "string"){
-if(!pattern67.test(data5)){
+if(!pattern51.test(data5)){
 validate87.errors = [{instancePath:instancePath+"/consensus/interval",schemaPath:"#/properties/consensus/properties/interval/pattern",keyword:"pattern",params:{pattern: "^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},message:"must match pattern \""+"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"+"\"",schema:"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$",parentSchema:schema35.properties.consensus.properties.interval,data:data5}];
 return false;
 }
@@ -198,7 +198,7 @@ return false;
 }
 if(errors === _errs14){
 if(typeof data6 === "string"){
-if(!pattern67.test(data6)){
+if(!pattern51.test(data6)){
 validate87.errors = [{instancePath:instancePath+"/consensus/leader_poll_interval",schemaPath:"#/properties/consensus/properties/leader_poll_interval/pattern",keyword:"pattern",params:{pattern: "^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},message:"must match pattern \""+"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"+"\"",schema:"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$",parentSchema:schema35.properties.consensus.properties.leader_poll_interval,data:data6}];
 return false;
 }
@@ -228,7 +228,7 @@ return false;
 }
 if(errors === _errs16){
 if(typeof data7 === "string"){
-if(!pattern67.test(data7)){
+if(!pattern51.test(data7)){
 validate87.errors = [{instancePath:instancePath+"/consensus/stale_threshold",schemaPath:"#/properties/consensus/properties/stale_threshold/pattern",keyword:"pattern",params:{pattern: "^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},message:"must match pattern \""+"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"+"\"",schema:"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$",parentSchema:schema35.properties.consensus.properties.stale_threshold,data:data7}];
 return false;
 }
@@ -258,7 +258,7 @@ return false;
 }
 if(errors === _errs18){
 if(typeof data8 === "string"){
-if(!pattern67.test(data8)){
+if(!pattern51.test(data8)){
 validate87.errors = [{instancePath:instancePath+"/consensus/lease_ttl",schemaPath:"#/properties/consensus/properties/lease_ttl/pattern",keyword:"pattern",params:{pattern: "^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},message:"must match pattern \""+"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"+"\"",schema:"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$",parentSchema:schema35.properties.consensus.properties.lease_ttl,data:data8}];
 return false;
 }
@@ -289,7 +289,7 @@ return false;
 }
 if(errors === _errs20){
 if(typeof data9 === "string"){
-if(!pattern67.test(data9)){
+if(!pattern51.test(data9)){
 validate87.errors = [{instancePath:instancePath+"/consensus/takeover_delay",schemaPath:"#/properties/consensus/properties/takeover_delay/pattern",keyword:"pattern",params:{pattern: "^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},message:"must match pattern \""+"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"+"\"",schema:"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$",parentSchema:schema35.properties.consensus.properties.takeover_delay,data:data9}];
 return false;
 }
@@ -455,7 +455,7 @@ return false;
 }
 if(errors === _errs36){
 if(typeof data17 === "string"){
-if(!pattern67.test(data17)){
+if(!pattern51.test(data17)){
 validate87.errors = [{instancePath:instancePath+"/consensus/heartbeat/interval",schemaPath:"#/properties/consensus/properties/heartbeat/properties/interval/pattern",keyword:"pattern",params:{pattern: "^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},message:"must match pattern \""+"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"+"\"",schema:"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$",parentSchema:schema35.properties.consensus.properties.heartbeat.properties.interval,data:data17}];
 return false;
 }
@@ -883,7 +883,7 @@ return false;
 }
 if(errors === _errs72){
 if(typeof data34 === "string"){
-if(!pattern67.test(data34)){
+if(!pattern51.test(data34)){
 validate87.errors = [{instancePath:instancePath+"/consensus/handover/drain_delay",schemaPath:"#/properties/consensus/properties/handover/properties/drain_delay/pattern",keyword:"pattern",params:{pattern: "^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},message:"must match pattern \""+"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"+"\"",schema:"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$",parentSchema:schema35.properties.consensus.properties.handover.properties.drain_delay,data:data34}];
 return false;
 }
@@ -913,7 +913,7 @@ return false;
 }
 if(errors === _errs74){
 if(typeof data35 === "string"){
-if(!pattern67.test(data35)){
+if(!pattern51.test(data35)){
 validate87.errors = [{instancePath:instancePath+"/consensus/handover/stop_timeout",schemaPath:"#/properties/consensus/properties/handover/properties/stop_timeout/pattern",keyword:"pattern",params:{pattern: "^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},message:"must match pattern \""+"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"+"\"",schema:"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$",parentSchema:schema35.properties.consensus.properties.handover.properties.stop_timeout,data:data35}];
 return false;
 }
@@ -943,7 +943,7 @@ return false;
 }
 if(errors === _errs76){
 if(typeof data36 === "string"){
-if(!pattern67.test(data36)){
+if(!pattern51.test(data36)){
 validate87.errors = [{instancePath:instancePath+"/consensus/handover/startup_wait",schemaPath:"#/properties/consensus/properties/handover/properties/startup_wait/pattern",keyword:"pattern",params:{pattern: "^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},message:"must match pattern \""+"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"+"\"",schema:"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$",parentSchema:schema35.properties.consensus.properties.handover.properties.startup_wait,data:data36}];
 return false;
 }
@@ -973,7 +973,7 @@ return false;
 }
 if(errors === _errs78){
 if(typeof data37 === "string"){
-if(!pattern67.test(data37)){
+if(!pattern51.test(data37)){
 validate87.errors = [{instancePath:instancePath+"/consensus/handover/check_interval",schemaPath:"#/properties/consensus/properties/handover/properties/check_interval/pattern",keyword:"pattern",params:{pattern: "^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},message:"must match pattern \""+"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"+"\"",schema:"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$",parentSchema:schema35.properties.consensus.properties.handover.properties.check_interval,data:data37}];
 return false;
 }
@@ -1359,7 +1359,7 @@ return false;
 }
 if(errors === _errs107){
 if(typeof data51 === "string"){
-if(!pattern67.test(data51)){
+if(!pattern51.test(data51)){
 validate87.errors = [{instancePath:instancePath+"/consensus/forge/timeout",schemaPath:"#/properties/consensus/properties/forge/properties/timeout/pattern",keyword:"pattern",params:{pattern: "^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"},message:"must match pattern \""+"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$"+"\"",schema:"^([0-9]{1,9}(\\.[0-9]{1,9})? ?(ms|s|m|h|d))+$",parentSchema:schema35.properties.consensus.properties.forge.properties.timeout,data:data51}];
 return false;
 }
