@@ -1,3 +1,6 @@
+/** The longest delay of a timer, about 25 days. Node.js fires a timer with a longer delay at once. */
+export const MAX_TIMER_MS = 2 ** 31 - 1;
+
 const UNIT_MICROS = {
   us: 1,
   ms: 1000,

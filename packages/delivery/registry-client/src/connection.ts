@@ -1,7 +1,8 @@
 import { codes, HyperSyncError, LIMITS, systemRandom, type Random } from '@hypersync/base';
+import { MAX_TIMER_MS } from '@hypersync/base/duration';
 import { parseAddress } from './http/address.ts';
 import { createAgents } from './http/agents.ts';
-import { LONGEST_TIMER_MS, type RequestPolicy } from './http/exchange.ts';
+import type { RequestPolicy } from './http/exchange.ts';
 import { displayUrl } from './http/failures.ts';
 import type { Environment } from './http/proxy.ts';
 import { realWait, withRetries, type RetryListener, type RetryPolicy, type Wait } from './retry.ts';
@@ -65,7 +66,7 @@ export interface Connection {
 export function createConnection(options: ConnectionOptions): Connection {
   const { token, signal, ca, onRetry, network, environment = process.env } = options;
   const base = parseAddress(options.address);
-  const connectMs = Math.min(Math.ceil(network?.connectTimeoutMs ?? LIMITS.downloadConnectMs), LONGEST_TIMER_MS);
+  const connectMs = Math.min(Math.ceil(network?.connectTimeoutMs ?? LIMITS.downloadConnectMs), MAX_TIMER_MS);
   const idleMs = network?.idleTimeoutMs ?? LIMITS.downloadIdleMs;
   const timeouts = options.patience ?? {
     idleMs,

@@ -7,8 +7,9 @@
  */
 import { LIMITS } from '@hypersync/base';
 import type { Agent, ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
+import { MAX_TIMER_MS } from '@hypersync/base/duration';
 import { hostOf } from './http/address.ts';
-import { COMMON_HEADERS, LONGEST_TIMER_MS, startExchange, type Exchange, type RequestPolicy } from './http/exchange.ts';
+import { COMMON_HEADERS, startExchange, type Exchange, type RequestPolicy } from './http/exchange.ts';
 import { failureFrom, interrupted } from './http/failures.ts';
 import { checkRedirect, redirectOf } from './http/redirects.ts';
 import { limitingSink } from './http/sink.ts';
@@ -40,7 +41,7 @@ export async function npmFetch(policy: RequestPolicy, url: URL, { accept, upload
     signal: guard.signal,
     // The caller retries, and the guard limits the time. The library's own time limit cannot be turned off.
     retry: { retries: 0 },
-    timeout: LONGEST_TIMER_MS,
+    timeout: MAX_TIMER_MS,
     cache: undefined,
   };
   try {

@@ -1,11 +1,10 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { MAX_TIMER_MS } from '@hypersync/base/duration';
 import type { CommandOptions, StoreAccess } from './store-access.ts';
 
 const RENEWALS_PER_TTL = 4;
 /** The part of the TTL that is given up, to allow for clocks that run at different rates and for work to stop. */
 export const LEASE_MARGIN = 0.1;
-/** The longest delay that `setTimeout` accepts. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export interface SendTime {
   /** When the confirmed request was first sent, by `performance.now()`. No node starts the TTL before then. */

@@ -27,9 +27,6 @@ export interface Exchange {
 
 export const COMMON_HEADERS = { 'accept-encoding': 'identity', 'user-agent': 'hypersync' } as const;
 
-/** Node.js fires a timer with a longer delay at once. */
-export const LONGEST_TIMER_MS = 2 ** 31 - 1;
-
 /** Applies the policy to a request whose headers are not yet sent: the credential, the limits and the abort signal. */
 export function startExchange(request: ClientRequest, url: URL, sink: Sink, policy: RequestPolicy): Exchange {
   const { base, token, timeouts, signal } = policy;

@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Readable } from 'node:stream';
+import { MAX_TIMER_MS } from '@hypersync/base/duration';
 import { status } from '@grpc/grpc-js';
 import type { Call, Connection } from '../call.ts';
 import { MessageTooLarge } from '../errors.ts';
@@ -9,8 +10,6 @@ import { JsonTranscoder } from './json-response.ts';
 import { RequestBody } from './request-body.ts';
 import { errorAnswer, JSON_TYPE, respond, type HttpResponse } from './responses.ts';
 import type { Route } from './routes.ts';
-
-const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export type HttpRequest = Readable & { readonly headers: IncomingHttpHeaders };
 

@@ -1,4 +1,5 @@
 import { constants, type IncomingHttpHeaders, type OutgoingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
+import { MAX_TIMER_MS } from '@hypersync/base/duration';
 import { status } from '@grpc/grpc-js';
 import type { Call, Connection } from '../call.ts';
 import { MessageReader, PREFIX_BYTES } from './message-reader.ts';
@@ -18,7 +19,6 @@ const OK: OutgoingHttpHeaders = { 'grpc-status': status.OK };
 const COPIED_BYTES = 4096;
 /** How long a client may go on sending after it was told the status. */
 const LINGER_MS = 1000;
-const MAX_TIMER_MS = 2 ** 31 - 1;
 const TIMEOUT_UNIT_MS: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 };
 
 function ignore(): void {}

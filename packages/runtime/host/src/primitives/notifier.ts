@@ -1,3 +1,5 @@
+import { MAX_TIMER_MS } from '@hypersync/base/duration';
+
 /** A condition variable: it wakes callers that wait for some state to change. */
 export class ChangeNotifier {
   readonly #waiting = new Set<() => void>();
@@ -18,7 +20,7 @@ export class ChangeNotifier {
         this.#waiting.delete(done);
         resolve();
       };
-      const timer = setTimeout(done, Math.max(1, withinMs));
+      const timer = setTimeout(done, Math.min(Math.max(1, withinMs), MAX_TIMER_MS));
       this.#waiting.add(done);
     });
   }

@@ -1,3 +1,4 @@
+import { MAX_TIMER_MS } from '@hypersync/base/duration';
 import type { Micros } from '@hypersync/interface';
 
 /** The clocks and the timer that a node uses. Tests inject their own. */
@@ -11,8 +12,6 @@ export interface Time {
    */
   wake(at: Micros, callback: () => void): () => void;
 }
-
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 /**
  * The system clocks. Nodes in one process share a clock, so the error bound is only its resolution. Wall time is read
@@ -30,7 +29,7 @@ export const systemTime: Time = {
         cancel = () => clearImmediate(immediate);
       } else {
         // Timers can fire a fraction of a millisecond early, but `wake` must not, so check the time again.
-        const timer = setTimeout(arm, Math.min(Math.ceil(ms), LONGEST_TIMER_MS));
+        const timer = setTimeout(arm, Math.min(Math.ceil(ms), MAX_TIMER_MS));
         cancel = () => clearTimeout(timer);
       }
     };

@@ -1,3 +1,5 @@
+import { MAX_TIMER_MS } from '@hypersync/base/duration';
+
 /** Fraction of its timeout by which a call may expire late. */
 const SLACK = 1 / 100;
 
@@ -21,13 +23,19 @@ export class Deadline {
 
   private constructor(now: number, ms: number) {
     this.#at = now + ms;
-    this.#timer = setTimeout(() => {
-      this.#isClosed = true;
-      for (const waiter of this.#calls) waiter?.late();
-    }, ms);
+    this.#timer = setTimeout(
+      () => {
+        this.#isClosed = true;
+        for (const waiter of this.#calls) waiter?.late();
+      },
+      Math.min(ms, MAX_TIMER_MS),
+    );
   }
 
-  /** Returns a deadline that expires after `ms`, or up to 1% later. Call `enter` on it immediately. */
+  /**
+   * Returns a deadline that expires after `ms`, or up to 1% later, but within {@link MAX_TIMER_MS}. Call `enter` on it
+   * immediately.
+   */
   static after(ms: number): Deadline {
     const now = performance.now();
     const latest = Deadline.#latest;

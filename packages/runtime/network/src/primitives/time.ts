@@ -1,3 +1,5 @@
+import { MAX_TIMER_MS } from '@hypersync/base/duration';
+
 /** Clock and timers of a transport, injectable for tests. */
 export interface TransportTime {
   /** Returns monotonic time in microseconds. */
@@ -9,7 +11,8 @@ export interface TransportTime {
 export const systemTime: TransportTime = {
   monotonic: () => Math.floor(performance.now() * 1000),
   wake(at, callback) {
-    const timer = setTimeout(callback, Math.max(0, at - systemTime.monotonic()) / 1000);
+    const ms = Math.max(0, at - systemTime.monotonic()) / 1000;
+    const timer = setTimeout(callback, Math.min(ms, MAX_TIMER_MS));
     return () => clearTimeout(timer);
   },
 };

@@ -1,8 +1,6 @@
 /** @file Waits that end early, and without an error, when a signal aborts. */
 import { setTimeout as sleep } from 'node:timers/promises';
-
-/** The longest delay that `setTimeout` accepts. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
+import { MAX_TIMER_MS } from '@hypersync/base/duration';
 
 export function pause(ms: number, signal: AbortSignal): Promise<void> {
   return sleep(Math.min(Math.max(0, Math.ceil(ms)), MAX_TIMER_MS), undefined, { signal }).catch(() => {});

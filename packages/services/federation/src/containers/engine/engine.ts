@@ -1,4 +1,5 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { MAX_TIMER_MS } from '@hypersync/base/duration';
 import type { EngineAddress } from './address.ts';
 import type {
   Endpoint,
@@ -38,7 +39,6 @@ const OLDEST_API = 40;
 const NEWEST_API = 51;
 export const PROBE_TIMEOUT_MS = 5000;
 const PULL_TIMEOUT_MS = 15 * 60_000;
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 type Call = Omit<EngineRequest, 'timeoutMs'> & { readonly timeoutMs?: number };
 
@@ -149,7 +149,7 @@ export class Engine {
   /** Stops a container, unless it is stopped or gone. The engine kills it after `graceSeconds`, if not negative. */
   async stop(id: string, graceSeconds: number): Promise<void> {
     const graceMs = graceSeconds < 0 ? Infinity : graceSeconds * 1000;
-    const timeoutMs = Math.min(this.#connection.timeoutMs + graceMs, LONGEST_TIMER_MS);
+    const timeoutMs = Math.min(this.#connection.timeoutMs + graceMs, MAX_TIMER_MS);
     await this.#call(
       { method: 'POST', path: `/containers/${id}/stop`, query: { t: String(graceSeconds) }, timeoutMs },
       [304, 404],
