@@ -9,6 +9,7 @@ const CHUNK_BYTES = 512 * 1024;
 const PARALLEL_BLOBS = 4;
 const CHUNK_TIMEOUT_MS = 15_000;
 const POLL_MS = 250;
+const LIST_INTERVAL_MS = 25;
 
 export interface TransferPeers {
   readonly send: (to: NodeId, message: TransferMessage) => boolean;
@@ -81,9 +82,7 @@ export class CheckpointTransfer {
       for (let target = wanted; ;) {
         if (await this.#fetchAll(target, signal)) return target;
         epoch.onUnavailable(target);
-        for (const peer of this.#peers.connected()) this.#peers.send(peer, { t: 'want-checkpoints' });
-        await this.#notifier.until(() => signal.aborted, POLL_MS);
-        signal.throwIfAborted();
+        await this.#collectLists(signal);
         target = this.#laterThan(target, epoch) ?? target;
       }
     } finally {
@@ -94,6 +93,18 @@ export class CheckpointTransfer {
   /** Replaces one damaged blob. Returns false if no peer provides it. */
   repair(ref: BlobRef, signal: AbortSignal): Promise<boolean> {
     return this.#fetchBlob(ref, { head: '', signal, busy: new Map(), unreliable: new Set() });
+  }
+
+  /**
+   * Gives the peers time to list their checkpoints. It keeps asking meanwhile, because a busy peer replaces all of its
+   * checkpoints in that time, and this node would choose one that is gone again and again.
+   */
+  async #collectLists(signal: AbortSignal): Promise<void> {
+    for (let waitedMs = 0; waitedMs < POLL_MS; waitedMs += LIST_INTERVAL_MS) {
+      for (const peer of this.#peers.connected()) this.#peers.send(peer, { t: 'want-checkpoints' });
+      await this.#notifier.until(() => signal.aborted, LIST_INTERVAL_MS);
+      signal.throwIfAborted();
+    }
   }
 
   /**

@@ -3,7 +3,8 @@ import { IS_LONG, IS_STRICT } from '../../../../../test/strict.ts';
 import { decodePeerMessage, encodePeerMessage } from '../../src/epoch/peer-messages.ts';
 import { SEED } from '../../../../../test/seed.ts';
 import { crashAt } from './crash-points.ts';
-import { assertOneHistory } from './guarantees.ts';
+import { assertOneHistory, IN_TIME_MS } from './guarantees.ts';
+import { Load } from './harness/load.ts';
 import { ORDERED } from './harness/mechanisms.ts';
 import { runRounds } from './rounds.ts';
 import { commandsOf, STATES } from './harness/states.ts';
@@ -165,6 +166,23 @@ describe.each(CASES)('%s with the %s state', (mechanism, state) => {
       expect(forged).toBeGreaterThan(0);
     }));
 });
+
+it('a member catches up while its peers replace their checkpoints many times a second', () =>
+  inWorld({ ...storeCluster('raft'), ...STATES.store }, async (world) => {
+    const others = ['a', 'b', 'c'];
+    world.kill('d');
+    await new Writer(world).write('a', 8);
+    await world.node('a').migration.start({ mechanism: 'raft' });
+    const load = new Load(world, others, { pauseMs: 10 });
+    await world.waitFor(() => load.acknowledged.length > MISSED, PATIENCE_MS, 'nothing is acknowledged');
+
+    await world.restart('d');
+    const hasState = (): boolean => (commandsOf(world.node('d'))?.length ?? 0) > MISSED;
+    await world.waitFor(hasState, IN_TIME_MS, 'd does not catch up');
+
+    await load.end();
+    await assertOneHistory(world, NODES, load.acknowledged);
+  }));
 
 /** A sample. `npm run migrations -- --state KIND` runs every crash point, and more rounds and storms. */
 describe('migrations with checkpoints', () => {
