@@ -296,11 +296,12 @@ const upgraded: Fault = {
     await vendor.publish('publish');
   },
   async strike({ cluster, host }) {
-    const change = async (command: string): Promise<void> => {
-      await cluster.install(host, command);
+    const change = async (command: string, ...args: string[]): Promise<void> => {
+      await cluster.install(host, command, ...args);
       await cluster.restart(host);
     };
-    await change('upgrade');
+    // A host that has rolled this release back in an earlier round takes it only if the channel is named.
+    await change('upgrade', '--channel', 'stable');
     return () => change('rollback');
   },
 };
