@@ -4,6 +4,7 @@ import { DatabaseSync } from 'node:sqlite';
 import type { Prng } from '@hypersync/consensus-kit';
 
 const PAGE_BYTES = 4096;
+const WRITE_VERSION_OFFSET = 18;
 
 export interface DamageTarget {
   readonly random: Prng;
@@ -61,3 +62,11 @@ export const ROW_DAMAGES: Readonly<Record<string, (target: DamageTarget) => void
 };
 
 export const contentOf = (path: string): Buffer => (existsSync(path) ? readFileSync(path) : Buffer.alloc(0));
+
+/** Whether SQLite's own structures are intact, including those that only a write uses, such as the free lists. */
+export function isStructureIntact(path: string): boolean {
+  // SQLite opens a file with an unknown write version as read-only, and does not count that as damage.
+  if (contentOf(path)[WRITE_VERSION_OFFSET]! > 2) return false;
+  using database = new DatabaseSync(path);
+  return database.prepare('PRAGMA integrity_check').get()?.['integrity_check'] === 'ok';
+}

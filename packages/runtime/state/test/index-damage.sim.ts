@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { codes, isHyperSyncError } from '@hypersync/base';
 import { Prng } from '@hypersync/consensus-kit';
@@ -8,7 +8,7 @@ import { SEED } from '../../../../test/seed.ts';
 import { IS_LONG } from '../../../../test/strict.ts';
 import { isWithin } from '../src/kv/index/memtable.ts';
 import type { Key } from '../src/kv/model/record.ts';
-import { contentOf, FILE_DAMAGES, ROW_DAMAGES } from './file-damage.ts';
+import { contentOf, FILE_DAMAGES, isStructureIntact, ROW_DAMAGES } from './file-damage.ts';
 import { ALL_KEYS, StoreOnDisk } from './index-fixture.ts';
 
 const GEOMETRY = { bytes: 32 * 1024, records: 48 };
@@ -92,7 +92,16 @@ class DamageTrial {
       assert(findings.length === 0 && disk.findings.length > 0, thrown as Error);
       return this.#recover();
     });
+    if (file !== 'segment' && findings.length === 0) await this.#removeLatentDamage();
     disk.findings.length = 0;
+  }
+
+  /** Damage that leaves every row readable is reported by some later write, which must not be in another round. */
+  async #removeLatentDamage(): Promise<void> {
+    const disk = this.#disk;
+    await disk.close();
+    if (!isStructureIntact(disk.indexFile)) rmSync(disk.indexFile);
+    await disk.reopen();
   }
 
   async #useDamaged(isRunning: boolean): Promise<void> {
