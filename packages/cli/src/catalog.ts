@@ -8,7 +8,6 @@ import {
   type Catalog,
   type MechanismCapabilities,
   type TierId,
-  type TierManifest,
 } from '@hypersync/manifest';
 import type { Context } from './context.ts';
 
@@ -27,19 +26,13 @@ export function catalogOfHost(compiled: Catalog, host: Host): Catalog {
  */
 export function activeCatalog({ environment, root }: Pick<Context, 'environment' | 'root'>): Catalog {
   const compiled = environment.catalog();
-  const manifest = activeManifest(root);
-  if (manifest === null) return compiled;
-  return withSignedManifest(compiled, manifest, (id) => {
+  const source = `${root}/current/manifest.json`;
+  const bytes = root === null ? null : readIfPresent(source);
+  if (bytes === null) return compiled;
+  return withSignedManifest(compiled, parseTierManifest(bytes, source), (id) => {
     const descriptor = readIfPresent(`${root}/current/plugins/${id}/descriptor.json`);
     return descriptor === null ? null : capabilitiesOf(JSON.parse(descriptor.toString()) as Descriptor);
   });
-}
-
-/** Reads the tier manifest of the active generation without verifying it; null if there is none. */
-export function activeManifest(root: string | null): TierManifest | null {
-  const source = `${root}/current/manifest.json`;
-  const bytes = root === null ? null : readIfPresent(source);
-  return bytes === null ? null : parseTierManifest(bytes, source);
 }
 
 /** Says that facts about other tiers may be out of date, unless `shown` is the installed tier. */

@@ -1,9 +1,8 @@
 import { existsSync } from 'node:fs';
-import { isHyperSyncError, LIMITS, readUserText, toUtf8 } from '@hypersync/base';
+import { LIMITS, readUserText, toUtf8 } from '@hypersync/base';
 import type { Host } from '@hypersync/host';
 import type { MechanismOffer } from '@hypersync/manifest';
 import { readNodeConfiguration, type NodeConfiguration, type SettingSources } from '@hypersync/settings';
-import { activeManifest } from './catalog.ts';
 import { absolute, type Context } from './context.ts';
 
 /** The configuration file and the settings given as flags, under commander's camelCase names. */
@@ -57,41 +56,18 @@ export function findConfiguration(
  * Returns the tier's mechanisms with their signed defaults. It includes recalled ones that were left out, because a
  * node that has migrated away from one still names it in its configuration.
  */
-export function offerOf(host: Pick<Host, 'manifest'>, { environment }: Context): MechanismOffer {
+export function offerOf(host: Host, { environment }: Context): MechanismOffer {
   const mechanisms = host.manifest.plugins.map(({ mechanism, config }) => [mechanism.id, config] as const);
   return { mechanisms: new Map(mechanisms), rules: environment.catalog().rules };
 }
 
-/**
- * Reads a configuration for a command that does not run the node. The installation's mechanisms come first, as for
- * `serve`. The compiled-in ones are accepted too, because the file may be that of a host with another tier or release.
- */
-export function readWithKnownMechanisms<T>(context: Context, read: (offer: MechanismOffer) => T): T {
-  const installed = installedOffer(context);
-  if (installed === null) return read(compiledOffer(context));
-  try {
-    return read(installed);
-  } catch (refusal) {
-    try {
-      return read(compiledOffer(context));
-    } catch {
-      throw refusal;
-    }
-  }
-}
-
-/** Returns null if there is no installation or its manifest is damaged. The node may be running regardless. */
-function installedOffer(context: Context): MechanismOffer | null {
-  try {
-    const manifest = activeManifest(context.root);
-    return manifest === null ? null : offerOf({ manifest }, context);
-  } catch (thrown) {
-    if (isHyperSyncError(thrown)) return null;
-    throw thrown;
-  }
-}
-
-function compiledOffer({ environment }: Context): MechanismOffer {
+/** Returns the vendor's mechanisms and defaults, for commands that need no installation. */
+export function offerOfVendor({ environment }: Context): MechanismOffer {
   const { mechanisms, rules } = environment.catalog();
   return { mechanisms: new Map(mechanisms.map(({ id, defaults }) => [id, defaults])), rules };
+}
+
+/** Accepts any mechanism, for commands that read a node's file only for its addresses and credentials. */
+export function uncheckedOffer(context: Context): MechanismOffer {
+  return { ...offerOfVendor(context), acceptsAny: true };
 }

@@ -9,7 +9,7 @@ import { activeCatalog } from '../catalog.ts';
 import { clusterFiles, listeningAt, type ClusterFile, type NewMember } from '../cluster-files.ts';
 import { membersIn } from '../stored-members.ts';
 import { defaultMechanism } from '../default-mechanism.ts';
-import { readWithKnownMechanisms } from '../configuration.ts';
+import { uncheckedOffer } from '../configuration.ts';
 import { absolute, usageError, type Context } from '../context.ts';
 
 export interface CertsFlags {
@@ -86,10 +86,9 @@ interface Made {
 function make(context: Context, wanted: CertsRequest): Made & { readonly mechanism: string } {
   const { folder, hasAuthority, members, clients } = wanted;
   const { clock, random } = context.environment;
-  const named = new Set(members.map(({ id }) => id));
   const others =
     hasAuthority && members.length > 0
-      ? readWithKnownMechanisms(context, (offer) => membersIn(folder, named, offer))
+      ? membersIn(folder, new Set(members.map(({ id }) => id)), uncheckedOffer(context))
       : { members: [], mechanism: null };
   const mechanism = wanted.mechanism ?? others.mechanism ?? defaultMechanism(activeCatalog(context), members.length);
   const authoritySources = { certificate: join(folder, 'ca.crt'), key: join(folder, 'ca.key') };

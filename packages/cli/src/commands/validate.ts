@@ -1,7 +1,7 @@
 import { codes, isHyperSyncError } from '@hypersync/base';
 import { checkConfiguration, checkMechanism, configuredSelection, dataDirOf } from '@hypersync/server/configuration';
 import type { NodeConfiguration } from '@hypersync/settings';
-import { findConfiguration, offerOf, readConfiguration, readWithKnownMechanisms } from '../configuration.ts';
+import { findConfiguration, offerOf, offerOfVendor, readConfiguration } from '../configuration.ts';
 import { usageError, type Context } from '../context.ts';
 import { withInstallation } from '../installation.ts';
 import { plain } from '../report.ts';
@@ -58,9 +58,9 @@ interface Examined {
 }
 
 async function examine(context: Context, flags: { readonly config?: string }): Promise<Examined> {
-  // In a checkout, or before anything is installed, there is no verified plugin to ask.
+  // In a checkout, or before anything is installed, only the vendor's catalog rules apply.
   const alone = (): Examined => ({
-    configuration: readWithKnownMechanisms(context, (offer) => readConfiguration(context, flags, offer)),
+    configuration: readConfiguration(context, flags, offerOfVendor(context)),
     askedPlugin: false,
   });
   if (context.environment.anchor === null || context.root === null) return alone();

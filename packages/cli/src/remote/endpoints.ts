@@ -3,7 +3,7 @@ import { connect, type Client } from '@hypersync/client';
 import { isApiGuarded, readCredentials } from '@hypersync/server/configuration';
 import type { NodeConfiguration } from '@hypersync/settings';
 import { formatAddress, loopbackHost, parseAddress, type ClientCredentials } from '@hypersync/network';
-import { findConfiguration, readConfiguration, readWithKnownMechanisms } from '../configuration.ts';
+import { findConfiguration, readConfiguration, uncheckedOffer } from '../configuration.ts';
 import { aborted, absolute, usageError, type Context } from '../context.ts';
 import { plain, type Reporter } from '../report.ts';
 import { Remote } from './remote.ts';
@@ -143,8 +143,11 @@ function credentialsOf(
 export function ownNode(context: Context, flags: NodeFlags): NodeConfiguration | null {
   const hasVariables = (context.environment.env['CONSENSUS_NODE_ID'] ?? '') !== '';
   if (findConfiguration(context, flags) === null && !hasVariables) return null;
-  const file = flags.config === undefined ? {} : { config: flags.config };
-  return readWithKnownMechanisms(context, (offer) => readConfiguration(context, file, offer));
+  return readConfiguration(
+    context,
+    flags.config === undefined ? {} : { config: flags.config },
+    uncheckedOffer(context),
+  );
 }
 
 /** Replaces a wildcard listen address with loopback. */

@@ -40,14 +40,15 @@ async function serve(space: Workspace, settings: Variables = {}): Promise<string
   return node.log();
 }
 
-it('client commands accept the installed mechanisms, and the built-in ones even with a damaged manifest', async () => {
+it('client commands accept a file that names any mechanism, even with a damaged manifest', async () => {
   const space = await install();
   expect(await serve(space)).not.toContain('feature-version.limited');
   for (const line of ['status --wait 20', 'propose color blue', 'feature-version'])
     await space.succeed(space.on('a'), line);
 
   const naming = (type: string): Variables => ({ ...space.on('a'), CONSENSUS_PROTOCOL_TYPE: type });
-  expect((await space.run(naming('sequenzer'), 'feature-version')).err).toContain('did you mean "sequencer"');
+  await space.succeed(naming('installed-elsewhere'), 'feature-version');
+  expect((await space.run(naming('sequenzer'), 'validate')).err).toContain('did you mean "sequencer"');
   await space.succeed(naming('pbft'), 'feature-version');
   writeFileSync(join(space.folder, 'current/manifest.json'), '{');
   await space.succeed(naming('pbft'), 'feature-version');

@@ -103,6 +103,8 @@ export interface MechanismOffer {
   /** The default configuration of each mechanism, by ID. */
   readonly mechanisms: ReadonlyMap<string, Config>;
   readonly rules: ConfigurationRules;
+  /** Leaves the mechanism and its settings unchecked, because the node may run one that this program does not know. */
+  readonly acceptsAny?: boolean;
 }
 
 /**
@@ -117,7 +119,7 @@ export function readNodeConfiguration(sources: SettingSources, offer: MechanismO
   // With an explicit API address, the node waits for `hypersync select` instead.
   const mayChoose = consensus.api_address === undefined || consensus.api_address === DISABLED;
   const type = protocol.type ?? (mayChoose ? defaultMechanismIn(offer.mechanisms) : null);
-  if (type !== null) checkProtocol(settings, type, offer);
+  if (type !== null && offer.acceptsAny !== true) checkProtocol(settings, type, offer);
   const members = membersOf(settings);
   const own = members.find(({ id }) => id === nodeId);
   const file = (key: FileKey): string | null => {
