@@ -100,7 +100,14 @@ export class Node {
     this.record = new NodeStats(deps.time);
     const { attemptMs, retries } = deps.retryPolicy ?? DEFAULT_RETRY_POLICY;
     const timeoutMs = attemptMs * (1 + retries);
-    this.#context = { attemptMs, timeoutMs, notifier, record: this.record, member: () => this.#runningMember() };
+    this.#context = {
+      attemptMs,
+      timeoutMs,
+      notifier,
+      record: this.record,
+      member: () => this.#runningMember(),
+      hasEnded: () => this.ended !== null,
+    };
     this.#onEvent = deps.onEvent ?? (() => undefined);
     this.#traces = deps.traces;
     this.#release = deps.release;

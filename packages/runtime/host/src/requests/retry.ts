@@ -57,6 +57,8 @@ export interface RequestTarget {
    * Returns the member for the next attempt, which changes with the epoch. Throws if the node cannot serve requests.
    */
   readonly member: () => EpochMember;
+  /** Whether the node has been stopped or excluded. `member` then throws the reason. */
+  readonly hasEnded: () => boolean;
   readonly notifier: ChangeNotifier;
 }
 
@@ -169,9 +171,13 @@ class RetryLoop {
 
   async #answerAfter(index: number, member: EpochMember, answer: Success): Promise<void> {
     const left = this.#request.until - performance.now();
-    if (!(await this.#target.notifier.until(() => member.state.logIndex >= index, left)))
-      throw new HyperSyncError(codes.requestTimeout, `Node "${member.self}" did not apply decision ${index} in time.`);
-    this.#request.answered(member, answer, this.#attempts);
+    const { notifier, hasEnded } = this.#target;
+    const isApplied = (): boolean => member.state.logIndex >= index;
+    await notifier.until(() => isApplied() || hasEnded(), left);
+    if (isApplied()) return this.#request.answered(member, answer, this.#attempts);
+
+    const { self } = this.#member(true);
+    throw new HyperSyncError(codes.requestTimeout, `Node "${self}" did not apply decision ${index} in time.`);
   }
 
   #attemptAfterChange(atMostMs: number): void {

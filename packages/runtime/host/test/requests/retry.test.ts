@@ -33,6 +33,7 @@ function attemptsFor(
   const respondent = {
     attemptMs: 20,
     notifier,
+    hasEnded: () => asked === options.outAfter,
     member: () => {
       if (asked === options.outAfter) throw new HyperSyncError('HS-2052', 'out');
       return member as unknown as EpochMember;
@@ -62,6 +63,11 @@ describe('an answer', () => {
     state.apply(1, { session: 1, sequence: 1, value: new Uint8Array() });
     notifier.notify();
     expect(await asking).toBe(1);
+  });
+
+  it('stops waiting for its decision when the node ends, and leaves the outcome of the write open', async () => {
+    const asking = attemptsFor('total-order', [at(1)], { outAfter: 1, timeoutMs: 3_600_000 });
+    await expect(asking).rejects.toMatchObject({ code: 'HS-2059' });
   });
 
   it('to an attempt that has timed out is ignored', async () => {
