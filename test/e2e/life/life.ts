@@ -9,7 +9,7 @@ import type { Member } from './member.ts';
 import { policyText } from './policy.ts';
 import { PROTOCOLS, type Store } from './protocols.ts';
 import type { Releases } from './releases.ts';
-import type { ClientName } from './identities.ts';
+import { ACME, type ClientName } from './identities.ts';
 import { forAll } from './wait.ts';
 import { Workload } from './workload.ts';
 
@@ -143,8 +143,11 @@ export class Life {
   }
 
   /** Uses every feature once. Every request must succeed. */
-  work(): Promise<void> {
-    return this.#forEachFeature('use', async (feature) => feature.use?.());
+  async work(): Promise<void> {
+    // A request that is not retried may fail during an election. The library retries these writes until that is over.
+    if (this.cluster.impaired.size > 0)
+      await forAll(this.cluster.serving, (member) => member.store('grpc', ACME.client).put(`${ACME.prefix}led`, 'x'));
+    await this.#forEachFeature('use', async (feature) => feature.use?.());
   }
 
   /** Keeps requests away from a member while a task runs. */
