@@ -4,7 +4,7 @@ import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config
 import { LongestFirst } from './runner/sequencer.ts';
 import { quickFilesOf } from './runner/quick-files.ts';
 import { INTEGRATION_FILES, SUITES, type Suite } from './runner/suites.ts';
-import { IS_QUICK } from './strict.ts';
+import { IS_LONG, IS_QUICK } from './strict.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 /** Vitest defaults to one worker fewer than there are cores. Cluster tests mostly wait, so two cores can run three. */
@@ -23,6 +23,8 @@ const SHORT_RUN_FLAGS = [
   '--min-semi-space-size=16',
   '--invocation-count-for-turbofan=30000',
 ];
+/** A timeout only ends a test that hangs, so it grows with the samples of the scheduled run. */
+const LONG_TIMEOUT_FACTOR = 8;
 
 function project(suite: Suite): TestProjectInlineConfiguration {
   const { name, exclude = [], timeoutSeconds } = suite;
@@ -41,7 +43,7 @@ function project(suite: Suite): TestProjectInlineConfiguration {
       sequence: { groupOrder: isIntegration ? 2 : 1 },
       // Integration tests spend much of their time waiting for servers.
       maxWorkers: isIntegration ? WORKERS + 1 : WORKERS,
-      testTimeout: timeoutSeconds * 1000,
+      testTimeout: timeoutSeconds * 1000 * (IS_LONG ? LONG_TIMEOUT_FACTOR : 1),
       hookTimeout: timeoutSeconds * 1000,
       // Conditions usually hold within milliseconds, but a busy machine can starve the signing threads for a second.
       expect: { poll: { timeout: 20_000 } },

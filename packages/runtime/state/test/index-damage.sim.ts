@@ -181,4 +181,4 @@ it('a store with a damaged file gives right answers or reports the damage, and r
   ]);
   const kinds = ['flipped bit', 'zeroed page', 'truncation', 'deletion', 'lost row', 'overwritten by another copy'];
   expect([...trial.reported]).toEqual(expect.arrayContaining([...situations, ...kinds]));
-}, 600_000);
+});
