@@ -16,7 +16,12 @@ import { Leases } from './leases.ts';
 import { Lock, type LockDeps, type LockOptions } from './lock.ts';
 import { LockQueue } from './lock-queue.ts';
 import { PersonalData } from './personal-data.ts';
-import type { MigrationRequest, MigrationSummary, NodeStatus } from './requests/administration.ts';
+import {
+  migrationBody,
+  type MigrationRequest,
+  type MigrationSummary,
+  type NodeStatus,
+} from './requests/administration.ts';
 import { Dispatcher } from './requests/dispatcher.ts';
 import {
   deleteRequest,
@@ -221,12 +226,12 @@ export class Client {
 
   /** Returns what a migration would do and what prevents it, without starting it. */
   async planMigration(request: MigrationRequest): Promise<MigrationSummary> {
-    return (await this.admin('plan', { ...request })) as MigrationSummary;
+    return (await this.admin('plan', migrationBody(request))) as MigrationSummary;
   }
 
   /** Asks the node to migrate the cluster to another mechanism. The request is not retried. */
   async migrate(request: MigrationRequest): Promise<MigrationSummary> {
-    return (await this.admin('migrate', { ...request })) as MigrationSummary;
+    return (await this.admin('migrate', migrationBody(request))) as MigrationSummary;
   }
 
   /** Like {@link nodeStatus}, as plain JSON. */

@@ -22,6 +22,7 @@ it('a malformed migration request is refused with the name of the field', async 
   await expect(client.migrate({ to: 'raft' } as never)).rejects.toThrow('the field "mechanism"');
   await expect(client.planMigration('raft' as never)).rejects.toThrow('the field "mechanism"');
   await expect(client.migrate({ mechanism: 'raft', config: 5 as never })).rejects.toThrow('the field "config"');
+  await expect(client.migrate({ mechanism: 'raft', confg: {} } as never)).rejects.toThrow('no field "confg"');
   await expect(client.admin('move', { mechanism: 'raft' })).rejects.toThrow('"move" is unknown');
   expect((await client.nodeStatus()).epoch).toBe(1);
 });

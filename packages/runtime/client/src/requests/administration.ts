@@ -1,5 +1,5 @@
 /** @file The requests and answers about the cluster itself. They name only the fields that every release supports. */
-import type { JsonObject } from '@hypersync/base';
+import { codes, HyperSyncError, type JsonObject } from '@hypersync/base';
 import type { Guarantee, NodeId } from '@hypersync/interface';
 
 /** A node's view of itself and its cluster. */
@@ -21,6 +21,20 @@ export interface MigrationRequest {
   readonly config?: JsonObject;
   /** Whether to accept a mechanism with a weaker guarantee. @default false */
   readonly allowWeaker?: boolean;
+}
+
+/**
+ * Returns the body of a migration request. A node ignores unknown fields, so a misspelled one is refused here.
+ * @throws HS-1007.
+ */
+export function migrationBody(request: MigrationRequest): JsonObject {
+  const body = { ...request };
+  const unknown = Object.keys(body).find((field) => !['mechanism', 'config', 'allowWeaker'].includes(field));
+  // The node reports a missing mechanism, which says more.
+  if (unknown === undefined || typeof body.mechanism !== 'string') return body;
+  throw new HyperSyncError(codes.invalidConfiguration, `A migration request has no field ${JSON.stringify(unknown)}.`, {
+    hint: 'The fields are mechanism, config and allowWeaker.',
+  });
 }
 
 /** What a migration does, and what prevents it. */
