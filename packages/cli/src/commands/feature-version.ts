@@ -30,7 +30,7 @@ interface Readiness {
 const READY: Readiness = { problems: {}, reason: null };
 const CONSEQUENCE = 'This cannot be undone: afterwards, no member can be rolled back to a release before 0.3.0.';
 const NO_EPOCH_END_REMEDY =
-  'A raise starts a new epoch. Ask your vendor for a build of the mechanism that can end one, or move the data to a new cluster.';
+  'A raise starts a new epoch. Ask your vendor for a build of the mechanism that can end one.';
 /** What each feature version adds, worded to follow its number. */
 const ADDITIONS: ReadonlyMap<number, string> = new Map([
   [2, 'keeps the state on disk, and adds revisions, transactions, leases and key watches'],

@@ -40,7 +40,10 @@ function requireResources({ host, nodeOrNull }: ApiContext, id: string, nodes: n
       codes.unsupportedClusterSize,
       `${entry.mechanism.title} requires at least ${minNodes} nodes, but this change would leave ${nodes}.`,
       {
-        hint: 'Add the replacement first with hypersync members add, even if the member that it replaces is down. Then remove that member.',
+        hint:
+          node.descriptor.capabilities.stop === 'none'
+            ? 'The running mechanism cannot end an epoch, so its members cannot change. Ask your vendor for a build that can.'
+            : 'Add the replacement first with hypersync members add, even if the member that it replaces is down. Then remove that member.',
         details: { nodes, minNodes, maxNodes: entry.profile.maxNodes },
       },
     );

@@ -1,5 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { DurableImage, Sealed } from '@hypersync/interface';
+import type { Descriptor, DurableImage, Sealed } from '@hypersync/interface';
 import { KeyValue, ReplicatedState } from '@hypersync/state';
 import { MemoryDisk } from '@hypersync/storage';
 import { encodeEpoch, type Genesis } from '../epoch/epoch.ts';
@@ -16,9 +16,11 @@ const exportsInFlight = new WeakMap<EpochMember, Promise<ExportedState>>();
  *
  * @throws HS-2009 to HS-2011 if the plugin fails.
  * @throws HS-2017 on timeout.
+ * @throws HS-2019 if the mechanism cannot end an epoch.
  */
 export async function exportState(member: EpochMember): Promise<ExportedState> {
   const { self, genesis, disk, deps } = member;
+  requireExportable(member.descriptor);
   const pending =
     exportsInFlight.get(member) ??
     exportViaReplica(self, needsAllToSeal(member.descriptor) ? genesis : alone(self, genesis), disk.image(), deps);
@@ -28,6 +30,16 @@ export async function exportState(member: EpochMember): Promise<ExportedState> {
   } finally {
     exportsInFlight.delete(member);
   }
+}
+
+/** @throws HS-2019 if the mechanism holds its own state and never reveals all of it. */
+export function requireExportable({ id, guarantee, capabilities }: Descriptor): void {
+  if (guarantee === 'total-order' || capabilities.stop !== 'none') return;
+  throw new HyperSyncError(
+    codes.unsupportedOperation,
+    `Mechanism "${id}" cannot list its keys, because it does not support ending an epoch.`,
+    { hint: 'Read each key by its name, or ask your vendor for a build of the mechanism that can end an epoch.' },
+  );
 }
 
 /** Registers end an epoch only with a quorum, so their replica has to be the only member. */

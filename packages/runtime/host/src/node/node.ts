@@ -16,7 +16,7 @@ import type { MigrationReadiness } from '../health/health-monitor.ts';
 import { Integrity } from '../integrity/integrity.ts';
 import type { NodeDeps } from '../lifecycle/deps.ts';
 import { EpochManager } from '../lifecycle/epoch-manager.ts';
-import { exportState } from '../lifecycle/state-export.ts';
+import { exportState, requireExportable } from '../lifecycle/state-export.ts';
 import { stateUsageOf, type StateUsage } from '../lifecycle/state-usage.ts';
 import { Migration, type Presence } from '../migration/coordinator.ts';
 import { EpochChecks } from '../migration/epoch-checks.ts';
@@ -349,6 +349,7 @@ export class Node {
    */
   async entries(options: CallOptions = {}): Promise<SavedState> {
     const mechanism = this.descriptor.id;
+    requireExportable(this.descriptor);
     if (needsAllToSeal(this.descriptor)) return { mechanism, ...(await exportState(this.member)) };
     await this.readBarrier(options);
     const { descriptor, genesis, state } = this.member;
