@@ -9,6 +9,7 @@ import { allRun, enablePolicy, showLogsOnFailure, SOON, untilHealthy, untilUpgra
 import { buildFragileRuntime } from './fragile-release.ts';
 import { clientOf, startHosts, type Host } from './hosts.ts';
 
+const WITHIN_AN_UPGRADE = { ...SOON, timeout: 180_000 };
 const MECHANISMS = ['pbft', 'raft', ...(IS_LONG ? ['crdt', 'tendermint'] : [])];
 const UPGRADE = ['upgrade', '--yes', '--soak', '1'];
 
@@ -59,7 +60,7 @@ async function orderOf(hosts: readonly Host[]): Promise<Host[]> {
 async function killAtEachStep(host: Host, kill: () => Promise<void>): Promise<void> {
   const start = host.nodeLog.length;
   for (const text of ['upgrade.started', 'step prepared', 'step restarting', 'step soaking', 'step upgraded']) {
-    await vi.waitUntil(() => host.nodeLog.includes(text, start), { ...SOON, timeout: 180_000 });
+    await vi.waitUntil(() => host.nodeLog.includes(text, start), WITHIN_AN_UPGRADE);
     await kill();
   }
 }
@@ -173,7 +174,7 @@ describe('three Raft members under load', () => {
     await buildFragileRuntime(vendor);
     await vendor.publishAdvancedWith(MECHANISMS);
     await enablePolicy(hosts[1]!, 'open');
-    await vi.waitUntil(() => hosts[0]!.updaterLog.includes(`release ${after + 1} has ended`), SOON);
+    await vi.waitUntil(() => hosts[0]!.updaterLog.includes(`release ${after + 1} has ended`), WITHIN_AN_UPGRADE);
     await untilUpgrade(hosts[0]!, { by: 'unattended', state: 'done' }, allRun(hosts, after + 1));
   });
 
@@ -199,7 +200,9 @@ describe.each(IS_LONG ? OTHER_CLUSTERS : [])('four members of $mechanism', ({ me
     const { hosts, load, clients } = cluster;
     showLogsOnFailure(hosts);
     const start = performance.now();
-    expect(await hosts[0]!.hypersync(...UPGRADE)).toMatchObject({ code: 0, json: { members: allRun(hosts, after) } });
+    // An earlier test has moved the channel on.
+    const upgrade = await hosts[0]!.hypersync(...UPGRADE, '--release', String(after));
+    expect(upgrade).toMatchObject({ code: 0, json: { members: allRun(hosts, after) } });
     if (!isOrdered) return;
     await annotate(`longest time without an acknowledged write: ${Math.round(load.gapSince(start))} ms`);
     await load.stop();
