@@ -1,8 +1,12 @@
 import { existsSync } from 'node:fs';
 import { LIMITS, readUserText, toUtf8 } from '@hypersync/base';
 import type { Host } from '@hypersync/host';
-import type { MechanismOffer } from '@hypersync/manifest';
-import { readNodeConfiguration, type NodeConfiguration, type SettingSources } from '@hypersync/settings';
+import {
+  readNodeConfiguration,
+  type MechanismOffer,
+  type NodeConfiguration,
+  type SettingSources,
+} from '@hypersync/settings';
 import { absolute, type Context } from './context.ts';
 
 /** The configuration file and the settings given as flags, under commander's camelCase names. */

@@ -1,8 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { LIMITS, readUserText, toUtf8 } from '@hypersync/base';
-import type { MechanismOffer } from '@hypersync/manifest';
-import { readNodeConfiguration } from '@hypersync/settings';
+import { readNodeConfiguration, type MechanismOffer } from '@hypersync/settings';
 import type { NewMember } from './cluster-files.ts';
 
 /** The members that already have files in an output directory of `hypersync certs`. */

@@ -173,7 +173,7 @@ it('a member catches up while its peers replace their checkpoints many times a s
     world.kill('d');
     await new Writer(world).write('a', 8);
     await world.node('a').migration.start({ mechanism: 'raft' });
-    const load = new Load(world, others, { pauseMs: 10 });
+    const load = new Load(world, others, { pauseMs: 10, reads: false });
     await world.waitFor(() => load.acknowledged.length > MISSED, PATIENCE_MS, 'nothing is acknowledged');
 
     await world.restart('d');
