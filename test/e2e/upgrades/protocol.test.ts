@@ -234,6 +234,16 @@ describe('an upgrade', () => {
   });
 });
 
+it('an aborted upgrade names the member that keeps the release because it lost both of its records', async () => {
+  const cluster = await reach('restarting');
+  FAULTS['a lost journal'](cluster, cluster.host(0));
+  FAULTS['a lost part'](cluster, cluster.host(0));
+  cluster.abort(cluster.host(2));
+  expect(await cluster.settle()).toBe('stopped');
+  expect(cluster.releases).toEqual([NEW, OLD, OLD]);
+  expect(progress(cluster)?.reason).toContain('still run release 2: "n1"');
+});
+
 /** Whether a fault leaves a record from which the protocol can recover. */
 function isRecoverable(fault: Fault, host: SimulatedHost, hosts: readonly SimulatedHost[]): boolean {
   if (fault === FAULTS['a lost part']) return hosts.some((other) => other !== host && other.disk.part !== null);

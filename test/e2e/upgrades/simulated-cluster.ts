@@ -72,6 +72,7 @@ export class SimulatedCluster implements World {
       startedAt: this.now,
       notAfter: null,
       order: this.#members,
+      outdated: this.hosts.filter(({ release }) => release !== NEW).map(({ id }) => id),
       cluster: 'cluster',
       allowDowntime: false,
       soakSeconds: 1,

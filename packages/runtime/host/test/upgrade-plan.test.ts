@@ -1,6 +1,6 @@
 import type { Offer } from '@hypersync/base/updater';
 import { expect, it } from 'vitest';
-import { planOf, selectorOf } from '../src/upgrade/plan.ts';
+import { planOf, selectorOf, upgradeFrom } from '../src/upgrade/plan.ts';
 import type { ClusterView } from '../src/upgrade/turn.ts';
 
 const CLUSTER: ClusterView = {
@@ -32,4 +32,11 @@ it('refuses a plan that removes the running mechanism, and names a pin as the ca
 it('asks for a release that was rolled back only if an operator names the channel', () => {
   const targets = [{ channel: 'stable', isAsked: true }, { channel: 'stable' }, { isAsked: true }];
   expect(targets.map((target) => selectorOf(target).isAsked)).toEqual([true, false, false]);
+});
+
+it('records which members do not run the release at the start', () => {
+  const member = (id: string, from: number) => ({ id, from, changes: [], restarts: from !== 3, warnings: [] });
+  const members = [member('a', 2), member('b', 3)];
+  const plan = { ...planOf(new Map(), CLUSTER, 'raft'), release: 3, members, isPending: true, problems: [] };
+  expect(upgradeFrom(plan, { by: 'admin' }, { number: 1, cluster: '', startedAt: 0 }).outdated).toEqual(['a']);
 });

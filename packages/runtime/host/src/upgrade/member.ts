@@ -164,6 +164,7 @@ export class UpgradeMember {
       generation,
       release,
       steps: this.#steps(part),
+      releaseOf: (peer) => this.#reports.get(peer)?.release,
       job: job?.upgrade === part.upgrade.id ? job : null,
       readyMs: isReady && cluster.isReady ? elapsedMs : 0,
       unreadyMs: isReady || cluster.isReady ? 0 : elapsedMs,

@@ -17,6 +17,8 @@ export interface Upgrade {
   readonly notAfter: number | null;
   /** The members, in the order of their restarts. */
   readonly order: readonly NodeId[];
+  /** The members that ran another release at the start. It is absent if a runtime of 0.3.0 started the upgrade. */
+  readonly outdated?: readonly NodeId[] | undefined;
   /** The mechanism, feature version and members that the hosts check the release against. */
   readonly cluster: string;
   readonly allowDowntime: boolean;
@@ -47,7 +49,7 @@ export interface Report {
   readonly part: Part | null;
 }
 
-const { count, flag, list, nullable, oneOf, record, text } = shape;
+const { count, flag, list, nullable, oneOf, optional, record, text } = shape;
 
 /** The latest time that a `Date` can hold. */
 const MAX_TIME = 8.64e15;
@@ -64,6 +66,7 @@ export const isPart = record<Part>({
     startedAt: time,
     notAfter: nullable(time),
     order: list(text),
+    outdated: optional(list(text)),
     cluster: text,
     allowDowntime: flag,
     soakSeconds: count,

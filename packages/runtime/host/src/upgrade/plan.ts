@@ -122,7 +122,9 @@ export function upgradeFrom(
   if (!plan.isPending) throw refuse(`Every member already runs release ${release}.`);
   if (plan.needsDowntime && request.allowDowntime !== true)
     throw refuse('The cluster has no quorum while one of its members restarts. Pass --allow-downtime to accept that.');
-  return { id: randomUUID(), release, name, order: plan.members.map(({ id }) => id), ...start, ...settingsOf(request) };
+  const order = plan.members.map(({ id }) => id);
+  const outdated = plan.members.filter(({ from }) => from !== release).map(({ id }) => id);
+  return { id: randomUUID(), release, name, order, outdated, ...start, ...settingsOf(request) };
 }
 
 const invalid = (message: string): HyperSyncError => new HyperSyncError(codes.invalidUsage, message);

@@ -1,9 +1,9 @@
 /** @file A member's next step in an upgrade, as a function of what it knows. */
 import type { JobStatus, Order } from '@hypersync/base/updater';
-import type { UpgradeStep } from './api.ts';
+import type { UpgradeOutcome, UpgradeStep } from './api.ts';
 import { stopped, stoppedInPlace, type Part } from './part.ts';
 import { hasTimedOut, waitingFor } from './progress.ts';
-import { isTurnToRevert, mayAdvance, outcomeOf, type Situation } from './turn.ts';
+import { isTurnToRevert, mayAdvance, outcomeOf, quoted, type Situation } from './turn.ts';
 
 /** Returns the part that this member should store next. */
 export function advance(stored: Part, situation: Situation): Part {
@@ -22,7 +22,18 @@ export function advance(stored: Part, situation: Situation): Part {
   const current = reason === null ? part : stopped(part, reason);
   const next = { ...current, step: ownStep(current, situation) };
   const outcome = outcomeOf(next, situation);
-  return outcome === null ? next : { ...next, end: { outcome, at: now } };
+  return outcome === null ? next : ended(next, outcome, situation);
+}
+
+/**
+ * Ends an upgrade. A member that has lost both its record and its updater's journal believes that it never changed, so
+ * the steps alone do not show that every member has gone back.
+ */
+function ended(part: Part, outcome: UpgradeOutcome, { self, release, releaseOf, now }: Situation): Part {
+  const { outdated = [], release: target } = part.upgrade;
+  const changed = outdated.filter((id) => (id === self ? release : releaseOf(id)) === target);
+  if (outcome === 'done' || changed.length === 0) return { ...part, end: { outcome, at: now } };
+  return stoppedInPlace(part, `These members still run release ${target}: ${quoted(changed)}.`, now);
 }
 
 /** A member that is behind may merely have missed an epoch. */

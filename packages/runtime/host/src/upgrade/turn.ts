@@ -32,6 +32,8 @@ export interface Situation {
   readonly cluster: ClusterView;
   /** The last steps that the peers have reported for this upgrade. */
   readonly steps: ReadonlyMap<NodeId, UpgradeStep>;
+  /** Returns the release that a peer has last reported to run. */
+  readonly releaseOf: (peer: NodeId) => number | undefined;
   /** The generation and the release that this member runs. */
   readonly generation: number;
   readonly release: number;
