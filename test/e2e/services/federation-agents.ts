@@ -76,8 +76,9 @@ export class Agent {
     return proxy.address;
   }
 
-  /** Starts a process, by default with the variables of the previous one. */
-  async start(env: Variables = this.#env): Promise<void> {
+  /** Starts a process with the variables of the previous one, and these changes. */
+  async start(changes: Variables = {}): Promise<void> {
+    const env = { ...this.#env, ...changes };
     this.#env = env;
     const { process, url } = await startServer(this.#host, ['agent'], {
       BRH_NODE_ID: this.id,

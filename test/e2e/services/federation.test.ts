@@ -88,7 +88,7 @@ describe('agent processes that receive deploys', { tags: ['slow'] }, () => {
     await settledLeader(agents);
     const migration = await host.hypersync('migrate', 'start', '--to', 'paxos', '--api', nodes[0]!.first.api);
     expect(migration.json).toMatchObject({ kind: 'migrated', epoch: 2 });
-    await takeover(agents, (leader) => leader.end('SIGKILL'));
+    const lost = await takeover(agents, (leader) => leader.end('SIGKILL'));
 
     const acts = actsOf(agents);
     const leaderships = new Set(acts.map(({ token }) => token)).size;
@@ -99,9 +99,13 @@ describe('agent processes that receive deploys', { tags: ['slow'] }, () => {
     expect(overlapsIn(acts)).toEqual([]);
     expect(leaderships).toBeGreaterThanOrEqual(7);
     expect(killed.ms).toBeLessThan(TTL_MS + SLACK_MS);
-    // A lease is renewed four times per TTL, so one that was not released would have lasted longer than this.
-    expect(stopped.ms).toBeLessThan(0.75 * TTL_MS);
     expect(stopped.result).toBe(0);
+
+    // These leases outlast every wait of this test, so a successor shows that an orderly stop releases the lease.
+    const running = agents.filter((agent) => agent !== lost.leader);
+    await Promise.all(running.map((agent) => agent.end('SIGTERM')));
+    await Promise.all(running.map((agent) => agent.start({ BRH_LEASE_TTL: '300' })));
+    expect((await takeover(running, (leader) => leader.end('SIGTERM'))).result).toBe(0);
   });
 
   it('detect and heal a split brain with highest-epoch', async ({ annotate }) => {
