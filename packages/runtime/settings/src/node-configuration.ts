@@ -98,6 +98,9 @@ export interface PeerConfiguration {
   readonly isUnnamed?: true;
 }
 
+/** A node cannot work with a zero here, but released runtimes start with one. So it gets the schema's default. */
+const INSTEAD_OF_ZERO = { timeoutMs: 5000, heartbeatIntervalMs: 1000 };
+
 /** The mechanisms that `protocol` can select, and the rules for their configuration. */
 export interface MechanismOffer {
   /** The default configuration of each mechanism, by ID. */
@@ -158,7 +161,7 @@ export function readNodeConfiguration(sources: SettingSources, offer: MechanismO
     discovery: discoveryOf(consensus.discovery),
     protocol: {
       type,
-      timeoutMs: boundedDuration(settings, ['protocol', 'timeout'], protocol.timeout, { min: '1ms' }),
+      timeoutMs: milliseconds(protocol.timeout) || INSTEAD_OF_ZERO.timeoutMs,
       retries: protocol.retries,
       config: canonicalSettings(protocol.config),
     },
@@ -169,8 +172,7 @@ export function readNodeConfiguration(sources: SettingSources, offer: MechanismO
     ...(security.recovery_admin !== undefined && { recoveryAdmin: security.recovery_admin }),
     ...(consensus.audit !== undefined && { audit: auditOf(settings) }),
     suspectThreshold: faults.suspect_threshold,
-    // Released runtimes start with an interval of zero, so it is not refused.
-    heartbeatIntervalMs: Math.max(1, milliseconds(faults.heartbeat_interval)),
+    heartbeatIntervalMs: milliseconds(faults.heartbeat_interval) || INSTEAD_OF_ZERO.heartbeatIntervalMs,
     maxClockErrorMs: milliseconds(faults.max_clock_error),
   };
 }

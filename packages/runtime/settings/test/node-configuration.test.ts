@@ -135,15 +135,13 @@ describe('a configuration', () => {
     ['2m', 120_000],
     ['1h', 3_600_000],
     ['1h30m', 5_400_000],
-    ['0s', 1],
   ])('%s is a duration', (text, ms) => {
     expect(read(null, { flags: { ...FLAGS, 'heartbeat-interval': text } }).heartbeatIntervalMs).toBe(ms);
   });
 
-  it.each(['0s', '0.1ms'])('refuses a request timeout of %s, within which no request can succeed', (text) => {
-    expect(refusal(SEED.replace('timeout: 5s', `timeout: ${text}`)).message).toBe(
-      `/etc/hypersync/node.yaml:14:5: $.consensus.protocol.timeout is ${text}; it must be at least 1ms.`,
-    );
+  it.each(['0s', '0.1ms'])('a timeout or heartbeat interval of %s means the default', (text) => {
+    const environment = { CONSENSUS_PROTOCOL_TIMEOUT: text, CONSENSUS_HEARTBEAT_INTERVAL: text };
+    expect(read(null, { flags: FLAGS, environment })).toEqual(read(null, { flags: FLAGS }));
   });
 });
 
