@@ -28,6 +28,6 @@ export const DESCRIPTOR: Descriptor<'approximate'> = {
     membership: 'none',
     snapshot: 'state',
     stop: 'frontier',
-    maxFeatureVersion: 3,
+    maxFeatureVersion: 4,
   },
 };

@@ -26,6 +26,6 @@ export const descriptor: Descriptor<'register'> = {
     membership: 'none',
     snapshot: 'state',
     stop: 'frontier',
-    maxFeatureVersion: 3,
+    maxFeatureVersion: 4,
   },
 };

@@ -27,6 +27,6 @@ export const DESCRIPTOR: Descriptor<'causal'> = {
     membership: 'epoch',
     snapshot: 'state',
     stop: 'frontier',
-    maxFeatureVersion: 3,
+    maxFeatureVersion: 4,
   },
 };

@@ -118,10 +118,10 @@ export class EffectsBuilder<G extends Guarantee = Guarantee> {
   }
 
   /** Rejects an open ticket. Transient reasons, such as `not-leader` and `overloaded`, are marked as retryable. */
-  reject(ticket: Ticket, rejection: Rejection, hint: NodeId | null = null): void {
+  reject(ticket: Ticket, rejection: Rejection, hint: NodeId | null = null, detail?: string): void {
     const reason = rejection === 'full' ? 'overloaded' : rejection;
     const retryable = rejection !== 'full' && RETRYABLE[reason];
-    this.resolve(ticket, { kind: 'rejected', reason, retryable, hint });
+    this.resolve(ticket, { kind: 'rejected', reason, retryable, hint, ...(detail !== undefined && { detail }) });
   }
 
   evidence(found: Misbehaviour): void {

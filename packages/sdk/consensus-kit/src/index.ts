@@ -170,3 +170,7 @@ export {
   type Made,
 } from './deprecated.ts';
 export type { Rejection } from './effects-builder.ts';
+export { Writers } from './convergence/writers.ts';
+export { BYTES_SCHEMA, bytesFromJson, bytesToJson, fromBase64, toBase64 } from './keyed/json-bytes.ts';
+export { scanKeys } from './keyed/scan.ts';
+export { compareKeys, SortedKeys } from './keyed/sorted-keys.ts';

@@ -1,4 +1,5 @@
 import type { Guarantee, OpKind } from './guarantee.ts';
+import type { Json } from './primitives.ts';
 
 /**
  * The consistency level of a read. A mechanism lists the levels that it supports and rejects others as `unsupported`.
@@ -62,6 +63,39 @@ export interface Capabilities {
    * mechanism may send. A host does not run it at a later one. Without it, the plugin runs at every feature version.
    */
   readonly maxFeatureVersion?: number;
+  /**
+   * The mechanism holds keys and accepts the `get`, `scan`, `delete` and `import` requests. With `watch`, every member
+   * delivers a decision whenever one of its keys changes. A host may ignore this capability and the next two.
+   */
+  readonly keyed?: { readonly watch: boolean };
+  /** The mechanism is not keyed, but accepts `scan` and `import` for backups and migration plans. */
+  readonly exports?: true;
+  /**
+   * The mechanism accepts `MechanismInit.lineage` and the `digest` request. A change to one of the `fixedSettings`
+   * still seals the epoch, which needs every member.
+   */
+  readonly continues?: { readonly fixedSettings: readonly string[] };
+}
+
+/** One of a mechanism's own operations, which the CLI, REST, gRPC and the client library pass through as JSON. */
+export interface OperationSpec {
+  /** One sentence that says what it does. */
+  readonly summary: string;
+  /**
+   * The right that a caller needs for the key in the input's `key` field. If the input has none, the caller needs it
+   * for all keys. A `read` must change nothing, because a host may repeat it.
+   */
+  readonly access: 'read' | 'write' | 'delete';
+  /** The JSON Schemas of two objects. Descriptors nest at most eight levels deep, which leaves them five. */
+  readonly input: Readonly<Record<string, Json>>;
+  readonly output: Readonly<Record<string, Json>>;
+  /** The cluster feature version that it needs, if any. */
+  readonly featureVersion?: number;
+  /**
+   * The operation reads a stream. Its output has a `cursor`, from which the next input continues, and its input has
+   * `waitMs`, for which the mechanism holds the request while there is nothing new.
+   */
+  readonly follows?: true;
 }
 
 /** Static facts about a mechanism, signed with the plugin and checked by the host when it loads it. */
@@ -90,6 +124,8 @@ export interface Descriptor<G extends Guarantee = Guarantee> {
   readonly authentication: 'channel' | 'signed';
   readonly cost: { readonly normal: Complexity; readonly worst: Complexity };
   readonly capabilities: Capabilities;
+  /** For a mechanism without total order, its own operations by name, such as `counter.add`. */
+  readonly api?: Readonly<Record<string, OperationSpec>>;
 }
 
 /** Whether a driver whose clock has a known error bound should pass a `clock` input before every batch. */

@@ -1,5 +1,6 @@
 import type { Guarantee, Position } from './guarantee.ts';
 import type { Membership, NodeId, StopSign, Ticket, Token } from './primitives.ts';
+import type { StateResult } from './requests.ts';
 
 /**
  * One write to a mechanism's durable storage, which is an ordered map from string keys of at most 256 bytes to byte
@@ -70,6 +71,11 @@ export interface Decision<G extends Guarantee = Guarantee> {
   readonly key: string;
   readonly value: Uint8Array;
   readonly certificate: Uint8Array;
+  /**
+   * What a keyed mechanism's `key` holds now: nothing (`delete`), or siblings or a typed value, which a `get` returns
+   * (`update`). If it is absent, the key holds only the plain value of this decision.
+   */
+  readonly change?: 'delete' | 'update';
 }
 
 export type RejectReason =
@@ -89,6 +95,7 @@ export type RejectReason =
  * - `values`: The result of a read. A total-order mechanism returns no values; the driver reads the state machine once
  *   it has applied `position`. Causal and convergent reads may return several siblings, and register reads return at
  *   most one value.
+ * - `result`: The result of a `request` input. It is as durable as that of a write or a read.
  * - `rejected`: The operation did not take effect. An `overloaded` rejection that is not `retryable` means that the
  *   state has reached its size limit.
  * - `unknown`: The operation may have taken effect or may still do so. A retry with the same session and sequence
@@ -97,11 +104,14 @@ export type RejectReason =
 export type Outcome<G extends Guarantee = Guarantee> =
   | { readonly kind: 'committed'; readonly position: Position<G> }
   | { readonly kind: 'values'; readonly position: Position<G>; readonly values: readonly Uint8Array[] }
+  | { readonly kind: 'result'; readonly position: Position<G>; readonly result: StateResult }
   | {
       readonly kind: 'rejected';
       readonly reason: RejectReason;
       readonly retryable: boolean;
       readonly hint: NodeId | null;
+      /** Full sentences that tell the user what is wrong and what to do. */
+      readonly detail?: string;
     }
   | { readonly kind: 'unknown' };
 

@@ -4,4 +4,8 @@ export const MECHANISM_FEATURES = {
   featureVersionInInit: 3,
   /** The members exchange messages that confirm a read without a log entry. */
   quorumReads: 3,
+  /** Mechanisms that hold their own state replicate deletes, imports and their own operations. */
+  stateRequests: 4,
+  /** A majority can continue an epoch, and state transfer replaces the backlog for an absent member. */
+  absentMembers: 4,
 } as const;

@@ -15,7 +15,15 @@ export type {
   VersionVector,
 } from './guarantee.ts';
 export { OP_KINDS } from './guarantee.ts';
-export type { Capabilities, Complexity, Descriptor, FaultBounds, ReadLevel, Timing } from './descriptor.ts';
+export type {
+  Capabilities,
+  Complexity,
+  Descriptor,
+  FaultBounds,
+  OperationSpec,
+  ReadLevel,
+  Timing,
+} from './descriptor.ts';
 export { wantsClock } from './descriptor.ts';
 export type {
   CryptoRequest,
@@ -35,8 +43,8 @@ export type {
 export { noEffects } from './effects.ts';
 export { SUSPECT_PHI } from './inputs.ts';
 export { afterIn, extended, NEW_SESSION, type SessionToken } from './session-token.ts';
-export type { Input } from './inputs.ts';
-export type { Epoch, Micros, NodeId, StopSign, Ticket, Token } from './primitives.ts';
+export type { Input, RequestInput } from './inputs.ts';
+export type { Epoch, Json, Micros, NodeId, StopSign, Ticket, Token } from './primitives.ts';
 export type {
   ConfigProblem,
   ConsensusMechanism,
@@ -79,6 +87,19 @@ export {
   readEntries,
   type InheritRequest,
 } from './abi/state-transfer.ts';
-export type { AbiValue } from './abi/values.ts';
+export { readLineage, writeLineage, type AbiValue } from './abi/values.ts';
 export { BorderReader, BorderWriter, type BorderValue } from './deprecated.ts';
 export { MECHANISM_FEATURES } from './features.ts';
+export { extendLineage, startLineage, writerId, type Lineage, type Writer } from './lineage.ts';
+export type {
+  CallRequest,
+  DeleteRequest,
+  DigestRequest,
+  GetRequest,
+  ImportRequest,
+  ScanRequest,
+  StateEntry,
+  StateRequest,
+  StateResult,
+  TypedValue,
+} from './requests.ts';

@@ -1,12 +1,23 @@
 import type { ReadLevel } from './descriptor.ts';
 import type { Guarantee, Op, VersionVector } from './guarantee.ts';
 import type { Membership, Micros, NodeId, StopSign, Ticket, Token } from './primitives.ts';
+import type { StateRequest } from './requests.ts';
 
 /**
  * The phi value at which a peer is suspected: a live peer stays silent for that long with probability 10^-8. A driver
  * also reports this value when a peer's connection closes.
  */
 export const SUSPECT_PHI = 8;
+
+/** A request for the state of a mechanism that has declared it. The other fields are those of `propose`. */
+export interface RequestInput {
+  readonly t: 'request';
+  readonly ticket: Ticket;
+  readonly request: StateRequest;
+  readonly session: number;
+  readonly sequence: number;
+  readonly after?: VersionVector;
+}
 
 /**
  * An event that the driver passes to a mechanism. Inputs in a batch are in arrival order.
@@ -61,4 +72,5 @@ export type Input<G extends Guarantee = Guarantee> =
   | { readonly t: 'compact'; readonly index: number; readonly state: Uint8Array }
   | { readonly t: 'stop'; readonly ticket: Ticket; readonly sign: StopSign; readonly lost?: readonly NodeId[] }
   | { readonly t: 'transfer'; readonly ticket: Ticket; readonly to: NodeId | null }
-  | { readonly t: 'reconfigure'; readonly ticket: Ticket; readonly membership: Membership };
+  | { readonly t: 'reconfigure'; readonly ticket: Ticket; readonly membership: Membership }
+  | (G extends 'total-order' ? never : RequestInput);

@@ -2,6 +2,7 @@ import type { Descriptor } from './descriptor.ts';
 import type { Effects } from './effects.ts';
 import type { Guarantee, Position } from './guarantee.ts';
 import type { Input } from './inputs.ts';
+import type { Lineage } from './lineage.ts';
 import type { Epoch, Member, Micros, NodeId } from './primitives.ts';
 
 /** A mechanism's durable storage at startup, as its persist effects left it. Keys are in UTF-16 code unit order. */
@@ -29,6 +30,8 @@ export interface MechanismInit {
    * version 3.
    */
   readonly featureVersion?: number;
+  /** Present if this epoch continues the previous one without a seal. */
+  readonly lineage?: Lineage;
 }
 
 /** A mechanism's current status, for monitoring and invariant checks. Computing it is cheap and has no side effects. */

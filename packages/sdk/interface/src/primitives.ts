@@ -41,3 +41,5 @@ export interface Membership {
   readonly voters: readonly Member[];
   readonly learners: readonly NodeId[];
 }
+
+export type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };

@@ -18,6 +18,9 @@ const CAPABILITIES = Object.keys({
   snapshot: true,
   stop: true,
   maxFeatureVersion: true,
+  keyed: true,
+  exports: true,
+  continues: true,
 } satisfies Record<keyof Capabilities, true>);
 
 /** A parsed descriptor and its canonical JSON, by which descriptors are compared. */

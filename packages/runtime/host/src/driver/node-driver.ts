@@ -18,6 +18,7 @@ import {
   type Op,
   type Outcome,
   type ReadLevel,
+  type RequestInput,
   type Status,
   type StepReply,
   type StopSign,
@@ -200,6 +201,11 @@ export class NodeDriver {
     this.#submit(listener, after === undefined ? input : { ...input, after });
   }
 
+  /** Submits a request that the mechanism has declared. */
+  request(listener: OutcomeListener, input: Omit<RequestInput, 't' | 'ticket'>): void {
+    this.#submit(listener, { t: 'request', ticket: this.#nextTicket++, ...input });
+  }
+
   /**
    * Proposes a stop sign, which ends the epoch. The outcome says whether this stop sign was the one decided.
    *
@@ -372,7 +378,7 @@ export class NodeDriver {
     try {
       encodeInput(this.#writer, input);
     } catch (thrown) {
-      if (input.t !== 'propose' && input.t !== 'read') throw thrown;
+      if (input.t !== 'propose' && input.t !== 'read' && input.t !== 'request') throw thrown;
       this.#writer.truncate(length);
       this.#resolve(input.ticket, { kind: 'rejected', reason: 'invalid', retryable: false, hint: null });
     }

@@ -67,7 +67,7 @@ export interface Epoch {
 }
 
 /** The newest feature version that this runtime supports. New clusters start with it. */
-export const FEATURE_VERSION = 3;
+export const FEATURE_VERSION = 4;
 
 /**
  * The state that an epoch takes over from its predecessor.

@@ -14,6 +14,8 @@ export async function describeInput(input: Input, describe: DescribeMessage): Pr
       return `request ${input.ticket}: ${input.op.kind}${'key' in input.op ? ` ${quoted(input.op.key)}` : ''}`;
     case 'read':
       return `request ${input.ticket}: read ${quoted(input.key)}, ${input.level}`;
+    case 'request':
+      return `request ${input.ticket}: ${input.request.type === 'call' ? input.request.name : input.request.type}`;
     case 'durable':
       return `write ${input.token} is durable`;
     case 'signed':
@@ -68,6 +70,8 @@ function describeOutcome(outcome: Outcome): string {
       return count(outcome.values.length, 'value');
     case 'rejected':
       return `rejected, ${outcome.reason}`;
+    case 'result':
+      return `${outcome.result.type} done at ${formatPosition(outcome.position)}`;
     case 'unknown':
       return 'outcome unknown';
   }

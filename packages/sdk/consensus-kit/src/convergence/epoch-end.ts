@@ -23,12 +23,24 @@ export class EpochEnd<G extends Guarantee> {
   readonly #epoch: Epoch;
   readonly #members: readonly NodeId[];
   readonly #self: number;
+  readonly #retired: readonly number[];
   #cut: FrontierCut;
   #stops: readonly { readonly ticket: Ticket; readonly sign: StopSign }[] = [];
   #final: FinalState<G> | null = null;
   #limits: Vector;
 
-  constructor(epoch: Epoch, members: readonly NodeId[], self: number, cut: FrontierCut) {
+  /**
+   * @param members The node of each writer.
+   * @param retired The retired writers. The epoch ends without them, as it does without lost members.
+   */
+  constructor(
+    epoch: Epoch,
+    members: readonly NodeId[],
+    self: number,
+    cut: FrontierCut,
+    retired: readonly number[] = [],
+  ) {
+    this.#retired = retired;
     this.#epoch = epoch;
     this.#members = members;
     this.#self = self;
@@ -79,7 +91,7 @@ export class EpochEnd<G extends Guarantee> {
    * @param has The events that this member has from each member.
    */
   stop(output: StableOutput<G>, { ticket, sign, lost = [] }: InputOf<'stop'>, has: Vector): boolean {
-    const lostIndexes = lost.map((id) => this.#members.indexOf(id));
+    const lostIndexes = [...this.#retired, ...lost.map((id) => this.#members.lastIndexOf(id))];
     const isValid = sign.nextEpoch > this.#epoch && !lostIndexes.includes(-1) && !lostIndexes.includes(this.#self);
     if (!isValid) output.reject(ticket, 'invalid');
     else if (sign.metadata.length > STOP_METADATA_BYTES) output.reject(ticket, 'too-large');
@@ -126,7 +138,7 @@ export class EpochEnd<G extends Guarantee> {
   }
 
   clone(): EpochEnd<G> {
-    const copy = new EpochEnd<G>(this.#epoch, this.#members, this.#self, this.#cut.clone());
+    const copy = new EpochEnd<G>(this.#epoch, this.#members, this.#self, this.#cut.clone(), this.#retired);
     copy.#stops = this.#stops;
     copy.#final = this.#final;
     return copy;

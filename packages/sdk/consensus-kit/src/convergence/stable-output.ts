@@ -105,8 +105,8 @@ export class StableOutput<G extends Guarantee> {
   }
 
   /** Rejects a request immediately, because a rejection does not depend on any write. */
-  reject(ticket: Ticket, reason: Rejection): void {
-    this.#effects.reject(ticket, reason);
+  reject(ticket: Ticket, reason: Rejection, detail?: string): void {
+    this.#effects.reject(ticket, reason, null, detail);
   }
 
   /** Handles a `durable` input. Releases the output that was waiting for this token or an earlier one. */

@@ -3,14 +3,15 @@
  * caller owns, and throws a TypeError or RangeError for a value that the interface does not allow. Each decoder reads
  * exactly one value, and throws a RangeError for bytes that no encoder would produce.
  */
-import type { ReadLevel } from '../descriptor.ts';
 import type { VersionVector } from '../guarantee.ts';
 import type { Input } from '../inputs.ts';
 import type { ConfigProblem, DurableImage, MechanismInit, Status } from '../mechanism.ts';
 import type { Micros, NodeId } from '../primitives.ts';
 import { AbiReader, type AbiWriter } from './bytes.ts';
+import { READ_LEVELS, readRequest, writeRequest } from './requests.ts';
 import {
   oneOf,
+  readLineage,
   readMember,
   readMembership,
   readObject,
@@ -20,6 +21,7 @@ import {
   readValue,
   readVector,
   tagOf,
+  writeLineage,
   writeMember,
   writeMembership,
   writeOp,
@@ -50,15 +52,8 @@ const INPUTS = [
   'stop',
   'transfer',
   'reconfigure',
+  'request',
 ] as const satisfies readonly Input['t'][];
-
-const READ_LEVELS = [
-  'linearizable',
-  'lease',
-  'sequential',
-  'causal',
-  'eventual',
-] as const satisfies readonly ReadLevel[];
 
 /** Starts a batch of inputs. Any number of `encodeInput` calls may follow; the batch ends with its bytes. */
 export function encodeNow(writer: AbiWriter, now: Micros): void {
@@ -79,11 +74,12 @@ export function encodeInput(writer: AbiWriter, input: Input): void {
       writer.text(input.from);
       return writer.bytes(input.bytes);
     case 'propose':
+    case 'request':
       writer.uint(input.ticket);
       writer.uint(input.session);
       writer.uint(input.sequence);
       writeAfter(writer, input.after);
-      return writeOp(writer, input.op);
+      return input.t === 'propose' ? writeOp(writer, input.op) : writeRequest(writer, input.request);
     case 'read':
       writer.uint(input.ticket);
       writer.byte(tagOf(READ_LEVELS, input.level));
@@ -135,10 +131,14 @@ function readInput(reader: AbiReader): Input {
       return { t };
     case 'message':
       return { t, from: reader.text(), bytes: reader.bytes() };
-    case 'propose': {
+    case 'propose':
+    case 'request': {
       const [ticket, session, sequence] = [reader.uint(), reader.uint(), reader.uint()];
       const after = readAfter(reader);
-      const input = { t, ticket, session, sequence, op: readOp(reader) };
+      const input =
+        t === 'propose'
+          ? { t, ticket, session, sequence, op: readOp(reader) }
+          : { t, ticket, session, sequence, request: readRequest(reader) };
       return after === null ? input : { ...input, after };
     }
     case 'read': {
@@ -198,8 +198,9 @@ export function encodeInit(writer: AbiWriter, init: MechanismInit, image: Durabl
     writer.text(key);
     writer.bytes(value);
   });
-  // Recordings without this field must still decode, so it is last and optional.
+  // Recordings without these fields must still decode, so they are last and optional.
   if (init.featureVersion !== undefined) writer.uint(init.featureVersion);
+  if (init.lineage !== undefined) writeLineage(writer, init.lineage);
 }
 
 export function decodeInit(bytes: Uint8Array): { readonly init: MechanismInit; readonly image: DurableImage } {
@@ -210,8 +211,9 @@ export function decodeInit(bytes: Uint8Array): { readonly init: MechanismInit; r
   const config = readObject(reader);
   const image = new Map(reader.list(() => [reader.text(), reader.bytes()] as const));
   const features = reader.isAtEnd ? {} : { featureVersion: reader.uint() };
+  const lineage = reader.isAtEnd ? {} : { lineage: readLineage(reader) };
   reader.end();
-  return { init: { self, members, epoch, seed, now, applied, config, ...features }, image };
+  return { init: { self, members, epoch, seed, now, applied, config, ...features, ...lineage }, image };
 }
 
 /** Encodes the arguments of `validateConfig`. */

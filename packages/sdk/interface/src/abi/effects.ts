@@ -13,6 +13,7 @@ import type {
 import type { Status } from '../mechanism.ts';
 import type { Micros } from '../primitives.ts';
 import { AbiReader, type AbiWriter } from './bytes.ts';
+import { readResult, writeResult } from './requests.ts';
 import {
   oneOf,
   readMembership,
@@ -36,7 +37,11 @@ export interface StepReply {
 const LANES = ['control', 'bulk'] as const satisfies readonly Lane[];
 const STORE_OPS = ['put', 'delete', 'delete-range'] as const satisfies readonly StoreOp['op'][];
 const CRYPTO = ['sign', 'verify'] as const satisfies readonly CryptoRequest['op'][];
-const OUTCOMES = ['committed', 'values', 'rejected', 'unknown'] as const satisfies readonly Outcome['kind'][];
+/** A rejection with a detail has its own tag, so that recorded rejections keep their bytes. */
+const OUTCOMES = ['committed', 'values', 'rejected', 'unknown', 'result', 'explained'] as const;
+/** A decision's change is a byte in front of it, from this one on. No position starts with such a byte. */
+const FIRST_CHANGE_TAG = 0x80;
+const CHANGES = ['delete', 'update'] as const satisfies readonly Decision['change'][];
 const REASONS = [
   'not-leader',
   'no-quorum',
@@ -182,6 +187,7 @@ function readCrypto(reader: AbiReader): CryptoRequest {
 }
 
 export function writeDecision(writer: AbiWriter, decision: Decision): void {
+  if (decision.change !== undefined) writer.byte(FIRST_CHANGE_TAG + tagOf(CHANGES, decision.change));
   writePosition(writer, decision.position);
   writer.text(decision.proposer);
   writer.uint(decision.session);
@@ -192,8 +198,10 @@ export function writeDecision(writer: AbiWriter, decision: Decision): void {
 }
 
 export function readDecision(reader: AbiReader): Decision {
-  return {
-    position: readPosition(reader),
+  const tag = reader.byte();
+  const change = tag < FIRST_CHANGE_TAG ? undefined : CHANGES[tag - FIRST_CHANGE_TAG];
+  const decision = {
+    position: readPosition(reader, change === undefined ? tag : reader.byte()),
     proposer: reader.text(),
     session: reader.uint(),
     sequence: reader.uint(),
@@ -201,10 +209,12 @@ export function readDecision(reader: AbiReader): Decision {
     value: reader.bytes(),
     certificate: reader.bytes(),
   };
+  return change === undefined ? decision : { ...decision, change };
 }
 
 function writeOutcome(writer: AbiWriter, outcome: Outcome): void {
-  writer.byte(tagOf(OUTCOMES, outcome.kind));
+  const isExplained = outcome.kind === 'rejected' && outcome.detail !== undefined;
+  writer.byte(tagOf(OUTCOMES, isExplained ? 'explained' : outcome.kind));
   switch (outcome.kind) {
     case 'committed':
       return writePosition(writer, outcome.position);
@@ -214,7 +224,12 @@ function writeOutcome(writer: AbiWriter, outcome: Outcome): void {
     case 'rejected':
       writer.byte(tagOf(REASONS, outcome.reason));
       writer.flag(outcome.retryable);
-      return writer.text(outcome.hint ?? '');
+      writer.text(outcome.hint ?? '');
+      if (outcome.detail !== undefined) writer.text(outcome.detail.toWellFormed());
+      return;
+    case 'result':
+      writePosition(writer, outcome.position);
+      return writeResult(writer, outcome.result);
     case 'unknown':
       return;
   }
@@ -227,11 +242,15 @@ function readOutcome(reader: AbiReader): Outcome {
       return { kind, position: readPosition(reader) };
     case 'values':
       return { kind, position: readPosition(reader), values: reader.list(() => reader.bytes()) };
-    case 'rejected': {
+    case 'result':
+      return { kind, position: readPosition(reader), result: readResult(reader) };
+    case 'rejected':
+    case 'explained': {
       const reason = oneOf(REASONS, reader);
       const retryable = reader.flag();
       const hint = reader.text();
-      return { kind, reason, retryable, hint: hint === '' ? null : hint };
+      const rejected = { kind: 'rejected', reason, retryable, hint: hint === '' ? null : hint } as const;
+      return kind === 'rejected' ? rejected : { ...rejected, detail: reader.text() };
     }
     case 'unknown':
       return { kind };

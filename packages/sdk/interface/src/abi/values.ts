@@ -1,10 +1,11 @@
 import type { Op, Position, VersionVector } from '../guarantee.ts';
+import type { Lineage } from '../lineage.ts';
 import type { Status } from '../mechanism.ts';
-import type { Member, Membership, StopSign } from '../primitives.ts';
+import type { Json, Member, Membership, StopSign } from '../primitives.ts';
 import type { AbiReader, AbiWriter } from './bytes.ts';
 
 /** A JSON value. Configurations, status details and descriptors cross the sandbox boundary in this form. */
-export type AbiValue = null | boolean | number | string | readonly AbiValue[] | { readonly [key: string]: AbiValue };
+export type AbiValue = Json;
 
 const MAX_DEPTH = 32;
 const TAGS = { null: 0, false: 1, true: 2, number: 3, text: 4, list: 5, object: 6 } as const;
@@ -79,6 +80,22 @@ export function writeMembership(writer: AbiWriter, membership: Membership): void
 
 export function readMembership(reader: AbiReader): Membership {
   return { voters: reader.list(() => readMember(reader)), learners: reader.list(() => reader.text()) };
+}
+
+export function writeLineage(writer: AbiWriter, lineage: Lineage): void {
+  writer.uint(lineage.since);
+  writer.list(lineage.writers, ({ node, since, isRetired }) => {
+    writer.text(node);
+    writer.uint(since);
+    writer.flag(isRetired);
+  });
+}
+
+export function readLineage(reader: AbiReader): Lineage {
+  return {
+    since: reader.uint(),
+    writers: reader.list(() => ({ node: reader.text(), since: reader.uint(), isRetired: reader.flag() })),
+  };
 }
 
 export function readObject(reader: AbiReader): { readonly [key: string]: AbiValue } {
@@ -176,8 +193,8 @@ export function writePosition(writer: AbiWriter, position: Position): void {
   }
 }
 
-export function readPosition(reader: AbiReader): Position {
-  const kind = oneOf(CLASSES, reader);
+export function readPosition(reader: AbiReader, tag = reader.byte()): Position {
+  const kind = nameOf(CLASSES, tag);
   const epoch = reader.uint();
   switch (kind) {
     case 'total-order':
@@ -239,7 +256,11 @@ export function tagOf<T extends string>(names: readonly T[], name: T): number {
 }
 
 export function oneOf<T extends string>(names: readonly T[], reader: AbiReader): T {
-  const name = names[reader.byte()];
+  return nameOf(names, reader.byte());
+}
+
+function nameOf<T extends string>(names: readonly T[], tag: number): T {
+  const name = names[tag];
   if (name === undefined) throw new RangeError(`not one of ${names.join(', ')}`);
   return name;
 }

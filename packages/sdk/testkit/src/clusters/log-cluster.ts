@@ -14,10 +14,12 @@ import type {
   Outcome,
   ReadLevel,
   Sealed,
+  StateRequest,
   StoreOp,
   Ticket,
   Token,
 } from '@hypersync/interface';
+import { extendLineage, startLineage } from '@hypersync/interface';
 import { Prng } from '@hypersync/consensus-kit';
 import { featuresAt } from '../feature-version.ts';
 import { SignatureOracle } from '../simulator/environment/crypto.ts';
@@ -30,6 +32,8 @@ export interface ClusterMessage {
   readonly bytes: Uint8Array;
   readonly text: string;
 }
+
+type ContinuedEpoch = Required<Pick<MechanismInit, 'epoch' | 'members' | 'config' | 'lineage'>>;
 
 interface Waiting {
   readonly letter: ClusterMessage;
@@ -98,31 +102,19 @@ export class Cluster<G extends Guarantee> {
   #nextTicket = 1;
   #incarnation = 1;
   readonly #rng: Prng;
+  readonly #founders: readonly NodeId[];
+  /** The latest epoch from `continueEpoch`, and the one that each node has entered. */
+  #latest: ContinuedEpoch | null = null;
+  readonly #entered = new Map<NodeId, ContinuedEpoch>();
   readonly oracle: SignatureOracle;
 
   constructor(plugin: MechanismPlugin<G>, ids: readonly NodeId[], options: ClusterOptions = {}) {
     this.#plugin = plugin;
     this.#options = options;
+    this.#founders = (options.members ?? ids).toSorted();
     this.#rng = new Prng(options.seed ?? 1, 99);
     this.oracle = new SignatureOracle(options.seed ?? 1, ids);
-    for (const id of ids) {
-      this.sites.set(id, {
-        id,
-        mechanism: null as unknown as ConsensusMechanism<G>,
-        alive: false,
-        disk: new Map(),
-        buffered: [],
-        gated: [],
-        slowDisk: false,
-        decisions: [],
-        outcomes: new Map(),
-        evidence: [],
-        sealed: null,
-        membership: null,
-        installed: [],
-        applied: 0,
-      });
-    }
+    for (const id of ids) this.sites.set(id, blankNode(id));
     if (options.inheritance !== undefined) for (const id of ids) this.#inherit(id, options.inheritance);
     for (const id of ids) this.start(id);
   }
@@ -137,8 +129,7 @@ export class Cluster<G extends Guarantee> {
   }
 
   #initOf(id: NodeId): MechanismInit {
-    const ids = this.#options.members ?? [...this.sites.keys()];
-    const members = [...ids].sort().map((member) => ({ id: member, weight: 1 }));
+    const members = this.#founders.map((member) => ({ id: member, weight: 1 }));
     const seed = (this.#options.seed ?? 1) * 1000 + this.#incarnation;
     const { config = {}, epoch = 1, featureVersion } = this.#options;
     return {
@@ -150,6 +141,7 @@ export class Cluster<G extends Guarantee> {
       config,
       applied: this.site(id).applied,
       ...featuresAt(featureVersion),
+      ...this.#entered.get(id),
     };
   }
 
@@ -164,6 +156,42 @@ export class Cluster<G extends Guarantee> {
     this.#incarnation++;
     node.alive = true;
     this.step(id, []);
+  }
+
+  /**
+   * Starts an epoch with these members that continues the current one, as a majority of hosts does. The `absent` nodes
+   * stay in their epoch until `enter` is called. Other nodes that are no longer members stop.
+   */
+  continueEpoch(
+    ids: readonly NodeId[],
+    options: { absent?: readonly NodeId[] } & Pick<ClusterOptions, 'config'> = {},
+  ): void {
+    const { epoch: first = 1, config = {} } = this.#options;
+    const last = this.#latest ?? { epoch: first, config, lineage: startLineage(first, this.#founders) };
+    const members = ids.toSorted();
+    this.#latest = {
+      epoch: last.epoch + 1,
+      members: members.map((id) => ({ id, weight: 1 })),
+      config: { ...last.config, ...options.config },
+      lineage: extendLineage(last.lineage, last.epoch + 1, members),
+    };
+    for (const id of new Set([...this.sites.keys(), ...members]))
+      if (options.absent?.includes(id) !== true) this.enter(id);
+  }
+
+  /** Restarts a node in the latest epoch, or stops it if it is not a member. A new writer gets an empty disk. */
+  enter(id: NodeId): void {
+    const latest = this.#latest;
+    if (latest === null) throw new Error('Call continueEpoch before enter.');
+    if (this.sites.has(id)) this.crash(id);
+    const writer = latest.lineage.writers.find(({ node, isRetired }) => node === id && !isRetired);
+    if (writer === undefined) return;
+
+    if (writer.since > (this.#entered.get(id)?.epoch ?? latest.lineage.since)) this.sites.set(id, blankNode(id));
+    this.oracle.add(id);
+    this.#entered.set(id, latest);
+    this.#inFlight = this.#inFlight.filter(({ message }) => message.to !== id);
+    this.start(id);
   }
 
   /** Stops a node. It loses its memory and all writes that were not synced. */
@@ -246,7 +274,7 @@ export class Cluster<G extends Guarantee> {
 
   #send(message: ClusterMessage): void {
     this.log.push(message);
-    if (!this.passes(message)) return;
+    if (this.#entered.get(message.from) !== this.#entered.get(message.to) || !this.passes(message)) return;
     const jitter = this.#rng.nextInt(200);
     this.#inFlight.push({ at: this.now + (this.#options.latency ?? 1000) + jitter, order: this.#order++, message });
   }
@@ -317,6 +345,12 @@ export class Cluster<G extends Guarantee> {
     return ticket;
   }
 
+  request(id: NodeId, request: StateRequest): Ticket {
+    const ticket = this.#nextTicket++;
+    this.step(id, [{ t: 'request', ticket, request, session: 1, sequence: ticket } as Input<G>]);
+    return ticket;
+  }
+
   stop(id: NodeId, nextEpoch = 2, lost: readonly NodeId[] = []): Ticket {
     const ticket = this.#nextTicket++;
     this.step(id, [{ t: 'stop', ticket, sign: { nextEpoch, metadata: new Uint8Array([7]) }, lost }]);
@@ -349,6 +383,25 @@ export class Cluster<G extends Guarantee> {
   heal(): void {
     this.passes = () => true;
   }
+}
+
+function blankNode<G extends Guarantee>(id: NodeId): SimulatedNode<G> {
+  return {
+    id,
+    mechanism: null as unknown as ConsensusMechanism<G>,
+    alive: false,
+    disk: new Map(),
+    buffered: [],
+    gated: [],
+    slowDisk: false,
+    decisions: [],
+    outcomes: new Map(),
+    evidence: [],
+    sealed: null,
+    membership: null,
+    installed: [],
+    applied: 0,
+  };
 }
 
 function apply(disk: Map<string, Uint8Array>, write: StoreOp): void {

@@ -359,6 +359,8 @@ function formatOutcome(outcome: Outcome): string {
       return `committed at ${formatPosition(outcome.position)}`;
     case 'values':
       return `${outcome.values.length === 0 ? 'nothing' : outcome.values.map((value) => shown(outcome.position, value)).join(', ')} as of ${formatPosition(outcome.position)}`;
+    case 'result':
+      return `${outcome.result.type} done at ${formatPosition(outcome.position)}`;
     case 'unknown':
       return 'unknown';
     case 'rejected':

@@ -54,7 +54,7 @@ export class RegisterPathOracle implements PathOracle<G> {
   #resolved(node: NodeId, ticket: Ticket, outcome: Outcome<G>): void {
     const asked = this.#open.get(ticket);
     this.#open.delete(ticket);
-    if (asked === undefined || outcome.kind === 'rejected' || outcome.kind === 'unknown') return;
+    if (asked === undefined || (outcome.kind !== 'committed' && outcome.kind !== 'values')) return;
     const { position } = outcome;
     const value = outcome.kind === 'committed' ? asked.value! : (outcome.values[0]?.[0] ?? 0);
     const late = asked.value === null ? isAbove(asked.above, position) : !isAbove(position, asked.above);

@@ -7,9 +7,16 @@ import type { NodeId } from '@hypersync/interface';
  */
 export class SignatureOracle {
   readonly #secrets = new Map<NodeId, Uint8Array>();
+  readonly #seed: number;
 
   constructor(seed: number, ids: readonly NodeId[]) {
-    for (const id of ids) this.#secrets.set(id, hash('sha256', `secret of ${id} in ${seed}`, 'buffer'));
+    this.#seed = seed;
+    for (const id of ids) this.add(id);
+  }
+
+  /** Gives a node its secret. */
+  add(id: NodeId): void {
+    this.#secrets.set(id, hash('sha256', `secret of ${id} in ${this.#seed}`, 'buffer'));
   }
 
   sign(signer: NodeId, message: Uint8Array): Uint8Array {
