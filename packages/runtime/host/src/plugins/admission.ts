@@ -25,6 +25,8 @@ export interface AdmittedPlugin {
   readonly assertLoadable?: () => Promise<void>;
   /** Set if it is installed with a runtime whose sandbox refuses `MechanismInit.featureVersion`. */
   readonly predatesFeatureVersion?: boolean;
+  /** Set if it is installed with a runtime whose sandbox cannot decode `request` inputs. */
+  readonly predatesRequests?: boolean;
 }
 
 const MODULE = 'plugin.mjs';

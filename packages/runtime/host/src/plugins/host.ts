@@ -126,6 +126,7 @@ export async function admitGeneration(
       ...admitPlugin(plugin, manifest.runtime.interfaceRange),
       assertLoadable,
       predatesFeatureVersion,
+      predatesRequests: !hasFeature(featureVersion, 'stateRequests'),
     });
   }
   const mechanisms = [...plugins.values()].map(summaryOf).sort((a, b) => (a.id < b.id ? -1 : 1));
