@@ -149,6 +149,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     'audit',
     'replay',
     'requests',
+    'continuation',
     'migration',
     'lifecycle',
     'integrity',

@@ -130,6 +130,8 @@ export const LIMITS = {
   beginningBytes: 1024 * MIB,
   /** The encoded members and weights of past epochs. Beyond it, the oldest are dropped. */
   epochHistoryBytes: 4 * MIB,
+  /** Members that can be removed before all must take part in one change, without total order. */
+  retiredWriters: 1024,
   /** An agent's ID, capability or group name, and the capabilities or groups of one agent. */
   agentNameChars: 128,
   agentTags: 16,

@@ -37,13 +37,16 @@ function addStatus(add: Add): void {
 function addAdministration(add: Add): void {
   viaApi(
     add<MembersFlags>(
-      'members [action] [member]',
-      'list the members, or change them: add name=host:port, remove name',
+      'members [action] [members...]',
+      'list the members, or change one or several: add name=host:port, remove name',
       async (context, flags, args) => (await online()).members(context, flags, args),
     )
-      .option('--public-key <hex>', 'public key of the new member, required if the members have keys')
-      .option('--weight <votes>', 'voting weight of the new member')
-      .option('--allow-weaker', 'remove a permanently lost member, losing any writes that only it had')
+      .option(
+        '--public-key <hex>',
+        'public keys of the new members, separated by commas; required if the members have keys',
+      )
+      .option('--weight <votes>', 'voting weight of each new member')
+      .option('--allow-weaker', 'remove permanently lost members, losing any writes that only they had')
       .option('--partial', PARTIAL),
   );
   viaApi(

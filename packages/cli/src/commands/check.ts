@@ -41,10 +41,10 @@ function checkText({ isSound, epoch, logIndex, members }: ClusterCheck, style: S
       style.yellow(`Node "${id}": ${plain(text)}`),
     ),
   );
-  const verdict =
-    logIndex === null
-      ? 'The files of all members are intact. Without total order, their states are not compared.'
-      : `All members have intact files, and the same state after log entry ${logIndex} of epoch ${epoch}.`;
+  const where = logIndex === null ? `in epoch ${epoch}` : `after log entry ${logIndex} of epoch ${epoch}`;
+  const verdict = members.some(({ state }) => state === 'not-compared')
+    ? 'The files of all members are intact. Under this mechanism their states may differ, and are not compared.'
+    : `All members have intact files, and the same state ${where}.`;
   const heading = ['member', 'state', 'digest', 'files'].map(style.bold);
   return [table([heading, ...rows.map((row) => row.map(plain))]), '', ...(isSound ? [style.green(verdict)] : details)]
     .join('\n')
@@ -57,7 +57,7 @@ function filesText({ damage, repaired, problem }: MemberCheck): string {
   return problem === null ? 'intact' : '-';
 }
 
-function problemOf({ isSound, members }: ClusterCheck): HyperSyncError | null {
+function problemOf({ isSound, logIndex, members }: ClusterCheck): HyperSyncError | null {
   if (isSound) return null;
   const named = (matches: (member: MemberCheck) => boolean): string =>
     quotedList(members.filter(matches).map(({ id }) => id));
@@ -67,7 +67,10 @@ function problemOf({ isSound, members }: ClusterCheck): HyperSyncError | null {
       codes.storageCorrupt,
       `The state of ${named(differs)} differs from that of the majority.`,
       {
-        hint: 'Such a member stops serving and fetches the state of the majority. Run hypersync status on it, and then check again.',
+        hint:
+          logIndex === null
+            ? 'Save what such a member has with hypersync snapshot save --api URL. Then remove it with --allow-weaker, and add it again with an empty data directory.'
+            : 'Such a member stops serving and fetches the state of the majority. Run hypersync status on it, and then check again.',
       },
     );
   if (has(isDisputed))

@@ -33,17 +33,24 @@ interface Members extends ReportedUpgrades {
   readonly haveKeys: boolean;
 }
 
+interface NewMember {
+  readonly id: string;
+  readonly address: string;
+  readonly publicKey?: string;
+  readonly weight?: number;
+}
+
 export interface MembersFlags extends AuthorizerFlags {
   readonly publicKey?: string;
   readonly weight?: string;
   readonly allowWeaker?: boolean;
 }
 
-/** Lists the members. `add name=host:port` and `remove name` change them by starting a new epoch. */
+/** Lists the members. `add name=host:port` and `remove name` change any number of them in one new epoch. */
 export async function members(context: Context, flags: MembersFlags, args: readonly string[]): Promise<number> {
   const remote = remoteOf(context, flags);
   const present = await remote.request<Members>('GET', '/v1/cluster/members');
-  const [action, who, more] = args;
+  const [action, ...named] = args;
   if (action === undefined) {
     const { epoch, mayStillFail } = present;
     const all = present.members.map((member) => ({ ...member, ...memberRelease(present, member.id) }));
@@ -52,22 +59,26 @@ export async function members(context: Context, flags: MembersFlags, args: reado
     context.report.result(body, membersText(present, context.report.style));
     return 0;
   }
-  if (more !== undefined || who === undefined || !['add', 'remove'].includes(action))
-    throw usageError('The command must be one of: members, members add name=host:port, members remove name.');
+  if (named.length === 0 || (action !== 'add' && action !== 'remove'))
+    throw usageError('The command must be one of: members, members add name=host:port..., members remove name...');
+  const added = action === 'add' ? newMembers(named, flags, present) : [];
+  const removes = action === 'remove' ? named : [];
+  const stranger = removes.find((name) => !present.members.some(({ id }) => id === name));
+  if (stranger !== undefined) throw usageError(`Node ${JSON.stringify(stranger)} is not a member.`);
   // The members keep their weights if none are given. Under governance, those that were read may be out of date.
-  const known = present.members.map(({ id }) => ({ id, address: '' }));
-  const next = action === 'add' ? [...known, newMember(who, flags, present)] : known.filter(({ id }) => id !== who);
-  if (next.length === known.length) throw usageError(`Node ${JSON.stringify(who)} is not a member.`);
+  const staying = present.members.filter(({ id }) => !removes.includes(id)).map(({ id }) => ({ id, address: '' }));
+  if (staying.length === 0) throw usageError('At least one member must remain.');
+  const next = [...staying, ...added];
   const { mechanism } = await remote.request<{ readonly mechanism: string }>('GET', '/v1/cluster/mechanism');
   const target = { mechanism, members: next, fromEpoch: present.epoch };
   const { publicKey, weight, allowWeaker } = flags;
-  const change = { words: ['members', action, who], flags: { publicKey, weight, allowWeaker }, removes: who };
+  const change = { words: ['members', action, ...named], flags: { publicKey, weight, allowWeaker }, removes };
   warnIfFragile(context, mechanism, next.length);
   // The node that is asked may be the one that leaves, so it is asked first.
   const leavesKeys = action === 'remove' && (await hasPersonalData(remote));
   const exitCode = await migrateTo(context, flags, change, target);
-  if (action === 'add') await warnIfUnlisted(context, remote, who.slice(0, who.indexOf('=')));
-  if (leavesKeys)
+  for (const { id } of added) await warnIfUnlisted(context, remote, id);
+  for (const who of leavesKeys ? removes : [])
     context.report.note(
       `Node "${who}" keeps its data keys of personal data, and no later erasure reaches them. Stop it and destroy its key directory: personal-data in its data directory, or personal_data.key_dir.`,
     );
@@ -109,7 +120,26 @@ function warnIfFragile(context: Context, id: string, size: number): void {
   report.note(`Warning: with ${members}, ${id} tolerates no failure. Use at least three members in production.`);
 }
 
-function newMember(text: string, { publicKey, weight }: MembersFlags, { members: all, haveKeys }: Members): object {
+function newMembers(
+  named: readonly string[],
+  { publicKey, weight }: MembersFlags,
+  present: Members,
+): readonly NewMember[] {
+  const keys = publicKey?.split(',');
+  if (keys !== undefined && keys.length !== named.length)
+    throw usageError('--public-key needs one key for each new member, in the same order and separated by commas.');
+  const added = named.map((text, i) => newMember(text, keys?.[i], weight, present));
+  const repeated = added.find(({ id }, i) => added.findIndex((other) => other.id === id) < i);
+  if (repeated !== undefined) throw usageError(`Node "${repeated.id}" is named twice.`);
+  return added;
+}
+
+function newMember(
+  text: string,
+  publicKey: string | undefined,
+  weight: string | undefined,
+  { members: all, haveKeys }: Members,
+): NewMember {
   const [, id, address] = /^([a-z0-9._-]{1,64})=(\S+:\d{1,5})$/.exec(text) ?? [];
   if (id === undefined || address === undefined)
     throw usageError(`${JSON.stringify(text)} is not of the form name=host:port.`);

@@ -47,6 +47,8 @@ interface RunningMember extends MemberRelease {
   readonly id: string;
   readonly connected: boolean;
   readonly problem: string | null;
+  /** The decisions or updates that it lacked at its last report; null if that is not known. */
+  readonly lag: number | null;
 }
 
 /** What the running node reports. */
@@ -140,6 +142,7 @@ function problemOf(running: Running): HyperSyncError | null {
         running.remedy ??
         `Run hypersync explain ${fault.split(':', 1)[0]} for the remedy, and check the log of node "${node}" for the cause.`,
     });
+  if (running.state?.isFull === true) return new HyperSyncError(codes.stateFull, reason.message);
   return new HyperSyncError(codes.requestTimeout, reason.message, { hint: remedyFor(reason, running) });
 }
 
@@ -149,7 +152,7 @@ function remedyFor({ kind }: Unreadiness, running: Running): string {
   const down = downMembers(running);
   if (kind === 'behind')
     return 'Wait for it to catch up. If the lag does not shrink, check its log, its disk and its network, or replace it.';
-  if (down.length === 0) return 'All members are reachable. Wait a moment for them to elect a leader.';
+  if (down.length === 0) return 'All members are reachable. Wait a moment for them to elect a leader or to catch up.';
   return `Start the members that are down (${quotedList(down)}) or repair the network to them. hypersync members shows the problem with each.`;
 }
 
@@ -195,7 +198,8 @@ async function runningOf(remote: Remote): Promise<Running> {
     remote.request<{ readonly generation: number; readonly quarantined?: readonly Quarantine[] }>('GET', '/v1/node'),
   ]);
   const { node, epoch, leader, mayStillFail, migration, fault, mechanism } = cluster;
-  const reason = cluster.health === undefined ? inferredReason(cluster) : cluster.health.reason;
+  const reason =
+    cluster.health === undefined ? inferredReason(cluster) : (cluster.health.reason ?? fullReason(cluster));
   return {
     node,
     generation: installation.generation,
@@ -210,6 +214,7 @@ async function runningOf(remote: Remote): Promise<Running> {
       id,
       connected: peer?.connected ?? true,
       problem: peer?.problem ?? null,
+      lag: cluster.health?.members.find((member) => member.id === id)?.lag ?? null,
       ...memberRelease(cluster, id),
     })),
     fault: fault === null ? null : `${fault.code}: ${fault.message}`,
@@ -225,6 +230,12 @@ async function runningOf(remote: Remote): Promise<Running> {
     security: cluster.security ?? null,
     multiSignatures: cluster.multiSignatures ?? null,
   };
+}
+
+/** A full node stays in service for reads and deletes, so its own judgement and `/readyz` do not report it. */
+function fullReason({ node, state }: ClusterAnswer): Unreadiness | null {
+  if (state?.isFull !== true) return null;
+  return { kind: 'waiting', message: `Node "${node}" refuses writes, because its state has reached its limit.` };
 }
 
 /** Derives the reason from the fields that every release reports. */
@@ -304,6 +315,9 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
       .map(({ id, problem: why }) =>
         style.yellow(`Node "${id}" is down: ${plain(why ?? 'it is unreachable').replace(/\.$/, '')}.`),
       ),
+    ...members
+      .filter(({ lag, connected }) => lag !== null && lag > 0 && (!connected || leader === null))
+      .map(({ id, lag }) => `Node "${id}" is ${lag === 1 ? '1 update' : `${lag} updates`} behind.`),
     mayStillFail < 0
       ? style.red('The cluster has lost its quorum and makes no decisions.')
       : `The cluster tolerates ${moreFailures(mayStillFail)}.`,

@@ -20,8 +20,8 @@ export interface AuthorizerFlags extends NodeFlags {
 export interface EpochChange {
   readonly words: readonly string[];
   readonly flags: Flags;
-  /** The member that it removes, which is asked only as a last resort. */
-  readonly removes?: string;
+  /** The members that it removes, which are asked only as a last resort. */
+  readonly removes?: readonly string[];
 }
 
 interface MechanismInUse {
@@ -47,7 +47,8 @@ export async function authorizersOf(
   const suffice = authorizationRule(context, inUse, members);
   const asked = new Map(named.map((contact) => [contact.id, contact.remote]));
   const isEnough = (): boolean => suffice(members.filter(({ id }) => asked.has(id)));
-  const drawback = ({ id }: Member): number => (unreachable.includes(id) ? 2 : Number(id === change.removes));
+  const drawback = ({ id }: Member): number =>
+    unreachable.includes(id) ? 2 : Number(change.removes?.includes(id) === true);
   const byPreference = members.toSorted((a, b) => drawback(a) - drawback(b) || b.weight - a.weight);
   const refusals: string[] = [];
   for (const { id } of namedApis(context, flags) === null ? byPreference : []) {

@@ -186,6 +186,7 @@ async function start(
       storage,
       release: (reason) => realms.end(reason).finally(release),
       addressOf: (id) => addresses.get(id) ?? null,
+      configuredPeers: [...addresses.keys()],
       network: networkOf(options, (event) => node.emit(event), onTransport),
       keys: (members) => keyRingFrom(self, signingKey, members),
       machine,

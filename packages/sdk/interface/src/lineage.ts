@@ -1,6 +1,6 @@
 import type { Epoch, NodeId } from './primitives.ts';
 
-/** A source of writes, with a counter of its own. A member that starts again with an empty disk is a new writer. */
+/** A source of writes, with a counter of its own. A member that is removed and added again is a new writer. */
 export interface Writer {
   readonly node: NodeId;
   /** The epoch in which it was added. */
@@ -43,19 +43,9 @@ export function startLineage(epoch: Epoch, members: readonly NodeId[]): Lineage 
   return { since: epoch, writers: members.map((node) => ({ node, since: epoch, isRetired: false })) };
 }
 
-/**
- * Returns the lineage of a further epoch with these members.
- *
- * @param renewed The members that stay, but start again with empty storage.
- */
-export function extendLineage(
-  { since, writers }: Lineage,
-  epoch: Epoch,
-  members: readonly NodeId[],
-  renewed: readonly NodeId[] = [],
-): Lineage {
-  const stays = ({ node, isRetired }: Writer): boolean =>
-    !isRetired && members.includes(node) && !renewed.includes(node);
+/** Returns the lineage of a further epoch with these members. */
+export function extendLineage({ since, writers }: Lineage, epoch: Epoch, members: readonly NodeId[]): Lineage {
+  const stays = ({ node, isRetired }: Writer): boolean => !isRetired && members.includes(node);
   const earlier = writers.map((writer) => ({ ...writer, isRetired: !stays(writer) }));
   const staying = new Set(writers.filter(stays).map(({ node }) => node));
   const added = members.filter((node) => !staying.has(node));

@@ -45,12 +45,13 @@ export interface Status<G extends Guarantee = Guarantee> {
   /** False while this node knows that it cannot make progress (no leader, no quorum). */
   readonly ready: boolean;
   /**
-   * Mechanism-specific numbers that invariant checkers and dashboards read. A host interprets three optional entries:
+   * Mechanism-specific numbers that invariant checkers and dashboards read. A host interprets four optional entries:
    *
    * - `weights`: the voting weights in force, such as `a:3,b:1`, if they can differ from the members' weights. A member
    *   that is not listed has no vote.
    * - `tolerates`: how many members may fail, if the configuration makes that differ from the descriptor's bound.
    * - `rotatesLeader`: true if the leader changes in normal operation, so that a change is not worth reporting.
+   * - `refusal`: full sentences that say why the mechanism is not `ready`, and what to do.
    *
    * The host reads them whenever `role`, `leader`, `term` or `ready` changes.
    */

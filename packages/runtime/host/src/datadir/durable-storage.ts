@@ -46,6 +46,7 @@ interface StorageOptions {
  * epochs/<k>/used     marker: the epoch's write-ahead log has been created
  * epochs/<k>/length   a lower bound on the number of records in that log (see log-length.ts)
  * epochs/<k>/log/     the mechanism's write-ahead log and checkpoints (see storage/wal/log-format.ts)
+ * epochs/<k>/vote     the member's vote on how the epoch ends (see continuation/votes.ts)
  * epochs/<k>/record/  the mechanism's recorded inputs, for replay; kept until the next epoch has ended too
  * epochs/<k>/keep     marker: a recovery replaces this epoch, so it is moved instead of deleted
  * epochs/<k>/state/   the checkpoints at the time of that recovery (see keep-state.ts)
@@ -58,7 +59,7 @@ interface StorageOptions {
  * ```
  *
  * `node`, `lives`, `begin` and the markers are durable files (see storage/durable-file.ts). A marker counts by its
- * existence, whatever it holds.
+ * existence, whatever it holds. An epoch that continues an earlier one goes on using that one's log.
  *
  * @throws HS-2051 if the directory belongs to another node.
  * @throws HS-2025 if its feature version is too new.
@@ -89,7 +90,9 @@ export async function durableStorage(
     latest: () => storage.latest(),
     begin: (entry) => storage.begin(entry),
     openDisk: (epoch) => storage.openDisk(epoch),
-    retire: (before) => storage.retire(before),
+    readVote: (epoch) => storage.readVote(epoch),
+    writeVote: (epoch, vote) => storage.writeVote(epoch, vote),
+    retire: (before, logEpoch) => storage.retire(before, logEpoch),
     scrub: (onFinding) => storage.scrub(onFinding),
   };
 }
@@ -170,15 +173,24 @@ class DirectoryStorage implements NodeStorage {
     return opening.catch(this.#explain);
   }
 
-  async retire(before: number): Promise<void> {
+  readVote(epoch: number): Promise<Uint8Array | null> {
+    return this.#folderOf(epoch).readVote().catch(this.#explain);
+  }
+
+  writeVote(epoch: number, vote: Uint8Array): Promise<void> {
+    return this.#folderOf(epoch).writeVote(vote);
+  }
+
+  async retire(before: number, logEpoch?: number): Promise<void> {
+    const isRetired = (epoch: number): boolean => epoch < before && epoch !== logEpoch;
     for (const [epoch, folder] of this.#folders) {
-      if (epoch >= before) continue;
+      if (!isRetired(epoch)) continue;
       this.#folders.delete(epoch);
       await folder.release();
     }
     await moveKeptEpochs(this.#directory, before);
     for (const epoch of await numbersIn(this.#epochs))
-      if (epoch < before) await removeEpoch(join(this.#epochs, String(epoch)), epoch === before - 1);
+      if (isRetired(epoch)) await removeEpoch(join(this.#epochs, String(epoch)), epoch === before - 1);
   }
 
   async *scrub(onFinding: OnFinding): AsyncGenerator<number, void> {

@@ -36,6 +36,7 @@ export class EpochFolder {
   readonly #logFolder: string;
   readonly #begin: GuardedFile;
   readonly #used: GuardedFile;
+  readonly #vote: GuardedFile;
   readonly #length: LogLength;
   #disk: Disk | null = null;
 
@@ -44,6 +45,7 @@ export class EpochFolder {
     this.#logFolder = join(path, 'log');
     this.#begin = new GuardedFile(join(path, 'begin'));
     this.#used = new GuardedFile(join(path, 'used'));
+    this.#vote = new GuardedFile(join(path, 'vote'));
     this.#length = new LogLength(join(path, 'length'));
   }
 
@@ -74,6 +76,17 @@ export class EpochFolder {
   writeEntry(entry: EpochEntry): Promise<void> {
     const bytes = encodeEntry(entry);
     return this.#begin.write(bytes, encoderOf(entry, bytes));
+  }
+
+  /** @throws HS-2024 if it is corrupt. */
+  async readVote(): Promise<Uint8Array | null> {
+    const vote = await readDurable(this.#vote.path, LIMITS.messageBytes);
+    if (vote !== null) this.#vote.holds(() => vote);
+    return vote;
+  }
+
+  writeVote(vote: Uint8Array): Promise<void> {
+    return this.#vote.write(vote);
   }
 
   /**
@@ -119,7 +132,7 @@ export class EpochFolder {
   }
 
   async *scrub(onFinding: OnFinding): AsyncGenerator<number, void> {
-    for (const part of [this.#begin, this.#used, this.#length]) yield* part.scrub(onFinding);
+    for (const part of [this.#begin, this.#used, this.#vote, this.#length]) yield* part.scrub(onFinding);
     if (this.#disk?.scrub !== undefined) yield* this.#disk.scrub(onFinding);
   }
 
@@ -127,7 +140,7 @@ export class EpochFolder {
   async release(): Promise<void> {
     this.#disk = null;
     this.#length.close();
-    await Promise.all([this.#begin.release(), this.#used.release()]);
+    await Promise.all([this.#begin.release(), this.#used.release(), this.#vote.release()]);
   }
 
   /** Scrubs the disk and keeps the length file open until the disk is closed. */

@@ -13,8 +13,12 @@ export interface NodeStorage {
   begin(entry: EpochEntry): Promise<void>;
   /** Opens an epoch's disk, with the contents that the last incarnation left. */
   openDisk(epoch: number): Promise<Disk>;
-  /** Discards all epochs older than `before`. */
-  retire(before: number): Promise<void>;
+  /** Returns the member's vote on the end of an epoch, or null if it has cast none. */
+  readVote(epoch: number): Promise<Uint8Array | null>;
+  /** Durably replaces that vote. Calls must not overlap. */
+  writeVote(epoch: number, vote: Uint8Array): Promise<void>;
+  /** Discards all epochs older than `before`, except the one whose log is still in use. */
+  retire(before: number, logEpoch?: number): Promise<void>;
   /**
    * Makes one pass over the files outside `state/` while the node runs. It reads and checks them in small steps, yields
    * the bytes read after each, and rewrites what it safely can from memory. The first pass also reports what was
@@ -28,6 +32,7 @@ export interface NodeStorage {
 /** Returns in-memory storage, for clusters that end with their process. */
 export function memoryStorage(storageId?: string): NodeStorage {
   const disks = new Map<number, Disk>();
+  const votes = new Map<number, Uint8Array>();
   let latest: EpochEntry | null = null;
   return {
     storageIds: memoryStorageIds(storageId),
@@ -39,8 +44,11 @@ export function memoryStorage(storageId?: string): NodeStorage {
       disks.set(epoch, disk);
       return disk;
     },
-    async retire(before) {
-      for (const epoch of disks.keys()) if (epoch < before) disks.delete(epoch);
+    readVote: async (epoch) => votes.get(epoch) ?? null,
+    writeVote: async (epoch, vote) => void votes.set(epoch, vote),
+    async retire(before, logEpoch) {
+      for (const epoch of disks.keys()) if (epoch < before && epoch !== logEpoch) disks.delete(epoch);
+      for (const epoch of votes.keys()) if (epoch < before) votes.delete(epoch);
     },
     async *scrub() {},
   };

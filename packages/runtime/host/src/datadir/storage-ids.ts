@@ -1,6 +1,8 @@
 import { canonicalJsonBytes, parseJson, toHex, type Random } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { corruptionError, replaceDurably, type OnFinding } from '@hypersync/storage';
+import type { WriterMarks } from '../epoch/epoch.ts';
+import type { StartHistory } from '../epoch/peer-messages.ts';
 import { CORRUPT, readExpendable, type GuardedFile } from './guarded-file.ts';
 
 /**
@@ -23,8 +25,10 @@ export interface StorageIds {
   readonly stateLostInEpoch: number;
   markStateLost(epoch: number): void;
   /** Returns how long the other members' logs of an epoch were when this node last stored that. */
-  marksIn(epoch: number): Readonly<Record<NodeId, LogMark>>;
-  setMarks(epoch: number, marks: Readonly<Record<NodeId, LogMark>>): void;
+  marksIn(epoch: number): WriterMarks;
+  setMarks(epoch: number, marks: WriterMarks): void;
+  /** Records that a process has opened the log of an epoch, unless it has before, and returns the log's last starts. */
+  addStart(log: number, start: StartHistory['starts'][number]): StartHistory;
   /**
    * Resolves when all changes are durable.
    *
@@ -32,9 +36,6 @@ export interface StorageIds {
    */
   flush(): Promise<void>;
 }
-
-/** The greatest length that a member has reported for its write-ahead log, and the run that reported it. */
-export type LogMark = Readonly<Record<'run' | 'records', number>>;
 
 /** The JSON content of the `lives` file. The field names are part of the on-disk format. */
 interface StoredIds {
@@ -45,10 +46,15 @@ interface StoredIds {
   readonly forgotten?: number;
   readonly others: Readonly<Record<NodeId, string>>;
   readonly marksEpoch?: number;
-  readonly marks?: Readonly<Record<NodeId, LogMark>>;
+  readonly marks?: WriterMarks;
+  /** The fields of a `StartHistory`. Earlier releases refuse a file that nests deeper. */
+  readonly startsLog?: number;
+  readonly firstStart?: number;
+  readonly starts?: StartHistory['starts'];
 }
 
-const MAX_BYTES = 64 * 1024;
+const MAX_BYTES = 1024 * 1024;
+const MAX_STARTS = 256;
 
 /**
  * Keeps the storage IDs in a file, so that they survive a restart. A node that lost its own ID would have to be
@@ -129,12 +135,22 @@ class StorageIdTable implements StorageIds {
     if (epoch !== this.stateLostInEpoch) this.#change({ forgotten: epoch });
   }
 
-  marksIn(epoch: number): Readonly<Record<NodeId, LogMark>> {
+  marksIn(epoch: number): WriterMarks {
     return epoch === this.#current.marksEpoch ? (this.#current.marks ?? {}) : {};
   }
 
-  setMarks(epoch: number, marks: Readonly<Record<NodeId, LogMark>>): void {
+  setMarks(epoch: number, marks: WriterMarks): void {
     this.#change({ marksEpoch: epoch, marks });
+  }
+
+  addStart(log: number, start: StartHistory['starts'][number]): StartHistory {
+    const { firstStart = 1, starts: earlier = [] } = log === this.#current.startsLog ? this.#current : {};
+    if (earlier.at(-1)?.run === start.run) return { log, first: firstStart, starts: earlier };
+
+    const starts = [...earlier, start].slice(-MAX_STARTS);
+    const first = firstStart + earlier.length + 1 - starts.length;
+    this.#change({ startsLog: log, firstStart: first, starts });
+    return { log, first, starts };
   }
 
   async flush(): Promise<void> {

@@ -1,12 +1,19 @@
 import { createPublicKey, generateKeyPairSync, sign, verify, type KeyObject } from 'node:crypto';
 import { codes, HyperSyncError, toUtf8 } from '@hypersync/base';
-import type { Descriptor, NodeId } from '@hypersync/interface';
+import type { CryptoRequest, Descriptor, Input, NodeId } from '@hypersync/interface';
 
 /** Signs and verifies for a mechanism, with Ed25519 (RFC 8032), in Node's thread pool. */
 export interface KeyRing {
   sign(self: NodeId, message: Uint8Array): Promise<Uint8Array>;
   /** Resolves to false if the signature is invalid or malformed, or the signer is not a member. */
   verify(signer: NodeId, message: Uint8Array, signature: Uint8Array): Promise<boolean>;
+}
+
+/** Performs a mechanism's crypto request, and returns the input that answers it. */
+export async function performCrypto(keys: KeyRing, self: NodeId, request: CryptoRequest): Promise<Input> {
+  const { token, message } = request;
+  if (request.op === 'sign') return { t: 'signed', token, signature: await keys.sign(self, message) };
+  return { t: 'verified', token, valid: await keys.verify(request.signer, message, request.signature) };
 }
 
 /** The DER prefix of an Ed25519 public key (RFC 8410); the raw key follows it. */
@@ -36,6 +43,20 @@ export function keyRingFrom(
     (id) => (id === self ? (privateKey ?? undefined) : undefined),
     (signer) => keys.get(signer),
   );
+}
+
+/** Returns a ring that also accepts the signatures that one of the `former` rings accepts. */
+export function withFormerKeys(current: KeyRing, former: readonly (readonly [NodeId, KeyRing])[]): KeyRing {
+  if (former.length === 0) return current;
+  return {
+    sign: (self, message) => current.sign(self, message),
+    async verify(signer, message, signature) {
+      if (await current.verify(signer, message, signature)) return true;
+      for (const [id, ring] of former)
+        if (id === signer && (await ring.verify(signer, message, signature))) return true;
+      return false;
+    },
+  };
 }
 
 /**

@@ -34,10 +34,11 @@ import { DeliveryQueue } from './delivery-queue.ts';
 import { DurableReports } from './durable-reports.ts';
 import { GroupCommit } from './group-commit.ts';
 import { InboxQuota } from './inbox-quota.ts';
-import type { KeyRing } from './key-ring.ts';
+import { performCrypto, type KeyRing } from './key-ring.ts';
 import type { NodePort } from './node-port.ts';
 import { outcomeOf, type OutcomeListener } from './outcome-listener.ts';
 import { readReply } from './step-reply.ts';
+import type { WriteFence } from './write-fence.ts';
 import { WritePacker } from './write-packer.ts';
 
 export interface NodeOptions {
@@ -49,6 +50,7 @@ export interface NodeOptions {
   readonly keys: KeyRing;
   readonly time: Time;
   readonly port: NodePort;
+  readonly fence?: WriteFence | null;
 }
 
 /** A batch ends when it reaches either limit. A single input may exceed the byte limit. */
@@ -273,7 +275,10 @@ export class NodeDriver {
 
   #submit(listener: OutcomeListener, input: Extract<Input, { ticket: Ticket }>): void {
     if (this.#rejectIfUnavailable(listener)) return;
-    this.#pending.set(input.ticket, listener);
+    const { fence } = this.#options;
+    const admitted = fence == null ? listener : fence.admit(input, listener);
+    if (admitted === null) return listener.resolve({ kind: 'rejected', reason: 'sealed', retryable: true, hint: null });
+    this.#pending.set(input.ticket, admitted);
     this.#push(input, false);
   }
 
@@ -439,21 +444,13 @@ export class NodeDriver {
   }
 
   #crypto(request: CryptoRequest): void {
-    const { keys } = this.#options;
-    const { token } = request;
     const complete = (input: Input): void => {
       this.#cryptoInFlight--;
       this.#push(input, true);
     };
     const failed = (thrown: unknown): void => this.fail(errorFrom(thrown));
     this.#cryptoInFlight++;
-    if (request.op === 'sign') {
-      keys.sign(this.id, request.message).then((signature) => complete({ t: 'signed', token, signature }), failed);
-    } else {
-      keys
-        .verify(request.signer, request.message, request.signature)
-        .then((valid) => complete({ t: 'verified', token, valid }), failed);
-    }
+    performCrypto(this.#options.keys, this.id, request).then(complete, failed);
   }
 
   #resolve(ticket: Ticket, outcome: Outcome): void {
@@ -470,12 +467,7 @@ export class NodeDriver {
   }
 
   #violation(what: string): HyperSyncError {
-    return new HyperSyncError(
-      codes.pluginViolatedInterface,
-      `The mechanism on node "${this.id}" violated the interface: ${what}.`,
-      {
-        details: { node: this.id },
-      },
-    );
+    const message = `The mechanism on node "${this.id}" violated the interface: ${what}.`;
+    return new HyperSyncError(codes.pluginViolatedInterface, message, { details: { node: this.id } });
   }
 }

@@ -12,6 +12,7 @@ import {
   type Position,
   type Sealed,
   type Status,
+  type VersionVector,
 } from '@hypersync/interface';
 import { hasFeature } from '@hypersync/kv-model';
 import type { Realm } from '@hypersync/sandbox';
@@ -26,14 +27,17 @@ import {
   type Work,
 } from '@hypersync/state';
 import type { Disk } from '@hypersync/storage';
-import type { KeyRing } from '../driver/key-ring.ts';
+import { withFormerKeys, type KeyRing } from '../driver/key-ring.ts';
 import { NodeDriver } from '../driver/node-driver.ts';
 import type { NodePort } from '../driver/node-port.ts';
+import { outcomeOf } from '../driver/outcome-listener.ts';
+import { WriteFence } from '../driver/write-fence.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
 import type { Time } from '../primitives/time.ts';
 import type { Genesis } from './epoch.ts';
 import { featureVersionOf, mechanismConfigOf } from './features.ts';
 import { InlineSnapshots } from './inline-snapshots.ts';
+import { frontierOf } from './lineage.ts';
 import type { Snapshots } from './snapshots.ts';
 import { importState, storesOwnState } from './state-import.ts';
 
@@ -43,6 +47,8 @@ export type RealmRecorder = (realm: Realm, plugin: AdmittedPlugin, epoch: number
 export interface MemberDeps {
   readonly plugin: AdmittedPlugin;
   readonly keys: KeyRing;
+  /** The keys of former members, with which the mechanism may still verify their writes. */
+  readonly formerKeys?: readonly (readonly [NodeId, KeyRing])[];
   readonly time: Time;
   /** The previous epoch's `dedupSince`, if this process took part in that epoch. */
   readonly dedupSince?: number | undefined;
@@ -96,6 +102,10 @@ export class EpochMember {
   readonly dedupSince: number;
   readonly deps: MemberDeps;
   readonly snapshots: Snapshots;
+  /** Null unless the mechanism can continue an epoch. */
+  readonly fence: WriteFence | null;
+  #leaving: Disposable | undefined;
+  #isReceiving = true;
   #driver: NodeDriver | null = null;
   #realm: Realm | null = null;
   #disk: Disk | null = null;
@@ -118,6 +128,7 @@ export class EpochMember {
     const { kind } = genesis.transferred;
     const keepsDedupTable = genesis.epoch.number === 1 || kind === 'application' || kind === 'checkpoint';
     this.dedupSince = keepsDedupTable ? (deps.dedupSince ?? Number.NEGATIVE_INFINITY) : performance.now();
+    this.fence = this.descriptor.capabilities.continues === undefined ? null : new WriteFence(this.descriptor);
     this.snapshots = deps.snapshots?.(this) ?? new InlineSnapshots(this);
   }
 
@@ -168,7 +179,38 @@ export class EpochMember {
   }
 
   receive(from: NodeId, bytes: Uint8Array, lane: Lane): void {
-    this.#driver?.receive(from, bytes, lane);
+    if (this.#isReceiving) this.#driver?.receive(from, bytes, lane);
+  }
+
+  /** Whether the member refuses writes, because it has handed its own over to those that stay in the cluster. */
+  get isLeaving(): boolean {
+    return this.#leaving !== undefined;
+  }
+
+  set isLeaving(isLeaving: boolean) {
+    this.#leaving?.[Symbol.dispose]();
+    this.#leaving = isLeaving ? this.fence?.hold() : undefined;
+  }
+
+  /**
+   * Returns the writes that the member has, once they are durable and delivered, or null while it fetches the state.
+   *
+   * @throws HS-2020 if the mechanism is not running.
+   */
+  async readFrontier(): Promise<VersionVector | null> {
+    const { driver, descriptor } = this;
+    const outcome = await outcomeOf((listener) => driver.read(listener, descriptor.reads[0]!, ''));
+    if (outcome.kind === 'values') return frontierOf(outcome.position);
+    if (outcome.kind === 'rejected' && outcome.reason === 'no-quorum' && driver.ended === null) return null;
+    throw new HyperSyncError(codes.nodeNotRunning, `The mechanism on node "${this.self}" does not answer.`);
+  }
+
+  /** Takes no more input, and resolves when no client or watch would miss an outcome if the member ended. */
+  async drain(): Promise<void> {
+    this.fence?.hold();
+    await this.fence?.idle();
+    this.#isReceiving = false;
+    await Promise.allSettled([this.readFrontier()]);
   }
 
   /**
@@ -190,7 +232,8 @@ export class EpochMember {
       init,
       wantsWallTime: wantsClock(plugin.descriptor),
       disk: this.#disk,
-      keys,
+      keys: withFormerKeys(keys, this.deps.formerKeys ?? []),
+      fence: this.fence,
       time,
       port: this.#openPort(),
     });
@@ -257,6 +300,7 @@ export class EpochMember {
 
   #init(): MechanismInit {
     const { number, members } = this.genesis.epoch;
+    const { transferred } = this.genesis;
     const featureVersion = featureVersionOf(this.genesis.epoch);
     return {
       self: this.self,
@@ -268,6 +312,7 @@ export class EpochMember {
       applied: this.state.logIndex,
       ...(hasFeature(featureVersion, 'featureVersionInInit') &&
         this.deps.plugin.predatesFeatureVersion !== true && { featureVersion }),
+      ...(transferred.kind === 'continued' && { lineage: transferred.lineage }),
     };
   }
 

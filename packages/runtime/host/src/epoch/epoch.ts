@@ -8,7 +8,17 @@ import {
   type JsonValue,
 } from '@hypersync/base';
 import { isObject } from '@hypersync/base/shape';
-import { AbiReader, AbiWriter, encodeEntries, readEntries, type KeyedValues, type NodeId } from '@hypersync/interface';
+import {
+  AbiReader,
+  AbiWriter,
+  encodeEntries,
+  readEntries,
+  readLineage,
+  writeLineage,
+  type KeyedValues,
+  type Lineage,
+  type NodeId,
+} from '@hypersync/interface';
 import { hasFeature } from '@hypersync/kv-model';
 import {
   decodeCheckpoint,
@@ -69,6 +79,18 @@ export interface Epoch {
 /** The newest feature version that this runtime supports. New clusters start with it. */
 export const FEATURE_VERSION = 4;
 
+/** The greatest length that a member has reported for its write-ahead log, and the run that reported it. */
+export type LogMark = Readonly<{
+  run: number;
+  records: number;
+  /** The number of that run among the member's starts, if it has listed them. */
+  start?: number;
+  /** The sum of the last frontier that the member has reported. */
+  writes?: number;
+}>;
+
+export type WriterMarks = Readonly<Record<string, LogMark>>;
+
 /**
  * The state that an epoch takes over from its predecessor.
  *
@@ -78,6 +100,7 @@ export const FEATURE_VERSION = 4;
  * - `checkpoint`: likewise, but only the descriptor of a state that stays on disk.
  * - `own`: the sealed state of the same mechanism.
  * - `keyed`: key-value entries, between any other pair.
+ * - `continued`: each member keeps its own storage. The marks let a new member recognize an old copy of another.
  */
 export type TransferredState =
   | { readonly kind: 'nothing' }
@@ -85,7 +108,8 @@ export type TransferredState =
   | { readonly kind: 'application'; readonly snapshot: Uint8Array }
   | { readonly kind: 'checkpoint'; readonly checkpoint: Checkpoint }
   | { readonly kind: 'own'; readonly state: Uint8Array }
-  | { readonly kind: 'keyed'; readonly entries: readonly KeyedValues[] };
+  | { readonly kind: 'keyed'; readonly entries: readonly KeyedValues[] }
+  | { readonly kind: 'continued'; readonly lineage: Lineage; readonly marks: WriterMarks };
 
 /**
  * An epoch's record and initial state: everything that a member must store durably before it takes part. Files,
@@ -120,7 +144,7 @@ export interface EpochEntry {
   readonly offer: readonly KeyedValues[] | null;
 }
 
-const KINDS = ['nothing', 'application', 'own', 'keyed', 'awaited', 'checkpoint'] as const;
+const KINDS = ['nothing', 'application', 'own', 'keyed', 'awaited', 'checkpoint', 'continued'] as const;
 
 /**
  * Encodes an epoch record as canonical JSON. From feature version 2 on, the record is nested beside its version, so
@@ -208,6 +232,10 @@ export function encodeGenesis(genesis: Genesis): Uint8Array {
   if (transferred.kind === 'own') writer.bytes(transferred.state);
   if (transferred.kind === 'keyed') encodeEntries(writer, transferred.entries);
   if (transferred.kind === 'checkpoint') writer.bytes(encodeCheckpoint(transferred.checkpoint));
+  if (transferred.kind === 'continued') {
+    writeLineage(writer, transferred.lineage);
+    writeMarks(writer, transferred.marks);
+  }
   if (hasFeature(epoch.featureVersion, 'revisionedStore')) writer.uint(revision);
   if (hasHistory(epoch)) writer.list(history, (segment) => writer.bytes(segment));
   if (ledger !== undefined) writeLedger(writer, ledger);
@@ -251,7 +279,26 @@ function readTransferredState(reader: AbiReader, kind: TransferredState['kind'] 
       return { kind, state: reader.bytes() };
     case 'keyed':
       return { kind, entries: readEntries(reader) };
+    case 'continued':
+      return { kind, lineage: readLineage(reader), marks: readMarks(reader) };
     case undefined:
       throw new RangeError('unknown kind of transferred state');
   }
+}
+
+function writeMarks(writer: AbiWriter, marks: WriterMarks): void {
+  writer.list(Object.entries(marks), ([id, { run, records, start = 0, writes = 0 }]) => {
+    writer.text(id);
+    for (const count of [run, records, start, writes]) writer.uint(count);
+  });
+}
+
+function readMarks(reader: AbiReader): WriterMarks {
+  const readMark = (): LogMark => ({
+    run: reader.uint(),
+    records: reader.uint(),
+    start: reader.uint(),
+    writes: reader.uint(),
+  });
+  return Object.fromEntries(reader.list(() => [reader.text(), readMark()]));
 }

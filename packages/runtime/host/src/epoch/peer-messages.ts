@@ -1,4 +1,4 @@
-import { AbiReader, AbiWriter } from '@hypersync/interface';
+import { AbiReader, AbiWriter, readVector, writeVector, type VersionVector } from '@hypersync/interface';
 import { CALL_TAGS, readCallMessage, writeCallMessage, type CallMessage } from './call-messages.ts';
 import { readTransferMessage, TRANSFER_TAGS, writeTransferMessage, type TransferMessage } from './transfer-messages.ts';
 
@@ -19,6 +19,7 @@ export const PEER_CHANNEL = 0;
  * - `progress` is the sender's periodic {@link Progress} report.
  * - `supports` is the sender's {@link Declaration} of what its build can do.
  * - `outdated` says that the receiver's given run started with a shorter log than the receiver had reported earlier.
+ * - `starts` is the sender's {@link StartHistory}, and `frontier` its periodic {@link FrontierReport}.
  *
  * A node ignores message types that it does not know.
  */
@@ -88,7 +89,32 @@ export interface Declaration extends FeatureSupport {
   readonly run: number;
 }
 
-export type ProgressMessage = Progress | { readonly t: 'outdated'; readonly epoch: number; readonly run: number };
+/** The last processes that have opened a member's write-ahead log, oldest first, with its length at the time. */
+export interface StartHistory {
+  /** The epoch that the log belongs to. */
+  readonly log: number;
+  /** The number of the first of these starts. They count from 1. */
+  readonly first: number;
+  readonly starts: readonly Readonly<Record<'run' | 'records', number>>[];
+}
+
+/** The writes that a member has under causal or eventual consistency, and the root of its state, if it has one. */
+export interface FrontierReport {
+  readonly t: 'frontier';
+  readonly epoch: number;
+  readonly frontier: VersionVector;
+  readonly root: string;
+}
+
+export type ProgressMessage =
+  | Progress
+  | FrontierReport
+  | ({ readonly t: 'starts' } & StartHistory)
+  | { readonly t: 'outdated'; readonly epoch: number; readonly run: number };
+
+export function isProgressMessage(message: PeerMessage): message is ProgressMessage {
+  return message.t === 'progress' || message.t === 'frontier' || message.t === 'starts' || message.t === 'outdated';
+}
 
 export type MigrationMessage = Extract<PeerMessage, { t: 'prepare' | 'ready' | 'over' }>;
 
@@ -107,6 +133,8 @@ const TAGS = [
   ...TRANSFER_TAGS,
   ...CALL_TAGS,
   'supports',
+  'starts',
+  'frontier',
 ] as const satisfies readonly PeerMessage['t'][];
 
 export function encodePeerMessage(message: PeerMessage): Uint8Array {
@@ -153,14 +181,13 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
       writer.bytes(message.signature);
       break;
     case 'progress':
-      writeProgress(writer, message);
+    case 'frontier':
+    case 'starts':
+    case 'outdated':
+      writeProgressMessage(writer, message);
       break;
     case 'supports':
       for (const count of [message.run, message.runtime, message.plugin]) writer.uint(count);
-      break;
-    case 'outdated':
-      writer.uint(message.epoch);
-      writer.uint(message.run);
       break;
     case 'want-blob':
     case 'blob':
@@ -173,6 +200,27 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
       writeCallMessage(writer, message);
   }
   return writer.written().slice();
+}
+
+function writeProgressMessage(writer: AbiWriter, message: ProgressMessage): void {
+  switch (message.t) {
+    case 'progress':
+      return writeProgress(writer, message);
+    case 'outdated':
+      writer.uint(message.epoch);
+      return writer.uint(message.run);
+    case 'frontier':
+      writer.uint(message.epoch);
+      writeVector(writer, message.frontier);
+      return writer.text(message.root.slice(0, MAX_DIGEST_LENGTH));
+    case 'starts':
+      writer.uint(message.log);
+      writer.uint(message.first);
+      return writer.list(message.starts, ({ run, records }) => {
+        writer.uint(run);
+        writer.uint(records);
+      });
+  }
 }
 
 function writeProgress(writer: AbiWriter, progress: Progress): void {
@@ -260,6 +308,15 @@ function read(reader: AbiReader, t: PeerMessage['t'] | undefined): PeerMessage {
       return { t, run: reader.uint(), runtime: reader.uint(), plugin: reader.uint() };
     case 'outdated':
       return { t, epoch: reader.uint(), run: reader.uint() };
+    case 'frontier':
+      return { t, epoch: reader.uint(), frontier: readVector(reader), root: readBoundedText(reader) };
+    case 'starts':
+      return {
+        t,
+        log: reader.uint(),
+        first: reader.uint(),
+        starts: reader.list(() => ({ run: reader.uint(), records: reader.uint() })),
+      };
     case undefined:
       throw new RangeError('unknown message type');
     case 'want-blob':

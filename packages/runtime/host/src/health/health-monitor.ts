@@ -71,14 +71,15 @@ export class HealthMonitor {
   /** @throws HS-2020 if the node has entered no epoch. */
   judge(): Health {
     const { self, node, reporting } = this.#deps;
-    const { descriptor, genesis, driver, state } = node.member;
+    const { descriptor, genesis, driver, state, isLeaving } = node.member;
     const { lastStatus: status } = driver;
     const peers = new Map(node.peers.map((peer) => [peer.id, peer]));
     const { behind } = node.peerEpochs;
     // A peer announces a new epoch before its next report, and one that has sent neither may be in any epoch.
     const isInEarlierEpoch = (id: NodeId): boolean =>
       behind.includes(id) && (this.progress.lastReportOf(id)?.epoch ?? Infinity) < genesis.epoch.number;
-    const lags = descriptor.guarantee === 'total-order' ? this.progress.lags() : null;
+    const lags =
+      descriptor.guarantee === 'total-order' || this.progress.frontiers !== null ? this.progress.lags() : null;
     const members = genesis.epoch.members.map(({ id, address }): MemberFacts => {
       const peer = peers.get(id);
       return {
@@ -93,12 +94,23 @@ export class HealthMonitor {
     });
     const leaderHasQuorum = this.progress.currentReportOf(status?.leader ?? self)?.hasQuorum === true;
     const { ended, fault } = node;
-    return judgeHealth({ self, descriptor, epoch: genesis.epoch, status, ended, fault, leaderHasQuorum, members });
+    return judgeHealth({
+      self,
+      descriptor,
+      epoch: genesis.epoch,
+      status,
+      ended,
+      fault,
+      isLeaving,
+      leaderHasQuorum,
+      members,
+    });
   }
 
   /** Returns why a reachable member is not participating, or null if no reason is known. */
   absenceOf(peer: NodeId): string | null {
     if (this.progress.isOutdated(peer)) return 'it was restored from an old copy of its data directory';
+    if (this.progress.frontiers?.differsFrom(peer) === true) return 'its state has diverged from that of this node';
     return this.#deps.node.peerEpochs.absenceOf(peer);
   }
 

@@ -24,7 +24,7 @@ export interface MemberHealth {
   readonly problem: string | null;
   /** The weight that the mechanism currently gives to the member's votes. */
   readonly votingWeight: number;
-  /** The number of decisions that the member has yet to apply; null without total order, or if it has not reported. */
+  /** The number of decisions that the member has yet to apply; null if that is not known. */
   readonly lag: number | null;
   /** The versions of the member's runtime and plugin; null if it has not reported them. */
   readonly versions: { readonly runtime: string; readonly plugin: string } | null;
@@ -67,6 +67,8 @@ export interface HealthFacts {
   /** Why the node was stopped or excluded, and why its mechanism is not running. */
   readonly ended: HyperSyncError | null;
   readonly fault: HyperSyncError | null;
+  /** Whether the node refuses writes, because it is being removed. */
+  readonly isLeaving?: boolean;
   /** Whether another member leads and has recently reported that it reaches a quorum. */
   readonly leaderHasQuorum: boolean;
   readonly members: readonly MemberFacts[];
@@ -109,7 +111,7 @@ function conditionOf(
 }
 
 function reasonOf(
-  { self, ended, fault, status, descriptor }: HealthFacts,
+  { self, ended, fault, status, descriptor, isLeaving }: HealthFacts,
   members: readonly MemberHealth[],
   tolerance: number,
 ): Unreadiness | null {
@@ -121,7 +123,11 @@ function reasonOf(
   if (own?.state === 'behind')
     return { kind: 'behind', message: `Node "${self}" is behind the cluster: ${own.problem}.` };
   if (tolerance < 0) return { kind: 'no-quorum', message: `Node "${self}" cannot reach a quorum.` };
+  if (isLeaving === true)
+    return { kind: 'waiting', message: `Node "${self}" is waiting for a majority to decide on its removal.` };
   if (status?.ready === true) return null;
+  const refusal = status?.detail['refusal'];
+  if (typeof refusal === 'string') return { kind: 'waiting', message: `Node "${self}" refuses writes. ${refusal}` };
   const awaited =
     descriptor.capabilities.leader && status?.leader == null ? 'a leader' : 'its mechanism to become ready';
   return { kind: 'waiting', message: `Node "${self}" is waiting for ${awaited}.` };

@@ -1,6 +1,10 @@
-import type { NodeId } from '@hypersync/interface';
-import type { LogMark, StorageIds } from '../datadir/storage-ids.ts';
-import type { Progress } from '../epoch/peer-messages.ts';
+import { writerId, type Lineage, type NodeId } from '@hypersync/interface';
+import type { StorageIds } from '../datadir/storage-ids.ts';
+import type { Genesis, LogMark, WriterMarks } from '../epoch/epoch.ts';
+import { lineageOf, writerOf } from '../epoch/lineage.ts';
+import type { Progress, StartHistory } from '../epoch/peer-messages.ts';
+
+type Report = Pick<Progress, 'run' | 'recordsAtStart' | 'records'>;
 
 /**
  * Detects members that were restored from an old copy of their data directory.
@@ -8,37 +12,85 @@ import type { Progress } from '../epoch/peer-messages.ts';
  * Such a member has forgotten votes, acknowledgements and operation IDs that the others rely on, so no mechanism can
  * let it catch up safely. Its storage ID is unchanged, but its write-ahead log is shorter than it was. Members
  * therefore report the length of their logs, and a member that starts with less than it once reported is outdated.
+ *
+ * A member that writes without its peers can outgrow that length before they meet. It therefore also lists its recent
+ * starts, among which a peer must find the one that it saw last.
  */
 export class LogMarks {
-  readonly #epoch: number;
+  readonly #lineage: Lineage;
   readonly #storageIds: StorageIds;
-  readonly #marks: Map<NodeId, LogMark>;
+  /** The marks by writer, because a log lasts as long as its writer. */
+  readonly #marks: Map<string, LogMark>;
   readonly #outdated = new Set<NodeId>();
   #isSaved = true;
 
-  constructor(epoch: number, storageIds: StorageIds) {
-    this.#epoch = epoch;
+  constructor(genesis: Genesis, storageIds: StorageIds) {
+    const { transferred, epoch } = genesis;
+    this.#lineage = lineageOf(genesis);
     this.#storageIds = storageIds;
-    this.#marks = new Map(Object.entries(storageIds.marksIn(epoch)));
+    const inherited = Object.entries(transferred.kind === 'continued' ? transferred.marks : {});
+    const stored = Object.entries(storageIds.marksIn(this.#lineage.since));
+    const writers = new Set(epoch.members.map(({ id }) => this.#writerOf(id)));
+    const marks = [...inherited, ...stored].filter(([writer]) => writers.has(writer));
+    // Of two marks for one writer, the later one counts.
+    this.#marks = new Map(marks.sort(([, a], [, b]) => a.records - b.records));
   }
 
-  /** Checks a member's report against its earlier ones. */
-  check(member: NodeId, { run, recordsAtStart, records }: Pick<Progress, 'run' | 'recordsAtStart' | 'records'>): void {
-    const mark = this.#marks.get(member);
-    if (mark !== undefined && mark.run !== run && recordsAtStart < mark.records) return void this.#outdated.add(member);
+  get all(): WriterMarks {
+    return Object.fromEntries(this.#marks);
+  }
+
+  /** Checks a member's report against its earlier ones. `history` is the last one that the member has sent. */
+  check(member: NodeId, report: Report, history?: StartHistory): void {
+    const { run, records } = report;
+    const mark = this.#marks.get(this.#writerOf(member));
+    const isCurrent = history?.log === writerOf(this.#lineage, member)?.since && history?.starts.at(-1)?.run === run;
+    const starts = isCurrent ? history : undefined;
+    if (mark !== undefined && hasForgotten(mark, report, starts)) return void this.#outdated.add(member);
+
     this.#outdated.delete(member);
     if (mark?.run === run && mark.records >= records) return;
-    this.#marks.set(member, { run, records });
-    this.#isSaved = false;
+    const start = starts && { start: starts.first + starts.starts.length - 1 };
+    this.#set(member, { run, records, ...start, ...(mark?.writes !== undefined && { writes: mark.writes }) });
+    // A start that this node forgot in a crash would hide all that the member wrote after it.
+    if (starts !== undefined && mark?.run !== run) this.save();
   }
 
   isOutdated(member: NodeId): boolean {
     return this.#outdated.has(member);
   }
 
+  /** Returns how many writes a member had when it last reported its frontier, also before this node restarted. */
+  writesOf(member: NodeId): number | undefined {
+    return this.#marks.get(this.#writerOf(member))?.writes;
+  }
+
+  noteWrites(member: NodeId, writes: number): void {
+    const mark = this.#marks.get(this.#writerOf(member));
+    if (mark !== undefined && mark.writes !== writes) this.#set(member, { ...mark, writes });
+  }
+
   /** Stores the marks, so that they survive a restart of this node. */
   save(): void {
-    if (!this.#isSaved) this.#storageIds.setMarks(this.#epoch, Object.fromEntries(this.#marks));
+    if (!this.#isSaved) this.#storageIds.setMarks(this.#lineage.since, this.all);
     this.#isSaved = true;
   }
+
+  #set(member: NodeId, mark: LogMark): void {
+    this.#marks.set(this.#writerOf(member), mark);
+    this.#isSaved = false;
+  }
+
+  #writerOf(member: NodeId): string {
+    const writer = writerOf(this.#lineage, member);
+    return writer === undefined ? member : writerId(this.#lineage, writer);
+  }
+}
+
+function hasForgotten(mark: LogMark, { run, recordsAtStart }: Report, history: StartHistory | undefined): boolean {
+  if (mark.run === run) return false;
+  if (recordsAtStart < mark.records) return true;
+  if (history === undefined || mark.start === undefined || mark.start < history.first) return false;
+  const [seen, next] = history.starts.slice(mark.start - history.first);
+  return seen?.run !== mark.run || next === undefined || next.records < mark.records;
 }

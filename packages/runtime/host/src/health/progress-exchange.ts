@@ -1,7 +1,11 @@
 import type { Lane, NodeId } from '@hypersync/interface';
 import type { StorageIds } from '../datadir/storage-ids.ts';
-import { includesHonestMember, type FaultModel } from '../epoch/fault-model.ts';
-import type { FeatureSupport, PeerMessage, Progress, ProgressMessage } from '../epoch/peer-messages.ts';
+import type { WriterMarks } from '../epoch/epoch.ts';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import { includesHonestMember, needsAllToSeal, type FaultModel } from '../epoch/fault-model.ts';
+import { logEpochOf } from '../epoch/lineage.ts';
+import type { FeatureSupport, PeerMessage, Progress, ProgressMessage, StartHistory } from '../epoch/peer-messages.ts';
+import { Frontiers } from './frontiers.ts';
 import { HeadHistory, MAX_LAG_MS } from './head-history.ts';
 import { LogMarks } from './log-marks.ts';
 
@@ -45,11 +49,13 @@ interface Tracked {
   readonly model: FaultModel;
   readonly marks: LogMarks;
   readonly history: HeadHistory;
+  /** Null unless the mechanism has version vectors. */
+  readonly frontiers: Frontiers | null;
   /** The members that have found this node outdated. */
   readonly accusers: Set<NodeId>;
 }
 
-/** A member's position in the total order, relative to the cluster. */
+/** A member's position relative to the cluster. */
 export interface Lag {
   /** The number of decisions that the cluster has applied and the member has not. */
   readonly decisions: number;
@@ -66,6 +72,7 @@ export class ProgressExchange {
   readonly #reports = new Map<NodeId, Received>();
   /** The peers that were sent a report on each lane of the current connection. */
   readonly #introduced: Readonly<Record<Lane, Set<NodeId>>> = { control: new Set(), bulk: new Set() };
+  readonly #starts = new Map<NodeId, StartHistory>();
   #epoch: Tracked | null = null;
   #sent = { at: Number.NEGATIVE_INFINITY, text: '' };
   #declaredAt = Number.NEGATIVE_INFINITY;
@@ -93,10 +100,35 @@ export class ProgressExchange {
     this.#epoch = null;
   }
 
+  /** Stores that this process has opened the member's log, if the member can write without its peers. */
+  async recordStart({ genesis, descriptor, recordsAtStart: records }: EpochMember): Promise<void> {
+    const { self, run, storageIds } = this.#deps;
+    if (!needsAllToSeal(descriptor)) return;
+    const history = storageIds.addStart(logEpochOf(genesis, self), { run, records });
+    await storageIds.flush();
+    this.#starts.set(self, history);
+  }
+
+  /** What this node knows about the logs of the other members. */
+  get marks(): WriterMarks {
+    return this.#epoch?.marks.all ?? {};
+  }
+
+  get frontiers(): Frontiers | null {
+    return this.#epoch?.frontiers ?? null;
+  }
+
   /** Call when this node has entered an epoch. */
-  enter(number: number, model: FaultModel): void {
-    const marks = new LogMarks(number, this.#deps.storageIds);
-    this.#epoch = { number, model, marks, history: new HeadHistory(), accusers: new Set() };
+  enter(member: EpochMember): void {
+    const { genesis, descriptor } = member;
+    const { number } = genesis.epoch;
+    if (genesis.transferred.kind === 'continued') this.#epoch?.marks.save();
+    const marks = new LogMarks(genesis, this.#deps.storageIds);
+    const frontiers = needsAllToSeal(descriptor)
+      ? new Frontiers(member, marks, () => this.#deps.onOutdated(number))
+      : null;
+    const model = { ...genesis.epoch, faults: descriptor.faults };
+    this.#epoch = { number, model, marks, frontiers, history: new HeadHistory(), accusers: new Set() };
     for (const peers of Object.values(this.#introduced)) peers.clear();
     for (const [peer, { progress }] of this.#reports) this.#checkLog(peer, progress);
   }
@@ -115,11 +147,14 @@ export class ProgressExchange {
   introduce(to: NodeId, lane: Lane): void {
     if (this.#introduced[lane].has(to)) return;
     const own = this.#deps.own();
-    if (own === null || (this.#declare(to, lane) && this.#deps.send(to, own, lane))) this.#introduced[lane].add(to);
+    if (own === null || (this.#declare(to, lane) && this.#sendStarts(to, lane) && this.#deps.send(to, own, lane)))
+      this.#introduced[lane].add(to);
   }
 
   receive(from: NodeId, message: ProgressMessage): void {
     if (message.t === 'outdated') return this.#onAccused(from, message);
+    if (message.t === 'starts') return void this.#starts.set(from, message);
+    if (message.t === 'frontier') return this.frontiers?.receive(from, message);
     const received = { at: this.#deps.now(), progress: message, head: 0 };
     this.#reports.set(from, received);
     this.#checkLog(from, message);
@@ -146,7 +181,10 @@ export class ProgressExchange {
   /** Returns the lag of each member that has reported in this epoch. */
   lags(): ReadonlyMap<NodeId, Lag> {
     if (this.#epoch === null) return new Map();
-    const { model, history } = this.#epoch;
+    const { model, history, frontiers } = this.#epoch;
+    // Without total order, a member that lags still takes writes.
+    if (frontiers !== null)
+      return new Map([...frontiers.lags()].map(([id, decisions]) => [id, { decisions, isBehind: false }]));
     const applied = this.#appliedByMember(this.#epoch);
     const head = headOf(model, applied);
     const lagOf = (id: NodeId, count: number): Lag => {
@@ -188,6 +226,16 @@ export class ProgressExchange {
     return send(to, { t: 'supports', run, ...support() }, lane);
   }
 
+  #sendStarts(to: NodeId, lane: Lane): boolean {
+    const history = this.frontiers === null ? undefined : this.#starts.get(this.#deps.self);
+    return history === undefined || this.#deps.send(to, { ...history, t: 'starts' }, lane);
+  }
+
+  async #sendFrontier(frontiers: Frontiers): Promise<void> {
+    const report = await frontiers.refresh();
+    if (report !== null) for (const peer of this.#deps.connectedPeers()) this.#deps.send(peer, report, 'control');
+  }
+
   #tick(): void {
     const { own, now, connectedPeers, send } = this.#deps;
     const progress = own();
@@ -199,7 +247,11 @@ export class ProgressExchange {
     const text = JSON.stringify(progress);
     if (text !== this.#sent.text || now() - this.#sent.at >= REPEAT_MS) {
       this.#sent = { at: now(), text };
-      for (const peer of connectedPeers()) send(peer, progress, 'control');
+      for (const peer of connectedPeers()) {
+        if (this.#introduced.control.has(peer)) send(peer, progress, 'control');
+        else this.introduce(peer, 'control');
+      }
+      if (this.frontiers !== null) void this.#sendFrontier(this.frontiers);
     }
     if (now() - this.#savedAt < SAVE_MS) return;
     this.#savedAt = now();
@@ -210,7 +262,7 @@ export class ProgressExchange {
     const { epoch, run } = progress;
     if (epoch !== this.#epoch?.number || !this.#epoch.model.members.some(({ id }) => id === peer)) return;
     const wasOutdated = this.isOutdated(peer);
-    this.#epoch.marks.check(peer, progress);
+    this.#epoch.marks.check(peer, progress, this.#starts.get(peer));
     if (!this.isOutdated(peer)) return;
     this.#deps.send(peer, { t: 'outdated', epoch, run }, 'control');
     if (!wasOutdated) this.#deps.onPeerOutdated(peer);

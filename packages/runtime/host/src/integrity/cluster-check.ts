@@ -7,6 +7,7 @@ import type { Comparison } from './comparison.ts';
 import { currentMember, faultModelOf, pause, type IntegrityContext } from './context.ts';
 import type { Round } from './digest-exchange.ts';
 import { totalOf } from './findings.ts';
+import { hasReplicaDigest, ReplicaComparison } from './replica-comparison.ts';
 import type { Scrubber } from './scrubber.ts';
 
 /** The request is a flag that starts a verification. The reply is empty until that has ended. */
@@ -30,7 +31,7 @@ export interface MemberCheck {
    * - `differs`: a majority has another state.
    * - `disputed`: another member has another state, and neither has a majority.
    * - `unknown`: its state could not be compared.
-   * - `not-compared`: the mechanism has no total order, so the members need not have the same state.
+   * - `not-compared`: under this mechanism, the members need not have the same state.
    */
   readonly state: 'agrees' | 'differs' | 'disputed' | 'unknown' | 'not-compared';
   /** The SHA-256 of its state, in hex; null if it is not known. */
@@ -48,7 +49,7 @@ export interface ClusterCheck {
   /** Whether every member was checked, has intact files, and agrees with the others. */
   readonly isSound: boolean;
   readonly epoch: number;
-  /** The mechanism's index of the log entry after which the states were compared; null if they were not. */
+  /** The mechanism's index of the log entry after which the states were compared; null without total order. */
   readonly logIndex: number | null;
   readonly members: readonly MemberCheck[];
 }
@@ -60,6 +61,7 @@ export class ClusterChecker {
   readonly #context: IntegrityContext;
   readonly #scrubber: Scrubber;
   readonly #comparison: Comparison;
+  readonly #replicas: ReplicaComparison;
   /** The last verification that each member has asked for, and whether it is still running. */
   readonly #verifications = new Map<NodeId, { readonly result: Promise<Verification>; isRunning: boolean }>();
   readonly #comparingFor = new Set<NodeId>();
@@ -68,6 +70,7 @@ export class ClusterChecker {
     this.#context = context;
     this.#scrubber = scrubber;
     this.#comparison = comparison;
+    this.#replicas = new ReplicaComparison(context);
     context.calls.serve(VERIFY_TOPIC, async (request, from) => {
       const result = await this.#pollOwn(from, request[0] === 1);
       return result === null ? new Uint8Array() : encodeVerification(result);
@@ -86,7 +89,9 @@ export class ClusterChecker {
     );
     const verifications = new Map(await Promise.all(asked));
     const { member } = epochs();
-    const round = member.descriptor.guarantee === 'total-order' ? await this.#comparison.compareDigests(member) : null;
+    const ordered =
+      member.descriptor.guarantee === 'total-order' ? await this.#comparison.compareDigests(member) : null;
+    const round = hasReplicaDigest(member) ? await this.#replicas.compare(member) : ordered;
     const members = member.genesis.epoch.members.map(({ id }): MemberCheck => {
       const verification = verifications.get(id) ?? { damage: [], repaired: 0, problem: 'It joined during the check.' };
       const problem = verification.problem ?? round?.problems.get(id) ?? null;
@@ -100,13 +105,13 @@ export class ClusterChecker {
     });
     // A member that does not get this call finds the difference at its own next comparison.
     for (const { id, state } of members)
-      if (id !== self && (state === 'differs' || state === 'disputed'))
+      if (ordered !== null && id !== self && (state === 'differs' || state === 'disputed'))
         calls.call(id, COMPARE_TOPIC, new Uint8Array()).catch(() => {});
     const isSound = members.every(
       ({ state, damage, problem }) =>
         (state === 'agrees' || state === 'not-compared') && damage.length === 0 && problem === null,
     );
-    return { isSound, epoch: member.genesis.epoch.number, logIndex: round?.index ?? null, members };
+    return { isSound, epoch: member.genesis.epoch.number, logIndex: ordered?.index ?? null, members };
   }
 
   async #verify(id: NodeId, deadline: number): Promise<Verification> {
@@ -171,7 +176,7 @@ export class ClusterChecker {
   }
 }
 
-function stateOf(id: NodeId, member: EpochMember, round: Round | null): MemberCheck['state'] {
+function stateOf(id: NodeId, member: EpochMember, round: Pick<Round, 'digests'> | null): MemberCheck['state'] {
   if (round === null) return 'not-compared';
   const own = round.digests.get(id);
   if (own === undefined) return 'unknown';

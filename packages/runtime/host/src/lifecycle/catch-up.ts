@@ -57,6 +57,8 @@ export interface OwnEpoch extends FaultModel {
   readonly bytes: Uint8Array;
   /** Whether the genesis holds a checkpoint, which must be the same on every member. */
   readonly hasCheckpoint?: boolean;
+  /** Nodes that are trusted to announce a later epoch, although they are not members of this one. */
+  readonly newcomers?: readonly NodeId[];
 }
 
 export function ownEpoch({
@@ -276,6 +278,7 @@ export class CatchUp {
     const { digest } = announcement;
     if (this.#fetch?.digest === digest || this.#adopted === digest) return;
     if (
+      own.newcomers?.includes(from) === true ||
       includesHonestMember(own, ({ id }) => !this.#mismatched.has(id) && this.#announcements.get(id)?.digest === digest)
     )
       this.#startFetch(digest);

@@ -43,6 +43,8 @@ export interface NodeDeps {
   readonly release?: (reason: HyperSyncError) => Promise<void> | void;
   /** Returns the locally configured address of a node, or null to use the one in the epoch record. */
   readonly addressOf: (id: NodeId) => string | null;
+  /** The peers in the node's own configuration. */
+  readonly configuredPeers?: readonly NodeId[];
   readonly network: (handlers: TransportHandlers) => Promise<Transport>;
   readonly keys: (members: readonly ClusterMember[]) => KeyRing;
   /** A `KeyValue` stands for the built-in state, which is a `Store` from feature version 2 on. */

@@ -5,6 +5,7 @@ import type { PeerState, Transport, TransportHandlers } from '@hypersync/network
 import { EpochCertifier } from '../epoch/certifier.ts';
 import type { ClusterMember, Epoch, EpochEntry, Genesis } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
+import { logEpochOf } from '../epoch/lineage.ts';
 import { encodePeerMessage, PEER_CHANNEL, type PeerMessage } from '../epoch/peer-messages.ts';
 import { HealthMonitor } from '../health/health-monitor.ts';
 import { cleanUpOnError } from '../primitives/clean-up-on-error.ts';
@@ -15,9 +16,9 @@ import { Exclusion } from './exclusion.ts';
 import { Failures } from './failures.ts';
 import { loadMember } from './load-member.ts';
 import { NodeState } from './node-state.ts';
-import { PreviousEpoch } from './previous-epoch.ts';
+import { PreviousEpoch, retireUnsealed } from './previous-epoch.ts';
 import { PeerRouter } from './peer-router.ts';
-import { peerAddresses, stateLostError } from './peers.ts';
+import { configuredNewcomers, peerAddresses, stateLostError } from './peers.ts';
 import { preflight } from './preflight.ts';
 import { Preloader } from './preload.ts';
 import { Reloader } from './reloader.ts';
@@ -158,7 +159,8 @@ export class EpochManager {
     if (this.#member === null) return;
     const member = this.#member;
     const { number } = member.genesis.epoch;
-    if (this.#deps.storage.storageIds.stateLostInEpoch === number) return this.#onStateLost(number);
+    if (this.#deps.storage.storageIds.stateLostInEpoch >= logEpochOf(member.genesis, member.self))
+      return this.#onStateLost(number);
     const cancelled = (): boolean => member !== this.#member || this.ended !== null;
     const options = { session: this.#randomSeed() + 1, notifier: this.#events.notifier, cancelled };
     // Offer our state even if the start fails: the mechanism will be restarted, and no other member may have a state to
@@ -231,6 +233,11 @@ export class EpochManager {
     this.#announceToAll();
   }
 
+  /** Queues the transition to an epoch that has been decided without this member's mechanism. */
+  enter(genesis: Genesis): void {
+    this.#enter(async () => ({ genesis, offer: null }));
+  }
+
   /** Checks that this node could enter the epoch and preloads its mechanism. Throws the reason if it could not. */
   preflight(epoch: Epoch): Promise<void> {
     return this.health.trackPreflight(epoch, preflight(epoch, this.#member, this.#deps, this.#preloader));
@@ -265,6 +272,7 @@ export class EpochManager {
       },
       seed: this.#randomSeed,
       current: () => this.#member,
+      onLoaded: (member) => this.health.progress.recordStart(member),
       onSealed: (member, end) => this.#onSealed(member, end),
       onFailure: (member, error) => this.failures.onMemberFailed(member, error),
     });
@@ -341,20 +349,19 @@ export class EpochManager {
       this.failures.report(thrown);
     };
     if (isCurrent()) this.#supervisor.enqueue(() => correct().catch(failed));
-    else this.#enter(async () => ({ genesis, offer: null }));
+    else this.enter(genesis);
     return true;
   }
 
   #switchTo(member: EpochMember): void {
     const own = ownEpoch(member);
-    const { epoch } = own;
     this.#invited = [];
     this.#exclusion.lift();
     this.#reports.begin();
     this.#member = member;
     this.#connect();
-    this.#trackEpoch(own);
-    this.health.progress.enter(epoch, own);
+    this.#trackEpoch({ ...own, newcomers: configuredNewcomers(member, this.#deps) });
+    this.health.progress.enter(member);
     this.#dropPreviousSoon();
     this.#announceToAll();
     this.#router.epochEntered();
@@ -376,7 +383,7 @@ export class EpochManager {
   /** Connects to the members of the current epoch, of the previous one while it runs, and to prospective members. */
   #connect(): void {
     const known = [this.#previous.member, this.#member].flatMap((one) => one?.genesis.epoch.members ?? []);
-    this.#transport?.connect(peerAddresses([...known, ...this.#invited], this.#deps));
+    this.#transport?.connect(peerAddresses([...known, ...this.#invited], this.#deps, this.#member));
   }
 
   #onSealed(member: EpochMember, end: Sealed): void {
@@ -404,9 +411,7 @@ export class EpochManager {
       this.#offer = entry.offer;
       const previous = this.#member;
       this.#entering = true;
-      // Stop a member that missed the end of its epoch. It could still deliver decisions that the new genesis includes.
-      if (previous?.sealed === false)
-        await previous.retire(new HyperSyncError(codes.clusterStopped, `The cluster has moved on to epoch ${number}.`));
+      if (previous?.sealed === false) await retireUnsealed(previous, genesis);
       const entered = await this.#load(genesis);
       this.#dropPrevious();
       this.#previous.member = previous?.sealed === true ? previous : null;
@@ -434,8 +439,7 @@ export class EpochManager {
 
   #dropPrevious(): void {
     const isConnected = this.#previous.member !== null;
-    const current = this.#member?.genesis.epoch.number ?? 0;
-    this.#previous.drop(current).catch(this.failures.report);
+    if (this.#member !== null) this.#previous.drop(this.#member).catch(this.failures.report);
     if (isConnected) this.#connect();
   }
 

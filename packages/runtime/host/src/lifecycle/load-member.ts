@@ -3,6 +3,7 @@ import type { Sealed } from '@hypersync/interface';
 import type { Transport } from '@hypersync/network';
 import type { Genesis } from '../epoch/epoch.ts';
 import { EpochMember, type MemberEvents } from '../epoch/epoch-member.ts';
+import { formerSignersOf, logEpochOf } from '../epoch/lineage.ts';
 import { cleanUpOnError } from '../primitives/clean-up-on-error.ts';
 import type { EpochManagerEvents, NodeDeps } from './deps.ts';
 import type { EpochReports } from './epoch-reports.ts';
@@ -22,6 +23,8 @@ export interface MemberSurroundings {
   readonly seed: () => number;
   /** Returns the node's member in the current epoch, if it has one. */
   readonly current: () => EpochMember | null;
+  /** Called when the member has opened its log, before anybody can hear from it. */
+  readonly onLoaded: (member: EpochMember) => Promise<void>;
   readonly onSealed: (member: EpochMember, end: Sealed) => void;
   readonly onFailure: (member: EpochMember, error: HyperSyncError) => void;
 }
@@ -37,17 +40,19 @@ export async function loadMember(genesis: Genesis, node: MemberSurroundings): Pr
     exportState,
     plugin: plugin(epoch.mechanism),
     keys: keys(epoch.members),
+    formerKeys: formerSignersOf(genesis).map((former) => [former.id, keys([former])]),
     time,
     seed: node.seed,
     dedupSince: node.current()?.dedupSince,
     openRealm: (wanted) => node.preloader.openRealm(wanted),
     ...(record === undefined ? {} : { record }),
-    openDisk: (number) => node.preloader.openDisk(number),
+    openDisk: (number) => node.preloader.openDisk(number, logEpochOf(genesis, self)),
     send: (to, bytes, lane) => sendToMembers(sender, epoch, to, bytes, lane),
     events: eventsOf(() => member, node),
   });
   // On failure, close what was opened so far, which would block the next attempt.
-  await cleanUpOnError(member.load(), (error) => member.end(error));
+  const loaded = member.load().then(() => node.onLoaded(member));
+  await cleanUpOnError(loaded, (error) => member.end(error));
   return member;
 }
 

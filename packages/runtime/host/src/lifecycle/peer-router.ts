@@ -2,7 +2,7 @@ import { SUSPECT_PHI, type Lane, type NodeId } from '@hypersync/interface';
 import { isCallMessage, type CallMessage } from '../epoch/call-messages.ts';
 import type { EpochCertifier } from '../epoch/certifier.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { decodePeerMessage, PEER_CHANNEL, type MigrationMessage } from '../epoch/peer-messages.ts';
+import { decodePeerMessage, isProgressMessage, PEER_CHANNEL, type MigrationMessage } from '../epoch/peer-messages.ts';
 import { isTransferMessage, type TransferMessage } from '../epoch/transfer-messages.ts';
 import type { HealthMonitor } from '../health/health-monitor.ts';
 import { GRACE_MS, type CatchUp } from './catch-up.ts';
@@ -99,7 +99,7 @@ export class PeerRouter {
     if (isCallMessage(message)) return this.#routes.call?.(from, message);
     if (message.t === 'vouch') return certifier.receive(from, message);
     const catchUp = this.#routes.catchUp();
-    if (message.t === 'progress' || message.t === 'outdated')
+    if (isProgressMessage(message))
       return catchUp?.reasonToIgnore(from) == null ? health.progress.receive(from, message) : undefined;
     catchUp?.receive(from, message);
     const reason = message.t === 'life' ? catchUp?.reasonToIgnore(from) : null;

@@ -4,7 +4,9 @@ import type { Lane, NodeId } from '@hypersync/interface';
 import type { PeerAddress, PeerState, Transport } from '@hypersync/network';
 import type { ClusterMember, Epoch, Genesis } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { includesHonestMember } from '../epoch/fault-model.ts';
+import { periodsSince } from '../epoch/epoch-history.ts';
+import { includesHonestMember, needsAllToSeal } from '../epoch/fault-model.ts';
+import { isContinuable } from '../epoch/lineage.ts';
 import type { NodeDeps } from './deps.ts';
 
 /**
@@ -13,11 +15,27 @@ import type { NodeDeps } from './deps.ts';
  */
 export function peerAddresses(
   members: readonly ClusterMember[],
-  { self, addressOf }: Pick<NodeDeps, 'self' | 'addressOf'>,
+  deps: Pick<NodeDeps, 'self' | 'addressOf' | 'configuredPeers'>,
+  current: EpochMember | null,
 ): readonly PeerAddress[] {
-  const peers = new Map(members.map(({ id, address }) => [id, { id, address: addressOf(id) ?? address }]));
-  peers.delete(self);
+  const newcomers = current === null ? [] : configuredNewcomers(current, deps);
+  const roaming = current !== null && needsAllToSeal(current.descriptor) && { mayMove: true };
+  const peers = new Map<NodeId, PeerAddress>();
+  for (const { id, address } of [...newcomers.map((name) => ({ id: name, address: '' })), ...members])
+    peers.set(id, { id, address: deps.addressOf(id) ?? address, ...roaming });
+  peers.delete(deps.self);
   return [...peers.values()];
+}
+
+/**
+ * Returns the configured peers that have never been members, as far as this node knows. A majority may have replaced
+ * all that it knows while it was away, and it can then learn the current epoch only from these.
+ */
+export function configuredNewcomers(member: EpochMember, deps: Pick<NodeDeps, 'configuredPeers'>): readonly NodeId[] {
+  if (!isContinuable(member)) return [];
+  const newcomers = new Set(deps.configuredPeers);
+  for (const { members } of periodsSince(member.genesis, 1)) for (const { id } of members) newcomers.delete(id);
+  return [...newcomers];
 }
 
 /** Sends a mechanism message to one member of an epoch, or to all others if `to` is `all`. */

@@ -4,6 +4,7 @@ import { hasMatchingKey } from '../driver/key-ring.ts';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { needsAllToSeal } from '../epoch/fault-model.ts';
+import { canContinueWith } from '../epoch/lineage.ts';
 import { storesOwnState } from '../epoch/state-import.ts';
 import type { NodeDeps } from './deps.ts';
 import type { Preloader } from './preload.ts';
@@ -35,7 +36,7 @@ export async function preflight(
     );
   if (current !== null) await checkStateFits(current, epoch, descriptor);
   const entries = current === null ? null : await entriesToImport(current, epoch, descriptor);
-  await preloader.preload(plugin, epoch);
+  await preloader.preload(plugin, epoch, { keepsLog: current !== null && canContinueWith(current, epoch) });
   if (entries !== null) await preloader.requireImport(plugin, epoch, entries);
 }
 

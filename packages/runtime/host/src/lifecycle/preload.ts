@@ -51,7 +51,7 @@ export class Preloader {
    * @throws HS-2015 if it rejects the configuration.
    * @throws HS-2024 to HS-2027 if the log cannot be created.
    */
-  async preload(plugin: AdmittedPlugin, epoch: Epoch): Promise<void> {
+  async preload(plugin: AdmittedPlugin, epoch: Epoch, { keepsLog = false } = {}): Promise<void> {
     // The request arrived after the migration had finished.
     if (epoch.number <= this.#running) return;
     const preloaded = await this.#preloadRealm(plugin, epoch);
@@ -60,7 +60,7 @@ export class Preloader {
       (preloaded.warmUp ??= preloaded.opening.then((realm) => realm.call('rehearse', warmUpRequest(epoch)))),
     );
     // Create a log only for the next epoch, so that a peer cannot fill the disk by naming others.
-    if (epoch.number === this.#running + 1) await this.#preloadDisk(epoch.number);
+    if (!keepsLog && epoch.number === this.#running + 1) await this.#preloadDisk(epoch.number);
   }
 
   /**
@@ -95,13 +95,15 @@ export class Preloader {
     return preloaded.opening;
   }
 
-  /** Returns the preloaded disk if it belongs to this epoch, otherwise opens the epoch's disk. */
-  async openDisk(epoch: number): Promise<Disk> {
+  /** Returns the preloaded disk if it belongs to this epoch, otherwise opens the log that the epoch uses. */
+  async openDisk(epoch: number, logEpoch = epoch): Promise<Disk> {
     this.#running = epoch;
     const preloaded = this.#disk;
-    if (preloaded?.epoch !== epoch) return this.#deps.openDisk(epoch);
+    if (preloaded?.epoch !== epoch) return this.#deps.openDisk(logEpoch);
     this.#disk = null;
-    return preloaded.opening;
+    if (logEpoch === epoch) return preloaded.opening;
+    await closeDisk(preloaded.opening);
+    return this.#deps.openDisk(logEpoch);
   }
 
   /** Releases what is preloaded, and refuses later requests, which peers may send until the transport has closed. */

@@ -5,6 +5,8 @@ import { inlineQuotaOf } from '../epoch/features.ts';
 export interface StateUsage {
   readonly bytes: number;
   readonly quotaBytes: number;
+  /** Set in a report if the mechanism holds the state, and refuses writes for its size. */
+  readonly isFull?: true;
 }
 
 /** A mechanism that holds its own state reports `stateBytes` and `quotaBytes` in its status. */

@@ -1,10 +1,14 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
+import type { Continuation } from '../continuation/continuation.ts';
 import { encodeEpoch, type Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
+import { needsAllToSeal } from '../epoch/fault-model.ts';
+import { isContinuable } from '../epoch/lineage.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import type { MigrationMessage } from '../epoch/peer-messages.ts';
 import { requiredAuthorizers, type MigrationAssessment } from './compatibility.ts';
+import { decideEnding, MAY_STILL_FINISH } from './ending.ts';
 import {
   buildPlan,
   requestEpoch,
@@ -45,6 +49,9 @@ export interface MigrationDeps extends PreflightDeps, Mechanisms {
   /** Judges a plan for the optional services. Unlike a preflight check, it counts even if this node departs. */
   readonly assess: (plan: MigrationPlan) => Promise<MigrationAssessment>;
   readonly member: () => EpochMember;
+  readonly continuation: Pick<Continuation, 'decide' | 'haveState'>;
+  /** Whether a reachable peer does not take part in the epoch. */
+  readonly isInactive: (peer: NodeId) => boolean;
   /** Why this node no longer participates; otherwise null. */
   readonly ended: () => HyperSyncError | null;
   readonly behind: () => readonly NodeId[];
@@ -54,8 +61,8 @@ export interface MigrationDeps extends PreflightDeps, Mechanisms {
 const RETRY_MS = 100;
 /** How long to wait for a scheduled epoch that has begun elsewhere to begin on this node. */
 const RENEWAL_MS = 5_000;
-const MAY_STILL_FINISH =
-  'Run hypersync migrate status to see the outcome, and hypersync status to see which members are missing. It is safe to repeat the request.';
+/** How long the coordinator waits for new members to fetch the state, so that they serve when it reports success. */
+const NEWCOMER_MS = 10_000;
 
 /**
  * Migrates a running cluster to its next epoch; any member can coordinate. Until the stop sign is decided, nothing has
@@ -216,7 +223,11 @@ export class Migration {
   }
 
   async #plan(member: EpochMember, to: Epoch, until: number): Promise<MigrationPlan> {
-    const results = await this.#exchange.askAll(to, member.genesis.epoch, until);
+    const results = new Map(await this.#exchange.askAll(to, member.genesis.epoch, until));
+    // A member whose mechanism is stopped or ignored cannot contribute its writes, even if its host answers.
+    if (needsAllToSeal(member.descriptor))
+      for (const { id } of member.genesis.epoch.members)
+        if (this.#deps.isInactive(id)) results.set(id, { kind: 'unreachable' });
     const plan = buildPlan(member, to, this.#deps.descriptorOf(to.mechanism), results, this.#deps.connectionProblem);
     return plan.problem === null ? withAssessment(plan, await this.#deps.assess(plan)) : plan;
   }
@@ -260,7 +271,7 @@ export class Migration {
       try {
         this.#requireApproval(plan, allowWeaker);
         this.#phase = 'sealing';
-        await this.#seal(plan, until);
+        await this.#endEpoch(member, plan, until);
       } catch (thrown) {
         // The end of the epoch interrupts preflight checks and requests, whose failure then proves nothing.
         const isInterruption = isHyperSyncError(thrown) && INTERRUPTIONS.has(thrown.code);
@@ -321,13 +332,37 @@ export class Migration {
     throw ended()!;
   }
 
-  /** Proposes the stop sign, and waits until this node has left the epoch, on this request or on another. */
-  async #seal({ to, lost, askers }: MigrationPlan, until: number): Promise<void> {
-    const { self, member, ended } = this.#deps;
-    const sign = { nextEpoch: to.number, metadata: encodeEpoch(to) };
+  /** Ends the member's epoch, and waits until this node has left it, on this request or on another. */
+  async #endEpoch(ending: EpochMember, plan: MigrationPlan, until: number): Promise<void> {
+    const { self, ended, continuation } = this.#deps;
+    const { to, askers } = plan;
     const stays = to.members.some(({ id }) => id === self);
     const arrived = (): boolean =>
-      member().genesis.epoch.number >= to.number || (!stays && ended()?.code === codes.nodeNotInCluster);
+      this.#epoch.number >= to.number || (!stays && ended()?.code === codes.nodeNotInCluster);
+    const how = isContinuable(ending) ? await decideEnding(continuation, ending, plan, until) : 'seal';
+    if (how === 'seal') await this.#seal(plan, arrived, until);
+    else await this.#until(arrived, until - performance.now());
+
+    if (!arrived()) {
+      const others = askers > 1 ? `: the operator must send the request directly to at least ${askers} members` : '';
+      const message = `Epoch ${to.number - 1} did not end in time${others}. The migration may still finish.`;
+      throw new HyperSyncError(codes.requestTimeout, message, { hint: MAY_STILL_FINISH });
+    }
+    if (how === 'continued' && stays) await this.#awaitNewcomers(ending.genesis.epoch, until);
+  }
+
+  async #awaitNewcomers(before: Epoch, until: number): Promise<void> {
+    const { number, members } = this.#epoch;
+    const added = members.map(({ id }) => id).filter((id) => !before.members.some((known) => known.id === id));
+    const deadline = Math.min(until, performance.now() + NEWCOMER_MS);
+    while (performance.now() < deadline && !(await this.#deps.continuation.haveState(added, number)))
+      if (await this.#until(() => this.#epoch.number > number, RETRY_MS)) return;
+  }
+
+  /** Proposes the stop sign until the node has `arrived` or the time is up. */
+  async #seal({ to, lost }: MigrationPlan, arrived: () => boolean, until: number): Promise<void> {
+    const { member } = this.#deps;
+    const sign = { nextEpoch: to.number, metadata: encodeEpoch(to) };
     while (!arrived() && performance.now() < until) {
       const inTime = this.#until(arrived, until - performance.now()).then(() => null);
       const outcome = await Promise.race([member().driver.seal(sign, lost), inTime]);
@@ -340,11 +375,6 @@ export class Migration {
       // Once this member's request is committed, the rest depends on the other members.
       if (outcome.kind === 'committed') await this.#until(arrived, until - performance.now());
       if (outcome.kind === 'rejected') await this.#until(arrived, RETRY_MS);
-    }
-    if (!arrived()) {
-      const others = askers > 1 ? `: the operator must send the request directly to at least ${askers} members` : '';
-      const message = `Epoch ${to.number - 1} did not end in time${others}. The migration may still finish.`;
-      throw new HyperSyncError(codes.requestTimeout, message, { hint: MAY_STILL_FINISH });
     }
   }
 }

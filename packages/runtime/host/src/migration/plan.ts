@@ -1,12 +1,14 @@
 /** @file Turns a target into the request for the next epoch, and the members' preflight results into a plan. */
-import { codes } from '@hypersync/base';
+import { codes, LIMITS } from '@hypersync/base';
 import type { Descriptor, Member, NodeId } from '@hypersync/interface';
 import { canonicalSettings } from '@hypersync/settings';
+import { mayDecide } from '../continuation/proposer.ts';
 import { describeConviction, readmitted } from '../epoch/convictions.ts';
 import type { Epoch, Genesis } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { includesHonestMember, needsAllToSeal } from '../epoch/fault-model.ts';
 import { featureVersionOf, nextFeatures, withSecurity, withUpgradePolicy } from '../epoch/features.ts';
+import { canContinueWith, isContinuable, lineageOf } from '../epoch/lineage.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import type { SecuritySettings } from '../epoch/security-settings.ts';
 import { governEpoch } from '../governance/ledger.ts';
@@ -116,7 +118,7 @@ export function buildPlan(
  * members.
  */
 function findObstacle(
-  { genesis: { epoch: current }, descriptor, driver }: EpochMember,
+  running: EpochMember,
   to: Epoch,
   next: Descriptor,
   {
@@ -125,6 +127,8 @@ function findObstacle(
     connectionProblem,
   }: Pick<MigrationPlan, 'lost'> & { results: ReadonlyMap<NodeId, Readiness>; connectionProblem: ConnectionProblem },
 ): string | null {
+  const { descriptor, driver } = running;
+  const current = running.genesis.epoch;
   // Ignore objections from departing members. Otherwise a Byzantine member, or one with a full disk, could never be
   // removed.
   const nextIds = new Set(to.members.map(({ id }) => id));
@@ -140,9 +144,10 @@ function findObstacle(
       current,
       connectionProblem,
     );
-  if (needsAllToSeal(descriptor) && notReady.length > 0)
-    return `${reasons}. An epoch of "${descriptor.id}" can end only with all of its members, so remove any member that is permanently lost`;
-  const unavailable = new Set([...lost, ...notReady.map(([id]) => id)]);
+  const absent = notReady.map(([id]) => id);
+  const absence = needsAllToSeal(descriptor) && absent.length > 0 ? absenceProblem(running, to, absent, lost) : null;
+  if (absence !== null) return `${reasons}. ${absence}`;
+  const unavailable = new Set([...lost, ...absent]);
   const available = ({ members }: Epoch): NodeId[] => members.map(({ id }) => id).filter((id) => !unavailable.has(id));
   const stays = ({ id }: Member): boolean => !unavailable.has(id) && nextIds.has(id);
   const hasNewcomers = to.members.some(({ id }) => !current.members.some((member) => member.id === id));
@@ -152,6 +157,30 @@ function findObstacle(
     quorumOf(descriptor, current, driver.lastStatus?.detail).isMetBy(available(current)) &&
     quorumOf(next, to).isMetBy(available(to));
   return enough ? null : `${reasons}. The remaining members do not form a quorum`;
+}
+
+/** Returns why the epoch cannot end while these members, which stay in the cluster, are away; null if it can. */
+function absenceProblem(
+  running: EpochMember,
+  to: Epoch,
+  absent: readonly NodeId[],
+  lost: readonly NodeId[],
+): string | null {
+  const { genesis, descriptor } = running;
+  const remedy = 'remove any member that is permanently lost';
+  if (!isContinuable(running))
+    return `An epoch of "${descriptor.id}" can end only with all of its members, so ${remedy}`;
+  if (!canContinueWith(running, to)) return `This change needs the writes of every member. Wait for them, or ${remedy}`;
+  if (retiredWriters(genesis) >= LIMITS.retiredWriters)
+    return `${LIMITS.retiredWriters} members have left since all last took part in a change. Wait for them, or ${remedy}`;
+  const present = genesis.epoch.members.map(({ id }) => id).filter((id) => ![...absent, ...lost].includes(id));
+  if (mayDecide(genesis.epoch, present, lost)) return null;
+  return `The others are no majority. If all unreachable members are permanently lost, remove them together: hypersync members remove ${[...absent, ...lost].sort().join(' ')} --allow-weaker`;
+}
+
+/** Returns how many former members still take an entry in every version vector. A seal removes those entries. */
+export function retiredWriters(genesis: Genesis): number {
+  return lineageOf(genesis).writers.filter(({ isRetired }) => isRetired).length;
 }
 
 /** Says why new members are not connected. One that runs can still reject this node, or be rejected by it. */

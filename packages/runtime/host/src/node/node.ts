@@ -3,6 +3,7 @@ import type { AdaptiveQuorumManager } from '@hypersync/governance';
 import type { Descriptor, NodeId, Status } from '@hypersync/interface';
 import { SessionPool, type PeerState } from '@hypersync/network';
 import { isUnrepairable, type Checkpoint, type Proposal, type SavedState } from '@hypersync/state';
+import type { Continuation } from '../continuation/continuation.ts';
 import type { EpochCertificate } from '../epoch/certifier.ts';
 import type { Convicted } from '../epoch/convictions.ts';
 import type { Epoch, TransferredState } from '../epoch/epoch.ts';
@@ -18,9 +19,8 @@ import type { NodeDeps } from '../lifecycle/deps.ts';
 import { EpochManager } from '../lifecycle/epoch-manager.ts';
 import { exportState, requireExportable } from '../lifecycle/state-export.ts';
 import { stateUsageOf, type StateUsage } from '../lifecycle/state-usage.ts';
-import { Migration, type Presence } from '../migration/coordinator.ts';
+import type { Migration } from '../migration/coordinator.ts';
 import { EpochChecks } from '../migration/epoch-checks.ts';
-import { plainConfig } from '../plugins/config.ts';
 import type { EventStream, Lagged } from '../primitives/event-stream.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
 import {
@@ -41,6 +41,7 @@ import type { MultiSignatureStatus } from '../telemetry/multisig-status.ts';
 import { NodeStats } from '../telemetry/node-stats.ts';
 import type { Traces } from '../telemetry/traces.ts';
 import type { Upgrades } from '../upgrade/api.ts';
+import { createEpochChanges } from './epoch-changes.ts';
 import { Governor } from './governor.ts';
 import { instrument } from './instrument.ts';
 import { NodeStore } from './node-store.ts';
@@ -56,6 +57,7 @@ export class Node {
   readonly #autoRestart: boolean;
   readonly #context: CallContext;
   readonly #epochs: EpochManager;
+  readonly #continuation: Continuation;
   readonly #events: EventStream<NodeEvent>;
   readonly #notifier: ChangeNotifier;
   readonly #sessions: SessionPool;
@@ -136,32 +138,25 @@ export class Node {
       peerMessage: (from, message) => this.migration.receive(from, message),
       peerCall: (from, message) => this.peerCalls.receive(from, message),
     });
-    this.migration = new Migration({
-      self: this.id,
-      member: () => this.member,
-      ended: () => this.ended,
-      behind: () => this.#epochs.peerEpochs.behind,
-      agreement: () => this.#epochs.peerEpochs.agreement,
+    const { migration, continuation } = createEpochChanges(deps, {
+      epochs: this.#epochs,
+      calls: this.peerCalls,
       notifier,
-      send: (to, message) => this.#epochs.send(to, message),
-      descriptorOf: (mechanism) => deps.plugin(mechanism).descriptor,
-      defaultsOf: (mechanism) => plainConfig(deps.plugin(mechanism).entry.config),
-      presence: (member) => presenceOf(this.peers.find(({ id }) => id === member)),
-      declaredFeatureVersion: (member) => this.#epochs.health.builds.declarationOf(member)?.runtime ?? null,
-      connectionProblem: (member) => this.peers.find(({ id }) => id === member)?.problem ?? null,
       assess: ({ to, lost }) => this.personalData.assess(to, deps.plugin(to.mechanism).descriptor, lost),
-      invite: (members) => this.#epochs.invite(members),
       preflight: async (epoch, coordinator) => {
         this.upgrades?.requireIdle();
         await this.epochChecks.run(epoch, coordinator);
         await this.#epochs.preflight(epoch);
       },
     });
+    this.migration = migration;
+    this.#continuation = continuation;
   }
 
   /** Loads the mechanism and connects to peers. The node can receive messages from then on. */
-  load(): Promise<void> {
-    return this.#epochs.start();
+  async load(): Promise<void> {
+    await this.#epochs.start();
+    await this.#continuation.start();
   }
 
   /**
@@ -421,6 +416,7 @@ export class Node {
     await this.integrity.stop();
     const reason = new HyperSyncError(codes.clusterStopped, `Node "${this.id}" has been stopped.`);
     await this.#epochs.end(reason, drainMs);
+    await this.#continuation.stop();
     this.#notifier.notify();
     this.store.recheckWatches();
     this.record.close();
@@ -476,11 +472,4 @@ function settle<T>(caller: Caller<T>, answer: Promise<T>): void {
     (value) => caller.resolve(value),
     (error: unknown) => caller.reject(error),
   );
-}
-
-/** A disconnected peer counts as unreachable only once the failure detector suspects it. */
-function presenceOf(peer: PeerState | undefined): Presence {
-  if (peer === undefined) return 'pending';
-  if (peer.connected) return 'connected';
-  return peer.suspected ? 'unreachable' : 'pending';
 }

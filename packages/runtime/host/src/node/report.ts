@@ -1,4 +1,4 @@
-import { codes, type HyperSyncError } from '@hypersync/base';
+import { codes, LIMITS, type HyperSyncError } from '@hypersync/base';
 import type { Descriptor, NodeId, Status } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
 import { featureVersionOf } from '../epoch/features.ts';
@@ -98,9 +98,18 @@ export async function reportOf(node: Node): Promise<Required<NodeReport>> {
     migrationTarget: node.migrationTarget,
     featureVersion: featureVersionOf(epoch),
     availableFeatureVersion: Math.max(featureVersionOf(epoch), supportedByAll(node, health)),
-    state,
+    state: state !== null && isFull(node, state) ? { ...state, isFull: true } : state,
     integrity: node.integrity.report,
   };
+}
+
+/** A mechanism refuses the write that would exceed its limit, so the size alone may never reach it. */
+function isFull({ descriptor, record }: Node, { bytes, quotaBytes }: StateUsage): boolean {
+  if (descriptor.guarantee === 'total-order') return false;
+  return (
+    bytes >= quotaBytes ||
+    (record.wasLastWriteTooMuch && quotaBytes - bytes < Math.min(2 * LIMITS.proposalBytes, bytes))
+  );
 }
 
 /** Returns the highest feature version that every member is known to support. */

@@ -61,6 +61,8 @@ export class NodeStats {
   readonly traffic = new Map<NodeId, Traffic>();
   /** @internal Called when the store has refused a write of this node for lack of space. They must not throw. */
   readonly storeFullListeners = new Set<() => void>();
+  /** Whether a write was refused for the size of the state, and none has been committed since. */
+  wasLastWriteTooMuch = false;
 
   constructor(time: Time) {
     this.#time = time;
@@ -126,6 +128,7 @@ export class NodeStats {
 
   /** Counts a committed proposal that started at `began`, a value of `clock()`. */
   committed(began: number): void {
+    this.wasLastWriteTooMuch = false;
     const seconds = this.clock() - began;
     this.proposals.committed++;
     this.commitLatencies.add(seconds);
@@ -134,6 +137,7 @@ export class NodeStats {
 
   notCommitted(error: unknown): void {
     this.proposals[endOf(error)]++;
+    if (isHyperSyncError(error) && error.code === codes.stateFull) this.wasLastWriteTooMuch = true;
     if (isHyperSyncError(error) && error.details['reason'] === 'full')
       for (const listener of this.storeFullListeners) listener();
   }

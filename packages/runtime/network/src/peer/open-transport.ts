@@ -12,6 +12,7 @@ import { listen, type Call, type GrpcListener } from '../grpc/listener.ts';
 import { describeNode } from '../tls/identity.ts';
 import { FRAME_PAYLOAD } from '../grpc/frame-writer.ts';
 import { PeerLink, type PeerContext, type Purpose } from './peer-link.ts';
+import { listenerOf } from '../primitives/address.ts';
 import { Refusals, type Refusal } from '../primitives/refusals.ts';
 import { systemTime, type TransportTime } from '../primitives/time.ts';
 import type { PeerAddress, PeerState, Transport, TransportHandlers } from './transport.ts';
@@ -228,10 +229,10 @@ class MemberTransport implements GrpcTransport {
     await this.#listener?.close();
   }
 
-  readonly #dial = (peer: PeerAddress, purpose: Purpose): Dialled => {
+  readonly #dial = (peer: PeerAddress, purpose: Purpose, movedTo: string | null = null): Dialled => {
     const { id } = peer;
     this.#discovery?.miss();
-    const address = this.#addressBook.nextAddress(peer);
+    const address = movedTo ?? this.#addressBook.nextAddress(peer);
     const dialled = dial({
       address,
       tls: this.#tls,
@@ -242,6 +243,7 @@ class MemberTransport implements GrpcTransport {
         'hypersync-to': id,
         'hypersync-cluster': this.#cluster,
         'hypersync-lane': purpose,
+        ...(purpose === 'knock' && peer.mayMove === true && { 'hypersync-address': this.address }),
       },
       mismatch: (certificate) => {
         const { id: named, description } = this.#identities.identify(certificate);
@@ -293,7 +295,7 @@ class MemberTransport implements GrpcTransport {
     if (lane === 'knock' && from > this.self) {
       call.end();
       this.#discovery?.miss();
-      link.onDialBack();
+      link.onDialBack(listenerOf(header('address'), socket.remoteAddress));
       return false;
     }
     if (from > this.self)

@@ -24,6 +24,9 @@ export type Purpose = Lane | 'knock';
 /** Fractions of the threshold whose crossing is reported to the `suspicion` handler. */
 const STEPS = [1 / 8, 1 / 4, 1 / 2, 1, 2];
 
+/** Dial-back requests without a connection after which the other of a peer's two addresses is tried. */
+const REQUESTS_PER_ADDRESS = 2;
+
 /** The link to one peer: its two lanes and its failure detector. */
 export class PeerLink {
   readonly #context: PeerContext;
@@ -33,6 +36,9 @@ export class PeerLink {
   readonly #dialBack: DialBack | null;
   /** A changed address takes effect at the next connection attempt. */
   peer: PeerAddress;
+  /** The address that the peer has named, while it is used in place of the known one. */
+  #movedTo: string | null = null;
+  #unansweredRequests = 0;
   #heard = false;
   /** Whether a heartbeat has arrived on the current connection, so that the next interval is a valid sample. */
   #steady = false;
@@ -50,13 +56,13 @@ export class PeerLink {
     peer: PeerAddress,
     context: PeerContext,
     dials: boolean,
-    dial: (peer: PeerAddress, purpose: Purpose) => Dialled,
+    dial: (peer: PeerAddress, purpose: Purpose, movedTo?: string | null) => Dialled,
   ) {
     this.peer = peer;
     this.#context = context;
     this.#detector = new PhiAccrual(context.interval, context.time.monotonic());
     const link = (lane: Lane): LaneLink =>
-      new LaneLink(context, this.#ownerOf(lane), dials ? () => dial(this.peer, lane) : null);
+      new LaneLink(context, this.#ownerOf(lane), dials ? () => dial(this.peer, lane, this.#movedTo) : null);
     this.#lanes = { control: link('control'), bulk: link('bulk') };
     const requestDial = (): Dialled => dial(this.peer, 'knock');
     this.#dialBack = dials ? null : new DialBack(context, requestDial, (problem) => this.refuse(problem));
@@ -69,7 +75,8 @@ export class PeerLink {
     const { control, bulk } = this.#lanes;
     const phi = this.#phi;
     return {
-      ...this.peer,
+      id: this.peer.id,
+      address: this.#movedTo ?? this.peer.address,
       connected: this.#connected,
       phi: this.#heard ? phi : Number.POSITIVE_INFINITY,
       suspected: this.#heard && phi >= this.#context.threshold,
@@ -88,8 +95,9 @@ export class PeerLink {
     this.#lanes[lane].accept(call, hangUp);
   }
 
-  /** Handles a dial-back request by dialing both lanes immediately. */
-  onDialBack(): void {
+  /** Handles a dial-back request by dialing both lanes immediately. `named` is where the peer says that it listens. */
+  onDialBack(named: string | null = null): void {
+    if (this.peer.mayMove === true && !this.#connected) this.#chooseAddress(named === this.peer.address ? null : named);
     this.#lanes.control.dialNow();
     this.#lanes.bulk.dialNow();
   }
@@ -145,6 +153,16 @@ export class PeerLink {
     return this.#detector.phi(time.monotonic() - pendingPause());
   }
 
+  /** The two addresses take turns, because the named one is useless behind a NAT or a proxy. */
+  #chooseAddress(named: string | null): void {
+    const isItsTurn = Math.floor(this.#unansweredRequests / REQUESTS_PER_ADDRESS) % 2 === 1;
+    this.#unansweredRequests++;
+    const movedTo = isItsTurn ? named : null;
+    if (movedTo === this.#movedTo) return;
+    this.#movedTo = movedTo;
+    this.redirect((address) => address !== movedTo);
+  }
+
   #ownerOf(lane: Lane): LaneOwner {
     return {
       message: (channel, bytes) => this.#context.handlers.message(this.peer.id, channel, bytes, lane),
@@ -180,6 +198,8 @@ export class PeerLink {
     if (connected) this.#dialBack?.end();
     else if (!this.#isOver) this.#dialBack?.begin();
     if (connected === this.#connected && (connected || problem === null || problem === this.#problem)) return;
+    if (connected) this.#unansweredRequests = 0;
+    else if (this.#connected) this.#movedTo = null;
     this.#connected = connected;
     this.#problem = connected ? null : (problem ?? this.#problem ?? 'only one of two lanes is connected');
     this.#context.handlers.changed(this.state);

@@ -7,6 +7,8 @@ import type { Lane, NodeId } from '@hypersync/interface';
 export interface PeerAddress {
   readonly id: NodeId;
   readonly address: string;
+  /** If the member cannot be reached there, also try the address that it names when it asks to be dialed. */
+  readonly mayMove?: boolean;
 }
 
 /** Callbacks of a transport. They run on the transport's thread and, except for `greeting`, never inside `send`. */

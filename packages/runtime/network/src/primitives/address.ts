@@ -67,6 +67,17 @@ export function formatAddress({ host, port }: HostPort): string {
   return isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
+/**
+ * Returns where a caller listens, from the address that it says it has bound. Its word counts only for the port, so
+ * that it cannot direct this node at another machine.
+ */
+export function listenerOf(bound: string, caller: string | undefined): string | null {
+  const named = splitAddress(bound);
+  if (named === null || caller === undefined) return null;
+  const host = caller.replace(/^::ffff:(?=\d+\.)/, '');
+  return formatAddress(isLoopback(host) && isLoopback(named.host) ? named : { host, port: named.port });
+}
+
 const loopback = new BlockList();
 loopback.addSubnet('127.0.0.0', 8, 'ipv4');
 loopback.addAddress('::1', 'ipv6');

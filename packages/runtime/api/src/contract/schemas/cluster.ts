@@ -136,10 +136,15 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
       'security',
     ],
   ),
-  StateUsage: object('The size and the quota of the replicated state.', {
-    bytes: count('The size that counts against the quota.'),
-    quotaBytes: count('Writes that would grow the state beyond this size are refused.'),
-  }),
+  StateUsage: object(
+    'The size and the quota of the replicated state.',
+    {
+      bytes: count('The size that counts against the quota.'),
+      quotaBytes: count('Writes that would grow the state beyond this size are refused.'),
+      isFull: flag('Present and true if a mechanism without total order refuses writes for the size of its state.'),
+    },
+    ['isFull'],
+  ),
   ...HEALTH_SCHEMAS,
   ...INTEGRITY_SCHEMAS,
   Fault: object(

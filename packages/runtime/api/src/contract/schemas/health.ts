@@ -19,7 +19,7 @@ export const HEALTH_SCHEMAS: Readonly<Record<string, Schema>> = {
     state: choice(['up', 'behind', 'failed', 'unreachable'], 'Only a member that is `up` counts toward the quorum.'),
     problem: orNull(text('Why the member is not up; null if it is.')),
     votingWeight: count('The weight that the mechanism currently gives to the votes of this member.'),
-    lag: orNull(count('Decisions that the member has yet to apply; null without total order or without a report.')),
+    lag: orNull(count('Decisions or updates that the member lacked at its last report; null if that is not known.')),
     versions: refOrNull('MemberVersions', 'Null if the member has not reported them.'),
   }),
   MemberVersions: object('The software that a member runs.', {

@@ -30,7 +30,7 @@ export const INTEGRITY_SCHEMAS: Readonly<Record<string, Schema>> = {
     id: text('Node ID.'),
     state: choice(
       ['agrees', 'differs', 'disputed', 'unknown', 'not-compared'],
-      'A state `differs` from that of a majority, and is `disputed` if there is none. Without total order it is `not-compared`.',
+      'A state `differs` from that of a majority, and is `disputed` if there is none. It is `not-compared` if members need not have the same.',
     ),
     digest: orNull(text('SHA-256 of the state, in hex; null if it is not known.')),
     damage: list(ref('Finding'), 'The damage that the member has not repaired.'),

@@ -58,10 +58,16 @@ export class SimulatedDataDirectory {
         await this.#reach(incarnation, `after it kept epoch ${number}`);
       },
       openDisk: (epoch) => this.#openDisk(incarnation, epoch),
-      retire: async (before) => {
+      readVote: (epoch) => this.#kept.readVote(epoch),
+      writeVote: async (epoch, vote) => {
+        await this.#reach(incarnation, 'before it stores its vote');
+        await this.#kept.writeVote(epoch, vote);
+        await this.#reach(incarnation, 'after it stored its vote');
+      },
+      retire: async (before, logEpoch) => {
         await this.#reach(incarnation, 'before it drops the last epoch');
-        for (const epoch of this.epochs) if (epoch < before) this.epochs.delete(epoch);
-        await this.#kept.retire(before);
+        for (const epoch of this.epochs) if (epoch < before && epoch !== logEpoch) this.epochs.delete(epoch);
+        await this.#kept.retire(before, logEpoch);
         await this.#reach(incarnation, 'after it dropped the last epoch');
       },
     };

@@ -1,0 +1,88 @@
+import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
+import { writerId, type NodeId, type VersionVector } from '@hypersync/interface';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import { countIn, frontierOf, haveSameWrites, lineageOf, writerOf } from '../epoch/lineage.ts';
+import type { FrontierReport } from '../epoch/peer-messages.ts';
+import type { LogMarks } from './log-marks.ts';
+
+const onReadFailed = bestEffortErrorHandler('Reading the frontier of the mechanism');
+
+/** Tracks which writes each member of an epoch has, under causal or eventual consistency. */
+export class Frontiers {
+  readonly #member: EpochMember;
+  readonly #marks: LogMarks;
+  readonly #onOutdated: () => void;
+  readonly #reports = new Map<NodeId, FrontierReport>();
+  #isVerifying = false;
+
+  /** @param onOutdated Called if a peer has writes of this member that the member itself lacks. */
+  constructor(member: EpochMember, marks: LogMarks, onOutdated: () => void) {
+    this.#member = member;
+    this.#marks = marks;
+    this.#onOutdated = onOutdated;
+  }
+
+  /** Asks the mechanism for this member's frontier. Resolves to null if it has none or is not running. */
+  async refresh(): Promise<FrontierReport | null> {
+    const { driver, self, genesis } = this.#member;
+    if (driver.ended !== null || driver.lastStatus === null) return null;
+    const position = (await driver.status().catch(onReadFailed))?.position;
+    const frontier = position == null ? null : frontierOf(position);
+    if (frontier === null) return null;
+
+    // A member that is still fetching the state may have the frontier of the others, but not their root.
+    const root = position?.class === 'convergent' && driver.lastStatus.ready ? position.root : '';
+    const report = { t: 'frontier', epoch: genesis.epoch.number, frontier, root } as const;
+    this.#reports.set(self, report);
+    return report;
+  }
+
+  receive(from: NodeId, report: FrontierReport): void {
+    const { number, members } = this.#member.genesis.epoch;
+    if (report.epoch !== number || !members.some(({ id }) => id === from) || this.#marks.isOutdated(from)) return;
+    this.#reports.set(from, report);
+    this.#marks.noteWrites(from, sumOf(Object.values(report.frontier)));
+    if (!this.#isVerifying) this.#verifyOwnWrites(report.frontier).catch(onReadFailed);
+  }
+
+  /** Returns how many of the known writes each member lacked at its last report. */
+  lags(): ReadonlyMap<NodeId, number> {
+    const known = new Map<string, number>();
+    for (const { frontier } of this.#reports.values())
+      for (const [writer, count] of Object.entries(frontier))
+        known.set(writer, Math.max(count, known.get(writer) ?? 0));
+
+    const total = sumOf([...known.values()]);
+    const lags = new Map<NodeId, number>();
+    for (const { id } of this.#member.genesis.epoch.members) {
+      const report = this.#reports.get(id);
+      const writes = report === undefined ? this.#marks.writesOf(id) : sumOf(Object.values(report.frontier));
+      if (writes !== undefined) lags.set(id, Math.max(0, total - writes));
+    }
+    return lags;
+  }
+
+  /** Whether a peer claims the same writes as this member, but another state. */
+  differsFrom(peer: NodeId): boolean {
+    const own = this.#reports.get(this.#member.self);
+    const theirs = this.#reports.get(peer);
+    if (!own?.root || !theirs?.root) return false;
+    return own.root !== theirs.root && haveSameWrites(own.frontier, theirs.frontier);
+  }
+
+  /** A peer's frontier is durable, so it exposes an old copy even if the peer has lost its log marks in a crash. */
+  async #verifyOwnWrites(theirs: VersionVector): Promise<void> {
+    const { self, genesis, descriptor, driver } = this.#member;
+    if (descriptor.capabilities.continues === undefined || driver.ended !== null) return;
+    const lineage = lineageOf(genesis);
+    const writer = writerId(lineage, writerOf(lineage, self)!);
+    const lacksAny = (own: VersionVector): boolean => countIn(own, writer) < countIn(theirs, writer);
+    if (!lacksAny(this.#reports.get(self)?.frontier ?? {})) return;
+
+    this.#isVerifying = true;
+    const own = await this.#member.readFrontier().finally(() => (this.#isVerifying = false));
+    if (own !== null && lacksAny(own)) this.#onOutdated();
+  }
+}
+
+const sumOf = (counts: readonly number[]): number => counts.reduce((sum, count) => sum + count, 0);

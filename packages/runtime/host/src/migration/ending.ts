@@ -1,0 +1,53 @@
+import { codes, HyperSyncError } from '@hypersync/base';
+import type { Continuation } from '../continuation/continuation.ts';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import { canContinueWith } from '../epoch/lineage.ts';
+import { retiredWriters, type MigrationPlan } from './plan.ts';
+
+export const MAY_STILL_FINISH =
+  'Run hypersync migrate status to see the outcome, and hypersync status to see which members are missing. It is safe to repeat the request.';
+
+/** From this many retired writers on, a change at which every member is present seals the epoch to drop them. */
+const FOLD_WRITERS = 32;
+
+/**
+ * Has the members of an epoch that can be continued decide whether it is, or whether the caller must seal it.
+ *
+ * @throws HS-2017 if they do not decide in time.
+ * @throws HS-2054 if an earlier request has bound them to a seal, for which a member is missing.
+ */
+export async function decideEnding(
+  continuation: Pick<Continuation, 'decide'>,
+  member: EpochMember,
+  { to, lost, members }: MigrationPlan,
+  until: number,
+): Promise<'continued' | 'seal'> {
+  const { number } = member.genesis.epoch;
+  const absent = to.members.map(({ id }) => id).filter((id) => members[id] !== '');
+  const folds = absent.length === 0 && retiredWriters(member.genesis) >= FOLD_WRITERS;
+  const next = canContinueWith(member, to) && !folds ? to : null;
+  const result = await continuation.decide(member, { next, lost, until });
+  switch (result) {
+    case 'continued':
+      return result;
+    case 'seal':
+      if (absent.length === 0) return result;
+      throw new HyperSyncError(
+        codes.migrationSuperseded,
+        `An earlier migration has begun to end epoch ${number}, which now needs every member: ${absent.join(', ')} must take part.`,
+        { hint: 'Bring those members back, or remove them with hypersync members remove NAME --allow-weaker.' },
+      );
+    case 'not-handed-over':
+      throw new HyperSyncError(
+        codes.requestTimeout,
+        'No remaining member has received all writes of the leaving ones in time, so nobody was removed.',
+        { hint: 'Wait until hypersync status shows that the members have caught up, and repeat the request.' },
+      );
+    case 'no-majority':
+      throw new HyperSyncError(
+        codes.requestTimeout,
+        `No majority has confirmed the end of epoch ${number} in time. The change may still finish.`,
+        { hint: MAY_STILL_FINISH },
+      );
+  }
+}

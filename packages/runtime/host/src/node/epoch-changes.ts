@@ -1,0 +1,53 @@
+import type { NodeId } from '@hypersync/interface';
+import type { PeerState } from '@hypersync/network';
+import { Continuation } from '../continuation/continuation.ts';
+import type { NodeDeps } from '../lifecycle/deps.ts';
+import type { EpochManager } from '../lifecycle/epoch-manager.ts';
+import { Migration, type MigrationDeps, type Presence } from '../migration/coordinator.ts';
+import { plainConfig } from '../plugins/config.ts';
+import type { PeerCalls } from '../requests/peer-calls.ts';
+
+interface NodeParts extends Pick<MigrationDeps, 'notifier' | 'assess' | 'preflight'> {
+  readonly epochs: EpochManager;
+  readonly calls: PeerCalls;
+}
+
+/** Connects the two parts that end epochs to a node. */
+export function createEpochChanges(
+  deps: NodeDeps,
+  { epochs, ...parts }: NodeParts,
+): { readonly migration: Migration; readonly continuation: Continuation } {
+  const peerOf = (member: NodeId): PeerState | undefined => epochs.peers.find(({ id }) => id === member);
+  const common = { ...parts, self: deps.self, isInactive: (peer: NodeId) => epochs.health.absenceOf(peer) !== null };
+  const continuation = new Continuation({
+    ...common,
+    storage: deps.storage,
+    random: deps.random,
+    member: () => (epochs.isMember && epochs.ended === null ? epochs.member : null),
+    marks: () => epochs.health.progress.marks,
+    enter: (genesis) => epochs.enter(genesis),
+  });
+  const migration = new Migration({
+    ...common,
+    continuation,
+    member: () => epochs.member,
+    ended: () => epochs.ended,
+    behind: () => epochs.peerEpochs.behind,
+    agreement: () => epochs.peerEpochs.agreement,
+    send: (to, message) => epochs.send(to, message),
+    descriptorOf: (mechanism) => deps.plugin(mechanism).descriptor,
+    defaultsOf: (mechanism) => plainConfig(deps.plugin(mechanism).entry.config),
+    presence: (member) => presenceOf(peerOf(member)),
+    declaredFeatureVersion: (member) => epochs.health.builds.declarationOf(member)?.runtime ?? null,
+    connectionProblem: (member) => peerOf(member)?.problem ?? null,
+    invite: (members) => epochs.invite(members),
+  });
+  return { migration, continuation };
+}
+
+/** A disconnected peer counts as unreachable only once the failure detector suspects it. */
+function presenceOf(peer: PeerState | undefined): Presence {
+  if (peer === undefined) return 'pending';
+  if (peer.connected) return 'connected';
+  return peer.suspected ? 'unreachable' : 'pending';
+}
