@@ -18,18 +18,31 @@ export interface BroadcastLimits {
   readonly signs: boolean;
 }
 
+interface BacklogLimits {
+  readonly maxUnstableEvents: number;
+  readonly maxUnstableBytes: number;
+}
+
+/** The events between these vectors are no longer retained. */
+interface Pruned {
+  readonly before: Vector;
+  readonly after: Vector;
+}
+
 /**
  * Causal broadcast (Birman, Schiper, Stephenson 1991, section 5.1) with gap repair. An event is buffered until it is
  * its author's next and all its causes have been delivered. A delivered event is kept until it is causally stable (the
  * column minimum of the matrix clock, Wuu and Bernstein 1984), so that any member can repair any other, even after the
- * author has crashed.
+ * author has crashed. With backlog limits it may be dropped earlier, and a member that lacks it needs a snapshot.
  */
 export class CausalBroadcast {
   readonly #self: number;
   readonly #limits: BroadcastLimits;
+  readonly #active: readonly number[];
   #delivered: Vector;
   /** Matrix clock: row k is the latest known durable vector of member k. Row `self` equals `#delivered`. */
   #matrix: Vector[];
+  /** The events that are no longer retained. */
   #stable: Vector;
   /** Per author, the delivered events from #stable + 1 on. */
   #unstable: CausalEvent[][];
@@ -37,13 +50,21 @@ export class CausalBroadcast {
   #pending: Map<number, CausalEvent>[];
   #pendingCount = 0;
   #pendingBytes = 0;
-  #ownUnstableBytes = 0;
+  #unstableBytes: number[];
   #dropped = 0;
   /** Whether the matrix has changed since the last `prune`. Together with `#applied`, this skips needless passes. */
   #matrixChanged = false;
   #applied: Vector | null = null;
 
-  constructor(self: number, members: number, limits: BroadcastLimits) {
+  /** @param active The writers that acknowledge events. */
+  constructor(
+    self: number,
+    members: number,
+    limits: BroadcastLimits,
+    active: readonly number[] = [...zeroVector(members).keys()],
+  ) {
+    this.#active = active;
+    this.#unstableBytes = [...zeroVector(members)];
     this.#self = self;
     this.#limits = limits;
     this.#delivered = zeroVector(members);
@@ -57,7 +78,7 @@ export class CausalBroadcast {
   restore(delivered: Vector, stable: Vector, events: readonly CausalEvent[]): void {
     this.#delivered = delivered;
     this.#stable = stable;
-    this.#matrix = this.#matrix.map((_, k) => (k === this.#self ? delivered : stable));
+    this.#matrix[this.#self] = delivered;
     for (const event of events) this.#keep(event);
   }
 
@@ -85,7 +106,7 @@ export class CausalBroadcast {
     const log = this.#unstable[event.author]!;
     const at = event.counter - this.#stable[event.author]! - 1;
     if (log[at] === undefined) return false;
-    this.#ownUnstableBytes += eventBytes(event) - eventBytes(log[at]);
+    this.#unstableBytes[event.author]! += eventBytes(event) - eventBytes(log[at]);
     log[at] = event;
     return true;
   }
@@ -117,7 +138,7 @@ export class CausalBroadcast {
 
   /** Number and size of the local events that some member may be missing. */
   get ownUnstable(): { readonly events: number; readonly bytes: number } {
-    return { events: this.#unstable[this.#self]!.length, bytes: this.#ownUnstableBytes };
+    return { events: this.#unstable[this.#self]!.length, bytes: this.#unstableBytes[this.#self]! };
   }
 
   /** Accepts an event and returns all events that became deliverable, in causal order. Ignores duplicates. */
@@ -128,8 +149,25 @@ export class CausalBroadcast {
       this.#hold(event);
       return [];
     }
-    const ready = [event];
     this.#advance(event);
+    return this.#pendingCount === 0 ? [event] : [event, ...this.drain()];
+  }
+
+  /** Counts the events in a snapshot as delivered. Call `drain` afterwards. */
+  skipTo(vector: Vector): Pruned {
+    const floor = vector.map((counter, i) => (counter > this.#delivered[i]! ? counter : this.#stable[i]!));
+    this.#delivered = joinVectors(this.#delivered, vector);
+    this.#matrix[this.#self] = this.#delivered;
+    this.#matrixChanged = true;
+    const held = this.#pending.flatMap((events) => [...events.values()]);
+    this.dropPending();
+    for (const event of held) if (event.counter > this.#delivered[event.author]!) this.#hold(event);
+    return this.#discard(floor);
+  }
+
+  /** Delivers the buffered events whose causes have been delivered, and returns them in causal order. */
+  drain(): readonly CausalEvent[] {
+    const ready: CausalEvent[] = [];
     for (let next = this.#takeNext(); next !== null; next = this.#takeNext()) {
       this.#advance(next);
       ready.push(next);
@@ -171,7 +209,7 @@ export class CausalBroadcast {
 
   #keep(event: CausalEvent): void {
     this.#unstable[event.author]!.push(event);
-    if (event.author === this.#self) this.#ownUnstableBytes += eventBytes(event);
+    this.#unstableBytes[event.author]! += eventBytes(event);
   }
 
   #hold(event: CausalEvent): void {
@@ -202,21 +240,48 @@ export class CausalBroadcast {
   }
 
   /**
-   * Discards the events that all members have and that the application has received (`applied`). Returns the old and
-   * new stable vectors, or null if nothing changed.
+   * Discards the events that all members have and that the application has received (`applied`). With `backlog`, also
+   * discards the oldest applied events beyond its limits. Returns null if nothing changed.
    */
-  prune(applied: Vector): { readonly before: Vector; readonly after: Vector } | null {
+  prune(applied: Vector, backlog: BacklogLimits | null = null): Pruned | null {
     if (!this.#matrixChanged && applied === this.#applied) return null;
     this.#matrixChanged = false;
     this.#applied = applied;
-    const before = this.#stable;
-    const after = meetVectors([...this.#matrix, applied]);
-    if (covers(before, after)) return null;
-    invariant(covers(after, before), 'the stable vector never falls', { from: before, to: after });
+    const everywhere = meetVectors(this.#active.map((k) => this.#matrix[k]!));
+    const unwanted = joinVectors(everywhere, backlog === null ? this.#stable : this.#overflow(backlog));
+    const after = this.#keepingUnsigned(meetVectors([unwanted, applied]));
+    if (covers(this.#stable, after)) return null;
     invariant(covers(applied, after), 'only applied events are pruned', { applied, pruned: after });
+    return this.#discard(joinVectors(this.#stable, after));
+  }
+
+  /** Returns the events to drop so that each author stays within its share. A quarter more goes, to do that rarely. */
+  #overflow({ maxUnstableEvents, maxUnstableBytes }: BacklogLimits): Vector {
+    const authors = this.#unstable.filter((log) => log.length > 0).length;
+    const load = (events: number, bytes: number): number =>
+      authors * Math.max(events / maxUnstableEvents, bytes / maxUnstableBytes);
+    return this.#unstable.map((log, author) => {
+      let bytes = this.#unstableBytes[author]!;
+      let dropped = 0;
+      const target = load(log.length, bytes) > 1 ? 0.75 : 1;
+      for (; load(log.length - dropped, bytes) > target; dropped++) bytes -= eventBytes(log[dropped]!);
+      return this.#stable[author]! + dropped;
+    });
+  }
+
+  /** Lowers `floor` below the local events that still need a signature, which a restart must request again. */
+  #keepingUnsigned(floor: Vector): Vector {
+    if (!this.#limits.signs) return floor;
+    const signed = this.#unstable[this.#self]!.findLastIndex(({ signature }) => signature.length > 0) + 1;
+    return floor.with(this.#self, Math.min(floor[this.#self]!, this.#stable[this.#self]! + signed));
+  }
+
+  #discard(after: Vector): Pruned {
+    const before = this.#stable;
+    invariant(covers(after, before), 'the stable vector never falls', { from: before, to: after });
     for (const [author, log] of this.#unstable.entries()) {
       for (const event of log.splice(0, after[author]! - before[author]!)) {
-        if (author === this.#self) this.#ownUnstableBytes -= eventBytes(event);
+        this.#unstableBytes[author]! -= eventBytes(event);
       }
     }
     this.#stable = after;
@@ -253,7 +318,7 @@ export class CausalBroadcast {
   }
 
   clone(): CausalBroadcast {
-    const copy = new CausalBroadcast(this.#self, this.#delivered.length, this.#limits);
+    const copy = new CausalBroadcast(this.#self, this.#delivered.length, this.#limits, this.#active);
     copy.#delivered = this.#delivered;
     copy.#matrix = [...this.#matrix];
     copy.#stable = this.#stable;
@@ -261,7 +326,7 @@ export class CausalBroadcast {
     copy.#pending = this.#pending.map((held) => new Map(held));
     copy.#pendingCount = this.#pendingCount;
     copy.#pendingBytes = this.#pendingBytes;
-    copy.#ownUnstableBytes = this.#ownUnstableBytes;
+    copy.#unstableBytes = [...this.#unstableBytes];
     copy.#dropped = this.#dropped;
     copy.#matrixChanged = this.#matrixChanged;
     copy.#applied = this.#applied;

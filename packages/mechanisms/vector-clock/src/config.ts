@@ -46,13 +46,13 @@ export const SETTINGS = {
     min: 16,
     max: 10_000_000,
     default: 65_536,
-    reason: 'puts are rejected as "overloaded" when this many local events have not reached all members',
+    reason: 'this many events are retained for members that lack them',
   },
   maxUnstableBytes: {
     min: 2_097_152,
     max: 1_073_741_824,
     default: 33_554_432,
-    reason: 'this limits the local events that have not reached all members; two values of the maximum size must fit',
+    reason: 'this limits the bytes retained for members that lack them; two values of the maximum size must fit',
   },
   maxSiblings: {
     min: 1,

@@ -1,4 +1,5 @@
 import { INTERFACE_VERSION, type Descriptor } from '@hypersync/interface';
+import { API } from './api.ts';
 
 export const DESCRIPTOR: Descriptor<'causal'> = {
   id: 'vector-clock',
@@ -28,5 +29,8 @@ export const DESCRIPTOR: Descriptor<'causal'> = {
     snapshot: 'state',
     stop: 'frontier',
     maxFeatureVersion: 4,
+    keyed: { watch: true },
+    continues: { fixedSettings: ['authentication'] },
   },
+  api: API,
 };

@@ -1,13 +1,32 @@
-import { ByteReader, ByteWriter, type StateWriter, type Vector } from '@hypersync/consensus-kit';
-import type { KeyedValues } from '@hypersync/interface';
-import { VALUE_BYTES, type CausalEvent } from './event.ts';
+import { ByteReader, ByteWriter, SortedKeys, type StateWriter, type Vector } from '@hypersync/consensus-kit';
+import type { KeyedValues, TypedValue } from '@hypersync/interface';
+import { Checksum } from './checksum.ts';
+import { DELETES, hasFlag, KEEPS_INHERITED, VALUE_BYTES, type CausalEvent } from './event.ts';
 
 /** One of the concurrent values of a key, identified by the dot (author, counter) of the put that wrote it. */
 export interface Sibling {
   readonly author: number;
   readonly counter: number;
   readonly value: Uint8Array;
+  /** With signatures, what a peer needs to verify the value in a snapshot. */
+  readonly attestation?: Uint8Array;
 }
+
+export interface KeyedSibling {
+  readonly key: string;
+  readonly sibling: Sibling;
+}
+
+/** All siblings of a store that had delivered `vector`. Those that the receiver has seen may lack their values. */
+export interface Snapshot {
+  readonly vector: Vector;
+  readonly items: readonly KeyedSibling[];
+}
+
+type Dot = Pick<Sibling, 'author' | 'counter'>;
+
+const NOTHING = new Uint8Array(0);
+const ATTESTATION_BYTES = 65_536;
 
 /**
  * Limit on the size of the store. It is not a setting, because a member with the first version of this plugin would
@@ -17,7 +36,8 @@ export const MAX_STATE_BYTES = 128 * 1024 * 1024;
 /** About the memory that a sibling takes beyond its bytes. */
 const SIBLING_OVERHEAD = 512;
 
-const sizeOf = (key: string, siblings: readonly Pick<Sibling, 'value'>[]): number =>
+/** Returns what siblings count toward the limit. */
+export const sizeOf = (key: string, siblings: readonly Pick<Sibling, 'value'>[]): number =>
   siblings.reduce((sum, { value }) => sum + key.length + value.length + SIBLING_OVERHEAD, 0);
 
 /** Whether a store with these entries stays within its limit. */
@@ -41,7 +61,12 @@ export function fits(entries: readonly KeyedValues[]): boolean {
  */
 export class DottedStore {
   #siblings = new Map<string, readonly Sibling[]>();
+  #keys = new SortedKeys();
   #bytes = 0;
+
+  get keys(): Pick<SortedKeys, 'from'> {
+    return this.#keys;
+  }
 
   get bytes(): number {
     return this.#bytes;
@@ -56,31 +81,90 @@ export class DottedStore {
     return this.#siblings.get(key) ?? [];
   }
 
-  /** Applies a put and returns the key's new siblings. Puts must be applied in causal order. */
+  values(key: string): readonly TypedValue[] {
+    return this.read(key).map(({ value }) => ({ value }));
+  }
+
+  /** Applies an event and returns the key's new siblings. Events must be applied in causal order. */
   apply(event: CausalEvent): readonly Sibling[] {
-    const { author, counter, value, context } = event;
-    const kept = this.read(event.key).filter((old) => old.counter > context[old.author]!);
-    const siblings = [...kept, { author, counter, value }].sort(byDot);
+    const { author, counter, value } = event;
+    const kept = this.survivors(event.key, event);
+    const siblings = hasFlag(event, DELETES) ? kept : [...kept, { author, counter, value }].toSorted(byDot);
     this.restore(event.key, siblings);
     return siblings;
   }
 
-  /** Returns the number of siblings of `key` that a put with this context would not replace. */
-  survivors(key: string, context: Vector): number {
-    return this.read(key).filter((old) => old.counter > context[old.author]!).length;
+  /** Returns the siblings of `key` that an event does not replace. */
+  survivors(key: string, event: Pick<CausalEvent, 'context' | 'flags'>): readonly Sibling[] {
+    const keepsInherited = hasFlag(event, KEEPS_INHERITED);
+    return this.read(key).filter((old) => (old.counter === 0 ? keepsInherited : !isCovered(old, event.context)));
   }
 
-  /** Whether a put with this context would grow the store beyond its limit. */
-  outgrows(key: string, value: Uint8Array, context: Vector): boolean {
-    const replaced = this.read(key).filter((old) => old.counter <= context[old.author]!);
-    const growth = sizeOf(key, [{ value }]) - sizeOf(key, replaced);
+  /** Whether growing by this many bytes would exceed the limit. */
+  outgrows(growth: number): boolean {
     return growth > 0 && this.#bytes + growth > MAX_STATE_BYTES;
+  }
+
+  /** Attaches an attestation to the sibling that an event wrote, if it still exists. */
+  attest(event: CausalEvent, attestation: Uint8Array): void {
+    const siblings = this.read(event.key).map((old) => (sameDot(old, event) ? { ...old, attestation } : old));
+    this.restore(event.key, siblings);
+  }
+
+  /**
+   * Merges another store and returns the keys that changed. A sibling that one side has seen and no longer holds was
+   * replaced or deleted, so no tombstones are needed (Bieniusa et al. 2012).
+   * @param delivered This store's vector, or null if it lacks even the values from before the lineage.
+   */
+  merge({ vector, items }: Snapshot, delivered: Vector | null): ReadonlySet<string> {
+    const changed = new Set<string>();
+    const shared = new Set<Sibling>();
+    for (const { key, sibling } of items) {
+      for (const own of this.read(key)) if (sameDot(own, sibling)) shared.add(own);
+    }
+    for (const [key, siblings] of this.#siblings) {
+      const kept = siblings.filter((own) => shared.has(own) || !isCovered(own, vector));
+      if (kept.length === siblings.length) continue;
+      this.restore(key, kept);
+      changed.add(key);
+    }
+    for (const { key, sibling } of items) {
+      if (delivered !== null && isCovered(sibling, delivered)) continue;
+      this.restore(key, [...this.read(key), sibling].toSorted(byDot));
+      changed.add(key);
+    }
+    return changed;
+  }
+
+  /** Returns all siblings in the order of a scan. */
+  items(): readonly KeyedSibling[] {
+    const items: KeyedSibling[] = [];
+    for (const key of this.#keys.from('')) for (const sibling of this.read(key)) items.push({ key, sibling });
+    return items;
+  }
+
+  digest(): string {
+    const checksum = new Checksum();
+    for (const key of this.#keys.from('')) {
+      for (const { author, counter, value } of this.read(key)) {
+        checksum.add(new ByteWriter().string(key).varint(author).varint(counter).varint(value.length).finish());
+        checksum.add(value);
+      }
+    }
+    return checksum.hex;
   }
 
   /** Replaces the siblings of a key, for example with those in the durable state. */
   restore(key: string, siblings: readonly Sibling[]): void {
-    this.#bytes += sizeOf(key, siblings) - sizeOf(key, this.read(key));
+    const before = this.read(key);
+    this.#bytes += sizeOf(key, siblings) - sizeOf(key, before);
+    if (siblings.length === 0) {
+      this.#siblings.delete(key);
+      this.#keys.delete(key);
+      return;
+    }
     this.#siblings.set(key, siblings);
+    if (before.length === 0) this.#keys.add(key);
   }
 
   /** Returns all entries, sorted by key in UTF-16 order. */
@@ -91,34 +175,58 @@ export class DottedStore {
   clone(): DottedStore {
     const copy = new DottedStore();
     copy.#siblings = new Map(this.#siblings);
+    copy.#keys = this.#keys.clone();
     copy.#bytes = this.#bytes;
     return copy;
   }
 
   writeTo(state: StateWriter): void {
-    state.map(this.#siblings, (writer, siblings) => writer.list(siblings, writeSibling));
+    state.map(this.#siblings, (writer, siblings) => writer.bytes(encodeSiblings(siblings)));
   }
+}
+
+function isCovered({ author, counter }: Dot, vector: Vector): boolean {
+  return counter <= vector[author]!;
+}
+
+export function sameDot(a: Dot, b: Dot): boolean {
+  return a.author === b.author && a.counter === b.counter;
 }
 
 function byDot(a: Sibling, b: Sibling): number {
   return a.author - b.author || a.counter - b.counter;
 }
 
-function writeSibling(writer: ByteWriter, sibling: Sibling): void {
+export function writeSibling(writer: ByteWriter, sibling: Sibling): void {
   writer.varint(sibling.author).varint(sibling.counter).bytes(sibling.value);
 }
 
+export function readSibling(reader: ByteReader, members: number): Sibling {
+  return { author: reader.varint(members - 1), counter: reader.varint(), value: reader.bytes(VALUE_BYTES) };
+}
+
+export function writeAttestation(writer: ByteWriter, sibling: Sibling): void {
+  writer.bytes(sibling.attestation ?? NOTHING);
+}
+
+export function readAttestation(reader: ByteReader, sibling: Sibling): Sibling {
+  const attestation = reader.bytes(ATTESTATION_BYTES);
+  return attestation.length === 0 ? sibling : { ...sibling, attestation };
+}
+
+/** Encodes the siblings, followed by their attestations if they have any. */
 export function encodeSiblings(siblings: readonly Sibling[]): Uint8Array {
-  return new ByteWriter().list(siblings, writeSibling).finish();
+  const writer = new ByteWriter(sizeOf('', siblings)).list(siblings, writeSibling);
+  if (siblings.some(({ attestation }) => attestation !== undefined)) {
+    for (const sibling of siblings) writeAttestation(writer, sibling);
+  }
+  return writer.finish();
 }
 
 /** Decodes the output of `encodeSiblings`. Returns null if the bytes are malformed. */
 export function decodeSiblings(bytes: Uint8Array, members: number): readonly Sibling[] | null {
   const reader = new ByteReader(bytes);
-  const siblings = reader.list(0xffff_ffff, () => ({
-    author: reader.varint(members - 1),
-    counter: reader.varint(),
-    value: reader.bytes(VALUE_BYTES),
-  }));
+  const plain = reader.list(0xffff_ffff, () => readSibling(reader, members));
+  const siblings = reader.remaining === 0 ? plain : plain.map((sibling) => readAttestation(reader, sibling));
   return reader.done() ? siblings : null;
 }

@@ -1,5 +1,12 @@
-import type { FrontierCut, SessionTable, StableOutput, Vector } from '@hypersync/consensus-kit';
-import type { Epoch, NodeId } from '@hypersync/interface';
+import {
+  encodeStorageOwner,
+  type FrontierCut,
+  type SessionTable,
+  type StableOutput,
+  type Vector,
+  type Writers,
+} from '@hypersync/consensus-kit';
+import type { Epoch } from '@hypersync/interface';
 import { encodeSiblings, type Sibling } from './dotted-store.ts';
 import { encodeEvent, type CausalEvent } from './event.ts';
 import * as image from './image.ts';
@@ -12,8 +19,9 @@ export class ImageWriter {
     this.#output = output;
   }
 
-  meta(epoch: Epoch, members: readonly NodeId[]): void {
-    this.#output.put(image.META, image.encodeMeta(epoch, members));
+  meta(epoch: Epoch, writers: Writers): void {
+    this.#output.put(image.META, encodeStorageOwner(epoch, writers));
+    if (writers.isContinued) this.#output.delete(image.CUT);
   }
 
   clock({ delivered, stable }: { readonly delivered: Vector; readonly stable: Vector }, applied: Vector): void {
@@ -21,6 +29,7 @@ export class ImageWriter {
   }
 
   siblings(key: string, siblings: readonly Sibling[]): void {
+    if (siblings.length === 0) return this.#output.delete(image.siblingsKey(key));
     this.#output.put(image.siblingsKey(key), encodeSiblings(siblings));
   }
 

@@ -5,23 +5,23 @@ import {
   type Vector,
   readVector,
   writeVector,
-  sameBytes,
+  decodeStorageOwner,
+  type Writers,
   SessionTable,
 } from '@hypersync/consensus-kit';
-import type { DurableImage, Epoch, NodeId } from '@hypersync/interface';
-import { decodeSiblings, type Sibling } from './dotted-store.ts';
+import type { DurableImage, Epoch } from '@hypersync/interface';
+import { decodeSiblings, DottedStore } from './dotted-store.ts';
 import { readEvent, type CausalEvent } from './event.ts';
 
 /*
- * Format version of the durable state, which has these records:
- * - `meta`: format version, epoch and member IDs
+ * The durable state has these records:
+ * - `meta`: the lineage and epoch that own the storage
  * - `clock`: three vectors: delivered, stable and received by the application
  * - `cut`: the members that have frozen for the end of the epoch
  * - `e/<author>/<counter>`: an event that is not yet stable
  * - `k/<key>`: the siblings of a key
  * - `s/<session>`: the deduplication record of a client session
  */
-const FORMAT = 1;
 export const META = 'meta';
 export const CLOCK = 'clock';
 export const CUT = 'cut';
@@ -33,21 +33,15 @@ export const siblingsKey = (key: string): string => `k/${key}`;
 export const sessionKey = (session: number): string => `s/${session}`;
 
 export interface Restored {
+  /** The epoch that wrote the state. */
+  readonly epoch: Epoch;
   readonly delivered: Vector;
   readonly stable: Vector;
   readonly applied: Vector;
   readonly events: readonly CausalEvent[];
-  readonly siblings: readonly (readonly [string, readonly Sibling[]])[];
+  readonly store: DottedStore;
   readonly sessions: SessionTable;
   readonly cut: FrontierCut;
-}
-
-export function encodeMeta(epoch: Epoch, members: readonly NodeId[]): Uint8Array {
-  return new ByteWriter()
-    .u8(FORMAT)
-    .varint(epoch)
-    .list(members, (writer, id) => writer.string(id))
-    .finish();
 }
 
 export function encodeClock(delivered: Vector, stable: Vector, applied: Vector): Uint8Array {
@@ -66,35 +60,37 @@ export function encodeCut(cut: FrontierCut): Uint8Array {
  * Decodes the durable state. Returns null if it is empty.
  * @throws RangeError if it is corrupt or was written for another epoch, membership or format.
  */
-export function readImage(image: DurableImage, epoch: Epoch, members: readonly NodeId[]): Restored | null {
+export function readImage(image: DurableImage, epoch: Epoch, writers: Writers): Restored | null {
   if (image.size === 0) return null;
-  const meta = image.get(META);
-  if (meta === undefined || !sameBytes(meta, encodeMeta(epoch, members))) {
+  const owner = decodeStorageOwner(image.get(META), epoch, writers);
+  if (owner === null) {
     throw new RangeError(
-      `vector-clock: the durable state belongs to another epoch, other members or another format; expected epoch ${epoch} with members ${members.join(', ')}.`,
+      `vector-clock: the durable state belongs to another epoch, other members or another format; expected epoch ${epoch} with members ${writers.ids.join(', ')}.`,
     );
   }
   const clock = new ByteReader(require(image, CLOCK));
-  const delivered = readVector(clock, members.length);
-  const stable = readVector(clock, members.length);
-  const applied = readVector(clock, members.length);
+  const delivered = writers.padded(readVector(clock, owner.width));
+  const stable = writers.padded(readVector(clock, owner.width));
+  const applied = writers.padded(readVector(clock, owner.width));
   if (!clock.done()) throw damaged(CLOCK);
   const events: CausalEvent[] = [];
-  const siblings: (readonly [string, readonly Sibling[]])[] = [];
+  const store = new DottedStore();
   const sessions = new SessionTable();
   for (const [key, bytes] of image) {
-    if (key.startsWith('e/')) events.push(decodeEvent(key, bytes, members.length));
-    else if (key.startsWith('k/')) siblings.push([key.slice(2), decodeSiblings(bytes, members.length) ?? fail(key)]);
+    if (key.startsWith('e/')) events.push(decodeEvent(key, bytes, owner.width, writers));
+    else if (key.startsWith('k/')) store.restore(key.slice(2), decodeSiblings(bytes, owner.width) ?? fail(key));
     else if (key.startsWith('s/') && !sessions.restore(Number(key.slice(2)), bytes)) throw damaged(key);
   }
-  return { delivered, stable, applied, events, siblings, sessions, cut: readCut(image, members.length) };
+  // A freeze holds only for the epoch in which it was made.
+  const cut = owner.epoch === epoch ? readCut(image, writers.count) : new FrontierCut(writers.count);
+  return { epoch: owner.epoch, delivered, stable, applied, events, store, sessions, cut };
 }
 
-function decodeEvent(key: string, bytes: Uint8Array, members: number): CausalEvent {
+function decodeEvent(key: string, bytes: Uint8Array, width: number, writers: Writers): CausalEvent {
   const reader = new ByteReader(bytes);
-  const event = readEvent(reader, members);
+  const event = readEvent(reader, width);
   if (!reader.done() || key !== eventKey(event.author, event.counter)) throw damaged(key);
-  return event;
+  return { ...event, past: writers.padded(event.past), context: writers.padded(event.context) };
 }
 
 function readCut(image: DurableImage, members: number): FrontierCut {

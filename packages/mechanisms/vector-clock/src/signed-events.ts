@@ -1,29 +1,47 @@
 import { ByteWriter, sameBytes, type Signed, zeroVector } from '@hypersync/consensus-kit';
 import type { Misbehaviour, NodeId } from '@hypersync/interface';
-import type { CausalBroadcast } from './causal-broadcast.ts';
-import { encodeEvent, statementOf, type CausalEvent } from './event.ts';
-import type { Message } from './wire.ts';
+import type { KeyedSibling } from './dotted-store.ts';
+import { decodeAttestation, encodeEvent, statementOf, type CausalEvent } from './event.ts';
+import type { Replica } from './replica.ts';
+import type { MessageOf } from './wire.ts';
 
 /*
  * @file With `authentication: signatures`, each event carries its author's signature, which every member verifies
  * before accepting it. A relay can withhold events but cannot forge or alter them.
  */
 
+const NOTHING = new Uint8Array(0);
+
 /** Returns the signatures to verify, skipping the events that this member already has. */
-export function signaturesToVerify(
-  events: readonly CausalEvent[],
-  broadcast: CausalBroadcast,
-  members: readonly NodeId[],
-): readonly Signed[] {
+export function signaturesToVerify(message: MessageOf<'events' | 'chunk'>, replica: Replica): readonly Signed[] {
+  const { broadcast } = replica;
+  if (message.type === 'chunk') {
+    const unseen = message.items.filter(({ sibling }) => sibling.counter > broadcast.delivered[sibling.author]!);
+    return unseen.map((item) => attestedBy(item, replica));
+  }
   const isNew = (event: CausalEvent): boolean => {
     const known = broadcast.find(event.author, event.counter);
     return known === null ? event.counter > broadcast.delivered[event.author]! : !isSame(known, event);
   };
-  return events.filter(isNew).map((event) => signedBy(event, members));
+  return message.events.filter(isNew).map((event) => signedBy(event, replica));
 }
 
-function signedBy(event: CausalEvent, members: readonly NodeId[]): Signed {
-  return { signer: members[event.author]!, payload: statementOf(event), signature: event.signature };
+function signedBy(event: CausalEvent, replica: Replica): Signed {
+  return {
+    signer: replica.writers.nodes[event.author]!,
+    payload: replica.statementOf(event),
+    signature: event.signature,
+  };
+}
+
+/** Rebuilds the event that wrote a sibling. Without an attestation, the signature is empty and so invalid. */
+function attestedBy({ key, sibling }: KeyedSibling, replica: Replica): Signed {
+  const { writers } = replica;
+  const { author, counter, value, attestation = NOTHING } = sibling;
+  const event = decodeAttestation(attestation, writers.count);
+  if (event === null) return { signer: writers.nodes[author]!, payload: NOTHING, signature: NOTHING };
+  const vectors = { past: writers.padded(event.past), context: writers.padded(event.context) };
+  return signedBy({ ...event, ...vectors, author, counter, key, value }, replica);
 }
 
 /** Compares two events without their signatures, because one statement can have several valid signatures. */
@@ -42,7 +60,7 @@ export function equivocation(
   return { culprit: members[event.author]!, kind: 'equivocation', provable: true, proof };
 }
 
-type Digest = Extract<Message, { type: 'digest' }>;
+type Digest = MessageOf<'digest'>;
 
 /** Strips a digest of its unverifiable claims about third members. Keeps the sender's and the receiver's rows. */
 export function withoutThirdPartyClaims({ matrix, cut, ...rest }: Digest, sender: number, self: number): Digest {

@@ -3,7 +3,9 @@ import {
   type FinalState,
   stateTransferHooks,
   readEntries,
-  encodeFinalState,
+  ByteWriter,
+  encodeStorageOwner,
+  Writers,
   toRecord,
   type Vector,
   writeEntries,
@@ -11,7 +13,7 @@ import {
 } from '@hypersync/consensus-kit';
 import type { Epoch, KeyedValues, NodeId } from '@hypersync/interface';
 import { encodeSiblings, fits, type DottedStore } from './dotted-store.ts';
-import { CLOCK, encodeClock, encodeMeta, META, siblingsKey } from './image.ts';
+import { CLOCK, encodeClock, META, siblingsKey } from './image.ts';
 
 /**
  * The state transferred between epochs: the siblings of each key. Vectors restart from zero in the next epoch.
@@ -23,16 +25,11 @@ const stateFormat: StateFormat<readonly KeyedValues[]> = {
   read: readEntries,
   entries: (held) => held,
   adopt: (entries) => (fits(entries) ? entries : null),
-  image(held, { epoch, members }) {
-    const zero = zeroVector(members.length);
+  image(held, init) {
+    const writers = new Writers(init);
+    const zero = zeroVector(writers.count);
     const image = new Map([
-      [
-        META,
-        encodeMeta(
-          epoch,
-          members.map(({ id }) => id),
-        ),
-      ],
+      [META, encodeStorageOwner(init.epoch, writers)],
       [CLOCK, encodeClock(zero, zero, zero)],
     ]);
     for (const { key, values } of held) {
@@ -55,5 +52,8 @@ export function finalState(
   const dot = { node: members[0]!, counter: cut[0]! };
   const position = { class: 'causal', epoch, dot, context: toRecord(members, cut) } as const;
   const held = store.entries().map(([key, siblings]) => ({ key, values: siblings.map(({ value }) => value) }));
-  return { position, state: encodeFinalState(stateFormat, held) };
+  // A buffer that grows by doubling would exceed what the sandbox lets one step allocate.
+  const writer = new ByteWriter(store.bytes + 64).string(stateFormat.label);
+  stateFormat.write(writer, held);
+  return { position, state: writer.finish() };
 }

@@ -1,12 +1,11 @@
 import { covers, type StateWriter, type Vector } from '@hypersync/consensus-kit';
-import type { Input, Micros } from '@hypersync/interface';
+import type { Micros } from '@hypersync/interface';
+import { isWrite, type Admitted } from './admission.ts';
+import { sizeOf } from './dotted-store.ts';
 
-export type Propose = Extract<Input<'causal'>, { t: 'propose' }>;
-export type Read = Extract<Input<'causal'>, { t: 'read' }>;
-
-/** A put or read that depends on events that this node has not delivered yet. */
+/** A request that depends on events that this node has not delivered yet. */
 export interface WaitingRequest {
-  readonly request: Propose | Read;
+  readonly request: Admitted;
   readonly needs: Vector;
   readonly deadline: Micros;
 }
@@ -44,8 +43,8 @@ export class WaitingRequests {
     return this.#take(({ deadline }) => now >= deadline);
   }
 
-  takePuts(): readonly WaitingRequest[] {
-    return this.#take(({ request }) => request.t === 'propose');
+  takeWrites(): readonly WaitingRequest[] {
+    return this.#take(({ request }) => isWrite(request.command));
   }
 
   #take(wanted: (waiting: WaitingRequest) => boolean): readonly WaitingRequest[] {
@@ -68,10 +67,11 @@ export class WaitingRequests {
   }
 
   writeTo(state: StateWriter): void {
-    state.list(this.#waiting, (writer, { request, deadline }) => writer.varint(request.ticket).varint(deadline));
+    state.list(this.#waiting, (writer, { request, deadline }) => writer.varint(request.input.ticket).varint(deadline));
   }
 }
 
-function valueBytes(request: Propose | Read): number {
-  return request.t === 'propose' ? request.op.value.length : 0;
+function valueBytes({ command }: Admitted): number {
+  if (command.type === 'import') return command.entries.reduce((sum, { key, values }) => sum + sizeOf(key, values), 0);
+  return command.type === 'write' ? (command.value?.length ?? 0) : 0;
 }

@@ -21,58 +21,58 @@
     delivered.
 - id: pruned-before-stable
   file: src/causal-broadcast.ts
-  anchor: "const after = meetVectors([...this.#matrix, applied]);"
-  replacement: "const after = meetVectors([this.#delivered, applied]);"
+  anchor: "meetVectors([unwanted, applied])"
+  replacement: "meetVectors([this.#delivered, applied])"
   story: >-
     An event is pruned before all members have it, so a member that missed it cannot be repaired.
 - id: pruned-before-handed-over
   file: src/causal-broadcast.ts
-  anchor: "const after = meetVectors([...this.#matrix, applied]);"
-  replacement: "const after = meetVectors(this.#matrix);"
+  anchor: "meetVectors([unwanted, applied])"
+  replacement: "unwanted"
   story: >-
     An event is pruned before the application has received it, so a crash in between loses it.
 - id: one-entry-per-server
   file: src/dotted-store.ts
-  anchor: "const kept = this.read(event.key).filter((old) => old.counter > context[old.author]!);"
-  replacement: "const kept = this.read(event.key).filter((old) => old.author !== author && old.counter > context[old.author]!);"
+  anchor: "const kept = this.survivors(event.key, event);"
+  replacement: "const kept = this.survivors(event.key, event).filter((old) => old.author !== author);"
   story: >-
     Version vectors have one entry per server and no dots. If two clients write concurrently through one server, one
     value is silently lost.
 - id: sibling-explosion
   file: src/dotted-store.ts
-  anchor: "const kept = this.read(event.key).filter((old) => old.counter > context[old.author]!);"
-  replacement: "const kept = this.read(event.key).filter((old) => old.author === author || old.counter > context[old.author]!);"
+  anchor: "const kept = this.survivors(event.key, event);"
+  replacement: "const kept = this.read(event.key).filter((old) => old.author === author || !isCovered(old, event.context));"
   story: >-
     As in Riak before 2.0, values written through one server count as concurrent although the writers had read them, so
     siblings multiply.
 - id: put-replaces-unread-siblings
-  file: src/vector-clock.ts
-  anchor: "const context = seen ?? past;"
-  replacement: "const context = past;"
+  file: src/commands.ts
+  anchor: "seen?.vector ?? replica.broadcast.delivered"
+  replacement: "replica.broadcast.delivered"
   story: >-
     A put replaces all local siblings instead of those that its client had read, so concurrent values are lost.
 - id: dot-used-twice
-  file: src/vector-clock.ts
-  anchor: "    this.#disk.clock(this.#broadcast, this.#applied);\n    if (event.session !== 0)"
+  file: src/replica.ts
+  anchor: "    this.#hasClockChanged = true;\n    if (event.session !== 0)"
   replacement: "    if (event.session !== 0)"
   story: >-
     The local counter is not persisted with the event. After a restart, a dot is reused and replicas diverge.
 - id: put-before-its-context
   file: src/vector-clock.ts
-  anchor: "if (needs === null || covers(this.#broadcast.delivered, needs)) return this.#put(propose, context);"
-  replacement: "if (needs === null || needs !== null) return this.#put(propose, context);"
+  anchor: "if (needs === null ||"
+  replacement: "if (needs === null || isWrite(request.command) ||"
   story: >-
     A node accepts a put before it has delivered the put's context, so the put precedes its causes.
 - id: read-before-its-session
   file: src/vector-clock.ts
-  anchor: "if (needs === null || covers(this.#broadcast.delivered, needs)) return this.#serveRead(read);"
-  replacement: "if (needs === null || needs !== null) return this.#serveRead(read);"
+  anchor: "if (needs === null ||"
+  replacement: "if (needs === null || !isWrite(request.command) ||"
   story: >-
     Terry et al. 1994. A client that moves to another node loses read-your-writes and monotonic reads.
 - id: put-before-its-session
-  file: src/vector-clock.ts
-  anchor: "const seen = after === undefined ? null : fromRecord(this.#members, after);"
-  replacement: "const seen = null as Vector | null;"
+  file: src/admission.ts
+  anchor: "if (input.after === undefined)"
+  replacement: "if (input.after === undefined || isWrite(command))"
   story: >-
     Terry et al. 1994, monotonic writes. A client's second write, at another node, is concurrent with its first, so both
     remain as siblings.
@@ -90,8 +90,8 @@
   story: >-
     An event is sent before it is durable. After a crash, its author reuses the dot.
 - id: not-redelivered-after-restart
-  file: src/vector-clock.ts
-  anchor: "for (const event of node.#broadcast.since(restored.applied)) node.#output.deliver(node.#positions.decision(event));"
+  file: src/replica.ts
+  anchor: "for (const event of this.broadcast.since(restored.applied)) this.#deliver(event);"
   replacement: ""
   story: >-
     Events that were durable but had not reached the application are not redelivered after a crash.
@@ -116,9 +116,9 @@
     When a gap closes, the buffer is not checked for all authors. Deliverable events stay buffered, and retransmissions
     are ignored as duplicates.
 - id: clone-shares-store
-  file: src/vector-clock.ts
-  anchor: "copy.#store = this.#store.clone();"
-  replacement: "copy.#store = this.#store;"
+  file: src/replica.ts
+  anchor: "copy.store = this.store.clone();"
+  replacement: "copy.store = this.store;"
   story: >-
     A clone shares its store with the original and modifies it.
   run: { check: clone }

@@ -133,7 +133,7 @@ describe('a put', () => {
     expect(outcome(put('\ud800', 'v'))).toMatchObject({ reason: 'invalid' });
     expect(outcome(put('k', 'v', { a: -1 }))).toMatchObject({ reason: 'invalid' });
     expect(outcome(put('k', 'v', {}))?.kind).toBe('committed');
-    expect(outcome(put('k', 'w', {}))).toMatchObject({ reason: 'overloaded', retryable: true });
+    expect(outcome(put('k', 'w', {}))).toMatchObject({ reason: 'invalid', retryable: false });
     for (let i = 0; i < 15; i++) expect(outcome(put(`k${i}`, 'v'))?.kind).toBe('committed');
     expect(outcome(put('l', 'one too many that b lacks'))).toMatchObject({ reason: 'overloaded' });
     c.elapse(2_000_000); // b has everything, so the log is short again

@@ -86,6 +86,8 @@ export {
   encodeFinalState,
   writeEntries,
 } from './convergence/state-transfer.ts';
+export { DigestTargets } from './convergence/digest-targets.ts';
+export { decodeStorageOwner, encodeStorageOwner } from './convergence/storage-owner.ts';
 export { FrontierCut } from './convergence/frontier-cut.ts';
 export { StableOutput } from './convergence/stable-output.ts';
 export { SessionTable } from './convergence/session-table.ts';
