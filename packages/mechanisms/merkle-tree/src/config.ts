@@ -1,5 +1,5 @@
 import { type IntegerSetting, settingProblems, withDefaults } from '@hypersync/consensus-kit';
-import type { ConfigProblem } from '@hypersync/interface';
+import { MECHANISM_FEATURES, type ConfigProblem, type MechanismInit } from '@hypersync/interface';
 
 export const SETTINGS = {
   antiEntropyIntervalMs: {
@@ -83,4 +83,9 @@ export function validateConfig(config: Readonly<Record<string, unknown>>, _nodes
 
 export function readConfig(config: Readonly<Record<string, unknown>>): MerkleTreeConfig {
   return { ...withDefaults(SETTINGS, config), signs: config['authentication'] === 'signatures' };
+}
+
+/** Whether writes name the versions that they replace, so that a tombstone can go before every member has it. */
+export function tracksCausality({ featureVersion = 0 }: MechanismInit): boolean {
+  return featureVersion >= MECHANISM_FEATURES.absentMembers;
 }

@@ -1,4 +1,5 @@
 import { INTERFACE_VERSION, type Descriptor } from '@hypersync/interface';
+import { API } from './requests/api.ts';
 
 export const DESCRIPTOR: Descriptor<'convergent'> = {
   id: 'merkle-tree',
@@ -21,6 +22,7 @@ export const DESCRIPTOR: Descriptor<'convergent'> = {
   capabilities: {
     leader: false,
     leases: false,
+    clock: true,
     learners: false,
     weights: false,
     evidence: true, // only with `authentication: signatures`
@@ -28,5 +30,8 @@ export const DESCRIPTOR: Descriptor<'convergent'> = {
     snapshot: 'state',
     stop: 'frontier',
     maxFeatureVersion: 4,
+    keyed: { watch: true },
+    continues: { fixedSettings: ['authentication'] },
   },
+  api: API,
 };

@@ -1,5 +1,11 @@
-import type { FrontierCut, SessionTable, StableOutput } from '@hypersync/consensus-kit';
-import type { Epoch, NodeId } from '@hypersync/interface';
+import {
+  encodeStorageOwner,
+  type FrontierCut,
+  type SessionTable,
+  type StableOutput,
+  type Writers,
+} from '@hypersync/consensus-kit';
+import type { Epoch } from '@hypersync/interface';
 import * as image from './image.ts';
 import type { Change, KeyedSet } from './keyed-set.ts';
 import type { Row } from './row.ts';
@@ -12,8 +18,9 @@ export class ImageWriter {
     this.#output = output;
   }
 
-  begin(epoch: Epoch, members: readonly NodeId[], set: KeyedSet): void {
-    this.#output.put(image.META, image.encodeMeta(epoch, members));
+  begin(epoch: Epoch, writers: Writers, set: KeyedSet): void {
+    this.#output.put(image.META, encodeStorageOwner(epoch, writers));
+    if (writers.isContinued) this.#output.delete(image.CUT);
     this.#output.put(image.CLOCK, image.encodeClock(set));
   }
 

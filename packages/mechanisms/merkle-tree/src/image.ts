@@ -6,21 +6,22 @@ import {
   readVector,
   writeVector,
   SessionTable,
-  sameBytes,
+  decodeStorageOwner,
+  type Writers,
 } from '@hypersync/consensus-kit';
-import type { DurableImage, Epoch, NodeId } from '@hypersync/interface';
+import type { DurableImage, Epoch } from '@hypersync/interface';
 import type { KeyedSet } from './keyed-set.ts';
 import { readRow, writeRow, type Row } from './row.ts';
+import { versionIn } from './versions.ts';
 
 /*
- * Format version of the durable state, which has these records:
- * - `meta`: format version, epoch and member IDs
- * - `clock`: the version vector and the Lamport clock
+ * The durable state has these records:
+ * - `meta`: the lineage and epoch that own the storage
+ * - `clock`: the version vector and the highest timestamp
  * - `cut`: the members that have frozen for the end of the epoch
  * - `k/<key>`: a row
  * - `s/<session>`: the deduplication record of a client session
  */
-const FORMAT = 1;
 export const META = 'meta';
 export const CLOCK = 'clock';
 export const CUT = 'cut';
@@ -29,19 +30,13 @@ export const rowKey = (key: string): string => `k/${key}`;
 export const sessionKey = (session: number): string => `s/${session}`;
 
 export interface Restored {
+  /** The epoch that wrote the state. */
+  readonly epoch: Epoch;
   readonly vector: Vector;
   readonly clock: number;
   readonly rows: readonly Row[];
   readonly sessions: SessionTable;
   readonly cut: FrontierCut;
-}
-
-export function encodeMeta(epoch: Epoch, members: readonly NodeId[]): Uint8Array {
-  return new ByteWriter()
-    .u8(FORMAT)
-    .varint(epoch)
-    .list(members, (writer, id) => writer.string(id))
-    .finish();
 }
 
 export function encodeClock(set: Pick<KeyedSet, 'vector' | 'clock'>): Uint8Array {
@@ -66,32 +61,33 @@ export function encodeCut(cut: FrontierCut): Uint8Array {
  * Decodes the durable state. Returns null if it is empty.
  * @throws RangeError if it is corrupt or was written for another epoch, membership or format.
  */
-export function readImage(image: DurableImage, epoch: Epoch, members: readonly NodeId[]): Restored | null {
+export function readImage(image: DurableImage, epoch: Epoch, writers: Writers): Restored | null {
   if (image.size === 0) return null;
-  const expected = encodeMeta(epoch, members);
-  const meta = image.get(META);
-  if (meta === undefined || !sameBytes(meta, expected)) {
+  const owner = decodeStorageOwner(image.get(META), epoch, writers);
+  if (owner === null) {
     throw new RangeError(
-      `merkle-tree: the durable state belongs to another epoch, other members or another format; expected epoch ${epoch} with members ${members.join(', ')}.`,
+      `merkle-tree: the durable state belongs to another epoch, other members or another format; expected epoch ${epoch} with members ${writers.ids.join(', ')}.`,
     );
   }
   const { vector, clock } = readRecord(image, CLOCK, (reader) => ({
-    vector: readVector(reader, members.length),
+    vector: writers.padded(readVector(reader, owner.width)),
     clock: reader.varint(),
   }));
-  const cut = image.has(CUT)
-    ? readRecord(image, CUT, (reader) => FrontierCut.read(reader, members.length))
-    : new FrontierCut(members.length);
+  // A freeze holds only for the epoch in which it was made.
+  const cut =
+    owner.epoch === epoch && image.has(CUT)
+      ? readRecord(image, CUT, (reader) => FrontierCut.read(reader, writers.count))
+      : new FrontierCut(writers.count);
   const rows: Row[] = [];
   const sessions = new SessionTable();
   for (const [key, bytes] of image) {
     if (key.startsWith('k/')) {
       const row = readRecord(image, key, readRow);
-      if (key !== rowKey(row.key)) throw damaged(key);
+      if (key !== rowKey(row.key) || versionIn(row) === null) throw damaged(key);
       rows.push(row);
     } else if (key.startsWith('s/') && !sessions.restore(Number(key.slice(2)), bytes)) throw damaged(key);
   }
-  return { vector, clock, rows, sessions, cut };
+  return { epoch: owner.epoch, vector, clock, rows, sessions, cut };
 }
 
 function readRecord<T>(image: DurableImage, key: string, read: (reader: ByteReader) => T): T {

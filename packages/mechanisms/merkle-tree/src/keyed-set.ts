@@ -3,6 +3,7 @@ import {
   ByteWriter,
   invariant,
   raised,
+  SortedKeys,
   type Vector,
   covers,
   joinVectors,
@@ -11,37 +12,72 @@ import {
   zeroVector,
 } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
+import { plausible } from './clock.ts';
 import { toHex } from './hex.ts';
-import { compareVersions, MAX_CLOCK, rowBytes, type Row } from './row.ts';
+import { compareVersions, MAX_CLOCK, quotaBytes, shadowKey, type Row } from './row.ts';
 import { find, put, remove, rootHash, rowsOf, treeOf, type Tree } from './search-tree.ts';
+import { isSameWrite, latestFirst, shadowOf, storedForm, versionIn } from './versions.ts';
 
 /** The effect of a join on the tree, to be persisted and delivered. */
 export interface Change {
   readonly written: readonly Row[];
   readonly erased: readonly string[];
+  /** A stand-in tombstone for each value that went without leaving one. */
+  readonly deleted?: readonly Row[];
 }
+
+/** What a peer's tree holds under each key at which it may differ from the local one. */
+export type PeerRows = ReadonlyMap<string, Row | null>;
+
+interface Options {
+  readonly isCausal: boolean;
+  readonly signs: boolean;
+}
+
+type ChangeLog = { written: Row[]; erased: string[]; deleted: Row[] };
+
+const NOTHING = new Uint8Array(0);
+const NO_ROWS: readonly Row[] = [];
 
 /**
  * One replica's state: for each key, the latest of the writes that the version vector covers. The state depends only on
  * the vector, not on the order of arrival, so equal vectors imply equal roots.
  *
- * Tombstones are ordinary rows until a collect row removes those up to its horizon (see `tombstones.ts`).
+ * A causal set holds every write that no other write has replaced (see `versions.ts`), so a write that the vector
+ * covers and the tree lacks is known to be gone. In any other set, the later version replaces the earlier one, and
+ * tombstones stay until a collect row removes those up to its horizon (see `tombstones.ts`).
  */
 export class KeyedSet {
   readonly #members: readonly NodeId[];
+  readonly #options: Options;
   #tree: Tree = null;
+  /** The keys that have values. The tree orders them differently than a scan does. */
+  #keys = new SortedKeys();
+  /** The versions in the shadow rows, by their key. */
+  #shadowed = new Map<string, readonly Row[]>();
+  #erasures = 0;
   #vector: Vector;
   #horizon: Vector;
-  /** Lamport clock: the highest counter seen, capped at `MAX_CLOCK`. */
+  /** The highest counter seen, capped at `MAX_CLOCK`. */
   #clock = 0;
   #tombstones = new Map<string, Row>();
   #size = 0;
   #bytes = 0;
 
-  constructor(members: readonly NodeId[]) {
+  /** @param members The ID of each writer. */
+  constructor(members: readonly NodeId[], options: Options = { isCausal: false, signs: false }) {
+    this.#options = options;
     this.#members = members;
     this.#vector = zeroVector(members.length);
     this.#horizon = zeroVector(members.length);
+  }
+
+  get isCausal(): boolean {
+    return this.#options.isCausal;
+  }
+
+  get keys(): Pick<SortedKeys, 'from'> {
+    return this.#keys;
   }
 
   get tree(): Tree {
@@ -70,18 +106,22 @@ export class KeyedSet {
       tombstones: this.#tombstones.size,
       stateBytes: this.#bytes,
       level: this.#tree?.level ?? 0,
-      collected: this.#horizon.reduce((sum, counter) => sum + counter, 0),
+      collected: this.#horizon.reduce((sum, counter) => sum + counter, this.#erasures),
     };
   }
 
-  /** Approximate encoded size of all rows. */
+  /** Returns what a row counts toward the size limit. The tombstones of a causal set have a limit of their own. */
+  bytesOf(row: Row | undefined): number {
+    return row === undefined || (this.isCausal && row.kind === 'tombstone') ? 0 : quotaBytes(row.key, row.value.length);
+  }
+
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** The tombstones that can be collected once they are stable. */
-  get tombstones(): Iterable<Row> {
-    return this.#tombstones.values().filter(isCollectable);
+  /** The tombstones that can be collected once they are stable, roughly from the oldest on. */
+  get tombstones(): IteratorObject<Row> {
+    return this.#tombstones.values().filter((row) => this.isCausal || isCollectable(row));
   }
 
   get tombstoneCount(): number {
@@ -96,21 +136,28 @@ export class KeyedSet {
     return find(this.#tree, key);
   }
 
-  /** Builds the next local write, with a version later than the clock and the key's current row. */
-  next(self: number, key: string, kind: Row['kind'], value: Uint8Array): Row {
+  /** Builds the next local write. Its version is not before `wall`, and later than the clock and the key's row. */
+  next(self: number, key: string, kind: Row['kind'], value: Uint8Array, wall = 0): Row {
     const sequence = this.#vector[self]! + 1;
-    // Above `MAX_CLOCK`, each key counts on its own.
-    const latest = Math.max(this.#clock, this.find(key)?.counter ?? 0);
-    return { key, counter: latest + 1, author: this.#members[self]!, sequence, kind, value };
+    const versions = this.#versionsOf(key);
+    // Above `MAX_CLOCK`, each key counts on its own. A causal write need not outbid the versions that it replaces.
+    const seen = [this.#clock, versions[0]?.counter ?? 0];
+    const latest = Math.max(...(this.isCausal ? seen.map((counter) => plausible(counter, wall)) : seen));
+    const row = { key, counter: Math.max(latest + 1, wall), author: this.#members[self]!, sequence, kind, value };
+    if (!this.isCausal || versions.length === 0) return row;
+    let replaces = zeroVector(this.#members.length);
+    for (const old of versions) replaces = raised(replaces, this.#members.indexOf(old.author), old.sequence);
+    return { ...row, replaces };
   }
 
-  /** Whether the row is its author's next, so that it can be applied alone without a gap in the vector. */
+  /** Whether the row is its author's next and the versions that it replaces have arrived, so that it can be applied. */
   isNext(row: Row): boolean {
+    if (row.replaces?.some((sequence, i) => sequence > this.#vector[i]!)) return false;
     return row.sequence === this.#vector[this.#members.indexOf(row.author)]! + 1;
   }
 
   /** Returns the vector that also covers `row`, which must be its author's next. */
-  vectorAfter(row: Row): Vector {
+  #vectorAfter(row: Row): Vector {
     const { sequence } = row;
     const author = this.#members.indexOf(row.author);
     const last = this.#vector[author]!;
@@ -119,10 +166,84 @@ export class KeyedSet {
   }
 
   includes(row: Row): boolean {
-    return row.sequence === 0 || row.sequence <= this.#vector[this.#members.indexOf(row.author)]!;
+    return this.#isCovered(row, this.#vector);
   }
 
-  /** Merges another replica, given its vector and those of its rows that differ from the local ones. */
+  #isCovered({ author, sequence }: Row, vector: Vector = []): boolean {
+    return sequence <= (vector[this.#members.indexOf(author)] ?? 0);
+  }
+
+  /** Applies a write for which `isNext` holds. */
+  apply(row: Row): Change {
+    if (!this.isCausal) return this.join([row], this.#vectorAfter(row));
+    const { key, counter, author, sequence, kind, value, replaces } = row;
+    const versions = this.#versionsOf(key).filter((old) => !this.#isCovered(old, replaces));
+    // From now on, only a signature needs `replaces`.
+    if (kind === 'erase') this.#erasures++;
+    else versions.push(this.#options.signs ? row : { key, counter, author, sequence, kind, value });
+    const change: ChangeLog = { written: [], erased: [], deleted: [] };
+    this.#vector = this.#vectorAfter(row);
+    this.#store(key, versions, change);
+    return change;
+  }
+
+  /** Merges another replica. In a causal set, a version goes if the peer has seen it and no longer holds it. */
+  merge(theirs: PeerRows, vector: Vector): Change {
+    if (!this.isCausal)
+      return this.join(
+        theirs.values().filter((row) => row !== null),
+        vector,
+      );
+    const merged = new Map<string, readonly Row[]>();
+    const versionsOf = ({ key }: Row): readonly Row[] => merged.get(key) ?? this.#versionsOf(key);
+    const isHeld = (own: Row): boolean => [own.key, shadowKey(own)].some((key) => isSameWrite(theirs.get(key), own));
+    for (const [key, row] of theirs) {
+      const current = this.find(key);
+      const own = current === undefined ? null : versionIn(current);
+      if (own !== null && this.#isCovered(own, vector) && !isHeld(own)) {
+        merged.set(
+          own.key,
+          versionsOf(own).filter((version) => !isSameWrite(version, own)),
+        );
+      }
+      const added = row === null || this.includes(row) || !this.#isCovered(row, vector) ? null : versionIn(row);
+      if (added !== null) merged.set(added.key, versionsOf(added).concat(added));
+    }
+    const change: ChangeLog = { written: [], erased: [], deleted: [] };
+    for (const [key, versions] of merged) this.#store(key, versions, change);
+    this.#vector = joinVectors(this.#vector, vector);
+    return change;
+  }
+
+  /** Returns the concurrent versions of a key, starting with the latest. */
+  #versionsOf(key: string): readonly Row[] {
+    const row = this.find(key);
+    return row === undefined ? NO_ROWS : [row, ...(this.#shadowed.get(key) ?? NO_ROWS)];
+  }
+
+  /** Makes the tree hold exactly these versions of a key. */
+  #store(key: string, versions: readonly Row[], change: ChangeLog): void {
+    const [latest, ...losers] = versions.length > 1 ? versions.toSorted(latestFirst) : versions;
+    const shadowed = this.#shadowed.get(key) ?? NO_ROWS;
+    for (const old of shadowed) if (!losers.includes(old)) this.#set(shadowKey(old), undefined, change);
+    for (const loser of losers) if (!shadowed.includes(loser)) this.#set(shadowKey(loser), shadowOf(loser), change);
+    this.#set(key, latest, change);
+  }
+
+  #set(key: string, row: Row | undefined, change: ChangeLog): void {
+    const current = this.find(key);
+    if (row !== undefined && row !== current) {
+      this.#see(row);
+      this.#replace(current, row);
+      change.written.push(row);
+    } else if (row === undefined && current !== undefined) {
+      this.#erase(current);
+      change.erased.push(key);
+      if (current.kind === 'value') change.deleted.push({ ...current, kind: 'tombstone', value: NOTHING });
+    }
+  }
+
+  /** Merges rows into a set that is not causal, together with the vector of the replica that they come from. */
   join(rows: Iterable<Row>, vector: Vector): Change {
     const written = new Map<string, Row>();
     const erased = new Set<string>();
@@ -150,12 +271,11 @@ export class KeyedSet {
     return { written: [...written.values()], erased: [...erased] };
   }
 
-  /** Replaces a row with its signed version. Returns false if the row has been overwritten. */
-  sign(row: Row): boolean {
-    const current = find(this.#tree, row.key);
-    if (current?.author !== row.author || current.sequence !== row.sequence) return false;
-    this.#replace(current, row);
-    return true;
+  /** Replaces a write with its signed version. Returns the changed row, or null if the write has been replaced. */
+  sign(signed: Row): Row | null {
+    const row = storedForm(this.#tree, signed);
+    if (row !== null) this.#replace(this.find(row.key), row);
+    return row;
   }
 
   #see({ counter }: Row): void {
@@ -168,18 +288,37 @@ export class KeyedSet {
 
   #replace(current: Row | undefined, row: Row): void {
     this.#tree = put(this.#tree, row);
-    if (row.kind === 'tombstone') this.#tombstones.set(row.key, row);
-    else this.#tombstones.delete(row.key);
-    this.#size += current === undefined ? 1 : 0;
-    this.#bytes += rowBytes(row) - (current === undefined ? 0 : rowBytes(current));
+    if (current !== undefined) this.#unindex(current);
+    this.#index(row);
+    if (row.kind === 'value' && current?.kind !== 'value') this.#keys.add(row.key);
+    if (row.kind !== 'value' && current?.kind === 'value') this.#keys.delete(row.key);
   }
 
   #erase(row: Row): void {
-    invariant(this.#tombstones.has(row.key), 'only deleted keys are collected', { sequence: row.sequence });
+    invariant(this.isCausal || row.kind === 'tombstone', 'only deleted keys are collected', { sequence: row.sequence });
     this.#tree = remove(this.#tree, row.key);
-    this.#tombstones.delete(row.key);
+    this.#unindex(row);
+    if (row.kind === 'value') this.#keys.delete(row.key);
+  }
+
+  #index(row: Row): void {
+    this.#size++;
+    this.#bytes += this.bytesOf(row);
+    if (row.kind === 'tombstone') this.#tombstones.set(row.key, row);
+    if (row.kind !== 'shadow') return;
+    const version = versionIn(row)!;
+    this.#shadowed.set(version.key, (this.#shadowed.get(version.key) ?? NO_ROWS).concat(version));
+  }
+
+  #unindex(row: Row): void {
     this.#size--;
-    this.#bytes -= rowBytes(row);
+    this.#bytes -= this.bytesOf(row);
+    if (row.kind === 'tombstone') this.#tombstones.delete(row.key);
+    if (row.kind !== 'shadow') return;
+    const { key } = versionIn(row)!;
+    const others = this.#shadowed.get(key)!.filter((version) => !isSameWrite(version, row));
+    if (others.length === 0) this.#shadowed.delete(key);
+    else this.#shadowed.set(key, others);
   }
 
   /** Loads the durable state. `rows` must have unique keys and contain no collected tombstone. */
@@ -189,15 +328,18 @@ export class KeyedSet {
     this.#clock = clock;
     for (const row of rows) {
       this.#see(row);
-      if (row.kind === 'tombstone') this.#tombstones.set(row.key, row);
+      this.#index(row);
+      if (row.kind === 'value') this.#keys.add(row.key);
       if (row.kind === 'collect') this.#horizon = joinVectors(this.#horizon, readHorizon(row, this.#members.length));
-      this.#size++;
-      this.#bytes += rowBytes(row);
     }
+    this.#tombstones = new Map([...this.#tombstones].sort(([, a], [, b]) => compareVersions(a, b)));
   }
 
   clone(): KeyedSet {
-    const copy = new KeyedSet(this.#members);
+    const copy = new KeyedSet(this.#members, this.#options);
+    copy.#keys = this.#keys.clone();
+    copy.#shadowed = new Map(this.#shadowed);
+    copy.#erasures = this.#erasures;
     copy.#tree = this.#tree;
     copy.#vector = this.#vector;
     copy.#horizon = this.#horizon;

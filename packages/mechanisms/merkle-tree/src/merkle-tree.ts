@@ -1,7 +1,19 @@
-import { AntiEntropyTimer, Authorship, EpochEnd, FrontierCut, type Authored } from '@hypersync/consensus-kit';
-import { invariant, Prng, sameBytes, SessionTable, StableOutput } from '@hypersync/consensus-kit';
-import { encodeReceipt, StateWriter, type Vector } from '@hypersync/consensus-kit';
-import { covers, equalVectors, joinVectors, raised, zeroVector } from '@hypersync/consensus-kit';
+import {
+  AntiEntropyTimer,
+  covers,
+  DigestTargets,
+  EpochEnd,
+  equalVectors,
+  FrontierCut,
+  joinVectors,
+  Prng,
+  raised,
+  sameBytes,
+  StateWriter,
+  zeroVector,
+  type Vector,
+  type Writers,
+} from '@hypersync/consensus-kit';
 import type {
   ConsensusMechanism,
   DurableImage,
@@ -11,29 +23,21 @@ import type {
   MechanismInit,
   Micros,
   NodeId,
-  Position,
   Send,
   Status,
 } from '@hypersync/interface';
-import { rejectionOf } from './admission.ts';
-import { readConfig, type MerkleTreeConfig } from './config.ts';
+import { ticksOf } from './clock.ts';
+import type { MerkleTreeConfig } from './config.ts';
 import { DESCRIPTOR } from './descriptor.ts';
 import { EarlyRows } from './early-rows.ts';
-import { readImage } from './image.ts';
-import { ImageWriter } from './image-writer.ts';
-import { encodeHorizon, KeyedSet } from './keyed-set.ts';
-import { Positions } from './positions.ts';
-import { MAX_COUNTER, RESERVED, statementOf, writeRow, type Row } from './row.ts';
+import { encodeHorizon, type KeyedSet } from './keyed-set.ts';
+import { Replica } from './replica.ts';
+import { serve } from './requests/serve.ts';
+import { MAX_COUNTER, RESERVED, type Row } from './row.ts';
 import { encodeSealedState } from './state-transfer.ts';
 import { rootHash, type Tree } from './search-tree.ts';
-import {
-  isServable,
-  equivocationsIn,
-  withoutThirdPartyClaims,
-  signaturesToVerify,
-  type Delivery,
-} from './signed-rows.ts';
-import { batches, decisionsOf, StepBatch, type Origin } from './step-batch.ts';
+import { rowsIn, equivocationsIn, withoutThirdPartyClaims, signaturesToVerify, type Delivery } from './signed-rows.ts';
+import { batches } from './step-batch.ts';
 import { TombstoneCollector } from './tombstones.ts';
 import { TreeRepair } from './repair/tree-repair.ts';
 import { decodeMessage, encodeMessage, type Message, type MessageOf } from './wire.ts';
@@ -43,192 +47,140 @@ type InputOf<T extends Input<G>['t']> = Extract<Input<G>, { t: T }>;
 
 const MICROS_PER_MS = 1_000;
 const NOTHING = new Uint8Array(0);
-const NO_SESSION: Origin = { session: 0, sequence: 0 };
+const JOINING = 'This member is still fetching the state from another. Try again, or use another member.';
 
-/** One replica. Broadcasts writes immediately and repairs losses by comparing Merkle search trees. */
+/** One member. Broadcasts writes immediately and repairs losses by comparing Merkle search trees. */
 export class MerkleTree implements ConsensusMechanism<G> {
   readonly descriptor = DESCRIPTOR;
   readonly #init: MechanismInit;
-  readonly #members: readonly NodeId[];
+  readonly #replica: Replica;
+  readonly #writers: Writers;
   readonly #self: number;
   readonly #peers: readonly number[];
   readonly #config: MerkleTreeConfig;
+  readonly #set: KeyedSet;
+  readonly #end: EpochEnd<G>;
   #prng: Prng;
-  #output: StableOutput<G>;
-  #set: KeyedSet;
   #early: EarlyRows;
   #collector: TombstoneCollector;
   #repair: TreeRepair;
-  #sessions = new SessionTable();
-  readonly #batch = new StepBatch();
-  #authorship: Authorship<Row, Delivery>;
-  #end: EpochEnd<G>;
   #timer: AntiEntropyTimer;
-  /** Matrix clock: row k is the latest known durable vector of member k. Row `self` equals the set's vector. */
-  #matrix: Vector[];
-  #fresh = true;
+  #targets: DigestTargets;
+  /** The latest durable vector that each other writer has reported in this epoch. */
+  #acknowledged: Vector[];
   #malformed = 0;
-  readonly #positions: Positions;
 
-  private constructor(init: MechanismInit) {
+  private constructor(init: MechanismInit, replica: Replica, end: EpochEnd<G>) {
+    const { writers, config, set } = replica;
     this.#init = init;
-    this.#members = init.members.map((member) => member.id);
-    const count = this.#members.length;
-    this.#self = this.#members.indexOf(init.self);
-    this.#positions = new Positions(init.epoch, this.#members);
-    this.#peers = this.#members.map((_, i) => i).filter((i) => i !== this.#self);
-    this.#config = readConfig(init.config);
+    this.#replica = replica;
+    this.#writers = writers;
+    this.#self = writers.self;
+    this.#peers = writers.peers;
+    this.#config = config;
+    this.#set = set;
+    this.#end = end;
     this.#prng = new Prng(init.seed);
-    this.#set = new KeyedSet(this.#members);
-    this.#early = new EarlyRows(this.#config.maxEarlyRows);
+    this.#early = new EarlyRows(config.maxEarlyRows);
     this.#repair = new TreeRepair({
-      ...this.#config,
-      retryInterval: this.#config.antiEntropyIntervalMs * MICROS_PER_MS,
+      ...config,
+      // Each writer may have filled its own state before they merged.
+      maxTransferBytes: config.maxTransferBytes * writers.count,
+      retryInterval: config.antiEntropyIntervalMs * MICROS_PER_MS,
     });
-    this.#authorship = new Authorship({ ...init, ...this.#config, members: this.#members, domain: 'hypersync rows' });
-    this.#collector = new TombstoneCollector(this.#config.collectIntervalMs * MICROS_PER_MS * (1 + this.#self));
-    this.#end = new EpochEnd(init.epoch, this.#members, this.#self, new FrontierCut(count));
-    this.#timer = new AntiEntropyTimer(init.now, this.#config);
-    this.#matrix = Array.from({ length: count }, () => zeroVector(count));
-    this.#output = new StableOutput(this.#position());
+    this.#collector = new TombstoneCollector(config.collectIntervalMs * MICROS_PER_MS * (1 + this.#rank));
+    this.#timer = new AntiEntropyTimer(init.now, config);
+    this.#targets = new DigestTargets(writers.peers);
+    this.#acknowledged = writers.ids.map(() => zeroVector(writers.count));
   }
 
   /**
-   * Creates a replica from its durable state.
-   * @throws RangeError if the state is corrupt or belongs to another epoch or membership.
+   * Creates a member from its durable state.
+   * @throws RangeError if the state is corrupt or belongs to another lineage.
    */
   static create(init: MechanismInit, durable: DurableImage): MerkleTree {
-    const node = new MerkleTree(init);
-    const restored = readImage(durable, init.epoch, node.#members);
-    if (restored === null) return node;
-    node.#fresh = false;
-    node.#set.restore(restored.rows, restored.vector, restored.clock);
-    node.#matrix[node.#self] = restored.vector;
-    node.#sessions = restored.sessions;
-    node.#end = new EpochEnd(init.epoch, node.#members, node.#self, restored.cut);
-    node.#output = new StableOutput(node.#position());
-    for (const row of restored.rows) if (!isServable(row)) node.#authorship.make(node.#output, row, statementOf);
-    return node;
+    const replica = new Replica(init);
+    const { nodes, self, count, retired } = replica.writers;
+    const cut = replica.restore(durable) ?? new FrontierCut(count);
+    return new MerkleTree(init, replica, new EpochEnd(init.epoch, nodes, self, cut, retired));
+  }
+
+  get #rank(): number {
+    return this.#writers.active.indexOf(this.#self);
+  }
+
+  /** The matrix clock: row k is the latest known vector of writer k. */
+  get #matrix(): readonly Vector[] {
+    return this.#acknowledged.with(this.#self, this.#set.vector);
   }
 
   step(now: Micros, inputs: readonly Input<G>[]): Effects<G> {
-    if (this.#fresh) this.#disk.begin(this.#init.epoch, this.#members, this.#set);
-    this.#fresh = false;
+    const replica = this.#replica;
+    replica.enterEpoch();
     for (const input of inputs) this.#handle(now, input);
     this.#settle(now);
-    this.#flush();
-    return this.#output.take(this.#position());
-  }
-
-  get #disk(): ImageWriter {
-    return new ImageWriter(this.#output);
+    const written = replica.flush();
+    if (this.#config.signs) for (const row of written) this.#repair.sign(row);
+    for (const rows of batches(written, this.#config.maxPartBytes)) this.#send('all', { type: 'write', rows });
+    // A digest that overtook the writes that it counts would start a needless repair.
+    this.#runAntiEntropy(now);
+    return replica.output.take(replica.position);
   }
 
   #handle(now: Micros, input: Input<G>): void {
+    const { output, authorship } = this.#replica;
     switch (input.t) {
       case 'message':
         return this.#message(now, input.from, input.bytes);
       case 'propose':
-        this.#output.open(input.ticket);
-        return this.#propose(input);
       case 'read':
-        this.#output.open(input.ticket);
-        return this.#read(input);
+      case 'request':
       case 'stop':
-        this.#output.open(input.ticket);
-        return this.#stop(input);
+        output.open(input.ticket);
+        if (this.#replica.isJoining) return output.reject(input.ticket, 'no-quorum', JOINING);
+        return input.t === 'stop' ? this.#stop(input) : serve(this.#replica, input, this.#isClosed);
       case 'durable':
-        return this.#output.durable(input.token);
+        return output.durable(input.token);
       case 'signed':
-        return this.#spread(this.#authorship.signed(input.token, input.signature));
+        return this.#replica.spread(authorship.signed(input.token, input.signature));
       case 'verified': {
-        const examined = this.#authorship.verified(input.token, input.valid);
+        const examined = authorship.verified(input.token, input.valid);
         if (examined === null) return;
-        return this.#verified(now, this.#members.indexOf(examined.from), examined.message, examined.isGenuine);
+        return this.#verified(now, this.#writers.indexOf(examined.from), examined.message, examined.isGenuine);
       }
+      case 'clock':
+        this.#replica.wall = ticksOf(input.earliest, input.latest);
+        return;
       case 'time': // timers run at the end of the step; the inputs below are not used
       case 'transfer':
       case 'reconfigure':
       case 'suspicion':
-      case 'clock':
       case 'compact':
     }
   }
 
-  #propose({ ticket, op, session, sequence }: InputOf<'propose'>): void {
-    if (op.kind !== 'put' && op.kind !== 'delete') return this.#output.reject(ticket, 'unsupported');
-    if (this.#batch.hasWritten({ session, sequence })) return this.#batch.wrote({ ticket, session, sequence });
-    const earlier = this.#sessions.find(session, sequence);
-    if (earlier === 'forgotten') return this.#output.resolve(ticket, { kind: 'unknown' });
-    if (earlier !== 'new')
-      return this.#output.resolve(ticket, { kind: 'committed', position: this.#positions.fromReceipt(earlier) });
-    const refused = rejectionOf(op, this.#isClosed, this.#set, this.#config.maxStateBytes);
-    if (refused !== null) return this.#output.reject(ticket, refused);
-    const [kind, value] = op.kind === 'put' ? (['value', op.value] as const) : (['tombstone', NOTHING] as const);
-    this.#write(this.#set.next(this.#self, op.key, kind, value), { session, sequence });
-    this.#batch.wrote({ ticket, session, sequence });
-  }
-
-  #write(row: Row, origin: Origin): void {
-    invariant(!this.#end.frozen, 'a frozen member writes nothing', { sequence: row.sequence });
-    this.#take([row], this.#set.vectorAfter(row), origin);
-    this.#spread(this.#authorship.make(this.#output, row, statementOf));
-  }
-
-  /** Queues local rows that are ready to send. Stores each signature, so that the row can be served later. */
-  #spread(made: readonly Authored<Row>[]): void {
-    for (const { item, signature } of made) {
-      const row = signature.length === 0 ? item : { ...item, signature };
-      if (row !== item && this.#set.sign(row)) this.#disk.row(row);
-      this.#batch.spread(row);
-    }
-  }
-
-  #read({ ticket, level, key }: InputOf<'read'>): void {
-    if (!this.descriptor.reads.includes(level)) return this.#output.reject(ticket, 'unsupported');
-    const row = this.#set.find(key);
-    const values = row?.kind === 'value' ? [row.value] : [];
-    this.#output.resolve(ticket, { kind: 'values', position: this.#position(), values });
-  }
-
-  #position(): Position<G> {
-    return this.#positions.of(this.#set);
-  }
-
-  /** Merges and persists rows. `StableOutput` holds back all later effects until the write is durable. */
-  #take(rows: Iterable<Row>, vector: Vector, origin: Origin = NO_SESSION): void {
-    const change = this.#set.join(rows, vector);
-    this.#matrix[this.#self] = this.#set.vector;
-    this.#disk.change(change, this.#set);
-    for (const row of change.written) if (row.kind !== 'collect') this.#batch.changed(row, origin);
-  }
-
-  /** Emits the decisions, replies and broadcasts of this step, all with one position. */
-  #flush(): void {
-    if (this.#batch.isEmpty) return;
-    const { changes, writes, rows } = this.#batch.take();
-    const position = this.#position();
-    for (const decision of decisionsOf(changes, this.#set.tree, position)) this.#output.deliver(decision);
-    const receipt = encodeReceipt(this.#set.vector, position.root);
-    for (const { ticket, session, sequence } of writes) {
-      if (session !== 0) this.#disk.session(this.#sessions, session, sequence, receipt);
-      this.#output.resolve(ticket, { kind: 'committed', position });
-    }
-    for (const batch of batches(rows, this.#config.maxPartBytes)) this.#send('all', { type: 'write', rows: batch });
-  }
-
   #message(now: Micros, from: NodeId, bytes: Uint8Array): void {
-    const sender = this.#members.indexOf(from);
-    const message = decodeMessage(bytes, this.#init.epoch, this.#members);
-    if (sender < 0 || sender === this.#self || message === null) {
+    const sender = this.#writers.indexOf(from);
+    const message = decodeMessage(bytes, this.#init.epoch, this.#writers.ids);
+    if (sender < 0 || sender === this.#self || message === null || !this.#isAllowed(message)) {
       this.#malformed++;
       return;
     }
+    this.#targets.heard(sender);
+    if (this.#replica.isJoining && (message.type === 'write' || message.type === 'join')) return;
     switch (message.type) {
+      case 'join':
+        return this.#sendDigest(sender, true);
       case 'write':
       case 'answer': {
-        const statementsIn = (delivery: Delivery) => signaturesToVerify(delivery, this.#set);
-        const isGenuine = this.#authorship.admit(this.#output, from, message, bytes.length, statementsIn);
+        const statementsIn = (delivery: Delivery) => signaturesToVerify(delivery, this.#set, this.#writers);
+        const isGenuine = this.#replica.authorship.admit(
+          this.#replica.output,
+          from,
+          message,
+          bytes.length,
+          statementsIn,
+        );
         return isGenuine === null ? undefined : this.#verified(now, sender, message, isGenuine);
       }
       case 'digest':
@@ -244,22 +196,31 @@ export class MerkleTree implements ConsensusMechanism<G> {
     }
   }
 
+  /** Whether the message and its rows exist at the cluster's feature version. */
+  #isAllowed(message: Message): boolean {
+    const { isCausal } = this.#set;
+    if (message.type !== 'write' && message.type !== 'answer') return isCausal || message.type !== 'join';
+    const kinds = ['value', 'tombstone', !isCausal ? 'collect' : message.type === 'write' ? 'erase' : 'shadow'];
+    return rowsIn(message).every(({ kind, replaces }) => kinds.includes(kind) && (isCausal || replaces === undefined));
+  }
+
   /** Handles rows after signature verification. An answer with a forged row aborts the repair. */
   #verified(now: Micros, sender: number, message: Delivery, isGenuine: boolean): void {
-    for (const evidence of isGenuine ? equivocationsIn(message, this.#set) : []) this.#output.evidence(evidence);
+    for (const evidence of isGenuine ? equivocationsIn(message, this.#set, this.#writers) : [])
+      this.#replica.output.evidence(evidence);
     if (!isGenuine && message.type === 'answer') this.#repair.gone(sender, message.root);
     else if (message.type === 'answer') this.#answered(now, sender, message);
     else if (isGenuine) this.#written(now, sender, message.rows);
   }
 
   #written(now: Micros, sender: number, rows: readonly Row[]): void {
-    const author = this.#members[sender];
+    const author = this.#writers.ids[sender];
     for (const row of rows) {
       if (row.author !== author) {
         this.#malformed++; // only the author broadcasts a row; other members serve it through repair
         continue;
       }
-      this.#acknowledge(sender, raised(zeroVector(this.#members.length), sender, row.sequence));
+      this.#acknowledge(sender, raised(zeroVector(this.#writers.count), sender, row.sequence));
       // Ignore rows beyond the end-of-epoch cut, which no correct member sends.
       if (row.sequence <= this.#end.limits[sender]! && !this.#set.includes(row)) this.#takeNext(row);
     }
@@ -270,14 +231,15 @@ export class MerkleTree implements ConsensusMechanism<G> {
   #takeNext(row = this.#early.takeNext(this.#set)): void {
     if (row !== null && !this.#set.isNext(row)) return this.#early.hold(row);
     for (let next = row; next !== null; next = this.#early.takeNext(this.#set)) {
-      this.#take([next], this.#set.vectorAfter(next));
+      this.#replica.apply(next);
     }
   }
 
   #digest(now: Micros, sender: number, { matrix, root, cut, answered }: MessageOf<'digest'>): void {
     for (const [k, row] of matrix.entries()) this.#acknowledge(k, row);
-    if (this.#end.learn(sender, cut, this.#set.vector)) this.#freeze();
     const theirs = matrix[sender]!;
+    if (this.#replica.isJoining) return this.#catchUp(now, sender, root, theirs);
+    if (this.#end.learn(sender, cut, this.#set.vector)) this.#freeze();
     if (!covers(this.#set.vector, theirs)) this.#catchUp(now, sender, root, theirs);
     // Reply even when up to date if the sender does not know that yet. This is how tombstones become stable.
     const isPeerStale = !equalVectors(matrix[this.#self]!, this.#set.vector) || this.#end.cut.isAheadOf(cut);
@@ -289,36 +251,41 @@ export class MerkleTree implements ConsensusMechanism<G> {
     const [own, claimed] = [this.#set.vector[this.#self]!, vector[this.#self]!];
     if (!this.#end.admits(vector) || (this.#end.frozen && claimed > own)) return;
     // A peer that overcounts this member's writes would ignore the next ones, so skip those sequence numbers.
-    if (claimed > own) this.#take([], raised(this.#set.vector, this.#self, claimed));
-    if (sameBytes(root, rootHash(this.#set.tree))) return this.#take([], vector);
+    // A causal set must fetch those writes first, or it would take them for deleted.
+    if (claimed > own && !this.#set.isCausal)
+      this.#replica.merge(new Map(), raised(this.#set.vector, this.#self, claimed));
+    if (sameBytes(root, rootHash(this.#set.tree))) return this.#replica.merge(new Map(), vector);
     const ask = this.#repair.begin(now, peer, root, vector);
-    if (ask !== null) this.#send(this.#members[peer]!, ask);
+    if (ask !== null) this.#send(this.#writers.nodes[peer]!, ask);
   }
 
   #answered(now: Micros, sender: number, message: MessageOf<'answer'>): void {
     const progress = this.#repair.answered(now, sender, this.#set, message);
-    if (progress?.kind === 'ask') this.#send(this.#members[sender]!, progress.message);
+    if (progress?.kind === 'ask') this.#send(this.#writers.nodes[sender]!, progress.message);
     else if (progress?.kind === 'failed') this.#malformed++;
-    else if (progress !== null && this.#end.admits(progress.vector)) this.#take(progress.rows, progress.vector);
+    else if (progress !== null && this.#end.admits(progress.vector))
+      this.#replica.merge(progress.rows, progress.vector);
   }
 
   #acknowledge(k: number, vector: Vector): void {
-    if (k !== this.#self) this.#matrix[k] = joinVectors(this.#matrix[k]!, vector);
+    if (k !== this.#self) this.#acknowledged[k] = joinVectors(this.#acknowledged[k]!, vector);
   }
 
   #sendDigest(to: number | 'all', answered: boolean): void {
+    const recipient = to === 'all' ? to : this.#writers.nodes[to]!;
+    if (this.#replica.isJoining) return this.#send(recipient, { type: 'join' });
     for (const peer of to === 'all' ? this.#peers : [to]) this.#repair.offer(peer, this.#set.tree);
     const root = rootHash(this.#set.tree);
     const digest = { type: 'digest', matrix: this.#matrix, root, cut: this.#end.cut, answered } as const;
-    this.#send(to === 'all' ? 'all' : this.#members[to]!, digest);
+    this.#send(recipient, digest);
   }
 
   #send(to: Send['to'], message: Message, lane: Lane = 'control'): void {
-    if (this.#members.length > 1) this.#output.send(to, encodeMessage(this.#init.epoch, message), lane);
+    if (this.#peers.length > 0) this.#replica.output.send(to, encodeMessage(this.#init.epoch, message), lane);
   }
 
   #stop(input: InputOf<'stop'>): void {
-    if (!this.#end.stop(this.#output, input, this.#set.vector)) return;
+    if (!this.#end.stop(this.#replica.output, input, this.#set.vector)) return;
     this.#freeze();
     this.#sendDigest('all', false);
   }
@@ -328,7 +295,7 @@ export class MerkleTree implements ConsensusMechanism<G> {
    * applied, and repair fetches those of the others.
    */
   #freeze(): void {
-    this.#disk.cut(this.#end.cut);
+    this.#replica.disk.cut(this.#end.cut);
     if (this.#end.cut.lost.length > 0) this.#early = new EarlyRows(this.#config.maxEarlyRows);
   }
 
@@ -336,18 +303,22 @@ export class MerkleTree implements ConsensusMechanism<G> {
     this.#takeNext(); // a repair may have unblocked buffered rows
     if (this.#early.count === 0) this.#timer.gapClosed();
     this.#collect(now);
-    const final = () => ({ position: this.#position(), state: encodeSealedState(this.#set) });
-    if (this.#end.settle(this.#output, this.#set.vector, final)) this.#disk.cut(this.#end.cut);
+    const final = () => ({ position: this.#replica.position, state: encodeSealedState(this.#set) });
+    if (this.#end.frozen && this.#end.settle(this.#replica.output, this.#set.vector, final))
+      this.#replica.disk.cut(this.#end.cut);
+  }
+
+  #runAntiEntropy(now: Micros): void {
     if (this.#peers.length === 0) return;
     const overdue = this.#repair.pollRetry(now);
-    if (overdue !== null) this.#send(this.#members[overdue.peer]!, overdue.message);
+    if (overdue !== null) this.#send(this.#writers.nodes[overdue.peer]!, overdue.message);
     const asked = this.#timer.gapDue(now, this.#prng.pick(this.#peers), this.#prng);
     if (asked !== null) this.#sendDigest(asked, false);
-    const isUpToDate = (k: number): boolean => equalVectors(this.#matrix[k]!, this.#set.vector);
-    const lagging = this.#end.frozen && !this.#end.sealed ? this.#peers : this.#peers.filter((k) => !isUpToDate(k));
-    if (this.#timer.digestDue(now, lagging.length > 0, this.#prng)) {
-      this.#sendDigest(this.#prng.pick(lagging.length > 0 ? lagging : this.#peers), false);
-    }
+    const isUpToDate = (k: number): boolean => equalVectors(this.#acknowledged[k]!, this.#set.vector);
+    const needsAll = this.#replica.isJoining || (this.#end.frozen && !this.#end.sealed);
+    const lagging = needsAll ? this.#peers : this.#peers.filter((k) => !isUpToDate(k));
+    if (!this.#timer.digestDue(now, lagging.length > 0, this.#prng)) return;
+    for (const peer of this.#targets.takeRound(lagging, this.#prng)) this.#sendDigest(peer, false);
   }
 
   /**
@@ -364,58 +335,60 @@ export class MerkleTree implements ConsensusMechanism<G> {
 
   #collect(now: Micros): void {
     if (!this.#mayCollect) return;
-    const horizon = this.#collector.settle(now, this.#set, this.#members, this.#matrix);
-    if (horizon === null) return;
-    this.#write(this.#set.next(this.#self, RESERVED + this.#init.self, 'collect', encodeHorizon(horizon)), NO_SESSION);
+    const { ids, active } = this.#writers;
+    const matrix = this.#matrix.filter((_, k) => active.includes(k));
+    if (this.#set.isCausal) {
+      const erasable = this.#collector.takeErasable(now, this.#set, ids, matrix, this.#rank);
+      for (const { key } of erasable) this.#replica.write(key, 'erase', NOTHING);
+      return;
+    }
+    const horizon = this.#collector.settle(now, this.#set, ids, matrix);
+    if (horizon !== null) this.#replica.write(RESERVED + this.#init.self, 'collect', encodeHorizon(horizon));
   }
 
   nextDeadline(): Micros | null {
     const collect = this.#mayCollect ? this.#collector.deadline : Number.POSITIVE_INFINITY;
-    const others = this.#members.length > 1 ? this.#timer.deadline : Number.POSITIVE_INFINITY;
+    const others = this.#peers.length > 0 ? this.#timer.deadline : Number.POSITIVE_INFINITY;
     const next = Math.min(collect, others, this.#repair.deadline);
     return next === Number.POSITIVE_INFINITY ? null : next;
   }
 
   status(): Status<G> {
     const usage = { ...this.#set.counters, quotaBytes: this.#config.maxStateBytes };
-    const dropped = { malformed: this.#malformed, forged: this.#authorship.dropped };
+    const dropped = { malformed: this.#malformed, forged: this.#replica.authorship.dropped };
+    const role = this.#end.sealed ? 'sealed' : this.#end.frozen ? 'frozen' : 'replica';
     return {
-      role: this.#end.sealed ? 'sealed' : this.#end.frozen ? 'frozen' : 'replica',
+      role: this.#replica.isJoining ? 'joining' : role,
       leader: null,
       term: 0,
-      position: this.#output.position,
-      ready: !this.#end.frozen,
+      position: this.#replica.output.position,
+      ready: !this.#replica.isJoining && !this.#isClosed,
       detail: { ...usage, ...this.#repair.counters, ...this.#early.counters, ...dropped },
     };
   }
 
   /** The immutable tree and the last repair request, for inspection. */
-  get observed(): { readonly tree: Tree; readonly asked: TreeRepair['asked'] } {
-    return { tree: this.#set.tree, asked: this.#repair.asked };
+  get observed(): { readonly tree: Tree } & Pick<TreeRepair, 'asked' | 'base'> {
+    return { tree: this.#set.tree, asked: this.#repair.asked, base: this.#repair.base };
   }
 
   fingerprint(): Uint8Array {
-    const state = new StateWriter().list([...this.#set.rows()], writeRow);
-    state.data([this.#set.vector, this.#set.clock, this.#set.horizon, this.#prng.state(), this.#matrix, this.#fresh]);
-    const parts = [this.#output, this.#early, this.#collector, this.#repair, this.#sessions, this.#end, this.#timer];
-    for (const part of [...parts, this.#authorship]) part.writeTo(state);
-    return state.varint(this.#malformed).digest();
+    const state = new StateWriter().data([this.#prng.state(), this.#acknowledged, this.#malformed]);
+    const parts = [this.#replica, this.#early, this.#collector, this.#repair, this.#end, this.#timer, this.#targets];
+    for (const part of parts) part.writeTo(state);
+    return state.digest();
   }
 
   clone(): MerkleTree {
-    const copy = new MerkleTree(this.#init);
+    const copy = new MerkleTree(this.#init, this.#replica.clone(), this.#end.clone());
     copy.#prng = this.#prng.clone();
-    copy.#output = this.#output.clone();
-    copy.#set = this.#set.clone();
     copy.#early = this.#early.clone();
     copy.#collector = this.#collector.clone();
     copy.#repair = this.#repair.clone();
-    copy.#sessions = this.#sessions.clone();
-    copy.#end = this.#end.clone();
     copy.#timer = this.#timer.clone();
-    copy.#authorship = this.#authorship.clone();
-    copy.#matrix = [...this.#matrix];
-    [copy.#fresh, copy.#malformed] = [this.#fresh, this.#malformed];
+    copy.#targets = this.#targets.clone();
+    copy.#acknowledged = [...this.#acknowledged];
+    copy.#malformed = this.#malformed;
     return copy;
   }
 }

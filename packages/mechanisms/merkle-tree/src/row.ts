@@ -1,17 +1,21 @@
-import { type ByteReader, ByteWriter, KEY_BYTES, MAX_SIGNATURE, sha256 } from '@hypersync/consensus-kit';
+import { type ByteReader, ByteWriter, KEY_BYTES, MAX_SIGNATURE, sha256, type Vector } from '@hypersync/consensus-kit';
 import { LIMITS } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 
 export const VALUE_BYTES = LIMITS.proposalBytes;
+/** A shadow row's value holds a key and a value. */
+const SHADOW_BYTES = VALUE_BYTES + KEY_BYTES + 16;
+/** A node's name, followed by the epoch in which it joined. */
+export const AUTHOR_BYTES = 96;
 /** Largest counter or sequence number that is decoded. It is exact as a double and unreachable in normal use. */
 export const MAX_COUNTER = 2 ** 52;
-/** Largest value to which a received row advances the Lamport clock, so that one row cannot exhaust all versions. */
+/** Largest value to which a received row advances the clock, so that one row cannot exhaust all versions. */
 export const MAX_CLOCK = 2 ** 51;
-/** Key prefix of collect rows. Client keys must not start with it. */
+/** Key prefix of collect and shadow rows. Client keys must not start with it. */
 export const RESERVED = '\u0000';
 
 /**
- * The latest write of a key. Versions are ordered by (`counter`, `author`), where `counter` is a Lamport timestamp.
+ * The latest write of a key. Versions are ordered by (`counter`, `author`), where `counter` is a hybrid timestamp.
  * `sequence` numbers the author's writes from 1 without gaps; 0 marks a row transferred from the previous epoch.
  */
 export interface Row {
@@ -19,15 +23,22 @@ export interface Row {
   readonly counter: number;
   readonly author: NodeId;
   readonly sequence: number;
-  /** A `collect` row is internal. It records that tombstones were garbage-collected. */
+  /**
+   * Three kinds are internal. `collect` records that tombstones were garbage-collected. `shadow` holds a version that
+   * lost to a concurrent one. `erase` removes the versions that it replaces, and is not stored.
+   */
   readonly kind: RowKind;
   readonly value: Uint8Array;
+  /** Covers the versions of the key that the author had, if any. It is signed, but not part of the leaf hash. */
+  readonly replaces?: Vector;
   /** The author's signature, if enabled. Excluded from the leaf hash, because several signatures can be valid. */
   readonly signature?: Uint8Array;
 }
 
 const NOTHING = new Uint8Array(0);
-const KINDS = ['value', 'tombstone', 'collect'] as const;
+/** Added to the encoded kind if `replaces` follows. */
+const HAS_REPLACES = 0x80;
+export const KINDS = ['value', 'tombstone', 'collect', 'shadow', 'erase'] as const;
 export type RowKind = (typeof KINDS)[number];
 
 export interface Version {
@@ -44,29 +55,55 @@ export function compareVersions(a: Version, b: Version): number {
 export function writeRow(writer: ByteWriter, row: Row): void {
   writer.string(row.key).varint(row.counter).string(row.author).varint(row.sequence);
   writer
-    .u8(KINDS.indexOf(row.kind))
+    .u8(KINDS.indexOf(row.kind) + (row.replaces === undefined ? 0 : HAS_REPLACES))
     .bytes(row.value)
     .bytes(row.signature ?? NOTHING);
+  writeReplaces(writer, row);
+}
+
+function writeReplaces(writer: ByteWriter, { replaces }: Row): void {
+  if (replaces !== undefined) writer.list(replaces, (inner, sequence) => inner.varint(sequence));
+}
+
+export function shadowKey({ author, sequence }: Row): string {
+  return `${RESERVED}${author}/${sequence}`;
 }
 
 export function readRow(reader: ByteReader): Row {
   const key = reader.string(KEY_BYTES);
   const counter = reader.varint(MAX_COUNTER);
-  const author = reader.string(64);
+  const author = reader.string(AUTHOR_BYTES);
   const sequence = reader.varint(MAX_COUNTER);
-  const kind = KINDS[reader.u8()];
+  const tag = reader.u8();
+  const kind = KINDS[tag % HAS_REPLACES];
   if (kind === undefined || counter < 1 || (sequence < 1 && kind !== 'value') || !key.isWellFormed()) reader.fail();
-  if (kind === 'collect' ? key !== RESERVED + author : key.startsWith(RESERVED)) reader.fail();
-  const value = reader.bytes(VALUE_BYTES);
+  const value = reader.bytes(kind === 'shadow' ? SHADOW_BYTES : VALUE_BYTES);
   const signature = reader.bytes(MAX_SIGNATURE);
-  if (kind === 'tombstone' && value.length > 0) reader.fail();
-  const row = { key, counter, author, sequence, kind: kind ?? 'value', value };
-  return signature.length === 0 ? row : { ...row, signature };
+  const plain = { key, counter, author, sequence, kind: kind ?? 'value', value };
+  if (!fitsItsKind(plain)) reader.fail();
+  const row = signature.length === 0 ? plain : { ...plain, signature };
+  return tag < HAS_REPLACES ? row : { ...row, replaces: reader.list(reader.remaining, () => reader.varint()) };
+}
+
+function fitsItsKind(row: Row): boolean {
+  const { key, kind } = row;
+  if (kind === 'collect') return key === RESERVED + row.author;
+  if (kind === 'shadow') return key === shadowKey(row);
+  return !key.startsWith(RESERVED) && (kind === 'value' || row.value.length === 0);
+}
+
+/** Charged for each row, so that a state of tiny rows takes less than four times its limit in memory. */
+const ROW_OVERHEAD = 208;
+
+/** Returns what a row counts toward `maxStateBytes`. */
+export function quotaBytes(key: string, valueBytes: number): number {
+  return ROW_OVERHEAD + key.length + valueBytes;
 }
 
 /** Upper bound of the encoded size. */
 export function rowBytes(row: Row): number {
-  return 32 + 3 * row.key.length + row.author.length + row.value.length + (row.signature?.length ?? 0);
+  const optional = (row.signature?.length ?? 0) + 8 * (row.replaces?.length ?? 0);
+  return 32 + 3 * row.key.length + row.author.length + row.value.length + optional;
 }
 
 /** Cost of verifying one signature, expressed in bytes of message budget. */
@@ -106,17 +143,18 @@ export function writeHeader(writer: ByteWriter, { key, counter, author, sequence
 export function statementOf(row: Row): Uint8Array {
   const writer = new ByteWriter();
   writeHeader(writer, headerOf(row));
+  writeReplaces(writer, row);
   return writer.finish();
 }
 
 export function readHeader(reader: ByteReader): Header {
   const key = reader.string(KEY_BYTES);
   const counter = reader.varint();
-  const author = reader.string(64);
+  const author = reader.string(AUTHOR_BYTES);
   const sequence = reader.varint();
   const kind = KINDS[reader.u8()];
   if (kind === undefined) reader.fail();
-  const size = reader.varint(VALUE_BYTES);
+  const size = reader.varint(SHADOW_BYTES);
   const content = reader.raw(Math.min(size, CONTENT_BYTES));
   return { key, counter, author, sequence, kind: kind ?? 'value', size, content };
 }

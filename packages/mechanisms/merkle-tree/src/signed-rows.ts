@@ -1,7 +1,8 @@
-import { ByteWriter, sameBytes, type Signed, zeroVector } from '@hypersync/consensus-kit';
+import { ByteWriter, sameBytes, type Signed, type Writers, zeroVector } from '@hypersync/consensus-kit';
 import type { Misbehaviour } from '@hypersync/interface';
 import type { KeyedSet } from './keyed-set.ts';
 import { compareVersions, leafHash, statementOf, writeRow, type Row } from './row.ts';
+import { versionIn } from './versions.ts';
 import type { MessageOf } from './wire.ts';
 
 /*
@@ -17,22 +18,26 @@ export function rowsIn(message: Delivery): readonly Row[] {
 }
 
 /**
- * Whether a row may be sent when signatures are required. Transferred rows need none: every member starts with them and
- * never accepts them from a peer.
+ * Whether a row may be sent when signatures are required. Transferred rows need none: a member accepts them from a
+ * peer only while it joins.
  */
 export function isServable(row: Row): boolean {
   return row.sequence === 0 || row.signature !== undefined;
 }
 
 /** Returns the signatures to verify, skipping the rows that this member already has. */
-export function signaturesToVerify(message: Delivery, set: KeyedSet): readonly Signed[] {
+export function signaturesToVerify(message: Delivery, set: KeyedSet, { ids, nodes }: Writers): readonly Signed[] {
   const isNew = (row: Row): boolean => {
     const known = set.find(row.key);
     return row.sequence > 0 && (known === undefined || !isSame(known, row));
   };
   return rowsIn(message)
     .filter(isNew)
-    .map((row) => ({ signer: row.author, payload: statementOf(row), signature: row.signature ?? new Uint8Array(0) }));
+    .map((row) => ({
+      signer: nodes[ids.indexOf(row.author)]!,
+      payload: statementOf(versionIn(row)!),
+      signature: row.signature ?? new Uint8Array(0),
+    }));
 }
 
 /** Compares two rows without their signatures, because one statement can have several valid signatures. */
@@ -41,12 +46,14 @@ function isSame(a: Row, b: Row): boolean {
 }
 
 /** Returns a proof of equivocation for each row whose author also signed a different row with the same version. */
-export function equivocationsIn(message: Delivery, set: KeyedSet): readonly Misbehaviour[] {
+export function equivocationsIn(message: Delivery, set: KeyedSet, { ids, nodes }: Writers): readonly Misbehaviour[] {
   return rowsIn(message).flatMap((row) => {
     const known = row.signature === undefined ? undefined : set.find(row.key);
     if (known?.signature === undefined || compareVersions(known, row) !== 0 || isSame(known, row)) return [];
-    const proof = new ByteWriter().list([known, row], writeRow).finish();
-    return [{ culprit: row.author, kind: 'equivocation', provable: true, proof }];
+    // Two writes with different numbers can share a timestamp after their author's clock was set back.
+    if (set.isCausal && (known.sequence !== row.sequence || row.sequence === 0)) return [];
+    const proof = new ByteWriter().list([versionIn(known)!, versionIn(row)!], writeRow).finish();
+    return [{ culprit: nodes[ids.indexOf(row.author)] ?? row.author, kind: 'equivocation', provable: true, proof }];
   });
 }
 

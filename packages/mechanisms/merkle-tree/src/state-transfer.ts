@@ -1,12 +1,19 @@
-import { type StateFormat, stateTransferHooks, encodeFinalState, zeroVector } from '@hypersync/consensus-kit';
-import { readConfig } from './config.ts';
-import { CLOCK, encodeClock, encodeMeta, encodeRow, META, rowKey } from './image.ts';
+import {
+  type StateFormat,
+  stateTransferHooks,
+  ByteWriter,
+  encodeStorageOwner,
+  Writers,
+  zeroVector,
+} from '@hypersync/consensus-kit';
+import { readConfig, tracksCausality } from './config.ts';
+import { CLOCK, encodeClock, encodeRow, META, rowKey } from './image.ts';
 import type { KeyedSet } from './keyed-set.ts';
-import { readRow, RESERVED, rowBytes, writeRow, type Row } from './row.ts';
+import { quotaBytes, readRow, RESERVED, rowBytes, writeRow, type Row } from './row.ts';
 
 /**
  * The state transferred between epochs: the values in key order. Tombstones are dropped, because no older write can
- * enter the next epoch. Versions restart there, and transferred rows have `sequence` 0 and are never sent.
+ * enter the next epoch. Versions restart there, and transferred rows have `sequence` 0.
  */
 const stateFormat: StateFormat<readonly Row[]> = {
   label: 'merkle-tree 1',
@@ -19,18 +26,22 @@ const stateFormat: StateFormat<readonly Row[]> = {
     return rows;
   },
   entries: (rows) => rows.map(({ key, value }) => ({ key, values: [value] })),
-  adopt(entries, { config }) {
+  adopt(entries, init) {
     const rows = entries.map(({ key, values }): Row => {
       return { key, counter: 1, author: '', sequence: 0, kind: 'value', value: values.at(-1)! };
     });
-    const bytes = rows.reduce((sum, row) => sum + rowBytes(row), 0);
-    return bytes > readConfig(config).maxStateBytes || rows.some(({ key }) => key.startsWith(RESERVED)) ? null : rows;
+    // Every release that may run at a feature version must come to the same verdict.
+    const sizeOf = tracksCausality(init) ? ({ key, value }: Row) => quotaBytes(key, value.length) : rowBytes;
+    const bytes = rows.reduce((sum, row) => sum + sizeOf(row), 0);
+    return bytes > readConfig(init.config).maxStateBytes || rows.some(({ key }) => key.startsWith(RESERVED))
+      ? null
+      : rows;
   },
-  image(rows, { epoch, members }) {
-    const names = members.map(({ id }) => id);
+  image(rows, init) {
+    const writers = new Writers(init);
     const image = new Map([
-      [META, encodeMeta(epoch, names)],
-      [CLOCK, encodeClock({ vector: zeroVector(names.length), clock: 0 })], // loading the rows advances the clock
+      [META, encodeStorageOwner(init.epoch, writers)],
+      [CLOCK, encodeClock({ vector: zeroVector(writers.count), clock: 0 })], // loading the rows advances the clock
     ]);
     for (const row of rows) image.set(rowKey(row.key), encodeRow(row));
     return image;
@@ -42,8 +53,12 @@ export const heritage = stateTransferHooks(stateFormat);
 /** Encodes the final state of the epoch. All members produce the same bytes. */
 export function encodeSealedState(set: KeyedSet): Uint8Array {
   const values = [...set.rows()].filter(({ kind }) => kind === 'value');
-  return encodeFinalState(
-    stateFormat,
-    values.map((row) => ({ ...row, counter: 1, sequence: 0 })),
-  );
+  const rows = values.map(({ key, author, kind, value, signature }): Row => {
+    const row = { key, counter: 1, author, sequence: 0, kind, value };
+    return set.isCausal || signature === undefined ? row : { ...row, signature };
+  });
+  // A buffer that grows by doubling would exceed what the sandbox lets one step allocate.
+  const writer = new ByteWriter(rows.reduce((sum, row) => sum + rowBytes(row), 64)).string(stateFormat.label);
+  stateFormat.write(writer, rows);
+  return writer.finish();
 }

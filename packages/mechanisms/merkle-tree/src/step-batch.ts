@@ -1,5 +1,7 @@
+import type { Writers } from '@hypersync/consensus-kit';
 import type { Decision, Position, Ticket } from '@hypersync/interface';
 import { certificateOf } from './verification/proof.ts';
+import type { Reply } from './requests/outcomes.ts';
 import { messageCost, type Row } from './row.ts';
 import type { Tree } from './search-tree.ts';
 
@@ -16,22 +18,30 @@ interface RowChange {
 
 /** A step with more changes than this attaches no inclusion proofs, because they would outweigh the changes. */
 const MAX_PROOFS = 64;
+const NOTHING = new Uint8Array(0);
 
 /** Builds the decisions of one step, all with the step's final position. */
 export function decisionsOf(
   changes: readonly RowChange[],
   tree: Tree,
   position: Position<'convergent'>,
+  { ids, nodes, self }: Writers,
 ): readonly Decision<'convergent'>[] {
   return changes.map(({ row, origin }) => {
-    const { author: proposer, key, value } = row;
-    const certificate = changes.length <= MAX_PROOFS ? certificateOf(tree, row) : new Uint8Array(0);
-    return { position, proposer, ...origin, key, value, certificate };
+    const { key, value } = row;
+    const { session, sequence } = origin;
+    const proposer = nodes[ids.indexOf(row.author)] ?? nodes[self]!;
+    const certificate = changes.length <= MAX_PROOFS ? certificateOf(tree, row) : NOTHING;
+    const decision = { position, proposer, session, sequence, key, value, certificate };
+    return row.kind === 'tombstone' ? { ...decision, change: 'delete' } : decision;
   });
 }
 
 export interface OwnWrite extends Origin {
   readonly ticket: Ticket;
+  readonly reply: Reply;
+  /** Whether it is a delete request that found no value. */
+  readonly wasAbsent: boolean;
 }
 
 /**
@@ -61,9 +71,10 @@ export class StepBatch {
     this.#rows.push(row);
   }
 
-  /** Whether this step has already applied the operation. */
-  hasWritten({ session, sequence }: Origin): boolean {
-    return session !== 0 && this.#writes.some((write) => write.session === session && write.sequence === sequence);
+  /** Returns the operation if this step has already applied it. */
+  findWrite({ session, sequence }: Origin): OwnWrite | undefined {
+    if (session === 0) return undefined;
+    return this.#writes.find((write) => write.session === session && write.sequence === sequence);
   }
 
   take(): { changes: readonly RowChange[]; writes: readonly OwnWrite[]; rows: readonly Row[] } {

@@ -5,12 +5,13 @@ import type { Epoch, NodeId } from '@hypersync/interface';
 import { toHex } from './hex.ts';
 import type { Ask } from './repair/pull-session.ts';
 import type { Answer, Range, Summary } from './repair/range-diff.ts';
-import { MAX_COUNTER, readRow, writeRow, type Row } from './row.ts';
+import { AUTHOR_BYTES, MAX_COUNTER, readRow, writeRow, type Row } from './row.ts';
 import type { Bound } from './search-tree.ts';
+import { versionIn } from './versions.ts';
 
 const VERSION = 1;
-const TAG = { write: 1, digest: 2, ask: 3, answer: 4, gone: 5 } as const;
-const NAMES = [undefined, 'write', 'digest', 'ask', 'answer', 'gone'];
+const TAG = { write: 1, digest: 2, ask: 3, answer: 4, gone: 5, join: 6 } as const;
+const NAMES = [undefined, 'write', 'digest', 'ask', 'answer', 'gone', 'join'];
 const MAX_ITEMS = 65_536;
 
 /**
@@ -20,6 +21,7 @@ const MAX_ITEMS = 65_536;
  *   no digest in return.
  * - `ask`, `answer`: a range diff request and its reply, against the tree with this root.
  * - `gone`: the tree with this root cannot be served.
+ * - `join`: the sender has no state and asks for a digest.
  */
 export type Message =
   | { readonly type: 'write'; readonly rows: readonly Row[] }
@@ -38,6 +40,7 @@ export type Message =
       readonly answers: readonly Answer[];
       readonly rows: readonly Row[];
     }
+  | { readonly type: 'join' }
   | { readonly type: 'gone'; readonly root: Uint8Array };
 
 export type MessageOf<T extends Message['type']> = Extract<Message, { type: T }>;
@@ -60,6 +63,8 @@ export function encodeMessage(epoch: Epoch, message: Message): Uint8Array {
     case 'answer':
       writer.raw(message.root).varint(message.number).list(message.answers, writeAnswer).list(message.rows, writeRow);
       break;
+    case 'join':
+      break;
     case 'gone':
       writer.raw(message.root);
   }
@@ -78,6 +83,7 @@ function readBody(reader: ByteReader, members: readonly NodeId[]): Message | nul
   const readMemberRow = (): Row => {
     const row = readRow(reader);
     if (row.sequence > 0 && !members.includes(row.author)) reader.fail();
+    if (versionIn(row) === null || (row.replaces?.length ?? 0) > members.length) reader.fail();
     return row;
   };
   switch (reader.u8()) {
@@ -107,6 +113,8 @@ function readBody(reader: ByteReader, members: readonly NodeId[]): Message | nul
       const answers = reader.list(MAX_ITEMS, () => readAnswer(reader, readMemberRow));
       return { type: 'answer', root, number, answers, rows: reader.list(MAX_ITEMS, readMemberRow) };
     }
+    case TAG.join:
+      return { type: 'join' };
     case TAG.gone:
       return { type: 'gone', root: reader.raw(32) };
     default:
@@ -161,7 +169,12 @@ function readAnswer(reader: ByteReader, readMemberRow: () => Row): Answer {
 }
 
 function readSummary(reader: ByteReader): Summary {
-  return { key: reader.string(KEY_BYTES), counter: reader.varint(), author: reader.string(64), hash: reader.raw(32) };
+  return {
+    key: reader.string(KEY_BYTES),
+    counter: reader.varint(),
+    author: reader.string(AUTHOR_BYTES),
+    hash: reader.raw(32),
+  };
 }
 
 /** Describes a message for traces. Decodes only the header, because the rest depends on the membership. */
@@ -177,6 +190,7 @@ export function describeMessage(bytes: Uint8Array): string {
 }
 
 function describeBody(reader: ByteReader, tag: number): string {
+  if (tag === TAG.join) return '';
   if (tag === TAG.write) return ` rows=${reader.varint()}`;
   if (tag === TAG.digest) return `${reader.bool() ? ' answered' : ''} root=${shortRoot(reader)}`;
   const root = ` root=${shortRoot(reader)}`;

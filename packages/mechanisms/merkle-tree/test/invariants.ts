@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
 import type { Invariant, NodeView } from '@hypersync/testkit/consensus';
 import { MerkleTree } from '../src/merkle-tree.ts';
+import type { Asked } from '../src/repair/pull-session.ts';
 import { compareVersions, type Row, type Version } from '../src/row.ts';
-import { find, rootHash, rowsOf, slice, type Tree } from '../src/search-tree.ts';
+import { find, findLeaf, rootHash, rowsOf, slice, type Tree } from '../src/search-tree.ts';
 import {
   changesBetween,
   proveAbsence,
@@ -82,7 +83,7 @@ function pageOf(rows: readonly { readonly level: number; readonly leaf: Buffer }
 
 function documentedLeaf({ key, counter, author, sequence, kind, value }: Row): Buffer {
   const content = value.length > 32 ? sha256(value) : value;
-  const kinds = ['value', 'tombstone', 'collect'];
+  const kinds = ['value', 'tombstone', 'collect', 'shadow'];
   const head = [text(key), number(counter), text(author), number(sequence), Buffer.of(kinds.indexOf(kind))];
   return sha256(Buffer.of(0), ...head, number(value.length), content);
 }
@@ -153,9 +154,10 @@ export function onlyDifferencesMove(): Invariant {
       return (_nodes, { id, incarnation: life, mechanism }) => {
         if (!(mechanism instanceof MerkleTree)) return null;
         const before = looks.get(id);
-        const { tree, asked } = mechanism.observed;
-        looks.set(id, { life, tree, asked });
+        const { tree, asked, base } = mechanism.observed;
+        looks.set(id, { life, tree, asked, base });
         if (asked === null || before?.life !== life || before.asked === asked) return null;
+        if (base !== undefined) return needlessIn(asked, base, id);
         // A row that was there before the step and still is.
         const had = (key: string): Row | undefined =>
           find(tree, key) === undefined ? undefined : find(before.tree, key);
@@ -175,6 +177,14 @@ export function onlyDifferencesMove(): Invariant {
       };
     },
   };
+}
+
+/** A causal set also fetches older rows, but none that equals one in the tree that it compares. */
+function needlessIn({ keys, ranges }: Asked, base: Tree, id: string): string | null {
+  const known = keys.find(({ key, hash }) => Buffer.from(hash).equals(findLeaf(base, key)?.hash ?? Buffer.of()));
+  if (known !== undefined) return `${id} asks for ${known.key}, which it has`;
+  const full = ranges.find(({ mode, low, high }) => mode === 'rows' && slice(base, low, high) !== null);
+  return full === undefined ? null : `${id} asks for all rows from ${full.low} to ${full.high}, and has some`;
 }
 
 /** Inclusion, absence and consistency proofs verify for true statements and fail for false ones. */

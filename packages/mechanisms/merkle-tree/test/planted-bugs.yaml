@@ -50,8 +50,8 @@
     whole set.
 - id: known-rows-fetched
   file: src/repair/range-diff.ts
-  anchor: if (newer > 0) keys.push(summary);
-  replacement: keys.push(summary);
+  anchor: "const own = findLeaf(tree, summary.key);"
+  replacement: "const own = findLeaf<Row>(null, summary.key);"
   story: >-
     Every row of a differing page is fetched, including those that are equal or newer locally.
 - id: repair-ends-with-open-ranges
@@ -62,20 +62,20 @@
     A repair ends while ranges are still open, so the peer's vector is adopted without its rows.
 - id: vector-without-the-rows
   file: src/merkle-tree.ts
-  anchor: "if (sameBytes(root, rootHash(this.#set.tree))) return this.#take([], vector);"
-  replacement: "if (this.#set.tombstoneCount > 1) return this.#take([], vector);"
+  anchor: "if (sameBytes(root, rootHash(this.#set.tree))) return"
+  replacement: "if (this.#set.tombstoneCount > 1) return"
   story: >-
     A peer's vector is adopted without comparing roots, so the missing rows are never requested.
 - id: no-tie-break
-  file: src/row.ts
-  anchor: "return a.author < b.author ? -1 : a.author > b.author ? 1 : 0;"
-  replacement: "return 0;"
+  file: src/versions.ts
+  anchor: "return compareVersions(b, a) || b.sequence - a.sequence;"
+  replacement: "return Math.floor(b.counter / 1000) - Math.floor(a.counter / 1000);"
   story: >-
     Last-writer-wins has no tie-break, so replicas keep whichever of two writes with equal counters arrived first.
 - id: received-rows-do-not-advance-clock
   file: src/keyed-set.ts
-  anchor: "    this.#see(row);\n      const current"
-  replacement: "    if (row.author === this.#members[0]) this.#see(row);\n      const current"
+  anchor: "      this.#see(row);\n      this.#replace"
+  replacement: "      if (row.author === this.#members[0]) this.#see(row);\n      this.#replace"
   story: >-
     Lamport 1978. Received rows do not advance the clock, so a deleted key can be rewritten with a version older than
     its tombstone.
@@ -89,8 +89,8 @@
   run: { nodes: 5, config: { collectIntervalMs: 100, antiEntropyIntervalMs: 400 }, workload: { keys: 4, clients: 6 }, faults: { loss: 0.3, partition-partial: 6 } }
 - id: uncoordinated-tombstone-collection
   file: src/keyed-set.ts
-  anchor: "if (row.kind !== 'tombstone' || !this.#isCollected(row)) continue;"
-  replacement: "if (row.kind !== 'tombstone' || !(this.#isCollected(row) || row.counter % 5 === 0)) continue;"
+  anchor: "if (kind === 'erase') this.#erasures++;"
+  replacement: "if (kind === 'erase' || (kind === 'tombstone' && this.#size % 5 === 0)) this.#erasures++;"
   story: >-
     Each replica collects tombstones independently, so replicas with equal vectors have different roots and repair each
     other forever.
@@ -164,9 +164,9 @@
     A clone shares its tombstone collector with the original and changes its timers.
   run: { check: clone }
 - id: tombstone-read-as-value
-  file: src/merkle-tree.ts
-  anchor: "const values = row?.kind === 'value' ? [row.value] : [];"
-  replacement: "const values = row === undefined || row.counter % 3 === 0 ? [] : [row.value];"
+  file: src/requests/serve.ts
+  anchor: "return row?.kind === 'value' ? [{ value: row.value }] : [];"
+  replacement: "return row === undefined || row.counter % 3 === 0 ? [] : [{ value: row.value }];"
   story: >-
     A deleted key reads as an empty value until its tombstone is collected.
 - id: forged-by-a-relay

@@ -51,9 +51,9 @@ function pull(to: KeyedSet, from: KeyedSet, budget: number): number {
     const rows = keys.slice(0, 2).map((key) => find(tree, key)!);
     expect(session.receive(0, to, answers, rows)).toBe(true);
   }
-  const rows = [...session.rows];
-  to.join(rows, from.vector);
-  return rows.length;
+  const rows = session.finish(to.tree);
+  to.merge(rows, from.vector);
+  return rows.size;
 }
 
 describe('repair by range diff', () => {
@@ -108,7 +108,7 @@ describe('repair by range diff', () => {
         keys.map((key) => find(a.tree, key)!),
       );
     }
-    expect([...session.rows]).toEqual([late]);
+    expect([...session.finish(b.tree).values()]).toEqual([late]);
     expect(summaries).toBeLessThan(250); // a handful of pages of sixteen rows on average
   });
 

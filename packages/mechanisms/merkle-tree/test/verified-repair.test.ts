@@ -46,7 +46,7 @@ function read(
     const twisted = twist({ answers, rows });
     if (!session.receive(0, mine, twisted.answers, twisted.rows)) return null;
   }
-  return { rounds, rows: [...session.rows] };
+  return { rounds, rows: [...session.finish(mine.tree).values()].filter((row) => row !== null) };
 }
 
 describe('the number of repair rounds', () => {

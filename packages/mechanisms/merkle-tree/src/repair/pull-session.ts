@@ -1,9 +1,10 @@
 import { type StateWriter, type Vector, sameBytes } from '@hypersync/consensus-kit';
 import type { Micros } from '@hypersync/interface';
-import type { KeyedSet } from '../keyed-set.ts';
+import type { KeyedSet, PeerRows } from '../keyed-set.ts';
 import { compareAnswer, isWellFormed, type Answer, type Range, type Summary, type Wanted } from './range-diff.ts';
 import { compareVersions, leafHash, rowBytes, writeRow, type Row } from '../row.ts';
-import { findLeaf } from '../search-tree.ts';
+import { rootHash, rowsOf, type Tree } from '../search-tree.ts';
+import { changesBetween } from '../verification/set-proofs.ts';
 
 /** Maximum ranges and keys per request. One request carries both, so a repair takes about one round per level. */
 const RANGES_PER_ASK = 256;
@@ -40,7 +41,9 @@ export class PullSession {
   #ranges: readonly Wanted[];
   #keys: readonly Summary[] = [];
   #asked: Asked = { number: 0, ranges: [], keys: [] };
-  #staged = new Map<string, Row>();
+  /** For a causal set, the local tree at the first answer. All answers are compared with it. */
+  #base: { readonly tree: Tree } | null = null;
+  #staged = new Map<string, Row | null>();
   #bytes = 0;
   #heard: Micros;
   /** When the last request was sent. It is repeated after `#wait` retry intervals. */
@@ -93,6 +96,8 @@ export class PullSession {
    */
   receive(now: Micros, set: KeyedSet, answers: readonly Answer[], rows: readonly Row[]): boolean {
     const { number, ranges, keys } = this.#asked;
+    if (set.isCausal) this.#base ??= { tree: set.tree };
+    const { tree } = this.#base ?? set;
     const open = new Set(ranges);
     const more: Wanted[] = [];
     const wanted: Summary[] = [];
@@ -101,8 +106,9 @@ export class PullSession {
       if (range === undefined) continue;
       if (!isWellFormed(answer)) return false;
       open.delete(range);
-      const differences = compareAnswer(set.tree, range, answer, (key) => findLeaf(set.tree, key));
+      const differences = compareAnswer(tree, range, answer, set.isCausal);
       if (differences === null) return false;
+      for (const part of differences.surplus ?? []) for (const { key } of rowsOf(part)) this.#staged.set(key, null);
       more.push(...differences.ranges);
       wanted.push(...differences.keys);
       if (answer.mode === 'rows') for (const row of answer.rows) this.#stage(row);
@@ -127,7 +133,7 @@ export class PullSession {
 
   #stage(row: Row): void {
     const before = this.#staged.get(row.key);
-    this.#bytes += rowBytes(row) - (before === undefined ? 0 : rowBytes(before));
+    this.#bytes += rowBytes(row) - (before ? rowBytes(before) : 0);
     this.#staged.set(row.key, row);
   }
 
@@ -137,8 +143,16 @@ export class PullSession {
     return this.#ranges.length + this.#keys.length + ranges.length + keys.length === 0;
   }
 
-  get rows(): Iterable<Row> {
-    return this.#staged.values();
+  /** Ends a complete repair. `tree` is the local tree, which may have changed since it was compared. */
+  finish(tree: Tree): PeerRows {
+    const undone = this.#base === null ? [] : changesBetween(tree, this.#base.tree);
+    for (const { key, row } of undone) if (!this.#staged.has(key)) this.#staged.set(key, row);
+    return this.#staged;
+  }
+
+  /** The tree that answers are compared with, if it is fixed, for inspection. */
+  get base(): Tree | undefined {
+    return this.#base?.tree;
   }
 
   /** Returns 'ask' if the last request should be retried, 'dead' if the peer has timed out, and otherwise null. */
@@ -157,6 +171,7 @@ export class PullSession {
   clone(): PullSession {
     const copy = new PullSession(this.#heard, this.peer, this.root, this.vector, this.#maxBytes);
     copy.#ranges = this.#ranges;
+    copy.#base = this.#base;
     copy.#keys = this.#keys;
     copy.#asked = this.#asked;
     copy.#staged = new Map(this.#staged);
@@ -175,7 +190,8 @@ export class PullSession {
     state.data([this.peer, this.root, this.vector, this.#heard, this.#askedAt, this.#wait, number]);
     state.data([this.#keys.map(({ hash }) => hash), keys.map(({ hash }) => hash)]);
     state.data([this.#ranges.map(plain), ranges.map(plain)]);
-    state.map(this.#staged, writeRow);
+    state.data(this.#base === null ? null : rootHash(this.#base.tree));
+    state.map(this.#staged, (writer, row) => writer.list(row === null ? [] : [row], writeRow));
   }
 }
 

@@ -8,7 +8,7 @@ import {
   slice,
   treeOf,
   type Bound,
-  type Leaf,
+  findLeaf,
   type Tree,
 } from '../search-tree.ts';
 
@@ -148,18 +148,16 @@ export interface Differences {
   readonly ranges: readonly Wanted[];
   /** Rows that are missing or older locally. */
   readonly keys: readonly Summary[];
+  /** In an exact comparison, the parts of the local tree in whose ranges the peer has nothing. */
+  readonly surplus?: readonly Tree[];
 }
 
 /**
  * Compares an answer with the local tree and returns the differing children and the rows that are newer at the peer.
  * Returns null if the complete answer does not match its hash, or if it has a different row for a known version.
+ * @param isExact Whether to report all differences, including rows that are older or missing at the peer.
  */
-export function compareAnswer(
-  tree: Tree,
-  wanted: Wanted,
-  answer: Answer,
-  find: (key: string) => Leaf | undefined,
-): Differences | null {
+export function compareAnswer(tree: Tree, wanted: Wanted, answer: Answer, isExact: boolean): Differences | null {
   const { low, high, hash } = wanted;
   const begun = wanted.begun ?? NO_PARTS;
   if (answer.mode === 'rows') {
@@ -178,18 +176,21 @@ export function compareAnswer(
   else if (!sameBytes(hashOfWhole(level, leaves, children), hash)) return null;
   const keys: Summary[] = [];
   for (const summary of summaries) {
-    const own = find(summary.key);
-    const newer = own === undefined ? 1 : compareVersions(summary, own.row);
-    if (newer === 0 && !sameBytes(own!.hash, summary.hash)) return null;
+    const own = findLeaf(tree, summary.key);
+    if (own !== undefined && compareVersions(summary, own.row) === 0 && sameBytes(own.hash, summary.hash)) continue;
+    const newer = own === undefined || isExact ? 1 : compareVersions(summary, own.row);
+    if (newer === 0) return null;
     if (newer > 0) keys.push(summary);
   }
+  const surplus: Tree[] = [];
   for (const [i, child] of answer.children.entries()) {
-    if (child === null) continue; // the peer has nothing in this range
     const from = i === 0 ? low : summaries[i - 1]!.key;
     const to = summaries[i]?.key ?? high;
     const own = slice(tree, from, to);
+    if (child === null && own !== null && isExact) surplus.push(own);
+    if (child === null) continue; // the peer has nothing in this range
     if (own !== null && sameBytes(pageHash(own), child)) continue;
     ranges.push({ low: from, high: to, mode: own === null ? 'rows' : 'page', hash: child, begun: null });
   }
-  return { ranges, keys };
+  return { ranges, keys, surplus };
 }

@@ -1,6 +1,8 @@
 import { sameBytes } from '@hypersync/consensus-kit';
 import type { StateWriter } from '@hypersync/consensus-kit';
-import { rootHash, type Tree } from '../search-tree.ts';
+import type { Row } from '../row.ts';
+import { put, rootHash, type Tree } from '../search-tree.ts';
+import { storedForm } from '../versions.ts';
 
 /**
  * Snapshots retained per peer, because the first request arrives a round trip after the offer. Each costs only the
@@ -47,6 +49,17 @@ export class ServedTrees {
     const found = [read, ...offered].find((served) => served !== null && sameBytes(served.root, root));
     if (found) this.#byPeer.set(peer, { read: found, since: 0, offered });
     return found?.tree;
+  }
+
+  /** Replaces a write with its signed version in every snapshot. That changes no hash. */
+  sign(signed: Row): void {
+    const update = (served: Served): Served => {
+      const row = storedForm(served.tree, signed);
+      return row === null ? served : { root: served.root, tree: put(served.tree, row) };
+    };
+    for (const [peer, { read, since, offered }] of this.#byPeer) {
+      this.#byPeer.set(peer, { read: read === null ? null : update(read), since, offered: offered.map(update) });
+    }
   }
 
   clone(): ServedTrees {

@@ -1,7 +1,7 @@
 import { sameBytes } from '@hypersync/consensus-kit';
 import type { StateWriter, Vector } from '@hypersync/consensus-kit';
 import type { Micros } from '@hypersync/interface';
-import type { KeyedSet } from '../keyed-set.ts';
+import type { KeyedSet, PeerRows } from '../keyed-set.ts';
 import { PullSession, type Asked } from './pull-session.ts';
 import { answerBytes, answerRange, type Answer } from './range-diff.ts';
 import { messageCost, type Row } from '../row.ts';
@@ -22,7 +22,7 @@ export interface RepairLimits {
 /** The result of processing an answer. */
 export type Progress =
   | { readonly kind: 'ask'; readonly message: Message }
-  | { readonly kind: 'done'; readonly rows: Iterable<Row>; readonly vector: Vector }
+  | { readonly kind: 'done'; readonly rows: PeerRows; readonly vector: Vector }
   | { readonly kind: 'failed' };
 
 /** Both sides of tree repair. A member pulls from one peer at a time and serves any number of peers. */
@@ -44,6 +44,15 @@ export class TreeRepair {
   /** The last repair request, for inspection; null if no repair is running. */
   get asked(): Asked | null {
     return this.#pull?.asked ?? null;
+  }
+
+  get base(): Tree | undefined {
+    return this.#pull?.base;
+  }
+
+  /** Adds the signature of a local write to the retained trees, which cannot be served without it. */
+  sign(signed: Row): void {
+    this.#served.sign(signed);
   }
 
   /** Retains the tree announced in a digest, so that the peer can repair from it. */
@@ -94,7 +103,7 @@ export class TreeRepair {
     if (!pull.complete) return { kind: 'ask', message: { type: 'ask', root: pull.root, ask: pull.takeNextAsk() } };
     this.#pull = null;
     this.#finished++;
-    return { kind: 'done', rows: pull.rows, vector: pull.vector };
+    return { kind: 'done', rows: pull.finish(set.tree), vector: pull.vector };
   }
 
   /** Aborts the repair from this tree. The next digest starts a new one. */

@@ -76,7 +76,8 @@ export function proveConsistency(
 
 /**
  * Checks that applying `changes` to the set with root `before` yields the root `after`, that each row is replaced only
- * by a later version, and that only tombstones are removed. Needs only the two trusted roots. Never throws.
+ * by a later version, and that only tombstones and shadow rows are removed. Needs only the two trusted roots. Never
+ * throws.
  */
 export function verifyConsistency(
   before: string,
@@ -91,7 +92,7 @@ export function verifyConsistency(
       if (i > 0 && changes[i - 1]!.key >= key) return false;
       const old = findLeaf<Header>(tree, key)?.row;
       if (row === null) {
-        if (old?.kind !== 'tombstone') return false;
+        if (old?.kind !== 'tombstone' && old?.kind !== 'shadow') return false;
         tree = remove<Header>(tree, key);
       } else {
         if (row.key !== key || (old !== undefined && compareVersions(row, old) <= 0)) return false;
@@ -114,7 +115,7 @@ export function changesBetween(before: Tree, after: Tree): RowChange[] {
   const { leaves, children } = after;
   for (const [i, child] of children.entries()) {
     const [low, high] = [leaves[i - 1]?.row.key ?? null, leaves[i]?.row.key ?? null];
-    changes.push(...changesBetween(slice(before, low, high), child));
+    for (const change of changesBetween(slice(before, low, high), child)) changes.push(change);
     const leaf = leaves[i];
     if (leaf === undefined) break;
     const old = findLeaf(before, leaf.row.key);
