@@ -113,8 +113,18 @@ export const LIMITS = {
   quotaBytes: 8192 * MIB,
   /** The body of a REST request. It fits the largest proposal encoded as JSON. */
   requestBytes: 2 * MIB,
-  /** A REST response read by the CLI, or one line of a streamed response. */
+  /** A REST response read by the CLI. */
   answerBytes: 16 * MIB,
+  /** One line of a snapshot file, which holds a key with all its values. */
+  snapshotLineBytes: 384 * MIB,
+  /** A snapshot file that a node holds in memory, to restore it into a mechanism without total order. */
+  snapshotUploadBytes: 1024 * MIB,
+  /** The input of a mechanism's own operation as JSON, and its levels of nesting. */
+  operationInputBytes: 1 * MIB,
+  operationInputDepth: 16,
+  /** The undelivered changes of one key watch, and of all on a node, under a mechanism without total order. */
+  keyWatchBytes: 8 * MIB,
+  allKeyWatchBytes: 128 * MIB,
   /** Per caller of the REST API. */
   requestsPerSecond: 2000,
   /** Concurrent subscribers to a node's events. */

@@ -85,6 +85,14 @@ export const NODE_ERRORS = {
     exit: 73,
     http: 507,
   },
+  'HS-2061': {
+    title: 'Watch may have missed changes',
+    cause:
+      'A mechanism without total order keeps no history of changes. A key watch therefore ends if its consumer is too slow, its connection is lost, or the mechanism restarts or is replaced.',
+    hint: 'Start a new watch without a revision, and then read the keys again.',
+    exit: 65,
+    http: 410,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -100,4 +108,5 @@ export const NODE_CODES = {
   writeOutcomeUnknown: 'HS-2058',
   noQuorum: 'HS-2059',
   stateFull: 'HS-2060',
+  watchInterrupted: 'HS-2061',
 } as const satisfies Record<string, keyof typeof NODE_ERRORS>;

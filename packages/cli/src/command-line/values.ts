@@ -4,6 +4,7 @@ import type { TimedFlags } from '../commands/store/flags.ts';
 import type { DeleteFlags, ReadKeysFlags } from '../commands/store/keys.ts';
 import type { LeaseFlags } from '../commands/store/lease.ts';
 import type { LockFlags } from '../commands/store/lock.ts';
+import type { CallFlags } from '../commands/store/operations.ts';
 import type { WatchKeysFlags } from '../commands/store/watch-keys.ts';
 import type { Add } from './add.ts';
 import { containmentOption } from './containment.ts';
@@ -16,6 +17,7 @@ const store = () => import('../commands/store/index.ts');
 export function addValues(add: Add): void {
   addWrites(add);
   addReads(add);
+  addOperations(add);
   addCoordination(add);
 }
 
@@ -92,6 +94,34 @@ function addReads(add: Add): void {
       .option('--previous', 'with a key: also print the value that each change replaced'),
   );
 }
+
+function addOperations(add: Add): void {
+  withTimeout(
+    add<TimedFlags>(
+      'operations [name]',
+      "list the mechanism's own operations, or show the fields of one",
+      async (context, flags, [name]) => (await store()).operations(context, flags, name),
+    ),
+  );
+  withTimeout(
+    add<CallFlags>(
+      'call <name> [fields...]',
+      "call one of the mechanism's own operations",
+      async (context, flags, args) => (await store()).call(context, flags, args),
+    )
+      .option('--input <file>', 'read the input as a JSON object from this file; - reads it from stdin')
+      .option('--follow', 'keep reading a stream, and print one output per line')
+      .addHelpText('after', CALL),
+  );
+}
+
+const CALL = `
+In field=value, the value is text if the field takes text, and otherwise JSON. In field:=value, it is always JSON.
+
+Examples:
+  hypersync call counter.add key=visits amount=5
+  hypersync call siblings.get key=cart
+`;
 
 function addCoordination(add: Add): void {
   withTimeout(

@@ -7,6 +7,7 @@ import { forTerminal, keyInLine, quoted, valueInLine } from '../escape.ts';
 import { allOf } from '../remote/read-stream.ts';
 import type { Result } from '../report.ts';
 import { optionalInteger, timeoutOf, type TimedFlags } from './store/flags.ts';
+import { typedJson } from './store/format.ts';
 
 export interface ProposeFlags extends TimedFlags {
   readonly expected?: string;
@@ -96,10 +97,18 @@ export async function read(context: Context, flags: ReadFlags, key: string): Pro
   const { level } = flags;
   const options = { ...timeoutOf(flags), ...(level === undefined ? {} : { level }) };
   const found = await withClient(context, flags, (client) => client.read(key, options));
-  const { position, node } = found;
+  const { position, node, typed } = found;
   const values = found.values.map(({ bytes }) => bytes);
   const body = { schemaVersion: 1, kind: 'reading', key, values: values.map(bytesToJson), position, node } as const;
-  return printValues(context, flags, { key, values }, body);
+  if (typed === undefined) return printValues(context, flags, { key, values }, body);
+
+  const isTerminal = context.environment.stdout.isTTY === true;
+  if (!isTerminal && context.report.form === 'text')
+    context.report.note(
+      'This is a typed value in its binary encoding. Use --output json or --prefix to get it as text.',
+    );
+  const shown = isTerminal ? typed.map(({ value }) => value.bytes) : values;
+  return printValues(context, flags, { key, values: shown }, { ...body, typed: typed.map(typedJson) });
 }
 
 /**

@@ -51,7 +51,7 @@ async function restore(context: Context, flags: SnapshotFlags, file: string): Pr
   const { exact = false } = flags;
   const source = await prepareRestore(context, file);
   const security = await restoreSecurity(context, flags, source);
-  const { atomic, moved } = await withClient(context, flags, async (client) => {
+  const { atomic, losses, moved } = await withClient(context, flags, async (client) => {
     const restored = await restoreSnapshot(context, client, source, exact);
     const isMerge = restored.atomic && !exact;
     return { ...restored, moved: isMerge ? await reportMovedLeases(context, client, source) : {} };
@@ -67,8 +67,8 @@ async function restore(context: Context, flags: SnapshotFlags, file: string): Pr
     return {
       ...source,
       outcome: 'was restored without its personal data',
-      fields: { exact, atomic, security, skipped },
+      fields: { exact, atomic, security, skipped, ...losses },
     };
   const personal = await reportRestoredValues(context, flags, source.survey.personalValues);
-  return { ...source, outcome: 'was restored', fields: { exact, atomic, security, ...moved, ...personal } };
+  return { ...source, outcome: 'was restored', fields: { exact, atomic, security, ...losses, ...moved, ...personal } };
 }

@@ -33,10 +33,10 @@ export async function* linesOf(chunks: Chunks, source: string): AsyncGenerator<s
     }
     begun.push(chunk.subarray(from));
     size += chunk.length - from;
-    if (size > LIMITS.answerBytes)
+    if (size > LIMITS.snapshotLineBytes)
       throw new HyperSyncError(
         codes.limitExceeded,
-        `${source} contains a line that exceeds the limit of ${LIMITS.answerBytes} bytes.`,
+        `${source} contains a line that exceeds the limit of ${LIMITS.snapshotLineBytes} bytes.`,
       );
   }
   if (size > 0) yield Buffer.concat(begun).toString();

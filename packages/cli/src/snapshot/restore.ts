@@ -1,4 +1,4 @@
-/** @file Restores a snapshot file: atomically into the built-in store, and otherwise key by key. */
+/** @file Restores a snapshot file: atomically into the built-in store, through a mechanism's import, or key by key. */
 import { isUtf8 } from 'node:buffer';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
@@ -14,15 +14,19 @@ import {
   rangeContains,
   RESERVED_PREFIX,
   type RestoreBeginRequest,
+  type RestoreSummary,
 } from '@hypersync/kv-model';
 import type { Context } from '../context.ts';
+import { plain } from '../report.ts';
 import { commitRestore } from './commit.ts';
 import { concurrently } from './concurrently.ts';
 import { entriesIn, keysText, leaseOwnersIn, verifyFile, type SnapshotSummary } from './file.ts';
+import { importState } from './import-state.ts';
 import { LeasedKeys, OmittedKeys } from './live-keys.ts';
 import { Upload } from './upload.ts';
 import { VersionFit } from './version-fit.ts';
 
+const TAB = 0x09;
 const MERGE_POLL_MS = 500;
 const MERGE_WAIT_MS = 10 * 60 * 1000;
 
@@ -34,6 +38,9 @@ class Survey {
   oversized: string | null = null;
   binaryKeys = 0;
   withSiblings = 0;
+  withTypes = 0;
+  /** The keys whose value starts with a control character, as the binary encoding of a data type does. */
+  maybeEncoded = 0;
   reservedKeys = 0;
   personalValues = 0;
   /** One key of each lease that has any. */
@@ -53,6 +60,8 @@ class Survey {
     if (!isUtf8(keyBytes)) this.binaryKeys++;
     if (isReserved(key)) this.reservedKeys++;
     if (values.length > 1) this.withSiblings++;
+    if (entry.types !== undefined) this.withTypes++;
+    if ((value[0] ?? TAB) < TAB) this.maybeEncoded++;
     if (rangeContains(PERSONAL_VALUES, keyBytes)) this.personalValues++;
     if (lease !== 0) this.leasedKeys.add(keyBytes, lease);
     if (lease !== 0 && !this.usedLeases.has(lease)) this.usedLeases.set(lease, Uint8Array.from(keyBytes));
@@ -78,13 +87,51 @@ export async function prepareRestore(context: Context, file: string): Promise<Re
   return { ...summary, file, survey };
 }
 
-/**
- * Restores a file, and returns whether that was atomic. The ID of the restore comes from the file's digest, so that
- * another run continues where an interrupted one stopped.
- *
- * @param exact Replaces the state instead of merging into it.
- */
+/** The numbers of keys that a restore has not given back as they were saved. Those of 0 are absent. */
+type Losses = Partial<Pick<RestoreSummary, 'untyped' | 'flattened' | 'kept'>>;
+
+/** @param exact Replaces the state instead of merging into it. */
 export async function restoreSnapshot(
+  context: Context,
+  client: Client,
+  source: Restorable,
+  exact: boolean,
+): Promise<{ readonly atomic: boolean; readonly losses: Losses }> {
+  const { head, survey } = source;
+  const result = await importState(context, client, source, exact);
+  if (result.kind === 'imported') {
+    reportNotAtomic(context, survey, 'on this cluster');
+    return { atomic: false, losses: reportLosses(context, source, result.summary) };
+  }
+
+  const needsImport = exact || (head.typed === true && survey.withTypes + survey.withSiblings > 0);
+  if (result.kind === 'refused' && needsImport) throw result.error;
+  const { atomic } = await restorePlainValues(context, client, source, exact);
+  return {
+    atomic,
+    losses: reportLosses(context, source, { untyped: survey.withTypes, flattened: survey.withSiblings }),
+  };
+}
+
+function reportLosses({ report }: Context, { head, survey }: Restorable, losses: Losses): Losses {
+  const { untyped = 0, flattened = 0, kept = 0 } = losses;
+  if (flattened > 0) report.note(`Keys with several values: ${flattened}. The last value of each was restored.`);
+  if (untyped > 0)
+    report.note(`Keys with a data type of ${plain(head.mechanism)}: ${untyped}. They were restored as text or JSON.`);
+  if (head.typed !== true && survey.maybeEncoded > 0 && head.position.class === 'convergent')
+    report.note(
+      `Warning: The file does not record data types, and has binary values under ${keysText(survey.maybeEncoded)}. ` +
+        'Any counter, set, map, list or text among them can only be restored as the plain bytes of its encoding.',
+    );
+  if (kept > 0) report.note(`Keys that hold a typed value now, and were therefore left as they are: ${kept}.`);
+  return { ...(untyped > 0 && { untyped }), ...(flattened > 0 && { flattened }), ...(kept > 0 && { kept }) };
+}
+
+/**
+ * Restores the last value of each key. The ID of the restore comes from the file's digest, so that
+ * another run continues where an interrupted one stopped.
+ */
+async function restorePlainValues(
   context: Context,
   client: Client,
   source: Restorable,
@@ -108,8 +155,6 @@ export async function restoreSnapshot(
     await commitRestore(context, client, { id, exact, offset, length });
     if (exact && leases.length === 0) await grantEmptyLeases(client, source);
   }
-  if (survey.withSiblings > 0)
-    context.report.note(`Keys with several values: ${survey.withSiblings}. The last value of each was restored.`);
   return { atomic: start.kind === 'atomic' };
 }
 
@@ -220,6 +265,14 @@ async function writeEachKey(
       codes.stateFull,
       `${file} holds ${survey.bytes} bytes, and the quota is ${state.quotaBytes}. Nothing was restored.`,
     );
+  reportNotAtomic(context, survey, reason);
+  await concurrently(entriesIn(context, file, source), async ({ key, keyBytes, values }) => {
+    const value = values.at(-1);
+    if (value !== undefined && !isReserved(key) && !omitted.has(keyBytes)) await client.propose(key, value);
+  });
+}
+
+function reportNotAtomic(context: Context, survey: Survey, reason: string): void {
   context.report.note(
     `The restore is not atomic ${reason}: it writes the keys one by one. If it is interrupted, run it again.`,
   );
@@ -230,10 +283,6 @@ async function writeEachKey(
       `Warning: The personal data in the file, ${keysText(survey.reservedKeys)} below ${RESERVED_PREFIX}, is left out. ` +
         'Only an atomic restore, with the admin role and into a total-order cluster, brings it back.',
     );
-  await concurrently(entriesIn(context, file, source), async ({ key, keyBytes, values }) => {
-    const value = values.at(-1);
-    if (value !== undefined && !isReserved(key) && !omitted.has(keyBytes)) await client.propose(key, value);
-  });
 }
 
 function checkKeyLength({ file, survey }: Restorable, maxBytes: number): void {

@@ -75,6 +75,12 @@ export class AccessGuard {
     return this.#policy.allows(this.#requester, permission);
   }
 
+  /** Returns the permissions for a request that is open to every client that may read, write or delete some key. */
+  anyKeyAccess(): readonly Permission[] {
+    const actions = ['keys:read', 'keys:write', 'keys:delete'] as const;
+    return [{ action: actions.find((action) => this.allows({ action })) ?? 'keys:read' }];
+  }
+
   /** The tenant that the policy gives the client, if any. */
   get tenant(): string | undefined {
     return this.#policy.tenantOf?.(this.#requester);

@@ -55,6 +55,8 @@ export interface Call {
   readonly body: unknown;
   /** The Idempotency-Key header; null if absent. */
   readonly idempotencyKey: string | null;
+  /** Runs a write, unless this node has already run it with the same Idempotency-Key and it may have taken effect. */
+  readonly once: <T>(write: () => Promise<T>) => Promise<T>;
   /** The Last-Event-ID header, with which a client resumes a stream; null for a new stream. */
   readonly lastEventId: string | null;
   /** The W3C Trace Context headers that the request has. */

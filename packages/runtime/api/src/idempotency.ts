@@ -1,5 +1,15 @@
 import { createHash } from 'node:crypto';
-import { canonicalJson, codes, HyperSyncError, LIMITS, sha256Hex, toUtf8, type JsonValue } from '@hypersync/base';
+import {
+  canonicalJson,
+  codes,
+  errorFrom,
+  HyperSyncError,
+  LIMITS,
+  sha256Hex,
+  toUtf8,
+  type ErrorCode,
+  type JsonValue,
+} from '@hypersync/base';
 import type { ClientIdentity } from '@hypersync/access';
 import { IdempotentOperation } from '@hypersync/host';
 import type { Call } from './call.ts';
@@ -41,6 +51,8 @@ function textOf(body: unknown): string {
   }
 }
 
+const INDETERMINATE: readonly ErrorCode[] = [codes.requestTimeout, codes.writeOutcomeUnknown];
+
 interface CacheEntry {
   readonly request: string;
   answer: Promise<unknown> | null;
@@ -81,5 +93,18 @@ export class IdempotencyCache {
       throw error;
     });
     return known.answer;
+  }
+
+  /** Like `answer`, but after a failure that leaves the outcome open, every retry is refused with HS-2058. */
+  async once<T>(caller: ClientIdentity, key: string, write: () => Promise<T>): Promise<T> {
+    const attempt = (): Promise<unknown> =>
+      write().catch((thrown: unknown) => {
+        const { code, message } = errorFrom(thrown);
+        if (!INDETERMINATE.includes(code)) throw thrown;
+        return new HyperSyncError(codes.writeOutcomeUnknown, `${message} This Idempotency-Key cannot be used again.`);
+      });
+    const answer = await this.answer(caller, key, attempt);
+    if (answer instanceof HyperSyncError) throw answer;
+    return answer as T;
   }
 }

@@ -151,7 +151,9 @@ class Pipeline {
   admit(request: FastifyRequest, operation: Operation): void {
     const { headers, ip, socket } = request;
     const caller = this.#authenticator.admit({ headers, address: ip, socket }, operation.role);
-    const admitted = { caller, guard: this.#authenticator.guardOf(caller, ip), held: [...permissionsOf(operation)] };
+    const access = this.#authenticator.guardOf(caller, ip);
+    const needed = operation.anyKeyAction === true ? access.anyKeyAccess() : permissionsOf(operation);
+    const admitted = { caller, guard: access, held: [...needed] };
     const isEarly = this.#authenticator.hasPolicy && this.#context.nodeOrNull() === null;
     if (isEarly) this.#early.add(request);
     // A denial would be final for the client, though the cluster's policy may allow the request.
@@ -180,6 +182,7 @@ class Pipeline {
       parameters,
       body,
       idempotencyKey,
+      once: (write) => (idempotencyKey === null ? write() : this.#idempotency.once(caller, idempotencyKey, write)),
       lastEventId: headers['last-event-id']?.toString() ?? null,
       trace: traceOf(request),
       wantsStream: headers.accept?.includes('text/event-stream') === true,

@@ -16,8 +16,11 @@ import {
   isStoreQuery,
   type KeyWatchBatch,
   type KeyWatchRequest,
+  type OperationAnswer,
+  type OperationList,
   type PersonalDataRequest,
   type PersonalDataResult,
+  type SnapshotReceipt,
   type StoreRequest,
   type StoreResponse,
 } from '@hypersync/kv-model';
@@ -110,6 +113,21 @@ export class ByzantineConnection implements StoreConnection {
     );
   }
 
+  operations(): Promise<OperationList> {
+    return this.#agreed(
+      (connection) => connection.operations(),
+      (list) => JSON.stringify(list),
+    );
+  }
+
+  call(): Promise<OperationAnswer> {
+    return Promise.reject(needsOneNode());
+  }
+
+  restore(): Promise<SnapshotReceipt> {
+    return Promise.reject(needsOneNode());
+  }
+
   status(): Promise<JsonValue> {
     return Promise.any(this.#connections.map((connection) => connection.status())).catch(firstReason);
   }
@@ -194,4 +212,15 @@ function disagreement(distinct: number): HyperSyncError {
 
 function firstReason(error: unknown): never {
   throw error instanceof AggregateError ? error.errors[0] : error;
+}
+
+/** Without total order, each node would carry the request out, and correct nodes may answer differently. */
+function needsOneNode(): HyperSyncError {
+  return new HyperSyncError(
+    codes.unsupportedOperation,
+    'The answers of several nodes to this request cannot be compared.',
+    {
+      hint: 'Connect to a node that you trust, without the option faulty.',
+    },
+  );
 }

@@ -1,10 +1,13 @@
-import { codes, HyperSyncError, systemRandom, type JsonValue } from '@hypersync/base';
+import { codes, HyperSyncError, systemRandom, type JsonObject, type JsonValue } from '@hypersync/base';
 import { NEW_SESSION, type ReadLevel, type SessionToken } from '@hypersync/interface';
 import { connectClient, type StoreConnection, type ClientOptions, type ResumePosition } from '@hypersync/network';
 import {
   checkKeyWatch,
   type KeyWatchBatch,
   type KeyWatchRequest,
+  type OperationList,
+  type SnapshotPart,
+  type SnapshotReceipt,
   type StoreRequest,
   type StoreResponse,
 } from '@hypersync/kv-model';
@@ -12,9 +15,11 @@ import { FollowLeader } from './follow-leader.ts';
 import { ByzantineConnection } from './byzantine-connection.ts';
 import { Election } from './election.ts';
 import { KeyValueStore } from './key-value-store.ts';
+import { typedValueOf } from './keys.ts';
 import { Leases } from './leases.ts';
 import { Lock, type LockDeps, type LockOptions } from './lock.ts';
 import { LockQueue } from './lock-queue.ts';
+import { follow, type FollowOptions } from './operations/follow.ts';
 import { PersonalData } from './personal-data.ts';
 import {
   migrationBody,
@@ -33,7 +38,7 @@ import {
 } from './requests/values.ts';
 import { ResumableKeyWatch } from './resumable-key-watch.ts';
 import { Retrier } from './retry.ts';
-import type { RequestOptions } from './store-access.ts';
+import type { CommandOptions, RequestOptions } from './store-access.ts';
 import { ResumableWatch, type WatchEvent } from './resumable-watch.ts';
 import { bytesOf, Value, type Writable } from './value.ts';
 
@@ -66,8 +71,8 @@ const DEFAULT_TIMEOUT_MS = 30_000;
  * A write takes effect at most once. Mechanisms without total order cannot deduplicate retries, so there a write that
  * may have taken effect fails with HS-2058 instead of being retried.
  *
- * Under total order, use `kv` for keys. `propose`, `read`, `update` and `delete` reach the same keys without revisions,
- * and are for applications that must also run under the other mechanisms or that need a decision's certificate.
+ * Use `kv` for keys. `propose`, `read`, `update` and `delete` reach the same keys without revisions, and are for
+ * applications that need a decision's position or certificate.
  */
 export class Client {
   /** Ranges, transactions and watches of keys, with revisions. */
@@ -166,9 +171,40 @@ export class Client {
 
   /** Reads a key at the given consistency level; by default, the strongest that the mechanism supports. */
   async read(key: string, options: { readonly level?: ReadLevel; readonly timeoutMs?: number } = {}): Promise<Found> {
-    const answer = await this.#dispatcher.read(key, options.level, options.timeoutMs);
+    const { typed, ...answer } = await this.#dispatcher.read(key, options.level, options.timeoutMs);
     const values = answer.values.map((bytes) => new Value(bytes));
-    return { ...answer, values, value: values.at(-1) };
+    return { ...answer, values, value: values.at(-1), ...(typed && { typed: typed.map(typedValueOf) }) };
+  }
+
+  /** Lists the running mechanism's own operations, with their JSON Schemas. */
+  operations(options: CommandOptions = {}): Promise<OperationList> {
+    return this.#retrier.run(options.timeoutMs, () => this.#connection.operations());
+  }
+
+  /**
+   * Calls one of the mechanism's own operations, and returns its output.
+   * @throws HS-2306 if the input does not match the operation's schema.
+   * @throws The errors of `propose`.
+   */
+  async call(name: string, input: object = {}, options: CommandOptions = {}): Promise<JsonObject> {
+    return (await this.#dispatcher.call({ name, input: input as JsonObject }, options.timeoutMs)).output;
+  }
+
+  /**
+   * Yields the outputs of an operation that reads a stream: the first at once, and then each that advances the cursor.
+   * If its node is lost, it continues at another one. To resume later, pass an output's `cursor` in the input.
+   */
+  follow(name: string, input: object = {}, options: FollowOptions = {}): AsyncIterableIterator<JsonObject> {
+    return follow(this, name, input, { ...options, timeoutMs: options.timeoutMs ?? this.#retrier.timeoutMs });
+  }
+
+  /**
+   * Sends a part of a snapshot file to a mechanism without total order. The last part waits for the restore, however
+   * long that takes, and is not retried. After an error, send the file again from its start.
+   */
+  restore(part: SnapshotPart): Promise<SnapshotReceipt> {
+    const send = (): Promise<SnapshotReceipt> => this.#connection.restore(part);
+    return part.more ? this.#retrier.run(undefined, send) : send();
   }
 
   /**
@@ -198,6 +234,7 @@ export class Client {
    * Streams the changes to a range of keys. The first batch is empty and confirms the start. If its node is lost or has
    * no quorum, the watch resumes at another one, without gaps or duplicates. Iterating throws HS-2401 if changes were
    * compacted before they were delivered, and the last error if no node accepts the watch within the call timeout.
+   * Without total order a watch cannot resume, and iterating throws HS-2061 as soon as a change may have been missed.
    * @throws HS-1008 or HS-2400 if the request is invalid.
    */
   watchKeys(request: KeyWatchRequest): AsyncIterableIterator<KeyWatchBatch> {

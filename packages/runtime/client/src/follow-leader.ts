@@ -13,8 +13,13 @@ import {
 import type {
   KeyWatchBatch,
   KeyWatchRequest,
+  OperationAnswer,
+  OperationCall,
+  OperationList,
   PersonalDataRequest,
   PersonalDataResult,
+  SnapshotPart,
+  SnapshotReceipt,
   StoreRequest,
   StoreResponse,
 } from '@hypersync/kv-model';
@@ -100,6 +105,18 @@ export class FollowLeader implements StoreConnection {
   personalData(request: PersonalDataRequest): Promise<PersonalDataResult> {
     this.#count();
     return this.#ask((connection) => connection.personalData(request));
+  }
+
+  operations(): Promise<OperationList> {
+    return this.#ask((connection) => connection.operations());
+  }
+
+  call(call: OperationCall, options: ExecuteOptions): Promise<OperationAnswer> {
+    return this.#ask((connection) => connection.call(call, options));
+  }
+
+  restore(part: SnapshotPart): Promise<SnapshotReceipt> {
+    return this.#ask((connection) => connection.restore(part));
   }
 
   status(): Promise<JsonValue> {

@@ -10,7 +10,8 @@ export type { LogPosition, ResumePosition } from '@hypersync/network';
 export type { Position, ReadLevel, SessionToken } from '@hypersync/interface';
 export { asDecided, Value, type Writable } from './value.ts';
 export type { CommandOptions, RequestOptions } from './store-access.ts';
-export type { Entry, Key, Keys } from './keys.ts';
+export type { Entry, Key, Keys, TypedValue } from './keys.ts';
+export type { FollowOptions } from './operations/follow.ts';
 export type {
   Change,
   Changes,
@@ -45,6 +46,7 @@ export type {
   KeyWatchBatch,
   KeyWatchRequest,
   LeaseInfo,
+  OperationList,
   PersonalRetention,
   StoreRequest,
   StoreResponse,

@@ -49,7 +49,7 @@ export interface Changes extends Pick<KeyWatchBatch, 'revision'> {
 /** Keys deleted by one request. Smaller steps hold up other writes for less time. */
 const DELETE_STEP = 10_000;
 
-/** The keys of the built-in store. All methods throw like `Client.execute`. */
+/** The keys of the built-in store or of a keyed mechanism. All methods throw like `Client.execute`. */
 export class KeyValueStore {
   readonly #store: StoreAccess;
 
@@ -110,7 +110,7 @@ export class KeyValueStore {
 
   /**
    * Deletes a key or a range. Up to 10,000 keys are deleted atomically. A larger range takes several revisions, and an
-   * error may leave a part of it.
+   * error may leave a part of it. Without total order, the keys are deleted one by one.
    */
   async delete(
     keys: Keys,

@@ -1,3 +1,4 @@
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { KeyWatchBatch, KeyWatchRequest } from '@hypersync/kv-model';
 import { isClosed, RETRY_MS, type Retrier } from './retry.ts';
 
@@ -49,6 +50,7 @@ export class ResumableKeyWatch implements AsyncIterableIterator<KeyWatchBatch> {
         if (isClosed(error)) break;
         deadline = Math.min(deadline, performance.now() + this.#retrier.timeoutMs);
         if (performance.now() >= deadline || !this.#retrier.recovers(error)) throw error;
+        if (this.#revision === 0 && !this.#request.revision) throw cannotResume(error);
         await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
         if (!this.#isClosed) this.#reopen();
       }
@@ -83,4 +85,9 @@ export class ResumableKeyWatch implements AsyncIterableIterator<KeyWatchBatch> {
     this.#revision = revision;
     return changes.length > 0 || all.length === 0 || isAdvanced ? { changes, revision } : null;
   }
+}
+
+/** A mechanism without revisions keeps no history, and each of its members has its own order of changes. */
+function cannotResume(cause: HyperSyncError): HyperSyncError {
+  return new HyperSyncError(codes.watchInterrupted, `The watch may have missed changes. ${cause.message}`, { cause });
 }

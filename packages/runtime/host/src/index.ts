@@ -85,6 +85,8 @@ export type { RecordView } from '@hypersync/state';
 export type { StoreSettings } from '@hypersync/state';
 export { KEY_OVERHEAD, maxKeysAt, requestLimitsOf, STORE_SETTING_RANGES } from '@hypersync/state';
 export type { StateUsage } from './lifecycle/state-usage.ts';
+export { callFor } from './service/call-for.ts';
+export { restoreFor } from './service/restore-for.ts';
 export { executeFor } from './service/execute-for.ts';
 export { IdempotentOperation } from './requests/client-operation.ts';
 export { holdRevision, type HeldRevision, resumeBackup, securityToSave, startBackup } from './service/backup.ts';

@@ -31,3 +31,4 @@ export type {
   PersonalRetention,
 } from './personal-data.ts';
 export { checkPersonalFields, checkPersonalInput, isDataOwner, isPurpose, SHARED_DATA } from './personal-input.ts';
+export * from './mechanism-state.ts';

@@ -2,6 +2,7 @@
  * @file The data model of the built-in store, as requests and responses that do not depend on a transport. Keys and
  * values are bytes, and keys are ordered bytewise. A lease ID is a positive safe integer, and 0 means no lease.
  */
+import type { Position } from '@hypersync/interface';
 
 /** One key, or with `end` the keys from `key` up to but excluding `end`. An empty `end` means no upper bound. */
 export interface KeyRange {
@@ -14,6 +15,13 @@ export interface KeyRange {
  * to the ID of the lease in the store. It needs feature version 3, and only the etcd API and backups transmit it.
  */
 export type WideLeaseId = string;
+
+/** A value in a mechanism without total order. */
+export interface Sibling {
+  /** The mechanism's data type, such as `pn-counter`. The value is then text or JSON. Absent for plain bytes. */
+  readonly type?: string;
+  readonly value: Uint8Array;
+}
 
 /** A key with its value, as of some revision. */
 export interface KeyEntry {
@@ -28,6 +36,10 @@ export interface KeyEntry {
   readonly lease: number;
   /** Present if etcd's clients know the lease by another ID. `etcdLeaseId` returns theirs in either case. */
   readonly wideLease?: WideLeaseId | undefined;
+  /** The data type of `value`, as in {@link Sibling}. */
+  readonly type?: string;
+  /** The other values, if concurrent writes have left several. */
+  readonly siblings?: readonly Sibling[];
 }
 
 export interface RangeRequest extends KeyRange {
@@ -271,7 +283,11 @@ export type StoreResult<Entry = KeyEntry> =
 export type StoreResponse<Request extends StoreRequest = StoreRequest> = Extract<
   StoreResult,
   { readonly type: Request['type'] }
-> & { readonly revision: number };
+> & {
+  readonly revision: number;
+  /** Present under causal consistency, to extend the client's session token. */
+  readonly position?: Position<'causal'>;
+};
 
 export interface KeyWatchRequest extends KeyRange {
   /** The first revision to report. Absent or 0 means the next one. */

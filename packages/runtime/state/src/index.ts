@@ -64,6 +64,7 @@ export {
   SnapshotReader,
   SnapshotWriter,
   type SavedState,
+  type SavedValues,
   type SnapshotEntry,
   type SnapshotHead,
 } from './machine/saved-state.ts';

@@ -37,7 +37,7 @@ export interface CausalOp {
  * - `put` and `delete` change a map in which one write wins for each key.
  * - `mutate` changes a replicated data type, in the encoding that the mechanism documents. Every mechanism with
  *   `mutate` must accept `0x02 0x01 <LEB128 length> <value>`, which sets a last-writer-wins register, so that a driver
- *   can write plain values.
+ *   can write plain values. Only a mutation whose second byte is 0x03 may clear a key. It needs the right to delete.
  */
 export type ConvergentOp =
   | { readonly kind: 'publish'; readonly value: Uint8Array }

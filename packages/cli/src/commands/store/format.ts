@@ -1,7 +1,7 @@
 /** @file Formats entries as JSON, and as lines that no key or value can forge. */
 import { isUtf8 } from 'node:buffer';
 import { bytesToJson } from '@hypersync/base';
-import type { Entry } from '@hypersync/client';
+import type { Entry, TypedValue } from '@hypersync/client';
 import { keyInLine, quoted, valueInLine } from '../../escape.ts';
 
 export function keyText(key: Uint8Array): string {
@@ -12,8 +12,27 @@ export function entryLine(key: Uint8Array, value: Uint8Array): string {
   return `${keyText(key)} = ${valueInLine(value)}`;
 }
 
-export function entryJson({ key, value, ...numbers }: Entry, keysOnly = false): object {
-  return { key: bytesToJson(key.bytes), ...(!keysOnly && { value: bytesToJson(value.bytes) }), ...numbers };
+/** Returns a line for each value of an entry. The remark is outside the value, which is then always quoted. */
+export function entryLines({ key, value, type, siblings = [] }: Entry): string {
+  if (type === undefined && siblings.length === 0) return entryLine(key.bytes, value.bytes);
+  const lines = [...siblings, { type, value }].map((one, i, all) => {
+    const remarks = [one.type && keyInLine(one.type), all.length > 1 && `sibling ${i + 1} of ${all.length}`];
+    return `${keyText(key.bytes)} = ${quoted(one.value.bytes)} (${remarks.filter(Boolean).join(', ')})`;
+  });
+  return lines.join('\n');
+}
+
+export function typedJson({ type, value }: TypedValue): object {
+  return { type, value: bytesToJson(value.bytes) };
+}
+
+export function entryJson({ key, value, siblings, ...others }: Entry, keysOnly = false): object {
+  return {
+    key: bytesToJson(key.bytes),
+    ...(!keysOnly && { value: bytesToJson(value.bytes) }),
+    ...others,
+    ...(siblings && { siblings: siblings.map(typedJson) }),
+  };
 }
 
 export const keysCounted = (count: number): string => `${count} ${count === 1 ? 'key' : 'keys'}`;

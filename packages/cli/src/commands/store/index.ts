@@ -4,3 +4,4 @@ export { lease } from './lease.ts';
 export { lock } from './lock.ts';
 export { txn } from './txn.ts';
 export { watchKeys } from './watch-keys.ts';
+export { call, operations } from './operations.ts';

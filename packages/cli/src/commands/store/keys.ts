@@ -6,7 +6,7 @@ import { keyInLine, quoted } from '../../escape.ts';
 import type { Reporter } from '../../report.ts';
 import { printValues, type ReadFlags } from '../data.ts';
 import { optionalInteger, positiveInteger, timeoutOf, type TimedFlags } from './flags.ts';
-import { entryJson, entryLine, keysCounted, keyText } from './format.ts';
+import { entryJson, entryLines, keysCounted, keyText } from './format.ts';
 
 export interface ReadKeysFlags extends ReadFlags {
   readonly prefix?: boolean;
@@ -59,7 +59,7 @@ async function printPages(report: Reporter, client: Client, { keys, options, che
   let isCut = false;
   for await (const { entries, more, revision } of client.kv.pages(keys, options)) {
     if (entries.length === 0 && !isCut) checkEmpty();
-    const lines = entries.map(({ key, value }) => (keysOnly ? keyText(key.bytes) : entryLine(key.bytes, value.bytes)));
+    const lines = entries.map((entry) => (keysOnly ? keyText(entry.key.bytes) : entryLines(entry)));
     const page = { entries: entries.map((entry) => entryJson(entry, keysOnly)), more, revision };
     report.item({ schemaVersion: 1, kind: 'key-page', ...page }, lines.join('\n'));
     isCut = more;

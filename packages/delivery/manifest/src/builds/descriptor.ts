@@ -1,10 +1,19 @@
 /** @file The shape of a plugin's `descriptor.json`, which both the publisher and the host check. */
-import { canonicalJson, codes, HyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
+import {
+  canonicalJson,
+  codes,
+  HyperSyncError,
+  LIMITS,
+  parseJson,
+  type JsonObject,
+  type JsonValue,
+} from '@hypersync/base';
 import { isObject } from '@hypersync/base/shape';
 import { nearestOf } from '@hypersync/document-parser';
 import { OP_KINDS, type Capabilities, type Descriptor, type Guarantee } from '@hypersync/interface';
 
 const DEPTH = 8;
+const OPERATION_NAME = /^[a-z][\w.-]{0,63}$/;
 const CAPABILITIES = Object.keys({
   leader: true,
   transfer: true,
@@ -80,7 +89,49 @@ function asDescriptor(value: JsonValue, source: string): Descriptor {
   const { maxFeatureVersion } = capabilities;
   if (maxFeatureVersion !== undefined && !isPositiveInteger(maxFeatureVersion))
     refuse('capabilities.maxFeatureVersion', 'must be an integer of at least 1');
+  checkStateCapabilities(capabilities, refuse);
+  const { api } = value;
+  if (api !== undefined) checkApi(api, refuse);
+  const declared = api ?? capabilities['keyed'] ?? capabilities['exports'] ?? capabilities['continues'];
+  if (guarantee === 'total-order' && declared !== undefined)
+    refuse('guarantee', 'cannot be total-order together with api, keyed, exports or continues');
   return value as unknown as Descriptor;
+}
+
+type Refuse = (field: string, problem?: string) => never;
+
+function checkStateCapabilities({ keyed, exports, continues }: JsonObject, refuse: Refuse): void {
+  if (keyed !== undefined && !(isObject(keyed) && typeof keyed['watch'] === 'boolean'))
+    refuse('capabilities.keyed', 'must be an object with the boolean watch');
+  if (exports !== undefined && exports !== true) refuse('capabilities.exports', 'must be true or absent');
+  if (continues === undefined) return;
+  const settings = isObject(continues) ? continues['fixedSettings'] : undefined;
+  if (!Array.isArray(settings) || !settings.every((name) => typeof name === 'string'))
+    refuse('capabilities.continues.fixedSettings', 'must be a list of names');
+}
+
+function checkApi(api: JsonValue, refuse: Refuse): void {
+  if (!isObject(api)) refuse('api', 'must be an object');
+  for (const [name, spec] of Object.entries(api)) {
+    if (!OPERATION_NAME.test(name)) refuse('api', `has a name that does not match ${OPERATION_NAME.source}`);
+    if (!isObject(spec)) refuse(`api.${name}`, 'must be an object');
+    checkOperation(spec, (field, problem) => refuse(`api.${name}.${field}`, problem));
+  }
+}
+
+function checkOperation(spec: JsonObject, refuse: Refuse): void {
+  const { summary, access, input, output, featureVersion, follows } = spec;
+  if (typeof summary !== 'string' || summary === '') refuse('summary');
+  if (!isOneOf(access, ['read', 'write', 'delete'])) refuse('access', 'must be read, write or delete');
+  if (!isObject(input)) refuse('input', 'must be a JSON Schema');
+  if (!isObject(output)) refuse('output', 'must be a JSON Schema');
+  if (featureVersion !== undefined && !isPositiveInteger(featureVersion))
+    refuse('featureVersion', 'must be an integer of at least 1');
+  if (follows === undefined) return;
+  const { properties } = input;
+  const canContinue = isObject(properties) && 'cursor' in properties && 'waitMs' in properties;
+  if (follows !== true || access !== 'read' || !canContinue)
+    refuse('follows', 'must be true, and needs a read whose input has cursor and waitMs');
 }
 
 function isPositiveInteger(value: JsonValue): boolean {

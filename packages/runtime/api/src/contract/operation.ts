@@ -39,6 +39,8 @@ interface Route {
   readonly description?: string;
   /** Set if the handler checks the keys that a request touches. Otherwise an action on keys needs all keys. */
   readonly checksKeys?: true;
+  /** Set if the right to read, write or delete some key admits a request, in place of `action`. */
+  readonly anyKeyAction?: true;
   readonly parameters?: Readonly<Record<string, Parameter>>;
   /** Schema component of the request body, and a valid example. */
   readonly body?: { readonly schema: string; readonly example: unknown };

@@ -11,12 +11,14 @@ import {
   type WatchItem,
 } from '@hypersync/host';
 import { decodeWrite, formatCursor, parseCursor, type ResumePosition } from '@hypersync/network';
-import { permissionsFor, permissionsForProposal, permissionsForValue } from '@hypersync/access';
+import { permissionsFor, permissionsForProposal, permissionsForValue, type Permission } from '@hypersync/access';
+import { clearsKey } from '@hypersync/kv-model';
 import { fromJson, toJson } from '../bytes-as-json.ts';
 import type { Handler } from '../call.ts';
 import { sessionOf } from '../idempotency.ts';
 import { keyAsText, keyIn, optionsOf } from '../store/parameters.ts';
-import { metadataOf } from '../store/responses.ts';
+import { metadataOf, siblingAsJson } from '../store/responses.ts';
+import { sessionAfter } from '../store/session-token.ts';
 
 interface ProposalBody {
   readonly key?: string | null;
@@ -34,8 +36,7 @@ export const propose: Handler = async ({ body, caller, guard, idempotencyKey, tr
   const named = permissionsForProposal(key ?? undefined, value === null, expected !== undefined);
   guard.require(named);
   const proposal = proposalIn(body as ProposalBody);
-  const written = proposal instanceof Uint8Array ? decodeWrite(proposal) : null;
-  const permissions = written === null ? named : permissionsForValue(written.key);
+  const permissions = encodedPermissions(proposal) ?? named;
   const options: ProposeOptions = {
     ...(timeoutMs === undefined ? {} : { timeoutMs }),
     ...(idempotencyKey === null ? {} : { session: sessionOf(caller, idempotencyKey, body) }),
@@ -54,6 +55,14 @@ export const propose: Handler = async ({ body, caller, guard, idempotencyKey, tr
     attempts,
   };
 };
+
+/** Returns the permissions for a proposal whose bytes encode a write or clear a key, and otherwise null. */
+function encodedPermissions(proposal: Proposal): readonly Permission[] | null {
+  const written = proposal instanceof Uint8Array ? decodeWrite(proposal) : null;
+  if (written !== null) return permissionsForValue(written.key);
+  const isMutation = typeof proposal === 'object' && 'kind' in proposal && proposal.kind === 'mutate';
+  return isMutation && clearsKey(proposal.value) ? permissionsFor('keys:delete', proposal.key) : null;
+}
 
 function proposalIn({ key = null, value, expected, mutates = false }: ProposalBody): Proposal {
   if (expected !== undefined && (key === null || mutates))
@@ -74,10 +83,11 @@ export const read: Handler = async (call, context) => {
   const [bytes, options] = [keyIn(call, 'key')!, optionsOf(call)];
   const permissions = permissionsFor('keys:read', { key: bytes });
   if (!node.store.isAvailable && revision === undefined) {
-    const { values, position } = await call.guard.perform(permissions, (readmit) =>
+    const { values, typed, position } = await call.guard.perform(permissions, (readmit) =>
       node.read(keyAsText(bytes), { ...options, readmit }),
     );
-    return { key, values: values.map(toJson), position, node: node.id };
+    const reading = { key, typed: typed?.map(siblingAsJson), values: values.map(toJson), position, node: node.id };
+    return { ...reading, ...sessionAfter(call, position) };
   }
   const { entry, ...reading } = await call.guard.perform(permissions, (readmit) =>
     readEntry(node, { key: bytes, revision }, { ...options, readmit }),

@@ -7,6 +7,7 @@ import * as dataKeys from './data-keys.ts';
 import * as governance from './governance.ts';
 import * as keys from './keys.ts';
 import * as leases from './leases.ts';
+import * as mechanismState from './mechanism-state.ts';
 import * as migration from './migration.ts';
 import * as node from './node.ts';
 import * as personalData from './personal-data.ts';
@@ -24,6 +25,7 @@ export const HANDLERS: Readonly<Record<OperationId, Handler>> = {
   ...governance,
   ...keys,
   ...leases,
+  ...mechanismState,
   ...migration,
   ...node,
   ...personalData,

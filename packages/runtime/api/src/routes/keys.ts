@@ -6,6 +6,7 @@ import { execute, invalidRequest, keyAsText, keyIn, optionsOf, rangeIn } from '.
 import { readablePrefixes } from '../store/readable-prefixes.ts';
 import { putOf, transactionOf, type PutBody, type TransactionBody } from '../store/requests.ts';
 import { deleteAsJson, entryAsJson, putAsJson, transactionAsJson } from '../store/responses.ts';
+import { sessionAfter } from '../store/session-token.ts';
 import type { StreamedEvent } from '../streams.ts';
 
 const PAGE_KEYS = 1000;
@@ -30,7 +31,14 @@ export const listValues: Handler = async (call, context) => {
   const { entries, more } = page;
   const revision = range.revision || page.revision;
   const next = more ? `${revision}.${Buffer.from(keyAfter(entries.at(-1)!.key)).toString('base64url')}` : null;
-  return { entries: entries.map((entry) => entryAsJson(entry, keysOnly)), more, next, count: page.count, revision };
+  return {
+    entries: entries.map((entry) => entryAsJson(entry, keysOnly)),
+    more,
+    next,
+    count: page.count,
+    revision,
+    ...sessionAfter(call, page.position),
+  };
 };
 
 /** Parses a cursor, which is the revision and the key at which a range continues. */
@@ -51,13 +59,14 @@ export const putValue: Handler = async (call, context) => {
   const request = putOf(keyIn(call, 'key')!, call.body as PutBody, '$');
   if (!context.node().store.isAvailable) keyAsText(request.key);
   const response = await execute(call, context, request);
-  return { ...putAsJson(response), revision: response.revision };
+  return { ...putAsJson(response), revision: response.revision, ...sessionAfter(call, response.position) };
 };
 
 export const deleteValue: Handler = async (call, context) => {
   const [node, key] = [context.node(), keyIn(call, 'key')!];
   const { previous = false } = call.parameters as Parameters;
-  if (node.store.isAvailable || previous) return deleteValues(call, context);
+  if (node.store.isKeyed) keyAsText(key);
+  if (node.store.isAvailable || node.store.isKeyed || previous) return deleteValues(call, context);
   await call.guard.perform(permissionsFor('keys:delete', { key }), (readmit) =>
     node.propose({ key: keyAsText(key), value: null }, { ...optionsOf(call), readmit }),
   );
@@ -71,7 +80,7 @@ export const deleteValues: Handler = async (call, context) => {
   if (range.key.length === 0 && range.end?.length === 0 && !all)
     throw invalidRequest('The request URL selects every key. Give a prefix or a range, or confirm it with all=true.');
   const response = await execute(call, context, { type: 'delete', ...range, limit, previous });
-  return { ...deleteAsJson(response), revision: response.revision };
+  return { ...deleteAsJson(response), revision: response.revision, ...sessionAfter(call, response.position) };
 };
 
 export const transact: Handler = async (call, context) => {
@@ -92,7 +101,7 @@ export const watchKeys: Handler = async (call, { node, streams }) => {
   const range = rangeIn(call);
   call.held.push(...permissionsFor('keys:watch', range));
   call.guard.require(call.held);
-  const watch = node().store.watch(
+  const watch = node().store.watchKeys(
     { ...range, revision, previous, progressMs: PROGRESS_MS },
     { ...call.trace, sharesChanges: true },
   );

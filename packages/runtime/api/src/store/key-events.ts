@@ -83,6 +83,12 @@ export class KeyEvents implements AsyncIterableIterator<readonly StreamedEvent[]
   *#eventsOf({ changes, revision }: KeyWatchBatch): Generator<StreamedEvent> {
     for (const [i, change] of changes.entries()) {
       const { modRevision } = change.entry;
+      // Without revisions, the ID only shows that a client is reconnecting.
+      if (modRevision === 0) {
+        yield { id: 0, event: change.type, json: encodeChange(change) };
+        continue;
+      }
+
       const earlier = this.#cursor.revision === modRevision - 1 ? this.#cursor.changes : 0;
       const isLast = modRevision <= revision && changes[i + 1]?.entry.modRevision !== modRevision;
       this.#cursor = isLast

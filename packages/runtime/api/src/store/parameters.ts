@@ -6,6 +6,7 @@ import type { ReadLevel } from '@hypersync/interface';
 import { prefixRange, type KeyRange, type StoreRequest, type StoreResponse } from '@hypersync/kv-model';
 import type { ApiContext, Call } from '../call.ts';
 import { requestOf, sessionOf } from '../idempotency.ts';
+import { afterOf } from './session-token.ts';
 
 const NO_BOUND = new Uint8Array();
 
@@ -57,6 +58,7 @@ export function optionsOf(call: Call): StoreOptions {
     ...(level !== undefined && { level }),
     ...(timeoutMs !== undefined && { timeoutMs }),
     ...(idempotencyKey !== null && { session: sessionOf(caller, idempotencyKey, requestOf(call)) }),
+    ...afterOf(call),
     ...trace,
   };
 }

@@ -5,6 +5,7 @@ import type {
   KeyRequest,
   KeyResult,
   PutResult,
+  Sibling,
   TxnRequest,
   TxnResult,
 } from '@hypersync/kv-model';
@@ -15,9 +16,14 @@ export function metadataOf({ createRevision, modRevision, version, lease }: KeyE
 }
 
 export function entryAsJson(entry: KeyEntry, keysOnly = false): object {
-  const { createRevision, modRevision, version, lease } = entry;
+  const { createRevision, modRevision, version, lease, type } = entry;
   const value = keysOnly ? undefined : toJson(entry.value);
-  return { key: toJson(entry.key), value, createRevision, modRevision, version, lease };
+  const siblings = entry.siblings?.map(siblingAsJson);
+  return { key: toJson(entry.key), value, type, siblings, createRevision, modRevision, version, lease };
+}
+
+export function siblingAsJson({ type, value }: Sibling): object {
+  return { type, value: toJson(value) };
 }
 
 export function putAsJson({ previous, truncated }: PutResult): object {

@@ -1,6 +1,13 @@
 import { codes, HyperSyncError, isHyperSyncError, LIMITS, type Random } from '@hypersync/base';
 import { extended, type Position, type ReadLevel, type SessionToken } from '@hypersync/interface';
-import { checkStoreRequest, isStoreQuery, type StoreRequest, type StoreResponse } from '@hypersync/kv-model';
+import {
+  checkStoreRequest,
+  isStoreQuery,
+  type OperationAnswer,
+  type OperationCall,
+  type StoreRequest,
+  type StoreResponse,
+} from '@hypersync/kv-model';
 import {
   assertValidKey,
   isStoreRefusal,
@@ -51,8 +58,18 @@ export class Dispatcher {
     checkStoreRequest(request);
     const send = (options: ExecuteOptions): Promise<StoreResponse<Request>> =>
       this.#connection.execute(request, options) as Promise<StoreResponse<Request>>;
-    if (!isStoreQuery(request)) return await this.#once(timeoutMs, send);
-    return await this.#retrier.run(timeoutMs, () => send(this.#readOptions(level)));
+    const response = isStoreQuery(request)
+      ? await this.#retrier.run(timeoutMs, () => send(this.#readOptions(level)))
+      : await this.#once(timeoutMs, send);
+    if (response.position !== undefined) this.#follow(response.position);
+    return response;
+  }
+
+  /** The node knows whether the operation writes, and refuses a retry only then. */
+  async call(call: OperationCall, timeoutMs: number | undefined): Promise<OperationAnswer> {
+    const answer = await this.#once(timeoutMs, (operation) => this.#connection.call(call, operation));
+    this.#follow(answer.position);
+    return answer;
   }
 
   async write(request: Omit<ProposeRequest, 'session'>, timeoutMs: number | undefined): Promise<CommittedAnswer> {

@@ -1,6 +1,7 @@
 /** @file The reads and writes of single keys, which do not need the built-in store. */
 import type { NodeId, Position } from '@hypersync/interface';
 import type { CommittedAnswer, ProposeRequest } from '@hypersync/network';
+import type { TypedValue } from '../keys.ts';
 import { bytesOf, comparisonOf, type Value, type Writable } from '../value.ts';
 
 export interface WriteOptions {
@@ -37,6 +38,8 @@ export interface Found {
   readonly value: Value | undefined;
   /** All values. There are several if the mechanism keeps concurrent writes as siblings. */
   readonly values: readonly Value[];
+  /** Present if `values` holds a replicated data type in its binary encoding: the values as text or JSON. */
+  readonly typed?: readonly TypedValue[];
   readonly position: Position;
   readonly node: NodeId;
 }

@@ -18,6 +18,7 @@ import {
   type StoreResponse,
   type TxnRequest,
 } from '@hypersync/kv-model';
+import type { PacedWatch } from '@hypersync/network';
 import {
   commandAt,
   complete,
@@ -52,6 +53,7 @@ import {
 } from '@hypersync/state';
 import { FEATURE_VERSION } from '../epoch/epoch.ts';
 import { featureVersionOf } from '../epoch/features.ts';
+import { isKeyed } from '../plugins/requests.ts';
 import { CommandOp, type CallOptions, type ProposeOptions } from '../requests/calls.ts';
 import { LargeCommands } from './large-commands.ts';
 import { executeWithoutStore, noStoreError } from './store-fallback.ts';
@@ -140,6 +142,11 @@ export class NodeStore {
     return this.#node.isMember && this.#node.member.state.machine instanceof Store;
   }
 
+  /** Whether the mechanism holds the keys itself, and answers gets, lists and deletes. */
+  get isKeyed(): boolean {
+    return this.#node.isMember && isKeyed(this.#node.member.deps.plugin);
+  }
+
   /** The limits on a request in the current epoch. A node that waits to join has those of a new cluster. */
   get limits(): RequestLimits {
     if (!this.#node.isMember) return requestLimitsOf(FEATURE_VERSION);
@@ -210,6 +217,16 @@ export class NodeStore {
     });
     this.#watches.add(watch);
     return watch;
+  }
+
+  /**
+   * Like `watch`, but it also works under a keyed mechanism. There, iterating throws HS-2061 as soon as a change may
+   * have been missed.
+   */
+  watchKeys(request: KeyWatchRequest, options: WatchOptions = {}): PacedWatch<KeyWatchBatch> {
+    const { mechanism, ended } = this.#node;
+    if (!this.isKeyed || ended !== null) return this.watch(request, options);
+    return mechanism.watches.open(request, mechanism.requests);
   }
 
   /**

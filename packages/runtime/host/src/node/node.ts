@@ -1,6 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { AdaptiveQuorumManager } from '@hypersync/governance';
 import type { Descriptor, NodeId, Status } from '@hypersync/interface';
+import type { OperationAnswer } from '@hypersync/kv-model';
 import { SessionPool, type PeerState } from '@hypersync/network';
 import { isUnrepairable, type Checkpoint, type Proposal, type SavedState } from '@hypersync/state';
 import type { Continuation } from '../continuation/continuation.ts';
@@ -8,7 +9,6 @@ import type { EpochCertificate } from '../epoch/certifier.ts';
 import type { Convicted } from '../epoch/convictions.ts';
 import type { Epoch, TransferredState } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { needsAllToSeal } from '../epoch/fault-model.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import { adaptiveQuorumOf } from '../epoch/threat.ts';
 import type { FeatureSupport } from '../epoch/peer-messages.ts';
@@ -17,8 +17,8 @@ import type { MigrationReadiness } from '../health/health-monitor.ts';
 import { Integrity } from '../integrity/integrity.ts';
 import type { NodeDeps } from '../lifecycle/deps.ts';
 import { EpochManager } from '../lifecycle/epoch-manager.ts';
-import { exportState, requireExportable } from '../lifecycle/state-export.ts';
 import { stateUsageOf, type StateUsage } from '../lifecycle/state-usage.ts';
+import { MechanismState } from '../mechanism-state/mechanism-state.ts';
 import type { Migration } from '../migration/coordinator.ts';
 import { EpochChecks } from '../migration/epoch-checks.ts';
 import type { EventStream, Lagged } from '../primitives/event-stream.ts';
@@ -46,6 +46,7 @@ import { Governor } from './governor.ts';
 import { instrument } from './instrument.ts';
 import { NodeStore } from './node-store.ts';
 import { NodePersonalData } from './personal-data.ts';
+import { savedEntriesOf } from './saved-entries.ts';
 import { StoreHousekeeping } from './store-housekeeping.ts';
 
 /**
@@ -65,6 +66,8 @@ export class Node {
   readonly migration: Migration;
   /** Ranges, transactions, leases and key watches. */
   readonly store: NodeStore;
+  /** The operations and restores of a mechanism without total order. */
+  readonly mechanism: MechanismState;
   /** @internal Calls between members, for optional services. */
   readonly peerCalls = new PeerCalls({
     isMember: (id) => this.isMember && this.epoch.members.some((member) => member.id === id),
@@ -115,6 +118,11 @@ export class Node {
     this.#release = deps.release;
     this.#housekeeping = new StoreHousekeeping(this, deps.time);
     this.#governor = new Governor(this, deps.time);
+    this.mechanism = new MechanismState(this, {
+      context: this.#context,
+      sessions: this.#sessions,
+      traces: deps.traces,
+    });
     this.store = new NodeStore(this, this.#housekeeping);
     this.integrity = new Integrity({
       node: deps,
@@ -336,29 +344,24 @@ export class Node {
   }
 
   /**
-   * Returns all keys and values. Under total order, the result is at least as recent as this call. Under causal or
-   * eventual consistency, it is this node's local state.
+   * Calls one of `mechanism.operations`.
    *
-   * @throws HS-2019 for other guarantees, or if the state machine has no `entries` method.
+   * @throws HS-2306 or HS-1008 if the input does not match the operation's schema or is too large.
+   * @throws The errors of `propose`.
+   */
+  call(name: string, input: object = {}, options: ProposeOptions = {}): Promise<OperationAnswer> {
+    return this.mechanism.call(name, input, options);
+  }
+
+  /**
+   * Returns all keys and values. Under total order, the result is at least as recent as this call. Under causal or
+   * eventual consistency, it is this node's local state, with types and siblings.
+   *
+   * @throws HS-2019 if the mechanism cannot export its state, or the state machine has no `entries` method.
    * @throws The errors of `read`.
    */
-  async entries(options: CallOptions = {}): Promise<SavedState> {
-    const mechanism = this.descriptor.id;
-    requireExportable(this.descriptor);
-    if (needsAllToSeal(this.descriptor)) return { mechanism, ...(await exportState(this.member)) };
-    await this.readBarrier(options);
-    const { descriptor, genesis, state } = this.member;
-    const entries = descriptor.guarantee === 'total-order' ? state.machine.entries?.() : undefined;
-    if (entries === undefined)
-      throw new HyperSyncError(
-        codes.unsupportedOperation,
-        `A key-value snapshot is not available with mechanism "${mechanism}" and this state machine.`,
-        {
-          hint: 'Migrate to a total-order mechanism first. A custom state machine must also implement entries().',
-        },
-      );
-    const position = { class: 'total-order', epoch: genesis.epoch.number, index: state.applied } as const;
-    return { mechanism: descriptor.id, position, entries };
+  entries(options: CallOptions = {}): Promise<SavedState> {
+    return savedEntriesOf(this, options);
   }
 
   /** @internal Returns the state as the next epoch would take it over. No further decision may be applied. */
@@ -419,6 +422,7 @@ export class Node {
     await this.#continuation.stop();
     this.#notifier.notify();
     this.store.recheckWatches();
+    this.mechanism.watches.failAll(reason);
     this.record.close();
     this.#events.close();
     await this.#release?.(reason);
@@ -427,6 +431,7 @@ export class Node {
   /** @internal Publishes an event to the statistics, the `witness` callback and all subscribers. */
   emit(event: NodeEvent): void {
     this.record.onEvent(event);
+    this.mechanism.watches.onEvent(event);
     this.#onEvent(event);
     this.#events.push(event);
   }

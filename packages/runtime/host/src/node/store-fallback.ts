@@ -12,6 +12,8 @@ import {
 import { boundsOf, bytesOfKey, isWithin, keyOfText, KeyValue, ResponseBudget } from '@hypersync/state';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { exportState } from '../lifecycle/state-export.ts';
+import { deleteKeys, readKeys, stampOf } from '../mechanism-state/keys.ts';
+import { isKeyed } from '../plugins/requests.ts';
 import type { CallOptions, ProposeOptions } from '../requests/calls.ts';
 import type { StoreHost } from './store-host.ts';
 
@@ -21,12 +23,17 @@ export async function executeWithoutStore(
   request: StoreRequest,
   options: ProposeOptions,
 ): Promise<StoreResponse> {
-  if (request.type === 'range' && !request.revision) return list(node, request, options);
+  const hasKeys = isKeyed(node.member.deps.plugin);
+  if (request.type === 'range' && !request.revision)
+    return hasKeys ? readKeys(node.mechanism.requests, request, options) : list(node, request, options);
+  if (request.type === 'delete' && hasKeys && request.previous !== true)
+    return deleteKeys(node.mechanism.requests, request, options);
   if (request.type === 'put' && request.value !== undefined && !request.lease && request.previous !== true) {
-    await node.propose({ key: textOf(request.key), value: request.value }, options);
-    return { type: 'put', revision: 0 };
+    const { position } = await node.propose({ key: textOf(request.key), value: request.value }, options);
+    return { type: 'put', ...stampOf(position) };
   }
-  throw noStoreError(node.member, 'Revisions, range deletes, transactions and leases');
+  const missing = hasKeys ? 'previous values' : 'range deletes';
+  throw noStoreError(node.member, `Revisions, ${missing}, transactions and leases`);
 }
 
 async function list(node: StoreHost, request: RangeRequest, options: CallOptions): Promise<StoreResponse> {

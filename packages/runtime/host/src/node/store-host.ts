@@ -3,6 +3,7 @@ import type { NodeId } from '@hypersync/interface';
 import type { Proposal, SavedState } from '@hypersync/state';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import type { Health } from '../health/health.ts';
+import type { MechanismState } from '../mechanism-state/mechanism-state.ts';
 import type { CallOptions, Committed, ProposeOptions, ReadAnswer, ReadOptions } from '../requests/calls.ts';
 
 /** The parts of a node on which its store is built. `Node` documents them. */
@@ -14,6 +15,7 @@ export interface StoreHost {
   readonly isReady: boolean;
   readonly health: Health;
   readonly leader: NodeId | null;
+  readonly mechanism: MechanismState;
   propose(proposal: Proposal, options?: ProposeOptions): Promise<Committed>;
   readBarrier(options?: ReadOptions): Promise<Pick<ReadAnswer, 'position'>>;
   entries(options?: CallOptions): Promise<SavedState>;

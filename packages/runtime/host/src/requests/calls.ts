@@ -8,8 +8,11 @@ import {
   type Position,
   type ReadLevel,
   type SessionToken,
+  type StateRequest,
   type VersionVector,
 } from '@hypersync/interface';
+import { assertValidKey, type Sibling } from '@hypersync/kv-model';
+import { withDeadline } from '@hypersync/network';
 import {
   encodeCommand,
   isCommand,
@@ -31,6 +34,7 @@ import type { OutcomeListener } from '../driver/outcome-listener.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { inlineQuotaOf, storeSettingsOf } from '../epoch/features.ts';
 import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
+import { isKeyed } from '../plugins/requests.ts';
 import type { NodeStats } from '../telemetry/node-stats.ts';
 import { ClientOperation } from './client-operation.ts';
 import type { RequestTarget, RetryableRequest, Success } from './retry.ts';
@@ -102,6 +106,8 @@ export interface Committed {
 export interface ReadAnswer {
   /** The key's values: none if it does not exist, and several if the mechanism keeps concurrent writes as siblings. */
   readonly values: readonly Uint8Array[];
+  /** Present if `values` holds a replicated data type in its binary encoding: the values as text or JSON. */
+  readonly typed?: readonly Sibling[];
   readonly position: Position;
   readonly node: NodeId;
 }
@@ -120,7 +126,7 @@ export interface CallContext extends RequestTarget {
 }
 
 /** The outcome when the client has seen a later epoch. It is retryable because this node will catch up. */
-const BEHIND: Outcome = { kind: 'rejected', reason: 'superseded', retryable: true, hint: null };
+export const BEHIND: Outcome = { kind: 'rejected', reason: 'superseded', retryable: true, hint: null };
 
 const NO_CERTIFICATE = new Uint8Array();
 
@@ -189,6 +195,12 @@ export class ProposeCall implements RetryableRequest {
   submit(member: EpochMember, listener: OutcomeListener): void {
     const after = causalDependencies(member, this.#after);
     if (after === null) return listener.resolve(BEHIND);
+    const request = asDeleteRequest(member, this.#proposal);
+    if (request !== null) {
+      const { id: session, sequence } = this.session;
+      return member.driver.request(listener, { request, session, sequence, ...(after && { after }) });
+    }
+
     const hasStore = member.state.machine instanceof Store;
     const op = toOp(member.descriptor, this.#proposal, hasStore ? LIMITS.storeKeyBytes : LIMITS.keyBytes);
     if (hasStore && op.kind === 'append' && isCommand(op.value) && !(op instanceof CommandOp))
@@ -204,7 +216,8 @@ export class ProposeCall implements RetryableRequest {
   }
 
   answered(member: EpochMember, outcome: Success, attempts: number): void {
-    if (outcome.kind !== 'committed') throw unexpectedOutcome(member, this, outcome);
+    const isDeleted = outcome.kind === 'result' && outcome.result.type === 'delete';
+    if (outcome.kind !== 'committed' && !isDeleted) throw unexpectedOutcome(member, this, outcome);
     const position = decisionPosition(member, outcome.position, this.session);
     const isOrdered = position.class === 'total-order';
     const answer = isOrdered ? resultOf(member.state, this.session) : null;
@@ -260,7 +273,22 @@ export class ReadCall implements RetryableRequest {
     const isOrdered = position.class === 'total-order';
     const values = isOrdered ? this.#readState(member) : readable(member.descriptor, outcome.values);
     this.#context.record.wasRead(this.#began);
-    this.#caller.resolve({ node: member.self, position, values });
+    const answer = { node: member.self, position, values };
+    if (isOrdered || !needsTranslation(member, outcome.values, values)) return this.#caller.resolve(answer);
+    this.#answerWithTypes(member, answer);
+  }
+
+  /** The read has succeeded, so it is answered even if the types cannot be had. */
+  #answerWithTypes(member: EpochMember, answer: ReadAnswer): void {
+    const resolve = (got: Outcome): void => {
+      const typed = got.kind === 'result' && got.result.type === 'get' ? got.result.values : [];
+      this.#caller.resolve(typed.some(({ type }) => type !== undefined) ? { ...answer, typed } : answer);
+    };
+    const request = { type: 'get', key: this.#key, level: toLevel(member.descriptor, this.#options.level) } as const;
+    const outcomeOfGet = new Promise<Outcome>((settle) =>
+      queueMicrotask(() => member.driver.request({ resolve: settle }, { request, session: 0, sequence: 0 })),
+    );
+    void withDeadline(outcomeOfGet, this.until - performance.now(), (): Outcome => ({ kind: 'unknown' })).then(resolve);
   }
 
   failed(error: unknown): void {
@@ -270,6 +298,29 @@ export class ReadCall implements RetryableRequest {
   #readState({ state }: EpochMember): readonly Uint8Array[] {
     return this.#options.isBarrier === true ? [] : state.machine.read(this.#key);
   }
+}
+
+/** Whether a read has returned a replicated data type that is small enough for a reply to hold it in both forms. */
+function needsTranslation(
+  { descriptor, deps }: EpochMember,
+  encoded: readonly Uint8Array[],
+  decoded: readonly Uint8Array[],
+): boolean {
+  if (!descriptor.operations.includes('mutate') || !isKeyed(deps.plugin)) return false;
+  const bytes = encoded.reduce((sum, value) => sum + value.length, 0);
+  return bytes <= LIMITS.proposalBytes && decoded.some((value, i) => value === encoded[i]);
+}
+
+/** Returns the request for a proposal that deletes a key, if the mechanism takes deletes only in that form. */
+function asDeleteRequest({ descriptor, deps }: EpochMember, proposal: Proposal): StateRequest | null {
+  if (!isKeyed(deps.plugin) || descriptor.operations.includes('delete')) return null;
+  if (typeof proposal !== 'object' || !('key' in proposal)) return null;
+  const deletes = 'kind' in proposal ? proposal.kind === 'delete' : proposal.value === null;
+  if (!deletes || comparedKey(proposal) !== null) return null;
+
+  assertValidKey(proposal.key);
+  const seen = 'seen' in proposal ? proposal.seen : undefined;
+  return { type: 'delete', key: proposal.key, ...(seen?.class === 'causal' && { context: seen.context }) };
 }
 
 /**
@@ -304,12 +355,22 @@ function comparedKey(proposal: Proposal): string | null {
  * Returns the writes that the member must have seen first. That is undefined without causal consistency or a token, and
  * null if the token is from a later epoch.
  */
-function causalDependencies(member: EpochMember, after: SessionToken | undefined): VersionVector | undefined | null {
-  const isNeeded = after !== undefined && member.descriptor.guarantee === 'causal';
-  return isNeeded ? afterIn(after, member.genesis.epoch.number) : undefined;
+export function causalDependencies(
+  member: EpochMember,
+  after: SessionToken | undefined,
+): VersionVector | undefined | null {
+  if (after === undefined || member.descriptor.guarantee !== 'causal') return undefined;
+  const { epoch, transferred } = member.genesis;
+  // Only a seal ensures that every member has the writes of an earlier epoch.
+  const isUnsealed = transferred.kind === 'continued' && after.epoch >= transferred.lineage.since;
+  return isUnsealed && after.epoch <= epoch.number ? after.seen : afterIn(after, epoch.number);
 }
 
-function unexpectedOutcome({ self: node }: EpochMember, { what }: RetryableRequest, { kind }: Success): HyperSyncError {
+export function unexpectedOutcome(
+  { self: node }: EpochMember,
+  { what }: RetryableRequest,
+  { kind }: Success,
+): HyperSyncError {
   return new HyperSyncError(
     codes.pluginViolatedInterface,
     `The mechanism on node "${node}" answered a ${what} request with the unexpected outcome "${kind}".`,

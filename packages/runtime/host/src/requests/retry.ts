@@ -4,6 +4,7 @@ import { Deadline, type Waiter } from '@hypersync/network';
 import type { OutcomeListener } from '../driver/outcome-listener.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
+import { detailOf, rejectionError, type Rejection } from './rejection.ts';
 
 export const DEFAULT_TIMEOUT_MS = 10_000;
 
@@ -23,7 +24,7 @@ const RETRY_MS = 25;
 const TRANSIT_MS = 1000;
 
 /** A successful outcome. */
-export type Success = Extract<Outcome, { kind: 'committed' | 'values' }>;
+export type Success = Extract<Outcome, { kind: 'committed' | 'values' | 'result' }>;
 
 /**
  * A proposal or read to be retried. It ends with one call of `answered` that does not throw, or with one call of
@@ -128,9 +129,9 @@ class RetryLoop {
     if (this.#isSettled) return;
     try {
       this.#last = outcome;
-      if (outcome?.kind === 'committed' || outcome?.kind === 'values') return this.#answer(member, outcome);
+      if (outcome !== null && isSuccess(outcome)) return this.#answer(member, outcome);
       if (outcome?.kind === 'rejected') {
-        if (!outcome.retryable) throw this.#rejected(member, outcome.reason);
+        if (!outcome.retryable) throw this.#rejected(member, outcome);
       } else {
         if (!this.#isRepeatable(member)) throw outcome === null ? this.#timeoutError() : outcomeUnknown(member);
         this.#since ??= began;
@@ -149,7 +150,7 @@ class RetryLoop {
    * are deduplicated.
    */
   onLateOutcome(attempt: Attempt, outcome: Outcome): void {
-    if (outcome.kind === 'values' || outcome.kind === 'committed') this.onOutcome(attempt, outcome);
+    if (isSuccess(outcome)) this.onOutcome(attempt, outcome);
   }
 
   #fail(error: unknown): void {
@@ -194,23 +195,18 @@ class RetryLoop {
     return mayHaveEffect && this.#request.what === 'propose' ? memberForRetry(member) : member();
   }
 
-  #rejected({ self }: EpochMember, reason: string): HyperSyncError {
+  #rejected({ self }: EpochMember, rejection: Rejection): HyperSyncError {
     const { what } = this.#request;
-    if (this.#since !== null && what === 'propose') return retryRejected(reason);
-    if (reason === 'overloaded')
-      return new HyperSyncError(
-        codes.stateFull,
-        `The state on node "${self}" has reached the size limit of its mechanism.`,
-      );
-    return new HyperSyncError(codes.operationRejected, `Node "${self}" rejected the ${what} request: ${reason}.`, {
-      details: { node: self, reason },
-    });
+    if (this.#since !== null && what === 'propose') return retryRejected(rejection.reason);
+    return rejectionError(self, what, rejection);
   }
 
   #timeoutError(): HyperSyncError {
     const [{ what, timeoutMs }, last] = [this.#request, this.#last];
     const why = last?.kind === 'rejected' ? `; the last attempt was rejected with "${last.reason}"` : '';
-    return new HyperSyncError(codes.requestTimeout, `The ${what} request timed out after ${timeoutMs} ms${why}.`, {
+    const detail = last?.kind === 'rejected' ? detailOf(last) : '';
+    const message = `The ${what} request timed out after ${timeoutMs} ms${why}.${detail}`;
+    return new HyperSyncError(codes.requestTimeout, message, {
       details: { mechanism: this.#member(true).descriptor.id, last },
     });
   }
@@ -252,6 +248,10 @@ class Attempt implements OutcomeListener, Waiter {
     this.#deadline.leave(this.#slot);
     return true;
   }
+}
+
+function isSuccess(outcome: Outcome): outcome is Success {
+  return outcome.kind !== 'rejected' && outcome.kind !== 'unknown';
 }
 
 function canDeduplicate({ dedupSince, state }: EpochMember, since: number, { session }: RetryableRequest): boolean {

@@ -13,16 +13,18 @@ import type { KeyWatchBatch, PersonalDataRequest, PersonalDataResult } from '@hy
 import { proposed, type Proposal } from '@hypersync/state';
 import type { AuditLog } from '../audit/audit-log.ts';
 import type { Node } from '../node/node.ts';
-import type { StoreOptions, StoreWatch } from '../node/node-store.ts';
+import type { StoreOptions } from '../node/node-store.ts';
 import { reportOf } from '../node/report.ts';
 import type { Committed, ReadAnswer, ReadOptions } from '../requests/calls.ts';
 import { describeEvent } from '../telemetry/event-texts.ts';
 import { checksumOf, type WatchItem } from '../telemetry/watch-buffer.ts';
 import { readAdminRequest } from './admin-request.ts';
+import { callFor } from './call-for.ts';
 import { executeFor } from './execute-for.ts';
 import { migrateFor } from './migrate-for.ts';
 import { QuorumWatchdog } from './quorum-watchdog.ts';
 import { withoutReserved } from './reserved-decisions.ts';
+import { restoreFor } from './restore-for.ts';
 import { SessionBinder } from './session-binder.ts';
 import { watchNode } from './watch.ts';
 
@@ -69,7 +71,17 @@ export function clientHandler(
       const options = { session, repeats, level, after, actor, readmit, poolsBytes: true } as StoreOptions;
       return watchdog.guard(executeFor({ by, audit }, node, request, options));
     },
-    watchKeys: (request) => whileInQuorum(node.store.watch(request, { sharesChanges: true }), watchdog),
+    watchKeys: (request) => whileInQuorum(node.store.watchKeys(request, { sharesChanges: true }), watchdog),
+    operations: async () => node.mechanism.operations,
+    call(call, { session: own, ...others }, { name }, guard, admitWrite) {
+      const options = own === undefined ? others : { ...others, session: sessions.bind(name, own, call) };
+      const write = <T>(send: () => T): T => {
+        admitWrite();
+        return send();
+      };
+      return watchdog.guard(callFor({ guard, write }, node, call, options));
+    },
+    restore: (part, { name: by }, guard) => restoreFor({ by, guard, audit }, node, part),
     async personalData(request, { name }, guard) {
       const source = personalData();
       if (source !== null && !source.isClosed) return watchdog.guard(source.perform(request, { name, guard, audit }));
@@ -100,7 +112,7 @@ function proposalOf({ key, value, kind, expected, seen }: ProposeRequest): Propo
   if (kind === 'input') return Buffer.from(value).toString();
   if (key === undefined) return value;
   if (kind === 'mutate') return { kind, key, value } satisfies Op;
-  if (kind === 'delete') return { key, value: null };
+  if (kind === 'delete') return { key, value: null, ...(seen && { seen }) };
   if (kind === 'compare') return { key, value, expected: expected ?? null };
   if (kind === 'compare-delete') return { key, value: null, expected: expected ?? null };
   return seen === undefined ? { key, value } : { key, value, seen };
@@ -128,7 +140,7 @@ function watchEventsOf(
 }
 
 /** Ends a key watch with HS-2059 if the node loses its quorum, so that the client resumes it at another node. */
-function whileInQuorum(watch: StoreWatch, watchdog: QuorumWatchdog): PacedWatch<KeyWatchBatch> {
+function whileInQuorum(watch: PacedWatch<KeyWatchBatch>, watchdog: QuorumWatchdog): PacedWatch<KeyWatchBatch> {
   const guard = <T>(waiting: Promise<T>): Promise<T> =>
     watchdog.guard(waiting).catch(async (error: unknown) => {
       await watch.return?.();

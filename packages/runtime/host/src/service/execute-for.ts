@@ -23,7 +23,8 @@ export function executeFor<Request extends StoreRequest>(
   return audited(act, by, audit, () => node.store.execute(request, options));
 }
 
-async function audited<T>(act: Act, by: string, audit: AuditLog, execute: () => Promise<T>): Promise<T> {
+/** Records an act in the audit log, carries it out, and records its outcome. */
+export async function audited<T>(act: Act, by: string, audit: AuditLog, execute: () => Promise<T>): Promise<T> {
   const { before, after, failed, facts } = act;
   await audit.record({ by, event: before, facts });
   try {

@@ -43,7 +43,7 @@ interface Segment {
   bytes: number;
 }
 
-/** Bytes charged per entry in addition to a decision's value and certificate. */
+/** Bytes charged per entry in addition to a decision's key, value and certificate. */
 const ENTRY_BYTES = 64;
 
 const newWriter = (): AbiWriter => new AbiWriter(Number.MAX_SAFE_INTEGER, 64 * 1024);
@@ -180,10 +180,10 @@ export class WatchBuffer {
   }
 
   #decided(decision: Decision, applied: boolean): void {
-    const { position, value, certificate } = decision;
+    const { position, key, value, certificate } = decision;
     const isOrdered = position.class === 'total-order';
     if (isOrdered) this.#expect(position);
-    const { entries, decisions } = this.#reserveSpace(ENTRY_BYTES + value.length + certificate.length);
+    const { entries, decisions } = this.#reserveSpace(ENTRY_BYTES + key.length + value.length + certificate.length);
     entries.push(applied ? decisions.length : -1 - decisions.length);
     writeDecision(decisions, decision);
     if (isOrdered) this.#next = { epoch: position.epoch, index: position.index + 1 };

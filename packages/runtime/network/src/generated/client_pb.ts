@@ -15,7 +15,7 @@ import type { Message, UnknownEnum } from '@bufbuild/protobuf';
 export const file_client: GenFile =
   /*@__PURE__*/
   fileDesc(
-    'CgxjbGllbnQucHJvdG8SE2h5cGVyc3luYy5jbGllbnQudjEiOgoIUmVxdWVzdHMSLgoIcmVxdWVzdHMYASADKAsyHC5oeXBlcnN5bmMuY2xpZW50LnYxLlJlcXVlc3QiNwoHQW5zd2VycxIsCgdhbnN3ZXJzGAEgAygLMhsuaHlwZXJzeW5jLmNsaWVudC52MS5BbnN3ZXIi1QMKB1JlcXVlc3QSCgoCaWQYASABKA0SLwoHcHJvcG9zZRgCIAEoCzIcLmh5cGVyc3luYy5jbGllbnQudjEuUHJvcG9zZUgAEikKBHJlYWQYAyABKAsyGS5oeXBlcnN5bmMuY2xpZW50LnYxLlJlYWRIABIrCgV3YXRjaBgEIAEoCzIaLmh5cGVyc3luYy5jbGllbnQudjEuV2F0Y2hIABItCgZzdGF0dXMYBSABKAsyGy5oeXBlcnN5bmMuY2xpZW50LnYxLlN0YXR1c0gAEisKBWFkbWluGAYgASgLMhouaHlwZXJzeW5jLmNsaWVudC52MS5BZG1pbkgAEi8KB3Vud2F0Y2gYByABKAsyHC5oeXBlcnN5bmMuY2xpZW50LnYxLlVud2F0Y2hIABIvCgdleGVjdXRlGAggASgLMhwuaHlwZXJzeW5jLmNsaWVudC52MS5FeGVjdXRlSAASNAoKd2F0Y2hfa2V5cxgJIAEoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuV2F0Y2hLZXlzSAASOgoNcGVyc29uYWxfZGF0YRgKIAEoCzIhLmh5cGVyc3luYy5jbGllbnQudjEuUGVyc29uYWxEYXRhSABCBQoDYXNrIrUBCgdQcm9wb3NlEg8KB3Nlc3Npb24YASABKAQSEAoIc2VxdWVuY2UYAiABKAQSDAoEa2luZBgDIAEoCRIQCgNrZXkYBCABKAlIAIgBARINCgV2YWx1ZRgFIAEoDBIVCghleHBlY3RlZBgGIAEoDEgBiAEBEgwKBHNlZW4YByABKAkSDwoHcmVwZWF0cxgIIAEoDRINCgVhZnRlchgJIAEoCUIGCgRfa2V5QgsKCV9leHBlY3RlZCIxCgRSZWFkEgsKA2tleRgBIAEoCRINCgVsZXZlbBgCIAEoCRINCgVhZnRlchgDIAEoCSJVCgVXYXRjaBIXCgpmcm9tX2luZGV4GAEgASgESACIAQESEgoKZnJvbV9lcG9jaBgCIAEoBBIQCghjaGVja3N1bRgDIAEoCUINCgtfZnJvbV9pbmRleCIICgZTdGF0dXMiJgoFQWRtaW4SDwoHY29tbWFuZBgBIAEoCRIMCgRib2R5GAIgASgJIgkKB1Vud2F0Y2ginAMKBkFuc3dlchIKCgJpZBgBIAEoDRIzCgljb21taXR0ZWQYAiABKAsyHi5oeXBlcnN5bmMuY2xpZW50LnYxLkNvbW1pdHRlZEgAEi0KBnZhbHVlcxgDIAEoCzIbLmh5cGVyc3luYy5jbGllbnQudjEuVmFsdWVzSAASKQoEbmV3cxgEIAEoCzIZLmh5cGVyc3luYy5jbGllbnQudjEuTmV3c0gAEg4KBGpzb24YBSABKAlIABIxCghyZWplY3RlZBgGIAEoCzIdLmh5cGVyc3luYy5jbGllbnQudjEuUmVqZWN0ZWRIABIxCghleGVjdXRlZBgHIAEoCzIdLmh5cGVyc3luYy5jbGllbnQudjEuRXhlY3V0ZWRIABI2CgtrZXlfY2hhbmdlcxgIIAEoCzIfLmh5cGVyc3luYy5jbGllbnQudjEuS2V5Q2hhbmdlc0gAEj4KD3BlcnNvbmFsX3Jlc3VsdBgJIAEoCzIjLmh5cGVyc3luYy5jbGllbnQudjEuUGVyc29uYWxSZXN1bHRIAEIJCgdvdXRjb21lIo8BCglDb21taXR0ZWQSEAoIcG9zaXRpb24YASABKAkSEwoGcmVzdWx0GAIgASgMSACIAQESEwoLY2VydGlmaWNhdGUYAyABKAwSDAoEbm9kZRgEIAEoCRItCgdjdXJyZW50GAUgASgLMhwuaHlwZXJzeW5jLmNsaWVudC52MS5DdXJyZW50QgkKB19yZXN1bHQiJwoHQ3VycmVudBISCgV2YWx1ZRgBIAEoDEgAiAEBQggKBl92YWx1ZSI4CgZWYWx1ZXMSEAoIcG9zaXRpb24YASABKAkSDgoGdmFsdWVzGAIgAygMEgwKBG5vZGUYAyABKAkigwEKBE5ld3MSMQoIZGVjaXNpb24YASABKAsyHS5oeXBlcnN5bmMuY2xpZW50LnYxLkRlY2lzaW9uSAASDwoFZXZlbnQYAiABKAlIABIvCgdiZWFyaW5nGAMgASgLMhwuaHlwZXJzeW5jLmNsaWVudC52MS5CZWFyaW5nSABCBgoEd2hhdCJJCgdCZWFyaW5nEg0KBWVwb2NoGAEgASgEEg0KBWluZGV4GAIgASgEEg4KBm1pc3NlZBgDIAEoCBIQCghjaGVja3N1bRgEIAEoCSKOAQoIRGVjaXNpb24SEAoIcG9zaXRpb24YASABKAkSEAoIcHJvcG9zZXIYAiABKAkSCwoDa2V5GAMgASgJEhIKBXZhbHVlGAQgASgMSACIAQESEwoLY2VydGlmaWNhdGUYBSABKAwSDAoEdm9pZBgGIAEoCBIQCghjaGVja3N1bRgHIAEoCUIICgZfdmFsdWUinAEKCFJlamVjdGVkEgwKBGNvZGUYASABKAkSDwoHbWVzc2FnZRgCIAEoCRIRCglyZXRyeWFibGUYAyABKAgSDAoEaGludBgEIAEoCRIOCgZyZWFzb24YBSABKAkSFQoIcmV2aXNpb24YBiABKARIAIgBARISCgVxdW90YRgHIAEoBEgBiAEBQgsKCV9yZXZpc2lvbkIICgZfcXVvdGEixAYKB0V4ZWN1dGUSDwoHc2Vzc2lvbhgBIAEoBBIQCghzZXF1ZW5jZRgCIAEoBBIPCgdyZXBlYXRzGAMgASgNEg0KBWxldmVsGAQgASgJEg0KBWFmdGVyGAUgASgJEjIKBXJhbmdlGAYgASgLMiEuaHlwZXJzeW5jLmNsaWVudC52MS5SYW5nZVJlcXVlc3RIABIuCgNwdXQYByABKAsyHy5oeXBlcnN5bmMuY2xpZW50LnYxLlB1dFJlcXVlc3RIABI0CgZkZWxldGUYCCABKAsyIi5oeXBlcnN5bmMuY2xpZW50LnYxLkRlbGV0ZVJlcXVlc3RIABIuCgN0eG4YCSABKAsyHy5oeXBlcnN5bmMuY2xpZW50LnYxLlR4blJlcXVlc3RIABIyCgVncmFudBgKIAEoCzIhLmh5cGVyc3luYy5jbGllbnQudjEuR3JhbnRSZXF1ZXN0SAASOwoKa2VlcF9hbGl2ZRgLIAEoCzIlLmh5cGVyc3luYy5jbGllbnQudjEuS2VlcEFsaXZlUmVxdWVzdEgAEjQKBnJldm9rZRgMIAEoCzIiLmh5cGVyc3luYy5jbGllbnQudjEuUmV2b2tlUmVxdWVzdEgAEjIKBWxlYXNlGA0gASgLMiEuaHlwZXJzeW5jLmNsaWVudC52MS5MZWFzZVJlcXVlc3RIABI0CgZsZWFzZXMYDiABKAsyIi5oeXBlcnN5bmMuY2xpZW50LnYxLkxlYXNlc1JlcXVlc3RIABI2Cgdjb21wYWN0GA8gASgLMiMuaHlwZXJzeW5jLmNsaWVudC52MS5Db21wYWN0UmVxdWVzdEgAEkEKDXJlc3RvcmVfYmVnaW4YECABKAsyKC5oeXBlcnN5bmMuY2xpZW50LnYxLlJlc3RvcmVCZWdpblJlcXVlc3RIABJBCg1yZXN0b3JlX2NodW5rGBEgASgLMiguaHlwZXJzeW5jLmNsaWVudC52MS5SZXN0b3JlQ2h1bmtSZXF1ZXN0SAASQwoOcmVzdG9yZV9jb21taXQYEiABKAsyKS5oeXBlcnN5bmMuY2xpZW50LnYxLlJlc3RvcmVDb21taXRSZXF1ZXN0SABCCQoHcmVxdWVzdCJ4CgxSYW5nZVJlcXVlc3QSCwoDa2V5GAEgASgMEhAKA2VuZBgCIAEoDEgAiAEBEhAKCHJldmlzaW9uGAMgASgEEg0KBWxpbWl0GAQgASgEEhEKCWtleXNfb25seRgFIAEoCBINCgVjb3VudBgGIAEoCEIGCgRfZW5kInEKClB1dFJlcXVlc3QSCwoDa2V5GAEgASgMEg0KBXZhbHVlGAIgASgMEg0KBWxlYXNlGAMgASgEEhAKCHByZXZpb3VzGAQgASgIEhIKCmtlZXBfdmFsdWUYBSABKAgSEgoKa2VlcF9sZWFzZRgGIAEoCCJXCg1EZWxldGVSZXF1ZXN0EgsKA2tleRgBIAEoDBIQCgNlbmQYAiABKAxIAIgBARINCgVsaW1pdBgDIAEoBBIQCghwcmV2aW91cxgEIAEoCEIGCgRfZW5kIqIBCgpUeG5SZXF1ZXN0EjAKB2NvbXBhcmUYASADKAsyHy5oeXBlcnN5bmMuY2xpZW50LnYxLkNvbXBhcmlzb24SMAoHc3VjY2VzcxgCIAMoCzIfLmh5cGVyc3luYy5jbGllbnQudjEuS2V5UmVxdWVzdBIwCgdmYWlsdXJlGAMgAygLMh8uaHlwZXJzeW5jLmNsaWVudC52MS5LZXlSZXF1ZXN0Ip8CCgpDb21wYXJpc29uEgsKA2tleRgBIAEoDBIQCgNlbmQYAiABKAxIAYgBARI6CghvcGVyYXRvchgDIAEoDjIoLmh5cGVyc3luYy5jbGllbnQudjEuQ29tcGFyaXNvbi5PcGVyYXRvchIPCgV2YWx1ZRgEIAEoDEgAEhEKB3ZlcnNpb24YBSABKARIABIZCg9jcmVhdGVfcmV2aXNpb24YBiABKARIABIWCgxtb2RfcmV2aXNpb24YByABKARIABIPCgVsZWFzZRgIIAEoBEgAIjsKCE9wZXJhdG9yEgkKBUVRVUFMEAASDQoJTk9UX0VRVUFMEAESCAoETEVTUxACEgsKB0dSRUFURVIQA0IJCgdvcGVyYW5kQgYKBF9lbmQi4QEKCktleVJlcXVlc3QSMgoFcmFuZ2UYASABKAsyIS5oeXBlcnN5bmMuY2xpZW50LnYxLlJhbmdlUmVxdWVzdEgAEi4KA3B1dBgCIAEoCzIfLmh5cGVyc3luYy5jbGllbnQudjEuUHV0UmVxdWVzdEgAEjQKBmRlbGV0ZRgDIAEoCzIiLmh5cGVyc3luYy5jbGllbnQudjEuRGVsZXRlUmVxdWVzdEgAEi4KA3R4bhgEIAEoCzIfLmh5cGVyc3luYy5jbGllbnQudjEuVHhuUmVxdWVzdEgAQgkKB3JlcXVlc3QiSQoMR3JhbnRSZXF1ZXN0Eg0KBWxlYXNlGAEgASgEEhMKC3R0bF9zZWNvbmRzGAIgASgEEhUKDWhvbGRzX2hpc3RvcnkYAyABKAgiUwoQS2VlcEFsaXZlUmVxdWVzdBINCgVsZWFzZRgBIAEoBBIwCgVjbGFpbRgCIAEoCzIhLmh5cGVyc3luYy5jbGllbnQudjEuQ2xhaW1SZXF1ZXN0IkUKDENsYWltUmVxdWVzdBILCgNrZXkYASABKAwSFQoNZmVuY2luZ190b2tlbhgCIAEoBBIRCglpc19ob2xkZXIYAyABKAgiNgoNUmV2b2tlUmVxdWVzdBINCgVsZWFzZRgBIAEoBBIWCg5ob2xkZXJfc3RvcHBlZBgCIAEoCCIrCgxMZWFzZVJlcXVlc3QSDQoFbGVhc2UYASABKAQSDAoEa2V5cxgCIAEoCCIPCg1MZWFzZXNSZXF1ZXN0IiIKDkNvbXBhY3RSZXF1ZXN0EhAKCHJldmlzaW9uGAEgASgEIkIKE1Jlc3RvcmVCZWdpblJlcXVlc3QSCgoCaWQYASABKAQSDQoFZXhhY3QYAiABKAgSEAoIcmV2aXNpb24YAyABKAQiPwoTUmVzdG9yZUNodW5rUmVxdWVzdBIKCgJpZBgBIAEoBBIOCgZvZmZzZXQYAiABKAQSDAoEZGF0YRgDIAEoDCIyChRSZXN0b3JlQ29tbWl0UmVxdWVzdBIKCgJpZBgBIAEoBBIOCgZsZW5ndGgYAiABKAQi6wUKCEV4ZWN1dGVkEhAKCHJldmlzaW9uGAEgASgEEjEKBXJhbmdlGAYgASgLMiAuaHlwZXJzeW5jLmNsaWVudC52MS5SYW5nZVJlc3VsdEgAEi0KA3B1dBgHIAEoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuUHV0UmVzdWx0SAASMwoGZGVsZXRlGAggASgLMiEuaHlwZXJzeW5jLmNsaWVudC52MS5EZWxldGVSZXN1bHRIABItCgN0eG4YCSABKAsyHi5oeXBlcnN5bmMuY2xpZW50LnYxLlR4blJlc3VsdEgAEjMKBWdyYW50GAogASgLMiIuaHlwZXJzeW5jLmNsaWVudC52MS5SZW5ld2FsUmVzdWx0SAASOAoKa2VlcF9hbGl2ZRgLIAEoCzIiLmh5cGVyc3luYy5jbGllbnQudjEuUmVuZXdhbFJlc3VsdEgAEjMKBnJldm9rZRgMIAEoCzIhLmh5cGVyc3luYy5jbGllbnQudjEuUmV2b2tlUmVzdWx0SAASMQoFbGVhc2UYDSABKAsyIC5oeXBlcnN5bmMuY2xpZW50LnYxLkxlYXNlUmVzdWx0SAASMwoGbGVhc2VzGA4gASgLMiEuaHlwZXJzeW5jLmNsaWVudC52MS5MZWFzZXNSZXN1bHRIABI1Cgdjb21wYWN0GA8gASgLMiIuaHlwZXJzeW5jLmNsaWVudC52MS5Db21wYWN0UmVzdWx0SAASPQoNcmVzdG9yZV9iZWdpbhgQIAEoCzIkLmh5cGVyc3luYy5jbGllbnQudjEuUmVzdG9yZVByb2dyZXNzSAASPQoNcmVzdG9yZV9jaHVuaxgRIAEoCzIkLmh5cGVyc3luYy5jbGllbnQudjEuUmVzdG9yZVByb2dyZXNzSAASPAoOcmVzdG9yZV9jb21taXQYEiABKAsyIi5oeXBlcnN5bmMuY2xpZW50LnYxLlJlc3RvcmVSZXN1bHRIAEIICgZyZXN1bHQidQoIS2V5RW50cnkSCwoDa2V5GAEgASgMEg0KBXZhbHVlGAIgASgMEhcKD2NyZWF0ZV9yZXZpc2lvbhgDIAEoBBIUCgxtb2RfcmV2aXNpb24YBCABKAQSDwoHdmVyc2lvbhgFIAEoBBINCgVsZWFzZRgGIAEoBCJpCgtSYW5nZVJlc3VsdBIuCgdlbnRyaWVzGAEgAygLMh0uaHlwZXJzeW5jLmNsaWVudC52MS5LZXlFbnRyeRIMCgRtb3JlGAIgASgIEhIKBWNvdW50GAMgASgESACIAQFCCAoGX2NvdW50Ik8KCVB1dFJlc3VsdBIvCghwcmV2aW91cxgBIAEoCzIdLmh5cGVyc3luYy5jbGllbnQudjEuS2V5RW50cnkSEQoJdHJ1bmNhdGVkGAIgASgIIl4KDERlbGV0ZVJlc3VsdBIPCgdkZWxldGVkGAEgASgEEgwKBG1vcmUYAiABKAgSLwoIcHJldmlvdXMYAyADKAsyHS5oeXBlcnN5bmMuY2xpZW50LnYxLktleUVudHJ5Ik8KCVR4blJlc3VsdBIRCglzdWNjZWVkZWQYASABKAgSLwoHcmVzdWx0cxgCIAMoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuS2V5UmVzdWx0ItsBCglLZXlSZXN1bHQSMQoFcmFuZ2UYASABKAsyIC5oeXBlcnN5bmMuY2xpZW50LnYxLlJhbmdlUmVzdWx0SAASLQoDcHV0GAIgASgLMh4uaHlwZXJzeW5jLmNsaWVudC52MS5QdXRSZXN1bHRIABIzCgZkZWxldGUYAyABKAsyIS5oeXBlcnN5bmMuY2xpZW50LnYxLkRlbGV0ZVJlc3VsdEgAEi0KA3R4bhgEIAEoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuVHhuUmVzdWx0SABCCAoGcmVzdWx0ImQKDVJlbmV3YWxSZXN1bHQSDQoFbGVhc2UYASABKAQSEwoLdHRsX3NlY29uZHMYAiABKAQSLwoFY2xhaW0YAyABKAsyIC5oeXBlcnN5bmMuY2xpZW50LnYxLkNsYWltUmVzdWx0IqEBCgtDbGFpbVJlc3VsdBI1CgVzdGF0ZRgBIAEoDjImLmh5cGVyc3luYy5jbGllbnQudjEuQ2xhaW1SZXN1bHQuU3RhdGUSDQoFbGVhc2UYAiABKAQSFAoMcmVtYWluaW5nX21zGAMgASgEIjYKBVN0YXRlEggKBExPU1QQABIICgRIRUxEEAESCwoHQkxPQ0tFRBACEgwKCFJFU1RPUkVEEAMiHwoMUmV2b2tlUmVzdWx0Eg8KB2RlbGV0ZWQYASABKAQiSgoJTGVhc2VJbmZvEg0KBWxlYXNlGAEgASgEEhMKC3R0bF9zZWNvbmRzGAIgASgEEhkKEXJlbWFpbmluZ19zZWNvbmRzGAMgASgEIlcKC0xlYXNlUmVzdWx0EiwKBGluZm8YASABKAsyHi5oeXBlcnN5bmMuY2xpZW50LnYxLkxlYXNlSW5mbxIMCgRrZXlzGAIgAygMEgwKBG1vcmUYAyABKAgiPgoMTGVhc2VzUmVzdWx0Ei4KBmxlYXNlcxgBIAMoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuTGVhc2VJbmZvIg8KDUNvbXBhY3RSZXN1bHQiIQoPUmVzdG9yZVByb2dyZXNzEg4KBm9mZnNldBgBIAEoBCIdCg1SZXN0b3JlUmVzdWx0EgwKBGtleXMYASABKAQiawoJV2F0Y2hLZXlzEgsKA2tleRgBIAEoDBIQCgNlbmQYAiABKAxIAIgBARIQCghyZXZpc2lvbhgDIAEoBBIQCghwcmV2aW91cxgEIAEoCBITCgtwcm9ncmVzc19tcxgFIAEoDUIGCgRfZW5kIk8KCktleUNoYW5nZXMSLwoHY2hhbmdlcxgBIAMoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuS2V5Q2hhbmdlEhAKCHJldmlzaW9uGAIgASgEInsKCUtleUNoYW5nZRIPCgdkZWxldGVkGAEgASgIEiwKBWVudHJ5GAIgASgLMh0uaHlwZXJzeW5jLmNsaWVudC52MS5LZXlFbnRyeRIvCghwcmV2aW91cxgDIAEoCzIdLmh5cGVyc3luYy5jbGllbnQudjEuS2V5RW50cnki3gEKDFBlcnNvbmFsRGF0YRIRCglvcGVyYXRpb24YASABKAkSDwoHc3ViamVjdBgCIAEoCRITCgZ0ZW5hbnQYAyABKAlIAIgBARIUCgdwdXJwb3NlGAQgASgJSAGIAQESEQoEbmFtZRgFIAEoCUgCiAEBEg0KBXZhbHVlGAYgASgMEhsKDnJldGFpbl9zZWNvbmRzGAcgASgESAOIAQESDQoFYWZ0ZXIYCCABKAlCCQoHX3RlbmFudEIKCghfcHVycG9zZUIHCgVfbmFtZUIRCg9fcmV0YWluX3NlY29uZHMi9QEKDlBlcnNvbmFsUmVzdWx0EjIKBnZhbHVlcxgBIAMoCzIiLmh5cGVyc3luYy5jbGllbnQudjEuUGVyc29uYWxWYWx1ZRIMCgRuZXh0GAIgASgJEjgKCHB1cnBvc2VzGAMgAygLMiYuaHlwZXJzeW5jLmNsaWVudC52MS5QZXJzb25hbFJldGVudGlvbhIPCgdkZWxldGVkGAQgASgIEg8KB2tleV9pZHMYBSADKAkSEwoLdW5jb25maXJtZWQYBiADKAkSGAoQb3V0ZGF0ZWRfYmFja3VwcxgHIAMoCRIWCg5taXNzaW5nX3ZhbHVlcxgIIAEoBCJzCg1QZXJzb25hbFZhbHVlEg8KB3B1cnBvc2UYASABKAkSDAoEbmFtZRgCIAEoCRINCgV2YWx1ZRgDIAEoDBIMCgRzaXplGAQgASgNEhIKCndyaXR0ZW5fYXQYBSABKAQSEgoKZXhwaXJlc19hdBgGIAEoBCI4ChFQZXJzb25hbFJldGVudGlvbhIPCgdwdXJwb3NlGAEgASgJEhIKCmV4cGlyZXNfYXQYAiABKAQyUgoHQ2xpZW50cxJHCgRUYWxrEh0uaHlwZXJzeW5jLmNsaWVudC52MS5SZXF1ZXN0cxocLmh5cGVyc3luYy5jbGllbnQudjEuQW5zd2VycygBMAFiBnByb3RvMw',
+    'CgxjbGllbnQucHJvdG8SE2h5cGVyc3luYy5jbGllbnQudjEiOgoIUmVxdWVzdHMSLgoIcmVxdWVzdHMYASADKAsyHC5oeXBlcnN5bmMuY2xpZW50LnYxLlJlcXVlc3QiNwoHQW5zd2VycxIsCgdhbnN3ZXJzGAEgAygLMhsuaHlwZXJzeW5jLmNsaWVudC52MS5BbnN3ZXIi8wQKB1JlcXVlc3QSCgoCaWQYASABKA0SLwoHcHJvcG9zZRgCIAEoCzIcLmh5cGVyc3luYy5jbGllbnQudjEuUHJvcG9zZUgAEikKBHJlYWQYAyABKAsyGS5oeXBlcnN5bmMuY2xpZW50LnYxLlJlYWRIABIrCgV3YXRjaBgEIAEoCzIaLmh5cGVyc3luYy5jbGllbnQudjEuV2F0Y2hIABItCgZzdGF0dXMYBSABKAsyGy5oeXBlcnN5bmMuY2xpZW50LnYxLlN0YXR1c0gAEisKBWFkbWluGAYgASgLMhouaHlwZXJzeW5jLmNsaWVudC52MS5BZG1pbkgAEi8KB3Vud2F0Y2gYByABKAsyHC5oeXBlcnN5bmMuY2xpZW50LnYxLlVud2F0Y2hIABIvCgdleGVjdXRlGAggASgLMhwuaHlwZXJzeW5jLmNsaWVudC52MS5FeGVjdXRlSAASNAoKd2F0Y2hfa2V5cxgJIAEoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuV2F0Y2hLZXlzSAASOgoNcGVyc29uYWxfZGF0YRgKIAEoCzIhLmh5cGVyc3luYy5jbGllbnQudjEuUGVyc29uYWxEYXRhSAASNQoKb3BlcmF0aW9ucxgLIAEoCzIfLmh5cGVyc3luYy5jbGllbnQudjEuT3BlcmF0aW9uc0gAEikKBGNhbGwYDCABKAsyGS5oeXBlcnN5bmMuY2xpZW50LnYxLkNhbGxIABI6Cg1zbmFwc2hvdF9wYXJ0GA0gASgLMiEuaHlwZXJzeW5jLmNsaWVudC52MS5TbmFwc2hvdFBhcnRIAEIFCgNhc2sitQEKB1Byb3Bvc2USDwoHc2Vzc2lvbhgBIAEoBBIQCghzZXF1ZW5jZRgCIAEoBBIMCgRraW5kGAMgASgJEhAKA2tleRgEIAEoCUgAiAEBEg0KBXZhbHVlGAUgASgMEhUKCGV4cGVjdGVkGAYgASgMSAGIAQESDAoEc2VlbhgHIAEoCRIPCgdyZXBlYXRzGAggASgNEg0KBWFmdGVyGAkgASgJQgYKBF9rZXlCCwoJX2V4cGVjdGVkIjEKBFJlYWQSCwoDa2V5GAEgASgJEg0KBWxldmVsGAIgASgJEg0KBWFmdGVyGAMgASgJIlUKBVdhdGNoEhcKCmZyb21faW5kZXgYASABKARIAIgBARISCgpmcm9tX2Vwb2NoGAIgASgEEhAKCGNoZWNrc3VtGAMgASgJQg0KC19mcm9tX2luZGV4IggKBlN0YXR1cyImCgVBZG1pbhIPCgdjb21tYW5kGAEgASgJEgwKBGJvZHkYAiABKAkiCQoHVW53YXRjaCKcAwoGQW5zd2VyEgoKAmlkGAEgASgNEjMKCWNvbW1pdHRlZBgCIAEoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuQ29tbWl0dGVkSAASLQoGdmFsdWVzGAMgASgLMhsuaHlwZXJzeW5jLmNsaWVudC52MS5WYWx1ZXNIABIpCgRuZXdzGAQgASgLMhkuaHlwZXJzeW5jLmNsaWVudC52MS5OZXdzSAASDgoEanNvbhgFIAEoCUgAEjEKCHJlamVjdGVkGAYgASgLMh0uaHlwZXJzeW5jLmNsaWVudC52MS5SZWplY3RlZEgAEjEKCGV4ZWN1dGVkGAcgASgLMh0uaHlwZXJzeW5jLmNsaWVudC52MS5FeGVjdXRlZEgAEjYKC2tleV9jaGFuZ2VzGAggASgLMh8uaHlwZXJzeW5jLmNsaWVudC52MS5LZXlDaGFuZ2VzSAASPgoPcGVyc29uYWxfcmVzdWx0GAkgASgLMiMuaHlwZXJzeW5jLmNsaWVudC52MS5QZXJzb25hbFJlc3VsdEgAQgkKB291dGNvbWUijwEKCUNvbW1pdHRlZBIQCghwb3NpdGlvbhgBIAEoCRITCgZyZXN1bHQYAiABKAxIAIgBARITCgtjZXJ0aWZpY2F0ZRgDIAEoDBIMCgRub2RlGAQgASgJEi0KB2N1cnJlbnQYBSABKAsyHC5oeXBlcnN5bmMuY2xpZW50LnYxLkN1cnJlbnRCCQoHX3Jlc3VsdCInCgdDdXJyZW50EhIKBXZhbHVlGAEgASgMSACIAQFCCAoGX3ZhbHVlImUKBlZhbHVlcxIQCghwb3NpdGlvbhgBIAEoCRIOCgZ2YWx1ZXMYAiADKAwSDAoEbm9kZRgDIAEoCRIrCgV0eXBlZBgEIAMoCzIcLmh5cGVyc3luYy5jbGllbnQudjEuU2libGluZyImCgdTaWJsaW5nEg0KBXZhbHVlGAEgASgMEgwKBHR5cGUYAiABKAkigwEKBE5ld3MSMQoIZGVjaXNpb24YASABKAsyHS5oeXBlcnN5bmMuY2xpZW50LnYxLkRlY2lzaW9uSAASDwoFZXZlbnQYAiABKAlIABIvCgdiZWFyaW5nGAMgASgLMhwuaHlwZXJzeW5jLmNsaWVudC52MS5CZWFyaW5nSABCBgoEd2hhdCJJCgdCZWFyaW5nEg0KBWVwb2NoGAEgASgEEg0KBWluZGV4GAIgASgEEg4KBm1pc3NlZBgDIAEoCBIQCghjaGVja3N1bRgEIAEoCSKOAQoIRGVjaXNpb24SEAoIcG9zaXRpb24YASABKAkSEAoIcHJvcG9zZXIYAiABKAkSCwoDa2V5GAMgASgJEhIKBXZhbHVlGAQgASgMSACIAQESEwoLY2VydGlmaWNhdGUYBSABKAwSDAoEdm9pZBgGIAEoCBIQCghjaGVja3N1bRgHIAEoCUIICgZfdmFsdWUinAEKCFJlamVjdGVkEgwKBGNvZGUYASABKAkSDwoHbWVzc2FnZRgCIAEoCRIRCglyZXRyeWFibGUYAyABKAgSDAoEaGludBgEIAEoCRIOCgZyZWFzb24YBSABKAkSFQoIcmV2aXNpb24YBiABKARIAIgBARISCgVxdW90YRgHIAEoBEgBiAEBQgsKCV9yZXZpc2lvbkIICgZfcXVvdGEixAYKB0V4ZWN1dGUSDwoHc2Vzc2lvbhgBIAEoBBIQCghzZXF1ZW5jZRgCIAEoBBIPCgdyZXBlYXRzGAMgASgNEg0KBWxldmVsGAQgASgJEg0KBWFmdGVyGAUgASgJEjIKBXJhbmdlGAYgASgLMiEuaHlwZXJzeW5jLmNsaWVudC52MS5SYW5nZVJlcXVlc3RIABIuCgNwdXQYByABKAsyHy5oeXBlcnN5bmMuY2xpZW50LnYxLlB1dFJlcXVlc3RIABI0CgZkZWxldGUYCCABKAsyIi5oeXBlcnN5bmMuY2xpZW50LnYxLkRlbGV0ZVJlcXVlc3RIABIuCgN0eG4YCSABKAsyHy5oeXBlcnN5bmMuY2xpZW50LnYxLlR4blJlcXVlc3RIABIyCgVncmFudBgKIAEoCzIhLmh5cGVyc3luYy5jbGllbnQudjEuR3JhbnRSZXF1ZXN0SAASOwoKa2VlcF9hbGl2ZRgLIAEoCzIlLmh5cGVyc3luYy5jbGllbnQudjEuS2VlcEFsaXZlUmVxdWVzdEgAEjQKBnJldm9rZRgMIAEoCzIiLmh5cGVyc3luYy5jbGllbnQudjEuUmV2b2tlUmVxdWVzdEgAEjIKBWxlYXNlGA0gASgLMiEuaHlwZXJzeW5jLmNsaWVudC52MS5MZWFzZVJlcXVlc3RIABI0CgZsZWFzZXMYDiABKAsyIi5oeXBlcnN5bmMuY2xpZW50LnYxLkxlYXNlc1JlcXVlc3RIABI2Cgdjb21wYWN0GA8gASgLMiMuaHlwZXJzeW5jLmNsaWVudC52MS5Db21wYWN0UmVxdWVzdEgAEkEKDXJlc3RvcmVfYmVnaW4YECABKAsyKC5oeXBlcnN5bmMuY2xpZW50LnYxLlJlc3RvcmVCZWdpblJlcXVlc3RIABJBCg1yZXN0b3JlX2NodW5rGBEgASgLMiguaHlwZXJzeW5jLmNsaWVudC52MS5SZXN0b3JlQ2h1bmtSZXF1ZXN0SAASQwoOcmVzdG9yZV9jb21taXQYEiABKAsyKS5oeXBlcnN5bmMuY2xpZW50LnYxLlJlc3RvcmVDb21taXRSZXF1ZXN0SABCCQoHcmVxdWVzdCJ4CgxSYW5nZVJlcXVlc3QSCwoDa2V5GAEgASgMEhAKA2VuZBgCIAEoDEgAiAEBEhAKCHJldmlzaW9uGAMgASgEEg0KBWxpbWl0GAQgASgEEhEKCWtleXNfb25seRgFIAEoCBINCgVjb3VudBgGIAEoCEIGCgRfZW5kInEKClB1dFJlcXVlc3QSCwoDa2V5GAEgASgMEg0KBXZhbHVlGAIgASgMEg0KBWxlYXNlGAMgASgEEhAKCHByZXZpb3VzGAQgASgIEhIKCmtlZXBfdmFsdWUYBSABKAgSEgoKa2VlcF9sZWFzZRgGIAEoCCJXCg1EZWxldGVSZXF1ZXN0EgsKA2tleRgBIAEoDBIQCgNlbmQYAiABKAxIAIgBARINCgVsaW1pdBgDIAEoBBIQCghwcmV2aW91cxgEIAEoCEIGCgRfZW5kIqIBCgpUeG5SZXF1ZXN0EjAKB2NvbXBhcmUYASADKAsyHy5oeXBlcnN5bmMuY2xpZW50LnYxLkNvbXBhcmlzb24SMAoHc3VjY2VzcxgCIAMoCzIfLmh5cGVyc3luYy5jbGllbnQudjEuS2V5UmVxdWVzdBIwCgdmYWlsdXJlGAMgAygLMh8uaHlwZXJzeW5jLmNsaWVudC52MS5LZXlSZXF1ZXN0Ip8CCgpDb21wYXJpc29uEgsKA2tleRgBIAEoDBIQCgNlbmQYAiABKAxIAYgBARI6CghvcGVyYXRvchgDIAEoDjIoLmh5cGVyc3luYy5jbGllbnQudjEuQ29tcGFyaXNvbi5PcGVyYXRvchIPCgV2YWx1ZRgEIAEoDEgAEhEKB3ZlcnNpb24YBSABKARIABIZCg9jcmVhdGVfcmV2aXNpb24YBiABKARIABIWCgxtb2RfcmV2aXNpb24YByABKARIABIPCgVsZWFzZRgIIAEoBEgAIjsKCE9wZXJhdG9yEgkKBUVRVUFMEAASDQoJTk9UX0VRVUFMEAESCAoETEVTUxACEgsKB0dSRUFURVIQA0IJCgdvcGVyYW5kQgYKBF9lbmQi4QEKCktleVJlcXVlc3QSMgoFcmFuZ2UYASABKAsyIS5oeXBlcnN5bmMuY2xpZW50LnYxLlJhbmdlUmVxdWVzdEgAEi4KA3B1dBgCIAEoCzIfLmh5cGVyc3luYy5jbGllbnQudjEuUHV0UmVxdWVzdEgAEjQKBmRlbGV0ZRgDIAEoCzIiLmh5cGVyc3luYy5jbGllbnQudjEuRGVsZXRlUmVxdWVzdEgAEi4KA3R4bhgEIAEoCzIfLmh5cGVyc3luYy5jbGllbnQudjEuVHhuUmVxdWVzdEgAQgkKB3JlcXVlc3QiSQoMR3JhbnRSZXF1ZXN0Eg0KBWxlYXNlGAEgASgEEhMKC3R0bF9zZWNvbmRzGAIgASgEEhUKDWhvbGRzX2hpc3RvcnkYAyABKAgiUwoQS2VlcEFsaXZlUmVxdWVzdBINCgVsZWFzZRgBIAEoBBIwCgVjbGFpbRgCIAEoCzIhLmh5cGVyc3luYy5jbGllbnQudjEuQ2xhaW1SZXF1ZXN0IkUKDENsYWltUmVxdWVzdBILCgNrZXkYASABKAwSFQoNZmVuY2luZ190b2tlbhgCIAEoBBIRCglpc19ob2xkZXIYAyABKAgiNgoNUmV2b2tlUmVxdWVzdBINCgVsZWFzZRgBIAEoBBIWCg5ob2xkZXJfc3RvcHBlZBgCIAEoCCIrCgxMZWFzZVJlcXVlc3QSDQoFbGVhc2UYASABKAQSDAoEa2V5cxgCIAEoCCIPCg1MZWFzZXNSZXF1ZXN0IiIKDkNvbXBhY3RSZXF1ZXN0EhAKCHJldmlzaW9uGAEgASgEIkIKE1Jlc3RvcmVCZWdpblJlcXVlc3QSCgoCaWQYASABKAQSDQoFZXhhY3QYAiABKAgSEAoIcmV2aXNpb24YAyABKAQiPwoTUmVzdG9yZUNodW5rUmVxdWVzdBIKCgJpZBgBIAEoBBIOCgZvZmZzZXQYAiABKAQSDAoEZGF0YRgDIAEoDCIyChRSZXN0b3JlQ29tbWl0UmVxdWVzdBIKCgJpZBgBIAEoBBIOCgZsZW5ndGgYAiABKAQi/QUKCEV4ZWN1dGVkEhAKCHJldmlzaW9uGAEgASgEEhAKCHBvc2l0aW9uGAIgASgJEjEKBXJhbmdlGAYgASgLMiAuaHlwZXJzeW5jLmNsaWVudC52MS5SYW5nZVJlc3VsdEgAEi0KA3B1dBgHIAEoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuUHV0UmVzdWx0SAASMwoGZGVsZXRlGAggASgLMiEuaHlwZXJzeW5jLmNsaWVudC52MS5EZWxldGVSZXN1bHRIABItCgN0eG4YCSABKAsyHi5oeXBlcnN5bmMuY2xpZW50LnYxLlR4blJlc3VsdEgAEjMKBWdyYW50GAogASgLMiIuaHlwZXJzeW5jLmNsaWVudC52MS5SZW5ld2FsUmVzdWx0SAASOAoKa2VlcF9hbGl2ZRgLIAEoCzIiLmh5cGVyc3luYy5jbGllbnQudjEuUmVuZXdhbFJlc3VsdEgAEjMKBnJldm9rZRgMIAEoCzIhLmh5cGVyc3luYy5jbGllbnQudjEuUmV2b2tlUmVzdWx0SAASMQoFbGVhc2UYDSABKAsyIC5oeXBlcnN5bmMuY2xpZW50LnYxLkxlYXNlUmVzdWx0SAASMwoGbGVhc2VzGA4gASgLMiEuaHlwZXJzeW5jLmNsaWVudC52MS5MZWFzZXNSZXN1bHRIABI1Cgdjb21wYWN0GA8gASgLMiIuaHlwZXJzeW5jLmNsaWVudC52MS5Db21wYWN0UmVzdWx0SAASPQoNcmVzdG9yZV9iZWdpbhgQIAEoCzIkLmh5cGVyc3luYy5jbGllbnQudjEuUmVzdG9yZVByb2dyZXNzSAASPQoNcmVzdG9yZV9jaHVuaxgRIAEoCzIkLmh5cGVyc3luYy5jbGllbnQudjEuUmVzdG9yZVByb2dyZXNzSAASPAoOcmVzdG9yZV9jb21taXQYEiABKAsyIi5oeXBlcnN5bmMuY2xpZW50LnYxLlJlc3RvcmVSZXN1bHRIAEIICgZyZXN1bHQiswEKCEtleUVudHJ5EgsKA2tleRgBIAEoDBINCgV2YWx1ZRgCIAEoDBIXCg9jcmVhdGVfcmV2aXNpb24YAyABKAQSFAoMbW9kX3JldmlzaW9uGAQgASgEEg8KB3ZlcnNpb24YBSABKAQSDQoFbGVhc2UYBiABKAQSDAoEdHlwZRgHIAEoCRIuCghzaWJsaW5ncxgIIAMoCzIcLmh5cGVyc3luYy5jbGllbnQudjEuU2libGluZyJpCgtSYW5nZVJlc3VsdBIuCgdlbnRyaWVzGAEgAygLMh0uaHlwZXJzeW5jLmNsaWVudC52MS5LZXlFbnRyeRIMCgRtb3JlGAIgASgIEhIKBWNvdW50GAMgASgESACIAQFCCAoGX2NvdW50Ik8KCVB1dFJlc3VsdBIvCghwcmV2aW91cxgBIAEoCzIdLmh5cGVyc3luYy5jbGllbnQudjEuS2V5RW50cnkSEQoJdHJ1bmNhdGVkGAIgASgIIl4KDERlbGV0ZVJlc3VsdBIPCgdkZWxldGVkGAEgASgEEgwKBG1vcmUYAiABKAgSLwoIcHJldmlvdXMYAyADKAsyHS5oeXBlcnN5bmMuY2xpZW50LnYxLktleUVudHJ5Ik8KCVR4blJlc3VsdBIRCglzdWNjZWVkZWQYASABKAgSLwoHcmVzdWx0cxgCIAMoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuS2V5UmVzdWx0ItsBCglLZXlSZXN1bHQSMQoFcmFuZ2UYASABKAsyIC5oeXBlcnN5bmMuY2xpZW50LnYxLlJhbmdlUmVzdWx0SAASLQoDcHV0GAIgASgLMh4uaHlwZXJzeW5jLmNsaWVudC52MS5QdXRSZXN1bHRIABIzCgZkZWxldGUYAyABKAsyIS5oeXBlcnN5bmMuY2xpZW50LnYxLkRlbGV0ZVJlc3VsdEgAEi0KA3R4bhgEIAEoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuVHhuUmVzdWx0SABCCAoGcmVzdWx0ImQKDVJlbmV3YWxSZXN1bHQSDQoFbGVhc2UYASABKAQSEwoLdHRsX3NlY29uZHMYAiABKAQSLwoFY2xhaW0YAyABKAsyIC5oeXBlcnN5bmMuY2xpZW50LnYxLkNsYWltUmVzdWx0IqEBCgtDbGFpbVJlc3VsdBI1CgVzdGF0ZRgBIAEoDjImLmh5cGVyc3luYy5jbGllbnQudjEuQ2xhaW1SZXN1bHQuU3RhdGUSDQoFbGVhc2UYAiABKAQSFAoMcmVtYWluaW5nX21zGAMgASgEIjYKBVN0YXRlEggKBExPU1QQABIICgRIRUxEEAESCwoHQkxPQ0tFRBACEgwKCFJFU1RPUkVEEAMiHwoMUmV2b2tlUmVzdWx0Eg8KB2RlbGV0ZWQYASABKAQiSgoJTGVhc2VJbmZvEg0KBWxlYXNlGAEgASgEEhMKC3R0bF9zZWNvbmRzGAIgASgEEhkKEXJlbWFpbmluZ19zZWNvbmRzGAMgASgEIlcKC0xlYXNlUmVzdWx0EiwKBGluZm8YASABKAsyHi5oeXBlcnN5bmMuY2xpZW50LnYxLkxlYXNlSW5mbxIMCgRrZXlzGAIgAygMEgwKBG1vcmUYAyABKAgiPgoMTGVhc2VzUmVzdWx0Ei4KBmxlYXNlcxgBIAMoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuTGVhc2VJbmZvIg8KDUNvbXBhY3RSZXN1bHQiIQoPUmVzdG9yZVByb2dyZXNzEg4KBm9mZnNldBgBIAEoBCIdCg1SZXN0b3JlUmVzdWx0EgwKBGtleXMYASABKAQiawoJV2F0Y2hLZXlzEgsKA2tleRgBIAEoDBIQCgNlbmQYAiABKAxIAIgBARIQCghyZXZpc2lvbhgDIAEoBBIQCghwcmV2aW91cxgEIAEoCBITCgtwcm9ncmVzc19tcxgFIAEoDUIGCgRfZW5kIk8KCktleUNoYW5nZXMSLwoHY2hhbmdlcxgBIAMoCzIeLmh5cGVyc3luYy5jbGllbnQudjEuS2V5Q2hhbmdlEhAKCHJldmlzaW9uGAIgASgEInsKCUtleUNoYW5nZRIPCgdkZWxldGVkGAEgASgIEiwKBWVudHJ5GAIgASgLMh0uaHlwZXJzeW5jLmNsaWVudC52MS5LZXlFbnRyeRIvCghwcmV2aW91cxgDIAEoCzIdLmh5cGVyc3luYy5jbGllbnQudjEuS2V5RW50cnki3gEKDFBlcnNvbmFsRGF0YRIRCglvcGVyYXRpb24YASABKAkSDwoHc3ViamVjdBgCIAEoCRITCgZ0ZW5hbnQYAyABKAlIAIgBARIUCgdwdXJwb3NlGAQgASgJSAGIAQESEQoEbmFtZRgFIAEoCUgCiAEBEg0KBXZhbHVlGAYgASgMEhsKDnJldGFpbl9zZWNvbmRzGAcgASgESAOIAQESDQoFYWZ0ZXIYCCABKAlCCQoHX3RlbmFudEIKCghfcHVycG9zZUIHCgVfbmFtZUIRCg9fcmV0YWluX3NlY29uZHMi9QEKDlBlcnNvbmFsUmVzdWx0EjIKBnZhbHVlcxgBIAMoCzIiLmh5cGVyc3luYy5jbGllbnQudjEuUGVyc29uYWxWYWx1ZRIMCgRuZXh0GAIgASgJEjgKCHB1cnBvc2VzGAMgAygLMiYuaHlwZXJzeW5jLmNsaWVudC52MS5QZXJzb25hbFJldGVudGlvbhIPCgdkZWxldGVkGAQgASgIEg8KB2tleV9pZHMYBSADKAkSEwoLdW5jb25maXJtZWQYBiADKAkSGAoQb3V0ZGF0ZWRfYmFja3VwcxgHIAMoCRIWCg5taXNzaW5nX3ZhbHVlcxgIIAEoBCJzCg1QZXJzb25hbFZhbHVlEg8KB3B1cnBvc2UYASABKAkSDAoEbmFtZRgCIAEoCRINCgV2YWx1ZRgDIAEoDBIMCgRzaXplGAQgASgNEhIKCndyaXR0ZW5fYXQYBSABKAQSEgoKZXhwaXJlc19hdBgGIAEoBCI4ChFQZXJzb25hbFJldGVudGlvbhIPCgdwdXJwb3NlGAEgASgJEhIKCmV4cGlyZXNfYXQYAiABKAQiDAoKT3BlcmF0aW9ucyJmCgRDYWxsEgwKBG5hbWUYASABKAkSDQoFaW5wdXQYAiABKAkSDwoHc2Vzc2lvbhgDIAEoBBIQCghzZXF1ZW5jZRgEIAEoBBIPCgdyZXBlYXRzGAUgASgNEg0KBWFmdGVyGAYgASgJIlUKDFNuYXBzaG90UGFydBIKCgJpZBgBIAEoCRIOCgZvZmZzZXQYAiABKAQSDAoEZGF0YRgDIAEoDBIMCgRtb3JlGAQgASgIEg0KBWV4YWN0GAUgASgIMlIKB0NsaWVudHMSRwoEVGFsaxIdLmh5cGVyc3luYy5jbGllbnQudjEuUmVxdWVzdHMaHC5oeXBlcnN5bmMuY2xpZW50LnYxLkFuc3dlcnMoATABYgZwcm90bzM',
   );
 
 /**
@@ -132,6 +132,27 @@ export type Request = Message<'hypersync.client.v1.Request'> & {
          */
         value: PersonalData;
         case: 'personalData';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.Operations operations = 11;
+         */
+        value: Operations;
+        case: 'operations';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.Call call = 12;
+         */
+        value: Call;
+        case: 'call';
+      }
+    | {
+        /**
+         * @generated from field: hypersync.client.v1.SnapshotPart snapshot_part = 13;
+         */
+        value: SnapshotPart;
+        case: 'snapshotPart';
       }
     | { case: undefined; value?: undefined };
 };
@@ -358,7 +379,7 @@ export type Answer = Message<'hypersync.client.v1.Answer'> & {
       }
     | {
         /**
-         * Result of a status or admin request, as JSON.
+         * Result of a status, admin, operations, call or snapshot_part request, as JSON.
          *
          * @generated from field: string json = 5;
          */
@@ -488,6 +509,13 @@ export type Values = Message<'hypersync.client.v1.Values'> & {
    * @generated from field: string node = 3;
    */
   node: string;
+
+  /**
+   * If `values` holds a replicated data type in its binary encoding, of at most 1 MiB: the values as text or JSON.
+   *
+   * @generated from field: repeated hypersync.client.v1.Sibling typed = 4;
+   */
+  typed: Sibling[];
 };
 
 /**
@@ -495,6 +523,31 @@ export type Values = Message<'hypersync.client.v1.Values'> & {
  * Use `create(ValuesSchema)` to create a new message.
  */
 export const ValuesSchema: GenMessage<Values> = /*@__PURE__*/ messageDesc(file_client, 12);
+
+/**
+ * A value in a mechanism without total order.
+ *
+ * @generated from message hypersync.client.v1.Sibling
+ */
+export type Sibling = Message<'hypersync.client.v1.Sibling'> & {
+  /**
+   * @generated from field: bytes value = 1;
+   */
+  value: Uint8Array;
+
+  /**
+   * The mechanism's data type, such as pn-counter. The value is then text or JSON. Empty for plain bytes.
+   *
+   * @generated from field: string type = 2;
+   */
+  type: string;
+};
+
+/**
+ * Describes the message hypersync.client.v1.Sibling.
+ * Use `create(SiblingSchema)` to create a new message.
+ */
+export const SiblingSchema: GenMessage<Sibling> = /*@__PURE__*/ messageDesc(file_client, 13);
 
 /**
  * An event of a watch.
@@ -536,7 +589,7 @@ export type News = Message<'hypersync.client.v1.News'> & {
  * Describes the message hypersync.client.v1.News.
  * Use `create(NewsSchema)` to create a new message.
  */
-export const NewsSchema: GenMessage<News> = /*@__PURE__*/ messageDesc(file_client, 13);
+export const NewsSchema: GenMessage<News> = /*@__PURE__*/ messageDesc(file_client, 14);
 
 /**
  * Watch cursor: the position of the next decision. Sent as the first event of a watch, and again after a gap.
@@ -574,7 +627,7 @@ export type Bearing = Message<'hypersync.client.v1.Bearing'> & {
  * Describes the message hypersync.client.v1.Bearing.
  * Use `create(BearingSchema)` to create a new message.
  */
-export const BearingSchema: GenMessage<Bearing> = /*@__PURE__*/ messageDesc(file_client, 14);
+export const BearingSchema: GenMessage<Bearing> = /*@__PURE__*/ messageDesc(file_client, 15);
 
 /**
  * @generated from message hypersync.client.v1.Decision
@@ -626,7 +679,7 @@ export type Decision = Message<'hypersync.client.v1.Decision'> & {
  * Describes the message hypersync.client.v1.Decision.
  * Use `create(DecisionSchema)` to create a new message.
  */
-export const DecisionSchema: GenMessage<Decision> = /*@__PURE__*/ messageDesc(file_client, 15);
+export const DecisionSchema: GenMessage<Decision> = /*@__PURE__*/ messageDesc(file_client, 16);
 
 /**
  * @generated from message hypersync.client.v1.Rejected
@@ -684,7 +737,7 @@ export type Rejected = Message<'hypersync.client.v1.Rejected'> & {
  * Describes the message hypersync.client.v1.Rejected.
  * Use `create(RejectedSchema)` to create a new message.
  */
-export const RejectedSchema: GenMessage<Rejected> = /*@__PURE__*/ messageDesc(file_client, 16);
+export const RejectedSchema: GenMessage<Rejected> = /*@__PURE__*/ messageDesc(file_client, 17);
 
 /**
  * A request to the built-in store. Keys are ordered bytewise. Revisions, lease IDs and other numbers are below 2^53.
@@ -827,7 +880,7 @@ export type Execute = Message<'hypersync.client.v1.Execute'> & {
  * Describes the message hypersync.client.v1.Execute.
  * Use `create(ExecuteSchema)` to create a new message.
  */
-export const ExecuteSchema: GenMessage<Execute> = /*@__PURE__*/ messageDesc(file_client, 17);
+export const ExecuteSchema: GenMessage<Execute> = /*@__PURE__*/ messageDesc(file_client, 18);
 
 /**
  * Reads one key, or with `end` the keys from `key` up to but excluding `end`.
@@ -878,7 +931,7 @@ export type RangeRequest = Message<'hypersync.client.v1.RangeRequest'> & {
  * Describes the message hypersync.client.v1.RangeRequest.
  * Use `create(RangeRequestSchema)` to create a new message.
  */
-export const RangeRequestSchema: GenMessage<RangeRequest> = /*@__PURE__*/ messageDesc(file_client, 18);
+export const RangeRequestSchema: GenMessage<RangeRequest> = /*@__PURE__*/ messageDesc(file_client, 19);
 
 /**
  * @generated from message hypersync.client.v1.PutRequest
@@ -927,7 +980,7 @@ export type PutRequest = Message<'hypersync.client.v1.PutRequest'> & {
  * Describes the message hypersync.client.v1.PutRequest.
  * Use `create(PutRequestSchema)` to create a new message.
  */
-export const PutRequestSchema: GenMessage<PutRequest> = /*@__PURE__*/ messageDesc(file_client, 19);
+export const PutRequestSchema: GenMessage<PutRequest> = /*@__PURE__*/ messageDesc(file_client, 20);
 
 /**
  * @generated from message hypersync.client.v1.DeleteRequest
@@ -964,7 +1017,7 @@ export type DeleteRequest = Message<'hypersync.client.v1.DeleteRequest'> & {
  * Describes the message hypersync.client.v1.DeleteRequest.
  * Use `create(DeleteRequestSchema)` to create a new message.
  */
-export const DeleteRequestSchema: GenMessage<DeleteRequest> = /*@__PURE__*/ messageDesc(file_client, 20);
+export const DeleteRequestSchema: GenMessage<DeleteRequest> = /*@__PURE__*/ messageDesc(file_client, 21);
 
 /**
  * Runs `success` if all comparisons hold, and otherwise `failure`, atomically and under one revision.
@@ -992,7 +1045,7 @@ export type TxnRequest = Message<'hypersync.client.v1.TxnRequest'> & {
  * Describes the message hypersync.client.v1.TxnRequest.
  * Use `create(TxnRequestSchema)` to create a new message.
  */
-export const TxnRequestSchema: GenMessage<TxnRequest> = /*@__PURE__*/ messageDesc(file_client, 21);
+export const TxnRequestSchema: GenMessage<TxnRequest> = /*@__PURE__*/ messageDesc(file_client, 22);
 
 /**
  * A condition that every key in a range must meet. If there is none, numbers compare as 0, and a comparison of the
@@ -1064,7 +1117,7 @@ export type Comparison = Message<'hypersync.client.v1.Comparison'> & {
  * Describes the message hypersync.client.v1.Comparison.
  * Use `create(ComparisonSchema)` to create a new message.
  */
-export const ComparisonSchema: GenMessage<Comparison> = /*@__PURE__*/ messageDesc(file_client, 22);
+export const ComparisonSchema: GenMessage<Comparison> = /*@__PURE__*/ messageDesc(file_client, 23);
 
 /**
  * @generated from enum hypersync.client.v1.Comparison.Operator
@@ -1099,7 +1152,7 @@ export type Comparison_Operator = (typeof Comparison_Operator)[keyof typeof Comp
 /**
  * Describes the enum hypersync.client.v1.Comparison.Operator.
  */
-export const Comparison_OperatorSchema: GenEnum<Comparison_Operator> = /*@__PURE__*/ enumDesc(file_client, 22, 0);
+export const Comparison_OperatorSchema: GenEnum<Comparison_Operator> = /*@__PURE__*/ enumDesc(file_client, 23, 0);
 
 /**
  * An operation of a transaction.
@@ -1146,7 +1199,7 @@ export type KeyRequest = Message<'hypersync.client.v1.KeyRequest'> & {
  * Describes the message hypersync.client.v1.KeyRequest.
  * Use `create(KeyRequestSchema)` to create a new message.
  */
-export const KeyRequestSchema: GenMessage<KeyRequest> = /*@__PURE__*/ messageDesc(file_client, 23);
+export const KeyRequestSchema: GenMessage<KeyRequest> = /*@__PURE__*/ messageDesc(file_client, 24);
 
 /**
  * @generated from message hypersync.client.v1.GrantRequest
@@ -1176,7 +1229,7 @@ export type GrantRequest = Message<'hypersync.client.v1.GrantRequest'> & {
  * Describes the message hypersync.client.v1.GrantRequest.
  * Use `create(GrantRequestSchema)` to create a new message.
  */
-export const GrantRequestSchema: GenMessage<GrantRequest> = /*@__PURE__*/ messageDesc(file_client, 24);
+export const GrantRequestSchema: GenMessage<GrantRequest> = /*@__PURE__*/ messageDesc(file_client, 25);
 
 /**
  * @generated from message hypersync.client.v1.KeepAliveRequest
@@ -1199,7 +1252,7 @@ export type KeepAliveRequest = Message<'hypersync.client.v1.KeepAliveRequest'> &
  * Describes the message hypersync.client.v1.KeepAliveRequest.
  * Use `create(KeepAliveRequestSchema)` to create a new message.
  */
-export const KeepAliveRequestSchema: GenMessage<KeepAliveRequest> = /*@__PURE__*/ messageDesc(file_client, 25);
+export const KeepAliveRequestSchema: GenMessage<KeepAliveRequest> = /*@__PURE__*/ messageDesc(file_client, 26);
 
 /**
  * Asks for the claim on a lock, or renews it. A lock has at most one claim. It outlasts the holder's key and lease, and
@@ -1234,7 +1287,7 @@ export type ClaimRequest = Message<'hypersync.client.v1.ClaimRequest'> & {
  * Describes the message hypersync.client.v1.ClaimRequest.
  * Use `create(ClaimRequestSchema)` to create a new message.
  */
-export const ClaimRequestSchema: GenMessage<ClaimRequest> = /*@__PURE__*/ messageDesc(file_client, 26);
+export const ClaimRequestSchema: GenMessage<ClaimRequest> = /*@__PURE__*/ messageDesc(file_client, 27);
 
 /**
  * Ends a lease and deletes its keys.
@@ -1259,7 +1312,7 @@ export type RevokeRequest = Message<'hypersync.client.v1.RevokeRequest'> & {
  * Describes the message hypersync.client.v1.RevokeRequest.
  * Use `create(RevokeRequestSchema)` to create a new message.
  */
-export const RevokeRequestSchema: GenMessage<RevokeRequest> = /*@__PURE__*/ messageDesc(file_client, 27);
+export const RevokeRequestSchema: GenMessage<RevokeRequest> = /*@__PURE__*/ messageDesc(file_client, 28);
 
 /**
  * Describes a lease.
@@ -1284,7 +1337,7 @@ export type LeaseRequest = Message<'hypersync.client.v1.LeaseRequest'> & {
  * Describes the message hypersync.client.v1.LeaseRequest.
  * Use `create(LeaseRequestSchema)` to create a new message.
  */
-export const LeaseRequestSchema: GenMessage<LeaseRequest> = /*@__PURE__*/ messageDesc(file_client, 28);
+export const LeaseRequestSchema: GenMessage<LeaseRequest> = /*@__PURE__*/ messageDesc(file_client, 29);
 
 /**
  * Lists all leases.
@@ -1297,7 +1350,7 @@ export type LeasesRequest = Message<'hypersync.client.v1.LeasesRequest'> & {};
  * Describes the message hypersync.client.v1.LeasesRequest.
  * Use `create(LeasesRequestSchema)` to create a new message.
  */
-export const LeasesRequestSchema: GenMessage<LeasesRequest> = /*@__PURE__*/ messageDesc(file_client, 29);
+export const LeasesRequestSchema: GenMessage<LeasesRequest> = /*@__PURE__*/ messageDesc(file_client, 30);
 
 /**
  * Discards the history before a revision.
@@ -1315,7 +1368,7 @@ export type CompactRequest = Message<'hypersync.client.v1.CompactRequest'> & {
  * Describes the message hypersync.client.v1.CompactRequest.
  * Use `create(CompactRequestSchema)` to create a new message.
  */
-export const CompactRequestSchema: GenMessage<CompactRequest> = /*@__PURE__*/ messageDesc(file_client, 30);
+export const CompactRequestSchema: GenMessage<CompactRequest> = /*@__PURE__*/ messageDesc(file_client, 31);
 
 /**
  * Starts a restore, or resumes the one with the same ID and mode. Nothing is visible before it is committed.
@@ -1347,7 +1400,7 @@ export type RestoreBeginRequest = Message<'hypersync.client.v1.RestoreBeginReque
  * Describes the message hypersync.client.v1.RestoreBeginRequest.
  * Use `create(RestoreBeginRequestSchema)` to create a new message.
  */
-export const RestoreBeginRequestSchema: GenMessage<RestoreBeginRequest> = /*@__PURE__*/ messageDesc(file_client, 31);
+export const RestoreBeginRequestSchema: GenMessage<RestoreBeginRequest> = /*@__PURE__*/ messageDesc(file_client, 32);
 
 /**
  * Continues the data of a restore. A chunk at any other offset is ignored.
@@ -1375,7 +1428,7 @@ export type RestoreChunkRequest = Message<'hypersync.client.v1.RestoreChunkReque
  * Describes the message hypersync.client.v1.RestoreChunkRequest.
  * Use `create(RestoreChunkRequestSchema)` to create a new message.
  */
-export const RestoreChunkRequestSchema: GenMessage<RestoreChunkRequest> = /*@__PURE__*/ messageDesc(file_client, 32);
+export const RestoreChunkRequestSchema: GenMessage<RestoreChunkRequest> = /*@__PURE__*/ messageDesc(file_client, 33);
 
 /**
  * Makes a restore take effect, if `length` bytes have arrived.
@@ -1398,7 +1451,7 @@ export type RestoreCommitRequest = Message<'hypersync.client.v1.RestoreCommitReq
  * Describes the message hypersync.client.v1.RestoreCommitRequest.
  * Use `create(RestoreCommitRequestSchema)` to create a new message.
  */
-export const RestoreCommitRequestSchema: GenMessage<RestoreCommitRequest> = /*@__PURE__*/ messageDesc(file_client, 33);
+export const RestoreCommitRequestSchema: GenMessage<RestoreCommitRequest> = /*@__PURE__*/ messageDesc(file_client, 34);
 
 /**
  * The response to Execute. Its result has the same name as the request.
@@ -1412,6 +1465,13 @@ export type Executed = Message<'hypersync.client.v1.Executed'> & {
    * @generated from field: uint64 revision = 1;
    */
   revision: bigint;
+
+  /**
+   * Under causal consistency, the position as JSON, with which the client extends its session token.
+   *
+   * @generated from field: string position = 2;
+   */
+  position: string;
 
   /**
    * @generated from oneof hypersync.client.v1.Executed.result
@@ -1515,7 +1575,7 @@ export type Executed = Message<'hypersync.client.v1.Executed'> & {
  * Describes the message hypersync.client.v1.Executed.
  * Use `create(ExecutedSchema)` to create a new message.
  */
-export const ExecutedSchema: GenMessage<Executed> = /*@__PURE__*/ messageDesc(file_client, 34);
+export const ExecutedSchema: GenMessage<Executed> = /*@__PURE__*/ messageDesc(file_client, 35);
 
 /**
  * @generated from message hypersync.client.v1.KeyEntry
@@ -1558,13 +1618,27 @@ export type KeyEntry = Message<'hypersync.client.v1.KeyEntry'> & {
    * @generated from field: uint64 lease = 6;
    */
   lease: bigint;
+
+  /**
+   * The data type of `value`, as in Sibling.
+   *
+   * @generated from field: string type = 7;
+   */
+  type: string;
+
+  /**
+   * The other values, if concurrent writes have left several.
+   *
+   * @generated from field: repeated hypersync.client.v1.Sibling siblings = 8;
+   */
+  siblings: Sibling[];
 };
 
 /**
  * Describes the message hypersync.client.v1.KeyEntry.
  * Use `create(KeyEntrySchema)` to create a new message.
  */
-export const KeyEntrySchema: GenMessage<KeyEntry> = /*@__PURE__*/ messageDesc(file_client, 35);
+export const KeyEntrySchema: GenMessage<KeyEntry> = /*@__PURE__*/ messageDesc(file_client, 36);
 
 /**
  * @generated from message hypersync.client.v1.RangeResult
@@ -1592,7 +1666,7 @@ export type RangeResult = Message<'hypersync.client.v1.RangeResult'> & {
  * Describes the message hypersync.client.v1.RangeResult.
  * Use `create(RangeResultSchema)` to create a new message.
  */
-export const RangeResultSchema: GenMessage<RangeResult> = /*@__PURE__*/ messageDesc(file_client, 36);
+export const RangeResultSchema: GenMessage<RangeResult> = /*@__PURE__*/ messageDesc(file_client, 37);
 
 /**
  * @generated from message hypersync.client.v1.PutResult
@@ -1615,7 +1689,7 @@ export type PutResult = Message<'hypersync.client.v1.PutResult'> & {
  * Describes the message hypersync.client.v1.PutResult.
  * Use `create(PutResultSchema)` to create a new message.
  */
-export const PutResultSchema: GenMessage<PutResult> = /*@__PURE__*/ messageDesc(file_client, 37);
+export const PutResultSchema: GenMessage<PutResult> = /*@__PURE__*/ messageDesc(file_client, 38);
 
 /**
  * @generated from message hypersync.client.v1.DeleteResult
@@ -1645,7 +1719,7 @@ export type DeleteResult = Message<'hypersync.client.v1.DeleteResult'> & {
  * Describes the message hypersync.client.v1.DeleteResult.
  * Use `create(DeleteResultSchema)` to create a new message.
  */
-export const DeleteResultSchema: GenMessage<DeleteResult> = /*@__PURE__*/ messageDesc(file_client, 38);
+export const DeleteResultSchema: GenMessage<DeleteResult> = /*@__PURE__*/ messageDesc(file_client, 39);
 
 /**
  * @generated from message hypersync.client.v1.TxnResult
@@ -1666,7 +1740,7 @@ export type TxnResult = Message<'hypersync.client.v1.TxnResult'> & {
  * Describes the message hypersync.client.v1.TxnResult.
  * Use `create(TxnResultSchema)` to create a new message.
  */
-export const TxnResultSchema: GenMessage<TxnResult> = /*@__PURE__*/ messageDesc(file_client, 39);
+export const TxnResultSchema: GenMessage<TxnResult> = /*@__PURE__*/ messageDesc(file_client, 40);
 
 /**
  * @generated from message hypersync.client.v1.KeyResult
@@ -1711,7 +1785,7 @@ export type KeyResult = Message<'hypersync.client.v1.KeyResult'> & {
  * Describes the message hypersync.client.v1.KeyResult.
  * Use `create(KeyResultSchema)` to create a new message.
  */
-export const KeyResultSchema: GenMessage<KeyResult> = /*@__PURE__*/ messageDesc(file_client, 40);
+export const KeyResultSchema: GenMessage<KeyResult> = /*@__PURE__*/ messageDesc(file_client, 41);
 
 /**
  * @generated from message hypersync.client.v1.RenewalResult
@@ -1737,7 +1811,7 @@ export type RenewalResult = Message<'hypersync.client.v1.RenewalResult'> & {
  * Describes the message hypersync.client.v1.RenewalResult.
  * Use `create(RenewalResultSchema)` to create a new message.
  */
-export const RenewalResultSchema: GenMessage<RenewalResult> = /*@__PURE__*/ messageDesc(file_client, 41);
+export const RenewalResultSchema: GenMessage<RenewalResult> = /*@__PURE__*/ messageDesc(file_client, 42);
 
 /**
  * @generated from message hypersync.client.v1.ClaimResult
@@ -1763,7 +1837,7 @@ export type ClaimResult = Message<'hypersync.client.v1.ClaimResult'> & {
  * Describes the message hypersync.client.v1.ClaimResult.
  * Use `create(ClaimResultSchema)` to create a new message.
  */
-export const ClaimResultSchema: GenMessage<ClaimResult> = /*@__PURE__*/ messageDesc(file_client, 42);
+export const ClaimResultSchema: GenMessage<ClaimResult> = /*@__PURE__*/ messageDesc(file_client, 43);
 
 /**
  * @generated from enum hypersync.client.v1.ClaimResult.State
@@ -1804,7 +1878,7 @@ export type ClaimResult_State = (typeof ClaimResult_State)[keyof typeof ClaimRes
 /**
  * Describes the enum hypersync.client.v1.ClaimResult.State.
  */
-export const ClaimResult_StateSchema: GenEnum<ClaimResult_State> = /*@__PURE__*/ enumDesc(file_client, 42, 0);
+export const ClaimResult_StateSchema: GenEnum<ClaimResult_State> = /*@__PURE__*/ enumDesc(file_client, 43, 0);
 
 /**
  * @generated from message hypersync.client.v1.RevokeResult
@@ -1820,7 +1894,7 @@ export type RevokeResult = Message<'hypersync.client.v1.RevokeResult'> & {
  * Describes the message hypersync.client.v1.RevokeResult.
  * Use `create(RevokeResultSchema)` to create a new message.
  */
-export const RevokeResultSchema: GenMessage<RevokeResult> = /*@__PURE__*/ messageDesc(file_client, 43);
+export const RevokeResultSchema: GenMessage<RevokeResult> = /*@__PURE__*/ messageDesc(file_client, 44);
 
 /**
  * @generated from message hypersync.client.v1.LeaseInfo
@@ -1848,7 +1922,7 @@ export type LeaseInfo = Message<'hypersync.client.v1.LeaseInfo'> & {
  * Describes the message hypersync.client.v1.LeaseInfo.
  * Use `create(LeaseInfoSchema)` to create a new message.
  */
-export const LeaseInfoSchema: GenMessage<LeaseInfo> = /*@__PURE__*/ messageDesc(file_client, 44);
+export const LeaseInfoSchema: GenMessage<LeaseInfo> = /*@__PURE__*/ messageDesc(file_client, 45);
 
 /**
  * @generated from message hypersync.client.v1.LeaseResult
@@ -1876,7 +1950,7 @@ export type LeaseResult = Message<'hypersync.client.v1.LeaseResult'> & {
  * Describes the message hypersync.client.v1.LeaseResult.
  * Use `create(LeaseResultSchema)` to create a new message.
  */
-export const LeaseResultSchema: GenMessage<LeaseResult> = /*@__PURE__*/ messageDesc(file_client, 45);
+export const LeaseResultSchema: GenMessage<LeaseResult> = /*@__PURE__*/ messageDesc(file_client, 46);
 
 /**
  * @generated from message hypersync.client.v1.LeasesResult
@@ -1892,7 +1966,7 @@ export type LeasesResult = Message<'hypersync.client.v1.LeasesResult'> & {
  * Describes the message hypersync.client.v1.LeasesResult.
  * Use `create(LeasesResultSchema)` to create a new message.
  */
-export const LeasesResultSchema: GenMessage<LeasesResult> = /*@__PURE__*/ messageDesc(file_client, 46);
+export const LeasesResultSchema: GenMessage<LeasesResult> = /*@__PURE__*/ messageDesc(file_client, 47);
 
 /**
  * @generated from message hypersync.client.v1.CompactResult
@@ -1903,7 +1977,7 @@ export type CompactResult = Message<'hypersync.client.v1.CompactResult'> & {};
  * Describes the message hypersync.client.v1.CompactResult.
  * Use `create(CompactResultSchema)` to create a new message.
  */
-export const CompactResultSchema: GenMessage<CompactResult> = /*@__PURE__*/ messageDesc(file_client, 47);
+export const CompactResultSchema: GenMessage<CompactResult> = /*@__PURE__*/ messageDesc(file_client, 48);
 
 /**
  * @generated from message hypersync.client.v1.RestoreProgress
@@ -1921,7 +1995,7 @@ export type RestoreProgress = Message<'hypersync.client.v1.RestoreProgress'> & {
  * Describes the message hypersync.client.v1.RestoreProgress.
  * Use `create(RestoreProgressSchema)` to create a new message.
  */
-export const RestoreProgressSchema: GenMessage<RestoreProgress> = /*@__PURE__*/ messageDesc(file_client, 48);
+export const RestoreProgressSchema: GenMessage<RestoreProgress> = /*@__PURE__*/ messageDesc(file_client, 49);
 
 /**
  * @generated from message hypersync.client.v1.RestoreResult
@@ -1937,7 +2011,7 @@ export type RestoreResult = Message<'hypersync.client.v1.RestoreResult'> & {
  * Describes the message hypersync.client.v1.RestoreResult.
  * Use `create(RestoreResultSchema)` to create a new message.
  */
-export const RestoreResultSchema: GenMessage<RestoreResult> = /*@__PURE__*/ messageDesc(file_client, 49);
+export const RestoreResultSchema: GenMessage<RestoreResult> = /*@__PURE__*/ messageDesc(file_client, 50);
 
 /**
  * Watches a key or a range of keys. Unwatch cancels it.
@@ -1983,7 +2057,7 @@ export type WatchKeys = Message<'hypersync.client.v1.WatchKeys'> & {
  * Describes the message hypersync.client.v1.WatchKeys.
  * Use `create(WatchKeysSchema)` to create a new message.
  */
-export const WatchKeysSchema: GenMessage<WatchKeys> = /*@__PURE__*/ messageDesc(file_client, 50);
+export const WatchKeysSchema: GenMessage<WatchKeys> = /*@__PURE__*/ messageDesc(file_client, 51);
 
 /**
  * Changes in the order in which they happened. The first batch of a watch is empty, and confirms that it has started.
@@ -2009,7 +2083,7 @@ export type KeyChanges = Message<'hypersync.client.v1.KeyChanges'> & {
  * Describes the message hypersync.client.v1.KeyChanges.
  * Use `create(KeyChangesSchema)` to create a new message.
  */
-export const KeyChangesSchema: GenMessage<KeyChanges> = /*@__PURE__*/ messageDesc(file_client, 51);
+export const KeyChangesSchema: GenMessage<KeyChanges> = /*@__PURE__*/ messageDesc(file_client, 52);
 
 /**
  * @generated from message hypersync.client.v1.KeyChange
@@ -2037,7 +2111,7 @@ export type KeyChange = Message<'hypersync.client.v1.KeyChange'> & {
  * Describes the message hypersync.client.v1.KeyChange.
  * Use `create(KeyChangeSchema)` to create a new message.
  */
-export const KeyChangeSchema: GenMessage<KeyChange> = /*@__PURE__*/ messageDesc(file_client, 52);
+export const KeyChangeSchema: GenMessage<KeyChange> = /*@__PURE__*/ messageDesc(file_client, 53);
 
 /**
  * A request for personal data. The cluster does not deduplicate it, so a repeated put or delete takes effect again.
@@ -2104,7 +2178,7 @@ export type PersonalData = Message<'hypersync.client.v1.PersonalData'> & {
  * Describes the message hypersync.client.v1.PersonalData.
  * Use `create(PersonalDataSchema)` to create a new message.
  */
-export const PersonalDataSchema: GenMessage<PersonalData> = /*@__PURE__*/ messageDesc(file_client, 53);
+export const PersonalDataSchema: GenMessage<PersonalData> = /*@__PURE__*/ messageDesc(file_client, 54);
 
 /**
  * The fields that do not concern an operation are empty. Times are in Unix milliseconds.
@@ -2169,7 +2243,7 @@ export type PersonalResult = Message<'hypersync.client.v1.PersonalResult'> & {
  * Describes the message hypersync.client.v1.PersonalResult.
  * Use `create(PersonalResultSchema)` to create a new message.
  */
-export const PersonalResultSchema: GenMessage<PersonalResult> = /*@__PURE__*/ messageDesc(file_client, 54);
+export const PersonalResultSchema: GenMessage<PersonalResult> = /*@__PURE__*/ messageDesc(file_client, 55);
 
 /**
  * @generated from message hypersync.client.v1.PersonalValue
@@ -2214,7 +2288,7 @@ export type PersonalValue = Message<'hypersync.client.v1.PersonalValue'> & {
  * Describes the message hypersync.client.v1.PersonalValue.
  * Use `create(PersonalValueSchema)` to create a new message.
  */
-export const PersonalValueSchema: GenMessage<PersonalValue> = /*@__PURE__*/ messageDesc(file_client, 55);
+export const PersonalValueSchema: GenMessage<PersonalValue> = /*@__PURE__*/ messageDesc(file_client, 56);
 
 /**
  * @generated from message hypersync.client.v1.PersonalRetention
@@ -2237,7 +2311,106 @@ export type PersonalRetention = Message<'hypersync.client.v1.PersonalRetention'>
  * Describes the message hypersync.client.v1.PersonalRetention.
  * Use `create(PersonalRetentionSchema)` to create a new message.
  */
-export const PersonalRetentionSchema: GenMessage<PersonalRetention> = /*@__PURE__*/ messageDesc(file_client, 56);
+export const PersonalRetentionSchema: GenMessage<PersonalRetention> = /*@__PURE__*/ messageDesc(file_client, 57);
+
+/**
+ * Lists the running mechanism's own operations with their JSON Schemas. The answer is that of GET /v1/operations.
+ *
+ * @generated from message hypersync.client.v1.Operations
+ */
+export type Operations = Message<'hypersync.client.v1.Operations'> & {};
+
+/**
+ * Describes the message hypersync.client.v1.Operations.
+ * Use `create(OperationsSchema)` to create a new message.
+ */
+export const OperationsSchema: GenMessage<Operations> = /*@__PURE__*/ messageDesc(file_client, 58);
+
+/**
+ * Calls one of those operations. The answer is a JSON object with `output`, `position` and `node`.
+ *
+ * @generated from message hypersync.client.v1.Call
+ */
+export type Call = Message<'hypersync.client.v1.Call'> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * A JSON object. Empty means one without fields.
+   *
+   * @generated from field: string input = 2;
+   */
+  input: string;
+
+  /**
+   * These four are as in Propose.
+   *
+   * @generated from field: uint64 session = 3;
+   */
+  session: bigint;
+
+  /**
+   * @generated from field: uint64 sequence = 4;
+   */
+  sequence: bigint;
+
+  /**
+   * @generated from field: uint32 repeats = 5;
+   */
+  repeats: number;
+
+  /**
+   * @generated from field: string after = 6;
+   */
+  after: string;
+};
+
+/**
+ * Describes the message hypersync.client.v1.Call.
+ * Use `create(CallSchema)` to create a new message.
+ */
+export const CallSchema: GenMessage<Call> = /*@__PURE__*/ messageDesc(file_client, 59);
+
+/**
+ * A part of a snapshot file, for a mechanism without total order. The fields and the answer are those of
+ * POST /v1/snapshot/restore.
+ *
+ * @generated from message hypersync.client.v1.SnapshotPart
+ */
+export type SnapshotPart = Message<'hypersync.client.v1.SnapshotPart'> & {
+  /**
+   * @generated from field: string id = 1;
+   */
+  id: string;
+
+  /**
+   * @generated from field: uint64 offset = 2;
+   */
+  offset: bigint;
+
+  /**
+   * @generated from field: bytes data = 3;
+   */
+  data: Uint8Array;
+
+  /**
+   * @generated from field: bool more = 4;
+   */
+  more: boolean;
+
+  /**
+   * @generated from field: bool exact = 5;
+   */
+  exact: boolean;
+};
+
+/**
+ * Describes the message hypersync.client.v1.SnapshotPart.
+ * Use `create(SnapshotPartSchema)` to create a new message.
+ */
+export const SnapshotPartSchema: GenMessage<SnapshotPart> = /*@__PURE__*/ messageDesc(file_client, 60);
 
 /**
  * @generated from service hypersync.client.v1.Clients

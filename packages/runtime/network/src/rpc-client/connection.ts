@@ -13,13 +13,18 @@ import type {
   ValuesAnswer,
 } from '../rpc/messages.ts';
 import { personalDataAsk, personalResult } from '../rpc/personal-data.ts';
-import { executeAsk, watchKeysAsk } from '../rpc/store-requests.ts';
+import { callAsk, executeAsk, watchKeysAsk } from '../rpc/store-requests.ts';
 import { keyWatchBatch, storeResponse } from '../rpc/store-responses.ts';
 import type {
   KeyWatchBatch,
   KeyWatchRequest,
+  OperationAnswer,
+  OperationCall,
+  OperationList,
   PersonalDataRequest,
   PersonalDataResult,
+  SnapshotPart,
+  SnapshotReceipt,
   StoreRequest,
   StoreResponse,
 } from '@hypersync/kv-model';
@@ -72,6 +77,10 @@ export interface StoreConnection extends ClientConnection {
   watchKeys(request: KeyWatchRequest): AsyncIterableIterator<KeyWatchBatch>;
   /** Validate the request first, with `checkPersonalInput`. A node before version 0.3 rejects it with HS-2019. */
   personalData(request: PersonalDataRequest): Promise<PersonalDataResult>;
+  /** A node before version 0.4 rejects this request and the next two with HS-2019. */
+  operations(): Promise<OperationList>;
+  call(call: OperationCall, options: ExecuteOptions): Promise<OperationAnswer>;
+  restore(part: SnapshotPart): Promise<SnapshotReceipt>;
 }
 
 /** A client connection that also reports which node it has authenticated. */
@@ -158,6 +167,15 @@ function personalRejectionOf(rejected: Rejected): HyperSyncError {
   });
 }
 
+function mechanismRejectionOf(rejected: Rejected): HyperSyncError {
+  if (rejected.code !== codes.protocolViolation) return codec.rejectionOf(rejected);
+  const message = 'The node runs a version that passes neither operations nor backups to its mechanism.';
+  return new HyperSyncError(codes.unsupportedOperation, message, {
+    hint: 'Upgrade every member.',
+    details: { retryable: false },
+  });
+}
+
 class Connection implements NodeConnection, StoreConnection {
   readonly #link: ClientLink;
   readonly #pending = new PendingCalls<ReplyHandler>();
@@ -237,6 +255,18 @@ class Connection implements NodeConnection, StoreConnection {
     return this.#request(encoderOf(personalDataAsk(request)), personalResult, personalRejectionOf);
   }
 
+  operations(): Promise<OperationList> {
+    return this.#askMechanism({ case: 'operations', value: {} });
+  }
+
+  async call(call: OperationCall, options: ExecuteOptions): Promise<OperationAnswer> {
+    return this.#askMechanism(callAsk(call, options));
+  }
+
+  restore(part: SnapshotPart): Promise<SnapshotReceipt> {
+    return this.#askMechanism({ case: 'snapshotPart', value: { ...part, offset: BigInt(part.offset) } });
+  }
+
   leave(): void {
     this.#link.leave();
   }
@@ -245,6 +275,10 @@ class Connection implements NodeConnection, StoreConnection {
     this.#closed = true;
     this.#link.close();
     this.#fail(() => true, closedError());
+  }
+
+  #askMechanism<T>(ask: codec.Ask): Promise<T> {
+    return this.#request(encoderOf(ask), codec.jsonAnswer, mechanismRejectionOf) as Promise<T>;
   }
 
   #watch<T>(

@@ -84,5 +84,7 @@ export function sizeOfBatch({ changes }: KeyWatchBatch): number {
 }
 
 function sizeOfEntry(entry: KeyEntry | undefined): number {
-  return entry === undefined ? 0 : OBJECT_BYTES + entry.key.length + entry.value.length;
+  if (entry === undefined) return 0;
+  const siblings = entry.siblings?.reduce((sum, { value }) => sum + OBJECT_BYTES + value.length, 0) ?? 0;
+  return OBJECT_BYTES + entry.key.length + entry.value.length + siblings;
 }

@@ -12,9 +12,14 @@ import type {
 import type {
   KeyWatchBatch,
   KeyWatchRequest,
+  LeaseActor,
+  OperationAnswer,
+  OperationCall,
+  OperationList,
   PersonalDataRequest,
   PersonalDataResult,
-  LeaseActor,
+  SnapshotPart,
+  SnapshotReceipt,
   StoreRequest,
   StoreResponse,
 } from '@hypersync/kv-model';
@@ -54,6 +59,22 @@ export interface ClientHandler {
   ): AsyncIterable<KeyWatchBatch> | PacedWatch<KeyWatchBatch>;
   /** Checks the client's right with the guard, and carries the request out. If absent, it fails with HS-2660. */
   personalData?(request: PersonalDataRequest, client: ClientIdentity, guard: AccessGuard): Promise<PersonalDataResult>;
+  /** Lists the mechanism's own operations. If this or one of the next two is absent, its requests fail with HS-2019. */
+  operations?(): Promise<OperationList>;
+  /**
+   * Checks the client's right with the guard, and calls an operation.
+   *
+   * @param admitWrite Throws if the client exceeds its rate. Call it unless the operation only reads.
+   */
+  call?(
+    call: OperationCall,
+    options: ExecuteOptions,
+    client: ClientIdentity,
+    guard: AccessGuard,
+    admitWrite: () => void,
+  ): Promise<OperationAnswer>;
+  /** Checks the client's right with the guard, and takes a part of a snapshot file. */
+  restore?(part: SnapshotPart, client: ClientIdentity, guard: AccessGuard): Promise<SnapshotReceipt>;
   status(client: ClientIdentity): Promise<JsonValue>;
   admin(command: string, body: JsonValue, client: ClientIdentity): Promise<JsonValue>;
   /** Whether the node can serve requests, for the gRPC health service. If absent, it always can. */

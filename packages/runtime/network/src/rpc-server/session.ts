@@ -21,7 +21,7 @@ import {
 import { MAX_REPLY_BYTES, type ProposeRequest } from '../rpc/messages.ts';
 import { decodeExecuteOptions, decodeKeyWatch, decodeStoreRequest } from '../rpc/store-requests.ts';
 import { executedOutcome } from '../rpc/store-responses.ts';
-import { decodeWrite, isStoreQuery, type StoreRequest, type StoreResponse } from '@hypersync/kv-model';
+import { clearsKey, decodeWrite, isStoreQuery, type StoreRequest, type StoreResponse } from '@hypersync/kv-model';
 import type { ClientHandler } from './handler.ts';
 import { paced } from './paced-watch.ts';
 import { servePersonalData } from './personal-data.ts';
@@ -32,6 +32,7 @@ import type { Call } from '../grpc/listener.ts';
 import { encodeCommitted, encodeValues } from '../rpc/fast-codec.ts';
 import { encodeKeyChanges, encodePage } from '../rpc/fast-list-codec.ts';
 import { encodeExecuted } from '../rpc/fast-store-codec.ts';
+import { serveMechanismState } from './mechanism-state.ts';
 
 /** Limits for one client, across all its connections. */
 export interface ClientLimits extends QuotaLimits {
@@ -216,6 +217,12 @@ export class ClientSession implements Reader {
         const outcome = servePersonalData(ask.value, this.#deps, () => this.#admitProposal());
         return this.#reply(id, bytes, outcome, encodeAnswer);
       }
+      case 'operations':
+      case 'call':
+      case 'snapshotPart': {
+        const result = serveMechanismState(ask, this.#deps, () => this.#admitProposal());
+        return this.#reply(id, bytes, result, json);
+      }
       case 'status':
         guard.require(STATUS);
         return this.#reply(id, bytes, handler.status(client), json);
@@ -353,7 +360,7 @@ function orRejection<T>(
 
 function permissionsOf({ key, kind, value }: ProposeRequest): readonly Permission[] {
   if (key === undefined || kind === 'publish' || kind === 'input') return permissionsForValue(decodeWrite(value)?.key);
-  const deletes = kind === 'delete' || kind === 'compare-delete';
+  const deletes = kind === 'delete' || kind === 'compare-delete' || (kind === 'mutate' && clearsKey(value));
   return permissionsForProposal(key, deletes, kind === 'compare' || kind === 'compare-delete');
 }
 
@@ -385,5 +392,5 @@ function applied(id: number, response: StoreResponse): Uint8Array {
   });
 }
 
-const json = (id: number, value: JsonValue): Uint8Array =>
+const json = (id: number, value: JsonValue | object): Uint8Array =>
   encodeAnswer(id, { case: 'json', value: JSON.stringify(value) });

@@ -36,6 +36,7 @@ import {
   type Request,
   type Watch,
 } from '../generated/client_pb.ts';
+import { decodeSibling } from './siblings.ts';
 
 export type Outcome = NonNullable<MessageInitShape<typeof AnswerSchema>['outcome']>;
 export type Ask = NonNullable<MessageInitShape<typeof RequestSchema>['ask']>;
@@ -252,8 +253,9 @@ export function committedAnswer({ outcome }: Answer): CommittedAnswer | undefine
 
 export function valuesAnswer({ outcome }: Answer): ValuesAnswer | undefined {
   if (outcome.case !== 'values') return undefined;
-  const { position, values, node } = outcome.value;
-  return { position: positionOf(position), values, node };
+  const { position, values, node, typed } = outcome.value;
+  const answer = { position: positionOf(position), values, node };
+  return typed.length === 0 ? answer : { ...answer, typed: typed.map(decodeSibling) };
 }
 
 export function jsonAnswer({ outcome }: Answer): JsonValue | undefined {

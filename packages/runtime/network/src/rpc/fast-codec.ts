@@ -7,6 +7,7 @@ import type { Position } from '@hypersync/interface';
 import { listOfOne } from './list-of-one.ts';
 import type { CommittedAnswer, ProposeRequest, ReadRequest, ValuesAnswer } from './messages.ts';
 import { bytes, count, newWriter, text } from '../protobuf/fields.ts';
+import { writeSiblings } from './siblings.ts';
 
 const [fields, item] = [newWriter(), newWriter()];
 
@@ -59,11 +60,12 @@ export function encodeRead(id: number, { key, level = '', after }: ReadRequest):
   return listOfOne(id, READ, fields);
 }
 
-export function encodeValues(id: number, { position, values, node }: ValuesAnswer): Uint8Array {
+export function encodeValues(id: number, { position, values, node, typed }: ValuesAnswer): Uint8Array {
   fields.reset();
   text(fields, 1, positionAsJson(position));
   for (const value of values) bytes(fields, 2, value);
   text(fields, 3, node);
+  if (typed !== undefined) writeSiblings(fields, 4, typed);
   return listOfOne(id, READ, fields);
 }
 

@@ -28,7 +28,8 @@ export function encodePage(id: number, page: StoreResponse<RangeRequest>): Uint8
   for (const entry of page.entries) writeEntry(result, 1, entry);
   flag(result, 2, page.more);
   if (page.count !== undefined) writeNumber(result, 3, page.count);
-  return answer(id, EXECUTED, [numberField(1, page.revision), ...nest(RANGE, [result.written()])]);
+  const position = page.position === undefined ? [] : nest(2, [Buffer.from(JSON.stringify(page.position))]);
+  return answer(id, EXECUTED, [numberField(1, page.revision), ...position, ...nest(RANGE, [result.written()])]);
 }
 
 /** Encodes a batch as a one-element `Answers`. A change that several watches share is encoded once. */

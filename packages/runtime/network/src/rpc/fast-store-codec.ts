@@ -10,6 +10,7 @@ import type { StoreRequest, StoreResponse, StoreResult } from '@hypersync/kv-mod
 import { listOfOne } from './list-of-one.ts';
 import type { ExecuteOptions } from './messages.ts';
 import { bytes, count, flag, nested, newWriter, nonEmptyBytes, text, varintTag } from '../protobuf/fields.ts';
+import { writeSiblings } from './siblings.ts';
 
 /** The fields of `execute` in `Request`, and of `executed` in `Answer`. */
 const EXECUTE = 8;
@@ -53,6 +54,7 @@ export function encodeExecute(id: number, request: StoreRequest, options: Execut
 export function encodeExecuted(id: number, response: StoreResponse): Uint8Array | null {
   resetWriters();
   count(envelope, 1, response.revision);
+  if (response.position !== undefined) text(envelope, 2, JSON.stringify(response.position));
   const result: StoreResult = response;
   if (!isSmall(result)) return null;
   if (result.type === 'keep-alive') {
@@ -164,6 +166,8 @@ export function writeEntry(writer: AbiWriter, field: number, written: KeyEntry):
   count(entry, 4, written.modRevision);
   count(entry, 5, written.version);
   count(entry, 6, written.lease);
+  if (written.type !== undefined) text(entry, 7, written.type);
+  if (written.siblings !== undefined) writeSiblings(entry, 8, written.siblings);
   nested(writer, field, entry);
 }
 

@@ -75,7 +75,9 @@ export function readExecuted(reader: AbiReader): pb.Executed | null {
   const fields = new FieldReader(reader);
   const revision = fields.uint64(1);
   const result = fields.message(RANGE, readRangeResult) ?? fields.message(PUT, readPutResult);
-  return result === null || !fields.atEnd ? null : { $typeName: 'hypersync.client.v1.Executed', revision, result };
+  return result === null || !fields.atEnd
+    ? null
+    : { $typeName: 'hypersync.client.v1.Executed', revision, position: '', result };
 }
 
 function readRangeRequest(fields: FieldReader): pb.Execute['request'] {
@@ -124,5 +126,7 @@ function readEntry(fields: FieldReader): pb.KeyEntry {
     modRevision: fields.uint64(4),
     version: fields.uint64(5),
     lease: fields.uint64(6),
+    type: '',
+    siblings: [],
   };
 }

@@ -1,6 +1,6 @@
 import { LIMITS, type JsonValue } from '@hypersync/base';
 import type { NodeId, Position, SessionToken } from '@hypersync/interface';
-import type { LogPosition } from '@hypersync/kv-model';
+import type { LogPosition, Sibling } from '@hypersync/kv-model';
 import { FRAME_PAYLOAD } from '../grpc/frame-writer.ts';
 
 /** gRPC method path of the client stream. */
@@ -70,6 +70,8 @@ export interface ValuesAnswer {
   readonly position: Position;
   /** Empty if the key has no value. There are several if the mechanism keeps siblings. */
   readonly values: readonly Uint8Array[];
+  /** Present if `values` holds a replicated data type in its binary encoding: the values as text or JSON. */
+  readonly typed?: readonly Sibling[];
   readonly node: NodeId;
 }
 

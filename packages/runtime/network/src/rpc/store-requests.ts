@@ -4,11 +4,13 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type * as pb from '../generated/client_pb.ts';
 import {
   COMPARISON_OPERATORS,
+  encodeOperationInput,
   type ClaimRequest,
   type Comparison,
   type KeyRange,
   type KeyRequest,
   type KeyWatchRequest,
+  type OperationCall,
   type RangeRequest,
   type StoreRequest,
 } from '@hypersync/kv-model';
@@ -25,6 +27,12 @@ export function executeAsk(request: StoreRequest, { session, repeats = 0, level 
   const operation = { session: BigInt(session?.id ?? 0), sequence: BigInt(session?.sequence ?? 0), repeats };
   const token = after === undefined ? '' : JSON.stringify(after);
   return { case: 'execute', value: { ...operation, level, after: token, request: encodeStoreRequest(request) } };
+}
+
+export function callAsk({ name, input }: OperationCall, { session, repeats = 0, after }: ExecuteOptions): Ask {
+  const operation = { session: BigInt(session?.id ?? 0), sequence: BigInt(session?.sequence ?? 0), repeats };
+  const token = after === undefined ? '' : JSON.stringify(after);
+  return { case: 'call', value: { ...operation, name, input: encodeOperationInput(input), after: token } };
 }
 
 function encodeStoreRequest(request: StoreRequest): RequestInit {
@@ -103,7 +111,13 @@ function encodeComparison(comparison: Comparison): MessageInitShape<typeof pb.Co
 }
 
 /** @throws HS-2400 for a session or sequence above 2^53, or a malformed session token. */
-export function decodeExecuteOptions({ session, sequence, repeats, level, after }: pb.Execute): ExecuteOptions {
+export function decodeExecuteOptions({
+  session,
+  sequence,
+  repeats,
+  level,
+  after,
+}: Omit<pb.Execute, '$typeName' | 'request'>): ExecuteOptions {
   const operation = { id: Number(session), sequence: Number(sequence) };
   if (!Number.isSafeInteger(operation.id) || !Number.isSafeInteger(operation.sequence))
     throw invalid('The session or the sequence is out of range.');

@@ -1,5 +1,6 @@
 /** @file Converts store responses to and from the messages of client.proto, and decodes the batches of key watches. */
 import type { MessageInitShape } from '@bufbuild/protobuf';
+import type { Position } from '@hypersync/interface';
 import type * as pb from '../generated/client_pb.ts';
 import {
   CLAIM_STATES,
@@ -13,12 +14,14 @@ import {
   type StoreResult,
 } from '@hypersync/kv-model';
 import type { Outcome } from './codec.ts';
+import { decodeSibling } from './siblings.ts';
 
 type ResultInit = NonNullable<MessageInitShape<typeof pb.ExecutedSchema>['result']>;
 type KeyResultInit = NonNullable<MessageInitShape<typeof pb.KeyResultSchema>['result']>;
 
 export function executedOutcome(response: StoreResponse): Outcome {
-  return { case: 'executed', value: { revision: BigInt(response.revision), result: encodeResult(response) } };
+  const position = response.position === undefined ? '' : JSON.stringify(response.position);
+  return { case: 'executed', value: { revision: BigInt(response.revision), position, result: encodeResult(response) } };
 }
 
 function encodeResult(result: StoreResult): ResultInit {
@@ -82,6 +85,8 @@ function encodeEntry(entry: KeyEntry): MessageInitShape<typeof pb.KeyEntrySchema
     modRevision: BigInt(entry.modRevision),
     version: BigInt(entry.version),
     lease: BigInt(entry.lease),
+    type: entry.type ?? '',
+    siblings: [...(entry.siblings ?? [])],
   };
 }
 
@@ -105,7 +110,9 @@ function encodeLease(info: LeaseInfo): MessageInitShape<typeof pb.LeaseInfoSchem
  */
 export function storeResponse({ outcome }: pb.Answer): StoreResponse | undefined {
   if (outcome.case !== 'executed') return undefined;
-  return { ...decodeResult(outcome.value), revision: Number(outcome.value.revision) };
+  const { revision, position } = outcome.value;
+  const response = { ...decodeResult(outcome.value), revision: Number(revision) };
+  return position === '' ? response : { ...response, position: JSON.parse(position) as Position<'causal'> };
 }
 
 function decodeResult({ result }: pb.Executed): StoreResult {
@@ -173,6 +180,8 @@ function decodeEntry(entry: pb.KeyEntry): KeyEntry {
     modRevision: Number(entry.modRevision),
     version: Number(entry.version),
     lease: Number(entry.lease),
+    ...(entry.type !== '' && { type: entry.type }),
+    ...(entry.siblings.length > 0 && { siblings: entry.siblings.map(decodeSibling) }),
   };
 }
 

@@ -76,12 +76,13 @@ function checkKey(write: { readonly key: string; readonly value?: unknown }, max
  */
 export function proposed(
   descriptor: Descriptor,
-  { position, key, value }: Decision,
+  { position, key, value, change }: Decision,
 ): { key: string; value: Uint8Array | null } {
   if (position.class === 'total-order') {
     const write = decodeWrite(value);
     return write === null ? { key: '', value } : { key: write.key, value: write.value };
   }
+  if (change === 'delete') return { key, value: null };
   if (position.class === 'approximate') return { key: '', value: readable(descriptor, [value])[0]! };
   return { key, value: readable(descriptor, [value])[0]! };
 }

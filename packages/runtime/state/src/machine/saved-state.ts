@@ -4,17 +4,25 @@ import { codes, HyperSyncError, isHyperSyncError, LIMITS, parseJson, toUtf8, typ
 import type { KeyedValues, Position } from '@hypersync/interface';
 import { isWideIdOf, type KeyEntry, type SavedEntry, type WideLeaseId } from '@hypersync/kv-model';
 
+/** A key with its values as an application reads them. The other lists have one item for each value. */
+export interface SavedValues extends KeyedValues {
+  /** The data types, with null for plain bytes. Absent if all values are plain. */
+  readonly types?: readonly (string | null)[];
+  /** What the mechanism needs to rebuild each value. Absent if the values are enough. */
+  readonly saved?: readonly (Uint8Array | null)[];
+}
+
 /** A cluster's key-value state as of one position. */
 export interface SavedState {
   readonly mechanism: string;
   readonly position: Position;
-  readonly entries: readonly KeyedValues[];
+  readonly entries: readonly SavedValues[];
+  /** Set if the entries record their types. Otherwise a typed value cannot be told from plain bytes. */
+  readonly typed?: true | undefined;
 }
 
 /** The header of a snapshot file. */
-export interface SnapshotHead {
-  readonly mechanism: string;
-  readonly position: Position;
+export interface SnapshotHead extends Omit<SavedState, 'entries'> {
   /** When the snapshot was taken, in ISO 8601, UTC. */
   readonly at: string;
   /** The revision of the built-in store. Absent, like the fields below, if the cluster had no revisions. */
@@ -32,7 +40,7 @@ export interface SnapshotHead {
 }
 
 /** An entry of a snapshot file. */
-export interface SnapshotEntry extends KeyedValues, Omit<SavedEntry, 'key' | 'value' | 'owner'> {
+export interface SnapshotEntry extends SavedValues, Omit<SavedEntry, 'key' | 'value' | 'owner' | 'type' | 'siblings'> {
   /** The exact key. It differs from `key` if it is not UTF-8. */
   readonly keyBytes: Uint8Array;
 }
@@ -54,9 +62,10 @@ export class SnapshotWriter {
     return this.#line({ schemaVersion: 1, kind: 'snapshot', ...head });
   }
 
-  entry({ key, values }: KeyedValues, fields: object = {}): string {
+  entry({ key, values, types, saved }: SavedValues, fields: object = {}): string {
     this.#entries++;
-    return this.#line({ key, values: values.map((value) => bufferOf(value).toString('base64')), ...fields });
+    const encoded = saved?.map((bytes) => bytes && toBase64(bytes));
+    return this.#line({ key, values: values.map(toBase64), types, saved: encoded, ...fields });
   }
 
   /** The line depends on nothing but the entry, so every member writes the same for one revision. */
@@ -78,15 +87,17 @@ export class SnapshotWriter {
 }
 
 const bufferOf = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+const toBase64 = (bytes: Uint8Array): string => bufferOf(bytes).toString('base64');
+const fromBase64 = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, 'base64'));
 
 /** Encodes a state that is in memory, as {@link SnapshotWriter} describes. */
 export function* snapshotLines(
-  { mechanism, position, entries }: SavedState,
+  { mechanism, position, entries, typed }: SavedState,
   at: string,
   security?: unknown,
 ): Generator<string> {
   const writer = new SnapshotWriter();
-  yield writer.header({ mechanism, position, at, security });
+  yield writer.header({ mechanism, position, at, security, typed });
   for (const entry of entries) yield writer.entry(entry);
   yield writer.trailer();
 }
@@ -150,7 +161,7 @@ export class SnapshotReader {
   }
 
   #parse(line: string): Fields {
-    const limits = { maxBytes: LIMITS.answerBytes, maxDepth: 8, source: this.#source };
+    const limits = { maxBytes: LIMITS.snapshotLineBytes, maxDepth: 8, source: this.#source };
     try {
       return Object(parseJson(toUtf8(line), limits)) as Fields;
     } catch (thrown) {
@@ -193,14 +204,25 @@ function entryOf(fields: Fields, { leases }: SnapshotHead): SnapshotEntry | null
   if (!isCount(createRevision) || !isCount(modRevision) || !isCount(version) || !isCount(lease)) return null;
   const ttlSeconds = lease === 0 ? 0 : leases?.[lease];
   if (ttlSeconds === undefined) return null;
+  const { types, saved } = fields;
+  if (types !== undefined && !isTextList(types, values.length)) return null;
+  if (saved !== undefined && !isTextList(saved, values.length)) return null;
   return {
     key,
     keyBytes: keyBase64 === '' ? Buffer.from(key) : Buffer.from(keyBase64, 'base64'),
-    values: values.map((text) => new Uint8Array(Buffer.from(String(text), 'base64'))),
+    values: values.map((text) => fromBase64(String(text))),
+    ...(types && { types }),
+    ...(saved && { saved: saved.map((text) => (text === null ? null : fromBase64(text))) }),
     createRevision,
     modRevision,
     version,
     lease,
     ttlSeconds,
   };
+}
+
+function isTextList(list: unknown, length: number): list is readonly (string | null)[] {
+  return (
+    Array.isArray(list) && list.length === length && list.every((item) => item === null || typeof item === 'string')
+  );
 }

@@ -1,7 +1,7 @@
 import { codes } from '@hypersync/base';
 import { CURSOR_PATTERN } from '@hypersync/network';
 import type { Operation } from '../operation.ts';
-import { CALL_ERRORS, KEY_IN_PATH, positive, QUERY, READ_ERRORS, REVISION } from './store-parameters.ts';
+import { CALL_ERRORS, KEY_IN_PATH, positive, QUERY, READ_ERRORS, REVISION, SESSION } from './store-parameters.ts';
 
 /** Operations on the cluster's data. */
 export const DATA = {
@@ -28,7 +28,7 @@ export const DATA = {
     role: 'read',
     action: 'keys:read',
     checksKeys: true,
-    parameters: { ...KEY_IN_PATH, ...REVISION, ...QUERY },
+    parameters: { ...KEY_IN_PATH, ...REVISION, ...QUERY, ...SESSION },
     answers: { 200: { description: 'The values of the key; an empty list if it has none.', schema: 'Reading' } },
     errors: READ_ERRORS,
   },

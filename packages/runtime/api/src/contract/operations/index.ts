@@ -4,6 +4,7 @@ import { DATA } from './data.ts';
 import { GOVERNANCE } from './governance.ts';
 import { KEYS } from './keys.ts';
 import { LEASES } from './leases.ts';
+import { MECHANISM_STATE } from './mechanism-state.ts';
 import { NODE } from './node.ts';
 import { PERSONAL_DATA } from './personal-data.ts';
 import { UPGRADE } from './upgrade.ts';
@@ -21,6 +22,7 @@ export const OPERATIONS = {
   ...DATA,
   ...KEYS,
   ...LEASES,
+  ...MECHANISM_STATE,
   ...NODE,
   ...PERSONAL_DATA,
 } as const;

@@ -80,3 +80,11 @@ export const QUERY: Parameters = {
   },
   ...TIMEOUT,
 };
+
+export const SESSION: Parameters = {
+  session: {
+    in: 'query',
+    description: 'Under causal consistency, the `session` of the previous response. The node catches up to it first.',
+    schema: { type: 'string' },
+  },
+};

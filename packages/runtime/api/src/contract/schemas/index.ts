@@ -2,6 +2,7 @@ import type { Schema } from '../operation.ts';
 import { CATALOGUE_SCHEMAS } from './catalogue.ts';
 import { CLUSTER_SCHEMAS } from './cluster.ts';
 import { GOVERNANCE_SCHEMAS } from './governance.ts';
+import { MECHANISM_STATE_SCHEMAS } from './mechanism-state.ts';
 import { NODE_SCHEMAS } from './node.ts';
 import { PERSONAL_DATA_SCHEMAS } from './personal-data.ts';
 import { SECURITY_SCHEMAS } from './security.ts';
@@ -15,6 +16,7 @@ export const SCHEMAS: Readonly<Record<string, Schema>> = {
   ...NODE_SCHEMAS,
   ...VALUE_SCHEMAS,
   ...STORE_SCHEMAS,
+  ...MECHANISM_STATE_SCHEMAS,
   ...PERSONAL_DATA_SCHEMAS,
   ...CLUSTER_SCHEMAS,
   ...GOVERNANCE_SCHEMAS,

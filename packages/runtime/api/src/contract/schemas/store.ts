@@ -2,7 +2,7 @@ import { LIMITS } from '@hypersync/base';
 import { COMPARISON_OPERATORS, COMPARISON_TARGETS } from '@hypersync/kv-model';
 import type { Schema } from '../operation.ts';
 import { choice, count, flag, list, object, orNull, ref, text } from '../schema.ts';
-import { ENTRY_METADATA, proposedValue } from './values.ts';
+import { ENTRY_METADATA, proposedValue, SESSION, VALUE_TYPE } from './values.ts';
 
 type Properties = Readonly<Record<string, Schema>>;
 
@@ -44,7 +44,7 @@ const WRITTEN = {
   truncated: flag('Present if `previous` was left out because the response reached its size limit.'),
 };
 const DELETED = {
-  deleted: count('The number of keys deleted. Absent if the cluster has no revisions.'),
+  deleted: count('The number of keys deleted. Absent if the cluster cannot tell.'),
   more: flag('Whether `limit` left keys in the range.'),
   previous: list(ref('Entry'), 'The deleted entries, if requested, up to the size limit of a response.'),
 };
@@ -61,8 +61,14 @@ const OUTCOME = {
 export const STORE_SCHEMAS: Properties = {
   Entry: object(
     'A key with its value, unless only keys were requested. The numbers are 0 if the cluster has no revisions.',
-    { key: ref('Value'), value: ref('Value'), ...ENTRY_METADATA },
-    ['value'],
+    {
+      key: ref('Value'),
+      value: ref('Value'),
+      type: VALUE_TYPE,
+      siblings: list(ref('Sibling'), 'The other values, if concurrent writes have left several.'),
+      ...ENTRY_METADATA,
+    },
+    ['value', 'type', 'siblings'],
   ),
   Page: object(
     'A page of a range.',
@@ -71,13 +77,14 @@ export const STORE_SCHEMAS: Properties = {
       next: orNull(text('The `cursor` of the next page; null on the last page.')),
       count: count('The number of keys, if requested.'),
       revision: count('The revision that was read; 0 if the cluster has no revisions.'),
+      ...SESSION,
     },
-    ['count'],
+    ['count', 'session'],
   ),
   Prefixes: object('Prefixes that the caller may list.', { prefixes: list(text('A prefix.'), 'In byte order.') }),
   Put: sparse('A write to the key in the path.', PUT),
-  Written: sparse('Result of a write.', { ...WRITTEN, ...REVISION }, ['revision']),
-  Deleted: object('Result of a delete.', { ...DELETED, ...REVISION }, ['deleted']),
+  Written: sparse('Result of a write.', { ...WRITTEN, ...REVISION, ...SESSION }, ['revision']),
+  Deleted: object('Result of a delete.', { ...DELETED, ...REVISION, ...SESSION }, ['deleted', 'session']),
   Transaction: sparse(
     `Runs \`success\` if all comparisons hold, and otherwise \`failure\`, under one revision. By default it may have ${LIMITS.txnOperations} operations in each branch and as many comparisons. It cannot put a key that it also writes elsewhere.`,
     {

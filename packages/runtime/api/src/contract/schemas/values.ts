@@ -65,6 +65,12 @@ export const ENTRY_METADATA = {
   lease: count('The lease to which the key is attached, or 0.'),
 };
 
+export const VALUE_TYPE = text(
+  'The data type, such as pn-counter. The value is then text or JSON. Absent for plain bytes.',
+);
+
+export const SESSION = { session: text('Under causal consistency, the `session` parameter for the next request.') };
+
 const TIMEOUT: Schema = {
   type: 'integer',
   minimum: 1,
@@ -75,6 +81,7 @@ const TIMEOUT: Schema = {
 /** Schemas for proposals, decisions and reads. */
 export const VALUE_SCHEMAS: Readonly<Record<string, Schema>> = {
   Value: VALUE,
+  Sibling: object('A value in a mechanism without total order.', { type: VALUE_TYPE, value: ref('Value') }, ['type']),
   Position: POSITION,
   Proposal: object(
     'A value for the cluster to decide.',
@@ -121,8 +128,13 @@ export const VALUE_SCHEMAS: Readonly<Record<string, Schema>> = {
       node: text('ID of the responding node.'),
       revision: count('The revision that was read. Absent if the cluster has no revisions.'),
       ...ENTRY_METADATA,
+      typed: list(
+        ref('Sibling'),
+        'Present if `values` holds a replicated data type in its binary encoding, of at most 1 MiB: the values as text or JSON.',
+      ),
+      ...SESSION,
     },
-    ['revision', ...Object.keys(ENTRY_METADATA)],
+    ['revision', 'typed', 'session', ...Object.keys(ENTRY_METADATA)],
   ),
   Decision: object('A decision, as delivered by this node.', {
     key: orNull(text('Null if the value was proposed without a key.')),

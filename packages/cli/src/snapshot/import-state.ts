@@ -1,0 +1,72 @@
+/** @file Restores a file into a mechanism that holds its own state. The node verifies and imports it. */
+import { randomUUID } from 'node:crypto';
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import type { Client } from '@hypersync/client';
+import type { RestoreSummary } from '@hypersync/kv-model';
+import type { Context } from '../context.ts';
+import { linesIn, progressOf, type SnapshotSummary } from './file.ts';
+
+const PART_BYTES = 512 * 1024;
+
+/** `refused` means that the client lacks the right to import, or that the cluster's feature version is too low. */
+export type ImportResult =
+  | { readonly kind: 'imported'; readonly summary: RestoreSummary }
+  | { readonly kind: 'not-offered' }
+  | { readonly kind: 'refused'; readonly error: HyperSyncError };
+
+type Source = SnapshotSummary & { readonly file: string };
+
+export async function importState(
+  context: Context,
+  client: Client,
+  source: Source,
+  exact: boolean,
+): Promise<ImportResult> {
+  const part = { id: randomUUID(), offset: 0, data: new Uint8Array(), more: true, exact };
+  try {
+    await client.restore(part);
+  } catch (thrown) {
+    const error = errorFrom(thrown);
+    if (error.code === codes.unsupportedOperation) return { kind: 'not-offered' };
+    if (error.code === codes.clientForbidden) return { kind: 'refused', error };
+    throw thrown;
+  }
+
+  let offset = 0;
+  for await (const data of partsOf(context, source)) {
+    await client.restore({ ...part, offset, data });
+    offset += data.length;
+  }
+  try {
+    const { summary } = await client.restore({ ...part, offset, more: false });
+    return { kind: 'imported', summary: summary! };
+  } catch (thrown) {
+    const error = errorFrom(thrown);
+    if (error.code === codes.unsupportedOperation) return { kind: 'refused', error };
+    throw thrown;
+  }
+}
+
+async function* partsOf(context: Context, { file, entries, sha256 }: Source): AsyncGenerator<Uint8Array> {
+  const progress = progressOf(context, 'Sent', entries);
+  let buffered = '';
+  let lastLine = '';
+  let lines = 0;
+  for await (const line of linesIn(context, file)) {
+    buffered += `${line}\n`;
+    lastLine = line;
+    progress(Math.min(lines, entries));
+    lines++;
+    if (buffered.length < PART_BYTES) continue;
+    yield* cut(buffered);
+    buffered = '';
+  }
+  if (!lastLine.includes(sha256))
+    throw new HyperSyncError(codes.snapshotCorrupt, `The snapshot ${file} was replaced while it was being read.`);
+  yield* cut(buffered);
+}
+
+function* cut(text: string): Generator<Uint8Array> {
+  const bytes = Buffer.from(text);
+  for (let at = 0; at < bytes.length; at += PART_BYTES) yield bytes.subarray(at, at + PART_BYTES);
+}

@@ -1,0 +1,23 @@
+import type { JsonBytes, JsonObject } from '@hypersync/base';
+import { callFor, restoreFor } from '@hypersync/host';
+import type { SnapshotPart } from '@hypersync/kv-model';
+import { fromJson } from '../bytes-as-json.ts';
+import type { Handler } from '../call.ts';
+import { optionsOf } from '../store/parameters.ts';
+import { sessionAfter } from '../store/session-token.ts';
+
+type PartBody = Partial<Omit<SnapshotPart, 'data'>> & { readonly data: JsonBytes };
+
+export const listOperations: Handler = async (_call, { node }) => node().mechanism.operations;
+
+export const callOperation: Handler = async (call, { node }) => {
+  const request = { name: String(call.parameters['name']), input: call.body as JsonObject };
+  const answer = await callFor({ guard: call.guard, write: call.once }, node(), request, optionsOf(call));
+  return { ...answer, ...sessionAfter(call, answer.position) };
+};
+
+export const restoreSnapshot: Handler = async ({ body, caller, guard }, { node, audit }) => {
+  const { id = '', offset = 0, data, more = false, exact = false } = body as PartBody;
+  const part = { id, offset, data: fromJson(data, '$.data'), more, exact };
+  return restoreFor({ by: caller.name, guard, audit }, node(), part);
+};

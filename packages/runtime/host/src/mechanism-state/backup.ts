@@ -1,0 +1,174 @@
+/** @file Saves and restores the state of a mechanism that holds its own. */
+import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
+import type { StateEntry, TypedValue } from '@hypersync/interface';
+import { isReserved, prefixRange, type RestoreSummary } from '@hypersync/kv-model';
+import type { SavedState, SavedValues } from '@hypersync/state';
+import type { AdmittedPlugin } from '../plugins/admission.ts';
+import { exportsState, isKeyed } from '../plugins/requests.ts';
+import type { CallOptions } from '../requests/calls.ts';
+import { deleteRange, partlyDone, sizeOf } from './keys.ts';
+import type { StateRequests } from './state-requests.ts';
+
+export interface RestoreOptions extends CallOptions {
+  /** Also deletes the keys that were not saved. */
+  readonly exact?: boolean;
+}
+
+const UNLIMITED = Number.MAX_SAFE_INTEGER;
+/** The default timeout for a request, which may carry a whole state. */
+const TIMEOUT_MS = 50_000;
+/** The limits on one import. A larger entry is imported alone. */
+const BATCH_KEYS = 256;
+const BATCH_BYTES = 512 * 1024;
+
+/** Returns the whole state at one position. */
+export async function saveState(state: StateRequests, options: CallOptions): Promise<SavedState> {
+  const all = { from: '', to: null, limit: UNLIMITED, maxBytes: UNLIMITED, form: 'saved' } as const;
+  const { result, position } = await state.scan(all, { timeoutMs: TIMEOUT_MS, ...options });
+  const mechanism = state.plugin.id;
+  if (result.more)
+    throw new HyperSyncError(
+      codes.pluginViolatedInterface,
+      `Mechanism "${mechanism}" exported only a part of its state.`,
+    );
+  return { mechanism, position, typed: true, entries: result.entries.map(savedValuesOf) };
+}
+
+function savedValuesOf({ key, values }: StateEntry): SavedValues {
+  const types = values.map(({ type }) => type ?? null);
+  const saved = values.map((one) => one.saved ?? null);
+  return {
+    key,
+    values: values.map(({ value }) => value),
+    ...(types.some((type) => type !== null) && { types }),
+    ...(saved.some((bytes) => bytes !== null) && { saved }),
+  };
+}
+
+/** @throws HS-2019 unless the plugin imports entries. */
+export function requireImports(plugin: AdmittedPlugin): void {
+  if (exportsState(plugin)) return;
+  throw new HyperSyncError(codes.unsupportedOperation, `Mechanism "${plugin.id}" does not import a state itself.`, {
+    hint: 'Run hypersync snapshot restore, which also works under this mechanism.',
+  });
+}
+
+/** Replaces the saved keys in batches. It is not atomic, and repeating it gives the same result. */
+export async function restoreState(
+  state: StateRequests,
+  source: SavedState,
+  options: RestoreOptions,
+): Promise<RestoreSummary> {
+  const { exact = false } = options;
+  const { id, guarantee, operations } = state.plugin.descriptor;
+  const isForeign = source.mechanism !== id;
+  checkTarget(state.plugin, source, exact);
+  const present = source.entries.filter(({ values }) => values.length > 0);
+  const wanted = present.filter(({ key }) => !isReserved(key));
+  const entries = wanted.map((entry) => stateEntryOf(isForeign ? { key: entry.key, values: entry.values } : entry));
+  for (const entry of entries) checkSize(entry);
+
+  const mayHideTypes = !isForeign && source.typed !== true && operations.includes('mutate') && isKeyed(state.plugin);
+  const progress = await importAll(state, entries, mayHideTypes, { timeoutMs: TIMEOUT_MS, ...options });
+  const keepsSiblings = guarantee === 'causal' || (!isForeign && !mayHideTypes);
+  return {
+    ...progress,
+    untyped: isForeign ? wanted.filter(({ types }) => types !== undefined).length : 0,
+    flattened: keepsSiblings ? 0 : wanted.filter(({ values }) => values.length > 1).length,
+    skipped: present.length - wanted.length,
+  };
+}
+
+async function importAll(
+  state: StateRequests,
+  entries: readonly StateEntry[],
+  keepsTyped: boolean,
+  { exact = false, ...options }: RestoreOptions,
+): Promise<Pick<RestoreSummary, 'restored' | 'deleted' | 'kept'>> {
+  let restored = 0;
+  let deleted = 0;
+  const deleteOthers = async (): Promise<void> => {
+    const all = { type: 'delete', ...prefixRange(new Uint8Array()) } as const;
+    const result = await deleteRange(state, all, options, new Set(entries.map(({ key }) => key)));
+    deleted += result.deleted;
+  };
+
+  try {
+    for (const batch of batchesOf(entries)) {
+      options.readmit?.();
+      const request = {
+        type: 'import',
+        entries: keepsTyped ? await withoutTyped(state, batch, options) : batch,
+      } as const;
+      await state.write(request, options).catch(async (thrown: unknown) => {
+        // The other keys go last, so that a refused file deletes nothing, unless their space is needed.
+        if (!exact || errorFrom(thrown).code !== codes.stateFull) throw thrown;
+        await deleteOthers();
+        await state.write(request, options);
+      });
+      restored += request.entries.length;
+    }
+    if (exact) await deleteOthers();
+  } catch (thrown) {
+    if (restored + deleted === 0) throw thrown;
+    throw partlyDone(thrown, `The restore has written ${restored} of ${entries.length} keys, and deleted ${deleted}.`);
+  }
+  return { restored, deleted, kept: entries.length - restored };
+}
+
+/** Leaves out the keys that hold a typed value now, which plain bytes would destroy. */
+async function withoutTyped(
+  state: StateRequests,
+  batch: readonly StateEntry[],
+  options: CallOptions,
+): Promise<readonly StateEntry[]> {
+  const held = await Promise.all(batch.map(({ key }) => state.get(key, options)));
+  return batch.filter((_, i) => held[i]!.result.values.every(({ type }) => type === undefined));
+}
+
+function* batchesOf(entries: readonly StateEntry[]): Generator<readonly StateEntry[]> {
+  let batch: StateEntry[] = [];
+  let bytes = 0;
+  for (const entry of entries) {
+    const size = sizeOf(entry);
+    if (batch.length === BATCH_KEYS || (batch.length > 0 && bytes + size > BATCH_BYTES)) {
+      yield batch;
+      batch = [];
+      bytes = 0;
+    }
+    batch.push(entry);
+    bytes += size;
+  }
+  if (batch.length > 0) yield batch;
+}
+
+function stateEntryOf(entry: SavedValues): StateEntry {
+  const values = entry.values.map((value, i): TypedValue => {
+    const type = entry.types?.[i];
+    const saved = entry.saved?.[i];
+    return { value, ...(type != null && { type }), ...(saved != null && { saved }) };
+  });
+  return { key: entry.key, values };
+}
+
+function checkTarget(plugin: AdmittedPlugin, { mechanism }: SavedState, exact: boolean): void {
+  requireImports(plugin);
+  if (isKeyed(plugin) || (mechanism === plugin.id && !exact)) return;
+  const message = `Mechanism "${plugin.id}" has no keys, so it can only merge a backup that it has saved itself.`;
+  const hint = mechanism === plugin.id ? 'Restore without --exact.' : `Restore into a cluster that runs ${mechanism}.`;
+  throw new HyperSyncError(codes.operationRejected, message, { hint });
+}
+
+function checkSize({ key, values }: StateEntry): void {
+  if (!key.isWellFormed()) throw unfitKey(key, 'is not UTF-8');
+  if (Buffer.byteLength(key) > LIMITS.keyBytes) throw unfitKey(key, `is longer than ${LIMITS.keyBytes} bytes`);
+  if (values.some(({ type, value }) => type === undefined && value.length > LIMITS.proposalBytes))
+    throw unfitKey(key, `has a value of more than ${LIMITS.proposalBytes} bytes`);
+}
+
+export function unfitKey(key: string, problem: string): HyperSyncError {
+  const message = `The saved key ${JSON.stringify(key.slice(0, 200))} ${problem}. Nothing was restored.`;
+  return new HyperSyncError(codes.limitExceeded, message, {
+    hint: 'Restore into a total-order cluster, or into the mechanism that saved the file.',
+  });
+}

@@ -1,0 +1,58 @@
+import type { JsonObject } from '@hypersync/base';
+import type { OperationAnswer, OperationList, RestoreSummary } from '@hypersync/kv-model';
+import type { SavedState } from '@hypersync/state';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import { featureVersionOf } from '../epoch/features.ts';
+import type { ProposeOptions } from '../requests/calls.ts';
+import { restoreState, type RestoreOptions } from './backup.ts';
+import { KeyedWatches } from './keyed-watches.ts';
+import { callOperation, listOperations } from './operations.ts';
+import { SnapshotUploads } from './snapshot-upload.ts';
+import { StateRequests, type RequestDeps } from './state-requests.ts';
+
+interface StateHost {
+  readonly member: EpochMember;
+}
+
+/** A node's access to the state that its mechanism holds, across epochs. */
+export class MechanismState {
+  readonly #node: StateHost;
+  readonly #deps: RequestDeps;
+  /** @internal */
+  readonly watches: KeyedWatches = new KeyedWatches(() => this.#node.member);
+  /** @internal */
+  readonly uploads: SnapshotUploads = new SnapshotUploads();
+
+  /** @internal */
+  constructor(node: StateHost, deps: RequestDeps) {
+    this.#node = node;
+    this.#deps = deps;
+  }
+
+  /** @internal Sends requests to the current mechanism. */
+  get requests(): StateRequests {
+    return new StateRequests(this.#node.member.deps.plugin, this.#deps);
+  }
+
+  /** The current mechanism's own operations, with their schemas. */
+  get operations(): OperationList {
+    return listOperations(this.#node.member.deps.plugin);
+  }
+
+  /** @internal Implements `Node.call`. */
+  async call(name: string, input: object, options: ProposeOptions): Promise<OperationAnswer> {
+    const { self: node, genesis } = this.#node.member;
+    const call = { name, input: input as JsonObject };
+    const { result, position } = await callOperation(this.requests, featureVersionOf(genesis.epoch), call, options);
+    return { output: result.output, position, node };
+  }
+
+  /**
+   * Restores the result of `Node.entries` into a mechanism without total order. If it fails halfway, repeat it.
+   *
+   * @throws The errors of `Node.propose`.
+   */
+  async restore(state: SavedState, options: RestoreOptions = {}): Promise<RestoreSummary> {
+    return restoreState(this.requests, state, options);
+  }
+}

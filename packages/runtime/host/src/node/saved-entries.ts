@@ -1,0 +1,29 @@
+import { codes, HyperSyncError } from '@hypersync/base';
+import type { SavedState } from '@hypersync/state';
+import { needsAllToSeal } from '../epoch/fault-model.ts';
+import { exportState, requireExportable } from '../lifecycle/state-export.ts';
+import { saveState } from '../mechanism-state/backup.ts';
+import { exportsState } from '../plugins/requests.ts';
+import type { CallOptions } from '../requests/calls.ts';
+import type { StoreHost } from './store-host.ts';
+
+/** Implements `Node.entries`. */
+export async function savedEntriesOf(node: StoreHost, options: CallOptions): Promise<SavedState> {
+  if (exportsState(node.member.deps.plugin)) return saveState(node.mechanism.requests, options);
+  const mechanism = node.member.descriptor.id;
+  requireExportable(node.member.descriptor);
+  if (needsAllToSeal(node.member.descriptor)) return { mechanism, ...(await exportState(node.member)) };
+  await node.readBarrier(options);
+  const { descriptor, genesis, state } = node.member;
+  const entries = descriptor.guarantee === 'total-order' ? state.machine.entries?.() : undefined;
+  if (entries === undefined)
+    throw new HyperSyncError(
+      codes.unsupportedOperation,
+      `A key-value snapshot is not available with mechanism "${mechanism}" and this state machine.`,
+      {
+        hint: 'Migrate to a total-order mechanism first. A custom state machine must also implement entries().',
+      },
+    );
+  const position = { class: 'total-order', epoch: genesis.epoch.number, index: state.applied } as const;
+  return { mechanism: descriptor.id, position, entries };
+}

@@ -1,0 +1,98 @@
+import { codes, HyperSyncError } from '@hypersync/base';
+import type { Position, StateRequest, StateResult } from '@hypersync/interface';
+import type { OperationId } from '@hypersync/state';
+import type { OutcomeListener } from '../driver/outcome-listener.ts';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import {
+  BEHIND,
+  causalDependencies,
+  unexpectedOutcome,
+  type CallContext,
+  type Caller,
+  type ProposeOptions,
+} from './calls.ts';
+import { ClientOperation } from './client-operation.ts';
+import type { RetryableRequest, Success } from './retry.ts';
+
+export interface StateAnswer<Type extends StateRequest['type'] = StateRequest['type']> {
+  readonly result: StateResult<Type>;
+  readonly position: Position;
+}
+
+export interface StateCallOptions extends ProposeOptions {
+  /** The mechanism against whose descriptor the request was checked. No other one gets it. */
+  readonly mechanism: string;
+  /** How long the mechanism may hold the request, in ms. It extends the timeout. */
+  readonly waitMs?: number;
+}
+
+const NO_SESSION: OperationId = { id: 0, sequence: 0 };
+
+/** A request to a mechanism that holds its own state. */
+export class StateCall implements RetryableRequest {
+  readonly what: 'propose' | 'read';
+  readonly repeats: number | undefined;
+  readonly timeoutMs: number;
+  readonly until: number;
+  readonly #context: CallContext;
+  readonly #caller: Caller<StateAnswer>;
+  readonly #request: StateRequest;
+  readonly #operation: OperationId;
+  readonly #options: StateCallOptions;
+  readonly #began: number;
+
+  /** @param operation Identifies a write. It is null for a read, which may be repeated. */
+  constructor(
+    context: CallContext,
+    caller: Caller<StateAnswer>,
+    request: StateRequest,
+    operation: OperationId | null,
+    options: StateCallOptions,
+  ) {
+    this.what = operation === null ? 'read' : 'propose';
+    this.repeats = options.repeats;
+    this.timeoutMs = (options.timeoutMs ?? context.timeoutMs) + (options.waitMs ?? 0);
+    this.until = performance.now() + this.timeoutMs;
+    this.#context = context;
+    this.#caller = caller;
+    this.#request = request;
+    this.#operation = operation ?? NO_SESSION;
+    this.#options = options;
+    this.#began = context.record.clock();
+  }
+
+  readmit(): void {
+    this.#options.readmit?.();
+  }
+
+  submit(member: EpochMember, listener: OutcomeListener): void {
+    if (member.descriptor.id !== this.#options.mechanism) throw migrated(member);
+    const after = causalDependencies(member, this.#options.after);
+    if (after === null) return listener.resolve(BEHIND);
+    const operation = this.#operation;
+    const { id: session, sequence } = operation instanceof ClientOperation ? operation.idIn(member) : operation;
+    member.driver.request(listener, { request: this.#request, session, sequence, ...(after && { after }) });
+  }
+
+  answered(member: EpochMember, outcome: Success): void {
+    if (outcome.kind !== 'result' || outcome.result.type !== this.#request.type)
+      throw unexpectedOutcome(member, this, outcome);
+    const { record } = this.#context;
+    if (this.what === 'propose') record.committed(this.#began);
+    // Waiting for news is not latency.
+    else if (!this.#options.waitMs) record.wasRead(this.#began);
+    this.#caller.resolve(outcome);
+  }
+
+  failed(error: unknown): void {
+    if (this.what === 'propose') this.#context.record.notCommitted(error);
+    this.#caller.reject(error);
+  }
+}
+
+function migrated({ descriptor }: EpochMember): HyperSyncError {
+  return new HyperSyncError(codes.operationRejected, `The cluster migrated to "${descriptor.id}" during the request.`, {
+    hint: 'Send the request again.',
+    details: { retryable: true },
+  });
+}

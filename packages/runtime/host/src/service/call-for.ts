@@ -1,0 +1,29 @@
+import type { OperationAnswer, OperationCall } from '@hypersync/kv-model';
+import { permissionsFor, type AccessGuard } from '@hypersync/network/access';
+import { keyOfCall, requireOperation } from '../mechanism-state/operations.ts';
+import type { Node } from '../node/node.ts';
+import type { ProposeOptions } from '../requests/calls.ts';
+
+interface Client {
+  readonly guard: AccessGuard;
+  /** Runs an operation that changes the state. It may refuse it, or return the answer to an earlier attempt. */
+  readonly write: (send: () => Promise<OperationAnswer>) => Promise<OperationAnswer>;
+}
+
+/** Calls `Node.call` on behalf of a client, which needs the right that the operation declares. */
+export async function callFor(
+  { guard, write }: Client,
+  node: Node,
+  { name, input }: OperationCall,
+  options: ProposeOptions,
+): Promise<OperationAnswer> {
+  const spec = requireOperation(node.member.deps.plugin, name);
+  return guard.perform(permissionsFor(`keys:${spec.access}`, keyOfCall(spec, input)), async (readmit) => {
+    const send = (): Promise<OperationAnswer> => node.call(name, input, { ...options, readmit });
+    if (spec.access !== 'read') return write(send);
+    const answer = await send();
+    // The right may have been revoked while the request waited for news.
+    if (spec.follows === true) readmit();
+    return answer;
+  });
+}

@@ -1,0 +1,92 @@
+/** @file The requests to a mechanism that holds its own state, other than those for keys. */
+import { codes, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonObject } from '@hypersync/base';
+import { isObject } from '@hypersync/base/shape';
+import type { NodeId, OperationSpec, Position } from '@hypersync/interface';
+
+/** The operations that the running mechanism declares. */
+export interface OperationList {
+  readonly mechanism: string;
+  readonly operations: readonly (OperationSpec & { readonly name: string })[];
+}
+
+export interface OperationCall {
+  readonly name: string;
+  readonly input: JsonObject;
+}
+
+export interface OperationAnswer {
+  readonly output: JsonObject;
+  readonly position: Position;
+  readonly node: NodeId;
+}
+
+/** A part of a snapshot file, which may be cut anywhere. All parts must go to the same node. */
+export interface SnapshotPart {
+  /** Tells the upload from others. */
+  readonly id: string;
+  /** The number of bytes sent so far. With 0, the upload replaces any other. */
+  readonly offset: number;
+  readonly data: Uint8Array;
+  /** Whether further parts follow. The last one starts the restore. */
+  readonly more: boolean;
+  /** Also deletes the keys that the file does not have. */
+  readonly exact: boolean;
+}
+
+/** What a restore has done, in numbers of keys. */
+export interface RestoreSummary {
+  readonly restored: number;
+  readonly deleted: number;
+  /** Those whose typed values became text or JSON, because another mechanism saved them. */
+  readonly untyped: number;
+  /** Those of which only the last value was restored, because this mechanism cannot keep their siblings. */
+  readonly flattened: number;
+  /** Those that keep their current typed value, because the file does not record types. */
+  readonly kept: number;
+  /** The reserved keys, which only the built-in store takes. */
+  readonly skipped: number;
+}
+
+export interface SnapshotReceipt {
+  /** The offset of the next part. */
+  readonly offset: number;
+  /** Present after the last part. */
+  readonly summary?: RestoreSummary;
+}
+
+const CLEAR = 0x03;
+
+/** Whether an encoded mutation removes all that its key holds. See `ConvergentOp`. */
+export function clearsKey(mutation: Uint8Array): boolean {
+  return mutation[1] === CLEAR;
+}
+
+/** @throws HS-2306 if JSON cannot express the input exactly. Undefined fields are left out. */
+export function encodeOperationInput(input: object): string {
+  try {
+    return JSON.stringify(input, (name, value: unknown) => {
+      if (typeof value === 'number' && !Number.isFinite(value)) throw new RangeError('a number is not finite');
+      if (!name.isWellFormed() || (typeof value === 'string' && !value.isWellFormed()))
+        throw new RangeError('a text contains a lone surrogate');
+      return value;
+    });
+  } catch (cause) {
+    throw new HyperSyncError(codes.invalidRequest, `The input is not JSON: ${(cause as Error).message}.`, { cause });
+  }
+}
+
+/** @throws HS-1008 if the input is too large, HS-2306 if it is no object, and the other errors of `parseJson`. */
+export function parseOperationInput(json: string): JsonObject {
+  const limits = { maxBytes: LIMITS.operationInputBytes, maxDepth: LIMITS.operationInputDepth, source: 'The input' };
+  const input = parseJson(toUtf8(json), limits);
+  if (isObject(input)) return input;
+  throw new HyperSyncError(codes.invalidRequest, 'The input of an operation must be a JSON object.');
+}
+
+/** Returns the error for a name that is not in the list. */
+export function unknownOperation({ mechanism, operations }: OperationList, name: string): HyperSyncError {
+  const has = operations.map((operation) => operation.name);
+  const message = `Mechanism "${mechanism}" has no operation ${JSON.stringify(name.slice(0, 64))}.`;
+  const hint = has.length === 0 ? 'It has no operations of its own.' : `Its operations are: ${has.join(', ')}.`;
+  return new HyperSyncError(codes.unsupportedOperation, message, { hint, details: { mechanism, has } });
+}
