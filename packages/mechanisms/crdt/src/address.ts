@@ -24,6 +24,8 @@ export type TypeName = (typeof TYPES)[TypeTag];
 /** Any type except a map. A map has no state of its own, only the objects in its fields. */
 export type LeafTag = Exclude<TypeTag, 5>;
 
+export const LWW_REGISTER = 2;
+export const MV_REGISTER = 3;
 export const MAP: TypeTag = 5;
 export const SET = 4;
 export const TEXT = 7;
@@ -50,6 +52,9 @@ export interface Address {
   readonly type: LeafTag;
 }
 
+/** The path that all top-level objects share, to save an array for each. */
+export const TOP_LEVEL: readonly string[] = [];
+
 export function writeAddress(writer: ByteWriter, { type, name, path }: Address): void {
   writer
     .u8(type)
@@ -64,5 +69,5 @@ export function readAddress(reader: ByteReader): Address {
   const name = reader.string(NAME_BYTES);
   if (!name.isWellFormed()) reader.fail();
   const path = reader.list(MAX_DEPTH, () => reader.string(FIELD_BYTES));
-  return { type: isLeaf ? (tag as LeafTag) : 1, name, path };
+  return { type: isLeaf ? (tag as LeafTag) : 1, name, path: path.length === 0 ? TOP_LEVEL : path.slice() };
 }

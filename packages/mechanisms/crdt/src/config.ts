@@ -1,5 +1,5 @@
 import { type IntegerSetting, integerProblems, withDefaults } from '@hypersync/consensus-kit';
-import type { ConfigProblem } from '@hypersync/interface';
+import { MECHANISM_FEATURES, type ConfigProblem, type MechanismInit } from '@hypersync/interface';
 
 export const SETTINGS = {
   antiEntropyIntervalMs: {
@@ -72,4 +72,17 @@ export function validateConfig(config: Readonly<Record<string, unknown>>, _nodes
 
 export function readConfig(config: Readonly<Record<string, unknown>>): CrdtConfig {
   return withDefaults(SETTINGS, config);
+}
+
+export function hasFeature({ featureVersion = 0 }: MechanismInit, feature: keyof typeof MECHANISM_FEATURES): boolean {
+  return featureVersion >= MECHANISM_FEATURES[feature];
+}
+
+/** Allows for the write that crosses the quota, and for receipts. */
+const TRANSFER_MARGIN_BYTES = 4_194_304;
+
+/** Returns the size of the largest repair that a member accepts. Every writer may have filled the quota on its own. */
+export function transferLimit({ maxTransferBytes, maxStateBytes }: CrdtConfig, writers: number): number {
+  const merged = writers * (2 * maxStateBytes + TRANSFER_MARGIN_BYTES);
+  return Math.min(Math.max(maxTransferBytes, merged), SETTINGS.maxTransferBytes.max);
 }

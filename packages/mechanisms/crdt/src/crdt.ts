@@ -1,14 +1,5 @@
-import { invariant, type Vector } from '@hypersync/consensus-kit';
-import { AntiEntropyTimer, EpochEnd, FrontierCut } from '@hypersync/consensus-kit';
-import {
-  encodeReceipt,
-  positionFromReceipt,
-  Prng,
-  SessionTable,
-  StableOutput,
-  StateWriter,
-} from '@hypersync/consensus-kit';
-import { covers, equalVectors, joinVectors, meetVectors, toRecord, zeroVector } from '@hypersync/consensus-kit';
+import { AntiEntropyTimer, EpochEnd, FrontierCut, Prng, StateWriter, Writers } from '@hypersync/consensus-kit';
+import { covers, equalVectors, invariant, type Vector } from '@hypersync/consensus-kit';
 import type {
   ConsensusMechanism,
   DurableImage,
@@ -18,104 +9,115 @@ import type {
   MechanismInit,
   Micros,
   NodeId,
-  Position,
   Send,
   Status,
 } from '@hypersync/interface';
-import { admit } from './admission.ts';
-import { readConfig, type CrdtConfig } from './config.ts';
-import { authorOf, batchesOf, decodeDelta, encodeDelta, writeDelta, type Delta } from './delta.ts';
-import { DeltaLog } from './replication/delta-log.ts';
+import { hasFeature, readConfig, transferLimit, type CrdtConfig } from './config.ts';
+import { authorOf, batchesOf, decodeDelta, encodeDelta, type Delta } from './delta.ts';
 import { DESCRIPTOR } from './descriptor.ts';
 import { EarlyDeltas } from './replication/early-deltas.ts';
-import { damaged, readImage } from './storage/image.ts';
-import { ImageWriter } from './storage/image-writer.ts';
-import { decisionsOf, type Origin } from './decisions.ts';
-import { readObject, valuesOf } from './objects.ts';
-import { ReplicaState, type Change } from './replica-state.ts';
+import { readImage } from './storage/image.ts';
+import { valuesOf } from './objects.ts';
+import { Replica } from './replica.ts';
+import { Peers } from './replication/peers.ts';
+import { RequestQueue, type Availability } from './requests/queue.ts';
 import { encodeSealedState } from './state-transfer.ts';
 import { Transfers } from './replication/transfer.ts';
 import type { CrdtValue } from './value.ts';
 import { decodeMessage, encodeMessage, type Message } from './replication/wire.ts';
 
 type G = 'convergent';
-type Propose = Extract<Input<G>, { t: 'propose' }>;
-type Read = Extract<Input<G>, { t: 'read' }>;
+type Digest = Extract<Message, { type: 'digest' }>;
 type Stop = Extract<Input<G>, { t: 'stop' }>;
 
 const MICROS_PER_MS = 1_000;
+/** Anti-entropy intervals for which a lagging peer may ignore digests before it counts as absent. */
+const ABSENT_AFTER = 20;
 
 /** One replica: algorithm 2 of Almeida, Shoker, Baquero 2018, with version vectors in place of sequence numbers. */
 export class Crdt implements ConsensusMechanism<G> {
   readonly descriptor = DESCRIPTOR;
   readonly #init: MechanismInit;
-  readonly #members: readonly NodeId[];
+  readonly #writers: Writers;
   readonly #self: number;
   readonly #config: CrdtConfig;
   #prng: Prng;
-  #output: StableOutput<G>;
-  #state: ReplicaState;
-  #log: DeltaLog;
+  #replica: Replica;
+  #peers: Peers;
+  #requests = new RequestQueue();
   #early: EarlyDeltas;
   #transfers: Transfers;
-  #sessions = new SessionTable();
   #end: EpochEnd<G>;
   #timer: AntiEntropyTimer;
-  /** Matrix clock: row k is the latest known durable vector of member k. Row `self` equals the state's vector. */
-  #matrix: Vector[];
-  #wall: Micros = 0;
-  /** Local deltas to broadcast at the end of this step. Empty between steps. */
-  readonly #outgoing: Uint8Array[] = [];
+  /** Whether the storage has yet to be marked with this epoch. */
   #fresh = true;
+  /** Whether this member has entered a lineage with empty storage, and has not received the state yet. */
+  #isFetching: boolean;
   /** Status counters: malformed and forged messages received, and full states and parts sent. */
   #counts = { malformed: 0, forged: 0, wholes: 0, parts: 0 };
 
   private constructor(init: MechanismInit) {
     this.#init = init;
-    this.#members = init.members.map((member) => member.id);
-    const count = this.#members.length;
-    this.#self = this.#members.indexOf(init.self);
+    this.#writers = new Writers(init);
+    this.#self = this.#writers.self;
     this.#config = readConfig(init.config);
     this.#prng = new Prng(init.seed);
-    this.#state = new ReplicaState(count, 'journal');
-    this.#log = new DeltaLog(zeroVector(count), this.#config.maxLogDots);
+    this.#replica = new Replica(init, this.#writers, this.#config);
     this.#early = new EarlyDeltas(this.#config.maxEarlyDeltas);
-    const { maxPartBytes: partBytes, maxTransferBytes: maxBytes, antiEntropyIntervalMs } = this.#config;
+    const { maxPartBytes: partBytes, antiEntropyIntervalMs } = this.#config;
     const retryInterval = antiEntropyIntervalMs * MICROS_PER_MS;
+    const maxBytes = transferLimit(this.#config, this.#writers.count);
+    this.#peers = new Peers(this.#writers, hasFeature(init, 'absentMembers') ? ABSENT_AFTER * retryInterval : Infinity);
     this.#transfers = new Transfers({ partBytes, maxBytes, retryInterval, firstId: init.seed });
-    this.#end = new EpochEnd(init.epoch, this.#members, this.#self, new FrontierCut(count));
+    this.#end = this.#epochEnd(new FrontierCut(this.#writers.count));
     this.#timer = new AntiEntropyTimer(init.now, this.#config);
-    this.#output = new StableOutput(this.#position());
-    this.#matrix = Array.from({ length: count }, () => zeroVector(count));
+    this.#isFetching = this.#writers.isContinued;
+  }
+
+  #epochEnd(cut: FrontierCut): EpochEnd<G> {
+    return new EpochEnd(this.#init.epoch, this.#writers.nodes, this.#self, cut, this.#writers.retired);
   }
 
   /**
    * Creates a replica from its durable state.
-   * @throws RangeError if the state is corrupt or belongs to another epoch or membership.
+   * @throws RangeError if the state is corrupt or belongs to another lineage.
    */
   static create(init: MechanismInit, durable: DurableImage): Crdt {
     const node = new Crdt(init);
-    const restored = readImage(durable, init.epoch, node.#members);
+    const restored = readImage(durable, init.epoch, node.#writers);
     if (restored === null) return node;
-    node.#fresh = false;
-    if (!node.#state.restore(restored.vector, restored.entries, restored.parts)) throw damaged('r/...');
-    node.#matrix[node.#self] = restored.vector;
-    node.#output = new StableOutput(node.#position());
-    node.#log = new DeltaLog(restored.vector, node.#config.maxLogDots);
-    node.#sessions = restored.sessions;
-    node.#end = new EpochEnd(init.epoch, node.#members, node.#self, restored.cut);
+    node.#fresh = restored.epoch < init.epoch;
+    node.#isFetching = restored.isFetching;
+    node.#replica.restore(restored);
+    node.#peers.fences = restored.fences;
+    node.#end = node.#epochEnd(restored.cut);
     return node;
   }
 
   step(now: Micros, inputs: readonly Input<G>[]): Effects<G> {
-    if (this.#fresh) this.#disk.begin(this.#init.epoch, this.#members, this.#state.vector);
+    const { disk, output } = this.#replica;
+    const { fences } = this.#peers;
+    if (this.#fresh) disk.begin(this.#init.epoch, this.#writers, this.#vector);
+    if (this.#fresh && this.#isFetching) disk.fetching(true);
     this.#fresh = false;
     for (const input of inputs) this.#handle(now, input);
+    this.#requests.resume(now, this.#replica, this.#availability);
     this.#settle(now);
-    for (const deltas of batchesOf(this.#outgoing.splice(0), this.#config.maxPartBytes)) {
-      this.#send('all', { type: 'deltas', deltas });
+    if (this.#peers.fences !== fences) disk.fences(this.#writers, this.#peers.fences);
+    for (const deltas of batchesOf(this.#replica.flush(), this.#config.maxPartBytes)) {
+      if (this.#peers.fences.size === 0) this.#send('all', { type: 'deltas', deltas });
+      else for (const peer of this.#peers.present) this.#sendTo(peer, { type: 'deltas', deltas });
     }
-    return this.#output.take(this.#position());
+    return output.take(this.#replica.position);
+  }
+
+  get #vector(): Vector {
+    return this.#replica.state.vector;
+  }
+
+  get #availability(): Availability {
+    if (this.#isFetching) return 'fetching';
+    return this.#end.frozen ? 'frozen' : 'open';
   }
 
   #handle(now: Micros, input: Input<G>): void {
@@ -123,18 +125,16 @@ export class Crdt implements ConsensusMechanism<G> {
       case 'message':
         return this.#message(now, input.from, input.bytes);
       case 'propose':
-        this.#output.open(input.ticket);
-        return this.#propose(input);
       case 'read':
-        this.#output.open(input.ticket);
-        return this.#read(input);
+      case 'request':
+        return this.#requests.submit(now, input, this.#replica, this.#availability);
       case 'stop':
-        this.#output.open(input.ticket);
+        this.#replica.output.open(input.ticket);
         return this.#stop(input);
       case 'durable':
-        return this.#output.durable(input.token);
+        return this.#replica.output.durable(input.token);
       case 'clock':
-        this.#wall = Math.max(0, Math.floor((input.earliest + input.latest) / 2)); // may move backwards
+        this.#replica.wall = Math.max(0, Math.floor((input.earliest + input.latest) / 2)); // may move backwards
         return;
       case 'time':
       case 'transfer': // this input and those below are not used
@@ -146,64 +146,19 @@ export class Crdt implements ConsensusMechanism<G> {
     }
   }
 
-  // Mutations and reads
-
-  #propose({ ticket, op, session, sequence }: Propose): void {
-    if (op.kind !== 'mutate') return this.#output.reject(ticket, 'unsupported');
-    const earlier = this.#sessions.find(session, sequence);
-    if (earlier === 'forgotten') return this.#output.resolve(ticket, { kind: 'unknown' });
-    if (earlier !== 'new') {
-      const position = positionFromReceipt(this.#init.epoch, this.#members, earlier);
-      return this.#output.resolve(ticket, { kind: 'committed', position });
-    }
-    if (this.#end.frozen) return this.#output.reject(ticket, 'sealed');
-    const delta = admit(this.#state, op, { self: this.#self, wall: this.#wall, maxBytes: this.#config.maxStateBytes });
-    if (typeof delta === 'string') return this.#output.reject(ticket, delta);
-    this.#join(this.#state.join(delta)!, { proposer: this.#init.self, session, sequence });
-    const position = this.#position();
-    const receipt = encodeReceipt(this.#state.vector, position.root);
-    if (session !== 0) this.#disk.session(this.#sessions, session, sequence, receipt);
-    this.#output.resolve(ticket, { kind: 'committed', position });
-    this.#outgoing.push(encodeDelta(delta));
-  }
-
-  #read({ ticket, level, key }: Read): void {
-    if (!this.descriptor.reads.includes(level)) return this.#output.reject(ticket, 'unsupported');
-    const values = readObject(this.#state, key);
-    this.#output.resolve(ticket, { kind: 'values', position: this.#position(), values });
-  }
-
-  #position(): Position<G> {
-    const frontier = toRecord(this.#members, this.#state.vector);
-    return { class: 'convergent', epoch: this.#init.epoch, root: this.#state.root(), frontier };
-  }
-
-  get #disk(): ImageWriter {
-    return new ImageWriter(this.#output);
-  }
-
-  /** Logs, persists and delivers a change. `StableOutput` holds back all later effects until the write is durable. */
-  #join(change: Change, origin: Origin): void {
-    const [from, to] = [this.#matrix[this.#self]!, this.#state.vector];
-    invariant(covers(to, from), 'the version vector never falls', { from, to });
-    this.#matrix[this.#self] = this.#state.vector;
-    this.#log.record(change, this.#state.vector);
-    this.#disk.change(change, this.#state.vector);
-    if (change.names.size === 0) return;
-    for (const decision of decisionsOf(this.#state, change, origin, this.#position())) this.#output.deliver(decision);
-  }
-
   // Messages
 
   #message(now: Micros, from: NodeId, bytes: Uint8Array): void {
-    const sender = this.#members.indexOf(from);
-    const message = decodeMessage(bytes, this.#init.epoch, this.#members.length);
+    const sender = this.#writers.indexOf(from);
+    const message = decodeMessage(bytes, this.#init.epoch, this.#writers.count);
     if (sender < 0 || sender === this.#self || message === null) {
       this.#counts.malformed++;
       return;
     }
+    this.#peers.noteMessage(sender);
     switch (message.type) {
       case 'deltas':
+        if (this.#isFetching) return;
         for (const delta of message.deltas) this.#delta(now, sender, delta, 'own');
         return;
       case 'repair':
@@ -222,7 +177,7 @@ export class Crdt implements ConsensusMechanism<G> {
 
   /** Handles a received delta. With `own`, it is a broadcast and must contain only the sender's dots. */
   #delta(now: Micros, sender: number, bytes: Uint8Array, whose: 'own' | 'any'): void {
-    const delta = decodeDelta(bytes, this.#members.length);
+    const delta = decodeDelta(bytes, this.#writers.count);
     if (delta === null) {
       this.#counts.malformed++;
       return;
@@ -233,14 +188,19 @@ export class Crdt implements ConsensusMechanism<G> {
     }
     this.#acknowledge(sender, delta.upTo);
     // Ignore deltas that add nothing, and those beyond the end-of-epoch cut, which no correct member sends.
-    if (covers(this.#state.vector, delta.upTo) || !this.#end.admits(delta.upTo)) return;
-    if (delta.upTo[this.#self]! > this.#state.vector[this.#self]!) {
+    if (covers(this.#vector, delta.upTo) || !this.#end.admits(delta.upTo)) return;
+    // An inherited state has the dots of the first writer, even if that one has never run.
+    if (!this.#isFetching && delta.upTo[this.#self]! > this.#vector[this.#self]!) {
       this.#counts.forged++; // covers a dot that this member never issued
       return;
     }
-    if (this.#state.accepts(delta)) this.#joinFrom(sender, delta);
+    if (this.#replica.state.accepts(delta)) this.#joinFrom(sender, delta);
     else this.#early.hold(delta);
-    for (let ready = this.#early.takeReady(this.#state); ready !== null; ready = this.#early.takeReady(this.#state)) {
+    for (
+      let ready = this.#early.takeReady(this.#replica.state);
+      ready !== null;
+      ready = this.#early.takeReady(this.#replica.state)
+    ) {
       this.#joinFrom(sender, ready);
     }
     if (this.#early.count === 0) this.#timer.gapClosed();
@@ -248,29 +208,41 @@ export class Crdt implements ConsensusMechanism<G> {
   }
 
   #joinFrom(sender: number, delta: Delta): void {
-    const [issued, claimed] = [this.#state.vector[this.#self]!, delta.upTo[this.#self]!];
-    invariant(claimed <= issued, 'only a member itself issues its dots', { issued, claimed });
-    const change = this.#state.join(delta);
-    if (change === null) this.#counts.malformed++;
-    else this.#join(change, { proposer: this.#members[sender]!, session: 0, sequence: 0 });
+    const [issued, claimed] = [this.#vector[this.#self]!, delta.upTo[this.#self]!];
+    invariant(this.#isFetching || claimed <= issued, 'only a member itself issues its dots', { issued, claimed });
+    if (this.#replica.merge(delta, this.#writers.nodes[sender]!, !this.#end.frozen)) this.#finishFetching();
+    else this.#counts.malformed++;
   }
 
-  #digest(now: Micros, sender: number, { matrix, cut, answered }: Extract<Message, { type: 'digest' }>): void {
-    for (const [k, row] of matrix.entries()) this.#acknowledge(k, row);
-    if (this.#end.learn(sender, cut, this.#state.vector)) this.#freeze();
+  #finishFetching(): void {
+    if (this.#isFetching) this.#replica.disk.fetching(false);
+    this.#isFetching = false;
+  }
+
+  #digest(now: Micros, sender: number, { matrix, cut, answered, presence }: Digest): void {
+    for (const k of this.#writers.peers) this.#acknowledge(k, matrix[k]!);
+    if (this.#end.learn(sender, cut, this.#vector)) this.#freeze();
     const theirs = matrix[sender]!;
-    if (!covers(theirs, this.#state.vector)) this.#answer(now, sender, theirs);
+    const isPeerFetching = presence?.isFetching === true;
+    this.#peers.noteReport(sender, theirs, presence?.fences);
+    if (!isPeerFetching && covers(this.#vector, theirs)) this.#finishFetching(); // the state may be empty
+    this.#answer(now, sender, theirs);
     // Reply even when up to date if the sender does not know that yet. This lets it prune its delta log.
-    const isPeerStale = !equalVectors(matrix[this.#self]!, this.#state.vector) || this.#end.cut.isAheadOf(cut);
-    if (!answered && (isPeerStale || !covers(this.#state.vector, theirs))) this.#ask(now, sender);
+    const isPeerStale = !equalVectors(matrix[this.#self]!, this.#vector) || this.#end.cut.isAheadOf(cut);
+    if (!answered && (isPeerStale || isPeerFetching || !covers(this.#vector, theirs))) this.#ask(now, sender);
   }
 
   #answer(now: Micros, to: number, theirs: Vector): void {
-    const { delta, whole } = this.#log.missing(this.#state, theirs);
+    if (covers(theirs, this.#vector)) return;
+    // Encoding a large delta is slow, and further digests queue up meanwhile.
+    const prepared = this.#transfers.repeat(now, to, theirs);
+    if (prepared !== null) return this.#sendPart(to, prepared);
+    if (this.#transfers.isServingOther(now, to) && this.#replica.isFarAheadOf(theirs)) return;
+    const { delta, whole } = this.#replica.missing(theirs);
     const bytes = encodeDelta(delta);
     if (whole) this.#counts.wholes++;
     if (bytes.length <= this.#config.maxPartBytes) this.#sendTo(to, { type: 'repair', delta: bytes }, 'bulk');
-    else this.#sendPart(to, this.#transfers.begin(now, to, bytes));
+    else this.#sendPart(to, this.#transfers.begin(now, to, bytes, { base: delta.base, upTo: delta.upTo }));
   }
 
   #sendPart(to: number, part: ReturnType<Transfers['part']>): void {
@@ -279,9 +251,8 @@ export class Crdt implements ConsensusMechanism<G> {
   }
 
   #acknowledge(k: number, vector: Vector): void {
-    if (k === this.#self || covers(this.#matrix[k]!, vector)) return;
-    this.#matrix[k] = joinVectors(this.#matrix[k]!, vector);
-    this.#log.prune(meetVectors(this.#matrix));
+    this.#transfers.release(k, vector);
+    this.#peers.acknowledge(k, vector);
   }
 
   /** Requests the missing deltas, unless a multi-part transfer is in progress. */
@@ -290,21 +261,25 @@ export class Crdt implements ConsensusMechanism<G> {
   }
 
   #digestMessage(answered: boolean): Message {
-    return { type: 'digest', matrix: this.#matrix, cut: this.#end.cut, answered };
+    const { fences } = this.#peers;
+    const digest: Digest = { type: 'digest', matrix: this.#peers.matrix(this.#vector), cut: this.#end.cut, answered };
+    return this.#isFetching || fences.size > 0
+      ? { ...digest, presence: { isFetching: this.#isFetching, fences } }
+      : digest;
   }
 
   #sendTo(member: number, message: Message, lane: Lane = 'control'): void {
-    this.#send(this.#members[member]!, message, lane);
+    this.#send(this.#writers.nodes[member]!, message, lane);
   }
 
   #send(to: Send['to'], message: Message, lane: Lane = 'control'): void {
-    if (this.#members.length > 1) this.#output.send(to, encodeMessage(this.#init.epoch, message), lane);
+    if (this.#writers.peers.length > 0) this.#replica.output.send(to, encodeMessage(this.#init.epoch, message), lane);
   }
 
   // End of the epoch
 
   #stop(input: Stop): void {
-    if (!this.#end.stop(this.#output, input, this.#state.vector)) return;
+    if (!this.#end.stop(this.#replica.output, input, this.#vector)) return;
     this.#freeze();
     this.#send('all', this.#digestMessage(false));
   }
@@ -314,96 +289,102 @@ export class Crdt implements ConsensusMechanism<G> {
    * be applied, and repair resends those of the others.
    */
   #freeze(): void {
-    this.#disk.cut(this.#end.cut);
+    this.#replica.disk.cut(this.#end.cut);
     if (this.#end.cut.lost.length > 0) this.#early = new EarlyDeltas(this.#config.maxEarlyDeltas);
   }
 
   // Timers
 
   #settle(now: Micros): void {
-    const final = () => ({ position: this.#position(), state: encodeSealedState(this.#state) });
-    if (this.#end.settle(this.#output, this.#state.vector, final)) this.#disk.cut(this.#end.cut);
+    const final = () => ({ position: this.#replica.position, state: encodeSealedState(this.#replica.state) });
+    if (this.#end.settle(this.#replica.output, this.#vector, final)) this.#replica.disk.cut(this.#end.cut);
     this.#collectGarbage();
-    const peers = this.#members.map((_, i) => i).filter((i) => i !== this.#self);
+    const { peers } = this.#writers;
     if (peers.length === 0) return;
     const overdue = this.#transfers.pollRetry(now);
     if (overdue !== null) this.#sendTo(overdue.from, { type: 'want', id: overdue.id, index: overdue.index });
     const asked = this.#timer.gapDue(now, this.#prng.pick(peers), this.#prng);
     if (asked !== null) this.#ask(now, asked);
-    const isUpToDate = (k: number): boolean => equalVectors(this.#matrix[k]!, this.#state.vector);
-    const lagging = this.#end.frozen && !this.#end.sealed ? peers : peers.filter((k) => !isUpToDate(k));
-    const isDue = this.#timer.digestDue(now, lagging.length > 0, this.#prng);
-    if (isDue && !this.#transfers.isReceiving(now))
-      this.#sendTo(this.#prng.pick(lagging.length > 0 ? lagging : peers), this.#digestMessage(false));
+    this.#sendDigests(now);
   }
 
-  /** Collects causally stable tombstones, then persists the runs that changed in this step. */
+  /** Sends a digest to a present peer, preferably a lagging one, and to an absent peer. */
+  #sendDigests(now: Micros): void {
+    const needsAll = this.#isFetching || (this.#end.frozen && !this.#end.sealed);
+    const lagging = needsAll ? this.#writers.peers : this.#peers.differingFrom(this.#vector);
+    const isDue = this.#timer.digestDue(now, lagging.length > 0, this.#prng);
+    if (!isDue || this.#transfers.isReceiving(now)) return;
+
+    this.#peers.fenceSilent(now, this.#vector);
+    const { present, fences } = this.#peers;
+    const urgent = lagging.filter((peer) => !fences.has(peer));
+    for (const group of [urgent.length > 0 ? urgent : present, [...fences.keys()]]) {
+      if (group.length === 0) continue;
+      const peer = this.#prng.pick(group);
+      if (urgent.includes(peer)) this.#peers.noteProbe(now, peer);
+      this.#sendTo(peer, this.#digestMessage(false));
+    }
+  }
+
+  /** Discards the resets, log entries and tombstones that no member needs any more. */
   #collectGarbage(): void {
-    if (this.#state.hasGarbage) this.#state.collectGarbage(meetVectors(this.#matrix), this.#matrix.reduce(joinVectors));
-    this.#disk.runs(this.#state);
+    if (this.#availability === 'open') {
+      this.#replica.absorbResets();
+      // Once all members agree in this epoch, nothing more of a retired writer can arrive.
+      if (this.#peers.differingFrom(this.#vector).length === 0) this.#replica.dropRetiredResets();
+    }
+    this.#replica.compact(this.#peers.stability(this.#vector));
   }
 
   nextDeadline(): Micros | null {
-    if (this.#members.length === 1) return null;
-    return Math.min(this.#timer.deadline, this.#transfers.deadline);
+    if (this.#writers.peers.length === 0) return null;
+    return Math.min(this.#timer.deadline, this.#transfers.deadline, this.#requests.deadline);
   }
 
   /** Returns the in-memory values of an object, for inspection. They may not be durable yet. */
   peek(name: string): readonly CrdtValue[] {
-    return valuesOf(this.#state.node(name));
+    return valuesOf(this.#replica.state.node(name));
   }
 
   status(): Status<G> {
     return {
-      role: this.#end.sealed ? 'sealed' : this.#end.frozen ? 'frozen' : 'replica',
+      role: this.#end.sealed ? 'sealed' : this.#availability === 'open' ? 'replica' : this.#availability,
       leader: null,
       term: 0,
-      position: this.#output.position,
-      ready: !this.#end.frozen,
+      position: this.#replica.output.position,
+      ready: this.#availability === 'open',
       detail: {
-        mutations: this.#state.vector.reduce((sum, counter) => sum + counter, 0),
-        ...this.#state.counters(),
-        quotaBytes: this.#config.maxStateBytes,
-        logDots: this.#log.dots,
+        mutations: this.#vector.reduce((sum, counter) => sum + counter, 0),
+        ...this.#replica.counters(),
         early: this.#early.count,
         dropped: this.#early.dropped,
         ...this.#counts,
-        uninformed: this.#matrix.filter((row) => !equalVectors(row, this.#state.vector)).length,
+        uninformed: this.#peers.differingFrom(this.#vector).length,
+        absent: this.#peers.fences.size,
       },
     };
   }
 
   fingerprint(): Uint8Array {
     const state = new StateWriter();
-    writeDelta(state, this.#state.whole());
-    for (const part of [
-      this.#state,
-      this.#output,
-      this.#log,
-      this.#early,
-      this.#transfers,
-      this.#sessions,
-      this.#end,
-      this.#timer,
-    ]) {
+    this.#replica.writeTo(state);
+    for (const part of [this.#peers, this.#requests, this.#early, this.#transfers, this.#end, this.#timer]) {
       part.writeTo(state);
     }
-    return state.data([this.#prng.state(), this.#matrix, this.#wall, this.#fresh, this.#counts]).digest();
+    return state.data([this.#prng.state(), this.#isFetching, this.#fresh, this.#counts]).digest();
   }
 
   clone(): Crdt {
     const copy = new Crdt(this.#init);
     copy.#prng = this.#prng.clone();
-    copy.#output = this.#output.clone();
-    copy.#state = this.#state.clone();
-    copy.#log = this.#log.clone();
+    copy.#replica = this.#replica.clone();
+    copy.#peers = this.#peers.clone();
+    copy.#requests = this.#requests.clone();
     copy.#early = this.#early.clone();
     copy.#transfers = this.#transfers.clone();
-    copy.#sessions = this.#sessions.clone();
     copy.#end = this.#end.clone();
     copy.#timer = this.#timer.clone();
-    copy.#matrix = [...this.#matrix];
-    copy.#wall = this.#wall;
+    copy.#isFetching = this.#isFetching;
     copy.#fresh = this.#fresh;
     copy.#counts = { ...this.#counts };
     return copy;

@@ -13,6 +13,7 @@ import {
 } from './dots.ts';
 import { readEntry, writeEntry, type Entry } from './entry.ts';
 import { isSequence, readAddress, TEXT, writeAddress } from './address.ts';
+import { readReceipt, writeReceipt, type Receipt } from './receipts.ts';
 import type { SequencePart } from './sequence/placement.ts';
 import { readRuns, writeRuns } from './sequence/run.ts';
 
@@ -34,6 +35,8 @@ export interface Delta {
   readonly parts: readonly SequencePart[];
   readonly kept: readonly DotRange[];
   readonly removed: readonly DotRange[];
+  /** The receipts of the writes above `base`. The encoding omits an empty list. */
+  readonly receipts?: readonly Receipt[];
 }
 
 const MAX_ITEMS = 0xffff_ffff;
@@ -54,7 +57,7 @@ export function authorOf({ since, base, upTo }: Delta): number | null {
   return author;
 }
 
-export function writeDelta(writer: ByteWriter, delta: Delta): void {
+export function writeDelta(writer: ByteWriter, delta: Delta, receipts = delta.receipts ?? []): void {
   const { since, base, upTo, entries, parts, kept, removed } = delta;
   const author = authorOf(delta);
   if (author !== null) {
@@ -66,6 +69,7 @@ export function writeDelta(writer: ByteWriter, delta: Delta): void {
     for (const vector of [since, base, upTo]) writeSparse(writer, vector);
   }
   writer.list(entries, writeEntry).list(parts, writePart).list(kept, writeRange).list(removed, writeRange);
+  if (receipts.length > 0) writer.list(receipts, writeReceipt);
 }
 
 function writePart(writer: ByteWriter, { address, runs }: SequencePart): void {
@@ -73,9 +77,9 @@ function writePart(writer: ByteWriter, { address, runs }: SequencePart): void {
   writeRuns(writer, runs);
 }
 
-export function encodeDelta(delta: Delta): Uint8Array {
+export function encodeDelta(delta: Delta, receipts?: readonly Receipt[]): Uint8Array {
   const writer = new ByteWriter(256);
-  writeDelta(writer, delta);
+  writeDelta(writer, delta, receipts);
   return writer.finish();
 }
 
@@ -98,7 +102,10 @@ function readDelta(reader: ByteReader, members: number): Delta {
   const removed = reader.list(MAX_ITEMS, () => readRange(reader, members));
   const delta = { since, base, upTo, entries, parts, kept, removed };
   if (kind === INTERVAL && authorOf(delta) !== null) reader.fail(); // not canonical
-  return delta;
+  if (reader.remaining === 0) return delta;
+  const receipts = reader.list(MAX_ITEMS, () => readReceipt(reader, members));
+  if (receipts.length === 0) reader.fail();
+  return { since, base, upTo, entries, parts, kept, removed, receipts };
 }
 
 function raisedBy(reader: ByteReader, base: Vector): Vector {
@@ -125,6 +132,7 @@ function isWellFormed(delta: Delta): boolean {
   const isNew = (range: DotRange): boolean => includesDot(upTo, lastOf(range)) && !includesDot(base, range);
   const wellPlaced =
     brought.every(isNew) &&
+    (delta.receipts ?? []).every(isNew) &&
     kept.every((range) => includesDot(base, lastOf(range)) && !includesDot(since, range)) &&
     removed.every((range) => includesDot(since, lastOf(range)));
   if (!wellPlaced || parts.some(({ runs }) => runs.length === 0)) return false;

@@ -29,5 +29,7 @@ export const DESCRIPTOR: Descriptor<'convergent'> = {
     snapshot: 'state',
     stop: 'frontier',
     maxFeatureVersion: 4,
+    keyed: { watch: true },
+    continues: { fixedSettings: [] },
   },
 };

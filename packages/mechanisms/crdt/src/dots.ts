@@ -38,6 +38,18 @@ export function normalised(ranges: readonly DotRange[]): DotRange[] | null {
   return merged;
 }
 
+/** Splits ranges into the dots that a vector covers and the others. */
+export function splitAt(ranges: readonly DotRange[], vector: Vector): { covered: DotRange[]; beyond: DotRange[] } {
+  const covered: DotRange[] = [];
+  const beyond: DotRange[] = [];
+  for (const { author, counter, length } of ranges) {
+    const count = Math.max(0, Math.min(length, vector[author]! - counter + 1));
+    if (count > 0) covered.push({ author, counter, length: count });
+    if (count < length) beyond.push({ author, counter: counter + count, length: length - count });
+  }
+  return { covered, beyond };
+}
+
 /** Yields the dots of `author` in [from, to] that are not in `covered`, which must be normalised. */
 export function* gaps(covered: readonly DotRange[], author: number, from: number, to: number): Generator<DotRange> {
   let next = from;

@@ -1,7 +1,8 @@
-import { ByteReader, type ByteWriter, sha256 } from '@hypersync/consensus-kit';
+import { ByteReader, type ByteWriter } from '@hypersync/consensus-kit';
 import { LIMITS } from '@hypersync/base';
 import { readDot, writeDot, type Dot } from './dots.ts';
-import { FIELD_BYTES, readAddress, TYPES, writeAddress, type LeafTag, type Address } from './address.ts';
+import { pack, unpack, type Packed } from './packed.ts';
+import { COUNTERS, FIELD_BYTES, readAddress, TYPES, writeAddress, type LeafTag, type Address } from './address.ts';
 
 export const PAYLOAD_BYTES = LIMITS.proposalBytes;
 /** Space for the timestamp in the payload of a last-writer-wins register. */
@@ -9,17 +10,25 @@ const STAMP_BYTES = 8;
 
 /**
  * One live dot of a counter, register or set. A dot's object and payload are immutable, so a join never has to merge
- * payloads. `field` is the element for a set, and otherwise empty.
+ * payloads. `field` is the element for a set, the owner of the share for a counter's reset, and otherwise empty.
  */
-export interface Entry extends Dot, Address {
+export interface Entry extends Dot, NewEntry {}
+
+/** An entry that has no dot yet. */
+export interface NewEntry extends Address {
   readonly field: string;
-  readonly payload: Uint8Array;
+  readonly payload: Packed;
+}
+
+/** Whether the entry records the removal of a counter's share (see `types/counter.ts`). It is no value itself. */
+export function isReset({ type, field }: NewEntry): boolean {
+  return field !== '' && COUNTERS.includes(type);
 }
 
 export function writeEntry(writer: ByteWriter, entry: Entry): void {
   writeDot(writer, entry);
   writeAddress(writer, entry);
-  writer.string(entry.field).bytes(entry.payload);
+  writer.string(entry.field).bytes(unpack(entry.payload));
 }
 
 export function readEntry(reader: ByteReader, members: number): Entry {
@@ -28,7 +37,7 @@ export function readEntry(reader: ByteReader, members: number): Entry {
   const field = reader.string(FIELD_BYTES);
   const payload = reader.bytes(PAYLOAD_BYTES + STAMP_BYTES);
   if (!isPayloadOf(type, payload)) reader.fail();
-  return { author, counter, type, name, path, field, payload };
+  return { author, counter, type, name, path, field, payload: pack(payload) };
 }
 
 /** Validates a payload on receipt, because the code that reads it later cannot reject it. */
@@ -37,8 +46,9 @@ function isPayloadOf(type: LeafTag, payload: Uint8Array): boolean {
   switch (TYPES[type]) {
     case 'pn-counter':
     case 'g-counter': {
-      reader.varint();
+      const plus = reader.varint();
       const minus = reader.varint();
+      if (!reader.done()) for (const max of [undefined, plus, minus, undefined]) reader.varint(max); // the rest of a `Share`
       return reader.done() && (TYPES[type] === 'pn-counter' || minus === 0);
     }
     case 'lww-register':
@@ -55,15 +65,8 @@ function isPayloadOf(type: LeafTag, payload: Uint8Array): boolean {
 }
 
 /** Upper bound of the encoded size. */
-export function entryBytes(entry: Entry): number {
+export function entryBytes(entry: NewEntry): number {
   let units = entry.name.length + entry.field.length;
   for (const field of entry.path) units += 1 + field.length;
   return 40 + 3 * units + entry.payload.length;
-}
-
-/** Returns the SHA-256 hash as an integer, for additive hashing. */
-export function digestNumber(bytes: Uint8Array): bigint {
-  let number = 0n;
-  for (const byte of sha256(bytes)) number = (number << 8n) | BigInt(byte);
-  return number;
 }

@@ -1,24 +1,23 @@
-import { raised } from '@hypersync/consensus-kit';
 import type { Delta } from './delta.ts';
-import { normalised } from './dots.ts';
+import { deltaOfEdit, type Edit } from './edit.ts';
 import type { Mutation } from './mutation.ts';
 import type { ObjectNode } from './object-tree.ts';
 import { MAP, MAX_DEPTH, tagOf, TYPES, type LeafTag, type TypeTag } from './address.ts';
 import type { ReplicaState } from './replica-state.ts';
-import { byUtf16, planRemoval, planSet, setValue } from './types/collections.ts';
+import { dotsIn, planSet } from './types/collections.ts';
 import { counterTotal, planCounter } from './types/counter.ts';
-import type { Plan } from './types/plan.ts';
-import { lwwRegisterValue, mvRegisterValue, planLwwRegister, planMvRegister } from './types/registers.ts';
+import type { Author, Plan } from './types/plan.ts';
+import { lastWritten, mvRegisterValue, planLwwRegister, planMvRegister } from './types/registers.ts';
 import { planSequence, sequenceValue } from './types/sequences.ts';
-import { encodeValue, type CrdtValue } from './value.ts';
+import type { CrdtValue } from './value.ts';
 
 /** A mutation of a nested object, with the path of map fields that leads to it. */
-interface Target {
+export interface Target {
   readonly path: readonly string[];
   readonly mutation: Mutation;
 }
 
-function targetOf(mutation: Mutation): Target {
+export function targetOf(mutation: Mutation): Target {
   const path: string[] = [];
   let inner = mutation;
   while (inner.type === 'or-map' && inner.action === 'update') {
@@ -39,65 +38,68 @@ export function deltaOf(
 ): Delta | null {
   const target = targetOf(mutation);
   if (target.path.length > MAX_DEPTH) return null;
-  const plan = planOf(state.node(name, target.path), target.mutation, self, wall);
+  const edit = editOf(state, name, target, { self, wall, resetsCounters: false });
+  return edit === null ? null : deltaOfEdit(edit, state.vector, self);
+}
+
+/** Returns the edit of a mutation, or null if a number is out of range. */
+export function editOf(state: ReplicaState, name: string, { path, mutation }: Target, author: Author): Edit | null {
+  const plan = planOf(state.node(name, path), mutation, author);
   if (plan === null) return null;
-  const base = state.vector;
-  const counter = base[self]! + 1;
-  const type = tagOf(target.mutation.type) as LeafTag; // map mutations only remove
-  const address = { name, path: target.path, type };
-  const entries = plan.add === undefined ? [] : [{ author: self, counter, ...address, ...plan.add }];
-  const parts = plan.insert === undefined ? [] : [{ address, runs: [runOf(self, counter, plan.insert)] }];
-  const dots = plan.insert?.content.length ?? 1;
-  return {
-    since: base,
-    base,
-    upTo: raised(base, self, counter + dots - 1),
-    entries,
-    parts,
-    kept: [],
-    removed: normalised(plan.remove)!,
-  };
+  const { add, insert, remove } = plan;
+  const type = tagOf(mutation.type) as LeafTag; // map mutations only remove
+  const entries = add === undefined ? [] : [{ name, path, type, field: add.field, payload: add.payload }];
+  const insertions =
+    insert === undefined ? [] : [{ address: { name, path, type }, point: insert.point, content: insert.content }];
+  return 'amount' in mutation
+    ? { entries, insertions, remove, amount: mutation.amount }
+    : { entries, insertions, remove };
 }
 
-function runOf(author: number, start: number, { point, content }: NonNullable<Plan['insert']>) {
-  return { author, start, length: content.length, parent: point.parent, left: point.left, key: null, content };
-}
-
-function planOf(node: ObjectNode | null, mutation: Mutation, self: number, wall: number): Plan | null {
+function planOf(node: ObjectNode | null, mutation: Mutation, author: Author): Plan | null {
   switch (mutation.type) {
     case 'g-counter':
     case 'pn-counter':
-      return planCounter(node?.entries(mutation.type === 'g-counter' ? 6 : 1) ?? [], mutation.amount, self);
+      return planCounter(node?.entries(mutation.type === 'g-counter' ? 6 : 1) ?? [], mutation.amount, author);
     case 'lww-register':
-      return planLwwRegister(node?.entries(2) ?? [], mutation, wall);
+      return planLwwRegister(node?.entries(2) ?? [], mutation, author.wall);
     case 'mv-register':
       return planMvRegister(node?.entries(3) ?? [], mutation);
     case 'or-set':
-      return planSet(node?.elements() ?? new Map(), mutation);
+      return planSet(node, mutation);
     case 'text':
     case 'list':
       return planSequence(node?.sequence(tagOf(mutation.type)) ?? null, mutation);
-    case 'or-map': {
-      const below = [...(node?.fields() ?? [])];
-      const isMeant = ([field]: readonly [string, ObjectNode]): boolean =>
-        mutation.action === 'clear' || (mutation.action === 'remove' && field === mutation.field);
-      return planRemoval(below.filter(isMeant).map(([, child]) => child));
-    }
+    case 'or-map':
+      return {
+        remove: mutation.action === 'clear' ? dotsIn(node, [MAP]) : dotsIn(node?.child(mutation.field) ?? null),
+      };
   }
 }
 
-/** Whether the target, or a map on the path to it, already holds an object of another type. */
 export function hasTypeConflict(state: ReplicaState, name: string, mutation: Mutation): boolean {
-  const { path, mutation: inner } = targetOf(mutation);
-  const isOther = (node: ObjectNode | null, wanted: TypeTag): boolean =>
-    node !== null && node.types().some((type) => type !== wanted);
-  const onTheWay = path.map((_, depth) => state.node(name, path.slice(0, depth)));
-  return onTheWay.some((node) => isOther(node, MAP)) || isOther(state.node(name, path), tagOf(inner.type));
+  return findTypeConflict(state, name, targetOf(mutation)) !== null;
 }
 
-/** Returns the encoded value of an object: none if the name is unused, several if it was given concurrent types. */
-export function readObject(state: ReplicaState, name: string): Uint8Array[] {
-  return valuesOf(state.node(name)).map(encodeValue);
+/**
+ * Finds the first node, on the path or at the target, that holds an object of another type. One of a node's several
+ * types can still be cleared.
+ */
+export function findTypeConflict(
+  state: ReplicaState,
+  name: string,
+  { path, mutation }: Target,
+): { readonly path: readonly string[]; readonly types: readonly TypeTag[] } | null {
+  let node = state.node(name);
+  for (let depth = 0; node !== null; depth++) {
+    const field = path[depth];
+    const wanted = field === undefined ? tagOf(mutation.type) : MAP;
+    const types = node.types();
+    const isRepair = mutation.action === 'clear' && types.includes(wanted);
+    if (!isRepair && types.some((type) => type !== wanted)) return { path: path.slice(0, depth), types };
+    node = field === undefined ? null : node.child(field);
+  }
+  return null;
 }
 
 /** Returns the values of a replicated object. It has several if replicas concurrently gave it different data types. */
@@ -105,20 +107,18 @@ export function valuesOf(node: ObjectNode | null): CrdtValue[] {
   return node === null ? [] : node.types().map((type) => valueOf(node, type));
 }
 
-function valueOf(node: ObjectNode, tag: TypeTag): CrdtValue {
+export function valueOf(node: ObjectNode, tag: TypeTag): CrdtValue {
   const type = TYPES[tag];
   const entries = node.entries(tag);
   switch (type) {
     case 'lww-register':
-      return lwwRegisterValue(entries);
+      return { type, value: lastWritten(entries).slice() };
     case 'mv-register':
       return mvRegisterValue(entries);
     case 'or-set':
-      return setValue(node.elements());
-    case 'or-map': {
-      const fields = [...node.fields()].sort(([a], [b]) => byUtf16(a, b));
-      return { type, fields: fields.map(([field, child]) => [field, valuesOf(child)]) };
-    }
+      return { type, elements: node.elements() };
+    case 'or-map':
+      return { type, fields: node.sortedFields().map(([field, child]) => [field, valuesOf(child)]) };
     case 'g-counter':
     case 'pn-counter':
       return { type, total: counterTotal(entries) };

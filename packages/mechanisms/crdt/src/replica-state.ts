@@ -5,15 +5,16 @@ import {
   type Vector,
   covers,
   joinVectors,
-  sha256,
+  type SortedKeys,
   writeVector,
   zeroVector,
 } from '@hypersync/consensus-kit';
 import { rangeOfDot, type Delta } from './delta.ts';
 import { compareDots, gaps, includesDot, normalised, type Dot, type DotRange } from './dots.ts';
-import { digestNumber, entryBytes, writeEntry, type Entry } from './entry.ts';
-import { TombstoneTracker } from './tombstone-tracker.ts';
-import { toHex } from './hex.ts';
+import { isReset, type Entry } from './entry.ts';
+import { TombstoneTracker } from './sequence/tombstone-tracker.ts';
+import { EntrySum, toHex } from './entry-sum.ts';
+import { COLLECTION_BYTES, entryFootprint } from './footprint.ts';
 import { ObjectTree, type ObjectNode } from './object-tree.ts';
 
 import { placementOf, type Placement, type SequencePart } from './sequence/placement.ts';
@@ -34,8 +35,6 @@ export interface Change {
   readonly names: ReadonlySet<string>;
 }
 
-const MODULUS = 1n << 256n;
-
 /**
  * The state of one replica: live entries, sequences, and a version vector as causal context (Almeida, Shoker, Baquero
  * 2018, section 7). A dot that the context covers but that has no entry was removed, so only sequences need tombstones.
@@ -50,10 +49,10 @@ export class ReplicaState {
   #garbage = new TombstoneTracker();
   #size = 0;
   #bytes = 0;
-  /** Sum of the entry digests modulo 2^256 (AdHash, Bellare and Micciancio 1997): order-independent and incremental. */
-  #sum = 0n;
-  /** Changes not yet included in `#sum`. */
-  #unsummed = { added: new Set<Entry>(), removed: [] as Entry[] };
+  /** The resets of counters, by the writer whose shares they are for. */
+  readonly #resets = new Map<string, Set<Entry>>();
+  #resetBytes = 0;
+  readonly #sum = new EntrySum();
   #root: string | null = null;
 
   /** @param journal Whether to record changed runs for `takeRunChanges`. */
@@ -76,9 +75,24 @@ export class ReplicaState {
     return this.#sequences.runs;
   }
 
-  /** Approximate encoded size of the entries and runs. */
+  /** The footprint of the visible state. */
   get bytes(): number {
-    return this.#bytes + this.#sequences.bytes;
+    return this.#bytes + this.#sequences.bytes + COLLECTION_BYTES * this.#tree.collections;
+  }
+
+  /** The footprint of tombstones and resets. */
+  get garbageBytes(): number {
+    return this.#resetBytes + this.#sequences.garbageBytes;
+  }
+
+  /** The names that have a value, in the order of a scan. */
+  get keys(): Pick<SortedKeys, 'from'> {
+    return this.#tree.keys;
+  }
+
+  /** Returns the resets for a writer's shares, sorted by dot. */
+  resetsFor(writer: number): Entry[] {
+    return [...(this.#resets.get(String(writer)) ?? [])].sort(compareDots);
   }
 
   /**
@@ -93,7 +107,7 @@ export class ReplicaState {
       runs: this.runs,
       tombstones: this.tombstones,
       collected,
-      stateBytes: this.bytes,
+      garbageBytes: this.garbageBytes,
     };
   }
 
@@ -126,16 +140,22 @@ export class ReplicaState {
     return authors.flatMap((author) => [...this.#live.get(author)!.values()].sort(compareDots));
   }
 
-  /**
-   * Looks up dot ranges. Returns their live dots (`alive`), and the entries and runs to send to a replica without them.
-   */
-  lookUp(ranges: readonly DotRange[]): { alive: DotRange[]; entries: Entry[]; parts: SequencePart[] } {
+  entriesWithin(ranges: readonly DotRange[]): Entry[] {
     const entries: Entry[] = [];
     for (const { author, counter, length } of ranges) {
-      entries.push(...inRange(this.#live.get(author), counter - 1, counter + length - 1));
+      for (const entry of inRange(this.#live.get(author), counter - 1, counter + length - 1)) entries.push(entry);
     }
-    const alive = [...entries.map(rangeOfDot), ...this.#sequences.visibleWithin(ranges)];
-    return { alive, entries: entries.sort(compareDots), parts: this.#sequences.parts(ranges) };
+    return entries;
+  }
+
+  /** Returns the dots of the live entries and visible elements in these ranges. */
+  aliveWithin(ranges: readonly DotRange[]): DotRange[] {
+    return [...this.entriesWithin(ranges).map(rangeOfDot), ...this.#sequences.visibleWithin(ranges)];
+  }
+
+  /** Returns the entries and runs to send to a replica that lacks these dots. */
+  lookUp(ranges: readonly DotRange[]): { entries: Entry[]; parts: SequencePart[] } {
+    return { entries: this.entriesWithin(ranges).sort(compareDots), parts: this.#sequences.parts(ranges) };
   }
 
   /** True when the delta-merging condition holds. */
@@ -160,8 +180,13 @@ export class ReplicaState {
     const added = delta.entries.filter((entry) => !includesDot(this.#vector, entry));
     const { removed, hidden } = this.#removedBy(delta);
     const names = new Set<string>();
-    for (const entry of removed) names.add(this.#remove(entry).name);
-    for (const entry of added) names.add(this.#add(entry).name);
+    // Adding first keeps the node of an overwritten key in the index.
+    for (const entry of added) this.#add(entry);
+    for (const entry of removed) this.#remove(entry);
+    for (const entry of removed) if (!isReset(entry)) names.add(entry.name);
+    for (const entry of added) {
+      if (!isReset(entry) || this.node(entry.name, entry.path)!.has(entry.type)) names.add(entry.name);
+    }
     const inserted = this.#insertRuns(placement, names, true);
     const deleted = this.#sequences.hide(hidden, names);
     this.#vector = joinVectors(this.#vector, delta.upTo);
@@ -171,9 +196,9 @@ export class ReplicaState {
     return { added, removed, inserted, deleted, names };
   }
 
-  #insertRuns(placement: readonly Placement[], names: Set<string>, grow: boolean): DotRange[] {
+  #insertRuns(placement: readonly Placement[], names: Set<string>, reshape: boolean): DotRange[] {
     return placement.map(({ address, record }) => {
-      this.#sequences.ensure(address).insert(record, grow);
+      this.#sequences.ensure(address).insert(record, reshape);
       if (record.content !== null) names.add(address.name);
       return dotsOfRun(record);
     });
@@ -188,40 +213,36 @@ export class ReplicaState {
       const [from, to] = [since[author]!, Math.min(upTo[author]!, this.#vector[author]!)];
       if (from >= to) continue;
       alive ??= normalised([...entries.map(rangeOfDot), ...parts.flatMap(visibleDots), ...kept]) ?? [];
-      hidden.push(...gaps(alive, author, from + 1, to));
+      for (const gap of gaps(alive, author, from + 1, to)) hidden.push(gap);
     }
-    const removed: Entry[] = [];
-    for (const { author, counter, length } of hidden) {
-      removed.push(...inRange(this.#live.get(author), counter - 1, counter + length - 1));
-    }
-    return { removed, hidden };
+    return { removed: this.entriesWithin(hidden), hidden };
   }
 
-  #add(entry: Entry): Entry {
-    let live = this.#live.get(entry.author);
-    if (live === undefined) this.#live.set(entry.author, (live = new Map()));
-    live.set(entry.counter, entry);
-    this.#tree.nodeFor(entry).add(entry);
-    this.#size++;
-    this.#bytes += entryBytes(entry);
-    this.#unsummed.added.add(entry);
-    return entry;
+  #add(entry: Entry): void {
+    if (!this.#live.has(entry.author)) this.#live.set(entry.author, new Map());
+    this.#live.get(entry.author)!.set(entry.counter, entry);
+    if (isReset(entry)) this.#resets.set(entry.field, (this.#resets.get(entry.field) ?? new Set<Entry>()).add(entry));
+    this.#tree.add(entry);
+    this.#account(1, entry);
   }
 
-  #remove(entry: Entry): Entry {
-    const live = this.#live.get(entry.author)!;
-    live.delete(entry.counter);
-    if (live.size === 0) this.#live.delete(entry.author);
-    this.#tree.nodeFor(entry).remove(entry);
-    this.#size--;
-    this.#bytes -= entryBytes(entry);
-    if (!this.#unsummed.added.delete(entry)) this.#unsummed.removed.push(entry);
-    return entry;
+  #remove(entry: Entry): void {
+    this.#live.get(entry.author)!.delete(entry.counter);
+    if (isReset(entry)) this.#resets.get(entry.field)!.delete(entry);
+    this.#tree.remove(entry);
+    this.#account(-1, entry);
+  }
+
+  #account(sign: 1 | -1, entry: Entry): void {
+    this.#size += sign;
+    if (isReset(entry)) this.#resetBytes += sign * entryFootprint(entry);
+    else this.#bytes += sign * entryFootprint(entry);
+    this.#sum.update(sign, entry);
   }
 
   /** Collects the causally stable tombstones (see `TombstoneTracker`). Affected runs are recorded in the journal. */
-  collectGarbage(known: Vector, heard: Vector): void {
-    const takeStable = this.#garbage.takeStable(known, heard);
+  collectGarbage(known: Vector, heard: Vector, exposed: Vector = zeroVector(known.length)): void {
+    const takeStable = this.#garbage.takeStable({ known, heard, exposed });
     if (takeStable.length > 0) this.#sequences.collect(takeStable);
   }
 
@@ -258,13 +279,11 @@ export class ReplicaState {
   }
 
   #computeRoot(): string {
-    for (const entry of this.#unsummed.added) this.#sum = (this.#sum + entryDigest(entry)) % MODULUS;
-    for (const entry of this.#unsummed.removed) this.#sum = (this.#sum + MODULUS - entryDigest(entry)) % MODULUS;
-    this.#unsummed = { added: new Set(), removed: [] };
     const writer = new ByteWriter().string('hypersync/crdt/root/2');
     writeVector(writer, this.#vector);
-    this.#sequences.sum.writeTo(writer.string(this.#sum.toString(16)));
-    return toHex(sha256(writer.finish()));
+    this.#sum.writeTo(writer);
+    this.#sequences.sum.writeTo(writer);
+    return toHex(writer.hash());
   }
 
   /** Returns the full state as a delta, including tombstones. */
@@ -294,8 +313,6 @@ export class ReplicaState {
     copy.#garbage = this.#garbage.clone();
     copy.#sequences.collected = this.#sequences.collected;
     copy.#sequences.markCollectable(this.#sequences.collectable());
-    copy.#sum = this.#sum;
-    copy.#unsummed = { added: new Set(this.#unsummed.added), removed: [...this.#unsummed.removed] };
     copy.#root = this.#root;
     return copy;
   }
@@ -307,12 +324,6 @@ function dotsOfRun({ author, start, length }: { author: number; start: number; l
 
 function visibleDots({ runs }: SequencePart): DotRange[] {
   return runs.filter(({ content }) => content !== null).map(dotsOfRun);
-}
-
-function entryDigest(entry: Entry): bigint {
-  const writer = new ByteWriter(64 + entry.payload.length);
-  writeEntry(writer, entry);
-  return digestNumber(writer.finish());
 }
 
 /** Yields the entries with a counter in (from, to]. Scans the range or the map, whichever is smaller. */

@@ -1,19 +1,23 @@
 import { type StateFormat, stateTransferHooks, encodeFinalState } from '@hypersync/consensus-kit';
-import { readConfig } from './config.ts';
+import { hasFeature, readConfig } from './config.ts';
 import { decodeDelta, encodeDelta, type Delta } from './delta.ts';
-import { entryBytes, type Entry } from './entry.ts';
+import { entryBytes, isReset, type Entry, type NewEntry } from './entry.ts';
+import { deltaOfEdit } from './edit.ts';
+import { entryFootprint } from './footprint.ts';
+import { encodeObject } from './keyed/binary.ts';
 import * as image from './storage/image.ts';
-import { valuesOf } from './objects.ts';
-import { COUNTERS, tagOf, type LeafTag } from './address.ts';
+import type { ObjectNode } from './object-tree.ts';
+import { unpack } from './packed.ts';
+import { COUNTERS, LWW_REGISTER, MV_REGISTER, TOP_LEVEL } from './address.ts';
 import { ReplicaState } from './replica-state.ts';
-import type { SequencePart } from './sequence/placement.ts';
-import { pieces } from './sequence/sequence.ts';
-import { joinedShares } from './types/counter.ts';
-import { registerPayload } from './types/registers.ts';
-import { encodeValue, type CrdtValue } from './value.ts';
+import { joinContents } from './sequence/content.ts';
+import { RunIndex } from './sequence/run-index.ts';
+import { placementOf, type SequencePart } from './sequence/placement.ts';
+import { MAX_RUN_ELEMENTS, pieces } from './sequence/sequence.ts';
+import { counterTotal, firstShare } from './types/counter.ts';
+import { lastWritten, registerPayload } from './types/registers.ts';
 
-const REGISTER = tagOf('lww-register') as LeafTag;
-const NOTHING: Delta = deltaOf([], []);
+const NOTHING: Delta = { since: [0], base: [0], upTo: [0], entries: [], parts: [], kept: [], removed: [] };
 
 /**
  * The state transferred between epochs: the visible state, renumbered as if the first member of the next epoch had
@@ -24,22 +28,30 @@ const stateFormat: StateFormat<Delta> = {
   write: (writer, held) => writer.raw(encodeDelta(held)),
   read(reader) {
     const held = decodeDelta(reader.raw(reader.remaining), 1);
-    if (held === null || stateFrom(held) === null) reader.fail();
+    if (held === null || placementOf(held.parts, [0], new RunIndex(), () => null) === null) reader.fail();
     return held ?? NOTHING;
   },
   entries(held) {
-    const state = stateFrom(held)!;
-    return state.names().map((key) => ({ key, values: valuesOf(state.node(key)).flatMap(plainValues) }));
+    const state = new ReplicaState(1);
+    state.restore(held.upTo, held.entries, held.parts);
+    return state.names().map((key) => ({ key, values: plainValues(state.node(key)!) }));
   },
-  adopt(entries, { config }) {
-    const registers = entries.map(({ key, values }, i): Entry => {
+  adopt(entries, init) {
+    const sizeOf = hasFeature(init, 'stateRequests') ? entryFootprint : entryBytes;
+    const registers: NewEntry[] = [];
+    let room = readConfig(init.config).maxStateBytes;
+    for (const { key, values } of entries) {
       const payload = registerPayload(0, values.at(-1)!);
-      return { author: 0, counter: i + 1, type: REGISTER, name: key, path: [], field: '', payload };
-    });
-    const bytes = registers.reduce((sum, entry) => sum + entryBytes(entry), 0);
-    return bytes > readConfig(config).maxStateBytes ? null : deltaOf(registers, []);
+      const register: NewEntry = { type: LWW_REGISTER, name: key, path: TOP_LEVEL, field: '', payload };
+      room -= sizeOf(register);
+      if (room < 0) return null;
+      registers.push(register);
+    }
+    return deltaOf(registers, []);
   },
-  image({ entries, parts, upTo }, { epoch, members }) {
+  image({ entries, parts, upTo }, init) {
+    const { epoch, members } = init;
+    const maxElements = hasFeature(init, 'stateRequests') ? undefined : MAX_RUN_ELEMENTS;
     const names = members.map(({ id }) => id);
     const begun = new Map([
       [image.META, image.encodeMeta(epoch, names)],
@@ -47,7 +59,7 @@ const stateFormat: StateFormat<Delta> = {
     ]);
     for (const entry of entries) begun.set(image.entryKey(entry), image.encodeEntry(entry));
     for (const { address, runs } of parts)
-      for (const piece of runs.flatMap((run) => [...pieces(run)]))
+      for (const piece of runs.values().flatMap((run) => pieces(run, maxElements)))
         begun.set(image.runKey({ author: 0, counter: piece.start }), image.encodeRun(address, piece));
     return begun;
   },
@@ -58,52 +70,33 @@ export const heritage = stateTransferHooks(stateFormat);
 /** Encodes the final state of the epoch. All members produce the same bytes. */
 export function encodeSealedState(state: ReplicaState): Uint8Array {
   const { entries, parts } = state.canonical();
-  return encodeFinalState(stateFormat, deltaOf(entries, parts));
+  return encodeFinalState(stateFormat, deltaOf(withJoinedCounters(state, entries), parts));
 }
 
-/** Renumbers the dots, keeping their order because it breaks ties in registers. Merges each counter's shares. */
-function deltaOf(entries: readonly Entry[], parts: readonly SequencePart[]): Delta {
-  let counter = 0;
-  const renumbered = withJoinedCounters(entries).map((entry) => ({ ...entry, author: 0, counter: ++counter }));
-  const flattened = parts.map(({ address, runs }) => {
-    const contents = runs.map(({ content }) => content!);
-    const content = typeof contents[0] === 'string' ? contents.join('') : (contents as Uint8Array[][]).flat();
-    const run = {
-      author: 0,
-      start: counter + 1,
-      length: content.length,
-      parent: null,
-      left: false,
-      key: null,
-      content,
-    };
-    counter += content.length;
-    return { address, runs: [run] };
+/** Renumbers the dots, keeping their order because it breaks ties in registers. */
+function deltaOf(entries: readonly NewEntry[], parts: readonly SequencePart[]): Delta {
+  if (entries.length + parts.length === 0) return NOTHING;
+  const point = { parent: null, left: false };
+  const insertions = parts.map(({ address, runs }) => {
+    return { address, point, content: joinContents(runs.map(({ content }) => content!)) };
   });
-  return { since: [0], base: [0], upTo: [counter], entries: renumbered, parts: flattened, kept: [], removed: [] };
+  return deltaOfEdit({ entries, insertions, remove: [] }, [0], 0);
 }
 
-function withJoinedCounters(entries: readonly Entry[]): readonly Entry[] {
-  const nameOf = ({ type, name, path }: Entry): string => JSON.stringify([type, name, ...path]);
-  const counters = Map.groupBy(
-    entries.filter(({ type }) => COUNTERS.includes(type)),
-    nameOf,
-  );
+/** Replaces the shares and resets of each counter with one share. */
+function withJoinedCounters(state: ReplicaState, entries: readonly Entry[]): readonly Entry[] {
   return entries.flatMap((entry) => {
-    const shares = counters.get(nameOf(entry));
-    if (shares === undefined) return [entry];
-    return shares[0] === entry ? [{ ...entry, payload: joinedShares(shares) }] : [];
+    if (!COUNTERS.includes(entry.type)) return entry;
+    const all = state.node(entry.name, entry.path)!.entries(entry.type);
+    return all.find((each) => !isReset(each)) === entry ? { ...entry, payload: firstShare(counterTotal(all)) } : [];
   });
 }
 
-function stateFrom({ upTo, entries, parts }: Delta): ReplicaState | null {
-  const state = new ReplicaState(1);
-  return state.restore(upTo, entries, parts) ? state : null;
-}
-
-/** Exports a value for another mechanism: registers as plain values, and other types in their read encoding. */
-function plainValues(value: CrdtValue): readonly Uint8Array[] {
-  if (value.type === 'mv-register') return value.values;
-  if (value.type === 'lww-register') return value.value === null ? [] : [value.value];
-  return [encodeValue(value)];
+/** Exports a key for another mechanism: registers as plain values, and other types in their read encoding. */
+function plainValues(node: ObjectNode): readonly Uint8Array[] {
+  const byType = node.types().map((type) => {
+    if (type === MV_REGISTER) return node.entries(type).map(({ payload }) => unpack(payload));
+    return [type === LWW_REGISTER ? lastWritten(node.entries(type)) : encodeObject(node, type)];
+  });
+  return byType.length === 1 ? byType[0]! : byType.flat();
 }

@@ -36,7 +36,7 @@ export function encodeValue(value: CrdtValue): Uint8Array {
   return writer.finish();
 }
 
-function writeValue(writer: ByteWriter, value: CrdtValue): void {
+export function writeValue(writer: ByteWriter, value: CrdtValue): void {
   writer.u8(tagOf(value.type));
   switch (value.type) {
     case 'pn-counter':

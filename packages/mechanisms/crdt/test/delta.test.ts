@@ -3,6 +3,7 @@ import { decodeDelta, encodeDelta, type Delta } from '../src/delta.ts';
 import { DeltaLog } from '../src/replication/delta-log.ts';
 import { EarlyDeltas } from '../src/replication/early-deltas.ts';
 import { deltaOf } from '../src/objects.ts';
+import { pack } from '../src/packed.ts';
 import { ReplicaState } from '../src/replica-state.ts';
 import { Transfers } from '../src/replication/transfer.ts';
 
@@ -52,7 +53,7 @@ it.each([
   const delta: Delta = { since: [0], base: [0], upTo: [1], entries: [entry], parts: [], kept: [], removed: [] };
   expect(decodeDelta(encodeDelta(delta), 1)).toBeNull();
   const sound = { 1: [1, 2], 2: [7], 4: [], 6: [1, 0] }[type];
-  const good = { ...delta, entries: [{ ...entry, payload: Uint8Array.from(sound) }] };
+  const good = { ...delta, entries: [{ ...entry, payload: pack(Uint8Array.from(sound)) }] };
   expect(decodeDelta(encodeDelta(good), 1)).toEqual(good);
 });
 

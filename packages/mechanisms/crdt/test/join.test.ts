@@ -4,7 +4,8 @@ import { describe, expect, it } from 'vitest';
 import type { Dot, DotRange } from '../src/dots.ts';
 import type { Change } from '../src/replica-state.ts';
 import type { Mutation, TypeName } from '../src/index.ts';
-import { deltaOf, readObject } from '../src/objects.ts';
+import { readObject } from '../src/keyed/binary.ts';
+import { deltaOf } from '../src/objects.ts';
 import { ReplicaState } from '../src/replica-state.ts';
 import { canonical, DRAFTS, history, World } from './world.ts';
 

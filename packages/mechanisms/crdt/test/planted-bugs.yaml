@@ -8,36 +8,36 @@
     that never arrived.
 - id: removal-takes-concurrent-adds
   file: src/replica-state.ts
-  anchor: for (const entry of removed) names.add(this.#remove(entry).name);
+  anchor: for (const entry of added) this.#add(entry);
   replacement: |-
     for (const old of [...removed]) {
-          for (const other of this.#tree.nodeFor(old).elements().get(old.field) ?? []) if (!removed.includes(other)) removed.push(other);
+          for (const other of this.node(old.name, old.path)!.addsOf(old.field)) if (!removed.includes(other)) removed.push(other);
         }
-        for (const entry of removed) names.add(this.#remove(entry).name);
+        for (const entry of added) this.#add(entry);
   story: >-
     A remove deletes all local adds of the element instead of only the observed ones, so replicas that get a concurrent
     add later diverge.
 - id: counter-share-not-per-member
   file: src/types/counter.ts
-  anchor: const own = entries.filter((entry) => entry.author === self);
+  anchor: const own = entries.filter((entry) => entry.author === self && !isReset(entry));
   replacement: const own = entries.filter((entry) => entry.author >= Math.min(self, 0));
   story: >-
     Counter shares are not kept per member. Two members continue from the same share, which is then counted twice.
 - id: counter-share-drops-total
   file: src/types/counter.ts
-  anchor: "const { plus, minus } = before === undefined ? { plus: 0, minus: 0 } : readShare(before.payload);"
-  replacement: "const { plus, minus } = { plus: 0 * (before?.counter ?? 0), minus: 0 };"
+  anchor: const plus = before.plus + Math.max(amount, 0);
+  replacement: const plus = Math.max(amount, 0);
   story: >-
     A new counter share omits the total of the share that it replaces.
 - id: collects-unstable-tombstone
-  file: src/tombstone-tracker.ts
+  file: src/sequence/tombstone-tracker.ts
   anchor: takeCovered(this.#fresh, known)
   replacement: takeCovered(this.#fresh, heard)
   story: >-
     A tombstone is collected before all members have seen the deletion, so a concurrent insertion next to it has no
     parent.
 - id: collects-tombstone-with-insert-in-flight
-  file: src/tombstone-tracker.ts
+  file: src/sequence/tombstone-tracker.ts
   anchor: "until: heard });"
   replacement: "until: known });"
   story: >-
@@ -98,9 +98,9 @@
     The vector is not persisted with a change. After a restart, dots are reused and peers discard new mutations as
     duplicates.
 - id: removal-without-a-dot
-  file: src/objects.ts
-  anchor: const dots = plan.insert?.content.length ?? 1;
-  replacement: "const dots = plan.insert?.content.length ?? (plan.add === undefined && plan.remove.length === 0 ? 0 : plan.add === undefined ? 0 : 1);"
+  file: src/edit.ts
+  anchor: Math.max(first, start - 1)
+  replacement: start - 1
   story: >-
     A removal does not advance the vector, so replicas with equal vectors differ and never repair.
 - id: delta-log-omits-removals
@@ -111,16 +111,16 @@
     The delta log omits removals, although the receiver's vector then covers them.
 - id: restarts-running-transfer
   file: src/crdt.ts
-  anchor: if (isDue && !this.#transfers.isReceiving(now))
-  replacement: if (isDue)
+  anchor: if (!isDue || this.#transfers.isReceiving(now))
+  replacement: if (!isDue)
   story: >-
     A member requests the state again during a transfer, which restarts it. On a slow link, the transfer never
     completes.
   run: { nodes: 2, latency: [60000, 90000] }
 - id: full-state-omits-kept-dots
   file: src/replication/delta-log.ts
-  anchor: const kept = normalised(state.lookUp(rangesBetween(zero, base)).alive)!;
-  replacement: const kept = normalised(state.lookUp(rangesBetween(base, base)).alive)!;
+  anchor: const kept = normalised(state.aliveWithin(rangesBetween(zero, base)))!;
+  replacement: const kept = normalised(state.aliveWithin(rangesBetween(base, base)))!;
   story: >-
     A full-state delta omits the list of kept dots, so the receiver discards its live entries.
 - id: truncated-delta-log-treated-as-complete
@@ -131,18 +131,18 @@
     A truncated delta log is treated as complete, so a member that is far behind gets only the latest changes.
 - id: root-ignores-removals
   file: src/replica-state.ts
-  anchor: if (!this.#unsummed.added.delete(entry)) this.#unsummed.removed.push(entry);
-  replacement: this.#unsummed.added.delete(entry);
+  anchor: this.#sum.update(sign, entry);
+  replacement: if (sign === 1) this.#sum.update(sign, entry);
   story: >-
     The root ignores removals, so equal states with different histories have different roots.
 - id: remove-clears-the-map
   file: src/objects.ts
-  anchor: mutation.action === 'clear' || (mutation.action === 'remove' && field === mutation.field);
-  replacement: mutation.action === 'clear' || (mutation.action === 'remove' && field >= mutation.field);
+  anchor: dotsIn(node?.child(mutation.field) ?? null)
+  replacement: dotsIn(node, [MAP])
   story: >-
     Removing a map field also removes its sibling fields.
 - id: clone-shares-tombstones
-  file: src/tombstone-tracker.ts
+  file: src/sequence/tombstone-tracker.ts
   anchor: copy.#fresh = [...this.#fresh];
   replacement: copy.#fresh = this.#fresh;
   story: >-
@@ -150,8 +150,8 @@
   run: { check: clone }
 - id: fingerprint-omits-protocol-state
   file: src/crdt.ts
-  anchor: writeDelta(state, this.#state.whole());
-  replacement: writeDelta(state, this.#state.whole()); return state.digest();
+  anchor: this.#replica.writeTo(state);
+  replacement: this.#replica.writeTo(state); return state.digest();
   story: >-
     The fingerprint omits the protocol state, so the explorer confuses distinct states and stops early.
   run: { check: fingerprint }

@@ -1,6 +1,7 @@
 // @module-tag slow
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { Writers } from '@hypersync/consensus-kit';
 import type { MechanismInit } from '@hypersync/interface';
 import { readImage } from '../src/storage/image.ts';
 import plugin, { CrdtDocument, type TypeName } from '../src/index.ts';
@@ -20,7 +21,7 @@ function initOf(config: MechanismInit['config'] = {}): MechanismInit {
 /** The state with which a member of the next epoch begins. */
 function inherited(state: Uint8Array): ReplicaState {
   const image = plugin.heritage!.image({ kind: 'own', state }, initOf())!;
-  const { vector, entries, parts } = readImage(image, 2, AFTER)!;
+  const { vector, entries, parts } = readImage(image, 2, new Writers(initOf()))!;
   const replica = new ReplicaState(AFTER.length);
   expect(replica.restore(vector, entries, parts)).toBe(true);
   return replica;

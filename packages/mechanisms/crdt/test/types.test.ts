@@ -8,7 +8,8 @@ import {
   type CrdtValue,
   type Mutation,
 } from '../src/index.ts';
-import { deltaOf, readObject } from '../src/objects.ts';
+import { readObject } from '../src/keyed/binary.ts';
+import { deltaOf } from '../src/objects.ts';
 import { ReplicaState } from '../src/replica-state.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);

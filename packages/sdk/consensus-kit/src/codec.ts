@@ -286,6 +286,11 @@ export class ByteReader {
     return at < 0 || length === 0 ? EMPTY : copyOf(this.#bytes, at, at + length);
   }
 
+  /** Moves past `length` bytes. */
+  skip(length: number): void {
+    this.#take(length);
+  }
+
   /** The number of bytes read so far. */
   get offset(): number {
     return this.#offset;

@@ -1,4 +1,5 @@
 import { type StateWriter, type Vector, covers } from '@hypersync/consensus-kit';
+import { firstWhere } from '../binary-search.ts';
 import { rangeOfDot, type Delta } from '../delta.ts';
 import { normalised, type DotRange } from '../dots.ts';
 import type { Change, ReplicaState } from '../replica-state.ts';
@@ -33,23 +34,29 @@ export class DeltaLog {
   }
 
   record(change: Change, after: Vector): void {
-    const added = [...change.added.map(rangeOfDot), ...change.inserted];
-    const removed = [...change.removed.map(rangeOfDot), ...change.deleted];
+    const added = change.added.map(rangeOfDot).concat(change.inserted);
+    const removed = change.removed.map(rangeOfDot).concat(change.deleted);
     const step = { after, added, removed };
     this.#steps.push(step);
     this.#dots += sizeOf(step);
-    while (this.#dots > this.#maxDots) this.#forgetOldest();
+    // Dropping an eighth at once spares each later write the cost of moving the array.
+    if (this.#dots > this.#maxDots) this.#forgetWhile(() => this.#dots > (7 / 8) * this.#maxDots);
   }
 
   /** Drops the steps covered by `known`, a vector that all members have reached. */
   prune(known: Vector): void {
-    while (this.#steps.length > 0 && covers(known, this.#steps[0]!.after)) this.#forgetOldest();
+    this.#forgetWhile((oldest) => covers(known, oldest.after));
   }
 
-  #forgetOldest(): void {
-    const oldest = this.#steps.shift()!;
-    this.#start = oldest.after;
-    this.#dots -= sizeOf(oldest);
+  #forgetWhile(test: (oldest: Step) => boolean): void {
+    let count = 0;
+    for (const step of this.#steps) {
+      if (!test(step)) break;
+      this.#start = step.after;
+      this.#dots -= sizeOf(step);
+      count++;
+    }
+    if (count > 0) this.#steps.splice(0, count);
   }
 
   /**
@@ -62,28 +69,16 @@ export class DeltaLog {
     const { entries, parts } = state.lookUp(rangesBetween(base, upTo));
     const zero = upTo.map(() => 0);
     if (!covers(base, this.#start)) {
-      const kept = normalised(state.lookUp(rangesBetween(zero, base)).alive)!;
+      const kept = normalised(state.aliveWithin(rangesBetween(zero, base)))!;
       return { delta: { since: zero, base, upTo, entries, parts, kept, removed: [] }, whole: true };
     }
-    const first = this.#firstBeyond(base);
+    const first = firstWhere(this.#steps, ({ after }) => !covers(base, after));
     const since = first === 0 ? this.#start : this.#steps[first - 1]!.after;
     const steps = this.#steps.slice(first);
     const seen = steps.flatMap((step) => within(step.added, since, base));
-    const kept = normalised(state.lookUp(seen).alive)!;
+    const kept = normalised(state.aliveWithin(seen))!;
     const removed = normalised(steps.flatMap((step) => within(step.removed, zero, since)))!;
     return { delta: { since, base, upTo, entries, parts, kept, removed }, whole: false };
-  }
-
-  /** Binary search for the first step that `base` does not cover. Vectors increase along the log. */
-  #firstBeyond(base: Vector): number {
-    let low = 0;
-    let high = this.#steps.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (covers(base, this.#steps[middle]!.after)) low = middle + 1;
-      else high = middle;
-    }
-    return low;
   }
 
   clone(): DeltaLog {
@@ -107,7 +102,7 @@ export class DeltaLog {
 const sizeOf = (step: Step): number => 1 + step.added.length + step.removed.length;
 
 /** Returns the dots in (`from`, `to`]. */
-function rangesBetween(from: Vector, to: Vector): DotRange[] {
+export function rangesBetween(from: Vector, to: Vector): DotRange[] {
   const ranges: DotRange[] = [];
   for (let author = 0; author < to.length; author++) {
     const length = to[author]! - from[author]!;

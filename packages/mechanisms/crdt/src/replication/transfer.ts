@@ -1,11 +1,13 @@
-import type { StateWriter } from '@hypersync/consensus-kit';
+import { covers, type StateWriter, type Vector } from '@hypersync/consensus-kit';
 import type { Micros } from '@hypersync/interface';
+import { concatBytes, NO_BYTES } from '../packed.ts';
 
 /** Retry intervals without a message after which the peer is presumed to have crashed or dropped the transfer. */
 const MAX_SILENCE = 20;
 /** Cap of the exponential backoff, in retry intervals. The backoff accommodates slow links. */
 const LONGEST_WAIT = 8;
-const NOTHING = new Uint8Array(0);
+/** A low estimate of the speed of encoding. The time of a step does not advance while it encodes. */
+const BYTES_PER_MICRO = 4;
 
 /**
  * One part of a reply that is too large for one message. `id` is the sender's transfer ID. A `count` of 0 means that
@@ -27,7 +29,11 @@ export interface TransferOptions {
   readonly firstId: number;
 }
 
+/** The vectors of the delta in a transfer. */
+type Interval = Readonly<Record<'base' | 'upTo', Vector>>;
+
 interface Outgoing {
+  readonly interval: Interval | null;
   readonly id: number;
   readonly to: number;
   readonly bytes: Uint8Array;
@@ -64,16 +70,33 @@ export class Transfers {
   /**
    * Starts a transfer and returns its first part. Returns null while another member is served; the requester retries.
    */
-  begin(now: Micros, to: number, bytes: Uint8Array): Part | null {
-    if (this.#outgoing !== null && this.#outgoing.to !== to && now < this.#outgoing.expires) return null;
-    this.#outgoing = { id: this.#nextId++, to, bytes, expires: now };
-    return this.part(now, to, this.#outgoing.id, 0);
+  begin(now: Micros, to: number, bytes: Uint8Array, interval: Interval | null = null): Part | null {
+    if (this.isServingOther(now, to)) return null;
+    this.#outgoing = { id: this.#nextId++, to, bytes, interval, expires: now };
+    return this.part(now + Math.floor(bytes.length / BYTES_PER_MICRO), to, this.#outgoing.id, 0);
+  }
+
+  isServingOther(now: Micros, to: number): boolean {
+    return this.#outgoing !== null && this.#outgoing.to !== to && now < this.#outgoing.expires;
+  }
+
+  /** Returns the first part again if the prepared transfer still helps a member with vector `theirs`. */
+  repeat(now: Micros, to: number, theirs: Vector): Part | null {
+    const outgoing = this.#outgoing;
+    if (outgoing?.to !== to || outgoing.interval === null || !covers(theirs, outgoing.interval.base)) return null;
+    return this.part(now, to, outgoing.id, 0);
+  }
+
+  /** Frees the transfer to a member once its vector shows that it has all of it. */
+  release(to: number, theirs: Vector): void {
+    const interval = this.#outgoing?.to === to ? this.#outgoing.interval : null;
+    if (interval !== null && covers(theirs, interval.upTo)) this.#outgoing = null;
   }
 
   /** Returns the requested part, or null for an index past the end, with which the receiver cancels the transfer. */
   part(now: Micros, to: number, id: number, index: number): Part | null {
     const outgoing = this.#outgoing;
-    if (outgoing === null || outgoing.id !== id || outgoing.to !== to) return { id, index, count: 0, bytes: NOTHING };
+    if (outgoing === null || outgoing.id !== id || outgoing.to !== to) return { id, index, count: 0, bytes: NO_BYTES };
     const { partBytes, retryInterval } = this.#options;
     const count = Math.max(1, Math.ceil(outgoing.bytes.length / partBytes));
     // After the last part, keep the data in case that part is lost, but let another transfer replace it.
@@ -104,7 +127,7 @@ export class Transfers {
     const { retryInterval: wait } = this.#options;
     const expires = now + MAX_SILENCE * wait;
     this.#incoming = done ? null : { ...incoming, parts, size, askAt: now + wait, wait, expires };
-    return done ? join(parts) : parts.length;
+    return done ? concatBytes(parts) : parts.length;
   }
 
   /** Whether a transfer is being received. A new request for missing deltas would restart it. */
@@ -136,20 +159,10 @@ export class Transfers {
   }
 
   writeTo(state: StateWriter): void {
-    const { id, to, bytes, expires } = this.#outgoing ?? { id: 0, to: 0, bytes: NOTHING, expires: 0 };
+    const { id, to, bytes, expires } = this.#outgoing ?? { id: 0, to: 0, bytes: NO_BYTES, expires: 0 };
     state.varint(this.#nextId).data([id, to, bytes, expires]);
     const incoming = this.#incoming;
     if (incoming === null) state.data(null);
     else state.data({ ...incoming });
   }
-}
-
-function join(parts: readonly Uint8Array[]): Uint8Array {
-  const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
-  let offset = 0;
-  for (const part of parts) {
-    whole.set(part, offset);
-    offset += part.length;
-  }
-  return whole;
 }

@@ -1,6 +1,7 @@
 import { ByteReader, ByteWriter, FrontierCut, type Vector, readVector, writeVector } from '@hypersync/consensus-kit';
 import { LIMITS } from '@hypersync/base';
 import type { Epoch } from '@hypersync/interface';
+import { readFences, writeFences, type Fences } from './peers.ts';
 import type { Part } from './transfer.ts';
 
 const VERSION = 1;
@@ -9,7 +10,15 @@ const DIGEST = 2;
 const PART = 3;
 const WANT = 4;
 const REPAIR = 5;
+/** A digest with a `Presence`. */
+const DIGEST_WITH_PRESENCE = 6;
 const MAX_DELTAS = 65_536;
+
+interface Presence {
+  /** Whether the sender has started with empty storage and still waits for the state. */
+  readonly isFetching: boolean;
+  readonly fences: Fences;
+}
 
 /**
  * A message between members.
@@ -27,6 +36,8 @@ export type Message =
       readonly matrix: readonly Vector[];
       readonly cut: FrontierCut;
       readonly answered: boolean;
+      /** Omitted if the sender has the state and no member is absent. */
+      readonly presence?: Presence;
     }
   | { readonly type: 'part'; readonly part: Part }
   | { readonly type: 'want'; readonly id: number; readonly index: number };
@@ -42,9 +53,11 @@ export function encodeMessage(epoch: Epoch, message: Message): Uint8Array {
     case 'repair':
       return writer.u8(REPAIR).bytes(message.delta).finish();
     case 'digest':
-      writer.u8(DIGEST).bool(message.answered);
+      writer.u8(message.presence === undefined ? DIGEST : DIGEST_WITH_PRESENCE).bool(message.answered);
       for (const row of message.matrix) writeVector(writer, row);
       message.cut.writeTo(writer);
+      if (message.presence !== undefined)
+        writeFences(writer.bool(message.presence.isFetching), message.presence.fences);
       return writer.finish();
     case 'part': {
       const { id, index, count, bytes } = message.part;
@@ -64,16 +77,20 @@ export function decodeMessage(bytes: Uint8Array, epoch: Epoch, members: number):
 }
 
 function readBody(reader: ByteReader, members: number): Message | null {
-  switch (reader.u8()) {
+  const type = reader.u8();
+  switch (type) {
     case DELTAS:
       return { type: 'deltas', deltas: reader.list(MAX_DELTAS, () => reader.bytes(LIMITS.messageBytes)) };
     case REPAIR:
       return { type: 'repair', delta: reader.bytes(LIMITS.messageBytes) };
-    case DIGEST: {
+    case DIGEST:
+    case DIGEST_WITH_PRESENCE: {
       const answered = reader.bool();
       const matrix: Vector[] = [];
       for (let i = 0; i < members && reader.ok; i++) matrix.push(readVector(reader, members));
-      return { type: 'digest', answered, matrix, cut: FrontierCut.read(reader, members) };
+      const digest = { type: 'digest', answered, matrix, cut: FrontierCut.read(reader, members) } as const;
+      if (type === DIGEST) return digest;
+      return { ...digest, presence: { isFetching: reader.bool(), fences: readFences(reader, members) } };
     }
     case PART: {
       const [id, index, count] = [reader.varint(), reader.varint(), reader.varint()];
@@ -95,7 +112,7 @@ export function describeMessage(bytes: Uint8Array): string {
   if (!reader.ok || version !== VERSION) return `not a crdt message (${bytes.length} bytes)`;
   const size = `epoch=${epoch} ${bytes.length}B`;
   if (type === DELTAS) return `deltas ${size} count=${reader.varint()}`;
-  if (type === DIGEST) return `digest ${size}${reader.bool() ? ' answered' : ''}`;
+  if (type === DIGEST || type === DIGEST_WITH_PRESENCE) return `digest ${size}${reader.bool() ? ' answered' : ''}`;
   if (type === REPAIR) return `repair ${size}`;
   if (type !== PART && type !== WANT) return `unknown type ${type} ${size}`;
   return `${type === PART ? 'part' : 'want'} ${size} transfer=${reader.varint()} index=${reader.varint()}`;

@@ -1,5 +1,6 @@
 import { sha256, type ByteWriter } from '@hypersync/consensus-kit';
 import type { Content } from './content.ts';
+import type { ValueCursor } from './value-list.ts';
 
 /** Four hash seeds that are specific to one sequence. */
 export type Seeds = readonly [number, number, number, number];
@@ -18,66 +19,42 @@ const TWO_32 = 0x1_0000_0000;
  * and Micciancio 1997), but its hash is not cryptographic, so it detects only accidental divergence.
  */
 export class ElementSum {
-  #a = 0;
-  #b = 0;
-  #c = 0;
-  #d = 0;
+  readonly #sums = new Int32Array(4);
 
-  /** Adds (`sign` 1) or subtracts (-1) the elements of a run whose first element follows `before`. */
-  run(sign: 1 | -1, seeds: Seeds, author: number, start: number, content: Content, before: Predecessor): void {
-    for (let i = 0; i < content.length; i++) {
-      const [byAuthor, byCounter] = i === 0 ? [before.author, before.counter] : [author, start + i - 1];
-      this.#element(sign, seeds, author, start + i, content, i, byAuthor, byCounter);
-    }
-  }
-
-  /** Adds or subtracts one element. */
-  element(
+  /** Adds (`sign` 1) or subtracts (-1) the first `count` elements of a run whose first element follows `before`. */
+  run(
     sign: 1 | -1,
     seeds: Seeds,
     author: number,
     start: number,
     content: Content,
-    index: number,
     before: Predecessor,
+    count: number = content.length,
   ): void {
-    this.#element(sign, seeds, author, start + index, content, index, before.author, before.counter);
-  }
-
-  #element(
-    sign: 1 | -1,
-    seeds: Seeds,
-    author: number,
-    counter: number,
-    content: Content,
-    index: number,
-    beforeAuthor: number,
-    beforeCounter: number,
-  ): void {
-    // The mixer takes 32-bit words, so fold the high bits of both counters into `link`.
-    const high = (Math.floor(counter / TWO_32) << 11) ^ Math.floor(beforeCounter / TWO_32);
-    const link = Math.imul(beforeAuthor + 1, 0x85eb_ca6b) ^ high;
-    const lane = (seed: number): number => {
-      const value = typeof content === 'string' ? content.charCodeAt(index) : hashBytes(seed, content[index]!);
-      return sign * finish(mix(mix(mix(mix(mix(seed, value), author), counter | 0), link), beforeCounter | 0));
-    };
-    this.#a = (this.#a + lane(seeds[0])) | 0;
-    this.#b = (this.#b + lane(seeds[1])) | 0;
-    this.#c = (this.#c + lane(seeds[2])) | 0;
-    this.#d = (this.#d + lane(seeds[3])) | 0;
+    const cursor = typeof content === 'string' ? null : content.cursor();
+    const sums = this.#sums;
+    const by = scramble(author);
+    for (let i = 0; i < count; i++) {
+      const counter = start + i;
+      const beforeCounter = i === 0 ? before.counter : counter - 1;
+      // The mixer takes 32-bit words, so fold the high bits of both counters into `link`.
+      const high = ((counter / TWO_32) << 11) ^ (beforeCounter / TWO_32);
+      const link = scramble(Math.imul((i === 0 ? before.author : author) + 1, 0x85eb_ca6b) ^ high);
+      const at = scramble(counter | 0);
+      const after = scramble(beforeCounter | 0);
+      const unit = typeof content === 'string' ? scramble(content.charCodeAt(i)) : 0;
+      cursor?.next();
+      for (let lane = 0; lane < 4; lane++) {
+        const seed = seeds[lane]!;
+        const value = cursor === null ? unit : scramble(hashValue(seed, cursor));
+        const hash = finish(mix(mix(mix(mix(mix(seed, value), by), at), link), after));
+        sums[lane] = sums[lane]! + Math.imul(sign, hash);
+      }
+    }
   }
 
   writeTo(writer: ByteWriter): void {
-    for (const word of [this.#a, this.#b, this.#c, this.#d]) writer.u32(word >>> 0);
-  }
-
-  clone(): ElementSum {
-    const copy = new ElementSum();
-    copy.#a = this.#a;
-    copy.#b = this.#b;
-    copy.#c = this.#c;
-    copy.#d = this.#d;
-    return copy;
+    for (const word of this.#sums) writer.u32(word >>> 0);
   }
 }
 
@@ -89,11 +66,14 @@ export function seedsOf(address: Uint8Array): Seeds {
   return [word(0), word(4), word(8), word(12)];
 }
 
-/** One round of MurmurHash3 (Appleby 2011). */
-function mix(hash: number, word: number): number {
-  let w = Math.imul(word, 0xcc9e_2d51);
-  w = (w << 15) | (w >>> 17);
-  const h = hash ^ Math.imul(w, 0x1b87_3593);
+/** `mix(hash, scramble(word))` is one round of MurmurHash3 (Appleby 2011). */
+function scramble(word: number): number {
+  const w = Math.imul(word, 0xcc9e_2d51);
+  return Math.imul((w << 15) | (w >>> 17), 0x1b87_3593);
+}
+
+function mix(hash: number, scrambled: number): number {
+  const h = hash ^ scrambled;
   return (Math.imul((h << 13) | (h >>> 19), 5) + 0xe654_6b64) | 0;
 }
 
@@ -105,8 +85,8 @@ function finish(hash: number): number {
   return h ^ (h >>> 16);
 }
 
-function hashBytes(seed: number, bytes: Uint8Array): number {
+function hashValue(seed: number, { bytes, from, to }: ValueCursor): number {
   let h = seed;
-  for (const byte of bytes) h = mix(h, byte);
-  return mix(h, bytes.length);
+  for (let i = from; i < to; i++) h = mix(h, scramble(bytes[i]!));
+  return mix(h, scramble(to - from));
 }

@@ -1,6 +1,8 @@
 import type { Vector } from '@hypersync/consensus-kit';
 import type { Dot } from '../dots.ts';
 import type { Address } from '../address.ts';
+import { firstWhere } from '../binary-search.ts';
+import { sliceOf } from './content.ts';
 import type { RunIndex } from './run-index.ts';
 import type { RunRecord } from './run.ts';
 import type { Sequence } from './sequence.ts';
@@ -19,7 +21,7 @@ export interface Placement {
 
 interface Pending extends Placement {
   readonly part: SequencePart;
-  readonly children: Pending[];
+  children: readonly Pending[];
 }
 
 /** Returns the suffix of a record that `vector` does not cover, or null if it covers all of it. */
@@ -29,7 +31,7 @@ function unseen(record: RunRecord, vector: Vector): RunRecord | null {
   if (skip <= 0) return record;
   if (skip >= length) return null;
   const parent = { author, counter: start + skip - 1 };
-  const rest = content === null ? null : content.slice(skip);
+  const rest = content === null ? null : sliceOf(content, skip);
   return { author, start: start + skip, length: length - skip, parent, left: false, key: null, content: rest };
 }
 
@@ -61,24 +63,17 @@ export function placementOf(
   for (const each of pending) {
     const parent = each.record.parent;
     const above = parent === null ? null : holderOf(sorted, parent);
-    if (above !== null && above.part === each.part) above.children.push(each);
+    if (above !== null && above.part === each.part) above.children = above.children.concat(each);
     else if (above === null && isHere(each)) ready.push(each);
     else return null;
   }
-  for (let i = 0; i < ready.length; i++) ready.push(...ready[i]!.children);
+  for (let i = 0; i < ready.length; i++) for (const child of ready[i]!.children) ready.push(child);
   return ready.length === pending.length ? ready : null; // otherwise the parents form a cycle
 }
 
 function holderOf(sorted: readonly Pending[], dot: Dot): Pending | null {
-  let low = 0;
-  let high = sorted.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    const { author, start } = sorted[middle]!.record;
-    if (author < dot.author || (author === dot.author && start <= dot.counter)) low = middle + 1;
-    else high = middle;
-  }
-  const found = sorted[low - 1];
+  const found =
+    sorted[firstWhere(sorted, ({ record }) => (record.author - dot.author || record.start - dot.counter) > 0) - 1];
   const holds = found?.record.author === dot.author && dot.counter < found.record.start + found.record.length;
   return holds ? found : null;
 }

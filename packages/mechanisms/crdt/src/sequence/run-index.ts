@@ -1,8 +1,11 @@
+import { firstWhere } from '../binary-search.ts';
 import type { Run } from './run.ts';
 
-/** Indexes the runs of all sequences by dot, in one sorted array per author. */
+const MAX_CHUNK = 512;
+
+/** Indexes the runs of all sequences by dot. It is a list of sorted chunks, none of which is empty. */
 export class RunIndex {
-  readonly #byAuthor = new Map<number, Run[]>();
+  readonly #chunks: Run[][] = [];
   #size = 0;
 
   /** Number of runs. */
@@ -11,49 +14,57 @@ export class RunIndex {
   }
 
   find(author: number, counter: number): Run | null {
-    const runs = this.#byAuthor.get(author);
-    const run = runs?.[positionOf(runs, counter + 1) - 1];
-    return run !== undefined && counter < run.end ? run : null;
+    const chunk = this.#chunks[this.#chunkOf(author, counter)];
+    const run = chunk?.[rankIn(chunk, author, counter) - 1];
+    return run?.author === author && counter < run.end ? run : null;
   }
 
   add(run: Run): void {
     this.#size++;
-    const runs = this.#byAuthor.get(run.author);
-    if (runs === undefined) this.#byAuthor.set(run.author, [run]);
-    else if (runs.at(-1)!.start < run.start) runs.push(run);
-    else runs.splice(positionOf(runs, run.start), 0, run);
+    const at = this.#chunkOf(run.author, run.start);
+    const chunk = this.#chunks[at];
+    if (chunk === undefined) return void this.#chunks.push([run]);
+    chunk.splice(rankIn(chunk, run.author, run.start), 0, run);
+    if (chunk.length > MAX_CHUNK) this.#chunks.splice(at + 1, 0, chunk.splice(MAX_CHUNK / 2));
   }
 
   remove(run: Run): void {
     this.#size--;
-    const runs = this.#byAuthor.get(run.author)!;
-    runs.splice(positionOf(runs, run.start), 1);
-    if (runs.length === 0) this.#byAuthor.delete(run.author);
+    const at = this.#chunkOf(run.author, run.start);
+    const chunk = this.#chunks[at]!;
+    chunk.splice(rankIn(chunk, run.author, run.start) - 1, 1);
+    if (chunk.length === 0) this.#chunks.splice(at, 1);
   }
 
   /** Returns the runs that contain a dot of `author` in [from, to]. */
   within(author: number, from: number, to: number): Run[] {
-    const runs = this.#byAuthor.get(author);
-    if (runs === undefined || runs.at(-1)!.end <= from) return [];
     const found: Run[] = [];
-    let i = Math.max(0, positionOf(runs, from + 1) - 1);
-    for (; i < runs.length && runs[i]!.start <= to; i++) if (runs[i]!.end > from) found.push(runs[i]!);
+    for (let at = this.#chunkOf(author, from); at < this.#chunks.length; at++) {
+      const chunk = this.#chunks[at]!;
+      for (let i = Math.max(0, rankIn(chunk, author, from) - 1); i < chunk.length; i++) {
+        const run = chunk[i]!;
+        if (startsAfter(run, author, to)) return found;
+        if (run.author === author && run.end > from) found.push(run);
+      }
+    }
     return found;
   }
 
   *all(): Generator<Run> {
-    for (const author of [...this.#byAuthor.keys()].sort((a, b) => a - b)) yield* this.#byAuthor.get(author)!;
+    for (const chunk of this.#chunks) yield* chunk;
+  }
+
+  /** Returns the last chunk that does not start after the dot, or else the first. */
+  #chunkOf(author: number, counter: number): number {
+    return Math.max(0, firstWhere(this.#chunks, (chunk) => startsAfter(chunk[0]!, author, counter)) - 1);
   }
 }
 
-/** Returns the number of runs that start before `counter`. */
-function positionOf(runs: readonly Run[], counter: number): number {
-  let low = 0;
-  let high = runs.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (runs[middle]!.start < counter) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+function startsAfter(run: Run, author: number, counter: number): boolean {
+  return run.author === author ? run.start > counter : run.author > author;
+}
+
+/** Returns the number of runs that do not start after the dot. */
+function rankIn(chunk: readonly Run[], author: number, counter: number): number {
+  return firstWhere(chunk, (run) => startsAfter(run, author, counter));
 }

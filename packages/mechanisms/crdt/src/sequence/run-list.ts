@@ -106,6 +106,14 @@ export class RunList {
     return { run: node.runs[i]!, offset: rest };
   }
 
+  /** Returns the number of visible elements before a run. */
+  indexOf(run: Run): number {
+    let node: Leaf | Branch = run.leaf!;
+    let index = visibleBefore(node.runs, run);
+    for (; node.parent !== null; node = node.parent) index += visibleBefore(node.parent.children, node);
+    return index;
+  }
+
   /** Returns the previous visible run. */
   before(run: Run): Run | null {
     const { runs } = run.leaf!;
@@ -143,6 +151,12 @@ export class RunList {
       else path.pop();
     }
   }
+}
+
+function visibleBefore<T extends { readonly visible: number }>(siblings: readonly T[], item: T): number {
+  let visible = 0;
+  for (let i = 0; siblings[i] !== item; i++) visible += siblings[i]!.visible;
+  return visible;
 }
 
 function count(leaf: Leaf, difference: number): void {

@@ -1,6 +1,6 @@
 import type { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
 import type { Address } from '../address.ts';
-import { readDot, writeDot, type Dot } from '../dots.ts';
+import { readDot, writeDot, type Dot, type DotRange } from '../dots.ts';
 import { readContent, writeContent, type Content } from './content.ts';
 
 export interface Leaf {
@@ -74,6 +74,12 @@ export class Run {
   /** One past the last counter. */
   get end(): number {
     return this.start + this.length;
+  }
+
+  /** Returns the dots of this run with counters in [from, to]. */
+  overlap(from: number, to: number): DotRange {
+    const counter = Math.max(this.start, from);
+    return { author: this.author, counter, length: Math.min(this.end, to + 1) - counter };
   }
 
   /** Returns the record of this run, without its first `skip` elements. */
@@ -210,7 +216,7 @@ function readRun(
   if (parent !== null && parent.counter < 1) reader.fail();
   const key = (flags & KEYED) === 0 ? null : readDot(reader, members);
   let content: Content | null = null;
-  if ((flags & SINGLE) !== 0) content = isText ? String.fromCharCode(reader.varint(0xffff)) : [];
+  if ((flags & SINGLE) !== 0) content = isText ? String.fromCharCode(reader.varint(0xffff)) : '';
   else if ((flags & DELETED) === 0) content = readContent(reader, isText);
   const length = content === null ? reader.varint() : content.length;
   return { author, start, length, parent, left: (flags & LEFT) !== 0, key, content };

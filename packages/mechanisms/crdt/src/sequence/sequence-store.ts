@@ -1,14 +1,13 @@
 import type { Address } from '../address.ts';
 import type { Dot, DotRange } from '../dots.ts';
 import type { ObjectTree } from '../object-tree.ts';
+import { contentFootprint, runFootprint, SEQUENCE_BYTES } from '../footprint.ts';
+import { contentBytes, type Content } from './content.ts';
 import { ElementSum } from './element-sum.ts';
 import type { SequencePart } from './placement.ts';
 import { RunIndex } from './run-index.ts';
 import type { Run, RunOwner, RunRecord } from './run.ts';
 import { Sequence, type SequenceContext } from './sequence.ts';
-
-/** Approximate size of a run in bytes, excluding its content. */
-const RUN_BYTES = 40;
 
 /** All sequences of a replica. */
 export class SequenceStore implements SequenceContext {
@@ -23,7 +22,9 @@ export class SequenceStore implements SequenceContext {
   collected = 0;
   #elements = 0;
   #tombstones = 0;
-  #contentBytes = 0;
+  #nonempty = 0;
+  #visibleBytes = 0;
+  #tombstoneBytes = 0;
 
   constructor(tree: ObjectTree, hasJournal: boolean) {
     this.#tree = tree;
@@ -39,8 +40,14 @@ export class SequenceStore implements SequenceContext {
     return this.index.size;
   }
 
+  /** The footprint of the visible elements. */
   get bytes(): number {
-    return this.#contentBytes + RUN_BYTES * this.index.size;
+    return this.#visibleBytes + SEQUENCE_BYTES * this.#nonempty;
+  }
+
+  /** The footprint of the tombstones, and of the sequences that have nothing else. */
+  get garbageBytes(): number {
+    return this.#tombstoneBytes + SEQUENCE_BYTES * (this.#all.size - this.#nonempty);
   }
 
   /** Number of tombstone runs. */
@@ -54,11 +61,10 @@ export class SequenceStore implements SequenceContext {
 
   /** Returns the sequence at an address, creating it if necessary. */
   ensure(address: Address): Sequence {
-    const node = this.#tree.nodeFor(address);
-    const found = node.sequence(address.type);
+    const found = this.find(address);
     if (found !== null) return found;
     const sequence = new Sequence(address, this);
-    node.hold(address.type, sequence);
+    this.#tree.hold(sequence);
     this.#all.add(sequence);
     return sequence;
   }
@@ -74,14 +80,19 @@ export class SequenceStore implements SequenceContext {
     this.#gone.push({ author: run.author, counter: run.start });
   }
 
-  tombstonesChanged(runs: 1 | -1): void {
-    this.#tombstones += runs;
+  counted(run: Run, sign: 1 | -1): void {
+    const bytes = sign * runFootprint(run.sequence.address);
+    if (run.content === null) {
+      this.#tombstones += sign;
+      this.#tombstoneBytes += bytes;
+    } else this.#visibleBytes += bytes;
   }
 
-  grown({ address }: Sequence, elements: number, bytes: number): void {
-    this.#elements += elements;
-    this.#contentBytes += bytes;
-    this.#tree.nodeFor(address).lengthen(elements, bytes);
+  grown({ address, length }: Sequence, sign: 1 | -1, content: Content): void {
+    if (length === (sign === 1 ? content.length : 0)) this.#nonempty += sign;
+    this.#elements += sign * content.length;
+    this.#visibleBytes += sign * contentFootprint(content);
+    this.#tree.lengthen(address, sign * content.length, sign * contentBytes(content));
   }
 
   takeChanges(): { readonly touched: readonly Run[]; readonly gone: readonly Dot[] } {
@@ -101,7 +112,7 @@ export class SequenceStore implements SequenceContext {
       const to = counter + length - 1;
       for (const run of this.index.within(author, counter, to)) {
         if (run.content === null) continue;
-        hidden.push(overlap(run, counter, to));
+        hidden.push(run.overlap(counter, to));
         names.add(run.sequence.address.name);
         run.sequence.delete(run, counter, to);
       }
@@ -113,7 +124,7 @@ export class SequenceStore implements SequenceContext {
     return ranges.flatMap(({ author, counter, length }) => {
       const to = counter + length - 1;
       const visible = this.index.within(author, counter, to).filter((run) => run.content !== null);
-      return visible.map((run) => overlap(run, counter, to));
+      return visible.map((run) => run.overlap(counter, to));
     });
   }
 
@@ -150,7 +161,7 @@ export class SequenceStore implements SequenceContext {
     const owners: Set<RunOwner> = this.#all;
     for (const { sequence } of marked) {
       if (!sequence.isEmpty || !owners.delete(sequence)) continue;
-      this.#tree.find(sequence.address.name, sequence.address.path)?.drop(sequence.address.type);
+      this.#tree.drop(sequence.address);
     }
   }
 
@@ -172,11 +183,6 @@ export class SequenceStore implements SequenceContext {
     const runs = [...this.index.all()].filter((run) => run.collectable);
     return runs.map(({ author, start, length }) => ({ author, counter: start, length }));
   }
-}
-
-function overlap(run: Run, from: number, to: number): DotRange {
-  const counter = Math.max(run.start, from);
-  return { author: run.author, counter, length: Math.min(run.end, to + 1) - counter };
 }
 
 function compareAddresses(a: Address, b: Address): number {

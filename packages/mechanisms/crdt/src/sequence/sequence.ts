@@ -1,25 +1,26 @@
 import { ByteWriter } from '@hypersync/consensus-kit';
 import { TEXT, writeAddress, type Address } from '../address.ts';
-import { lastOf, type Dot, type DotRange } from '../dots.ts';
-import { contentBytes, joinContents, sliceOf, type Content } from './content.ts';
+import type { Dot, DotRange } from '../dots.ts';
+import { contentBytes, joinContents, sliceOf, splitContent, type Content } from './content.ts';
 import { seedsOf, type ElementSum, type Seeds } from './element-sum.ts';
 import type { RunIndex } from './run-index.ts';
 import { RunList } from './run-list.ts';
 import { Run, type RunOwner, type RunRecord } from './run.ts';
 
 /** Limits to which a run grows by appending, because every change rewrites its whole record. */
-const MAX_RUN_ELEMENTS = 512;
+export const MAX_RUN_ELEMENTS = 512;
 const MAX_RUN_BYTES = 4_096;
 
-/** Splits a visible run into runs within the size limits. */
-export function* pieces(run: RunRecord): Generator<RunRecord> {
-  const content = run.content!;
-  for (let from = 0, to = 0; from < run.length; from = to) {
-    let bytes = 0;
-    do bytes += typeof content === 'string' ? 1 : content[to]!.length;
-    while (++to < run.length && to - from < MAX_RUN_ELEMENTS && bytes < MAX_RUN_BYTES);
-    const parent = from === 0 ? run.parent : { author: run.author, counter: run.start + from - 1 };
-    yield { ...run, start: run.start + from, length: to - from, parent, content: sliceOf(content, from, to) };
+/** Splits a visible run into runs of about `MAX_RUN_BYTES`. */
+export function* pieces(run: RunRecord, maxElements: number = MAX_RUN_BYTES): Generator<RunRecord> {
+  const { author } = run;
+  let { start, parent, left, key } = run;
+  for (const content of splitContent(run.content!, maxElements, MAX_RUN_BYTES)) {
+    yield { author, start, length: content.length, parent, left, key, content };
+    start += content.length;
+    parent = { author, counter: start - 1 };
+    left = false;
+    key = null;
   }
 }
 
@@ -31,10 +32,10 @@ export interface SequenceContext {
   touched(run: Run): void;
   /** Called when a run is collected. */
   gone(run: Run): void;
-  /** Called when the number of tombstone runs changes. */
-  tombstonesChanged(runs: 1 | -1): void;
-  /** Called when visible elements are added or, with negative arguments, deleted. */
-  grown(sequence: Sequence, elements: number, bytes: number): void;
+  /** Called when a run starts (1) or stops (-1) to count as a visible run or as a tombstone, whichever it is now. */
+  counted(run: Run, sign: 1 | -1): void;
+  /** Called after visible elements are added (1) or deleted (-1). */
+  grown(sequence: Sequence, sign: 1 | -1, content: Content): void;
 }
 
 /** An insertion point: the left or right side of a parent element. A null parent is the start of the sequence. */
@@ -96,12 +97,12 @@ export class Sequence implements RunOwner {
     return { parent: dotAt(run, offset), left: false };
   }
 
-  /** Returns the dots of `length` visible elements, starting at `index`. */
-  dotsAt(index: number, length: number): DotRange[] {
+  /** Returns the dots of `length` visible elements, starting at `index`. It stops after `maxRanges`. */
+  dotsAt(index: number, length: number, maxRanges: number = Infinity): DotRange[] {
     const ranges: DotRange[] = [];
     const first = this.#list.find(index);
     let [run, offset, rest]: [Run | null, number, number] = [first.run, first.offset, length];
-    while (rest > 0 && run !== null) {
+    while (rest > 0 && run !== null && ranges.length < maxRanges) {
       const taken = Math.min(rest, run.length - offset);
       ranges.push({ author: run.author, counter: run.start + offset, length: taken });
       rest -= taken;
@@ -111,8 +112,42 @@ export class Sequence implements RunOwner {
     return ranges;
   }
 
-  /** Inserts a new run whose parent is present. If `grow` is true, it may be merged into the run that it continues. */
-  insert(record: RunRecord, grow: boolean): void {
+  /** Returns the index of an element, which must be visible. */
+  indexOf({ author, counter }: Dot): number {
+    const run = this.#context.index.find(author, counter)!;
+    return this.#list.indexOf(run) + counter - run.start;
+  }
+
+  /** Returns the parts of a range that are visible elements of this sequence. */
+  visibleWithin({ author, counter, length }: DotRange): DotRange[] {
+    const to = counter + length - 1;
+    const runs = this.#context.index.within(author, counter, to);
+    return runs.filter((run) => run.sequence === this && run.content !== null).map((run) => run.overlap(counter, to));
+  }
+
+  /** Whether `index` lies between the two halves of a surrogate pair. */
+  splitsCharacter(index: number): boolean {
+    if (!this.isText || index === 0 || index >= this.length) return false;
+    const units = [index - 1, index].map((at) => this.#list.find(at));
+    return (
+      units
+        .map(({ run, offset }) => (run.content as string)[offset])
+        .join('')
+        .codePointAt(0)! > 0xffff
+    );
+  }
+
+  /**
+   * Inserts a new run whose parent is present. If `reshape` is true, a short run may be merged into the one that it
+   * continues, and a long one is split.
+   */
+  insert(record: RunRecord, reshape: boolean): void {
+    const isLong = record.content !== null && contentBytes(record.content) > MAX_RUN_BYTES;
+    if (reshape && isLong) for (const piece of pieces(record)) this.#place(piece, false);
+    else this.#place(record, reshape);
+  }
+
+  #place(record: RunRecord, grow: boolean): void {
     const parent = this.#parentOf(record);
     if (grow && this.#grows(parent, record)) return this.#extend(parent, record.content!);
     const { author, start, length, content } = record;
@@ -127,8 +162,8 @@ export class Sequence implements RunOwner {
     parent.addChild(run);
     this.#context.index.add(run);
     this.#context.touched(run);
-    if (content === null) this.#context.tombstonesChanged(1);
-    else this.#show(run, content);
+    this.#context.counted(run, 1);
+    if (content !== null) this.#show(run, content);
   }
 
   /** Returns the parent run of a record, split so that the parent element is at the edge where the record attaches. */
@@ -160,12 +195,12 @@ export class Sequence implements RunOwner {
     const last = dotAt(run, run.length - 1);
     const next = this.#list.after(run);
     sum.run(1, this.#seeds, run.author, run.end, content, last);
-    run.content = joinContents(run.content!, content);
+    run.content = joinContents([run.content!, content]);
     run.length += content.length;
     if (next !== null) this.#relink(next, last, dotAt(run, run.length - 1));
     this.#list.adjust(run, content.length);
     this.#context.touched(run);
-    this.#context.grown(this, content.length, contentBytes(content));
+    this.#context.grown(this, 1, content);
   }
 
   #show(run: Run, content: Content): void {
@@ -173,7 +208,7 @@ export class Sequence implements RunOwner {
     const next = this.#list.after(run);
     this.#context.sum.run(1, this.#seeds, run.author, run.start, content, before);
     if (next !== null) this.#relink(next, before, dotAt(run, run.length - 1));
-    this.#context.grown(this, content.length, contentBytes(content));
+    this.#context.grown(this, 1, content);
   }
 
   #hide(run: Run, content: Content): void {
@@ -182,10 +217,11 @@ export class Sequence implements RunOwner {
     this.#context.sum.run(-1, this.#seeds, run.author, run.start, content, before);
     if (next !== null) this.#relink(next, dotAt(run, run.length - 1), before);
     this.#list.adjust(run, -run.length);
+    this.#context.counted(run, -1);
     run.content = null;
-    this.#context.tombstonesChanged(1);
+    this.#context.counted(run, 1);
     this.#context.touched(run);
-    this.#context.grown(this, -content.length, -contentBytes(content));
+    this.#context.grown(this, -1, content);
   }
 
   #lastBefore(run: Run): Dot {
@@ -195,8 +231,8 @@ export class Sequence implements RunOwner {
 
   #relink(run: Run, old: Dot, now: Dot): void {
     const { sum } = this.#context;
-    sum.element(-1, this.#seeds, run.author, run.start, run.content!, 0, old);
-    sum.element(1, this.#seeds, run.author, run.start, run.content!, 0, now);
+    sum.run(-1, this.#seeds, run.author, run.start, run.content!, old, 1);
+    sum.run(1, this.#seeds, run.author, run.start, run.content!, now, 1);
   }
 
   /** Splits a run before element `offset`. Returns the second part, which becomes the right child of the first. */
@@ -211,8 +247,8 @@ export class Sequence implements RunOwner {
     run.rights = [second];
     this.#list.adjust(run, -second.visible);
     run.length = offset;
-    if (content === null) this.#context.tombstonesChanged(1);
-    else run.content = sliceOf(content, 0, offset);
+    this.#context.counted(second, 1);
+    if (content !== null) run.content = sliceOf(content, 0, offset);
     this.#list.insertAfter(run, second);
     this.#context.index.add(second);
     this.#context.touched(run);
@@ -250,17 +286,23 @@ export class Sequence implements RunOwner {
       }
       this.#list.remove(run);
       this.#context.index.remove(run);
-      this.#context.tombstonesChanged(-1);
+      this.#context.counted(run, -1);
       this.#context.gone(run);
       if (child !== undefined) return;
       run = parent;
     }
   }
 
+  /** Returns the visible elements, of which there must be at least one. */
   content(): Content {
+    return joinContents(this.contents());
+  }
+
+  /** Returns the contents of the visible runs. */
+  contents(): Content[] {
     const parts: Content[] = [];
     for (const { content } of this.#list.runs()) if (content !== null) parts.push(content);
-    return this.isText ? parts.join('') : (parts as (readonly Uint8Array[])[]).flat();
+    return parts;
   }
 
   /** Yields all runs, parents before children. */
@@ -276,19 +318,20 @@ export class Sequence implements RunOwner {
    * Returns the visible elements as a minimal chain of right children. Replicas with equal states return equal chains.
    */
   canonical(): RunRecord[] {
-    const records: RunRecord[] = [];
-    for (const { author, start, length, content } of this.#list.runs()) {
-      if (content === null) continue;
-      const last = records.at(-1);
-      if (last !== undefined && last.author === author && last.start + last.length === start) {
-        const joined = joinContents(last.content!, content);
-        records[records.length - 1] = { ...last, length: last.length + length, content: joined };
-      } else {
-        const parent = last === undefined ? null : lastOf({ ...last, counter: last.start });
-        records.push({ author, start, length, parent, left: false, key: null, content });
-      }
+    const chains: Run[][] = [];
+    for (const run of this.#list.runs()) {
+      if (run.content === null) continue;
+      const last = chains.at(-1)?.at(-1);
+      if (last?.author === run.author && last.end === run.start) chains.at(-1)!.push(run);
+      else chains.push([run]);
     }
-    return records;
+    return chains.map((chain, i) => {
+      const { author, start } = chain[0]!;
+      const before = chains[i - 1]?.at(-1);
+      const parent = before === undefined ? null : dotAt(before, before.length - 1);
+      const content = joinContents(chain.map((run) => run.content!));
+      return { author, start, length: content.length, parent, left: false, key: null, content };
+    });
   }
 }
 

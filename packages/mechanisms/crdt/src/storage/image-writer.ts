@@ -1,6 +1,9 @@
-import type { FrontierCut, SessionTable, StableOutput, Vector } from '@hypersync/consensus-kit';
-import type { Epoch, NodeId } from '@hypersync/interface';
+import type { FrontierCut, SessionTable, StableOutput, Vector, Writers } from '@hypersync/consensus-kit';
+import type { Epoch } from '@hypersync/interface';
 import * as image from './image.ts';
+import { NO_BYTES } from '../packed.ts';
+import { encodeStoredReceipt, type ReceiptTable } from '../receipts.ts';
+import type { Fences } from '../replication/peers.ts';
 import type { Change, ReplicaState } from '../replica-state.ts';
 
 /** Persists changes to the in-memory state. See `image.ts` for the records. */
@@ -11,8 +14,9 @@ export class ImageWriter {
     this.#output = output;
   }
 
-  begin(epoch: Epoch, members: readonly NodeId[], vector: Vector): void {
-    this.#output.put(image.META, image.encodeMeta(epoch, members));
+  begin(epoch: Epoch, writers: Writers, vector: Vector): void {
+    if (writers.isContinued) this.#output.delete(image.CUT);
+    this.#output.put(image.META, image.encodeMeta(epoch, writers.ids));
     this.#output.put(image.CLOCK, image.encodeClock(vector));
   }
 
@@ -36,6 +40,23 @@ export class ImageWriter {
     const { record, evicted } = sessions.note(session, sequence, receipt);
     this.#output.put(image.sessionKey(session), record);
     if (evicted !== null) this.#output.delete(image.sessionKey(evicted));
+  }
+
+  /** Persists the receipts that changed since the last call. */
+  receipts(table: ReceiptTable): void {
+    for (const [receipt, isKept] of table.takeChanges()) {
+      if (isKept) this.#output.put(image.receiptKey(receipt), encodeStoredReceipt(receipt));
+      else this.#output.delete(image.receiptKey(receipt));
+    }
+  }
+
+  fences(writers: Writers, fences: Fences): void {
+    this.#output.put(image.FENCES, image.encodeFences(writers, fences));
+  }
+
+  fetching(isFetching: boolean): void {
+    if (isFetching) this.#output.put(image.FETCHING, NO_BYTES);
+    else this.#output.delete(image.FETCHING);
   }
 
   cut(cut: FrontierCut): void {

@@ -2,6 +2,7 @@ import { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
 import { rangeOfDot } from '../delta.ts';
 import type { Entry } from '../entry.ts';
 import type { MutationOf } from '../mutation.ts';
+import { pack, unpack, type Packed } from '../packed.ts';
 import type { CrdtValue } from '../value.ts';
 import type { Plan } from './plan.ts';
 
@@ -10,11 +11,11 @@ type RegisterMutation = MutationOf<'lww-register' | 'mv-register'>;
 /** Plans a write to a multi-value register. It replaces the observed values, and concurrent writes are all kept. */
 export function planMvRegister(entries: readonly Entry[], mutation: RegisterMutation): Plan {
   const remove = entries.map(rangeOfDot);
-  return mutation.action === 'clear' ? { remove } : { add: { field: '', payload: mutation.value }, remove };
+  return mutation.action === 'clear' ? { remove } : { add: { field: '', payload: pack(mutation.value) }, remove };
 }
 
 export function mvRegisterValue(entries: readonly Entry[]): CrdtValue {
-  return { type: 'mv-register', values: entries.map((entry) => entry.payload) };
+  return { type: 'mv-register', values: entries.map((entry) => unpack(entry.payload).slice()) };
 }
 
 /** One day in microseconds, more than any time zone error. A timestamp further ahead is treated as a faulty clock's. */
@@ -33,27 +34,28 @@ const MAX_CLOCK_SKEW = 86_400_000_000;
 export function planLwwRegister(entries: readonly Entry[], mutation: RegisterMutation, wall: number): Plan {
   const remove = entries.map(rangeOfDot);
   if (mutation.action === 'clear') return { remove };
+  return { add: { field: '', payload: registerPayload(nextStamp(entries, wall), mutation.value) }, remove };
+}
+
+/** Returns the timestamp of a write that replaces these entries. */
+export function nextStamp(entries: readonly Entry[], wall: number): number {
   const followed = entries.map(readStamp).filter((stamp) => wall === 0 || stamp <= wall + MAX_CLOCK_SKEW);
-  const stamp = Math.min(Math.max(wall, ...followed.map((each) => each + 1)), Number.MAX_SAFE_INTEGER);
-  return { add: { field: '', payload: registerPayload(stamp, mutation.value) }, remove };
+  return Math.min(Math.max(wall, ...followed.map((each) => each + 1)), Number.MAX_SAFE_INTEGER);
 }
 
-export function registerPayload(stamp: number, value: Uint8Array): Uint8Array {
-  return new ByteWriter(16 + value.length).varint(stamp).raw(value).finish();
+export function registerPayload(stamp: number, value: Uint8Array): Packed {
+  return pack(new ByteWriter(16 + value.length).varint(stamp).raw(value).finish());
 }
 
-export function lwwRegisterValue(entries: readonly Entry[]): CrdtValue {
-  let winner: Entry | null = null;
-  for (const entry of entries) if (winner === null || readStamp(entry) >= readStamp(winner)) winner = entry;
-  return { type: 'lww-register', value: winner === null ? null : readContent(winner) };
+/** Returns the value of a last-writer-wins register with at least one entry. The caller must not change it. */
+export function lastWritten(entries: readonly Entry[]): Uint8Array {
+  const winner = entries.reduce((best, entry) => (readStamp(entry) >= readStamp(best) ? entry : best));
+  const payload = unpack(winner.payload);
+  const reader = new ByteReader(payload);
+  reader.varint();
+  return payload.subarray(reader.offset);
 }
 
 function readStamp(entry: Entry): number {
-  return new ByteReader(entry.payload).varint();
-}
-
-function readContent(entry: Entry): Uint8Array {
-  const reader = new ByteReader(entry.payload);
-  reader.varint();
-  return reader.raw(reader.remaining);
+  return new ByteReader(unpack(entry.payload)).varint();
 }

@@ -1,5 +1,6 @@
 import type { MutationOf } from '../mutation.ts';
 import type { Sequence } from '../sequence/sequence.ts';
+import { ValueList } from '../sequence/value-list.ts';
 import type { CrdtValue } from '../value.ts';
 import type { Plan } from './plan.ts';
 
@@ -15,10 +16,13 @@ export function planSequence(sequence: Sequence | null, mutation: SequenceMutati
   }
   if (mutation.index > length) return null;
   const point = sequence?.insertionPointAt(mutation.index) ?? { parent: null, left: false };
-  return { insert: { point, content: mutation.type === 'text' ? mutation.text : mutation.values }, remove: [] };
+  return {
+    insert: { point, content: mutation.type === 'text' ? mutation.text : ValueList.of(mutation.values) },
+    remove: [],
+  };
 }
 
 export function sequenceValue(sequence: Sequence): CrdtValue {
   const content = sequence.content();
-  return typeof content === 'string' ? { type: 'text', text: content } : { type: 'list', values: content };
+  return typeof content === 'string' ? { type: 'text', text: content } : { type: 'list', values: content.values() };
 }

@@ -1,0 +1,100 @@
+import { covers, scanKeys, type Vector } from '@hypersync/consensus-kit';
+import type { ConvergentOp, Input, Outcome, ReadLevel, StateRequest, StateResult } from '@hypersync/interface';
+import { addsData, admit, checkKey } from '../admission.ts';
+import { DESCRIPTOR } from '../descriptor.ts';
+import { Refusal, removalOf, type Edit } from '../edit.ts';
+import { readObject } from '../keyed/binary.ts';
+import { planImport } from '../keyed/import.ts';
+import { typedValuesOf } from '../keyed/typed-values.ts';
+import { decodeMutation } from '../mutation.ts';
+import { targetOf } from '../objects.ts';
+import type { Applied, Replica } from '../replica.ts';
+import { dotsIn } from '../types/collections.ts';
+
+type G = 'convergent';
+export type ClientInput = Extract<Input<G>, { t: 'propose' | 'read' | 'request' }>;
+type Reply = Outcome<G> | Refusal | { readonly kind: 'behind'; readonly needs: Vector };
+
+/** A request that changes the state. A retry is not planned again, but gets a result too. */
+interface Write {
+  /** What the state must cover first. */
+  readonly needs?: Vector | undefined;
+  plan(): Edit | Refusal;
+  result?(applied: Applied): StateResult;
+}
+
+/** An import may exceed the quota by this fraction, as the last write to the saved state may have done. */
+const IMPORT_MARGIN = 1 / 16;
+
+/** Executes a client's request. */
+export function serve(replica: Replica, input: ClientInput, isFrozen: boolean): Reply {
+  if (input.t === 'read') {
+    const { position, state } = replica;
+    return checkLevel(input.level) ?? { kind: 'values', position, values: readObject(state, input.key) };
+  }
+  const action = input.t === 'propose' ? prepareMutation(replica, input.op) : prepare(replica, input.request);
+  if (action instanceof Refusal) return action;
+  if ('type' in action) return { kind: 'result', position: replica.position, result: action };
+
+  const earlier = replica.findWrite(input);
+  if (earlier === 'forgotten') return { kind: 'unknown' };
+  if (earlier !== 'new') return outcomeOf(action, earlier);
+  if (isFrozen) return new Refusal('sealed');
+  const { needs } = action;
+  if (needs !== undefined && !covers(replica.state.vector, needs)) return { kind: 'behind', needs };
+  const edit = action.plan();
+  return edit instanceof Refusal ? edit : outcomeOf(action, replica.commit(edit, input));
+}
+
+function outcomeOf(write: Write, applied: Applied): Outcome<G> {
+  const { position } = applied;
+  return write.result === undefined
+    ? { kind: 'committed', position }
+    : { kind: 'result', position, result: write.result(applied) };
+}
+
+function prepareMutation(replica: Replica, op: ConvergentOp): Write | Refusal {
+  if (op.kind !== 'mutate') return new Refusal('unsupported');
+  return {
+    plan() {
+      const mutation = checkKey(op.key) ?? decodeMutation(op.value) ?? new Refusal('invalid');
+      if (mutation instanceof Refusal) return mutation;
+      return withinQuota(replica, admit(replica.state, op.key, targetOf(mutation), replica.author));
+    },
+  };
+}
+
+function prepare(replica: Replica, request: StateRequest): StateResult | Write | Refusal {
+  const { state } = replica;
+  switch (request.type) {
+    case 'get':
+      return checkLevel(request.level) ?? { type: 'get', values: typedValuesOf(state.node(request.key), false) };
+    case 'scan':
+      return (
+        checkLevel(request.level) ??
+        scanKeys(state.keys, request, (key) => typedValuesOf(state.node(key), request.form === 'saved'))
+      );
+    case 'digest':
+      return { type: 'digest', digest: state.root() };
+    case 'delete':
+      return {
+        plan: () => checkKey(request.key) ?? removalOf(dotsIn(state.node(request.key))),
+        result: ({ hasEffect }) => ({ type: 'delete', deleted: hasEffect }),
+      };
+    case 'import': {
+      const room = Math.max(0, (1 + IMPORT_MARGIN) * replica.config.maxStateBytes - replica.usedBytes);
+      return { plan: () => planImport(state, request.entries, replica.wall, room), result: () => ({ type: 'import' }) };
+    }
+    case 'call':
+      return new Refusal('unsupported');
+  }
+}
+
+function checkLevel(level: ReadLevel): Refusal | null {
+  return DESCRIPTOR.reads.includes(level) ? null : new Refusal('unsupported');
+}
+
+function withinQuota(replica: Replica, edit: Edit | Refusal): Edit | Refusal {
+  if (edit instanceof Refusal || replica.usedBytes <= replica.config.maxStateBytes) return edit;
+  return addsData(replica.state, edit) ? new Refusal('full') : edit;
+}

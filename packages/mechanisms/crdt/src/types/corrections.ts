@@ -1,0 +1,56 @@
+/** @file The edits with which a member corrects its own earlier writes after a merge. */
+import { COUNTERS } from '../address.ts';
+import { rangeOfDot } from '../delta.ts';
+import { removalOf, type Edit } from '../edit.ts';
+import { isReset, type Entry } from '../entry.ts';
+import type { StoredReceipt } from '../receipts.ts';
+import type { ReplicaState } from '../replica-state.ts';
+import { encodeShare, isResetOf, readShare, shareAfterResets, withVoid, type Share } from './counter.ts';
+
+/** Returns the live share to which a reset applies, if there is one. */
+export function findResetShare(state: ReplicaState, reset: Entry): Entry | undefined {
+  return counterEntries(state, reset).find((entry) => isResetOf(reset, entry));
+}
+
+/** Folds resets into the shares that they apply to, and removes them. Only the owner of the shares may do that. */
+export function planAbsorption(state: ReplicaState, resets: readonly Entry[]): Edit {
+  const shares = new Map<Entry, Share>();
+  for (const entry of resets.flatMap((reset) => findResetShare(state, reset) ?? [])) {
+    shares.set(entry, shareAfterResets(entry, counterEntries(state, entry)));
+  }
+  return withShares(removalOf(resets.map(rangeOfDot)), shares);
+}
+
+/** Takes back this member's writes that another member has also applied. */
+export function planCancellation(state: ReplicaState, self: number, duplicates: readonly StoredReceipt[]): Edit {
+  const byOrigin = new Map<number, Entry>();
+  for (const key of new Set(duplicates.flatMap(({ increment }) => increment?.key ?? []))) {
+    for (const part of state.node(key)?.everything() ?? []) {
+      if ('payload' in part && isShare(part) && part.author === self) byOrigin.set(readShare(part).origin, part);
+    }
+  }
+  const shares = new Map<Entry, Share>();
+  for (const { counter, increment } of duplicates) {
+    const entry = increment === null ? undefined : byOrigin.get(increment.origin);
+    if (increment === null || entry === undefined) continue;
+    const share = shares.get(entry) ?? shareAfterResets(entry, counterEntries(state, entry));
+    const { amount } = increment;
+    if (counter > share.resetAt) shares.set(entry, withVoid(share, Math.max(amount, 0), Math.max(-amount, 0)));
+  }
+  return withShares(removalOf(state.aliveWithin(duplicates.filter(({ increment }) => increment === null))), shares);
+}
+
+export function isShare(entry: Entry): boolean {
+  return COUNTERS.includes(entry.type) && !isReset(entry);
+}
+
+function counterEntries(state: ReplicaState, { name, path, type }: Entry): readonly Entry[] {
+  return state.node(name, path)!.entries(type);
+}
+
+/** Adds the replacement of shares to a removal. A share of which nothing counts any more is only removed. */
+function withShares({ remove }: Edit, shares: ReadonlyMap<Entry, Share>): Edit {
+  const left = [...shares].filter(([, share]) => share.plus > share.voidPlus || share.minus > share.voidMinus);
+  const entries = left.map(([entry, share]) => ({ ...entry, payload: encodeShare(share) }));
+  return { entries, insertions: [], remove: [...remove, ...shares.keys().map(rangeOfDot)] };
+}
