@@ -1,4 +1,5 @@
 import { INTERFACE_VERSION, type Descriptor } from '@hypersync/interface';
+import { API } from './api/schemas.ts';
 
 export const DESCRIPTOR: Descriptor<'convergent'> = {
   id: 'crdt',
@@ -32,4 +33,5 @@ export const DESCRIPTOR: Descriptor<'convergent'> = {
     keyed: { watch: true },
     continues: { fixedSettings: [] },
   },
+  api: API,
 };

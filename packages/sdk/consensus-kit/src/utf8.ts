@@ -28,6 +28,8 @@ export function encodeUtf8(text: string): Uint8Array {
 }
 
 const SMALLEST = [0, 0, 0x80, 0x800, 0x10000] as const;
+/** A string that is built one character at a time takes 32 bytes for each. */
+const CHUNK_UNITS = 4096;
 
 /**
  * Decodes WTF-8. Returns null for invalid input, including overlong forms, separately encoded surrogate pairs and code
@@ -36,7 +38,8 @@ const SMALLEST = [0, 0, 0x80, 0x800, 0x10000] as const;
 export function decodeUtf8(bytes: Uint8Array): string | null {
   // Fast path: names and keys are almost always short and ASCII.
   if (bytes.length <= 256 && bytes.every((byte) => byte < 0x80)) return String.fromCharCode(...bytes);
-  let text = '';
+  const chunks: string[] = [];
+  const units: number[] = [];
   let afterHighSurrogate = false;
   for (let i = 0; i < bytes.length;) {
     const lead = bytes[i]!;
@@ -51,10 +54,12 @@ export function decodeUtf8(bytes: Uint8Array): string | null {
     if (code < SMALLEST[size] || code > 0x10ffff) return null;
     if (afterHighSurrogate && code >= 0xdc00 && code <= 0xdfff) return null;
     afterHighSurrogate = code >= 0xd800 && code <= 0xdbff;
-    text += String.fromCodePoint(code);
+    if (code < 0x10000) units.push(code);
+    else units.push(0xd7c0 + (code >> 10), 0xdc00 | (code & 0x3ff));
+    if (units.length >= CHUNK_UNITS) chunks.push(String.fromCharCode(...units.splice(0)));
     i += size;
   }
-  return text;
+  return [...chunks, String.fromCharCode(...units)].join('');
 }
 
 function sizeOf(lead: number): 0 | 1 | 2 | 3 | 4 {

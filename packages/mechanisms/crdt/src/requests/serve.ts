@@ -1,8 +1,9 @@
 import { covers, scanKeys, type Vector } from '@hypersync/consensus-kit';
 import type { ConvergentOp, Input, Outcome, ReadLevel, StateRequest, StateResult } from '@hypersync/interface';
-import { addsData, admit, checkKey } from '../admission.ts';
+import { admit, checkKey } from '../admission.ts';
+import { prepareCall } from '../api/calls.ts';
 import { DESCRIPTOR } from '../descriptor.ts';
-import { Refusal, removalOf, type Edit } from '../edit.ts';
+import { Refusal, removalOf } from '../edit.ts';
 import { readObject } from '../keyed/binary.ts';
 import { planImport } from '../keyed/import.ts';
 import { typedValuesOf } from '../keyed/typed-values.ts';
@@ -10,18 +11,11 @@ import { decodeMutation } from '../mutation.ts';
 import { targetOf } from '../objects.ts';
 import type { Applied, Replica } from '../replica.ts';
 import { dotsIn } from '../types/collections.ts';
+import { withinQuota, type Write } from './write.ts';
 
 type G = 'convergent';
 export type ClientInput = Extract<Input<G>, { t: 'propose' | 'read' | 'request' }>;
 type Reply = Outcome<G> | Refusal | { readonly kind: 'behind'; readonly needs: Vector };
-
-/** A request that changes the state. A retry is not planned again, but gets a result too. */
-interface Write {
-  /** What the state must cover first. */
-  readonly needs?: Vector | undefined;
-  plan(): Edit | Refusal;
-  result?(applied: Applied): StateResult;
-}
 
 /** An import may exceed the quota by this fraction, as the last write to the saved state may have done. */
 const IMPORT_MARGIN = 1 / 16;
@@ -86,15 +80,10 @@ function prepare(replica: Replica, request: StateRequest): StateResult | Write |
       return { plan: () => planImport(state, request.entries, replica.wall, room), result: () => ({ type: 'import' }) };
     }
     case 'call':
-      return new Refusal('unsupported');
+      return prepareCall(replica, request);
   }
 }
 
 function checkLevel(level: ReadLevel): Refusal | null {
   return DESCRIPTOR.reads.includes(level) ? null : new Refusal('unsupported');
-}
-
-function withinQuota(replica: Replica, edit: Edit | Refusal): Edit | Refusal {
-  if (edit instanceof Refusal || replica.usedBytes <= replica.config.maxStateBytes) return edit;
-  return addsData(replica.state, edit) ? new Refusal('full') : edit;
 }
