@@ -5,7 +5,7 @@ import { prepareCall } from '../api/calls.ts';
 import { DESCRIPTOR } from '../descriptor.ts';
 import { Refusal, removalOf } from '../edit.ts';
 import { readObject } from '../keyed/binary.ts';
-import { planImport } from '../keyed/import.ts';
+import { planImport } from '../keyed/saved-values.ts';
 import { typedValuesOf } from '../keyed/typed-values.ts';
 import { decodeMutation } from '../mutation.ts';
 import { targetOf } from '../objects.ts';
