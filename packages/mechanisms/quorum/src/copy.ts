@@ -10,6 +10,17 @@ export function cloneNode(node: QuorumNode): QuorumNode {
     claims: new Map(node.claims),
     awake: new Set(node.awake),
     registers: new Map(node.registers),
+    inherited: new Map(node.inherited),
+    keys: node.keys.clone(),
+    tombstones: new Set(node.tombstones),
+    scans: new Map(
+      [...node.scans].map(([id, scan]) => [id, { ...scan, entries: [...scan.entries], pages: new Map(scan.pages) }]),
+    ),
+    imports: new Map(node.imports),
+    collection: node.collection && { ...node.collection, replies: new Map(node.collection.replies) },
+    drains: new Map(node.drains),
+    fences: new Map(node.fences),
+    disinherited: [],
     volatile: new Map(node.volatile),
     settled: new Map(node.settled),
     shown: new Map(node.shown),
@@ -37,7 +48,7 @@ export function cloneNode(node: QuorumNode): QuorumNode {
 
 /** Writes a canonical encoding of all state that can affect the node's behavior. It includes the field names. */
 export function writeNode(node: QuorumNode, state: StateWriter): void {
-  const { fx, settings, signed, quorums: _q, ...rest } = node;
+  const { fx, settings, signed, quorums: _q, keys: _k, ...rest } = node;
   fx.writeTo(state);
   signed.writeTo(state);
   state.data({ ...settings });

@@ -26,6 +26,7 @@ export const descriptor: Descriptor<'register'> = {
     membership: 'none',
     snapshot: 'state',
     stop: 'frontier',
+    keyed: { watch: false },
     maxFeatureVersion: 4,
   },
 };

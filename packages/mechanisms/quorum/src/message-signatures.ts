@@ -1,7 +1,6 @@
 import type { Signed } from '@hypersync/consensus-kit';
-import type { Message } from './messages.ts';
+import type { KeyedRegister, Message } from './messages.ts';
 import type { QuorumNode } from './node.ts';
-import type { Register } from './register.ts';
 import { statementOf } from './signed-values.ts';
 
 /** Returns the signatures to verify for the registers in a message. */
@@ -14,7 +13,7 @@ export function statementsIn(node: QuorumNode, message: Message): readonly Signe
 }
 
 /** Returns the registers in a message with their keys. The key of a query reply comes from its operation. */
-function registersIn(node: QuorumNode, m: Message): readonly { readonly key: string; readonly register: Register }[] {
+export function registersIn(node: QuorumNode, m: Message): readonly KeyedRegister[] {
   switch (m.type) {
     case 'store':
       return [m];
@@ -23,7 +22,12 @@ function registersIn(node: QuorumNode, m: Message): readonly { readonly key: str
       return key === undefined ? [] : [{ key, register: m.register }];
     }
     case 'frontier-page':
+    case 'range-page':
       return m.registers;
+    case 'collect':
+      return m.tombstones;
+    case 'collect-reply':
+    case 'range':
     case 'query':
     case 'store-reply':
     case 'frontier':

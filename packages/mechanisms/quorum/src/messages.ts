@@ -1,6 +1,16 @@
 import type { StopSign } from '@hypersync/interface';
 import { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
-import { MAX_KEY, MAX_VALUE, readRegister, writeRegister, type Register } from './register.ts';
+import {
+  MAX_KEY,
+  MAX_VALUE,
+  readFences,
+  readRegister,
+  writeFences,
+  writeRegister,
+  type Fences,
+  type OperationId,
+  type Register,
+} from './register.ts';
 
 /**
  * A message between members. `boot` and `id` identify the requester's incarnation and operation, so that replies to
@@ -30,6 +40,10 @@ export type Message =
    */
   | { readonly type: 'frontier'; readonly boot: number; readonly sign: StopSign; readonly after: string | null }
   | FrontierPage
+  | RangeQuery
+  | RangePage
+  | Collect
+  | CollectReply
   /** A liveness probe. If `asks` is true, the receiver replies with one. */
   | { readonly type: 'hello'; readonly boot: number; readonly asks: boolean };
 
@@ -38,9 +52,44 @@ export interface FrontierPage {
   readonly boot: number;
   readonly sign: StopSign;
   readonly after: string | null;
-  readonly registers: readonly { readonly key: string; readonly register: Register }[];
+  readonly registers: readonly KeyedRegister[];
   /** Whether this is the last page. */
   readonly last: boolean;
+}
+
+export interface KeyedRegister {
+  readonly key: string;
+  readonly register: Register;
+}
+
+/** Asks for the first `keys` registers in [from, to). */
+export interface RangeQuery extends OperationId {
+  readonly type: 'range';
+  readonly from: string;
+  readonly to: string | null;
+  readonly keys: number;
+}
+
+export interface RangePage extends OperationId {
+  readonly type: 'range-page';
+  readonly registers: readonly KeyedRegister[];
+  /** The first key of the range that the page leaves out, if any. */
+  readonly next: string | null;
+}
+
+const STEPS = ['spread', 'drain', 'purge'] as const;
+
+/** One step in the collection of tombstones; see tombstones.ts. */
+export interface Collect extends OperationId {
+  readonly type: 'collect';
+  readonly step: (typeof STEPS)[number];
+  readonly tombstones: readonly KeyedRegister[];
+  readonly fences: Fences;
+}
+
+export interface CollectReply extends OperationId {
+  readonly type: 'collect-reply';
+  readonly next: OperationId;
 }
 
 const TYPES = [
@@ -51,10 +100,15 @@ const TYPES = [
   'frontier',
   'frontier-page',
   'hello',
+  'range',
+  'range-page',
+  'collect',
+  'collect-reply',
 ] as const satisfies readonly Message['type'][];
 
 const VERSION = 1;
 const MAX_PAGE = 65_536;
+export const PAGE_BYTES = 262_144;
 export const MAX_METADATA = 65_536;
 
 export function encodeMessage(epoch: number, m: Message): Uint8Array {
@@ -84,10 +138,23 @@ function writeBody(w: ByteWriter, m: Message): void {
     case 'frontier-page':
       writeSign(w, m.sign);
       writeCursor(w, m.after);
-      w.list(m.registers, (writer, { key, register }) => writeRegister(writer.string(key), register)).bool(m.last);
+      writeRegisters(w, m.registers).bool(m.last);
       return;
     case 'hello':
       w.bool(m.asks);
+      return;
+    case 'range':
+      writeCursor(w.varint(m.id).varint(m.keys).string(m.from), m.to);
+      return;
+    case 'range-page':
+      writeCursor(writeRegisters(w.varint(m.id), m.registers), m.next);
+      return;
+    case 'collect':
+      writeRegisters(w.varint(m.id).varint(STEPS.indexOf(m.step)), m.tombstones);
+      writeFences(w, m.fences);
+      return;
+    case 'collect-reply':
+      w.varint(m.id).varint(m.next.boot).varint(m.next.id);
       return;
   }
 }
@@ -120,12 +187,41 @@ function readBody(r: ByteReader, type: Message['type'], boot: number): Message {
         boot,
         sign: readSign(r),
         after: readCursor(r),
-        registers: r.list(MAX_PAGE, (reader) => ({ key: readKey(reader), register: readRegister(reader) })),
+        registers: readRegisters(r),
         last: r.bool(),
       };
     case 'hello':
       return { type, boot, asks: r.bool() };
+    case 'range':
+      // The bounds are not keys, and may be longer.
+      return {
+        type,
+        boot,
+        id: r.varint(),
+        keys: r.varint(),
+        from: r.string(MAX_VALUE),
+        to: r.bool() ? r.string(MAX_VALUE) : null,
+      };
+    case 'range-page':
+      return { type, boot, id: r.varint(), registers: readRegisters(r), next: readCursor(r) };
+    case 'collect': {
+      const id = r.varint();
+      const step = STEPS[r.varint(STEPS.length - 1)]!;
+      const tombstones = readRegisters(r);
+      if (tombstones.some(({ register }) => register.isDeleted !== true)) r.fail();
+      return { type, boot, id, step, tombstones, fences: readFences(r) };
+    }
+    case 'collect-reply':
+      return { type, boot, id: r.varint(), next: { boot: r.varint(), id: r.varint() } };
   }
+}
+
+function writeRegisters(w: ByteWriter, registers: readonly KeyedRegister[]): ByteWriter {
+  return w.list(registers, (writer, { key, register }) => writeRegister(writer.string(key), register));
+}
+
+function readRegisters(r: ByteReader): readonly KeyedRegister[] {
+  return r.list(MAX_PAGE, (reader) => ({ key: readKey(reader), register: readRegister(reader) }));
 }
 
 /** Reads a key. It must be well-formed Unicode, because it becomes part of a storage key. */
@@ -167,6 +263,7 @@ export function describeMessage(bytes: Uint8Array): string {
   const key = 'key' in m ? ` key=${JSON.stringify(m.key)}` : '';
   const id = 'id' in m ? ` id=${m.id}` : '';
   const tag = 'register' in m ? ` tag=${m.register.tag.ts}.${m.register.tag.writer} ${m.register.value.length}B` : '';
-  const page = 'registers' in m ? ` registers=${m.registers.length} last=${m.last}` : '';
-  return `quorum ${m.type} epoch=${epoch} boot=${m.boot}${id}${key}${tag}${page}`;
+  const page = 'last' in m ? ` registers=${m.registers.length} last=${m.last}` : '';
+  const step = 'step' in m ? ` ${m.step} tombstones=${m.tombstones.length}` : '';
+  return `quorum ${m.type} epoch=${epoch} boot=${m.boot}${id}${key}${tag}${page}${step}`;
 }

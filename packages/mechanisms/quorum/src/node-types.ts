@@ -1,6 +1,7 @@
 /** @file The records that a node keeps about operations, repairs and sealing in progress. */
-import type { Micros, NodeId, Ticket } from '@hypersync/interface';
-import type { Register } from './register.ts';
+import type { Micros, NodeId, ScanRequest, StateEntry, Ticket } from '@hypersync/interface';
+import type { Collect, RangePage, RangeQuery } from './messages.ts';
+import type { OperationId, Register } from './register.ts';
 
 /**
  * A client operation (Lynch and Shvartsman, figure 2). The query phase collects tags from a read quorum. The store
@@ -9,7 +10,9 @@ import type { Register } from './register.ts';
 export interface Operation {
   readonly id: number;
   readonly ticket: Ticket;
-  readonly kind: 'read' | 'write';
+  kind: 'read' | 'write';
+  /** The request that the operation serves. `plain` stands for the `propose` and `read` inputs. */
+  readonly answer: 'plain' | 'get' | 'delete' | 'import';
   readonly key: string;
   /** The value to write; empty for a read. */
   readonly value: Uint8Array;
@@ -56,4 +59,28 @@ export interface Sealing {
   readonly joined: Map<string, Register>;
   /** The keys written on this replica, sorted. Fixed once it has frozen. */
   readonly keys: readonly string[];
+}
+
+/** The current round of a scan, with the result of the earlier ones. */
+export interface Scan {
+  readonly ticket: Ticket;
+  readonly request: ScanRequest;
+  readonly entries: StateEntry[];
+  bytes: number;
+  readonly query: RangeQuery;
+  readonly pages: Map<NodeId, Pick<RangePage, 'registers' | 'next'>>;
+  readonly deadline: Micros;
+  resendAt: Micros;
+}
+
+/** The current step of this member's collection of tombstones. */
+export interface Collection {
+  readonly request: Collect;
+  readonly replies: Map<NodeId, OperationId>;
+}
+
+/** A collector's request that waits for this member's operations before `next`. */
+export interface Drain {
+  readonly request: Collect;
+  readonly next: number;
 }

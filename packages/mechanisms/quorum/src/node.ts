@@ -1,4 +1,4 @@
-import { ByteWriter, EffectsBuilder, invariant, WeightTable } from '@hypersync/consensus-kit';
+import { ByteWriter, EffectsBuilder, invariant, SortedKeys, WeightTable } from '@hypersync/consensus-kit';
 import type {
   DurableImage,
   Epoch,
@@ -12,18 +12,22 @@ import type {
   Ticket,
   Token,
 } from '@hypersync/interface';
+import { MECHANISM_FEATURES } from '@hypersync/interface';
 import { canServe, quorumsOf, readSettings, type Quorums, type Settings } from './config.ts';
 import { encodeMessage, type Message } from './messages.ts';
-import type { Hint, Operation, Sealing } from './node-types.ts';
+import type { Collection, Drain, Hint, Operation, Scan, Sealing } from './node-types.ts';
 import {
   compareRegisters,
   compareTags,
+  putFences,
   putNumber,
   putRegister,
   putSign,
   restore,
+  TRANSFERRED_PREFIX,
   UNWRITTEN,
   writeRegister,
+  type OperationId,
   type Register,
   type Tag,
 } from './register.ts';
@@ -38,6 +42,8 @@ export interface QuorumNode {
   readonly epoch: Epoch;
   readonly settings: Settings;
   readonly quorums: Quorums;
+  /** Whether every member understands tombstones and scans. */
+  readonly hasDeletes: boolean;
   readonly boot: number;
   readonly signed: SignedValues;
   readonly fx: EffectsBuilder<'register'>;
@@ -46,7 +52,10 @@ export interface QuorumNode {
   /** The local replica. A register not yet written in this epoch holds its transferred value, with tag 0. */
   registers: Map<string, Register>;
   /** The values transferred from the previous epoch. All members have them, so they are never sent. */
-  readonly inherited: ReadonlyMap<string, Uint8Array>;
+  readonly inherited: Map<string, Uint8Array>;
+  /** The keys of `registers` in order, and those of them that are deleted. */
+  readonly keys: SortedKeys;
+  readonly tombstones: Set<string>;
   /** Approximate memory used by `registers`. */
   bytes: number;
   /** Registers whose latest value is not durable yet, with the token of the pending write. */
@@ -55,8 +64,8 @@ export interface QuorumNode {
   settled: Map<string, Register>;
   /** Persisted upper bound of every `ts` that this node has issued, in any incarnation. */
   ceiling: number;
-  /** The ceiling at startup. This incarnation issues only larger timestamps. */
-  readonly floor: number;
+  /** The ceiling at startup, or the `ts` of a collected tombstone. This node issues only larger timestamps. */
+  floor: number;
 
   /** Per key, the tag of the last write delivered to the application. */
   shown: Map<string, Tag>;
@@ -65,6 +74,15 @@ export interface QuorumNode {
   /** Open operations, in deadline order. */
   operations: Map<number, Operation>;
   resendAt: Micros;
+  scans: Map<number, Scan>;
+  /** The writes that each open import still waits for. */
+  imports: Map<Ticket, { readonly left: number; readonly hasFailed: boolean }>;
+
+  collection: Collection | null;
+  collectAt: Micros;
+  drains: Map<NodeId, Drain>;
+  /** For each peer, its first operation whose stores still count. */
+  fences: Map<NodeId, OperationId>;
 
   /** Pending hinted repairs, by key. */
   hints: Map<string, Hint>;
@@ -98,6 +116,10 @@ export interface QuorumNode {
   accused: Set<NodeId>;
 
   dirty: Set<string>;
+  /** The transferred values that this step has dropped. */
+  disinherited: string[];
+  fencesDirty: boolean;
+  lastToken: Token;
   bootDirty: boolean;
   ceilingDirty: boolean;
   claimDirty: boolean;
@@ -122,12 +144,14 @@ export function createNode(init: MechanismInit, image: DurableImage): QuorumNode
     epoch: init.epoch,
     settings,
     quorums,
+    hasDeletes: (init.featureVersion ?? 0) >= MECHANISM_FEATURES.stateRequests,
     boot: restored.boot + 1,
     signed: signedValues(init.self, table.ids, init.epoch, settings.faultyStores > 0),
     fx: new EffectsBuilder(),
     now: init.now,
     registers: restored.registers,
     inherited: restored.inherited,
+    ...indexesOf(restored.registers),
     bytes: bytesOf(restored.registers),
     volatile: new Map(),
     settled: new Map(),
@@ -137,6 +161,12 @@ export function createNode(init: MechanismInit, image: DurableImage): QuorumNode
     nextOperation: 1,
     operations: new Map(),
     resendAt: init.now,
+    scans: new Map(),
+    imports: new Map(),
+    collection: null,
+    collectAt: init.now + settings.repairInterval,
+    drains: new Map(),
+    fences: new Map(restored.fences),
     hints: new Map(),
     hintIds: new Map(),
     heard: new Set(),
@@ -154,6 +184,9 @@ export function createNode(init: MechanismInit, image: DurableImage): QuorumNode
     dropped: 0,
     accused: new Set(),
     dirty: new Set(),
+    disinherited: [],
+    fencesDirty: false,
+    lastToken: 0,
     bootDirty: true,
     ceilingDirty: false,
     claimDirty: false,
@@ -164,6 +197,21 @@ export function createNode(init: MechanismInit, image: DurableImage): QuorumNode
     frozenToken: 0,
     outbox: [],
   };
+}
+
+function indexesOf(registers: ReadonlyMap<string, Register>): Pick<QuorumNode, 'keys' | 'tombstones'> {
+  const indexes = { keys: new SortedKeys(), tombstones: new Set<string>() };
+  for (const [key, { isDeleted }] of registers) {
+    indexes.keys.add(key);
+    if (isDeleted === true) indexes.tombstones.add(key);
+  }
+  return indexes;
+}
+
+/** Returns what a key holds according to this register, or undefined if it has no value. */
+export function valueOf(node: QuorumNode, key: string, { tag, value, isDeleted }: Register): Uint8Array | undefined {
+  if (isDeleted === true) return undefined;
+  return tag.ts === 0 ? node.inherited.get(key) : value;
 }
 
 /** Returns the last durable value of a register. A later one could be lost in a crash and its tag reused. */
@@ -208,7 +256,18 @@ export function adopt(node: QuorumNode, key: string, register: Register): void {
     from: held.tag.ts,
     to: register.tag.ts,
   });
+  if (held === UNWRITTEN) node.keys.add(key);
+  if (register.isDeleted === true) node.tombstones.add(key);
+  else node.tombstones.delete(key);
   node.registers.set(key, register);
+  node.dirty.add(key);
+}
+
+/** Drops a tombstone that no older value can follow any more. */
+export function forget(node: QuorumNode, key: string): void {
+  node.bytes -= KEY_OVERHEAD + key.length;
+  for (const index of [node.registers, node.keys, node.tombstones, node.shown]) index.delete(key);
+  node.settled.set(key, UNWRITTEN);
   node.dirty.add(key);
 }
 
@@ -227,6 +286,12 @@ export function gateOf(node: QuorumNode, key: string): Gate {
   return node.dirty.has(key) ? 'step' : (node.volatile.get(key) ?? 'none');
 }
 
+/** Returns the gate for a message that depends on everything that this node has written. */
+export function gateOfAll(node: QuorumNode): Gate {
+  const isWriting = node.dirty.size > 0 || node.bootDirty || node.ceilingDirty || node.fencesDirty;
+  return isWriting ? 'step' : node.lastToken;
+}
+
 export function send(node: QuorumNode, to: Send['to'], message: Message, gate: Gate, lane: Lane = 'control'): void {
   node.outbox.push({ to, bytes: encodeMessage(node.epoch, message), lane, gate });
 }
@@ -239,15 +304,18 @@ export function flush(node: QuorumNode): void {
   if (node.frozenDirty) writes.push(putSign('frozen', node.frozen!));
   else if (node.claimDirty && node.frozen === null) writes.push(putSign('claim', node.claims.get(node.self)!));
   for (const key of node.dirty) writes.push(putRegister(key, registerOf(node, key)));
+  for (const key of node.disinherited.splice(0)) writes.push({ op: 'delete', key: TRANSFERRED_PREFIX + key });
+  if (node.fencesDirty) writes.push(putFences([...node.fences]));
   let token = 0;
   if (writes.length > 0) {
     token = node.fx.persist(writes);
+    node.lastToken = token;
     if (node.bootDirty) node.bootToken = token;
     if (node.ceilingDirty) node.ceilingToken = token;
     if (node.claimDirty) node.claimToken = token;
     if (node.frozenDirty) node.frozenToken = token;
     for (const key of node.dirty) node.volatile.set(key, token);
-    node.bootDirty = node.ceilingDirty = node.claimDirty = node.frozenDirty = false;
+    node.bootDirty = node.ceilingDirty = node.claimDirty = node.frozenDirty = node.fencesDirty = false;
     node.dirty.clear();
   }
   for (const { to, bytes, lane, gate } of node.outbox) {

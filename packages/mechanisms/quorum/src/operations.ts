@@ -1,5 +1,6 @@
 import { invariant, validateKey, type Authored, type Rejection } from '@hypersync/consensus-kit';
-import type { Input, NodeId, Position, RejectReason, Ticket, Token } from '@hypersync/interface';
+import type { Input, NodeId, RejectReason, Token } from '@hypersync/interface';
+import { answerFailure, answerRead, answerWrite, positionOf } from './answers.ts';
 import type { Message } from './messages.ts';
 import type { Operation } from './node-types.ts';
 import {
@@ -10,11 +11,21 @@ import {
   isDurable,
   registerOf,
   send,
+  valueOf,
   writeGate,
   type QuorumNode,
 } from './node.ts';
 import { notePresence } from './presence.ts';
-import { compareRegisters, compareTags, MAX_TS, MAX_VALUE, UNWRITTEN, type Register } from './register.ts';
+import {
+  compareRegisters,
+  compareTags,
+  EMPTY,
+  isEarlier,
+  MAX_TS,
+  MAX_VALUE,
+  UNWRITTEN,
+  type Register,
+} from './register.ts';
 import { leaveHint, onRepaired } from './repair.ts';
 import { statementOf, type OwnWrite } from './signed-values.ts';
 
@@ -25,21 +36,23 @@ export function onPropose(node: QuorumNode, input: Extract<Input<'register'>, { 
   node.fx.open(ticket);
   if (op.kind !== 'write') return node.fx.reject(ticket, 'unsupported');
   if (op.value.length > MAX_VALUE) return node.fx.reject(ticket, 'too-large');
-  begin(node, { ticket, kind: 'write', key: op.key, value: op.value, session, sequence });
+  begin(node, { ticket, kind: 'write', answer: 'plain', key: op.key, value: op.value, session, sequence });
 }
 
 export function onRead(node: QuorumNode, input: Extract<Input<'register'>, { t: 'read' }>): void {
   const { ticket, level, key } = input;
   node.fx.open(ticket);
-  if (level === 'eventual') return answerRead(node, ticket, key, durableOf(node, key));
+  const read = { ticket, kind: 'read', answer: 'plain', key, value: EMPTY, session: 0, sequence: 0 } as const;
+  if (level === 'eventual') return answerRead(node, read, durableOf(node, key));
   if (level !== 'linearizable') return node.fx.reject(ticket, 'unsupported');
-  begin(node, { ticket, kind: 'read', key, value: new Uint8Array(0), session: 0, sequence: 0 });
+  begin(node, read);
 }
 
-type OperationRequest = Pick<Operation, 'ticket' | 'kind' | 'key' | 'value' | 'session' | 'sequence'>;
+type OperationRequest = Pick<Operation, 'ticket' | 'kind' | 'answer' | 'key' | 'value' | 'session' | 'sequence'>;
 
-function begin(node: QuorumNode, request: OperationRequest): void {
-  const refusal = refusalOf(node, request);
+/** Starts an operation. The writes of an import have been admitted together. */
+export function begin(node: QuorumNode, request: OperationRequest): void {
+  const refusal = request.answer === 'import' ? null : refusalOf(node, request);
   if (refusal !== null) return node.fx.reject(request.ticket, refusal);
   const operation: Operation = {
     ...request,
@@ -118,6 +131,11 @@ export function onOwnDurable(node: QuorumNode): void {
 
 function advance(node: QuorumNode, operation: Operation): void {
   if (operation.phase === 'query' && node.quorums.isRead(operation.replies.keys())) {
+    if (
+      operation.answer === 'delete' &&
+      valueOf(node, operation.key, largest(operation.replies.values())) === undefined
+    )
+      operation.kind = 'read';
     if (operation.kind === 'write') chooseWrite(node, operation);
     else chooseRead(node, operation);
   }
@@ -128,9 +146,11 @@ function advance(node: QuorumNode, operation: Operation): void {
 function chooseWrite(node: QuorumNode, operation: Operation): void {
   const found = largest([registerOf(node, operation.key), ...operation.replies.values()]);
   if (found.tag.ts >= MAX_TS) return abort(node, operation, 'overloaded');
-  if (!operation.room) return abort(node, operation, 'full');
+  const deletes = operation.answer === 'delete';
+  if (!operation.room && !deletes) return abort(node, operation, 'full');
   const above = Math.max(found.tag.ts, beingSigned(node, operation.key));
-  const register = { tag: { ts: issue(node, above), writer: node.self }, value: operation.value, signature: EMPTY };
+  const written = { tag: { ts: issue(node, above), writer: node.self }, value: operation.value, signature: EMPTY };
+  const register: Register = deletes ? { ...written, isDeleted: true } : written;
   assertUnused(node, operation.key, register.tag.ts);
   operation.chosen = register;
   operation.phase = 'sign';
@@ -210,36 +230,30 @@ function assertUnused(node: QuorumNode, key: string, ts: number): void {
 }
 
 function complete(node: QuorumNode, operation: Operation): void {
-  const { ticket, key, session, sequence, chosen } = operation;
+  const { key, session, sequence, chosen } = operation;
   node.operations.delete(operation.id);
   if (chosen!.tag.ts > 0) leaveHint(node, operation);
-  if (operation.kind === 'read') return answerRead(node, ticket, key, chosen!);
+  if (operation.kind === 'read') return answerRead(node, operation, chosen!);
   const position = positionOf(node, key, chosen!);
-  node.fx.resolve(ticket, { kind: 'committed', position });
+  answerWrite(node, operation, position);
   // Decisions for a key have increasing tags, so do not deliver a write that a later one has overtaken.
   const shown = node.shown.get(key);
   if (shown !== undefined && compareTags(chosen!.tag, shown) < 0) return;
   node.shown.set(key, chosen!.tag);
-  node.fx.deliver({ position, proposer: node.self, session, sequence, key, value: chosen!.value, certificate: EMPTY });
+  if (node.shown.size > 2 * Math.max(node.settings.maxPending, node.operations.size)) pruneShown(node);
+  const decision = { position, proposer: node.self, session, sequence, key, value: chosen!.value, certificate: EMPTY };
+  node.fx.deliver(chosen!.isDeleted === true ? { ...decision, change: 'delete' } : decision);
 }
 
-const EMPTY = new Uint8Array(0);
-
-function positionOf(node: QuorumNode, key: string, { tag }: Register): Position<'register'> {
-  return { class: 'register', epoch: node.epoch, key, ts: tag.ts, writer: tag.writer };
+/** Only a write that is still open can have been overtaken. */
+function pruneShown(node: QuorumNode): void {
+  const open = new Set(node.operations.values().map(({ key }) => key));
+  for (const key of node.shown.keys()) if (!open.has(key)) node.shown.delete(key);
 }
 
-function answerRead(node: QuorumNode, ticket: Ticket, key: string, register: Register): void {
-  const value = register.tag.ts === 0 ? node.inherited.get(key) : register.value;
-  const values = value === undefined ? [] : [value];
-  node.fx.resolve(ticket, { kind: 'values', position: positionOf(node, key, register), values });
-}
-
-/** Aborts an operation. A write in its store phase may still take effect, so its outcome is `unknown`. */
 export function abort(node: QuorumNode, operation: Operation, reason: Rejection): void {
   node.operations.delete(operation.id);
-  if (operation.kind === 'write' && operation.phase === 'store') node.fx.resolve(operation.ticket, { kind: 'unknown' });
-  else node.fx.reject(operation.ticket, reason);
+  answerFailure(node, operation, reason);
 }
 
 export function expire(node: QuorumNode): void {
@@ -262,6 +276,7 @@ export function onQuery(node: QuorumNode, from: NodeId, m: Extract<Message, { ty
 
 export function onStore(node: QuorumNode, from: NodeId, m: Extract<Message, { type: 'store' }>): void {
   const { boot, id, key, register } = m;
+  if (isEarlier(m, node.fences.get(from))) return;
   if (node.settings.faultyStores > 0 && isFlooded(node, key)) return void node.dropped++;
   adopt(node, key, register);
   send(node, from, { type: 'store-reply', boot, id }, gateOf(node, key));

@@ -12,7 +12,7 @@ import {
 } from '@hypersync/interface';
 import { cloneNode, writeNode } from './copy.ts';
 import { descriptor } from './descriptor.ts';
-import { statementsIn } from './message-signatures.ts';
+import { registersIn, statementsIn } from './message-signatures.ts';
 import { decodeMessage, type Message } from './messages.ts';
 import { createNode, flush, onDurable, type QuorumNode } from './node.ts';
 import {
@@ -30,8 +30,11 @@ import {
 import { helloDeadline, notePresence, probePeers, sendHello } from './presence.ts';
 import type { Tag } from './register.ts';
 import { repair } from './repair.ts';
+import { onRequest } from './requests.ts';
+import { driveScans, onRange, onRangePage, scanDeadline } from './scans.ts';
 import { beginSealing, driveSealing, onFrontier, onFrontierPage, onStop, sealingDeadline } from './seal.ts';
 import { driveStopVote, isWaiting, stopVoteDeadline } from './stop-votes.ts';
+import { collectionDeadline, driveCollection, onCollect, onCollectReply } from './tombstones.ts';
 
 /** A replica and coordinator of atomic registers (Attiya, Bar-Noy, Dolev 1995; Lynch, Shvartsman 1997). */
 export class Quorum implements ConsensusMechanism<'register'> {
@@ -54,6 +57,8 @@ export class Quorum implements ConsensusMechanism<'register'> {
     for (const input of inputs) handle(node, input);
     expire(node);
     retransmit(node);
+    driveScans(node);
+    driveCollection(node);
     repair(node);
     probePeers(node);
     driveStopVote(node);
@@ -68,7 +73,7 @@ export class Quorum implements ConsensusMechanism<'register'> {
     const work = first === undefined ? Infinity : Math.min(first.deadline, node.resendAt);
     const hints = node.hints.size === 0 ? Infinity : node.repairAt;
     const end = Math.min(stopVoteDeadline(node), sealingDeadline(node) ?? Infinity);
-    const due = Math.min(work, hints, helloDeadline(node), end);
+    const due = Math.min(work, hints, scanDeadline(node), collectionDeadline(node), helloDeadline(node), end);
     return due === Infinity ? null : due;
   }
 
@@ -81,7 +86,8 @@ export class Quorum implements ConsensusMechanism<'register'> {
       position: null,
       ready: node.frozen === null && node.hasQuorums,
       detail: {
-        keys: node.registers.size,
+        keys: node.registers.size - node.tombstones.size,
+        tombstones: node.tombstones.size,
         bytes: node.bytes,
         stateBytes: node.bytes,
         quotaBytes: node.settings.maxBytes,
@@ -123,6 +129,9 @@ function handle(node: QuorumNode, input: Input<'register'>): void {
     case 'read':
       onRead(node, input);
       return;
+    case 'request':
+      onRequest(node, input);
+      return;
     case 'stop':
       onStop(node, input);
       return;
@@ -155,9 +164,14 @@ function onMessage(node: QuorumNode, from: NodeId, bytes: Uint8Array): void {
   if (message !== null && node.hints.size > 0) node.heard.add(from);
   if (message !== null && isWaiting(node)) node.awake.add(from);
   if (message !== null) notePresence(node, from, true);
-  if (message === null) node.dropped++;
+  if (message === null || isTooNew(node, message)) node.dropped++;
   else if (node.signed.admit(node.fx, from, message, bytes.length, (m) => statementsIn(node, m)))
     onVerified(node, from, message);
+}
+
+/** An older plugin could not read a tombstone from this member's disk after a rollback. */
+function isTooNew(node: QuorumNode, message: Message): boolean {
+  return !node.hasDeletes && registersIn(node, message).some(({ register }) => register.isDeleted === true);
 }
 
 function onVerified(node: QuorumNode, from: NodeId, message: Message): void {
@@ -180,6 +194,18 @@ function serve(node: QuorumNode, from: NodeId, m: Exclude<Message, { type: 'fron
       return;
     case 'store-reply':
       onStoreReply(node, from, m);
+      return;
+    case 'range':
+      onRange(node, from, m);
+      return;
+    case 'range-page':
+      onRangePage(node, from, m);
+      return;
+    case 'collect':
+      onCollect(node, from, m);
+      return;
+    case 'collect-reply':
+      onCollectReply(node, from, m);
       return;
     case 'hello':
       if (m.asks) sendHello(node, from, false);

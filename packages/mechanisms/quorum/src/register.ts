@@ -13,6 +13,18 @@ export interface Register {
   readonly value: Uint8Array;
   /** The writer's signature over key, tag and value; empty unless `faultyStores` is set. */
   readonly signature: Uint8Array;
+  /** Marks a tombstone, whose value is empty. */
+  readonly isDeleted?: true;
+}
+
+/** Identifies an operation of one member. The IDs restart with each incarnation. */
+export interface OperationId {
+  readonly boot: number;
+  readonly id: number;
+}
+
+export function isEarlier(a: OperationId, b: OperationId | undefined): boolean {
+  return b !== undefined && (a.boot === b.boot ? a.id < b.id : a.boot < b.boot);
 }
 
 export const MAX_KEY = KEY_BYTES;
@@ -26,7 +38,11 @@ const PREFIX = 'r/';
 /** Storage key prefix of the values transferred from the previous epoch. */
 export const TRANSFERRED_PREFIX = 'i/';
 
-const EMPTY = new Uint8Array(0);
+/** A tombstone is preceded by this tag, which no register has. */
+const TOMBSTONE: Tag = { ts: 0, writer: '-' };
+const MAX_MEMBERS = 65_536;
+
+export const EMPTY = new Uint8Array(0);
 /** A register that was never written. */
 export const UNWRITTEN: Register = { tag: { ts: 0, writer: '' }, value: EMPTY, signature: EMPTY };
 
@@ -41,24 +57,50 @@ export function compareTags(a: Tag, b: Tag): number {
  */
 export function compareRegisters(a: Register, b: Register): number {
   const order = compareTags(a.tag, b.tag);
+  if (order === 0 && a.isDeleted !== b.isDeleted) return a.isDeleted === true ? 1 : -1;
   // Tag 0 stands for the transferred value, which messages omit, so do not compare the values.
   return order !== 0 || a.tag.ts === 0 ? order : compareBytes(a.value, b.value);
 }
 
-export function writeRegister(writer: ByteWriter, { tag, value, signature }: Register): void {
+export function writeRegister(writer: ByteWriter, { tag, value, signature, isDeleted }: Register): void {
+  if (isDeleted === true) writer.varint(TOMBSTONE.ts).string(TOMBSTONE.writer);
   writer.varint(tag.ts).string(tag.writer).bytes(value).bytes(signature);
 }
 
 export function readRegister(reader: ByteReader): Register {
-  const tag = { ts: reader.varint(MAX_TS), writer: reader.string(MAX_ID) };
-  const value = reader.bytes(MAX_VALUE);
+  const readTag = (): Tag => ({ ts: reader.varint(MAX_TS), writer: reader.string(MAX_ID) });
+  const first = readTag();
+  const isDeleted = compareTags(first, TOMBSTONE) === 0;
+  const tag = isDeleted ? readTag() : first;
+  const value = reader.bytes(isDeleted ? 0 : MAX_VALUE);
   const signature = reader.bytes(MAX_SIGNATURE);
-  const nothing = value.length === 0 && signature.length === 0;
+  const nothing = value.length === 0 && signature.length === 0 && !isDeleted;
   if ((tag.ts === 0) !== (tag.writer === '') || (tag.ts === 0 && !nothing)) reader.fail();
-  return { tag, value, signature };
+  // An empty array of its own would take more memory than a small value.
+  const register = { tag, value, signature: signature.length === 0 ? EMPTY : signature };
+  return isDeleted ? { ...register, value: EMPTY, isDeleted } : register;
+}
+
+/** For each member, its first operation whose stores still count. */
+export type Fences = readonly (readonly [NodeId, OperationId])[];
+
+export function writeFences(writer: ByteWriter, fences: Fences): ByteWriter {
+  return writer.list(fences, (inner, [member, { boot, id }]) => inner.string(member).varint(boot).varint(id));
+}
+
+export function readFences(reader: ByteReader): Fences {
+  return reader.list(
+    MAX_MEMBERS,
+    () => [reader.string(MAX_ID), { boot: reader.varint(), id: reader.varint() }] as const,
+  );
+}
+
+export function putFences(fences: Fences): StoreOp {
+  return { op: 'put', key: 'fences', value: writeFences(new ByteWriter(), fences).finish() };
 }
 
 export function putRegister(key: string, register: Register): StoreOp {
+  if (register === UNWRITTEN) return { op: 'delete', key: PREFIX + key };
   const writer = new ByteWriter(register.value.length + 80);
   writeRegister(writer, register);
   return { op: 'put', key: PREFIX + key, value: writer.finish() };
@@ -81,7 +123,8 @@ export interface Restored {
   readonly claim: StopSign | null;
   readonly frozen: StopSign | null;
   readonly registers: Map<string, Register>;
-  readonly inherited: ReadonlyMap<string, Uint8Array>;
+  readonly inherited: Map<string, Uint8Array>;
+  readonly fences: Fences;
 }
 
 /**
@@ -106,6 +149,7 @@ export function restore(image: DurableImage): Restored {
     frozen: parse(image, 'frozen', null, readSign),
     registers,
     inherited,
+    fences: parse(image, 'fences', [], readFences),
   };
 }
 

@@ -58,6 +58,16 @@ function resend(node: QuorumNode, peer: NodeId, id: number, key: string, registe
   send(node, peer, { type: 'store', boot: node.boot, id, key, register }, writeGate(node), 'bulk');
 }
 
+/** Gives the hints new IDs, because the peers will ignore stores with the old ones. */
+export function renumberHints(node: QuorumNode): void {
+  node.hintIds.clear();
+  for (const [key, { missing }] of node.hints) {
+    const id = node.nextOperation++;
+    node.hints.set(key, { id, missing });
+    node.hintIds.set(id, key);
+  }
+}
+
 /** Drops all hints at the end of the epoch. The sealed state brings all members up to date. */
 export function forgetHints(node: QuorumNode): void {
   node.hints.clear();

@@ -1,16 +1,15 @@
 import type { Input, Micros, NodeId, Position, StopSign } from '@hypersync/interface';
-import { MAX_METADATA, sizeOfRegister, type FrontierPage, type Message } from './messages.ts';
+import { MAX_METADATA, PAGE_BYTES, sizeOfRegister, type FrontierPage, type Message } from './messages.ts';
 import type { Sealing } from './node-types.ts';
 import { send, type Gate, type QuorumNode } from './node.ts';
 import { abort } from './operations.ts';
 import { sendHello } from './presence.ts';
 import { compareRegisters, compareTags, UNWRITTEN, type Register } from './register.ts';
 import { forgetHints } from './repair.ts';
+import { abortScan } from './scans.ts';
 import { SIGNED_PAGE } from './signed-values.ts';
 import { encodeSealedState } from './state-transfer.ts';
 import { compareSigns, IDLE_BACKOFF, recordStopVote } from './stop-votes.ts';
-
-const PAGE_BYTES = 262_144;
 
 export function onStop(node: QuorumNode, input: Extract<Input<'register'>, { t: 'stop' }>): void {
   const { ticket, sign } = input;
@@ -31,6 +30,7 @@ function onStopVote(node: QuorumNode, from: NodeId, claim: StopSign): void {
 function freeze(node: QuorumNode, sign: StopSign): void {
   if (node.frozen === null) {
     for (const operation of node.operations.values()) abort(node, operation, 'sealed');
+    for (const scan of node.scans.values()) abortScan(node, scan, 'sealed');
     forgetHints(node);
     setSign(node, sign);
     beginSealing(node);

@@ -25,7 +25,12 @@ export function signedValues(self: NodeId, members: readonly NodeId[], epoch: Ep
 }
 
 /** Returns the bytes that a writer signs. `Authorship` adds the epoch and the domain. */
-export function statementOf({ key, register: { tag, value } }: Pick<OwnWrite, 'key' | 'register'>): Uint8Array {
+export function statementOf({
+  key,
+  register: { tag, value, isDeleted },
+}: Pick<OwnWrite, 'key' | 'register'>): Uint8Array {
   const writer = new ByteWriter(value.length + 128);
-  return writer.string(key).varint(tag.ts).string(tag.writer).bytes(value).finish();
+  writer.string(key).varint(tag.ts).string(tag.writer).bytes(value);
+  if (isDeleted === true) writer.bool(true);
+  return writer.finish();
 }

@@ -36,7 +36,12 @@ export const heritage = stateTransferHooks(stateFormat);
 
 /** Encodes the final state of the epoch. */
 export function encodeSealedState(registers: ReadonlyMap<string, Register>): Uint8Array {
-  const entries = [...registers].map(([key, { value }]) => ({ key, values: [value] }));
+  const entries = [
+    ...registers
+      .entries()
+      .filter(([, { isDeleted }]) => isDeleted !== true)
+      .map(([key, { value }]) => ({ key, values: [value] })),
+  ];
   return encodeFinalState(
     stateFormat,
     entries.sort((a, b) => (a.key < b.key ? -1 : 1)),

@@ -102,7 +102,7 @@
     detects this.
   run: { nodes: 5, config: { faultyStores: 0 }, seal: false, workload: { clients: 1, keys: 1, readPercent: 20 }, faults: { duplicate: 0.1, reorder: 0.1 }, duration: 300000 }
 - id: aborted-write-reported-as-rejected
-  file: src/operations.ts
+  file: src/answers.ts
   anchor: "if (operation.kind === 'write' && operation.phase === 'store') node.fx.resolve(operation.ticket, { kind: 'unknown' });"
   replacement: "if (operation.ticket < 0) node.fx.resolve(operation.ticket, { kind: 'unknown' });"
   story: >-
@@ -129,8 +129,8 @@
   run: { check: clone }
 - id: eventual-read-before-disk
   file: src/operations.ts
-  anchor: answerRead(node, ticket, key, durableOf(node, key));
-  replacement: answerRead(node, ticket, key, registerOf(node, key));
+  anchor: answerRead(node, read, durableOf(node, key));
+  replacement: answerRead(node, read, registerOf(node, key));
   story: >-
     An eventual read returns a value whose tag is not durably reserved. After a crash, the tag is reused for another
     value.
