@@ -1,18 +1,16 @@
-// Generates the tables inside written pages from the manifests, the descriptors and the host's migration rules.
+// Generates the tables inside written pages from the manifests.
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { judgeMove, type Move } from '../runtime/host/src/index.ts';
 import type { Descriptor } from '../sdk/interface/src/index.ts';
 import { compareMechanisms, loadCatalog, tierName } from '../delivery/manifest/src/index.ts';
 
-const PAGES = ['mechanisms/choosing.md', 'concepts/tiers.md', 'operations/migration.md'];
+const PAGES = ['mechanisms/choosing.md', 'concepts/tiers.md'];
 
 /** Maps the path of each page that contains generated tables to its text with up-to-date tables. */
 export async function guidesWithTables(): Promise<ReadonlyMap<string, string>> {
   const tables = new Map([
     ['mechanisms', mechanismTable()],
     ['tiers', tierTable()],
-    ['moves', moveTable(await descriptors())],
   ]);
   const pages = PAGES.map((page): [string, string] => {
     const path = fileURLToPath(new URL(page, import.meta.url));
@@ -59,23 +57,4 @@ function tierTable(): string {
     return [tierName(tier.id), tier.audience, String(tier.maxNodes || 'unlimited'), adds, tier.support];
   });
   return markdown([['Tier', 'Intended for', 'Maximum nodes', 'Adds', 'Support'], ...rows]);
-}
-
-/** Rows are source mechanisms and columns are targets. Each loss gets a letter, explained below the table. */
-export function moveTable(all: readonly Descriptor[]): string {
-  const letters = new Map<string, string>();
-  const letterOf = (loss: string): string => {
-    if (!letters.has(loss)) letters.set(loss, String.fromCodePoint(97 + letters.size));
-    return letters.get(loss)!;
-  };
-  const cell = (move: Move): string => {
-    if (move.kind === 'direct') return 'yes';
-    return move.kind === 'refused' ? '**no**' : move.losses.map(letterOf).join(' ');
-  };
-  const rows = all.map((from) => [
-    `**${from.id}**`,
-    ...all.map((to) => (from.id === to.id ? '' : cell(judgeMove(from, to)))),
-  ]);
-  const explained = [...letters].map(([loss, letter]) => `- **${letter}**: ${loss}`);
-  return [markdown([['from \\ to', ...all.map(({ id }) => id)], ...rows]), '', ...explained].join('\n');
 }

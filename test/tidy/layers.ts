@@ -151,6 +151,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     'requests',
     'continuation',
     'mechanism-state',
+    'migration/data',
     'migration',
     'lifecycle',
     'integrity',

@@ -1,4 +1,5 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import type { DataLoss } from '@hypersync/host';
 import { survives } from '@hypersync/manifest';
 import { activeCatalog } from '../catalog.ts';
 import type { AuthorizerFlags, EpochChange } from '../remote/authorizers.ts';
@@ -196,6 +197,9 @@ interface Plan {
   readonly to: { readonly epoch: number; readonly mechanism: string };
   readonly kind: 'direct' | 'consent' | 'refused';
   readonly losses: readonly string[];
+  /** Nodes of earlier releases do not report these two. */
+  readonly data?: readonly DataLoss[];
+  readonly stoppedOperations?: readonly string[];
   readonly problems: Readonly<Record<string, string>>;
   readonly askers: number;
   readonly possible: boolean;
@@ -231,11 +235,12 @@ export async function migrate(context: Context, flags: MigrateFlags, action: str
 async function migrateTo(context: Context, flags: MigrateFlags, change: EpochChange, wanted: object): Promise<number> {
   const { report } = context;
   const target = flags.allowWeaker === true ? { ...wanted, allowWeaker: true } : wanted;
-  const { epoch, mechanism, effect } = await changeEpoch(context, flags, change, target);
+  const { epoch, mechanism, effect, savedTo } = await changeEpoch(context, flags, change, target);
   const summary = effect === 'unchanged' ? 'The cluster already matches the target' : 'The migration is complete';
+  const saved = savedTo === undefined ? '' : `\nThe node has saved the dropped and changed data in ${plain(savedTo)}.`;
   report.result(
-    { schemaVersion: 1, kind: 'migrated', epoch, mechanism, effect },
-    `${summary}: ${mechanism}, epoch ${epoch}.`,
+    { schemaVersion: 1, kind: 'migrated', epoch, mechanism, effect, ...(savedTo !== undefined && { savedTo }) },
+    `${summary}: ${mechanism}, epoch ${epoch}.${saved}`,
   );
   return 0;
 }
@@ -300,14 +305,27 @@ async function migrationStatus({ report }: Context, remote: Remote): Promise<num
   return 0;
 }
 
-function planText({ from, to, kind, losses, askers, problems, possible, reason }: Plan, command: string): string {
+function planText(plan: Plan, command: string): string {
+  const { from, to, kind, losses, askers, problems, possible, reason, data = [], stoppedOperations = [] } = plan;
   const notReady = Object.entries(problems).map(([member, why]) => `  node "${member}" ${why}`);
   return [
     `${from.mechanism} (epoch ${from.epoch}) -> ${to.mechanism} (epoch ${to.epoch}): ${possible ? 'possible' : `not possible: ${reason}`}`,
     ...(kind === 'consent' ? [`This migration requires --allow-weaker because it loses: ${losses.join('; ')}.`] : []),
+    ...dataLines(data),
+    ...(stoppedOperations.length === 0
+      ? []
+      : [`These operations stop working: ${plain(stoppedOperations.join(', '))}.`]),
     ...(notReady.length === 0 ? ['Every member is ready.'] : ['These members are not ready:', ...notReady]),
     ...(possible ? [`To migrate, run: ${command}`, ...byzantineHint(askers)] : []),
   ].join('\n');
+}
+
+function dataLines(data: readonly DataLoss[]): readonly string[] {
+  if (data.length === 0) return [];
+  const examples = data
+    .flatMap((loss) => loss.examples)
+    .map(({ key, before, after }) => `  ${plain(`${key}: [${before.join(', ')}] -> [${after.join(', ')}]`)}`);
+  return [...new Set(examples), 'The members first save this data under dropped/ in their data directories.'];
 }
 
 function byzantineHint(askers: number): readonly string[] {

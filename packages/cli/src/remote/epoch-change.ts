@@ -5,6 +5,7 @@ export interface Migrated {
   readonly epoch: number;
   readonly mechanism: string;
   readonly effect: string;
+  readonly savedTo?: string;
 }
 
 /** Starts a migration while the cluster keeps serving. Resolves when the contacted nodes are in the next epoch. */

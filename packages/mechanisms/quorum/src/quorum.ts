@@ -87,7 +87,6 @@ export class Quorum implements ConsensusMechanism<'register'> {
       ready: node.frozen === null && node.hasQuorums,
       detail: {
         keys: node.registers.size - node.tombstones.size,
-        tombstones: node.tombstones.size,
         bytes: node.bytes,
         stateBytes: node.bytes,
         quotaBytes: node.settings.maxBytes,

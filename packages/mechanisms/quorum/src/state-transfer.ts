@@ -36,12 +36,8 @@ export const heritage = stateTransferHooks(stateFormat);
 
 /** Encodes the final state of the epoch. */
 export function encodeSealedState(registers: ReadonlyMap<string, Register>): Uint8Array {
-  const entries = [
-    ...registers
-      .entries()
-      .filter(([, { isDeleted }]) => isDeleted !== true)
-      .map(([key, { value }]) => ({ key, values: [value] })),
-  ];
+  const live = registers.entries().filter(([, { isDeleted }]) => isDeleted !== true);
+  const entries = Array.from(live, ([key, { value }]) => ({ key, values: [value] }));
   return encodeFinalState(
     stateFormat,
     entries.sort((a, b) => (a.key < b.key ? -1 : 1)),

@@ -129,3 +129,4 @@ export type * from './upgrade/api.ts';
 export { UpdaterLink } from './upgrade/updater-link.ts';
 export { startUpgrades } from './node/start-upgrades.ts';
 export { checkDataDirectory, hasAdoptedSecurity } from './node/check-data.ts';
+export { LOSS_KINDS, type DataLoss } from './migration/data/losses.ts';

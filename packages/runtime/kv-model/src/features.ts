@@ -47,6 +47,9 @@ export const FEATURES = {
   /** A genesis holds the members and weights of earlier epochs. */
   epochHistory: 3,
 
+  /** A stop sign names the accepted losses of data, and typed values migrate as text or JSON. */
+  checkedLosses: 4,
+
   // Plugins cannot import this package, so the interface defines their rows.
   ...MECHANISM_FEATURES,
 } as const;

@@ -132,3 +132,11 @@ export interface Descriptor<G extends Guarantee = Guarantee> {
 export function wantsClock({ timing, capabilities }: Pick<Descriptor, 'timing' | 'capabilities'>): boolean {
   return timing === 'synchronous-slots' || capabilities.leases || capabilities.clock === true;
 }
+
+/** Lists what an application can do under a mechanism: the operations of the key API, and then the mechanism's own. */
+export function applicationOperations({ guarantee, capabilities, api = {} }: Descriptor): readonly string[] {
+  const { keyed } = capabilities;
+  const keys = ['get', 'put', 'delete', 'list'];
+  if (guarantee === 'total-order') return [...keys, 'watch', 'txn', 'lease', 'lock'];
+  return [...(keyed === undefined ? [] : keys), ...(keyed?.watch === true ? ['watch'] : []), ...Object.keys(api)];
+}

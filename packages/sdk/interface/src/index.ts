@@ -24,7 +24,7 @@ export type {
   ReadLevel,
   Timing,
 } from './descriptor.ts';
-export { wantsClock } from './descriptor.ts';
+export { applicationOperations, wantsClock } from './descriptor.ts';
 export type {
   CryptoRequest,
   Decision,

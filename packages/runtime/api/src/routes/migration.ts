@@ -8,6 +8,7 @@ import {
   type MigrationTarget,
   type Node,
 } from '@hypersync/host';
+import { isReserved } from '@hypersync/kv-model';
 import { canonicalSettings } from '@hypersync/settings';
 import type { Handler, Selection } from '../call.ts';
 
@@ -74,8 +75,11 @@ export const cancelMigration: Handler = async ({ caller }, { node, audit }) => {
   return { cancelled };
 };
 
-export const planMigration: Handler = async ({ body }, { node }) =>
-  planAsJson(await node().migration.plan(targetOf(node(), body as TargetBody)));
+/** The examples of lost data show only what the caller may read. */
+export const planMigration: Handler = async ({ body, guard }, { node }) => {
+  const mayShow = (key: string): boolean => !isReserved(key) && guard.allows({ action: 'keys:read', keys: key });
+  return planAsJson(await node().migration.plan(targetOf(node(), body as TargetBody), mayShow));
+};
 
 export const startMigration: Handler = async ({ body, caller }, context) => {
   const node = context.node();
@@ -86,7 +90,7 @@ export const startMigration: Handler = async ({ body, caller }, context) => {
   if (matchesTarget(node, target)) return { epoch: number, mechanism: target.mechanism, effect: 'unchanged' };
   const administrator = { by: caller.name, audit: context.audit };
   const plan = await migrateFor(administrator, node, target, { allowWeaker, fromEpoch });
-  return { epoch: plan.to.number, mechanism: plan.to.mechanism, effect: 'migrated' };
+  return { epoch: plan.to.number, mechanism: plan.to.mechanism, effect: 'migrated', savedTo: plan.savedTo };
 };
 
 function targetOf(node: Node, { mechanism, config, members, featureVersion, store }: TargetBody): MigrationTarget {
@@ -116,12 +120,14 @@ function matchesTarget({ epoch }: Node, target: MigrationTarget): boolean {
   return epoch.mechanism === mechanism && sameConfig && sameMembers && sameFeatures;
 }
 
-function planAsJson({ from, to, move, askers, members, problem }: MigrationPlan): object {
+function planAsJson({ from, to, move, askers, members, problem, data, stoppedOperations }: MigrationPlan): object {
   return {
     from,
     to: { epoch: to.number, mechanism: to.mechanism, config: to.config, members: to.members.map(({ id }) => id) },
     kind: move.kind,
     losses: move.kind === 'consent' ? move.losses : [],
+    data,
+    stoppedOperations,
     askers,
     problems: Object.fromEntries(Object.entries(members).filter(([, why]) => why !== '')),
     possible: problem === null,

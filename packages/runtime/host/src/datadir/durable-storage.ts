@@ -17,6 +17,7 @@ import {
 import type { Epoch, EpochEntry } from '../epoch/epoch.ts';
 import { featureVersionOf } from '../epoch/features.ts';
 import { CheckpointMark, MarkedBlobs } from './checkpoint-mark.ts';
+import { saveDroppedData } from './dropped-data.ts';
 import { EpochFolder, type OnCut } from './epoch-folder.ts';
 import { GuardedFile, MARKER, MISSING } from './guarded-file.ts';
 import type { NodeStorage } from './node-storage.ts';
@@ -52,6 +53,7 @@ interface StorageOptions {
  * epochs/<k>/state/   the checkpoints at the time of that recovery (see keep-state.ts)
  * state/              the checkpoints of the application state (see checkpoint/directory-blobs.ts)
  * before-recovery/    epochs that a recovery has replaced; they are never read or deleted
+ * dropped/            backups of the data that migrations have dropped or changed; never read or deleted
  * audit/              the audit log
  * upgrade             this member's part in the latest upgrade of the cluster (see upgrade/part.ts)
  * updater.sock        the socket for the node's updater (see upgrade/updater-link.ts)
@@ -92,6 +94,7 @@ export async function durableStorage(
     openDisk: (epoch) => storage.openDisk(epoch),
     readVote: (epoch) => storage.readVote(epoch),
     writeVote: (epoch, vote) => storage.writeVote(epoch, vote),
+    saveDropped: (epoch, lines) => saveDroppedData(directory, epoch, lines),
     retire: (before, logEpoch) => storage.retire(before, logEpoch),
     scrub: (onFinding) => storage.scrub(onFinding),
   };

@@ -17,6 +17,8 @@ export interface NodeStorage {
   readVote(epoch: number): Promise<Uint8Array | null>;
   /** Durably replaces that vote. Calls must not overlap. */
   writeVote(epoch: number, vote: Uint8Array): Promise<void>;
+  /** Stores the backup of what the end of an epoch drops, and returns its path. It is absent without files. */
+  saveDropped?(epoch: number, lines: Iterable<string>): Promise<string>;
   /** Discards all epochs older than `before`, except the one whose log is still in use. */
   retire(before: number, logEpoch?: number): Promise<void>;
   /**

@@ -388,9 +388,8 @@ export class EpochManager {
 
   #onSealed(member: EpochMember, end: Sealed): void {
     this.#reports.sealed(end);
-    this.#enter(async () =>
-      member === this.#member ? nextEpochEntry(member, end, this.#deps, this.#preloader, this.state) : null,
-    );
+    const deps = { node: this.#deps, preloader: this.#preloader, state: this.state, emit: this.#events.emit };
+    this.#enter(async () => (member === this.#member ? nextEpochEntry(member, end, deps) : null));
   }
 
   /**

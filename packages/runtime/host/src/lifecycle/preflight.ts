@@ -6,10 +6,11 @@ import type { EpochMember } from '../epoch/epoch-member.ts';
 import { needsAllToSeal } from '../epoch/fault-model.ts';
 import { canContinueWith } from '../epoch/lineage.ts';
 import { storesOwnState } from '../epoch/state-import.ts';
+import { readEntries, transfersReadableValues, withoutTypes } from '../migration/data/inspect.ts';
 import type { NodeDeps } from './deps.ts';
 import type { Preloader } from './preload.ts';
 import { exportState } from './state-export.ts';
-import { exportedEntries, exportProblem, quotaProblem } from './state-fit.ts';
+import { exportedEntries, exportProblem, quotaProblem, valueProblem } from './state-fit.ts';
 import { checkTransferSupport } from './state-transfer.ts';
 
 /**
@@ -56,8 +57,14 @@ async function entriesToImport(
   to: Descriptor,
 ): Promise<readonly KeyedValues[] | null> {
   const { descriptor, genesis, state } = member;
-  if (!storesOwnState(to)) return null;
-  if (descriptor.guarantee === 'total-order') return exportedEntries(state.machine, to);
+  if (descriptor.guarantee === 'total-order') return storesOwnState(to) ? exportedEntries(state.machine, to) : null;
   const isUnchanged = descriptor.id === to.id && JSON.stringify(next.config) === JSON.stringify(genesis.epoch.config);
-  return needsAllToSeal(descriptor) && !isUnchanged ? (await exportState(member)).entries : null;
+  if (!needsAllToSeal(descriptor) || isUnchanged || canContinueWith(member, next)) return null;
+  if (descriptor.id === to.id || !transfersReadableValues(member, next))
+    return storesOwnState(to) ? (await exportState(member)).entries : null;
+
+  const entries = await readEntries(member);
+  const problem = valueProblem(entries, next, to);
+  if (problem !== null) throw new HyperSyncError(codes.migrationNotPossible, problem);
+  return storesOwnState(to) ? withoutTypes(entries) : null;
 }

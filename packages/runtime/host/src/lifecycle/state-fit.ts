@@ -1,11 +1,12 @@
 /** @file Decides whether the state fits into the next epoch, without loading it. */
 import { isUtf8 } from 'node:buffer';
 import { formatSize, LIMITS } from '@hypersync/base';
-import type { Descriptor, KeyedValues } from '@hypersync/interface';
-import { bytesOfKey, DEFAULT_KEY, Store, type StateMachine } from '@hypersync/state';
+import type { Descriptor, KeyedValues, StateEntry } from '@hypersync/interface';
+import { bytesOfKey, DEFAULT_KEY, requestLimitsOf, Store, type StateMachine } from '@hypersync/state';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { hasCheckpoints, inlineQuotaOf, storeSettingsOf } from '../epoch/features.ts';
+import { featureVersionOf, hasCheckpoints, inlineQuotaOf, storeSettingsOf } from '../epoch/features.ts';
+import { canContinueWith } from '../epoch/lineage.ts';
 import { storesOwnState } from '../epoch/state-import.ts';
 import { stateUsageOf } from './state-usage.ts';
 
@@ -13,11 +14,12 @@ import { stateUsageOf } from './state-usage.ts';
 const MAX_EXPORT_BYTES = 256 * 1024 * 1024;
 
 /**
- * Returns why the quota of a next total-order epoch is too small, as a sentence, or null. A quota that does not shrink
+ * Returns why the quota of the next epoch is too small, as a sentence, or null. A quota that does not shrink
  * is always accepted, so that a full cluster can still change its members.
  */
 export async function quotaProblem(member: EpochMember, next: Epoch, to: Descriptor): Promise<string | null> {
-  const usage = to.guarantee === 'total-order' ? await stateUsageOf(member) : null;
+  if (to.guarantee !== 'total-order') return canContinueWith(member, next) ? ownLimitProblem(member, next) : null;
+  const usage = await stateUsageOf(member);
   const quota = hasCheckpoints(next) ? storeSettingsOf(next).quotaBytes : inlineQuotaOf(next);
   if (usage === null || quota >= Math.min(usage.bytes, usage.quotaBytes)) return null;
   const remedy = hasCheckpoints(next)
@@ -25,6 +27,17 @@ export async function quotaProblem(member: EpochMember, next: Epoch, to: Descrip
     : 'set a larger maxSnapshotBytes, or run hypersync feature-version raise';
   return `The state has ${formatSize(usage.bytes)}, which exceeds the new quota of ${formatSize(quota)}. Delete keys, or ${remedy}.`;
 }
+
+/** A continued epoch imports nothing, so no trial import would notice a lowered limit. */
+async function ownLimitProblem(member: EpochMember, { config }: Epoch): Promise<string | null> {
+  const usage = await stateUsageOf(member);
+  const limit = ownLimitIn(config);
+  if (usage === null || limit >= Math.min(usage.bytes, usage.quotaBytes)) return null;
+  return `The state has ${formatSize(usage.bytes)}, which exceeds the new limit of ${formatSize(limit)}. Delete keys first.`;
+}
+
+const ownLimitIn = (config: Epoch['config']): number =>
+  Number(config['maxStateBytes'] ?? config['maxBytes'] ?? Infinity);
 
 /**
  * Returns why the built-in store cannot move into a mechanism with its own state, as a sentence, or null. The result
@@ -34,7 +47,7 @@ export function exportProblem(machine: StateMachine, { config }: Epoch, to: Desc
   if (!(machine instanceof Store) || !storesOwnState(to)) return null;
   const { keyspace } = machine.state;
   const { keys, bytes } = keyspace.usage;
-  const maxBytes = Math.min(MAX_EXPORT_BYTES, Number(config['maxStateBytes'] ?? config['maxBytes'] ?? Infinity));
+  const maxBytes = Math.min(MAX_EXPORT_BYTES, ownLimitIn(config));
   const maxKeys = Number(config['maxKeys'] ?? Infinity);
   const refusal = (found: string, most: string): string =>
     `The state has ${found}, but mechanism "${to.id}" can import only ${most}. Delete keys first.`;
@@ -51,6 +64,16 @@ export function exportProblem(machine: StateMachine, { config }: Epoch, to: Desc
     return refusal(found, `keys of up to ${LIMITS.keyBytes} bytes of UTF-8`);
   }
   return null;
+}
+
+/** Returns why a typed value is too large to become a plain value of the next mechanism, as a sentence, or null. */
+export function valueProblem(entries: readonly StateEntry[], next: Epoch, to: Descriptor): string | null {
+  if (to.guarantee === 'approximate') return null;
+  const { requestBytes } = requestLimitsOf(featureVersionOf(next), next.store);
+  const maxBytes = to.guarantee === 'total-order' ? Math.max(requestBytes, LIMITS.proposalBytes) : LIMITS.proposalBytes;
+  const large = entries.find(({ values }) => values.some(({ value }) => value.length > maxBytes));
+  if (large === undefined) return null;
+  return `A key that starts with ${JSON.stringify(large.key.slice(0, 40))} has a value of more than ${formatSize(maxBytes)}, which mechanism "${to.id}" cannot hold. Split or delete it first.`;
 }
 
 /** Returns the entries that a mechanism without total order takes over. Check {@link exportProblem} first. */

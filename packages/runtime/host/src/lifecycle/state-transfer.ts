@@ -1,5 +1,11 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import { decodeEntriesReply, type Descriptor, type KeyedValues, type Sealed } from '@hypersync/interface';
+import {
+  decodeEntriesReply,
+  type Descriptor,
+  type KeyedValues,
+  type Sealed,
+  type StateEntry,
+} from '@hypersync/interface';
 import { DEFAULT_KEY, encodeOffer, Store, type StateMachine } from '@hypersync/state';
 import { outcomeOf } from '../driver/outcome-listener.ts';
 import { convictedIn, type Convicted } from '../epoch/convictions.ts';
@@ -7,44 +13,79 @@ import { decodeEpoch, type Epoch, type EpochEntry, type Genesis, type Transferre
 import { extendHistory } from '../epoch/epoch-history.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { sealsSameState } from '../epoch/fault-model.ts';
+import type { NodeEvent } from '../epoch/node-event.ts';
 import { storesOwnState } from '../epoch/state-import.ts';
 import { governEpoch } from '../governance/ledger.ts';
 import { unchangedEpoch } from '../governance/requests.ts';
+import { acceptsAll, checksConsent } from '../migration/data/consent.ts';
+import {
+  asPlainEntries,
+  backupOfLosses,
+  readEntries,
+  transfersReadableValues,
+  withoutTypes,
+} from '../migration/data/inspect.ts';
+import { countLosses } from '../migration/data/losses.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
 import type { NodeDeps } from './deps.ts';
 import type { NodeState } from './node-state.ts';
 import type { Preloader } from './preload.ts';
-import { exportedEntries, exportProblem } from './state-fit.ts';
+import { exportedEntries, exportProblem, valueProblem } from './state-fit.ts';
 
 /**
  * Builds the entry into the next epoch from the record in the stop sign and this member's final state. Writes since the
- * preflight may have grown the state beyond what the next mechanism can import. All members then reach that same
- * conclusion, and the new epoch keeps the old mechanism, configuration and members.
+ * preflight may have grown the state beyond what the next mechanism can import, or added data whose loss the operator
+ * has not accepted. All members then reach that same conclusion, and the new epoch keeps the old mechanism,
+ * configuration and members. Otherwise, what the migration drops or changes is first saved to a file.
  */
-export async function nextEpochEntry(
-  member: EpochMember,
-  end: Sealed,
-  { plugin: pluginOf, onWeightsCalculated }: Pick<NodeDeps, 'plugin' | 'onWeightsCalculated'>,
-  preloader: Pick<Preloader, 'canImport'>,
-  state: Pick<NodeState, 'handOver'>,
-): Promise<EpochEntry> {
+export async function nextEpochEntry(member: EpochMember, end: Sealed, deps: EntryDeps): Promise<EpochEntry> {
+  const { node, emit } = deps;
   const wanted = decodeEpoch(end.sign.metadata, "The migration's stop sign");
-  const plugin = pluginOf(wanted.mechanism);
-  const deps = { state, onWeightsCalculated };
-  const unchanged = (): Promise<EpochEntry> =>
-    buildEntry(member, end, unchangedEpoch(member.genesis, wanted.number), member.descriptor, deps);
-  if (exportProblem(member.state.machine, wanted, plugin.descriptor) !== null) return unchanged();
-  const entry = await buildEntry(member, end, wanted, plugin.descriptor, deps);
-  const { transferred } = entry.genesis;
-  const imports = storesOwnState(plugin.descriptor) && (transferred.kind === 'keyed' || transferred.kind === 'own');
-  if (!imports || !sealsSameState(member.descriptor) || (await preloader.canImport(plugin, wanted, transferred)))
-    return entry;
-  return unchanged();
+  const entry = await requestedEntry(member, end, wanted, deps);
+  if (entry === null)
+    return buildEntry(member, end, unchangedEpoch(member.genesis, wanted.number), member.descriptor, deps);
+
+  const { number: epoch } = member.genesis.epoch;
+  const move = { from: member.descriptor, to: node.plugin(wanted.mechanism).descriptor };
+  const lines = await backupOfLosses(member, move, end.position);
+  const file = lines === null ? undefined : await node.storage.saveDropped?.(epoch, lines);
+  if (file !== undefined) emit({ type: 'data-saved', node: member.self, epoch, file });
+  return entry;
 }
 
 interface EntryDeps {
+  readonly node: Pick<NodeDeps, 'plugin' | 'storage' | 'onWeightsCalculated'>;
+  readonly preloader: Pick<Preloader, 'canImport'>;
   readonly state: Pick<NodeState, 'handOver'>;
-  readonly onWeightsCalculated: NodeDeps['onWeightsCalculated'];
+  readonly emit: (event: NodeEvent) => void;
+}
+
+/** Returns the entry into the requested epoch, or null if the final state does not allow it. */
+async function requestedEntry(
+  member: EpochMember,
+  end: Sealed,
+  wanted: Epoch,
+  deps: EntryDeps,
+): Promise<EpochEntry | null> {
+  const plugin = deps.node.plugin(wanted.mechanism);
+  const move = { from: member.descriptor, to: plugin.descriptor };
+  if (exportProblem(member.state.machine, wanted, move.to) !== null) return null;
+  if (checksConsent(move, wanted)) {
+    const entries = await finalEntries(member, end.state, wanted);
+    if (!acceptsAll(end.sign, countLosses(entries, move)) || valueProblem(entries, wanted, move.to) !== null)
+      return null;
+  }
+
+  const entry = await buildEntry(member, end, wanted, move.to, deps);
+  const { transferred } = entry.genesis;
+  const imports = storesOwnState(move.to) && (transferred.kind === 'keyed' || transferred.kind === 'own');
+  if (!imports || !sealsSameState(move.from)) return entry;
+  return (await deps.preloader.canImport(plugin, wanted, transferred)) ? entry : null;
+}
+
+/** Returns the final state of a mechanism whose members all seal with the same. */
+async function finalEntries(member: EpochMember, sealed: Uint8Array, next: Epoch): Promise<readonly StateEntry[]> {
+  return transfersReadableValues(member, next) ? readEntries(member) : asPlainEntries(await entriesOf(member, sealed));
 }
 
 async function buildEntry(
@@ -52,7 +93,7 @@ async function buildEntry(
   end: Sealed,
   epoch: Epoch,
   to: Descriptor,
-  { state, onWeightsCalculated }: EntryDeps,
+  { state, node: { onWeightsCalculated } }: EntryDeps,
 ): Promise<EpochEntry> {
   const from = member.descriptor;
   const before = member.genesis;
@@ -72,7 +113,7 @@ async function buildEntry(
   if (from.guarantee === 'total-order' && to.guarantee === 'total-order')
     return { genesis: { ...next, revision: 0, transferred: await state.handOver(member, epoch, to) }, offer: null };
   if (sealsSameState(from))
-    return { genesis: { ...next, transferred: await transferState(member, end.state, to) }, offer: null };
+    return { genesis: { ...next, transferred: await transferState(member, end.state, epoch, to) }, offer: null };
   if (from.id === to.id && from.guarantee === 'register')
     return { genesis: { ...next, transferred: { kind: 'own', state: end.state } }, offer: null };
   const offer = from.guarantee === 'approximate' ? member.lastOutput : await entriesOf(member, end.state);
@@ -105,11 +146,16 @@ export function checkTransferSupport(machine: StateMachine, from: Descriptor, to
   throw new HyperSyncError(codes.migrationNotPossible, what);
 }
 
-async function transferState(member: EpochMember, sealed: Uint8Array, to: Descriptor): Promise<TransferredState> {
+async function transferState(
+  member: EpochMember,
+  sealed: Uint8Array,
+  next: Epoch,
+  to: Descriptor,
+): Promise<TransferredState> {
   const from = member.descriptor;
   if (from.guarantee === 'total-order') return { kind: 'keyed', entries: exportedEntries(member.state.machine, to) };
   if (from.id === to.id) return { kind: 'own', state: sealed };
-  return { kind: 'keyed', entries: await entriesOf(member, sealed) };
+  return { kind: 'keyed', entries: withoutTypes(await finalEntries(member, sealed, next)) };
 }
 
 /** Has the plugin convert a sealed state into key-value entries. */

@@ -34,7 +34,7 @@ export async function saveState(state: StateRequests, options: CallOptions): Pro
   return { mechanism, position, typed: true, entries: result.entries.map(savedValuesOf) };
 }
 
-function savedValuesOf({ key, values }: StateEntry): SavedValues {
+export function savedValuesOf({ key, values }: StateEntry): SavedValues {
   const types = values.map(({ type }) => type ?? null);
   const saved = values.map((one) => one.saved ?? null);
   return {

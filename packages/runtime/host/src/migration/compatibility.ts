@@ -52,7 +52,7 @@ export function requiredAuthorizers(
 
 /**
  * Determines whether a migration between two mechanisms is possible and what it loses. The result depends only on the
- * descriptors, so it is the same on every node. The table in the migration guide is generated from it.
+ * descriptors, so it is the same on every node. A plan adds what the cluster's data loses.
  */
 export function assessMigration(from: Descriptor, to: Descriptor): MigrationAssessment {
   if (from.capabilities.stop === 'none')
@@ -79,7 +79,7 @@ function lostState(from: Descriptor, to: Descriptor): readonly string[] {
     return ['all state except a point stored under the key "value", which becomes the first input'];
   const types: readonly string[] = from.operations;
   if (types.includes('mutate') && to.id !== from.id)
-    return ['data types (counters, sets and texts become plain values)'];
+    return ['data types (counters, sets and texts become text or JSON)'];
   return [];
 }
 

@@ -1,18 +1,22 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { Continuation } from '../continuation/continuation.ts';
-import { encodeEpoch, type Epoch } from '../epoch/epoch.ts';
+import type { Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { needsAllToSeal } from '../epoch/fault-model.ts';
 import { isContinuable } from '../epoch/lineage.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import type { MigrationMessage } from '../epoch/peer-messages.ts';
 import { requiredAuthorizers, type MigrationAssessment } from './compatibility.ts';
+import { checksConsent, stopSignFor } from './data/consent.ts';
+import { inspectData } from './data/inspect.ts';
+import { describeLoss, type Move } from './data/losses.ts';
 import { decideEnding, MAY_STILL_FINISH } from './ending.ts';
 import {
   buildPlan,
   requestEpoch,
   withAssessment,
+  withDataLosses,
   type Mechanisms,
   type MigrationPlan,
   type MigrationTarget,
@@ -77,6 +81,7 @@ export class Migration {
   readonly #recent = new RecentEpochs();
   #phase: 'idle' | 'preparing' | 'sealing' = 'idle';
   #isCancelled = false;
+  #saved: Extract<NodeEvent, { type: 'data-saved' }> | null = null;
 
   constructor(deps: MigrationDeps) {
     this.#deps = deps;
@@ -128,18 +133,19 @@ export class Migration {
   }
 
   /**
-   * Runs the preflight checks on every member without migrating.
+   * Runs the preflight checks on every member and inspects this node's data, without migrating.
    *
+   * @param mayShow Admits the keys that may appear as examples, with their values. By default, none does.
    * @throws HS-2054 if this node is already coordinating a migration.
    */
-  async plan(target: MigrationTarget): Promise<MigrationPlan> {
+  async plan(target: MigrationTarget, mayShow?: (key: string) => boolean): Promise<MigrationPlan> {
     this.#requireIdle();
     const base = this.#deps.member().genesis;
     try {
       for (;;) {
         const member = this.#deps.member();
         const to = this.#request(member.genesis, target, base);
-        const plan = await this.#plan(member, to, Number.POSITIVE_INFINITY);
+        const plan = await this.#plan(member, to, Number.POSITIVE_INFINITY, mayShow);
         const isOutdated = plan.problem !== null && (await this.#hasEnded(member));
         if (!isOutdated || !isOnlyRenewed(base, this.#deps.member().genesis)) return plan;
       }
@@ -178,7 +184,7 @@ export class Migration {
       const plan =
         this.#checkLateRequest(target, base, fromEpoch) ?? (await this.#migrate(target, base, allowWeaker, until));
       await this.#awaitInitialState(until, 'The migration may still finish.');
-      return plan;
+      return this.#saved?.epoch === plan.from.epoch ? { ...plan, savedTo: this.#saved.file } : plan;
     } finally {
       this.#exchange.end();
       this.#phase = 'idle';
@@ -190,6 +196,7 @@ export class Migration {
   onEvent(event: NodeEvent): void {
     if (event.type === 'epoch') this.#recent.enter(this.#deps.member().genesis);
     else if (event.type === 'sealed') this.#recent.seal(event.end.sign);
+    else if (event.type === 'data-saved') this.#saved = event;
     else if (event.type === 'peer' && event.peer.connected) this.resendPrepare(event.peer.id);
   }
 
@@ -222,14 +229,39 @@ export class Migration {
     return requestEpoch(genesis, this.#recent.rebase(target, base, genesis), this.#deps);
   }
 
-  async #plan(member: EpochMember, to: Epoch, until: number): Promise<MigrationPlan> {
+  async #plan(
+    member: EpochMember,
+    to: Epoch,
+    until: number,
+    mayShow?: (key: string) => boolean,
+  ): Promise<MigrationPlan> {
     const results = new Map(await this.#exchange.askAll(to, member.genesis.epoch, until));
     // A member whose mechanism is stopped or ignored cannot contribute its writes, even if its host answers.
     if (needsAllToSeal(member.descriptor))
       for (const { id } of member.genesis.epoch.members)
         if (this.#deps.isInactive(id)) results.set(id, { kind: 'unreachable' });
     const plan = buildPlan(member, to, this.#deps.descriptorOf(to.mechanism), results, this.#deps.connectionProblem);
-    return plan.problem === null ? withAssessment(plan, await this.#deps.assess(plan)) : plan;
+    if (plan.problem !== null) return plan;
+    const data = await inspectData(member, this.#moveOf(plan), mayShow);
+    return withAssessment(withDataLosses(plan, data), await this.#deps.assess(plan));
+  }
+
+  #moveOf({ from, to }: MigrationPlan): Move {
+    return { from: this.#deps.descriptorOf(from.mechanism), to: this.#deps.descriptorOf(to.mechanism) };
+  }
+
+  /** @throws HS-2055 if the cluster has kept its mechanism, and now has data whose loss the plan did not list. */
+  async #requireNoFurtherLoss(plan: MigrationPlan): Promise<void> {
+    const move = this.#moveOf(plan);
+    if (this.#epoch.mechanism !== move.from.id || !checksConsent(move, plan.to)) return;
+    const found = await inspectData(this.#deps.member(), move);
+    const losses = found.filter(({ kind }) => !plan.data?.some((listed) => listed.kind === kind)).map(describeLoss);
+    if (losses.length === 0) return;
+    throw new HyperSyncError(
+      codes.migrationNeedsConsent,
+      `The cluster keeps "${move.from.id}" and all its data, because after the latest writes the migration would also lose: ${losses.join('; ')}.`,
+      { details: { losses } },
+    );
   }
 
   /**
@@ -281,6 +313,7 @@ export class Migration {
       // This node is still in the old epoch only if the request has removed it.
       if (genesis.epoch.number < plan.to.number || isFulfilled(plan.to, member.genesis, genesis)) return plan;
       requireNoSlashUndone(target, base, genesis);
+      await this.#requireNoFurtherLoss(plan);
       if (!isOnlyRenewed(base, genesis) || this.#recent.wasOverruled(plan.to))
         throw new HyperSyncError(
           codes.migrationSuperseded,
@@ -360,12 +393,12 @@ export class Migration {
   }
 
   /** Proposes the stop sign until the node has `arrived` or the time is up. */
-  async #seal({ to, lost }: MigrationPlan, arrived: () => boolean, until: number): Promise<void> {
+  async #seal(plan: MigrationPlan, arrived: () => boolean, until: number): Promise<void> {
     const { member } = this.#deps;
-    const sign = { nextEpoch: to.number, metadata: encodeEpoch(to) };
+    const sign = stopSignFor(this.#moveOf(plan), plan.to, plan.data ?? []);
     while (!arrived() && performance.now() < until) {
       const inTime = this.#until(arrived, until - performance.now()).then(() => null);
-      const outcome = await Promise.race([member().driver.seal(sign, lost), inTime]);
+      const outcome = await Promise.race([member().driver.seal(sign, plan.lost), inTime]);
       if (outcome === null) break;
       if (outcome.kind === 'rejected' && !outcome.retryable && outcome.reason !== 'superseded')
         throw new HyperSyncError(

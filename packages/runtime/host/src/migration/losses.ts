@@ -1,10 +1,12 @@
 /** @file What a migration loses beyond the difference between the two mechanisms. */
 import { LIMITS } from '@hypersync/base';
-import type { Descriptor, NodeId } from '@hypersync/interface';
+import { applicationOperations, type Descriptor, type NodeId } from '@hypersync/interface';
+import { hasFeature } from '@hypersync/kv-model';
 import { Store, type StateMachine } from '@hypersync/state';
 import type { Epoch } from '../epoch/epoch.ts';
 import { faultyStores, needsAllToSeal, sealsSameState } from '../epoch/fault-model.ts';
 import type { MigrationAssessment } from './compatibility.ts';
+import { describeLoss, type DataLoss } from './data/losses.ts';
 
 export function withLosses(move: MigrationAssessment, more: readonly string[]): MigrationAssessment {
   if (more.length === 0 || move.kind === 'refused') return move;
@@ -39,4 +41,19 @@ export function lostOperations(machine: StateMachine, to: Descriptor): readonly 
     'locks and leader election',
     `keys longer than ${LIMITS.keyBytes} bytes`,
   ];
+}
+
+/** Words the losses of data. Members at an older feature version must all export typed values as their plugin did. */
+export function lostData(data: readonly DataLoss[], next: Epoch): readonly string[] {
+  const isEncoded = data.some(({ kind }) => kind === 'types') && !hasFeature(next.featureVersion, 'checkedLosses');
+  const encoding =
+    'readable values (typed values keep their binary encoding unless you first run hypersync feature-version raise)';
+  return [...data.map(describeLoss), ...(isEncoded ? [encoding] : [])];
+}
+
+/** Returns the operations that an application can use under one mechanism and not under the other. */
+export function stoppedOperations(from: Descriptor, to: Descriptor): readonly string[] {
+  const remaining = applicationOperations(to);
+  const levels = from.reads.filter((level) => !to.reads.includes(level)).map((level) => `${level} reads`);
+  return [...applicationOperations(from).filter((name) => !remaining.includes(name)), ...levels];
 }

@@ -14,7 +14,8 @@ import type { SecuritySettings } from '../epoch/security-settings.ts';
 import { governEpoch } from '../governance/ledger.ts';
 import { withConfiguredWeights, withGovernance, type GovernanceChange } from '../governance/requests.ts';
 import { assessMigration, requiredAuthorizers, type MigrationAssessment } from './compatibility.ts';
-import { lostInTransfer, lostOperations, lostWithMembers, withLosses } from './losses.ts';
+import type { DataLoss } from './data/losses.ts';
+import { lostData, lostInTransfer, lostOperations, lostWithMembers, stoppedOperations, withLosses } from './losses.ts';
 import { describeReadiness, type Readiness } from './readiness.ts';
 
 /** The mechanism, settings and members that the next epoch should have. */
@@ -47,6 +48,12 @@ export interface MigrationPlan {
   readonly lost: readonly NodeId[];
   /** Whether the migration is possible in principle, and what it loses. */
   readonly move: MigrationAssessment;
+  /** The data on this node that the migration drops or changes. `move` includes it. */
+  readonly data?: readonly DataLoss[];
+  /** The operations and read levels that the next mechanism lacks. */
+  readonly stoppedOperations?: readonly string[];
+  /** After a migration, the file on this node that holds the data which it dropped or changed, if there was any. */
+  readonly savedTo?: string;
   /** The minimum number of members that must each receive the request from the operator. */
   readonly askers: number;
   /** Each member's preflight result: empty if it is ready, otherwise the reason, worded to follow the member's name. */
@@ -110,7 +117,17 @@ export function buildPlan(
   const askers = requiredAuthorizers(descriptor, current.members, current.config);
   const from = { epoch: current.number, mechanism: current.mechanism };
   const members = Object.fromEntries([...results].map(([id, result]) => [id, describeReadiness(result)]));
-  return { from, to, lost, move, askers, members, problem };
+  return {
+    from,
+    to,
+    lost,
+    move,
+    askers,
+    members,
+    problem,
+    data: [],
+    stoppedOperations: stoppedOperations(descriptor, next),
+  };
 }
 
 /**
@@ -215,4 +232,8 @@ function explainAbsentNewcomers(ids: readonly NodeId[], current: Epoch, connecti
 export function withAssessment(plan: MigrationPlan, further: MigrationAssessment): MigrationPlan {
   if (further.kind === 'refused') return { ...plan, problem: further.reason };
   return further.kind === 'consent' ? { ...plan, move: withLosses(plan.move, further.losses) } : plan;
+}
+
+export function withDataLosses(plan: MigrationPlan, data: readonly DataLoss[]): MigrationPlan {
+  return { ...plan, data, move: withLosses(plan.move, lostData(data, plan.to)) };
 }

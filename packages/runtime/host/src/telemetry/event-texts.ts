@@ -67,6 +67,8 @@ export function describeEvent(event: DescribableEvent): EventDescription {
       return describeFailure(event);
     case 'migration-failed':
       return describeFailedMigration(event);
+    case 'data-saved':
+      return describeSavedData(event);
     case 'state-transfer':
       return event.isFinished ? STATE_FETCHED : STATE_FETCHING;
     case 'state-damaged':
@@ -196,4 +198,9 @@ function describePeer({ id, connected, problem }: Extract<NodeEvent, { type: 'pe
   if (connected) return { id: 'peer.connected', level: 'info', text: `Node "${id}" is connected`, facts: { peer: id } };
   const text = `Node "${id}" is unreachable${problem === null ? '' : `: ${problem}`}`;
   return { id: 'peer.lost', level: 'warn', text, facts: { peer: id, problem } };
+}
+
+function describeSavedData({ epoch, file }: Extract<NodeEvent, { type: 'data-saved' }>): EventDescription {
+  const text = `The data that the migration drops or changes is saved in ${file}`;
+  return { id: 'migration.saved', level: 'warn', text, facts: { epoch, file } };
 }

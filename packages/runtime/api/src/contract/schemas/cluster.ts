@@ -1,4 +1,4 @@
-import { STORE_SETTING_RANGES } from '@hypersync/host';
+import { LOSS_KINDS, STORE_SETTING_RANGES } from '@hypersync/host';
 import type { Schema } from '../operation.ts';
 import {
   amount,
@@ -266,31 +266,54 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
     },
     ['config', 'members', 'featureVersion', 'store', 'fromEpoch', 'allowWeaker'],
   ),
-  MigrationPlan: object('What a migration would do. Planning changes nothing.', {
-    from: object('The current epoch.', { epoch: count('Epoch number.'), mechanism: text('Mechanism ID.') }),
-    to: object('The next epoch.', {
+  MigrationPlan: object(
+    'What a migration would do. Planning changes nothing.',
+    {
+      from: object('The current epoch.', { epoch: count('Epoch number.'), mechanism: text('Mechanism ID.') }),
+      to: object('The next epoch.', {
+        epoch: count('Epoch number.'),
+        mechanism: text('Mechanism ID.'),
+        config: CONFIG,
+        members: list(text('Node ID.'), 'Sorted by node ID.'),
+      }),
+      kind: choice(
+        ['direct', 'consent', 'refused'],
+        '`direct` keeps all guarantees, `consent` loses some and requires `allowWeaker`, and `refused` is not possible.',
+      ),
+      losses: list(text('Something that the migration gives up.'), 'Empty unless `kind` is `consent`.'),
+      data: list(ref('DataLoss'), 'The data on this node that the migration drops or changes.'),
+      stoppedOperations: list(text('An operation or a read level.'), 'What the next mechanism does not offer.'),
+      askers: count(
+        'Minimum number of members that must receive the start request. More than one under the Byzantine fault model.',
+      ),
+      problems: table(text('Why the member is not ready.'), 'Members that are not ready, by node ID.'),
+      possible: flag('Whether the migration can start.'),
+      reason: orNull(text('What prevents the migration; null if it is possible.')),
+    },
+    ['data', 'stoppedOperations'],
+  ),
+  DataLoss: object('The data of one kind that a migration drops or changes.', {
+    kind: choice(LOSS_KINDS, 'Concurrent values, typed values, retained events or whole keys.'),
+    count: count('How many there are.'),
+    examples: list(
+      object('A key with the start of its last few values.', {
+        key: text('The key.'),
+        before: list(text('A value, after its type if it has one.'), 'What the key holds now.'),
+        after: list(text('A value.'), 'What it holds after the migration.'),
+      }),
+      'Up to three keys that the caller may read.',
+    ),
+  }),
+  Migrated: object(
+    'The epoch in which the cluster now runs.',
+    {
       epoch: count('Epoch number.'),
       mechanism: text('Mechanism ID.'),
-      config: CONFIG,
-      members: list(text('Node ID.'), 'Sorted by node ID.'),
-    }),
-    kind: choice(
-      ['direct', 'consent', 'refused'],
-      '`direct` keeps all guarantees, `consent` loses some and requires `allowWeaker`, and `refused` is not possible.',
-    ),
-    losses: list(text('Something that the migration gives up.'), 'Empty unless `kind` is `consent`.'),
-    askers: count(
-      'Minimum number of members that must receive the start request. More than one under the Byzantine fault model.',
-    ),
-    problems: table(text('Why the member is not ready.'), 'Members that are not ready, by node ID.'),
-    possible: flag('Whether the migration can start.'),
-    reason: orNull(text('What prevents the migration; null if it is possible.')),
-  }),
-  Migrated: object('The epoch in which the cluster now runs.', {
-    epoch: count('Epoch number.'),
-    mechanism: text('Mechanism ID.'),
-    effect: choice(['migrated', 'unchanged'], '`unchanged` means that the cluster already matched the target.'),
-  }),
+      effect: choice(['migrated', 'unchanged'], '`unchanged` means that the cluster already matched the target.'),
+      savedTo: text('The backup on this node of the data that the migration dropped or changed, if there was any.'),
+    },
+    ['savedTo'],
+  ),
   Event: object('An event on this node.', {
     number: count('Sequence number, starting at 1 each time the node starts.'),
     at: moment('Time of the event.'),

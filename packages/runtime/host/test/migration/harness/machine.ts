@@ -26,6 +26,8 @@ export interface Incarnation {
 export class SimulatedDataDirectory {
   /** The epochs for which it holds data. */
   readonly epochs = new Set<number>();
+  /** The lines of each backup of dropped data, by epoch. */
+  readonly dropped = new Map<number, readonly string[]>();
   readonly #simulation: Simulation;
   readonly #kept = memoryStorage();
   readonly #open = new Set<Disk>();
@@ -63,6 +65,11 @@ export class SimulatedDataDirectory {
         await this.#reach(incarnation, 'before it stores its vote');
         await this.#kept.writeVote(epoch, vote);
         await this.#reach(incarnation, 'after it stored its vote');
+      },
+      saveDropped: async (epoch, lines) => {
+        await this.#reach(incarnation, 'before it saves dropped data');
+        this.dropped.set(epoch, [...lines]);
+        return `dropped/${epoch}`;
       },
       retire: async (before, logEpoch) => {
         await this.#reach(incarnation, 'before it drops the last epoch');

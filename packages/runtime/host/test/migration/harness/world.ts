@@ -125,6 +125,10 @@ export class World {
     return [...this.#folders.get(id)!.epochs];
   }
 
+  droppedAt(id: NodeId): ReadonlyMap<number, readonly string[]> {
+    return this.#folders.get(id)!.dropped;
+  }
+
   blobsOf(id: NodeId): BlobStore {
     return this.#folders.get(id)!.blobs;
   }

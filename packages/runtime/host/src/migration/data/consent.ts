@@ -1,0 +1,31 @@
+/** @file The stop sign names the kinds of data that the operator has agreed to lose, so that all members check alike. */
+import { canonicalJsonBytes, fromUtf8, type JsonValue } from '@hypersync/base';
+import type { StopSign } from '@hypersync/interface';
+import { hasFeature } from '@hypersync/kv-model';
+import { encodeEpoch, type Epoch } from '../../epoch/epoch.ts';
+import { mayLoseData, type DataLoss, type Move } from './losses.ts';
+
+type Fields = Readonly<Record<string, JsonValue>>;
+
+/**
+ * Whether the members compare the final state with the operator's consent. Consent to approximate agreement covers all
+ * data, whatever the plan has found.
+ */
+export function checksConsent(move: Move, next: Epoch): boolean {
+  return hasFeature(next.featureVersion, 'checkedLosses') && mayLoseData(move) && move.to.guarantee !== 'approximate';
+}
+
+/** Returns the stop sign that leads to `next` with at most these kinds of loss. */
+export function stopSignFor(move: Move, next: Epoch, accepted: readonly DataLoss[]): StopSign {
+  const record = encodeEpoch(next);
+  if (!checksConsent(move, next)) return { nextEpoch: next.number, metadata: record };
+  const fields = JSON.parse(fromUtf8(record)) as Fields;
+  const acceptedLosses = accepted.map(({ kind }) => kind);
+  return { nextEpoch: next.number, metadata: canonicalJsonBytes({ ...fields, acceptedLosses }) };
+}
+
+/** Whether a stop sign, whose epoch record is valid, accepts every kind of loss that was found. */
+export function acceptsAll({ metadata }: StopSign, found: readonly DataLoss[]): boolean {
+  const { acceptedLosses } = JSON.parse(fromUtf8(metadata)) as Fields;
+  return found.every(({ kind }) => Array.isArray(acceptedLosses) && acceptedLosses.includes(kind));
+}

@@ -1,0 +1,92 @@
+// @module-tag slow
+import { expect, it } from 'vitest';
+import { FEATURE_VERSION } from '../../../src/epoch/epoch.ts';
+import { inWorld, type World } from '../harness/world.ts';
+import { read, savedAt, TYPED, writeSiblings, writeTyped } from './samples.ts';
+
+async function inCluster(
+  mechanisms: string[],
+  scenario: (world: World) => Promise<void>,
+  featureVersion = FEATURE_VERSION,
+) {
+  await inWorld({ mechanisms, nodes: ['a', 'b', 'c'], featureVersion }, scenario);
+}
+
+it.for([3, FEATURE_VERSION])(
+  'at feature version %i, siblings are dropped only with consent, and are saved',
+  (version) =>
+    inCluster(
+      ['vector-clock', 'raft'],
+      async (world) => {
+        const { migration } = world.node('a');
+        await writeSiblings(world);
+        await world.simulation.pass(100);
+        expect(await migration.plan({ mechanism: 'raft' }, () => true)).toMatchObject({
+          data: [
+            { kind: 'siblings', count: 1, examples: [{ key: 'cart', before: ['milk', 'eggs'], after: ['eggs'] }] },
+          ],
+          stoppedOperations: expect.arrayContaining(['siblings.get', 'causal reads']),
+        });
+        expect((await migration.plan({ mechanism: 'raft' })).data).toEqual([
+          { kind: 'siblings', count: 1, examples: [] },
+        ]);
+        await expect(migration.start({ mechanism: 'raft' })).rejects.toMatchObject({ code: 'HS-2055' });
+        expect(await migration.start({ mechanism: 'raft' }, { allowWeaker: true })).toHaveProperty('savedTo');
+        expect(await read(world, 'a', 'cart')).toEqual(['eggs']);
+        expect(savedAt(world, 'a')).toEqual({ cart: ['eggs', 'milk'] });
+      },
+      version,
+    ),
+);
+
+it.for([
+  ['raft', false],
+  ['merkle-tree', true],
+] as const)('a migration to %s is undone if siblings appear after its plan', ([mechanism, allowWeaker]) =>
+  inCluster(['vector-clock', mechanism], async (world) => {
+    world.onBoundary = (_, what) => {
+      if (what !== 'before it stores its vote') return;
+      world.onBoundary = () => {};
+      void writeSiblings(world);
+    };
+    const refusal = { code: 'HS-2055', message: expect.stringMatching(/keeps "vector-clock".*1 sibling/) };
+    await expect(world.migrate({ mechanism }, { allowWeaker })).rejects.toMatchObject(refusal);
+    await world.simulation.pass(1000);
+    for (const id of 'abc') expect(await read(world, id, 'cart')).toEqual(['eggs', 'milk']);
+  }),
+);
+
+it('a member that crashes before it has saved the data saves it after its restart', () =>
+  inCluster(['crdt', 'raft'], async (world) => {
+    await writeTyped(world);
+    world.onBoundary = (id, what) => void (what === 'before it saves dropped data' && world.kill(id));
+    const migrating = Promise.allSettled([world.migrate({ mechanism: 'raft' }, { allowWeaker: true })]);
+    await world.waitFor(() => world.isDead('a'), 5000, 'nothing is saved');
+    world.onBoundary = () => {};
+    expect(world.node('a').epoch.number).toBe(1);
+    for (const id of 'abc') await world.restart(id);
+    await migrating;
+    await world.waitFor(() => world.node('a').epoch.number === 2, 5000, 'the migration does not finish');
+    expect(await read(world, 'a', 'visits')).toEqual(['42']);
+    expect(savedAt(world, 'a')).toEqual(TYPED);
+  }));
+
+it('at feature version 3, the plan says how to get typed values as text', () =>
+  inCluster(
+    ['crdt', 'raft'],
+    async (world) => {
+      await writeTyped(world);
+      await expect(world.migrate({ mechanism: 'raft' }, {})).rejects.toThrow(/binary encoding.*feature-version raise/);
+      await world.migrate({ mechanism: 'crdt', featureVersion: FEATURE_VERSION }, {});
+      await world.migrate({ mechanism: 'raft' }, { allowWeaker: true });
+      expect(await read(world, 'a', 'note')).toEqual(['hello']);
+    },
+    3,
+  ));
+
+it('refuses a typed value that is too large for a plain one, and names its key', () =>
+  inCluster(['crdt', 'merkle-tree'], async (world) => {
+    const value = Buffer.concat([Buffer.of(7, 1, 0, 128, 128, 32), Buffer.alloc(2 ** 19, 'x')]);
+    for (let i = 0; i < 3; i++) await world.node('a').propose({ kind: 'mutate', key: 'book', value });
+    await expect(world.migrate({ mechanism: 'merkle-tree' }, { allowWeaker: true })).rejects.toThrow(/"book".*Split/);
+  }));
