@@ -1,7 +1,6 @@
 // Generates the tables inside written pages from the manifests.
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import type { Descriptor } from '../sdk/interface/src/index.ts';
 import { compareMechanisms, loadCatalog, tierName } from '../delivery/manifest/src/index.ts';
 
 const PAGES = ['mechanisms/choosing.md', 'concepts/tiers.md'];
@@ -21,16 +20,6 @@ export async function guidesWithTables(): Promise<ReadonlyMap<string, string>> {
     return [path, text];
   });
   return new Map(pages);
-}
-
-/** Returns the descriptor of every mechanism in this repository, in catalog order. */
-export async function descriptors(): Promise<readonly Descriptor[]> {
-  const ids = loadCatalog().mechanisms.map(({ id }) => id);
-  const load = async (id: string): Promise<Descriptor> => {
-    const path = new URL(`../mechanisms/${id}/src/index.ts`, import.meta.url).href;
-    return ((await import(path)) as { readonly default: { readonly descriptor: Descriptor } }).default.descriptor;
-  };
-  return Promise.all(ids.map(load));
 }
 
 const markdown = (rows: readonly (readonly string[])[]): string => {

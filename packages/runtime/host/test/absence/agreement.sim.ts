@@ -1,6 +1,7 @@
 // @module-tag slow
 import { expect, it } from 'vitest';
 import { SEED } from '../../../../../test/seed.ts';
+import type { MigrationTarget } from '../../src/migration/coordinator.ts';
 import { inFleet, type Fleet } from './fleet.ts';
 
 /** Lets the members finish an interrupted change, and checks that those that remain agree and take writes. */
@@ -50,22 +51,43 @@ it.for([0, 1, 2, 3])('starts one epoch if two majorities with one common member 
   ),
 );
 
-it.for([0, 1, 2, 3])('never both seals and continues an epoch (%i)', (i) =>
-  inFleet(
-    'merkle-tree',
-    async (fleet) => {
-      const { world } = fleet;
-      await fleet.write('b', 3);
-      await Promise.allSettled([
-        world.node('a').migration.start({ mechanism: 'raft' }),
-        world.node('c').migration.start({ mechanism: 'merkle-tree', config: { idleIntervalMs: 500 } }),
-      ]);
-      await expectSettled(fleet, 'b');
-      expect(world.node('b').epoch.number).toBeGreaterThan(1);
-    },
-    { seed: SEED + i },
-  ),
-);
+/** Crashes the coordinator when the others have accepted its proposal, and restarts it. */
+async function interrupt({ world }: Fleet, target: MigrationTarget) {
+  let votes = 0;
+  world.onBoundary = (id, what) => {
+    if (id !== 'a' && what === 'after it stored its vote' && ++votes === 3) world.kill('a');
+  };
+  const asked = Promise.allSettled([world.node('a').migration.start(target)]);
+  await world.simulation.pass(1000);
+  await world.restart('a');
+  await asked;
+  expect(world.node('b').epoch.number).toBe(1);
+}
+
+const SAME = { mechanism: 'merkle-tree', config: { idleIntervalMs: 500 } };
+
+it('does not continue an epoch that may already be sealed', () =>
+  inFleet('merkle-tree', async (fleet) => {
+    const { migration } = fleet.world.node('b');
+    await interrupt(fleet, { mechanism: 'raft' });
+    fleet.world.separate(['a']);
+    await expect(migration.start(SAME)).rejects.toThrow(/needs every member: a/);
+    await fleet.write('b');
+    fleet.world.heal();
+    await migration.start(SAME);
+    expect(fleet.world.node('b').member.genesis.transferred.kind).toBe('own');
+    await fleet.expectConverged('abc');
+  }));
+
+it('does not seal an epoch that may already be continued', () =>
+  inFleet('merkle-tree', async (fleet) => {
+    await interrupt(fleet, SAME);
+    await expect(fleet.world.node('b').migration.start({ mechanism: 'raft' })).rejects.toMatchObject({
+      code: 'HS-2054',
+    });
+    await fleet.expectConverged('abc');
+    expect(fleet.world.node('a').epoch).toMatchObject(SAME);
+  }));
 
 it('a member that has handed over its writes takes none after a restart, until a majority keeps it', () =>
   inFleet('crdt', async (fleet) => {
