@@ -79,19 +79,29 @@ export function leafOf(row: Row): Leaf {
 }
 
 /**
- * A leaf that caches its hash on first use. A hash takes more memory than a row, and most loaded pages never change.
+ * A leaf that caches its hash on first use. At level 0, where most leaves are and each is rarely needed, it does so in
+ * a string, which takes a fifth of the memory of a typed array.
  */
 class RowLeaf implements Leaf {
   readonly row: Row;
-  #hash: Uint8Array | null = null;
+  #hash: Uint8Array | string | null = null;
 
   constructor(row: Row) {
     this.row = row;
   }
 
   get hash(): Uint8Array {
-    return (this.#hash ??= leafHash(this.row));
+    if (this.#hash !== null) return typeof this.#hash === 'string' ? unpack(this.#hash) : this.#hash;
+    const hash = leafHash(this.row);
+    this.#hash = levelOf(this.row.key) === 0 ? (Reflect.apply(String.fromCharCode, null, hash) as string) : hash;
+    return hash;
   }
+}
+
+function unpack(packed: string): Uint8Array {
+  const bytes = new Uint8Array(packed.length);
+  for (let i = 0; i < packed.length; i++) bytes[i] = packed.charCodeAt(i);
+  return bytes;
 }
 
 /** A page under construction. Its last child is appended when it is closed. */

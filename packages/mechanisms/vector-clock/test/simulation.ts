@@ -11,6 +11,7 @@ const config = { maxPendingEvents: 16 };
 export const simulation: ComplianceOptions<'causal'> = {
   plugin,
   config,
+  lineageConfig: { maxUnstableEvents: 16, maxBatchBytes: 4_096 },
   variants: [{ authentication: 'signatures' }],
   badConfigs: [{ antiEntropyIntervalMs: 0 }, { maxSiblings: 1.5 }, { repairDelayMs: '40' }],
   invariants: [nothingIsPrunedBeforeStable(), bufferIsBounded()],

@@ -53,3 +53,4 @@ export { ofAgreements } from './agreement-invariants.ts';
 export { explore, type ExploreReport } from './explorer/explore.ts';
 export type { ExploreOptions } from './explorer/options.ts';
 export { accountsOf } from './deprecated.ts';
+export { KeyedCluster } from './clusters/keyed-cluster.ts';

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Guarantee } from '@hypersync/interface';
+import { KeyedCluster } from '../clusters/keyed-cluster.ts';
 import type { SimulationReport } from '../simulator/options.ts';
 import { simulate } from '../simulator/simulate.ts';
 import { commandFor, describe, it } from '../test-runner.ts';
@@ -8,6 +9,8 @@ import { BAD_NETWORK, possibleFaults, RESTARTS, sizesOf, sizeWithFaulty, smalles
 import { capture, type Captured } from './captured.ts';
 import { costProblem } from './cost.ts';
 import { descriptorProblems } from './descriptor-rules.ts';
+import { foundersOf, keyedTests } from './keyed.ts';
+import { checkLineageHistory } from './lineage-history.ts';
 import {
   cloneProblem,
   fingerprintProblem,
@@ -35,6 +38,9 @@ export function mechanismCompliance<G extends Guarantee>(options: ComplianceOpti
     if (plugin.descriptor.capabilities.snapshot === 'log') snapshotTest(options);
     if (plugin.descriptor.capabilities.stop !== 'none') sealTest(options);
     if (plugin.heritage !== undefined) heritageTest(options);
+    const { keyed, continues } = plugin.descriptor.capabilities;
+    if (keyed !== undefined) keyedTests(options);
+    if (keyed !== undefined && continues !== undefined) lineageTests(options);
   });
 }
 
@@ -219,6 +225,33 @@ function heritageTest<G extends Guarantee>(options: ComplianceOptions<G>): void 
       const faults = seed === 1 ? 'none' : RESTARTS[seed % 2]!;
       simulate({ ...base, inheritance, seal: true, faults, replay: replayOf('keeps transferred state') });
     }
+  });
+}
+
+function lineageTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
+  it('lets new members serve only once they have the state, also after a restart', () => {
+    const founders = foundersOf(options);
+    const cluster = new KeyedCluster(options.plugin, founders, { config: options.config ?? {} });
+    const isReady = (): boolean => cluster.site('x1').mechanism.status().ready;
+    cluster.put('n1', 'key', 'value');
+    cluster.run(3_000_000);
+    cluster.partition(founders, ['x1', 'x2']);
+    cluster.continueEpoch([...founders, 'x1', 'x2']);
+    cluster.run(3_000_000);
+    cluster.crash('x1');
+    cluster.start('x1');
+    assert.equal(isReady(), false);
+    for (const ticket of [cluster.startGet('x1', 'key'), cluster.startPut('x1', 'key', 'other')]) {
+      const outcome = cluster.wait('x1', ticket);
+      assert.equal(outcome.kind === 'rejected' ? outcome.reason : outcome.kind, 'no-quorum');
+    }
+    cluster.heal();
+    cluster.until(isReady);
+    assert.deepEqual(cluster.get('x1', 'key'), ['value']);
+  });
+
+  it('loses no write and revives no deleted key across continued epochs', () => {
+    for (const seed of seedsOf(options.short ? 2 : (options.seeds ?? 8))) checkLineageHistory(options, seed);
   });
 }
 

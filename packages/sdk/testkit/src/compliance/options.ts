@@ -30,6 +30,8 @@ export type SmallWorld = Pick<
 export interface ComplianceOptions<G extends Guarantee = Guarantee> extends Shared<G> {
   /** Configurations that `validateConfig` must reject. A configuration with an unknown key is always tested as well. */
   readonly badConfigs?: readonly Readonly<Record<string, unknown>>[];
+  /** Merged over `config` in the tests of continued epochs. Choose a backlog so small that an absence overflows it. */
+  readonly lineageConfig?: Readonly<Record<string, unknown>>;
   /**
    * Protocol variants, each merged over `config`. Some campaign seeds pick one that is valid for their cluster size.
    */
