@@ -34,6 +34,14 @@ export class ImageWriter {
     this.#output.put(image.rowKey(row.key), image.encodeRow(row));
   }
 
+  merged(records: readonly (readonly [key: string, record: Uint8Array | null])[], set: KeyedSet): void {
+    for (const [key, record] of records) {
+      if (record === null) this.#output.delete(image.rowKey(key));
+      else this.#output.put(image.rowKey(key), record);
+    }
+    this.#output.put(image.CLOCK, image.encodeClock(set));
+  }
+
   session(sessions: SessionTable, session: number, sequence: number, receipt: Uint8Array): void {
     const { record, evicted } = sessions.note(session, sequence, receipt);
     this.#output.put(image.sessionKey(session), record);

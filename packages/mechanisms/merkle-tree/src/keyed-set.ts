@@ -139,7 +139,7 @@ export class KeyedSet {
   /** Builds the next local write. Its version is not before `wall`, and later than the clock and the key's row. */
   next(self: number, key: string, kind: Row['kind'], value: Uint8Array, wall = 0): Row {
     const sequence = this.#vector[self]! + 1;
-    const versions = this.#versionsOf(key);
+    const versions = this.versionsOf(key);
     // Above `MAX_CLOCK`, each key counts on its own. A causal write need not outbid the versions that it replaces.
     const seen = [this.#clock, versions[0]?.counter ?? 0];
     const latest = Math.max(...(this.isCausal ? seen.map((counter) => plausible(counter, wall)) : seen));
@@ -166,10 +166,10 @@ export class KeyedSet {
   }
 
   includes(row: Row): boolean {
-    return this.#isCovered(row, this.#vector);
+    return this.isCovered(row, this.#vector);
   }
 
-  #isCovered({ author, sequence }: Row, vector: Vector = []): boolean {
+  isCovered({ author, sequence }: Row, vector: Vector = []): boolean {
     return sequence <= (vector[this.#members.indexOf(author)] ?? 0);
   }
 
@@ -177,57 +177,29 @@ export class KeyedSet {
   apply(row: Row): Change {
     if (!this.isCausal) return this.join([row], this.#vectorAfter(row));
     const { key, counter, author, sequence, kind, value, replaces } = row;
-    const versions = this.#versionsOf(key).filter((old) => !this.#isCovered(old, replaces));
+    const versions = this.versionsOf(key).filter((old) => !this.isCovered(old, replaces));
     // From now on, only a signature needs `replaces`.
     if (kind === 'erase') this.#erasures++;
     else versions.push(this.#options.signs ? row : { key, counter, author, sequence, kind, value });
-    const change: ChangeLog = { written: [], erased: [], deleted: [] };
     this.#vector = this.#vectorAfter(row);
-    this.#store(key, versions, change);
-    return change;
-  }
-
-  /** Merges another replica. In a causal set, a version goes if the peer has seen it and no longer holds it. */
-  merge(theirs: PeerRows, vector: Vector): Change {
-    if (!this.isCausal)
-      return this.join(
-        theirs.values().filter((row) => row !== null),
-        vector,
-      );
-    const merged = new Map<string, readonly Row[]>();
-    const versionsOf = ({ key }: Row): readonly Row[] => merged.get(key) ?? this.#versionsOf(key);
-    const isHeld = (own: Row): boolean => [own.key, shadowKey(own)].some((key) => isSameWrite(theirs.get(key), own));
-    for (const [key, row] of theirs) {
-      const current = this.find(key);
-      const own = current === undefined ? null : versionIn(current);
-      if (own !== null && this.#isCovered(own, vector) && !isHeld(own)) {
-        merged.set(
-          own.key,
-          versionsOf(own).filter((version) => !isSameWrite(version, own)),
-        );
-      }
-      const added = row === null || this.includes(row) || !this.#isCovered(row, vector) ? null : versionIn(row);
-      if (added !== null) merged.set(added.key, versionsOf(added).concat(added));
-    }
-    const change: ChangeLog = { written: [], erased: [], deleted: [] };
-    for (const [key, versions] of merged) this.#store(key, versions, change);
-    this.#vector = joinVectors(this.#vector, vector);
-    return change;
+    return this.store(key, versions);
   }
 
   /** Returns the concurrent versions of a key, starting with the latest. */
-  #versionsOf(key: string): readonly Row[] {
+  versionsOf(key: string): readonly Row[] {
     const row = this.find(key);
     return row === undefined ? NO_ROWS : [row, ...(this.#shadowed.get(key) ?? NO_ROWS)];
   }
 
   /** Makes the tree hold exactly these versions of a key. */
-  #store(key: string, versions: readonly Row[], change: ChangeLog): void {
+  store(key: string, versions: readonly Row[]): Change {
+    const change: ChangeLog = { written: [], erased: [], deleted: [] };
     const [latest, ...losers] = versions.length > 1 ? versions.toSorted(latestFirst) : versions;
     const shadowed = this.#shadowed.get(key) ?? NO_ROWS;
     for (const old of shadowed) if (!losers.includes(old)) this.#set(shadowKey(old), undefined, change);
     for (const loser of losers) if (!shadowed.includes(loser)) this.#set(shadowKey(loser), shadowOf(loser), change);
     this.#set(key, latest, change);
+    return change;
   }
 
   #set(key: string, row: Row | undefined, change: ChangeLog): void {
@@ -243,7 +215,7 @@ export class KeyedSet {
     }
   }
 
-  /** Merges rows into a set that is not causal, together with the vector of the replica that they come from. */
+  /** Raises the vector. For a set that is not causal, also merges the rows of the replica that has this vector. */
   join(rows: Iterable<Row>, vector: Vector): Change {
     const written = new Map<string, Row>();
     const erased = new Set<string>();

@@ -6,6 +6,7 @@ import {
   equalVectors,
   FrontierCut,
   joinVectors,
+  Pause,
   Prng,
   raised,
   sameBytes,
@@ -14,17 +15,18 @@ import {
   type Vector,
   type Writers,
 } from '@hypersync/consensus-kit';
-import type {
-  ConsensusMechanism,
-  DurableImage,
-  Effects,
-  Input,
-  Lane,
-  MechanismInit,
-  Micros,
-  NodeId,
-  Send,
-  Status,
+import {
+  noEffects,
+  type ConsensusMechanism,
+  type DurableImage,
+  type Effects,
+  type Input,
+  type Lane,
+  type MechanismInit,
+  type Micros,
+  type NodeId,
+  type Send,
+  type Status,
 } from '@hypersync/interface';
 import { ticksOf } from './clock.ts';
 import type { MerkleTreeConfig } from './config.ts';
@@ -68,6 +70,7 @@ export class MerkleTree implements ConsensusMechanism<G> {
   #targets: DigestTargets;
   /** The latest durable vector that each other writer has reported in this epoch. */
   #acknowledged: Vector[];
+  #pause = new Pause<G>();
   #malformed = 0;
 
   private constructor(init: MechanismInit, replica: Replica, end: EpochEnd<G>) {
@@ -116,9 +119,18 @@ export class MerkleTree implements ConsensusMechanism<G> {
 
   step(now: Micros, inputs: readonly Input<G>[]): Effects<G> {
     const replica = this.#replica;
+    replica.continueMerge();
+    if (replica.isMerging) {
+      this.#pause.hold(now, inputs);
+      return noEffects();
+    }
     replica.enterEpoch();
-    for (const input of inputs) this.#handle(now, input);
-    this.#settle(now);
+    for (const input of this.#pause.release(inputs)) {
+      if (replica.isMerging) this.#pause.hold(now, [input]);
+      else this.#handle(now, input);
+    }
+    if (replica.isMerging) this.#pause.hold(now);
+    else this.#settle(now);
     const written = replica.flush();
     if (this.#config.signs) for (const row of written) this.#repair.sign(row);
     for (const rows of batches(written, this.#config.maxPartBytes)) this.#send('all', { type: 'write', rows });
@@ -347,6 +359,7 @@ export class MerkleTree implements ConsensusMechanism<G> {
   }
 
   nextDeadline(): Micros | null {
+    if (this.#replica.isMerging) return this.#pause.deadline;
     const collect = this.#mayCollect ? this.#collector.deadline : Number.POSITIVE_INFINITY;
     const others = this.#peers.length > 0 ? this.#timer.deadline : Number.POSITIVE_INFINITY;
     const next = Math.min(collect, others, this.#repair.deadline);
@@ -375,7 +388,7 @@ export class MerkleTree implements ConsensusMechanism<G> {
   fingerprint(): Uint8Array {
     const state = new StateWriter().data([this.#prng.state(), this.#acknowledged, this.#malformed]);
     const parts = [this.#replica, this.#early, this.#collector, this.#repair, this.#end, this.#timer, this.#targets];
-    for (const part of parts) part.writeTo(state);
+    for (const part of [...parts, this.#pause]) part.writeTo(state);
     return state.digest();
   }
 
@@ -388,6 +401,7 @@ export class MerkleTree implements ConsensusMechanism<G> {
     copy.#timer = this.#timer.clone();
     copy.#targets = this.#targets.clone();
     copy.#acknowledged = [...this.#acknowledged];
+    copy.#pause = this.#pause.clone();
     copy.#malformed = this.#malformed;
     return copy;
   }

@@ -15,6 +15,7 @@ import { readImage } from './image.ts';
 import { ImageWriter } from './image-writer.ts';
 import { KeyedSet, type Change, type PeerRows } from './keyed-set.ts';
 import { Positions } from './positions.ts';
+import { Merge } from './repair/merge.ts';
 import { markAbsent, outcomeOf } from './requests/outcomes.ts';
 import { statementOf, writeRow, type Row } from './row.ts';
 import { isServable, type Delivery } from './signed-rows.ts';
@@ -36,6 +37,7 @@ export class Replica {
   /** The time of the last `clock` input in ticks, or 0. */
   wall = 0;
   readonly #init: MechanismInit;
+  #merge: Merge | null = null;
   /** A `joining` member has no state yet. An `entering` one has not yet marked its storage with this epoch. */
   #phase: 'joining' | 'entering' | 'running';
 
@@ -75,6 +77,11 @@ export class Replica {
     return this.#phase === 'joining';
   }
 
+  /** Whether a merge is under way. Until it ends, the state matches no vector and must not be used. */
+  get isMerging(): boolean {
+    return this.#merge !== null;
+  }
+
   get disk(): ImageWriter {
     return new ImageWriter(this.output);
   }
@@ -111,21 +118,27 @@ export class Replica {
     this.#record(this.set.apply(row));
   }
 
-  /** Merges a peer's state in one atomic write. */
+  /** Merges a peer's state: at once if it differs little, and otherwise from the next step on. */
   merge(rows: PeerRows, vector: Vector): void {
-    if (!this.isJoining) return this.#record(this.set.merge(rows, vector));
-    const written = [...rows.values()].filter((row) => row !== null);
-    this.set.restore(written, vector, 0);
-    this.#phase = 'entering';
+    this.#merge = new Merge(rows, vector, this.isJoining);
+    if (this.#merge.isSmall) this.continueMerge(Number.POSITIVE_INFINITY);
+  }
+
+  /** Advances the merge, if any. Its last step persists all of it in one atomic write. */
+  continueMerge(budget?: number): void {
+    if (this.#merge?.advance(this.set, budget) !== true) return;
+    const { records, changed } = this.#merge;
+    this.#merge = null;
+    if (this.isJoining) this.#phase = 'entering';
     this.enterEpoch();
-    this.#record({ written, erased: [] });
+    this.disk.merged(records, this.set);
+    for (const row of changed) this.batch.changed(row, NO_SESSION);
   }
 
   /** Persists a change. `StableOutput` holds back all later effects until the write is durable. */
   #record(change: Change, origin: Origin = NO_SESSION): void {
     this.disk.change(change, this.set);
-    for (const row of change.written)
-      if (row.kind === 'value' || row.kind === 'tombstone') this.batch.changed(row, origin);
+    for (const row of change.written) this.batch.changed(row, origin);
     for (const row of change.deleted ?? []) this.batch.changed(row, origin);
   }
 
@@ -152,11 +165,13 @@ export class Replica {
     copy.sessions = this.sessions.clone();
     copy.authorship = this.authorship.clone();
     copy.wall = this.wall;
+    copy.#merge = this.#merge?.clone() ?? null;
     copy.#phase = this.#phase;
     return copy;
   }
 
   writeTo(state: StateWriter): void {
+    this.#merge?.writeTo(state);
     const { set } = this;
     state.list([...set.rows()], writeRow);
     state.data([set.vector, set.horizon, set.counters, Array.from(set.tombstones, ({ key }) => key)]);

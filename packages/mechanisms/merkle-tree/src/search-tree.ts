@@ -27,6 +27,7 @@ export type Tree<R extends Keyed = Row> = Page<R> | null;
 /** An exclusive key bound; null is unbounded. */
 export type Bound = string | null;
 
+const UNPACKED = new Uint8Array(32);
 const EMPTY_ROOT = sha256(new Uint8Array([0x03]));
 
 /**
@@ -45,7 +46,7 @@ export function pageHash<R extends Keyed>(page: Page<R>): Uint8Array {
   return (page.hash = hashOfPage(
     level,
     leaves.length,
-    (i) => leaves[i]!.hash,
+    (i) => borrowHash(leaves[i]!),
     (i) => children[i]?.hash ?? null,
   ));
 }
@@ -91,6 +92,11 @@ class RowLeaf implements Leaf {
   }
 
   get hash(): Uint8Array {
+    const hash = this.borrowHash();
+    return hash === UNPACKED ? hash.slice() : hash;
+  }
+
+  borrowHash(): Uint8Array {
     if (this.#hash !== null) return typeof this.#hash === 'string' ? unpack(this.#hash) : this.#hash;
     const hash = leafHash(this.row);
     this.#hash = levelOf(this.row.key) === 0 ? (Reflect.apply(String.fromCharCode, null, hash) as string) : hash;
@@ -99,9 +105,13 @@ class RowLeaf implements Leaf {
 }
 
 function unpack(packed: string): Uint8Array {
-  const bytes = new Uint8Array(packed.length);
-  for (let i = 0; i < packed.length; i++) bytes[i] = packed.charCodeAt(i);
-  return bytes;
+  for (let i = 0; i < packed.length; i++) UNPACKED[i] = packed.charCodeAt(i);
+  return UNPACKED;
+}
+
+/** Returns the hash of a leaf without allocating. The next call may overwrite it. */
+export function borrowHash(leaf: Leaf<Keyed>): Uint8Array {
+  return leaf instanceof RowLeaf ? leaf.borrowHash() : leaf.hash;
 }
 
 /** A page under construction. Its last child is appended when it is closed. */

@@ -52,18 +52,21 @@ export class StepBatch {
   #changes: RowChange[] = [];
   #writes: OwnWrite[] = [];
   #rows: Row[] = [];
+  /** The highest sequence number of each session in `#writes`. It saves most searches. */
+  readonly #highest = new Map<number, number>();
 
   get isEmpty(): boolean {
     return this.#changes.length + this.#writes.length + this.#rows.length === 0;
   }
 
   changed(row: Row, origin: Origin): void {
-    this.#changes.push({ row, origin });
+    if (row.kind === 'value' || row.kind === 'tombstone') this.#changes.push({ row, origin });
   }
 
   /** Records a client write that needs a reply. */
   wrote(write: OwnWrite): void {
     this.#writes.push(write);
+    this.#highest.set(write.session, Math.max(write.sequence, this.#highest.get(write.session) ?? 0));
   }
 
   /** Records a local row to broadcast. */
@@ -73,7 +76,7 @@ export class StepBatch {
 
   /** Returns the operation if this step has already applied it. */
   findWrite({ session, sequence }: Origin): OwnWrite | undefined {
-    if (session === 0) return undefined;
+    if (session === 0 || sequence > (this.#highest.get(session) ?? -1)) return undefined;
     return this.#writes.find((write) => write.session === session && write.sequence === sequence);
   }
 
@@ -82,6 +85,7 @@ export class StepBatch {
     this.#changes = [];
     this.#writes = [];
     this.#rows = [];
+    this.#highest.clear();
     return taken;
   }
 }

@@ -3,6 +3,7 @@ import { KeyedCluster } from '@hypersync/testkit/consensus';
 import type { ClusterOptions } from '@hypersync/testkit/log-cluster';
 import { describe, expect, it } from 'vitest';
 import plugin from '../src/index.ts';
+import { SLICE } from '../src/repair/merge.ts';
 import { MAX_TOMBSTONES } from '../src/tombstones.ts';
 
 type Cluster = KeyedCluster<'convergent'>;
@@ -93,5 +94,32 @@ describe('an absent member', () => {
     converge(cluster);
     expect(cluster.delete('a', 'k')).toBe(true);
     expect(detail(cluster, 'a')['stateBytes']).toBe(0);
+  });
+});
+
+describe('a large merge', () => {
+  it('takes several steps, answers requests afterwards, and leaves nothing behind in a crash', () => {
+    const entries = Array.from({ length: SLICE + 100 }, (_, i) => ({ key: `k${i}`, values: [Uint8Array.of(120)] }));
+    const cluster = new KeyedCluster(plugin, ['a'], { inheritance: { kind: 'keyed', entries } });
+    cluster.continueEpoch(['a', 'b']);
+    const runIntoMerge = (): void => {
+      const held = cluster.holdBulk('a', 'b');
+      cluster.until(() => {
+        for (const message of held.splice(0)) cluster.deliver(message);
+        return cluster.site('b').mechanism.nextDeadline() === cluster.now + 1;
+      });
+    };
+    runIntoMerge();
+    expect(cluster.outcome('b', cluster.startGet('b', 'k0'))).toBeUndefined();
+    cluster.crash('b');
+    expect(cluster.site('b').disk.size).toBe(0);
+    cluster.start('b');
+    runIntoMerge();
+    const ticket = cluster.request('b', { type: 'digest' });
+    cluster.site('b').mechanism = cluster.site('b').mechanism.clone();
+    expect(cluster.wait('b', ticket)).toMatchObject({ result: { digest: cluster.digest('a') } });
+    cluster.crash('b');
+    cluster.start('b');
+    expect(cluster.digest('b')).toBe(cluster.digest('a'));
   });
 });

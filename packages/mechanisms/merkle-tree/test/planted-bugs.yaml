@@ -43,8 +43,8 @@
     The diff skips the range after the last row of a page, so the vector covers rows that were never fetched.
 - id: whole-ranges-streamed
   file: src/repair/range-diff.ts
-  anchor: "mode: own === null ? 'rows' : 'page'"
-  replacement: "mode: 'rows'"
+  anchor: "own === null && level <= MAX_BULK_LEVEL ? 'rows' : 'page'"
+  replacement: "'rows'"
   story: >-
     scylladb#2299. If one row of a range differs, all its rows are sent. The result is correct, but costs as much as the
     whole set.

@@ -4,6 +4,7 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '@hypersync/base';
 import { KeyedSet } from '../src/keyed-set.ts';
+import { Merge } from '../src/repair/merge.ts';
 import { PullSession } from '../src/repair/pull-session.ts';
 import { answerRange, isWellFormed, type Answer } from '../src/repair/range-diff.ts';
 import { compareVersions, type Row } from '../src/row.ts';
@@ -52,7 +53,7 @@ function pull(to: KeyedSet, from: KeyedSet, budget: number): number {
     expect(session.receive(0, to, answers, rows)).toBe(true);
   }
   const rows = session.finish(to.tree);
-  to.merge(rows, from.vector);
+  new Merge(rows, from.vector, false).advance(to);
   return rows.size;
 }
 

@@ -20,7 +20,7 @@ export interface KeyedSibling {
 /** All siblings of a store that had delivered `vector`. Those that the receiver has seen may lack their values. */
 export interface Snapshot {
   readonly vector: Vector;
-  readonly items: readonly KeyedSibling[];
+  readonly siblings: ReadonlyMap<string, readonly Sibling[]>;
 }
 
 type Dot = Pick<Sibling, 'author' | 'counter'>;
@@ -112,28 +112,19 @@ export class DottedStore {
   }
 
   /**
-   * Merges another store and returns the keys that changed. A sibling that one side has seen and no longer holds was
-   * replaced or deleted, so no tombstones are needed (Bieniusa et al. 2012).
+   * Merges one key of another store, and returns its siblings if they changed. A sibling that one side has seen and no
+   * longer holds was replaced or deleted, so no tombstones are needed.
    * @param delivered This store's vector, or null if it lacks even the values from before the lineage.
    */
-  merge({ vector, items }: Snapshot, delivered: Vector | null): ReadonlySet<string> {
-    const changed = new Set<string>();
-    const shared = new Set<Sibling>();
-    for (const { key, sibling } of items) {
-      for (const own of this.read(key)) if (sameDot(own, sibling)) shared.add(own);
-    }
-    for (const [key, siblings] of this.#siblings) {
-      const kept = siblings.filter((own) => shared.has(own) || !isCovered(own, vector));
-      if (kept.length === siblings.length) continue;
-      this.restore(key, kept);
-      changed.add(key);
-    }
-    for (const { key, sibling } of items) {
-      if (delivered !== null && isCovered(sibling, delivered)) continue;
-      this.restore(key, [...this.read(key), sibling].toSorted(byDot));
-      changed.add(key);
-    }
-    return changed;
+  merge(key: string, { vector, siblings }: Snapshot, delivered: Vector | null): readonly Sibling[] | null {
+    const ours = this.read(key);
+    const theirs = siblings.get(key) ?? [];
+    const kept = ours.filter((own) => !isCovered(own, vector) || theirs.some((other) => sameDot(own, other)));
+    const added = theirs.filter((other) => delivered === null || !isCovered(other, delivered));
+    if (kept.length === ours.length && added.length === 0) return null;
+    const merged = [...kept, ...added].toSorted(byDot);
+    this.restore(key, merged);
+    return merged;
   }
 
   /** Returns all siblings in the order of a scan. */

@@ -29,8 +29,13 @@ export class ImageWriter {
   }
 
   siblings(key: string, siblings: readonly Sibling[]): void {
-    if (siblings.length === 0) return this.#output.delete(image.siblingsKey(key));
-    this.#output.put(image.siblingsKey(key), encodeSiblings(siblings));
+    this.record(key, siblings.length === 0 ? null : encodeSiblings(siblings));
+  }
+
+  /** Writes the encoded siblings of a key, or deletes it. */
+  record(key: string, record: Uint8Array | null): void {
+    if (record === null) this.#output.delete(image.siblingsKey(key));
+    else this.#output.put(image.siblingsKey(key), record);
   }
 
   event(event: CausalEvent): void {

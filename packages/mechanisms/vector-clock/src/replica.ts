@@ -25,6 +25,7 @@ import { encodeAttestation, statementOf, type CausalEvent } from './event.ts';
 import { readImage } from './image.ts';
 import { ImageWriter } from './image-writer.ts';
 import { encodeReceipt, Positions } from './positions.ts';
+import { Merge } from './snapshots/merge.ts';
 import type { MessageOf } from './wire.ts';
 
 /** The part of an event that a client chooses. */
@@ -49,6 +50,7 @@ export class Replica {
   /** Local events to broadcast at the end of this step. Empty between steps. */
   readonly outgoing: CausalEvent[] = [];
   readonly #init: MechanismInit;
+  #merge: Merge | null = null;
   readonly #founders: number;
   /** The keys to persist at the end of this step, and whether to persist the clock. */
   readonly #changedKeys = new Set<string>();
@@ -99,6 +101,11 @@ export class Replica {
 
   get isJoining(): boolean {
     return this.#phase === 'joining';
+  }
+
+  /** Whether a merge is under way. Until it ends, the state matches no vector and must not be used. */
+  get isMerging(): boolean {
+    return this.#merge !== null;
   }
 
   get disk(): ImageWriter {
@@ -185,16 +192,23 @@ export class Replica {
     this.output.deliver(this.positions.decision(event, this.store.read(event.key)));
   }
 
-  /** Merges a peer's state in one atomic write. */
-  merge(snapshot: Snapshot): void {
-    const changed = this.store.merge(snapshot, this.isJoining ? null : this.broadcast.delivered);
+  beginMerge(snapshot: Snapshot): void {
+    // The merge starts in the next step, so that this one persists none of it.
+    this.#merge = Merge.begin(snapshot, this.store);
+  }
+
+  /** Advances the merge, if any. Its last step persists all of it in one atomic write. */
+  continueMerge(): void {
+    if (this.#merge?.advance(this.store, this.isJoining ? null : this.broadcast.delivered) !== true) return;
+    const { snapshot, changes } = this.#merge;
+    this.#merge = null;
     if (this.isJoining) this.#phase = 'entering';
     this.enterEpoch();
     this.disk.forget(this.broadcast.skipTo(snapshot.vector));
     this.#applied = joinVectors(this.#applied, this.broadcast.stable);
     this.#hasClockChanged = true;
-    for (const key of changed) {
-      this.#changedKeys.add(key);
+    for (const [key, record] of changes) {
+      this.disk.record(key, record);
       this.output.deliver(this.positions.merged(this.position, key, this.store.read(key)));
     }
     for (const event of this.broadcast.drain()) this.#apply(event);
@@ -224,11 +238,13 @@ export class Replica {
     copy.sessions = this.sessions.clone();
     copy.authorship = this.authorship.clone();
     copy.#applied = this.#applied;
+    copy.#merge = this.#merge?.clone() ?? null;
     copy.#phase = this.#phase;
     return copy;
   }
 
   writeTo(state: StateWriter): void {
+    this.#merge?.writeTo(state);
     for (const part of [this.output, this.broadcast, this.store, this.sessions, this.authorship]) part.writeTo(state);
     state.data([this.#applied, this.#phase]);
   }

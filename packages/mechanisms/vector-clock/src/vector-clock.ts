@@ -5,21 +5,23 @@ import {
   EpochEnd,
   equalVectors,
   FrontierCut,
+  Pause,
   Prng,
   StateWriter,
   type Vector,
   type Writers,
 } from '@hypersync/consensus-kit';
-import type {
-  ConsensusMechanism,
-  DurableImage,
-  Effects,
-  Input,
-  Lane,
-  MechanismInit,
-  Micros,
-  NodeId,
-  Status,
+import {
+  noEffects,
+  type ConsensusMechanism,
+  type DurableImage,
+  type Effects,
+  type Input,
+  type Lane,
+  type MechanismInit,
+  type Micros,
+  type NodeId,
+  type Status,
 } from '@hypersync/interface';
 import { admit, isWrite, type ClientInput } from './admission.ts';
 import type { CausalBroadcast } from './causal-broadcast.ts';
@@ -54,6 +56,7 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
   #targets: DigestTargets;
   #server = new SnapshotServer();
   #download: Download | null = null;
+  #pause = new Pause<'causal'>();
   #malformed = 0;
 
   private constructor(init: MechanismInit, replica: Replica, end: EpochEnd<'causal'>) {
@@ -80,9 +83,18 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
 
   step(now: Micros, inputs: readonly Input<'causal'>[]): Effects<'causal'> {
     const replica = this.#replica;
+    replica.continueMerge();
+    if (replica.isMerging) {
+      this.#pause.hold(now, inputs);
+      return noEffects();
+    }
     replica.enterEpoch();
-    for (const input of inputs) this.#handle(now, input);
-    this.#settle(now);
+    for (const input of this.#pause.release(inputs)) {
+      if (replica.isMerging) this.#pause.hold(now, [input]);
+      else this.#handle(now, input);
+    }
+    if (replica.isMerging) this.#pause.hold(now);
+    else this.#settle(now);
     for (const events of batchesOf(replica.outgoing.splice(0), replica.config.maxBatchBytes)) {
       this.#send('all', { type: 'events', events, more: false });
     }
@@ -240,9 +252,8 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
     if (snapshot === 'more') return this.#send(sender, this.#download.request);
     this.#download = null;
     if (snapshot === 'failed' || !this.#end.admits(snapshot.vector)) return;
-    this.#replica.merge(snapshot);
+    this.#replica.beginMerge(snapshot);
     this.#timer.gapClosed();
-    this.#sendDigest(sender, false);
   }
 
   #pollDownload(now: Micros, download: Download): void {
@@ -311,6 +322,7 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
   }
 
   nextDeadline(): Micros | null {
+    if (this.#replica.isMerging) return this.#pause.deadline;
     const others = this.#writers.peers.length > 0 ? this.#timer.deadline : Number.POSITIVE_INFINITY;
     const next = Math.min(others, this.#waiting.deadline, this.#download?.deadline ?? Number.POSITIVE_INFINITY);
     return next === Number.POSITIVE_INFINITY ? null : next;
@@ -346,7 +358,7 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
   fingerprint(): Uint8Array {
     const state = new StateWriter();
     const parts = [this.#replica, this.#end, this.#timer, this.#waiting, this.#targets, this.#server, this.#download];
-    for (const part of parts) part?.writeTo(state);
+    for (const part of [...parts, this.#pause]) part?.writeTo(state);
     return state.data([this.#prng.state(), this.#malformed]).digest();
   }
 
@@ -358,6 +370,7 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
     copy.#targets = this.#targets.clone();
     copy.#server = this.#server.clone();
     copy.#download = this.#download?.clone() ?? null;
+    copy.#pause = this.#pause.clone();
     copy.#malformed = this.#malformed;
     return copy;
   }

@@ -97,7 +97,7 @@
     Events that were durable but had not reached the application are not redelivered after a crash.
 - id: siblings-not-on-disk
   file: src/image-writer.ts
-  anchor: "this.#output.put(image.siblingsKey(key), encodeSiblings(siblings));"
+  anchor: "else this.#output.put(image.siblingsKey(key), record);"
   replacement: ""
   story: >-
     The clock is persisted without the siblings, so a value is missing after a restart.

@@ -2,6 +2,7 @@
 import { KeyedCluster } from '@hypersync/testkit/consensus';
 import { describe, expect, it } from 'vitest';
 import plugin from '../src/index.ts';
+import { SLICE } from '../src/snapshots/merge.ts';
 import { decodeMessage, encodeMessage } from '../src/wire.ts';
 
 /** Returns a cluster in which the others no longer retain the events that "c" lacks. */
@@ -62,5 +63,32 @@ describe('a snapshot', () => {
     }
     expect(cluster.keys('c')).toEqual(['deleted']);
     expect(cluster.site('c').mechanism.status().detail['forged']).toBeGreaterThan(0);
+  });
+});
+
+describe('a large merge', () => {
+  it('takes several steps, answers requests afterwards, and leaves nothing behind in a crash', () => {
+    const entries = Array.from({ length: SLICE + 100 }, (_, i) => ({ key: `k${i}`, values: [Uint8Array.of(120)] }));
+    const cluster = new KeyedCluster(plugin, ['a'], { inheritance: { kind: 'keyed', entries } });
+    cluster.continueEpoch(['a', 'b']);
+    const runIntoMerge = (): void => {
+      const held = cluster.holdBulk('a', 'b');
+      cluster.until(() => {
+        for (const message of held.splice(0)) cluster.deliver(message);
+        return cluster.site('b').mechanism.nextDeadline() === cluster.now + 1;
+      });
+    };
+    runIntoMerge();
+    expect(cluster.outcome('b', cluster.startGet('b', 'k0'))).toBeUndefined();
+    cluster.crash('b');
+    expect(cluster.site('b').disk.size).toBe(0);
+    cluster.start('b');
+    runIntoMerge();
+    const ticket = cluster.request('b', { type: 'digest' });
+    cluster.site('b').mechanism = cluster.site('b').mechanism.clone();
+    expect(cluster.wait('b', ticket)).toMatchObject({ result: { digest: cluster.digest('a') } });
+    cluster.crash('b');
+    cluster.start('b');
+    expect(cluster.digest('b')).toBe(cluster.digest('a'));
   });
 });

@@ -88,6 +88,7 @@ export {
 } from './convergence/state-transfer.ts';
 export { DigestTargets } from './convergence/digest-targets.ts';
 export { decodeStorageOwner, encodeStorageOwner } from './convergence/storage-owner.ts';
+export { Pause } from './convergence/pause.ts';
 export { FrontierCut } from './convergence/frontier-cut.ts';
 export { StableOutput } from './convergence/stable-output.ts';
 export { SessionTable } from './convergence/session-table.ts';

@@ -127,6 +127,8 @@ interface PartialAnswer {
   readonly rows: readonly Row[];
 }
 
+/** A range of rows is verified in one step. Below a page of this level, it has about 4,000. */
+const MAX_BULK_LEVEL = 3;
 const NO_PARTS: PartialAnswer = { level: 0, leaves: [], children: [], rows: [] };
 
 function hashOfWhole(
@@ -190,7 +192,8 @@ export function compareAnswer(tree: Tree, wanted: Wanted, answer: Answer, isExac
     if (child === null && own !== null && isExact) surplus.push(own);
     if (child === null) continue; // the peer has nothing in this range
     if (own !== null && sameBytes(pageHash(own), child)) continue;
-    ranges.push({ low: from, high: to, mode: own === null ? 'rows' : 'page', hash: child, begun: null });
+    const mode = own === null && level <= MAX_BULK_LEVEL ? 'rows' : 'page';
+    ranges.push({ low: from, high: to, mode, hash: child, begun: null });
   }
   return { ranges, keys, surplus };
 }

@@ -1,7 +1,7 @@
 import { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
 import { toHex } from '../hex.ts';
 import { leafHash, type Row } from '../row.ts';
-import { find, hashOfPage, pageHash, indexOfKey, type Page, type Tree } from '../search-tree.ts';
+import { borrowHash, hashOfPage, pageHash, indexOfKey, type Page, type Tree } from '../search-tree.ts';
 
 /** One page on the path to the root. `at` is the index of the row in the first step, and of the child in the others. */
 interface Step {
@@ -20,13 +20,18 @@ const ROOT_HEX = /^[0-9a-f]{64}$/;
 
 /** Returns an inclusion proof for the row with this key, or null if the tree has no such row. */
 export function proveInclusion(tree: Tree, key: string): InclusionProof | null {
-  const steps: Step[] = [];
+  return pathTo(tree, key)?.map(({ page, at }) => stepOf(page, at)) ?? null;
+}
+
+/** Returns the pages from a key's row up to the root, or null if it has no row. */
+function pathTo(tree: Tree, key: string): readonly { readonly page: Page; readonly at: number }[] | null {
+  const path = [];
   let page = tree;
   while (page !== null) {
-    const place = indexOfKey(page, key);
-    steps.unshift(stepOf(page, place));
-    if (page.leaves[place]?.row.key === key) return steps;
-    page = page.children[place]!;
+    const at = indexOfKey(page, key);
+    path.push({ page, at });
+    if (page.leaves[at]?.row.key === key) return path.reverse();
+    page = page.children[at]!;
   }
   return null;
 }
@@ -65,8 +70,21 @@ export function verifyInclusion(root: string, row: Row, proof: InclusionProof): 
 
 /** Returns the encoded inclusion proof of a row, or no bytes if the row has been overwritten. */
 export function certificateOf(tree: Tree, row: Row): Uint8Array {
-  const proof = find(tree, row.key) === row ? proveInclusion(tree, row.key) : null;
-  return proof === null ? new Uint8Array(0) : encodeProof(proof);
+  const path = pathTo(tree, row.key);
+  if (path === null || path[0]!.page.leaves[path[0]!.at]!.row !== row) return new Uint8Array(0);
+  // Most writes need this, so it skips the copies that `proveInclusion` makes.
+  const writer = new ByteWriter().varint(path.length);
+  for (const { page, at } of path) {
+    writer.u8(page.level).varint(at).varint(page.leaves.length);
+    for (const leaf of page.leaves) writer.raw(borrowHash(leaf));
+    for (const child of page.children) writeChild(writer, child === null ? null : pageHash(child));
+  }
+  return writer.finish();
+}
+
+function writeChild(writer: ByteWriter, hash: Uint8Array | null): void {
+  writer.bool(hash !== null);
+  if (hash !== null) writer.raw(hash);
 }
 
 /** Encodes an inclusion proof in the format of a decision's certificate. */
@@ -77,10 +95,7 @@ export function encodeProof(proof: InclusionProof): Uint8Array {
       .u8(level)
       .varint(at)
       .list(leaves, (each, leaf) => each.raw(leaf));
-    for (const child of children) {
-      inner.bool(child !== null);
-      if (child !== null) inner.raw(child);
-    }
+    for (const child of children) writeChild(inner, child);
   });
   return writer.finish();
 }

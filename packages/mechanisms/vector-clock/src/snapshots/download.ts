@@ -1,6 +1,6 @@
 import { equalVectors, type StateWriter, type Vector } from '@hypersync/consensus-kit';
 import type { Micros } from '@hypersync/interface';
-import { MAX_STATE_BYTES, sizeOf, type KeyedSibling, type Snapshot } from '../dotted-store.ts';
+import { MAX_STATE_BYTES, sizeOf, type Sibling, type Snapshot } from '../dotted-store.ts';
 import type { MessageOf } from '../wire.ts';
 
 /** The wait for a chunk doubles with each retry, to allow for slow links. After the last, the download is given up. */
@@ -20,7 +20,8 @@ interface Source {
 export class Download {
   readonly source: Source;
   #vector: Vector | null = null;
-  #items: KeyedSibling[] = [];
+  #siblings = new Map<string, readonly Sibling[]>();
+  #offset = 0;
   #bytes = 0;
   #retries = 0;
   #askedAt: Micros;
@@ -31,7 +32,7 @@ export class Download {
   }
 
   get request(): MessageOf<'fetch'> {
-    return { type: 'fetch', id: this.source.id, offset: this.#items.length, has: this.source.has };
+    return { type: 'fetch', id: this.source.id, offset: this.#offset, has: this.source.has };
   }
 
   get deadline(): Micros {
@@ -39,21 +40,22 @@ export class Download {
   }
 
   awaits(peer: number, { id, offset }: MessageOf<'chunk'>): boolean {
-    return peer === this.source.peer && id === this.source.id && offset === this.#items.length;
+    return peer === this.source.peer && id === this.source.id && offset === this.#offset;
   }
 
   /** Stages the awaited chunk. Returns the snapshot if that was the last. */
   receive(now: Micros, { vector, items, more }: MessageOf<'chunk'>): Snapshot | 'more' | 'failed' {
     this.#vector ??= vector;
-    for (const item of items) {
-      this.#items.push(item);
-      this.#bytes += sizeOf(item.key, [item.sibling]);
+    for (const { key, sibling } of items) {
+      this.#siblings.set(key, (this.#siblings.get(key) ?? []).concat([sibling]));
+      this.#bytes += sizeOf(key, [sibling]);
     }
+    this.#offset += items.length;
     this.#askedAt = now;
     this.#retries = 0;
     // Each writer may have filled its own store before they merged.
     if (!equalVectors(vector, this.#vector) || this.#bytes > (vector.length + 1) * MAX_STATE_BYTES) return 'failed';
-    return more ? 'more' : { vector, items: this.#items };
+    return more ? 'more' : { vector, siblings: this.#siblings };
   }
 
   /** Records a retry. Returns false if the peer has been silent for too long. */
@@ -66,13 +68,14 @@ export class Download {
   clone(): Download {
     const copy = new Download(this.#askedAt, this.source);
     copy.#vector = this.#vector;
-    copy.#items = [...this.#items];
+    copy.#siblings = new Map(this.#siblings);
+    copy.#offset = this.#offset;
     copy.#bytes = this.#bytes;
     copy.#retries = this.#retries;
     return copy;
   }
 
   writeTo(state: StateWriter): void {
-    state.data([{ ...this.source }, this.#vector, this.#items.length, this.#bytes, this.#retries, this.#askedAt]);
+    state.data([{ ...this.source }, this.#vector, this.#offset, this.#bytes, this.#retries, this.#askedAt]);
   }
 }
