@@ -1,5 +1,11 @@
-import { mechanismCompliance } from '@hypersync/testkit/consensus';
+import { mechanismCompliance, simulate } from '@hypersync/testkit/consensus';
+import { expect, it } from 'vitest';
 import { complianceSample } from '../../../../test/sim/compliance-sample.ts';
 import { simulation } from './simulation.ts';
 
 mechanismCompliance(complianceSample(simulation));
+
+it('keeps its guarantee through faults and a seal in the formats of feature version 3', () => {
+  const run = { nodes: 3, seed: 2, featureVersion: 3, faults: 'swarm', seal: true, duration: 2_000_000 } as const;
+  expect(simulate({ ...simulation, ...run, attackers: [] }).acknowledged).toBeGreaterThan(10);
+});

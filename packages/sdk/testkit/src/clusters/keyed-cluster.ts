@@ -6,7 +6,6 @@ import {
   type Guarantee,
   type MechanismPlugin,
   type NodeId,
-  type Op,
   type Outcome,
   type ScanRequest,
   type StateRequest,
@@ -14,6 +13,8 @@ import {
   type Ticket,
 } from '@hypersync/interface';
 import { Cluster, type ClusterOptions } from './log-cluster.ts';
+
+type Proposal<G extends Guarantee> = Parameters<Cluster<G>['propose']>[1];
 
 const PATIENCE = 20_000_000;
 
@@ -48,7 +49,7 @@ export class KeyedCluster<G extends Guarantee> extends Cluster<G> {
     const { guarantee, operations } = this.#descriptor;
     const kind = operations.find((each) => each === 'put' || each === 'write');
     if (kind === undefined) return this.request(id, { type: 'import', entries: [{ key, values: [{ value }] }] });
-    return this.propose(id, { kind, key, value, ...(guarantee === 'causal' && { context: null }) } as Op<G>);
+    return this.propose(id, { kind, key, value, ...(guarantee === 'causal' && { context: null }) } as Proposal<G>);
   }
 
   put(id: NodeId, key: string, text: string): void {
