@@ -197,11 +197,11 @@ it('without a total order, keys are listed and deleted one by one, and the rest 
   await using other = await serveCluster('merkle-tree', 1);
   const on = (...argv: string[]) => programWith({}, null, ...argv, '--clients', other.addresses[0]!);
   for (const key of ['a/1', 'a/2']) await on('propose', key, 'v');
-  expect(await on('delete', 'a/1')).toMatchObject({ code: 0, out: 'deleted: a/1\n' });
+  expect(await on('delete', 'a/1')).toMatchObject({ code: 0, out: 'deleted: 1 key\n' });
   expect((await on('read', '--prefix', 'a/')).out).toBe('a/2 = v\n');
   for (const argv of [
     ['lease', 'grant', '5'],
-    ['watch', 'a/2'],
+    ['watch', 'a/2', '--previous'],
     ['lock', 'a'],
   ])
     expect((await on(...argv)).err).toContain('need a total order');

@@ -13,5 +13,12 @@ export {
 } from './decision-point.ts';
 export { AccessGuard } from './guard.ts';
 export type { AccessOutcome, KeyAccess, KeyOperation } from './key-accesses.ts';
-export { accessFor, ALL_KEYS, permissionsFor, permissionsForProposal, permissionsForValue } from './permissions.ts';
+export {
+  accessFor,
+  ALL_KEYS,
+  permissionsFor,
+  permissionsForMutation,
+  permissionsForProposal,
+  permissionsForValue,
+} from './permissions.ts';
 export { ROLES, type ClientIdentity, type Role } from './roles.ts';

@@ -1,5 +1,5 @@
 /** @file Derives the permissions that a request needs. The one that takes the highest role comes first. */
-import type { KeyRange, KeyRequest, StoreRequest, TxnRequest } from '@hypersync/kv-model';
+import { mayRemove, type KeyRange, type KeyRequest, type StoreRequest, type TxnRequest } from '@hypersync/kv-model';
 import { isKeyAction, isPersonalAction, type Action } from './actions.ts';
 import type { Permission } from './decision-point.ts';
 
@@ -40,6 +40,12 @@ export function permissionsForProposal(
   if (key === undefined) return UNKEYED;
   const change: Permission = { action: deletes ? 'keys:delete' : 'keys:write', keys: key };
   return compares ? [change, { action: 'keys:read', keys: key }] : [change];
+}
+
+/** Returns the permissions for an encoded mutation of a replicated data type. */
+export function permissionsForMutation(key: string, mutation: Uint8Array): readonly Permission[] {
+  const write: Permission = { action: 'keys:write', keys: key };
+  return mayRemove(mutation) ? [write, { action: 'keys:delete', keys: key }] : [write];
 }
 
 /** An action on the keys that are attached to a lease. Only the store knows which keys these are. */

@@ -64,6 +64,16 @@ describe('the contract', () => {
     });
   });
 
+  it('holds for the requests that only a mechanism without total order takes', async () => {
+    await using causal = await startRunning({ mechanisms: ['vector-clock'], nodes: 1 });
+    const api = causal.apis[0]!;
+    expect((await ask(api, '/v1/operations/siblings.put', { body: { key: 'k', value: 'v' } })).status).toBe(200);
+    const { text: data } = await ask(api, '/v1/snapshot');
+    expect((await ask(api, '/v1/snapshot/restore', { body: { data } })).body).toMatchObject({
+      summary: { restored: 1 },
+    });
+  });
+
   it('was checked for every operation', () => {
     expect(examples.map(([id]) => id).filter((id) => !answered.has(id))).toEqual([]);
   });

@@ -19,7 +19,10 @@ import { typedValueOf } from './keys.ts';
 import { Leases } from './leases.ts';
 import { Lock, type LockDeps, type LockOptions } from './lock.ts';
 import { LockQueue } from './lock-queue.ts';
+import { Crdt } from './operations/crdt.ts';
 import { follow, type FollowOptions } from './operations/follow.ts';
+import { Siblings } from './operations/siblings.ts';
+import { Tree } from './operations/tree.ts';
 import { PersonalData } from './personal-data.ts';
 import {
   migrationBody,
@@ -79,6 +82,12 @@ export class Client {
   readonly kv: KeyValueStore;
   readonly leases: Leases;
   readonly personalData: PersonalData;
+  /** The operations of crdt. */
+  readonly crdt: Crdt = new Crdt(this);
+  /** The operations of vector-clock. */
+  readonly siblings: Siblings = new Siblings(this);
+  /** The operations of merkle-tree. */
+  readonly tree: Tree = new Tree(this);
   readonly #connection: StoreConnection;
   readonly #retrier: Retrier;
   readonly #dispatcher: Dispatcher;

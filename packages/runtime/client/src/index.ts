@@ -11,7 +11,10 @@ export type { Position, ReadLevel, SessionToken } from '@hypersync/interface';
 export { asDecided, Value, type Writable } from './value.ts';
 export type { CommandOptions, RequestOptions } from './store-access.ts';
 export type { Entry, Key, Keys, TypedValue } from './keys.ts';
+export type { Crdt, CrdtObject, CrdtType, Edited, EditOptions } from './operations/crdt.ts';
 export type { FollowOptions } from './operations/follow.ts';
+export type { ConcurrentValues, Siblings } from './operations/siblings.ts';
+export type { ProvenKey, Tree } from './operations/tree.ts';
 export type {
   Change,
   Changes,

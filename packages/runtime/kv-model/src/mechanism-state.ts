@@ -1,7 +1,7 @@
 /** @file The requests to a mechanism that holds its own state, other than those for keys. */
 import { codes, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonObject } from '@hypersync/base';
 import { isObject } from '@hypersync/base/shape';
-import type { NodeId, OperationSpec, Position } from '@hypersync/interface';
+import { AbiReader, type NodeId, type OperationSpec, type Position } from '@hypersync/interface';
 
 /** The operations that the running mechanism declares. */
 export interface OperationList {
@@ -54,11 +54,23 @@ export interface SnapshotReceipt {
   readonly summary?: RestoreSummary;
 }
 
-const CLEAR = 0x03;
+const ADD = 0x01;
+const UPDATE_FIELD = 0x04;
 
-/** Whether an encoded mutation removes all that its key holds. See `ConvergentOp`. */
-export function clearsKey(mutation: Uint8Array): boolean {
-  return mutation[1] === CLEAR;
+/** Whether an encoded mutation may remove something, and with the last element its key. See `ConvergentOp`. */
+export function mayRemove(mutation: Uint8Array): boolean {
+  const reader = new AbiReader(mutation, false);
+  try {
+    for (;;) {
+      reader.byte();
+      const action = reader.byte();
+      if (action !== UPDATE_FIELD) return action !== ADD;
+      reader.bytes();
+    }
+  } catch {
+    // Nothing is known about a mutation in another encoding.
+    return true;
+  }
 }
 
 /** @throws HS-2306 if JSON cannot express the input exactly. Undefined fields are left out. */

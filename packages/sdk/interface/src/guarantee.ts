@@ -37,7 +37,8 @@ export interface CausalOp {
  * - `put` and `delete` change a map in which one write wins for each key.
  * - `mutate` changes a replicated data type, in the encoding that the mechanism documents. Every mechanism with
  *   `mutate` must accept `0x02 0x01 <LEB128 length> <value>`, which sets a last-writer-wins register, so that a driver
- *   can write plain values. Only a mutation whose second byte is 0x03 may clear a key. It needs the right to delete.
+ *   can write plain values. A mutation needs the right to delete unless its second byte is 0x01, or is 0x04 and is
+ *   followed by `<LEB128 length> <field>` and a mutation that does not need it.
  */
 export type ConvergentOp =
   | { readonly kind: 'publish'; readonly value: Uint8Array }

@@ -11,8 +11,13 @@ import {
   type WatchItem,
 } from '@hypersync/host';
 import { decodeWrite, formatCursor, parseCursor, type ResumePosition } from '@hypersync/network';
-import { permissionsFor, permissionsForProposal, permissionsForValue, type Permission } from '@hypersync/access';
-import { clearsKey } from '@hypersync/kv-model';
+import {
+  permissionsFor,
+  permissionsForMutation,
+  permissionsForProposal,
+  permissionsForValue,
+  type Permission,
+} from '@hypersync/access';
 import { fromJson, toJson } from '../bytes-as-json.ts';
 import type { Handler } from '../call.ts';
 import { sessionOf } from '../idempotency.ts';
@@ -56,12 +61,12 @@ export const propose: Handler = async ({ body, caller, guard, idempotencyKey, tr
   };
 };
 
-/** Returns the permissions for a proposal whose bytes encode a write or clear a key, and otherwise null. */
+/** Returns the permissions for a proposal whose bytes encode a write or a mutation, and otherwise null. */
 function encodedPermissions(proposal: Proposal): readonly Permission[] | null {
   const written = proposal instanceof Uint8Array ? decodeWrite(proposal) : null;
   if (written !== null) return permissionsForValue(written.key);
   const isMutation = typeof proposal === 'object' && 'kind' in proposal && proposal.kind === 'mutate';
-  return isMutation && clearsKey(proposal.value) ? permissionsFor('keys:delete', proposal.key) : null;
+  return isMutation ? permissionsForMutation(proposal.key, proposal.value) : null;
 }
 
 function proposalIn({ key = null, value, expected, mutates = false }: ProposalBody): Proposal {

@@ -1,8 +1,11 @@
 import { Readable } from 'node:stream';
+import { endOfTurn } from '@hypersync/base/event-loop';
 import { resumeBackup, securityToSave, snapshotLines, startBackup, type Node } from '@hypersync/host';
 import type { Handler } from '../call.ts';
 import { RawResponse } from '../raw-response.ts';
 import { invalidRequest } from '../store/parameters.ts';
+
+const CHUNK_LENGTH = 64 * 1024;
 
 interface Resumption {
   readonly revision?: number;
@@ -33,5 +36,18 @@ async function backupOf(node: Node, { revision, hold, skip = 0 }: Resumption, at
     return { facts: { epoch: head.position.epoch, revision: head.revision! }, text };
   }
   const state = await node.entries();
-  return { facts: { epoch: state.position.epoch }, text: snapshotLines(state, at, securityToSave(node)) };
+  return { facts: { epoch: state.position.epoch }, text: inChunks(snapshotLines(state, at, securityToSave(node))) };
+}
+
+/** Joins lines into fewer writes, and lets the node serve other requests between them. */
+async function* inChunks(lines: Iterable<string>): AsyncGenerator<string> {
+  let chunk = '';
+  for (const line of lines) {
+    chunk += line;
+    if (chunk.length < CHUNK_LENGTH) continue;
+    yield chunk;
+    chunk = '';
+    await endOfTurn();
+  }
+  yield chunk;
 }

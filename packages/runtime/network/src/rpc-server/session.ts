@@ -2,12 +2,13 @@ import { codes, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonValue } from
 import type { TokenBucket } from '@hypersync/base/token-bucket';
 import { BatchWriter } from '../rpc/batch-writer.ts';
 import {
-  type Permission,
-  type AccessGuard,
   permissionsFor,
+  permissionsForMutation,
   permissionsForProposal,
   permissionsForValue,
+  type AccessGuard,
   type ClientIdentity,
+  type Permission,
 } from '@hypersync/access';
 import {
   decodeRequests,
@@ -21,7 +22,7 @@ import {
 import { MAX_REPLY_BYTES, type ProposeRequest } from '../rpc/messages.ts';
 import { decodeExecuteOptions, decodeKeyWatch, decodeStoreRequest } from '../rpc/store-requests.ts';
 import { executedOutcome } from '../rpc/store-responses.ts';
-import { clearsKey, decodeWrite, isStoreQuery, type StoreRequest, type StoreResponse } from '@hypersync/kv-model';
+import { decodeWrite, isStoreQuery, type StoreRequest, type StoreResponse } from '@hypersync/kv-model';
 import type { ClientHandler } from './handler.ts';
 import { paced } from './paced-watch.ts';
 import { servePersonalData } from './personal-data.ts';
@@ -360,7 +361,8 @@ function orRejection<T>(
 
 function permissionsOf({ key, kind, value }: ProposeRequest): readonly Permission[] {
   if (key === undefined || kind === 'publish' || kind === 'input') return permissionsForValue(decodeWrite(value)?.key);
-  const deletes = kind === 'delete' || kind === 'compare-delete' || (kind === 'mutate' && clearsKey(value));
+  if (kind === 'mutate') return permissionsForMutation(key, value);
+  const deletes = kind === 'delete' || kind === 'compare-delete';
   return permissionsForProposal(key, deletes, kind === 'compare' || kind === 'compare-delete');
 }
 

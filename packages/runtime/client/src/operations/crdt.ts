@@ -1,0 +1,118 @@
+import type { JsonObject, JsonValue } from '@hypersync/base';
+import type { CommandOptions } from '../store-access.ts';
+import type { Writable } from '../value.ts';
+import type { OperationAccess } from './follow.ts';
+import { valueToJson } from './json-bytes.ts';
+
+type CounterType = 'pn-counter' | 'g-counter';
+type RegisterType = 'lww-register' | 'mv-register';
+export type CrdtType = CounterType | RegisterType | 'or-set' | 'or-map' | 'list' | 'text';
+
+interface PlaceOptions extends CommandOptions {
+  /** The map fields that lead to a nested object. */
+  readonly path?: readonly string[] | undefined;
+}
+
+export interface EditOptions extends PlaceOptions {
+  /** The context of the read or edit that this edit is based on. Only what that has seen is removed. */
+  readonly context?: string | undefined;
+}
+
+interface InsertOptions extends EditOptions {
+  /** The number of values, or of UTF-16 code units, before the insertion. The default is the end. */
+  readonly index?: number | undefined;
+}
+
+/** A range of a list or text, as the read with this context has returned it. */
+interface RangeOptions extends EditOptions {
+  readonly index: number;
+  readonly length: number;
+  readonly context: string;
+}
+
+export interface Edited extends JsonObject {
+  /** The context for the next edit of the key. */
+  readonly context: string;
+}
+
+export interface CrdtObject extends Edited {
+  /** Null if there is no object. */
+  readonly type: CrdtType | null;
+  /** A number, a text, an array or an object. Bytes that are not text are `{ base64 }`. */
+  readonly value: JsonValue;
+  /** All values, if concurrent writes have left several values or types. */
+  readonly siblings?: readonly { readonly type: CrdtType; readonly value: JsonValue }[];
+}
+
+/** The operations of crdt. All methods throw like `Client.call`. */
+export class Crdt {
+  readonly #client: OperationAccess;
+
+  /** @internal */
+  constructor(client: OperationAccess) {
+    this.#client = client;
+  }
+
+  /** Reads an object of any type. With `contextOnly`, the value is null. */
+  get(key: string, options?: PlaceOptions & { readonly contextOnly?: boolean }): Promise<CrdtObject> {
+    return this.#call('object.get', { key }, options);
+  }
+
+  /** Keeps one type of a key or field that has several, and removes the others. */
+  repair(key: string, keep: CrdtType, options?: EditOptions): Promise<Edited> {
+    return this.#call('object.repair', { key, keep }, options);
+  }
+
+  /** Adds to a counter, and returns its total at the member that answers. */
+  addToCounter(
+    key: string,
+    amount: number,
+    options?: EditOptions & { readonly type?: CounterType },
+  ): Promise<Edited & { readonly value: number }> {
+    return this.#call('counter.add', { key, amount }, options);
+  }
+
+  addToSet(key: string, element: string, options?: EditOptions): Promise<Edited> {
+    return this.#call('set.add', { key, element }, options);
+  }
+
+  removeFromSet(key: string, element: string, options?: EditOptions): Promise<Edited> {
+    return this.#call('set.remove', { key, element }, options);
+  }
+
+  putField(key: string, field: string, value: Writable, options?: EditOptions): Promise<Edited> {
+    return this.#call('map.put', { key, field, value: valueToJson(value) }, options);
+  }
+
+  removeField(key: string, field: string, options?: EditOptions): Promise<Edited> {
+    return this.#call('map.remove', { key, field }, options);
+  }
+
+  setRegister(key: string, value: Writable, options?: EditOptions & { readonly type?: RegisterType }): Promise<Edited> {
+    return this.#call('register.set', { key, value: valueToJson(value) }, options);
+  }
+
+  insertValues(key: string, values: readonly Writable[], options?: InsertOptions): Promise<Edited> {
+    return this.#call('list.insert', { key, values: values.map(valueToJson) }, options);
+  }
+
+  deleteValues(key: string, range: RangeOptions): Promise<Edited> {
+    return this.#call('list.delete', { key }, range);
+  }
+
+  insertText(key: string, text: string, options?: InsertOptions): Promise<Edited> {
+    return this.#call('text.insert', { key, text }, options);
+  }
+
+  deleteText(key: string, range: RangeOptions): Promise<Edited> {
+    return this.#call('text.delete', { key }, range);
+  }
+
+  #call<Output extends JsonObject>(
+    name: string,
+    input: object,
+    { timeoutMs, ...optional }: CommandOptions = {},
+  ): Promise<Output> {
+    return this.#client.call(name, { ...optional, ...input }, { timeoutMs }) as Promise<Output>;
+  }
+}

@@ -1,0 +1,11 @@
+/** @file Values in the input and output of an operation: text, or `{ base64 }` for any other bytes. */
+import { bytesToJson, type JsonBytes } from '@hypersync/base';
+import { bytesOf, Value, type Writable } from '../value.ts';
+
+export function valueToJson(value: Writable): JsonBytes {
+  return bytesToJson(bytesOf(value));
+}
+
+export function valueFromJson(json: JsonBytes): Value {
+  return new Value(typeof json === 'string' ? bytesOf(json) : new Uint8Array(Buffer.from(json.base64, 'base64')));
+}

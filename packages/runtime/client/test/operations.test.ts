@@ -1,0 +1,66 @@
+// @module-tag slow
+import { expect, it, vi } from 'vitest';
+import { verifyKeyProof } from '../../../mechanisms/merkle-tree/src/proofs.ts';
+import type { Client } from '../src/index.ts';
+import { serveCluster } from './served-cluster.ts';
+
+const BINARY = Uint8Array.of(0xff, 0);
+
+/** Runs steps against a real node, and checks that they use every operation and input field of its descriptor. */
+async function coverOperations(mechanism: string, steps: (client: Client) => Promise<void>): Promise<void> {
+  await using cluster = await serveCluster(mechanism, 1);
+  const client = cluster.client();
+  const call = vi.spyOn(client, 'call');
+  await steps(client);
+  const namesOf = (name: string, fields: unknown = {}): string[] => [
+    name,
+    ...Object.keys(fields as object).map((field) => `${name} ${field}`),
+  ];
+  const { operations } = await client.operations();
+  const declared = operations.flatMap(({ name, input }) => namesOf(name, input['properties']));
+  expect(new Set(call.mock.calls.flatMap(([name, input]) => namesOf(name, input)))).toEqual(new Set(declared));
+}
+
+it('client.siblings offers every operation of vector-clock', () =>
+  coverOperations('vector-clock', async ({ siblings }) => {
+    await siblings.put('cart', 'milk');
+    const { context } = await siblings.get('cart');
+    await siblings.put('cart', BINARY);
+    await siblings.put('cart', 'a', context);
+    const both = await siblings.get('cart');
+    expect(both.values.map(({ bytes }) => bytes)).toEqual([BINARY, Uint8Array.of(0x61)]);
+    expect(await siblings.delete('cart', both.context)).toBe(true);
+  }));
+
+it('client.tree offers every operation of merkle-tree', () =>
+  coverOperations('merkle-tree', async ({ kv, tree }) => {
+    await kv.put('apple', BINARY);
+    const root = await tree.root();
+    const apple = await tree.prove('apple');
+    expect(apple).toMatchObject({ root, value: { bytes: BINARY } });
+    expect(verifyKeyProof(root, 'apple', apple.proof)).toEqual({ kind: 'present', value: BINARY });
+    expect(verifyKeyProof(root, 'pear', (await tree.absence('pear')).proof)).toEqual({ kind: 'absent' });
+  }));
+
+it('client.crdt offers every operation of crdt', () =>
+  coverOperations('crdt', async ({ crdt }) => {
+    const at = async (field: string): Promise<{ path: string[]; context: string }> => {
+      const { context } = await crdt.get('doc', { path: [field], contextOnly: true });
+      return { path: [field], context };
+    };
+    expect(await crdt.addToCounter('doc', 5, { ...(await at('n')), type: 'g-counter' })).toMatchObject({ value: 5 });
+    await crdt.repair('doc', 'g-counter', await at('n'));
+    for (const name of ['a', 'b']) {
+      await crdt.addToSet('doc', name, await at('set'));
+      await crdt.putField('doc', name, 'v', await at('map'));
+    }
+    await crdt.removeFromSet('doc', 'a', await at('set'));
+    await crdt.removeField('doc', 'a', await at('map'));
+    await crdt.setRegister('doc', BINARY, { ...(await at('bytes')), type: 'lww-register' });
+    await crdt.insertValues('doc', ['a', 'b'], { ...(await at('list')), index: 0 });
+    await crdt.deleteValues('doc', { ...(await at('list')), index: 0, length: 1 });
+    await crdt.insertText('doc', 'ab', { ...(await at('text')), index: 0 });
+    await crdt.deleteText('doc', { ...(await at('text')), index: 0, length: 1 });
+    const { value } = await crdt.get('doc');
+    expect(value).toEqual({ n: 5, set: ['b'], map: { b: 'v' }, bytes: { base64: '/wA=' }, list: ['b'], text: 'b' });
+  }));
