@@ -3,8 +3,8 @@ import type { OperationAnswer, OperationList, RestoreSummary } from '@hypersync/
 import type { SavedState } from '@hypersync/state';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { featureVersionOf } from '../epoch/features.ts';
-import type { ProposeOptions } from '../requests/calls.ts';
-import { restoreState, type RestoreOptions } from './backup.ts';
+import type { CallOptions, ProposeOptions } from '../requests/calls.ts';
+import { restoreState, saveState, type RestoreOptions } from './backup.ts';
 import { KeyedWatches } from './keyed-watches.ts';
 import { callOperation, listOperations } from './operations.ts';
 import { SnapshotUploads } from './snapshot-upload.ts';
@@ -18,6 +18,9 @@ interface StateHost {
 export class MechanismState {
   readonly #node: StateHost;
   readonly #deps: RequestDeps;
+  #lastSave: Promise<unknown> = Promise.resolve();
+  /** The save without options that has not started yet. */
+  #nextSave: Promise<SavedState> | null = null;
   /** @internal */
   readonly watches: KeyedWatches = new KeyedWatches(() => this.#node.member);
   /** @internal */
@@ -45,6 +48,21 @@ export class MechanismState {
     const call = { name, input: input as JsonObject };
     const { result, position } = await callOperation(this.requests, featureVersionOf(genesis.epoch), call, options);
     return { output: result.output, position, node };
+  }
+
+  /** @internal Each save copies the whole state, so they take turns, and callers that wait together share one. */
+  save(options: CallOptions): Promise<SavedState> {
+    const isShared = Object.keys(options).length === 0;
+    if (isShared && this.#nextSave !== null) return this.#nextSave;
+    const { requests } = this;
+    const saved = this.#lastSave.then(() => {
+      if (isShared) this.#nextSave = null;
+      return saveState(requests, options);
+    });
+    if (isShared) this.#nextSave = saved;
+    // The next save needs only its turn, and must not keep this result in memory.
+    this.#lastSave = Promise.allSettled([saved]).then(() => null);
+    return saved;
   }
 
   /**

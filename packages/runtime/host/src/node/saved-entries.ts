@@ -2,14 +2,13 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { SavedState } from '@hypersync/state';
 import { needsAllToSeal } from '../epoch/fault-model.ts';
 import { exportState, requireExportable } from '../lifecycle/state-export.ts';
-import { saveState } from '../mechanism-state/backup.ts';
 import { exportsState } from '../plugins/requests.ts';
 import type { CallOptions } from '../requests/calls.ts';
 import type { StoreHost } from './store-host.ts';
 
 /** Implements `Node.entries`. */
 export async function savedEntriesOf(node: StoreHost, options: CallOptions): Promise<SavedState> {
-  if (exportsState(node.member.deps.plugin)) return saveState(node.mechanism.requests, options);
+  if (exportsState(node.member.deps.plugin)) return node.mechanism.save(options);
   const mechanism = node.member.descriptor.id;
   requireExportable(node.member.descriptor);
   if (needsAllToSeal(node.member.descriptor)) return { mechanism, ...(await exportState(node.member)) };

@@ -26,7 +26,7 @@ describe("exporting a running member's state", () => {
     expect(first!.epoch.number).toBe(1);
   });
 
-  it("shares one replica among concurrent callers, and leaves the member's recording untouched", async () => {
+  it("shares one copy among concurrent callers, and leaves the member's recording untouched", async () => {
     const data = mkdtempSync(join(tmpdir(), 'hypersync-export-'));
     onTestFinished(() => rmSync(data, { recursive: true, force: true }));
     const host = await fixtureHost([await realMechanism('crdt')]);
@@ -51,9 +51,10 @@ describe("exporting a running member's state", () => {
     expect([entry!.values.map((value) => fromUtf8(value)), others]).toEqual([['hello'], []]);
   });
 
-  it('is not supported for quorum', async () => {
+  it('includes every completed write under quorum', async () => {
     const host = await fixtureHost([await realMechanism('quorum')]);
     await using running = await startNodes({ host, mechanism: 'quorum', nodes: 3 });
-    await expect(running.nodes[0]!.entries()).rejects.toMatchObject({ code: 'HS-2019' });
+    await running.nodes.at(-1)!.propose({ key: 'color', value: 'blue' });
+    expect((await running.nodes[0]!.entries()).entries).toMatchObject([{ key: 'color' }]);
   });
 });
