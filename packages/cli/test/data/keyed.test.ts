@@ -27,7 +27,7 @@ async function nextChanges(watch: AsyncIterableIterator<Changes>): Promise<strin
   return changes.map(({ type, entry }) => `${type} ${entry.key.text()}=${entry.value.text()}`);
 }
 
-describe.each(['crdt', 'vector-clock', 'merkle-tree'])('under %s', (mechanism) => {
+describe.each(['crdt', 'vector-clock', 'merkle-tree', 'quorum'])('under %s', (mechanism) => {
   let cluster: KeyedCluster;
   beforeAll(async () => void (cluster = await startKeyed([mechanism])));
   afterAll(() => cluster[Symbol.asyncDispose]());
@@ -49,29 +49,34 @@ describe.each(['crdt', 'vector-clock', 'merkle-tree'])('under %s', (mechanism) =
     expect((await cluster.node.read(`${RESERVED_PREFIX}x`)).values).toHaveLength(1);
   });
 
-  it('every kind of watch tells a delete from an empty value', async () => {
-    const client = cluster.client();
-    const decisions = client.watch();
-    const watch = await startWatch(client, 'w/');
-    const stream = await fetch(`${cluster.apiUrl}/v1/watch?prefix=w/`);
-    await client.kv.put('w/door', '');
-    expect(await nextChanges(watch)).toEqual(['put w/door=']);
-    await client.delete('w/door');
-    expect(await nextChanges(watch)).toEqual(['delete w/door=']);
+  if (mechanism === 'quorum')
+    it('a watch is refused with the reason', async () => {
+      expect((await cluster.run('watch k')).err).toMatch(/HS-2019.*cannot watch keys/s);
+    });
+  else
+    it('every kind of watch tells a delete from an empty value', async () => {
+      const client = cluster.client();
+      const decisions = client.watch();
+      const watch = await startWatch(client, 'w/');
+      const stream = await fetch(`${cluster.apiUrl}/v1/watch?prefix=w/`);
+      await client.kv.put('w/door', '');
+      expect(await nextChanges(watch)).toEqual(['put w/door=']);
+      await client.delete('w/door');
+      expect(await nextChanges(watch)).toEqual(['delete w/door=']);
 
-    const lengths: (number | null)[] = [];
-    for await (const event of decisions) {
-      if (event.type === 'decision') lengths.push(event.value && event.value.length);
-      if (lengths.length === 2) break;
-    }
-    expect(lengths).toEqual([0, null]);
-    let text = '';
-    for await (const chunk of stream.body!.pipeThrough(new TextDecoderStream())) {
-      text += chunk;
-      if (text.includes('event: delete')) break;
-    }
-    expect(text).toMatch(/id: 0\nevent: put.*id: 0\nevent: delete/s);
-  });
+      const lengths: (number | null)[] = [];
+      for await (const event of decisions) {
+        if (event.type === 'decision') lengths.push(event.value && event.value.length);
+        if (lengths.length === 2) break;
+      }
+      expect(lengths).toEqual([0, null]);
+      let text = '';
+      for await (const chunk of stream.body!.pipeThrough(new TextDecoderStream())) {
+        text += chunk;
+        if (text.includes('event: delete')) break;
+      }
+      expect(text).toMatch(/id: 0\nevent: put.*id: 0\nevent: delete/s);
+    });
 
   it('an exact restore gives back a file of several parts, and deletes the other keys', async () => {
     const { kv } = cluster.client();
