@@ -1,6 +1,6 @@
 /** @file The tests of `capabilities.keyed`. */
 import assert from 'node:assert/strict';
-import type { Guarantee } from '@hypersync/interface';
+import type { Descriptor, Guarantee } from '@hypersync/interface';
 import { KeyedCluster } from '../clusters/keyed-cluster.ts';
 import { it } from '../test-runner.ts';
 import { smallestSize } from './campaign.ts';
@@ -64,7 +64,8 @@ export function keyedTests<G extends Guarantee>(options: ComplianceOptions<G>): 
     assert.deepEqual(cluster.keys('n1'), []);
   });
 
-  if (options.plugin.descriptor.capabilities.keyed?.watch !== true) return;
+  const { capabilities, operations }: Descriptor = options.plugin.descriptor;
+  if (capabilities.keyed?.watch !== true) return;
   it('reports writes and deletes on every member, also those that arrive by repair', () => {
     const cluster = clusterWith(options, ['a']);
     cluster.passes = ({ to }) => to !== 'n3';
@@ -76,7 +77,10 @@ export function keyedTests<G extends Guarantee>(options: ComplianceOptions<G>): 
       const last = new Map(decisions.map((decision) => [decision.key, decision]));
       assert.equal(last.get('a')?.change, 'delete', `Node "${id}" did not report the delete.`);
       const put = last.get('b');
-      const isPlain = put?.change === undefined && new TextDecoder().decode(put?.value) === 'new';
+      const text = new TextDecoder().decode(put?.value);
+      // A mechanism with `mutate` delivers a value in the encoding of its reads, which starts with the type.
+      const isPlain =
+        put?.change === undefined && (operations.includes('mutate') ? text.endsWith('new') : text === 'new');
       assert.ok(isPlain || put?.change === 'update', `Node "${id}" did not report the write.`);
     }
   });
