@@ -194,6 +194,9 @@ export class Clients<G extends Guarantee> {
           violated('contract', `Node "${node.id}" answered proposal ${operation.id} with values.`);
         else if (!this.#world.oracle.values(operation, node, outcome.position, outcome.values)) operation.open++;
         return;
+      case 'result':
+        violated('contract', `Node "${node.id}" answered operation ${operation.id} as a state request.`);
+        return;
       case 'unknown':
         operation.unsure = true;
         this.#again(operation, null);
