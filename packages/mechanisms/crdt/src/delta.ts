@@ -77,9 +77,9 @@ function writePart(writer: ByteWriter, { address, runs }: SequencePart): void {
   writeRuns(writer, runs);
 }
 
-export function encodeDelta(delta: Delta, receipts?: readonly Receipt[]): Uint8Array {
+export function encodeDelta(delta: Delta): Uint8Array {
   const writer = new ByteWriter(256);
-  writeDelta(writer, delta, receipts);
+  writeDelta(writer, delta);
   return writer.finish();
 }
 

@@ -1,7 +1,7 @@
 import { ByteReader, type ByteWriter } from '@hypersync/consensus-kit';
 import { LIMITS } from '@hypersync/base';
 import { readDot, writeDot, type Dot } from './dots.ts';
-import { pack, unpack, type Packed } from './packed.ts';
+import { packCopy, unpack, type Packed } from './packed.ts';
 import { COUNTERS, FIELD_BYTES, readAddress, TYPES, writeAddress, type LeafTag, type Address } from './address.ts';
 
 export const PAYLOAD_BYTES = LIMITS.proposalBytes;
@@ -35,9 +35,9 @@ export function readEntry(reader: ByteReader, members: number): Entry {
   const { author, counter } = readDot(reader, members);
   const { type, name, path } = readAddress(reader);
   const field = reader.string(FIELD_BYTES);
-  const payload = reader.bytes(PAYLOAD_BYTES + STAMP_BYTES);
+  const payload = reader.part(PAYLOAD_BYTES + STAMP_BYTES);
   if (!isPayloadOf(type, payload)) reader.fail();
-  return { author, counter, type, name, path, field, payload: pack(payload) };
+  return { author, counter, type, name, path, field, payload: packCopy(payload) };
 }
 
 /** Validates a payload on receipt, because the code that reads it later cannot reject it. */

@@ -5,6 +5,7 @@ import type { ByteWriter } from '@hypersync/consensus-kit';
 export type Packed = string | Uint8Array;
 
 const SHORT_BYTES = 192;
+const POOLED_BYTES = 2_048;
 const SLAB_BYTES = 16_384;
 
 export const NO_BYTES: Uint8Array = new Uint8Array(0);
@@ -13,19 +14,33 @@ export function pack(bytes: Uint8Array): Packed {
   return bytes.length > SHORT_BYTES ? bytes : (Reflect.apply(String.fromCharCode, null, bytes) as string);
 }
 
+/** Packs a view without keeping its buffer alive. */
+export function packCopy(view: Uint8Array): Packed {
+  return view.length > SHORT_BYTES ? view.slice() : pack(view);
+}
+
+export function finishPacked(writer: ByteWriter): Packed {
+  return writer.length > SHORT_BYTES ? writer.finish() : pack(finishPooled(writer));
+}
+
+/** A write unpacks its payload several times in a row. */
+let lastUnpacked = { packed: '', bytes: NO_BYTES };
+
+/** Returns the bytes, which the caller must not change. */
 export function unpack(packed: Packed): Uint8Array {
   if (typeof packed !== 'string') return packed;
+  if (packed === lastUnpacked.packed) return lastUnpacked.bytes;
   const bytes = allocate(packed.length);
   for (let i = 0; i < packed.length; i++) bytes[i] = packed.charCodeAt(i);
+  lastUnpacked = { packed, bytes };
   return bytes;
 }
 
 /** Returns a writer's bytes for an effect. Short ones share a buffer, because a step may emit one for every key. */
 export function finishPooled(writer: ByteWriter): Uint8Array {
-  const bytes = writer.finish();
-  if (bytes.length > SHORT_BYTES) return bytes;
-  const view = allocate(bytes.length);
-  view.set(bytes);
+  if (writer.length > POOLED_BYTES) return writer.finish();
+  const view = allocate(writer.length);
+  writer.moveTo(view);
   return view;
 }
 

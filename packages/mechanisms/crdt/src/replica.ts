@@ -1,13 +1,14 @@
 import { LIMITS } from '@hypersync/base';
-import { covers, encodeReceipt, invariant, positionFromReceipt, toRecord } from '@hypersync/consensus-kit';
+import { ByteWriter, covers, encodeReceipt, invariant, positionFromReceipt, toRecord } from '@hypersync/consensus-kit';
 import { SessionTable, StableOutput, type StateWriter, type Vector, type Writers } from '@hypersync/consensus-kit';
 import type { MechanismInit, Micros, NodeId, Position } from '@hypersync/interface';
 import { COUNTERS, MV_REGISTER } from './address.ts';
 import { hasFeature, type CrdtConfig } from './config.ts';
 import { decisionOf, type Origin } from './decisions.ts';
-import { encodeDelta, rangeOfDot, writeDelta, type Delta } from './delta.ts';
+import { rangeOfDot, writeDelta, type Delta } from './delta.ts';
 import { includesDot } from './dots.ts';
 import { deltaOfEdit, removalOf, type Edit } from './edit.ts';
+import { finishPooled } from './packed.ts';
 import { ReceiptTable, type Increment, type Receipt } from './receipts.ts';
 import { ReplicaState } from './replica-state.ts';
 import { DeltaLog, rangesBetween } from './replication/delta-log.ts';
@@ -132,8 +133,9 @@ export class Replica {
       this.disk.session(this.#sessions, session, sequence, encodeReceipt(delta.upTo, this.position.root));
 
     if (this.writers.peers.length > 0) {
-      const bytes = encodeDelta(delta, isShared ? [receipt] : []);
-      if (bytes.length <= MAX_BROADCAST_BYTES) this.#outgoing.push(bytes);
+      const writer = new ByteWriter();
+      writeDelta(writer, delta, isShared ? [receipt] : []);
+      if (writer.length <= MAX_BROADCAST_BYTES) this.#outgoing.push(finishPooled(writer));
     }
     return this.#appliedAs(receipt);
   }

@@ -16,6 +16,7 @@ describe('while a member is absent', () => {
     app.run(3 * SECOND);
     for (let i = 0; i < 300; i++) {
       const id = i % 3 === 0 ? 'a' : 'b';
+      if (i === 10) app.restart('a');
       if (i % 50 === 49) app.continueEpoch(['a', 'b', 'c'], { absent: ['c'] });
       const { context } = app.call(id, 'list.insert', { key, values: [`${i}`] });
       app.call(id, 'list.delete', { key, index: 0, length: 1, context });

@@ -129,6 +129,15 @@ describe('an edit with a context', () => {
     expect(app.get('a', key)['value']).toEqual({ m: { unseen: '2' } });
   });
 
+  it('waits for the context while later writes of its session overtake it', () => {
+    const app = new Application();
+    const { context } = app.call('a', 'text.insert', { key, text: 'x' });
+    app.request('b', { type: 'call', name: 'text.insert', input: { key, text: 'y', context } });
+    for (let i = 0; i < 20; i++) app.request('b', { type: 'delete', key: 'other' });
+    app.run(SECOND);
+    expect(app.get('b', key)['value']).toBe('xy');
+  });
+
   it('is refused while the member cannot catch up with the context', () => {
     const app = new Application();
     app.partition();

@@ -170,12 +170,22 @@ export class ByteWriter {
   /** Returns the SHA-256 of the bytes written, without copying them, and empties the writer. */
   hash(): Uint8Array {
     const digest = sha256(this.#buffer, this.#length);
+    this.#empty();
+    return digest;
+  }
+
+  /** Copies the bytes written to the start of `target`, and empties the writer. */
+  moveTo(target: Uint8Array): void {
+    target.set(this.#buffer.subarray(0, this.#length));
+    this.#empty();
+  }
+
+  #empty(): void {
     if (this.#buffer.length === SPARE_BYTES) {
       if (SPARE.length < MAX_SPARE) SPARE.push(this.#buffer);
       this.#buffer = EMPTY;
     }
     this.#length = 0;
-    return digest;
   }
 }
 

@@ -56,10 +56,10 @@ export class Peers {
   acknowledge(peer: number, vector: Vector): void {
     if (covers(this.#rows[peer]!, vector)) return;
     this.#rows[peer] = joinVectors(this.#rows[peer]!, vector);
-    this.noteMessage(peer);
+    // The fence stays, because after a restart old news about a peer looks like progress.
+    this.#probedAt.delete(peer);
   }
 
-  /** Records a sign of life, which may have come through another member. */
   noteMessage(peer: number): void {
     this.#probedAt.delete(peer);
     if (this.fences.has(peer)) this.fences = new Map([...this.fences].filter(([other]) => other !== peer));

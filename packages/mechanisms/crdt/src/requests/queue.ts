@@ -51,7 +51,7 @@ export class RequestQueue {
     const rest: Waiting[] = [];
     for (const waiting of this.#waiting) {
       if (availability === 'frozen' || covers(replica.state.vector, waiting.needs))
-        answer(waiting.input, replica, availability);
+        answer(waiting.input, replica, availability, true);
       else if (now >= waiting.until) replica.output.reject(waiting.input.ticket, 'no-quorum', BEHIND);
       else rest.push(waiting);
     }
@@ -70,8 +70,8 @@ export class RequestQueue {
 }
 
 /** Resolves a request and returns null, or returns the vector for which it must wait. */
-function answer(input: ClientInput, replica: Replica, availability: Availability): Vector | null {
-  const reply = serve(replica, input, availability === 'frozen');
+function answer(input: ClientInput, replica: Replica, availability: Availability, hasWaited = false): Vector | null {
+  const reply = serve(replica, input, availability === 'frozen', hasWaited);
   if (reply instanceof Refusal) replica.output.reject(input.ticket, reply.reason, reply.detail);
   else if (reply.kind === 'behind') return reply.needs;
   else replica.output.resolve(input.ticket, reply);

@@ -20,8 +20,11 @@ type Reply = Outcome<G> | Refusal | { readonly kind: 'behind'; readonly needs: V
 /** An import may exceed the quota by this fraction, as the last write to the saved state may have done. */
 const IMPORT_MARGIN = 1 / 16;
 
-/** Executes a client's request. */
-export function serve(replica: Replica, input: ClientInput, isFrozen: boolean): Reply {
+/**
+ * Executes a client's request.
+ * @param hasWaited Whether it was new when it arrived. Later writes of its session may have overtaken it since.
+ */
+export function serve(replica: Replica, input: ClientInput, isFrozen: boolean, hasWaited: boolean): Reply {
   if (input.t === 'read') {
     const { position, state } = replica;
     return checkLevel(input.level) ?? { kind: 'values', position, values: readObject(state, input.key) };
@@ -31,8 +34,8 @@ export function serve(replica: Replica, input: ClientInput, isFrozen: boolean): 
   if ('type' in action) return { kind: 'result', position: replica.position, result: action };
 
   const earlier = replica.findWrite(input);
-  if (earlier === 'forgotten') return { kind: 'unknown' };
-  if (earlier !== 'new') return outcomeOf(action, earlier);
+  if (earlier === 'forgotten' && !hasWaited) return { kind: 'unknown' };
+  if (typeof earlier !== 'string') return outcomeOf(action, earlier);
   if (isFrozen) return new Refusal('sealed');
   const { needs } = action;
   if (needs !== undefined && !covers(replica.state.vector, needs)) return { kind: 'behind', needs };

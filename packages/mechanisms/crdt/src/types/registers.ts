@@ -2,7 +2,7 @@ import { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
 import { rangeOfDot } from '../delta.ts';
 import type { Entry } from '../entry.ts';
 import type { MutationOf } from '../mutation.ts';
-import { pack, unpack, type Packed } from '../packed.ts';
+import { finishPacked, pack, unpack, type Packed } from '../packed.ts';
 import type { CrdtValue } from '../value.ts';
 import type { Plan } from './plan.ts';
 
@@ -44,7 +44,7 @@ export function nextStamp(entries: readonly Entry[], wall: number): number {
 }
 
 export function registerPayload(stamp: number, value: Uint8Array): Packed {
-  return pack(new ByteWriter(16 + value.length).varint(stamp).raw(value).finish());
+  return finishPacked(new ByteWriter(16 + value.length).varint(stamp).raw(value));
 }
 
 /** Returns the value of a last-writer-wins register with at least one entry. The caller must not change it. */
