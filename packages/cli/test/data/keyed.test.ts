@@ -281,3 +281,13 @@ describe('a mechanism with data types', () => {
     }
   });
 });
+
+it('a migration plan counts all siblings, and shows only those that its caller may read', async () => {
+  await using cluster = await startKeyed(['vector-clock', 'raft']);
+  const { siblings } = cluster.client();
+  for (const key of ['cart', 'secret']) for (const value of ['milk', 'eggs']) await siblings.put(key, value);
+  cluster.deny((permission) => permission.action === 'keys:read' && permission.keys === 'secret');
+  const { body, text } = await cluster.rest('/v1/cluster/migration/plan', { body: { mechanism: 'raft' } });
+  expect(body['data']).toMatchObject([{ kind: 'siblings', count: 2, examples: [{ key: 'cart' }] }]);
+  expect(text).not.toContain('secret');
+});

@@ -48,7 +48,8 @@ function isPayloadOf(type: LeafTag, payload: Uint8Array): boolean {
     case 'g-counter': {
       const plus = reader.varint();
       const minus = reader.varint();
-      if (!reader.done()) for (const max of [undefined, plus, minus, undefined]) reader.varint(max); // the rest of a `Share`
+      // The rest of a `Share` may follow.
+      if (!reader.done()) for (const max of [undefined, plus, minus, undefined]) reader.varint(max);
       return reader.done() && (TYPES[type] === 'pn-counter' || minus === 0);
     }
     case 'lww-register':

@@ -2,7 +2,7 @@
  * @file Frees the space of deleted keys. A member that holds tombstones takes all members through three steps:
  *
  * 1. `spread`: each stores the tombstones. Every operation that begins afterwards finds them, or something newer.
- * 2. `drain`: each finishes its open operations, moves its timestamps above the tombstones, and names its next operation.
+ * 2. `drain`: each finishes its open operations, moves its timestamps above the tombstones, and names its next one.
  * 3. `purge`: each drops the tombstones, and from then on ignores the stores of the operations before the named ones.
  *
  * An older value can then neither be read nor be written back. With `faultyStores`, a member could not trust the word

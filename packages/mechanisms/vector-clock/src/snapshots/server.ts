@@ -16,7 +16,7 @@ interface Served {
   readonly expires: Micros;
 }
 
-/** Serves each peer one snapshot in chunks. A snapshot shares its values with the store, and writes do not change it. */
+/** Serves each peer one snapshot in chunks. It shares its values with the store, and writes do not change it. */
 export class SnapshotServer {
   #byPeer = new Map<number, Served>();
 

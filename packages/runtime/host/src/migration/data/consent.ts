@@ -1,4 +1,4 @@
-/** @file The stop sign names the kinds of data that the operator has agreed to lose, so that all members check alike. */
+/** @file The stop sign names the kinds of data that the operator has agreed to lose, so all members check alike. */
 import { canonicalJsonBytes, fromUtf8, type JsonValue } from '@hypersync/base';
 import type { StopSign } from '@hypersync/interface';
 import { hasFeature } from '@hypersync/kv-model';

@@ -12,7 +12,7 @@ import { countLosses, isAffected, MAX_EXAMPLES, mayLoseData, type DataLoss, type
 
 const PAGE = { limit: 4096, maxBytes: 4 * 1024 * 1024 } as const;
 
-/** Whether the next mechanism gets the values as an application reads them, and not as the sealed state exports them. */
+/** Whether the next mechanism gets the values as an application reads them, not as the sealed state exports them. */
 export function transfersReadableValues(member: EpochMember, next: Epoch): boolean {
   return isKeyed(member.deps.plugin) && hasFeature(next.featureVersion, 'checkedLosses');
 }
@@ -71,7 +71,7 @@ export async function inspectData(
   return countLosses(sample, move, mayShow).map((loss) => ({ ...loss, count: machine.state.keyspace.usage.keys }));
 }
 
-/** Returns a backup of the keys that the move drops or changes, as lines; null if there are none. The member is sealed. */
+/** Returns the lines of a backup of what the move drops or changes at a sealed member; null if that is nothing. */
 export async function backupOfLosses(
   member: EpochMember,
   move: Move,
