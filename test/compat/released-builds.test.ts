@@ -12,6 +12,7 @@ import { isSince030, RELEASES } from './releases.ts';
 /** Later releases declare their capabilities. */
 const UNDECLARED = RELEASES.slice(0, 3);
 const WITH_QUORUM_READS = ['hotstuff', 'pbft', 'simple-bft', 'tendermint'];
+const UNCHANGED = ['paxos', 'proof-of-stake', 'raft'];
 
 describe.for(UNDECLARED)('the packages of $version', (release) => {
   it.for(['0.1.5', '0.2.0', '0.3.0', '1.0.0', '1.0.2', '7.0.0'])(
@@ -26,7 +27,8 @@ describe.for(UNDECLARED)('the packages of $version', (release) => {
         const isKept = ({ path }: { readonly path: string }): boolean => !path.endsWith(changed);
         expect(runtimeCapabilities({ version, files: runtime.files.filter(isKept) })).toEqual(expected);
         for (const { mechanism, files } of plugins) {
-          const limit = WITH_QUORUM_READS.includes(mechanism.id) ? Math.max(2, featureVersion) : Infinity;
+          const newest = WITH_QUORUM_READS.includes(mechanism.id) ? Math.max(2, featureVersion) : 3;
+          const limit = UNCHANGED.includes(mechanism.id) ? Infinity : newest;
           const build = { version, files: files.filter(isKept) };
           expect(releasedPluginFeatureVersion(mechanism.id, build), mechanism.id).toBe(limit);
         }

@@ -68,6 +68,17 @@ const RELEASES: readonly [Release, Release, Release] = [
 
 const [, RELEASE_0_2, RELEASE_0_3] = RELEASES;
 
+/** The formats of these mechanisms are the same in all three releases, and change at the next feature version. */
+const WITHOUT_TOTAL_ORDER = [
+  'crdt',
+  'geometric-consensus',
+  'gossip',
+  'merkle-tree',
+  'quorum',
+  'riemannian-barycenter',
+  'vector-clock',
+];
+
 /** A node of release 0.3.0 calls its peers on these topics unasked, and one of release 0.2.0 never does. */
 const TOPICS_OF_0_3 = ['upgrades', 'state-digest', 'security settings'];
 
@@ -85,6 +96,7 @@ export function releasedRuntime(build: Build): RuntimeCapabilities {
 
 /** Returns the newest feature version of a plugin that declares none, or infinity if it has no known limit. */
 export function releasedPluginFeatureVersion(mechanism: string, build: Build): number {
+  if (WITHOUT_TOTAL_ORDER.includes(mechanism)) return RELEASE_0_3.pluginFeatureVersion;
   const candidates = RELEASES.filter(({ pluginFiles }) => Object.hasOwn(pluginFiles, mechanism));
   const release =
     candidates.find(({ pluginFiles }) => hasAny(build, pluginFiles[mechanism]!)) ??
