@@ -14,10 +14,10 @@ const NO_SESSION = { session: 0, sequence: 0 };
 /** Limit on the values that `siblings.get` converts to JSON in one step. */
 const MAX_JSON_BYTES = 16 * 1024 * 1024;
 const RAISE = 'Run `hypersync feature-version raise`';
-const BACKLOG_FULL: Refusal = {
+export const BACKLOG_FULL = {
   reason: 'overloaded',
   detail: `Too many writes have not reached every member. ${RAISE} so that an absent member does not stop writes.`,
-};
+} as const satisfies Refusal;
 
 /** Returns the original outcome of a retried write, or null if the request is new. */
 export function recall(replica: Replica, request: Admitted): Outcome<'causal'> | null {

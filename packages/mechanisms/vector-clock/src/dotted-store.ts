@@ -1,6 +1,5 @@
-import { ByteReader, ByteWriter, SortedKeys, type StateWriter, type Vector } from '@hypersync/consensus-kit';
+import { Checksum, ByteReader, ByteWriter, SortedKeys, type StateWriter, type Vector } from '@hypersync/consensus-kit';
 import type { KeyedValues, TypedValue } from '@hypersync/interface';
-import { Checksum } from './checksum.ts';
 import { DELETES, hasFlag, KEEPS_INHERITED, VALUE_BYTES, type CausalEvent } from './event.ts';
 
 /** One of the concurrent values of a key, identified by the dot (author, counter) of the put that wrote it. */

@@ -25,7 +25,7 @@ import {
 } from '@hypersync/interface';
 import { admit, isWrite, type ClientInput } from './admission.ts';
 import type { CausalBroadcast } from './causal-broadcast.ts';
-import { execute, recall } from './commands.ts';
+import { BACKLOG_FULL, execute, recall } from './commands.ts';
 import { DESCRIPTOR } from './descriptor.ts';
 import { MAX_STATE_BYTES } from './dotted-store.ts';
 import { batchesOf, VALUE_BYTES } from './event.ts';
@@ -331,12 +331,13 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
   status(): Status<'causal'> {
     const { output, store, applied, authorship, isJoining } = this.#replica;
     const role = this.#end.sealed ? 'sealed' : this.#end.frozen ? 'frozen' : 'replica';
+    const isFull = this.#replica.isBacklogFull(VALUE_BYTES);
     return {
       role: isJoining ? 'joining' : role,
       leader: null,
       term: 0,
       position: output.position,
-      ready: !isJoining && !this.#end.frozen && !this.#replica.isBacklogFull(VALUE_BYTES),
+      ready: !isJoining && !this.#end.frozen && !isFull,
       detail: {
         ...this.#broadcast.counters,
         handed: applied.reduce((sum, counter) => sum + counter, 0),
@@ -346,6 +347,7 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
         quotaBytes: MAX_STATE_BYTES,
         malformed: this.#malformed,
         forged: authorship.dropped,
+        ...(isFull && { refusal: BACKLOG_FULL.detail }),
       },
     };
   }

@@ -72,5 +72,6 @@ describe('a refusal', () => {
     expect(cluster.outcome('a', cluster.request('a', { type: 'delete', key }))).toMatchObject(refusal);
     expect(tryPut(cluster, {})).toMatchObject(refusal);
     expect(cluster.site('a').mechanism.status().ready).toBe(false);
+    expect(cluster.site('a').mechanism.status().detail['refusal']).toContain('feature-version raise');
   });
 });
