@@ -123,13 +123,13 @@ export const SETTINGS = {
     min: 16,
     max: 1_000_000,
     default: 16_384,
-    reason: 'publishing is rejected as "overloaded" when this many local rumours have not reached all members',
+    reason: 'this many events of each origin are retained for absent members and for subscribers',
   },
   maxUnstableBytes: {
     min: 2_097_152,
     max: 1_073_741_824,
     default: 16_777_216,
-    reason: 'this limits the local rumours that have not reached all members; two values of the maximum size must fit',
+    reason: 'this limits the retained events of each origin; two values of the maximum size must fit',
   },
   history: {
     min: 0,

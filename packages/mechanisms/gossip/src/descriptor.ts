@@ -1,4 +1,5 @@
 import { INTERFACE_VERSION, type Descriptor } from '@hypersync/interface';
+import { API } from './requests/api.ts';
 
 export const DESCRIPTOR: Descriptor<'convergent'> = {
   id: 'gossip',
@@ -7,7 +8,7 @@ export const DESCRIPTOR: Descriptor<'convergent'> = {
   guarantee: 'convergent',
   operations: ['publish'],
   reads: ['eventual'],
-  // // The remaining members stay safe and available under any number of crashes and partitions.
+  // The remaining members stay safe and available under any number of crashes and partitions.
   faults: {
     model: 'crash',
     safety: { numerator: 1, denominator: 1 },
@@ -29,5 +30,8 @@ export const DESCRIPTOR: Descriptor<'convergent'> = {
     snapshot: 'state',
     stop: 'frontier',
     maxFeatureVersion: 4,
+    exports: true,
+    continues: { fixedSettings: ['authentication'] },
   },
+  api: API,
 };

@@ -1,5 +1,4 @@
-import { Authorship, EpochEnd, FrontierCut, type Authored, Prng, SessionTable } from '@hypersync/consensus-kit';
-import { encodeReceipt, StableOutput, StateWriter } from '@hypersync/consensus-kit';
+import { Authorship, EpochEnd, Prng, StateWriter, type Authored, type StableOutput } from '@hypersync/consensus-kit';
 import type {
   ConsensusMechanism,
   DurableImage,
@@ -9,24 +8,26 @@ import type {
   MechanismInit,
   Micros,
   NodeId,
-  Position,
   Status,
 } from '@hypersync/interface';
-import { readConfig, type GossipConfig } from './config.ts';
+import type { GossipConfig } from './config.ts';
 import { DESCRIPTOR } from './descriptor.ts';
-import { DeliveryTracker } from './delivery-tracker.ts';
-import { readImage } from './image.ts';
-import { ImageWriter } from './image-writer.ts';
-import { Membership } from './membership.ts';
-import { Overlay } from './overlay.ts';
-import { encodeSealedState, valuesUnder } from './state-transfer.ts';
-import { Positions } from './positions.ts';
+import { Join, serveChunk } from './join.ts';
+import { Membership } from './membership/membership.ts';
+import type { SwimView } from './membership/swim-view.ts';
+import { Overlay } from './overlay/overlay.ts';
 import { PushPull, type Digest } from './push-pull.ts';
-import { statementOf, type Rumour } from './rumour.ts';
-import { RumourStore } from './rumour-store.ts';
+import { Replica } from './replica.ts';
+import { execute, type ClientInput } from './requests/commands.ts';
+import { BACKLOG_FULL, JOINING } from './requests/refusals.ts';
+import { Subscribers } from './requests/subscribers.ts';
+import { statementOf, VALUE_BYTES, type Rumour } from './rumour.ts';
 import { equivocation, signaturesToVerify } from './signed-rumours.ts';
-import type { SwimView } from './swim-view.ts';
-import { decodeMessage, encodeMessage, type Outgoing, type Body } from './wire.ts';
+import { encodeSealedState } from './state-transfer.ts';
+import type { ImageWriter } from './store/image-writer.ts';
+import { readImage } from './store/image.ts';
+import type { RumourStore } from './store/rumour-store.ts';
+import { decodeMessage, encodeMessage, isAllowed, type Outgoing, type Body } from './wire.ts';
 
 type G = 'convergent';
 type InputOf<T extends Input<G>['t']> = Extract<Input<G>, { t: T }>;
@@ -42,68 +43,64 @@ const NO_HOLDERS: readonly number[] = [];
 export class Gossip implements ConsensusMechanism<G> {
   readonly descriptor = DESCRIPTOR;
   readonly #init: MechanismInit;
+  /** The node of each writer. */
   readonly #members: readonly NodeId[];
-  readonly #indices: ReadonlyMap<NodeId, number>;
   readonly #self: number;
   readonly #peers: readonly number[];
   readonly #config: GossipConfig;
+  readonly #replica: Replica;
+  readonly #output: StableOutput<G>;
+  readonly #disk: ImageWriter;
+  readonly #store: RumourStore;
+  readonly #end: EpochEnd<G>;
   #prng: Prng;
-  #output: StableOutput<G>;
-  #store: RumourStore;
   #overlay: Overlay;
   #membership: Membership;
-  #delivered: DeliveryTracker;
-  #sessions = new SessionTable();
   #authorship: Authorship<Rumour, Rumours>;
-  #end: EpochEnd<G>;
   #pushPull: PushPull;
+  #subscribers = new Subscribers();
+  #join: Join | null = null;
   #nextRound: Micros;
-  #fresh = true;
-  #started = false;
+  /** Before its first step, a member is `entering` the epoch or `restarting` in it. */
+  #phase: 'entering' | 'restarting' | 'running' = 'entering';
   #malformed = 0;
-  #clockMoved = false;
-  readonly #positions: Positions;
 
-  private constructor(init: MechanismInit) {
+  private constructor(init: MechanismInit, replica: Replica, end: EpochEnd<G>) {
+    const { nodes, self, peers, count, retired, since } = replica.writers;
     this.#init = init;
-    this.#members = init.members.map((member) => member.id);
-    this.#indices = new Map(this.#members.map((id, i) => [id, i]));
-    const count = this.#members.length;
-    this.#self = this.#indices.get(init.self)!;
-    this.#peers = this.#members.map((_, i) => i).filter((i) => i !== this.#self);
-    this.#config = readConfig(init.config);
+    this.#members = nodes;
+    this.#self = self;
+    this.#peers = peers;
+    this.#config = replica.config;
+    this.#replica = replica;
+    this.#output = replica.output;
+    this.#disk = replica.disk;
+    this.#store = replica.store;
+    this.#end = end;
     this.#prng = new Prng(init.seed);
-    this.#positions = new Positions(init.epoch, this.#members);
-    this.#store = new RumourStore(this.#self, count, this.#config.history);
-    this.#authorship = new Authorship({ ...init, ...this.#config, members: this.#members, domain: 'hypersync gossip' });
-    this.#overlay = new Overlay(init.now, this.#peers, this.#config);
-    this.#membership = new Membership(init.now, this.#self, count, this.#config);
+    const signers = { self: init.self, members: [...new Set(nodes)], epoch: since };
+    this.#authorship = new Authorship({ ...signers, signs: this.#config.signs, domain: 'hypersync gossip' });
+    this.#overlay = new Overlay(init.now, peers, this.#config);
+    this.#membership = new Membership(init.now, self, count, this.#config, retired);
     this.#membership.stagger(this.#prng);
-    this.#delivered = DeliveryTracker.empty(count);
-    this.#end = new EpochEnd(init.epoch, this.#members, this.#self, new FrontierCut(count));
-    this.#pushPull = new PushPull(init.now, this.#self, this.#config);
+    this.#pushPull = new PushPull(init.now, self, this.#config);
     this.#nextRound = init.now;
-    this.#output = new StableOutput(this.#position());
   }
 
   /**
    * Creates a member from its durable state.
-   * @throws RangeError if the state is corrupt or belongs to another epoch or membership.
+   * @throws RangeError if the state is corrupt or belongs to another lineage.
    */
   static create(init: MechanismInit, durable: DurableImage): Gossip {
-    const node = new Gossip(init);
-    const restored = readImage(durable, init.epoch, node.#members);
-    if (restored === null) return node;
-    node.#fresh = false;
-    if (!node.#store.restore(restored))
-      throw new RangeError('gossip: the durable state is missing rumours that it must contain.');
-    node.#delivered = new DeliveryTracker(restored.delivered);
-    node.#end = new EpochEnd(init.epoch, node.#members, node.#self, restored.cut);
-    node.#output = new StableOutput(node.#position());
-    node.#sessions = restored.sessions;
+    const restored = readImage(durable, init);
+    const replica = new Replica(init, restored);
+    const { nodes, self, retired } = replica.writers;
+    const node = new Gossip(init, replica, new EpochEnd(init.epoch, nodes, self, restored.cut, retired));
+    if (restored.isJoining) node.#join = new Join(init.now);
+    if (restored.writtenIn === 'none') return node;
+
+    if (restored.writtenIn === 'current') node.#phase = 'restarting';
     if (node.#end.frozen) node.#freeze();
-    // A crash can lose a decision between the disk and the application, so redeliver all that are unconfirmed.
-    for (const rumour of node.#store.since(restored.delivered)) node.#deliver(rumour);
     for (const rumour of node.#store.unsigned) node.#authorship.make(node.#output, rumour, statementOf);
     // Use a new incarnation, so that claims about the previous run do not apply to this one (memberlist#345).
     node.#membership.startIncarnation(restored.incarnation + 1);
@@ -111,24 +108,20 @@ export class Gossip implements ConsensusMechanism<G> {
   }
 
   step(now: Micros, inputs: readonly Input<G>[]): Effects<G> {
-    if (!this.#started) this.#start();
+    if (this.#phase !== 'running') this.#start();
     for (const input of inputs) this.#handle(now, input);
     this.#settle(now);
-    const effects = this.#output.take(this.#position());
-    this.#delivered.markDelivered(effects.deliver.length);
-    return effects;
+    return this.#replica.takeEffects();
   }
 
   #start(): void {
-    this.#started = true;
-    if (this.#fresh) this.#disk.meta(this.#init.epoch, this.#members);
-    this.#clockMoved ||= this.#fresh;
-    this.#fresh = false;
+    if (this.#phase === 'entering') {
+      this.#disk.enter(this.#init.epoch, this.#replica.writers);
+      this.#replica.saveClock();
+      if (this.#join !== null) this.#disk.beginJoin();
+    }
+    this.#phase = 'running';
     this.#disk.incarnation(this.#membership.view.ownIncarnation);
-  }
-
-  get #disk(): ImageWriter {
-    return new ImageWriter(this.#output);
   }
 
   #handle(now: Micros, input: Input<G>): void {
@@ -137,11 +130,11 @@ export class Gossip implements ConsensusMechanism<G> {
       case 'message':
         return this.#message(now, input.from, input.bytes);
       case 'propose':
-        return this.#propose(now, input);
       case 'read':
-        return this.#read(input);
+      case 'request':
       case 'stop':
-        return this.#stop(input);
+        if (this.#join !== null) return this.#output.reject(input.ticket, JOINING.reason, JOINING.detail);
+        return input.t === 'stop' ? this.#stop(input) : this.#request(now, input);
       case 'durable':
         return this.#output.durable(input.token);
       case 'signed':
@@ -149,11 +142,13 @@ export class Gossip implements ConsensusMechanism<G> {
       case 'verified': {
         const examined = this.#authorship.verified(input.token, input.valid);
         if (examined === null) return;
-        const sender = this.#indices.get(examined.from)!;
+        const sender = this.#replica.writers.indexOf(examined.from);
         return examined.isGenuine ? this.#gossip(now, sender, examined.message) : this.#forged(sender);
       }
-      case 'suspicion':
-        return this.#membership.advise(this.#indices.get(input.node), input.phi);
+      case 'suspicion': {
+        const peer = this.#replica.writers.indexOf(input.node);
+        return this.#membership.advise(peer < 0 ? undefined : peer, input.phi);
+      }
       case 'transfer':
         return this.#leave(now, input);
       case 'reconfigure':
@@ -166,20 +161,19 @@ export class Gossip implements ConsensusMechanism<G> {
 
   // Publishing and reading
 
-  #propose(now: Micros, { ticket, op, session, sequence }: InputOf<'propose'>): void {
-    if (op.kind !== 'publish') return this.#output.reject(ticket, 'unsupported');
-    const earlier = this.#sessions.find(session, sequence);
-    if (earlier === 'forgotten') return this.#output.resolve(ticket, { kind: 'unknown' });
-    if (earlier !== 'new')
-      return this.#output.resolve(ticket, { kind: 'committed', position: this.#positions.fromReceipt(earlier) });
-    // A member that was declared lost can learn the final cut without ever freezing.
-    const isClosed = this.#end.frozen || this.#end.limits[this.#self] !== Number.POSITIVE_INFINITY;
-    const refused = isClosed ? 'sealed' : this.#store.refusal(op.value.length, this.#config);
-    if (refused !== null) return this.#output.reject(ticket, refused);
-    const rumour = { origin: this.#self, counter: this.ownCounter + 1, session, sequence, value: op.value };
-    this.#take(rumour);
-    this.#output.resolve(ticket, { kind: 'committed', position: this.#position() });
-    this.#spread(now, this.#authorship.make(this.#output, rumour, statementOf));
+  #request(now: Micros, input: ClientInput): void {
+    execute(
+      { now, replica: this.#replica, view: this.view, subscribers: this.#subscribers, isClosed: this.#isClosed },
+      input,
+    );
+    for (const rumour of this.#replica.outgoing.splice(0)) {
+      this.#spread(now, this.#authorship.make(this.#output, rumour, statementOf));
+    }
+  }
+
+  /** A member that was declared lost can learn the final cut without ever freezing. */
+  get #isClosed(): boolean {
+    return this.#end.frozen || this.#end.limits[this.#self] !== Number.POSITIVE_INFINITY;
   }
 
   /** Pushes local rumours that are ready to send. Stores each signature, so that the rumour can be resent later. */
@@ -192,36 +186,12 @@ export class Gossip implements ConsensusMechanism<G> {
     }
   }
 
-  /** Stores and delivers a rumour. `StableOutput` holds back all later effects until the write is durable. */
-  #take(rumour: Rumour): void {
-    this.#store.add(rumour);
-    this.#disk.rumour(rumour);
-    this.#clockMoved = true;
-    if (rumour.session !== 0) this.#disk.session(this.#sessions, rumour, encodeReceipt(this.#store.frontier, ''));
-    this.#deliver(rumour);
-  }
-
-  #deliver(rumour: Rumour): void {
-    this.#delivered.enqueue(rumour);
-    this.#output.deliver(this.#positions.decision(rumour, this.#store.frontier));
-  }
-
-  #read({ ticket, level, key }: InputOf<'read'>): void {
-    if (!this.descriptor.reads.includes(level)) return this.#output.reject(ticket, 'unsupported');
-    const values = valuesUnder(key, this.#members, this.#store);
-    this.#output.resolve(ticket, { kind: 'values', position: this.#position(), values });
-  }
-
-  #position(): Position<G> {
-    return this.#positions.of(this.#store.frontier);
-  }
-
   // Messages
 
   #message(now: Micros, from: NodeId, bytes: Uint8Array): void {
-    const sender = this.#indices.get(from) ?? -1;
+    const sender = this.#replica.writers.indexOf(from);
     const message = decodeMessage(bytes, this.#init.epoch, this.#members.length);
-    if (sender < 0 || sender === this.#self || message === null) {
+    if (sender < 0 || sender === this.#self || message === null || !isAllowed(message.body, this.#replica)) {
       if (sender >= 0) this.#overlay.misbehaved(sender);
       this.#malformed++;
       return;
@@ -236,6 +206,9 @@ export class Gossip implements ConsensusMechanism<G> {
       }
       case 'digest':
         return this.#digest(sender, body);
+      case 'fetch':
+      case 'chunk':
+        return this.#transfer(now, sender, body);
       case 'ping':
       case 'ping-request':
       case 'ack':
@@ -249,21 +222,30 @@ export class Gossip implements ConsensusMechanism<G> {
     }
   }
 
-  #gossip(now: Micros, sender: number, { frontier, rumours, also, more }: Rumours): void {
+  #transfer(now: Micros, sender: number, body: Extract<Body, { type: 'fetch' | 'chunk' }>): void {
+    if (body.type === 'fetch' && this.#join === null) this.#sendAll([serveChunk(sender, body.offset, this.#replica)]);
+    if (body.type !== 'chunk' || this.#join === null) return;
+    // The peer now counts as different from this member, which speeds up push-pull.
+    this.#store.acknowledge(sender, body.frontier);
+    this.#sendAll(this.#join.receive(now, sender, body, this.#replica));
+  }
+
+  #gossip(now: Micros, sender: number, { frontier, rumours, also, more, gaps = [] }: Rumours): void {
     this.#store.acknowledge(sender, frontier);
-    const before = this.#store.count;
+    const before = { count: this.#store.count, frontier: this.#store.frontier };
+    for (const gap of gaps) this.#replica.skip(gap, rumours);
     for (const rumour of rumours) {
       const evidence = equivocation(this.#store.find(rumour.origin, rumour.counter), rumour, this.#members);
       if (evidence !== null) this.#output.evidence(evidence);
       if (this.#store.has(rumour.origin, rumour.counter)) this.#overlay.seenAt(rumour, sender);
       else if (rumour.origin === this.#self) this.#forged(sender); // only this member creates rumours with its origin
       else if (this.#store.accepts(rumour)) {
-        this.#take(rumour);
+        this.#replica.take(rumour);
         this.#overlay.spread(rumour, [sender, ...also], this.#membership.isAlive, this.#prng);
       }
     }
     // Request the next batch only after progress, so that a duplicated message cannot start a second exchange.
-    const isProgress = more && this.#store.count > before;
+    const isProgress = more && (this.#store.count > before.count || this.#store.frontier !== before.frontier);
     if (isProgress) this.#sendAll([this.#pushPull.digest(sender, this.#store, this.#end.cut, true)]);
     this.#pushPull.heard(now, sender, this.#store.hasGaps);
   }
@@ -274,7 +256,8 @@ export class Gossip implements ConsensusMechanism<G> {
   }
 
   #digest(sender: number, digest: Digest): void {
-    const { matrix, cut } = digest;
+    const { matrix, cut, evicted } = digest;
+    if (evicted !== undefined) this.#store.followEvictions(matrix[sender]!, evicted);
     for (const [k, row] of matrix.entries()) this.#store.acknowledge(k, row);
     if (cut.started && this.#end.learn(sender, cut, this.#store.frontier)) this.#freeze();
     this.#sendAll(this.#pushPull.answer(sender, digest, this.#store, this.#end.cut));
@@ -308,7 +291,7 @@ export class Gossip implements ConsensusMechanism<G> {
   #freeze(): void {
     this.#disk.cut(this.#end.cut);
     this.#store.limit(this.#end.limits);
-    this.#clockMoved = true;
+    this.#replica.saveClock();
   }
 
   /** Announces a graceful leave in this step, so that peers do not suspect this member when it stops. */
@@ -316,28 +299,32 @@ export class Gossip implements ConsensusMechanism<G> {
     if (to !== null) return this.#output.reject(ticket, 'unsupported');
     this.#membership.leave();
     this.#nextRound = now;
-    this.#output.resolve(ticket, { kind: 'committed', position: this.#position() });
+    this.#output.resolve(ticket, { kind: 'committed', position: this.#replica.position });
   }
 
   // Timers
 
   #settle(now: Micros): void {
-    this.#disk.forget(this.#store.prune(this.#delivered.vector));
+    if (this.#join?.isComplete(this.#store.frontier) === true) {
+      this.#join = null;
+      this.#disk.endJoin();
+    }
     this.#settleEnd();
+    this.#subscribers.serve(now, this.#replica, this.#end.sealed);
+    this.#replica.prune();
     if (this.#peers.length > 0) {
+      if (this.#join !== null) this.#sendAll(this.#join.tick(now, this.#replica));
       this.#sendAll(this.#membership.tick(now, this.#prng));
       this.#sendAll(this.#overlay.tick(now, this.#membership.isAlive, this.#store, this.#prng));
       if (this.#hasUpdates && now >= this.#nextRound) this.#round(now);
       this.#sendAll(this.#pushPull.tick(now, this.#peers, this.#store, this.#end, this.#membership, this.#prng));
     }
-    if (this.#clockMoved) this.#disk.clock(this.#store.frontier, this.#delivered.vector);
-    this.#clockMoved = false;
   }
 
   /** Advances the end of the epoch. A sealed member announces that it leaves, so that peers do not suspect it. */
   #settleEnd(): void {
-    if (!this.#end.frozen) return;
-    const final = () => ({ position: this.#position(), state: encodeSealedState(this.#members, this.#store) });
+    if (!this.#end.frozen || this.#join !== null) return;
+    const final = () => ({ position: this.#replica.position, state: encodeSealedState(this.#replica) });
     if (this.#end.settle(this.#output, this.#store.frontier, final)) this.#disk.cut(this.#end.cut);
     if (this.#end.sealed) this.#membership.leave();
   }
@@ -354,9 +341,11 @@ export class Gossip implements ConsensusMechanism<G> {
   }
 
   nextDeadline(): Micros | null {
-    if (this.#peers.length === 0) return null;
+    const reads = this.#subscribers.deadline;
+    if (this.#peers.length === 0) return Number.isFinite(reads) ? reads : null;
+    const join = this.#join?.deadline ?? Number.POSITIVE_INFINITY;
     const round = this.#hasUpdates ? this.#nextRound : Number.POSITIVE_INFINITY;
-    return Math.min(this.#membership.deadline, this.#overlay.deadline, this.#pushPull.deadline, round);
+    return Math.min(this.#membership.deadline, this.#overlay.deadline, this.#pushPull.deadline, round, reads, join);
   }
 
   /** The membership view, for inspection. */
@@ -365,52 +354,45 @@ export class Gossip implements ConsensusMechanism<G> {
   }
 
   status(): Status<G> {
+    const role = this.#end.sealed ? 'sealed' : this.#end.frozen ? 'frozen' : 'member';
+    const isFull = this.#replica.isBacklogFull(VALUE_BYTES);
     return {
-      role: this.#end.sealed ? 'sealed' : this.#end.frozen ? 'frozen' : 'member',
+      role: this.#join === null ? role : 'joining',
       leader: null,
       term: 0,
       position: this.#output.position,
-      ready: !this.#end.frozen,
+      ready: this.#join === null && !this.#isClosed && !isFull,
       detail: {
         ...this.#store.counters,
         ...this.#overlay.detail,
         ...this.#membership.detail(this.#members),
         malformed: this.#malformed,
         forged: this.#authorship.dropped,
+        ...(isFull && { refusal: BACKLOG_FULL.detail }),
       },
     };
   }
 
   fingerprint(): Uint8Array {
     const state = new StateWriter();
-    const parts = [
-      this.#output,
-      this.#store,
-      this.#overlay,
-      this.#membership,
-      this.#delivered,
-      this.#sessions,
-      this.#end,
-    ];
-    for (const part of [...parts, this.#pushPull, this.#authorship]) part.writeTo(state);
-    state.data([this.#prng.state(), this.#nextRound, this.#fresh, this.#started, this.#malformed]);
+    const parts = [this.#replica, this.#overlay, this.#membership, this.#end, this.#pushPull, this.#authorship];
+    for (const part of [...parts, this.#subscribers, this.#join]) part?.writeTo(state);
+    state.data([this.#prng.state(), this.#nextRound, this.#phase, this.#malformed]);
     return state.digest();
   }
 
   clone(): Gossip {
-    const copy = new Gossip(this.#init);
+    const copy = new Gossip(this.#init, new Replica(this.#init, this.#replica), this.#end.clone());
     copy.#prng = this.#prng.clone();
-    copy.#output = this.#output.clone();
-    copy.#store = this.#store.clone();
     copy.#overlay = this.#overlay.clone();
     copy.#membership = this.#membership.clone(this.#config, this.#members.length);
-    copy.#delivered = this.#delivered.clone();
-    copy.#sessions = this.#sessions.clone();
     copy.#authorship = this.#authorship.clone();
-    copy.#end = this.#end.clone();
     copy.#pushPull = this.#pushPull.clone();
-    [copy.#nextRound, copy.#malformed] = [this.#nextRound, this.#malformed];
-    [copy.#fresh, copy.#started] = [this.#fresh, this.#started];
+    copy.#subscribers = this.#subscribers.clone();
+    copy.#join = this.#join?.clone() ?? null;
+    copy.#nextRound = this.#nextRound;
+    copy.#phase = this.#phase;
+    copy.#malformed = this.#malformed;
     return copy;
   }
 }

@@ -8,8 +8,8 @@ import {
 import { covers, equalVectors } from '@hypersync/consensus-kit';
 import type { Micros } from '@hypersync/interface';
 import type { GossipConfig } from './config.ts';
-import type { Membership } from './membership.ts';
-import type { RumourStore } from './rumour-store.ts';
+import type { Membership } from './membership/membership.ts';
+import type { RumourStore } from './store/rumour-store.ts';
 import type { Outgoing, Body } from './wire.ts';
 
 export type Digest = Extract<Body, { type: 'digest' }>;
@@ -37,8 +37,8 @@ export class PushPull {
 
   /** Builds a digest. If `answered` is true, the receiver sends no digest in return. */
   digest(to: number, store: RumourStore, cut: FrontierCut, answered: boolean): Outgoing {
-    const { matrix, beyond } = store;
-    return { to, body: { type: 'digest', matrix, beyond, cut, answered } };
+    const { matrix, beyond, evicted } = store;
+    return { to, body: { type: 'digest', matrix, beyond, cut, answered, ...(evicted !== null && { evicted }) } };
   }
 
   /** Returns the replies to a digest. The caller must have merged the digest already. */
@@ -53,9 +53,10 @@ export class PushPull {
     const { frontier } = store;
     const { rumours: lacking, complete } = store.missing(theirs, beyond, this.#config.maxBatchBytes);
     const rumours = lacking.filter(({ signature }) => !this.#config.signs || signature !== undefined);
-    if (rumours.length > 0) {
-      outgoing.push({ to, lane: 'bulk', body: { type: 'gossip', frontier, rumours, also: [], more: !complete } });
-    }
+    const gaps = store.gapsAfter(theirs);
+    const body = { type: 'gossip', frontier, rumours, also: [], more: !complete } as const;
+    if (gaps.length > 0) outgoing.push({ to, lane: 'bulk', body: { ...body, gaps, more: true } });
+    else if (rumours.length > 0) outgoing.push({ to, lane: 'bulk', body });
     const isPeerStale = !equalVectors(matrix[this.#self]!, frontier) || own.isAheadOf(cut);
     if (!answered && (isPeerStale || !covers(frontier, theirs))) outgoing.push(this.digest(to, store, own, true));
     return outgoing;

@@ -2,6 +2,10 @@ import { type ByteReader, ByteWriter, MAX_SIGNATURE } from '@hypersync/consensus
 import { LIMITS } from '@hypersync/base';
 
 export const VALUE_BYTES = LIMITS.proposalBytes;
+/** Leaves room for the key or the origin of a restored value. */
+const PINNED_BYTES = VALUE_BYTES + 1_024;
+/** Precedes the counter of a pinned rumour. No counter has this value. */
+const PINNED = 0;
 
 /** A published value, identified by its origin and a per-origin counter that starts at 1 and never skips or repeats. */
 export interface Rumour {
@@ -10,6 +14,8 @@ export interface Rumour {
   readonly session: number;
   readonly sequence: number;
   readonly value: Uint8Array;
+  /** The value is not an event but a part of a restored backup, which is never evicted. */
+  readonly isPinned?: true;
   /** The origin's signature, with `authentication: signatures`. */
   readonly signature?: Uint8Array;
 }
@@ -29,19 +35,23 @@ export function statementOf(rumour: Rumour): Uint8Array {
 }
 
 function writeStatement(writer: ByteWriter, rumour: Rumour): void {
-  writer.varint(rumour.origin).varint(rumour.counter).varint(rumour.session).varint(rumour.sequence);
+  writer.varint(rumour.origin);
+  if (rumour.isPinned) writer.varint(PINNED);
+  writer.varint(rumour.counter).varint(rumour.session).varint(rumour.sequence);
   writer.bytes(rumour.value);
 }
 
 export function readRumour(reader: ByteReader, members: number): Rumour {
   const origin = reader.varint(members - 1);
-  const counter = reader.varint();
+  const first = reader.varint();
+  const isPinned = first === PINNED;
+  const counter = isPinned ? reader.varint() : first;
   const session = reader.varint();
   const sequence = reader.varint();
   if (counter < 1) reader.fail();
-  const value = reader.bytes(VALUE_BYTES);
+  const value = reader.bytes(isPinned ? PINNED_BYTES : VALUE_BYTES);
   const signature = reader.bytes(MAX_SIGNATURE);
-  const rumour = { origin, counter, session, sequence, value };
+  const rumour = { origin, counter, session, sequence, value, ...(isPinned && { isPinned }) };
   return signature.length === 0 ? rumour : { ...rumour, signature };
 }
 

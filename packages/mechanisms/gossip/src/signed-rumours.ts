@@ -1,7 +1,7 @@
 import { ByteWriter, sameBytes, type Signed } from '@hypersync/consensus-kit';
 import type { Misbehaviour, NodeId } from '@hypersync/interface';
 import { statementOf, writeRumour, type Rumour } from './rumour.ts';
-import type { RumourStore } from './rumour-store.ts';
+import type { RumourStore } from './store/rumour-store.ts';
 
 /*
  * @file With `authentication: signatures`, each rumour carries its origin's signature, which every member verifies

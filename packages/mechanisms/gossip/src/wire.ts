@@ -1,12 +1,26 @@
 import { ByteReader, ByteWriter, FrontierCut, type Vector, equalVectors, zeroVector } from '@hypersync/consensus-kit';
 import { LIMITS } from '@hypersync/base';
 import type { Epoch, Lane } from '@hypersync/interface';
+import { readClaim, writeClaim, type Claim } from './membership/swim-view.ts';
 import { readRumour, writeRumour, type Rumour } from './rumour.ts';
-import { MAX_SPANS, type Span } from './rumour-store.ts';
-import { readClaim, writeClaim, type Claim } from './swim-view.ts';
+import { readItems, writeItems, type Item } from './store/items.ts';
+import { MAX_SPANS, type Span } from './store/rumour-store.ts';
 
 const VERSION = 1;
-const NAMES = ['gossip', 'digest', 'ping', 'ping-request', 'ack', 'nack', 'graft', 'prune', 'have', 'want'] as const;
+const NAMES = [
+  'gossip',
+  'digest',
+  'ping',
+  'ping-request',
+  'ack',
+  'nack',
+  'graft',
+  'prune',
+  'have',
+  'want',
+  'fetch',
+  'chunk',
+] as const;
 const MAX_RUMOURS = 65_536;
 /** One day, in ms. */
 const MAX_BACKOFF = 86_400_000;
@@ -22,6 +36,7 @@ const MAX_BACKOFF = 86_400_000;
  * - `nack`: the helper got no reply from `about` (Lifeguard).
  * - `graft`, `prune`: add a mesh link, or remove it for `backoffMs`.
  * - `have`, `want`: GossipSub's IHAVE and IWANT.
+ * - `fetch`, `chunk`: a new member reads the inherited state. A chunk without items marks its end.
  */
 export type Body =
   | {
@@ -30,6 +45,8 @@ export type Body =
       readonly rumours: readonly Rumour[];
       readonly also: readonly number[];
       readonly more: boolean;
+      /** The events that the receiver needs next, but the sender has evicted. Never empty. */
+      readonly gaps?: readonly Span[];
     }
   | {
       readonly type: 'digest';
@@ -37,10 +54,14 @@ export type Body =
       readonly beyond: readonly Span[];
       readonly cut: FrontierCut;
       readonly answered: boolean;
+      /** The last counter of each origin that the sender has evicted. Never all zeros. */
+      readonly evicted?: Vector;
     }
   | { readonly type: 'ping'; readonly sequence: number; readonly fallback: boolean }
   | { readonly type: 'ping-request'; readonly sequence: number; readonly target: number }
   | { readonly type: 'ack' | 'nack'; readonly sequence: number; readonly about: number }
+  | { readonly type: 'fetch'; readonly offset: number }
+  | { readonly type: 'chunk'; readonly offset: number; readonly items: readonly Item[]; readonly frontier: Vector }
   | { readonly type: 'graft' }
   | { readonly type: 'prune'; readonly backoffMs: number }
   | { readonly type: 'have' | 'want'; readonly spans: readonly Span[] };
@@ -65,12 +86,22 @@ export function encodeMessage(epoch: Epoch, { claims, body }: Message): Uint8Arr
       writer.bool(body.more).list(body.also, (inner, member) => inner.varint(member));
       writeSparse(writer, body.frontier);
       writer.list(body.rumours, writeRumour);
+      if (body.gaps !== undefined) writer.list(body.gaps, writeSpan);
       break;
     case 'digest':
       writer.bool(body.answered);
       writeMatrix(writer, body.matrix);
       writer.list(body.beyond, writeSpan);
       body.cut.writeTo(writer);
+      if (body.evicted !== undefined) writeSparse(writer, body.evicted);
+      break;
+    case 'fetch':
+      writer.varint(body.offset);
+      break;
+    case 'chunk':
+      writer.varint(body.offset);
+      writeItems(writer, body.items);
+      writeSparse(writer, body.frontier);
       break;
     case 'ping':
       writer.varint(body.sequence).bool(body.fallback);
@@ -107,18 +138,14 @@ export function decodeMessage(bytes: Uint8Array, epoch: Epoch, members: number):
 
 function readBody(reader: ByteReader, type: Body['type'], members: number): Body {
   switch (type) {
-    case 'gossip': {
-      const more = reader.bool();
-      const also = reader.list(members, () => reader.varint(members - 1));
-      const frontier = readSparse(reader, members);
-      return { type, more, also, frontier, rumours: reader.list(MAX_RUMOURS, () => readRumour(reader, members)) };
-    }
-    case 'digest': {
-      const answered = reader.bool();
-      const matrix = readMatrix(reader, members);
-      const beyond = reader.list(MAX_SPANS, () => readSpan(reader, members));
-      return { type, answered, matrix, beyond, cut: FrontierCut.read(reader, members) };
-    }
+    case 'gossip':
+      return readGossip(reader, members);
+    case 'digest':
+      return readDigest(reader, members);
+    case 'fetch':
+      return { type, offset: reader.varint() };
+    case 'chunk':
+      return { type, offset: reader.varint(), items: readItems(reader), frontier: readSparse(reader, members) };
     case 'ping':
       return { type, sequence: reader.varint(), fallback: reader.bool() };
     case 'ping-request':
@@ -134,6 +161,37 @@ function readBody(reader: ByteReader, type: Body['type'], members: number): Body
     case 'want':
       return { type, spans: reader.list(MAX_SPANS, () => readSpan(reader, members)) };
   }
+}
+
+function readGossip(reader: ByteReader, members: number): Body {
+  const more = reader.bool();
+  const also = reader.list(members, () => reader.varint(members - 1));
+  const frontier = readSparse(reader, members);
+  const rumours = reader.list(MAX_RUMOURS, () => readRumour(reader, members));
+  const body = { type: 'gossip', more, also, frontier, rumours } as const;
+  if (reader.remaining === 0) return body;
+
+  const gaps = reader.list(members, () => readSpan(reader, members));
+  if (gaps.length === 0) reader.fail();
+  return { ...body, gaps };
+}
+
+function readDigest(reader: ByteReader, members: number): Body {
+  const answered = reader.bool();
+  const matrix = readMatrix(reader, members);
+  const beyond = reader.list(MAX_SPANS, () => readSpan(reader, members));
+  const body = { type: 'digest', answered, matrix, beyond, cut: FrontierCut.read(reader, members) } as const;
+  if (reader.remaining === 0) return body;
+
+  const evicted = readSparse(reader, members);
+  if (evicted.every((counter) => counter === 0)) reader.fail();
+  return { ...body, evicted };
+}
+
+/** Whether a message exists in a cluster with these features. */
+export function isAllowed(body: Body, { evicts, pins }: Readonly<Record<'evicts' | 'pins', boolean>>): boolean {
+  if (body.type === 'gossip' && !pins && body.rumours.some(({ isPinned }) => isPinned)) return false;
+  return evicts || !('gaps' in body || 'evicted' in body || body.type === 'fetch' || body.type === 'chunk');
 }
 
 /** Writes only the nonzero entries, with delta-encoded indices, because few members of a large cluster publish. */

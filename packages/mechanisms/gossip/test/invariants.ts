@@ -1,7 +1,7 @@
 import type { Invariant, NodeView } from '@hypersync/testkit/consensus';
 import { logOfSize, readConfig } from '../src/config.ts';
 import { Gossip } from '../src/gossip.ts';
-import { HEALTH, type SwimView } from '../src/swim-view.ts';
+import { HEALTH, type SwimView } from '../src/membership/swim-view.ts';
 
 const viewOf = (node: NodeView): SwimView | null => (node.mechanism instanceof Gossip ? node.mechanism.view : null);
 

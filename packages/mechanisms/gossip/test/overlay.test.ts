@@ -1,12 +1,12 @@
 import { Prng } from '@hypersync/consensus-kit';
 import { describe, expect, it } from 'vitest';
 import { readConfig } from '../src/config.ts';
-import { LazyPush } from '../src/lazy-push.ts';
-import { Mesh, type PeerInfo } from '../src/mesh.ts';
-import { Overlay } from '../src/overlay.ts';
-import { RumourStore } from '../src/rumour-store.ts';
+import { LazyPush } from '../src/overlay/lazy-push.ts';
+import { Mesh, type PeerInfo } from '../src/overlay/mesh.ts';
+import { Overlay } from '../src/overlay/overlay.ts';
+import { RumourStore } from '../src/store/rumour-store.ts';
 import type { Rumour } from '../src/rumour.ts';
-import { Scores } from '../src/scores.ts';
+import { Scores } from '../src/overlay/scores.ts';
 
 const LIMITS = { degree: 6, low: 4, high: 12, backoff: 60_000 };
 const PEERS = Array.from({ length: 30 }, (_, i) => i + 1);

@@ -1,10 +1,10 @@
 import { Prng } from '@hypersync/consensus-kit';
 import { describe, expect, it } from 'vitest';
-import { ClaimQueue } from '../src/claim-queue.ts';
+import { ClaimQueue } from '../src/membership/claim-queue.ts';
 import { readConfig } from '../src/config.ts';
-import { Membership } from '../src/membership.ts';
-import { Prober, type Known, type ProbeAction } from '../src/prober.ts';
-import { CLAIM_BYTES } from '../src/swim-view.ts';
+import { Membership } from '../src/membership/membership.ts';
+import { Prober, type Known, type ProbeAction } from '../src/membership/prober.ts';
+import { CLAIM_BYTES } from '../src/membership/swim-view.ts';
 
 const TIMES = { interval: 1_000, timeout: 300, indirect: 3, maxDoubt: 8 };
 const everybody: Known = { isAlive: () => true, hasLeft: () => false };

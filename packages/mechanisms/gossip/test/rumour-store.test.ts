@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { DeliveryTracker } from '../src/delivery-tracker.ts';
-import { PushQueues } from '../src/push-queues.ts';
+import { DeliveryTracker } from '../src/store/delivery-tracker.ts';
+import { PushQueues } from '../src/overlay/push-queues.ts';
 import { rumourBytes, type Rumour } from '../src/rumour.ts';
-import { RumourStore } from '../src/rumour-store.ts';
+import { RumourStore } from '../src/store/rumour-store.ts';
 
 const rumour = (origin: number, counter: number, size = 1): Rumour => ({
   origin,
@@ -113,7 +113,7 @@ describe('a queue of pushes', () => {
 
 describe('the record of delivered rumours', () => {
   it('tracks the contiguous prefix and deliveries after a gap', () => {
-    const delivered = DeliveryTracker.empty(2);
+    const delivered = new DeliveryTracker([0, 0]);
     for (const counter of [2, 4, 1]) delivered.add(0, counter);
     expect(delivered.vector).toEqual([2, 0]);
     delivered.add(0, 3);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { SwimView, type Claim, type Health } from '../src/swim-view.ts';
+import { SwimView, type Claim, type Health } from '../src/membership/swim-view.ts';
 
 const times = { shortest: 1_000, longest: 6_000 };
 const view = (members = 5): SwimView => {

@@ -1,9 +1,9 @@
 import { FrontierCut } from '@hypersync/consensus-kit';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { readImage } from '../src/image.ts';
+import { readImage } from '../src/store/image.ts';
 import plugin from '../src/index.ts';
-import { HEALTH } from '../src/swim-view.ts';
+import { HEALTH } from '../src/membership/swim-view.ts';
 import { decodeMessage, encodeMessage, type Message, type Body } from '../src/wire.ts';
 
 const MEMBERS = 5;
@@ -127,11 +127,12 @@ describe('messages', () => {
 describe('a durable image', () => {
   it('with arbitrary bytes loads or throws a RangeError', () => {
     const keys = fc.constantFrom('meta', 'clock', 'life', 'cut', 'r/0/1', 's/3');
+    const members = ['a', 'b'].map((id) => ({ id, weight: 1 }));
     const records = fc.array(fc.tuple(keys, fc.uint8Array({ maxLength: 30 })), { minLength: 1 });
     fc.assert(
       fc.property(records, (entries) => {
         try {
-          readImage(new Map(entries), 1, ['a', 'b']);
+          readImage(new Map(entries), { self: 'a', members, epoch: 1, seed: 1, now: 0, config: {}, applied: 0 });
         } catch (error) {
           expect(error).toBeInstanceOf(RangeError);
         }

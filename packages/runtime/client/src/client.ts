@@ -21,6 +21,7 @@ import { Lock, type LockDeps, type LockOptions } from './lock.ts';
 import { LockQueue } from './lock-queue.ts';
 import { Crdt } from './operations/crdt.ts';
 import { follow, type FollowOptions } from './operations/follow.ts';
+import { Gossip } from './operations/gossip.ts';
 import { Siblings } from './operations/siblings.ts';
 import { Tree } from './operations/tree.ts';
 import { PersonalData } from './personal-data.ts';
@@ -84,6 +85,8 @@ export class Client {
   readonly personalData: PersonalData;
   /** The operations of crdt. */
   readonly crdt: Crdt = new Crdt(this);
+  /** The operations of gossip. */
+  readonly gossip: Gossip = new Gossip(this);
   /** The operations of vector-clock. */
   readonly siblings: Siblings = new Siblings(this);
   /** The operations of merkle-tree. */

@@ -13,6 +13,14 @@ export type { CommandOptions, RequestOptions } from './store-access.ts';
 export type { Entry, Key, Keys, TypedValue } from './keys.ts';
 export type { Crdt, CrdtObject, CrdtType, Edited, EditOptions } from './operations/crdt.ts';
 export type { FollowOptions } from './operations/follow.ts';
+export type {
+  Gossip,
+  GossipEvent,
+  GossipGap,
+  GossipMember,
+  GossipPage,
+  SubscribeOptions,
+} from './operations/gossip.ts';
 export type { ConcurrentValues, Siblings } from './operations/siblings.ts';
 export type { ProvenKey, Tree } from './operations/tree.ts';
 export type {

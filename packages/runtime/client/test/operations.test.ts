@@ -1,7 +1,7 @@
 // @module-tag slow
 import { expect, it, vi } from 'vitest';
 import { verifyKeyProof } from '../../../mechanisms/merkle-tree/src/proofs.ts';
-import type { Client } from '../src/index.ts';
+import type { Client, GossipPage } from '../src/index.ts';
 import { serveCluster } from './served-cluster.ts';
 
 const BINARY = Uint8Array.of(0xff, 0);
@@ -63,4 +63,16 @@ it('client.crdt offers every operation of crdt', () =>
     await crdt.deleteText('doc', { ...(await at('text')), index: 0, length: 1 });
     const { value } = await crdt.get('doc');
     expect(value).toEqual({ n: 5, set: ['b'], map: { b: 'v' }, bytes: { base64: '/wA=' }, list: ['b'], text: 'b' });
+  }));
+
+it('client.gossip offers every operation of gossip', () =>
+  coverOperations('gossip', async ({ gossip }) => {
+    expect(await gossip.members()).toMatchObject([{ state: 'alive' }]);
+    await gossip.publish('earlier');
+    const live = gossip.subscribe({ from: 'now' });
+    const { cursor } = (await live.next()).value as GossipPage;
+    const [next] = await Promise.all([live.next(), gossip.publish(BINARY)]);
+    expect(next.value).toMatchObject({ events: [{ value: { bytes: BINARY } }], gaps: [] });
+    expect(await gossip.subscribe({ cursor }).next()).toEqual(next);
+    expect(await Promise.all([live.next(), live.return?.()])).toMatchObject([{ done: true }, { done: true }]);
   }));

@@ -1,10 +1,10 @@
 import type { Prng, StateWriter, Vector } from '@hypersync/consensus-kit';
 import type { Micros } from '@hypersync/interface';
+import { logOfSize, type GossipConfig } from '../config.ts';
+import type { Outgoing, Body } from '../wire.ts';
 import { ClaimQueue } from './claim-queue.ts';
-import { logOfSize, type GossipConfig } from './config.ts';
 import { Prober, type ProbeAction } from './prober.ts';
 import { SwimView, type Claim, type Health } from './swim-view.ts';
-import type { Outgoing, Body } from './wire.ts';
 
 const MICROS_PER_MS = 1_000;
 /** Phi at which the host's failure detector makes a member the next probe target. Suspicion requires a failed probe. */
@@ -16,16 +16,19 @@ export type SwimBody = Extract<Body, { type: 'ping' | 'ping-request' | 'ack' | '
 export class Membership {
   readonly #self: number;
   readonly #fanout: number;
+  /** Former members. They keep their index, but are neither probed nor reported. */
+  readonly #retired: ReadonlySet<number>;
   #view: SwimView;
   #queue: ClaimQueue;
   #prober: Prober;
   #refuted = 0;
   #cachedDetail: { readonly version: number; readonly detail: Readonly<Record<string, number | string>> } | null = null;
 
-  constructor(now: Micros, self: number, members: number, config: GossipConfig) {
+  constructor(now: Micros, self: number, members: number, config: GossipConfig, retired: Iterable<number> = []) {
+    this.#retired = new Set(retired);
     this.#self = self;
     this.#fanout = config.fanout;
-    const size = logOfSize(members);
+    const size = logOfSize(members - this.#retired.size);
     const shortest = config.suspicionMultiplier * size * config.probeIntervalMs * MICROS_PER_MS;
     this.#view = new SwimView(self, members, { shortest, longest: config.suspicionStretch * shortest });
     this.#queue = new ClaimQueue(config.retransmitMultiplier * size);
@@ -53,11 +56,14 @@ export class Membership {
     if (this.#cachedDetail?.version === view.version) return { ...this.#cachedDetail.detail, ...own };
     const detail = {
       incarnation: view.ownIncarnation,
-      alive: view.count('alive'),
+      alive: view.count('alive') - this.#retired.size,
       suspect: view.count('suspect'),
       dead: view.count('dead'),
       left: view.count('left'),
-      members: names.map((name, i) => `${name}=${view.healthOf(i)}@${view.incarnationOf(i)}`).join(' '),
+      members: names
+        .map((name, i) => `${name}=${view.healthOf(i)}@${view.incarnationOf(i)}`)
+        .filter((_, i) => !this.#retired.has(i))
+        .join(' '),
     };
     this.#cachedDetail = { version: view.version, detail };
     return { ...detail, ...own };
@@ -89,7 +95,7 @@ export class Membership {
   merge(now: Micros, claims: readonly Claim[]): boolean {
     let refuted = false;
     for (const claim of claims) {
-      if (!this.#view.merge(now, claim)) continue;
+      if (this.#retired.has(claim.member) || !this.#view.merge(now, claim)) continue;
       if (claim.member === this.#self) {
         refuted = true;
         this.#refuted++;
@@ -108,7 +114,7 @@ export class Membership {
     return [this.#view.claimOf(peer), ...advertisedSpans];
   }
 
-  readonly isAlive = (member: number): boolean => this.#view.healthOf(member) === 'alive';
+  readonly isAlive = (member: number): boolean => !this.#retired.has(member) && this.#view.healthOf(member) === 'alive';
 
   /** Handles a report from the host's failure detector. `node` is undefined if it is not a member. */
   advise(node: number | undefined, phi: number): void {
@@ -124,7 +130,10 @@ export class Membership {
   /** Returns the probe messages that are due, and declares suspects dead when their timeout expires. */
   tick(now: Micros, prng: Prng): readonly Outgoing[] {
     const outgoing: Outgoing[] = [];
-    const known = { isAlive: this.isAlive, hasLeft: (member: number) => this.#view.healthOf(member) === 'left' };
+    const known = {
+      isAlive: this.isAlive,
+      hasLeft: (member: number) => this.#retired.has(member) || this.#view.healthOf(member) === 'left',
+    };
     for (const action of this.#prober.tick(now, known, prng)) {
       if (action.kind === 'suspect') this.#suspect(now, action.target);
       else outgoing.push(messageOf(action));
@@ -160,7 +169,7 @@ export class Membership {
         return [{ to: from, lane, body: { type: 'ack', sequence: body.sequence, about: this.#self } }];
       }
       case 'ping-request': {
-        if (body.target === this.#self || body.target === from) return [];
+        if (body.target === this.#self || body.target === from || this.#retired.has(body.target)) return [];
         const sequence = this.#prober.relay(now, from, body.sequence, body.target);
         return [{ to: body.target, body: { type: 'ping', sequence, fallback: false } }];
       }
@@ -180,7 +189,7 @@ export class Membership {
   }
 
   clone(config: GossipConfig, members: number): Membership {
-    const copy = new Membership(0, this.#self, members, config);
+    const copy = new Membership(0, this.#self, members, config, this.#retired);
     copy.#view = this.#view.clone();
     copy.#queue = this.#queue.clone();
     copy.#prober = this.#prober.clone();

@@ -1,7 +1,7 @@
 import type { StateWriter } from '@hypersync/consensus-kit';
 import type { Micros } from '@hypersync/interface';
-import { idOf } from './rumour.ts';
-import { MAX_SPANS, type Span } from './rumour-store.ts';
+import { idOf } from '../rumour.ts';
+import { MAX_SPANS, type Span } from '../store/rumour-store.ts';
 
 /** Number of heartbeats for which a rumour is advertised (GossipSub's gossip history). */
 const WINDOWS = 3;

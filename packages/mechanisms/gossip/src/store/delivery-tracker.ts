@@ -1,4 +1,4 @@
-import { type StateWriter, type Vector, raised, zeroVector } from '@hypersync/consensus-kit';
+import { type StateWriter, type Vector, raised } from '@hypersync/consensus-kit';
 
 interface RumourId {
   readonly origin: number;
@@ -14,10 +14,6 @@ export class DeliveryTracker {
 
   constructor(vector: Vector) {
     this.#vector = vector;
-  }
-
-  static empty(members: number): DeliveryTracker {
-    return new DeliveryTracker(zeroVector(members));
   }
 
   get vector(): Vector {
@@ -48,6 +44,14 @@ export class DeliveryTracker {
     while (beyond?.delete(reached + 1) === true) reached++;
     if (beyond?.size === 0) this.#beyond.delete(origin);
     this.#vector = raised(this.#vector, origin, reached);
+  }
+
+  /** Stops waiting for the rumours of an origin up to `counter`. */
+  skip(origin: number, counter: number): void {
+    const beyond = this.#beyond.get(origin) ?? new Set();
+    for (const early of beyond) if (early <= counter) beyond.delete(early);
+    this.#vector = raised(this.#vector, origin, counter - 1);
+    this.add(origin, counter);
   }
 
   clone(): DeliveryTracker {

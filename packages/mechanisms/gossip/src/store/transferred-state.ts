@@ -1,6 +1,10 @@
 import { writeEntries, type ByteWriter } from '@hypersync/consensus-kit';
 import type { KeyedValues, NodeId } from '@hypersync/interface';
 
+/** The key under which events appear where a key is required. */
+export const UNKEYED = 'value';
+export const ORIGIN_BYTES = 64;
+
 /** A rumour from an earlier epoch. `origin` is empty if the value came from another mechanism. */
 export interface PastRumour {
   readonly origin: NodeId;

@@ -1,25 +1,13 @@
-import {
-  covers,
-  equalVectors,
-  invariant,
-  joinVectors,
-  raised,
-  zeroVector,
-  type StateWriter,
-  type Vector,
-} from '@hypersync/consensus-kit';
-import type { RejectReason } from '@hypersync/interface';
-import type { GossipConfig } from './config.ts';
+import { invariant, raised, zeroVector, type StateWriter, type Vector } from '@hypersync/consensus-kit';
+import { messageCost, rumourBytes, writeRumour, type Rumour } from '../rumour.ts';
 import type { Restored } from './image.ts';
-import { messageCost, rumourBytes, VALUE_BYTES, writeRumour, type Rumour } from './rumour.ts';
-import { NO_TRANSFERRED_STATE, writeTransferredState, type TransferredState } from './transferred-state.ts';
+import { MatrixClock } from './matrix-clock.ts';
+import { Retention, type BacklogLimits } from './retention.ts';
 
 /** How far above an origin's first gap rumours are accepted. Push-pull delivers later ones again. */
 const WINDOW = 4_096;
 /** Maximum bytes of out-of-order rumours across all origins. */
 const BEYOND_BYTES = 16 * 1024 * 1024;
-/** Maximum bytes of read history per origin. */
-const HISTORY_BYTES = 262_144;
 
 const NONE: readonly never[] = Object.freeze([]);
 
@@ -34,28 +22,21 @@ export interface Span {
 }
 
 /**
- * The rumours that this member holds. A rumour is kept until it is stable (all members have it), so that any member can
- * repair any other. The latest rumours of each origin are kept longer, for reads. This history depends only on the
- * frontier.
+ * The rumours that this member holds, with which it can repair any other. An event is kept until `Retention` evicts it
+ * or, if there are no limits, until it is stable (all members have it) and has left the read history.
  */
 export class RumourStore {
   readonly #self: number;
-  readonly #history: number;
+  #retention: Retention;
   /** Per origin, the highest counter with no gap below it. */
   #frontier: Vector;
-  /**
-   * Matrix clock: row k is the latest known durable frontier of member k. Equal rows share one array where possible.
-   */
-  #matrix: Vector[];
-  /** The stable frontier: the minimum of each column of the matrix. */
-  #stable: number[];
+  #clock: MatrixClock;
   /** Stored rumours, by origin and counter. */
   #kept: Map<number, Rumour>[];
-  /** Per origin, the highest pruned counter. `#historyStart` holds the highest counter that has left the history. */
+  /** Per origin, the highest pruned counter. */
   #pruned: number[];
-  #historyStart: number[];
-  /** Per origin, the size of the read history in bytes. */
-  #recentBytes: number[];
+  /** The pinned rumours in the order in which the frontier reached them. They stay here when they are pruned. */
+  #pinned: Rumour[] = [];
   /** Per origin, the last counter in this epoch; infinite until the origin has frozen. */
   #limits: Vector;
   /** Per origin, the number of out-of-order rumours stored above the frontier. */
@@ -67,19 +48,15 @@ export class RumourStore {
   /** Whether more rumours may have become prunable. */
   #mayPrune = true;
   #delivered: Vector | null = null;
-  #transferred = NO_TRANSFERRED_STATE;
 
-  constructor(self: number, members: number, history: number) {
+  constructor(self: number, members: number, history: number, limits: BacklogLimits | null = null) {
     const zero = zeroVector(members);
     this.#self = self;
-    this.#history = history;
+    this.#retention = new Retention(members, history, limits);
     this.#frontier = zero;
-    this.#matrix = zero.map(() => zero);
-    this.#stable = [...zero];
+    this.#clock = new MatrixClock(self, zero);
     this.#kept = zero.map(() => new Map<number, Rumour>());
     this.#pruned = [...zero];
-    this.#historyStart = [...zero];
-    this.#recentBytes = [...zero];
     this.#limits = zero.map(() => Number.POSITIVE_INFINITY);
     this.#beyond = [...zero];
   }
@@ -89,13 +66,12 @@ export class RumourStore {
   }
 
   get matrix(): readonly Vector[] {
-    return this.#matrix;
+    return this.#clock.rows;
   }
 
   /** Status counters: the rumours in this epoch, and the number and size of those stored. */
   get counters(): Readonly<Record<string, number>> {
-    const rumours = this.#frontier.reduce((sum, counter) => sum + counter, 0);
-    return { rumours, kept: this.#count, keptBytes: this.#bytes };
+    return { rumours: this.total, kept: this.#count, keptBytes: this.#bytes };
   }
 
   get count(): number {
@@ -103,25 +79,30 @@ export class RumourStore {
   }
 
   get stable(): Vector {
-    return this.#stable;
+    return this.#clock.stable;
   }
 
-  /** The state transferred from the previous epoch. */
-  get past(): TransferredState {
-    return this.#transferred;
+  /** The number of rumours up to the frontier. */
+  get total(): number {
+    return this.#frontier.reduce((sum, counter) => sum + counter, 0);
   }
 
-  /** Returns the reason to reject a value of `size` bytes, or null if it can be published. */
-  refusal(size: number, limits: Pick<GossipConfig, 'maxUnstableRumours' | 'maxUnstableBytes'>): RejectReason | null {
-    if (size > VALUE_BYTES) return 'too-large';
-    const { rumours, bytes } = this.ownUnstable;
-    const isFull = rumours >= limits.maxUnstableRumours || bytes + size > limits.maxUnstableBytes;
-    return isFull ? 'overloaded' : null;
+  get pinned(): readonly Rumour[] {
+    return this.#pinned;
+  }
+
+  get pruned(): Vector {
+    return this.#pruned;
+  }
+
+  /** The last evicted counter of each origin, or null if nothing was evicted. */
+  get evicted(): Vector | null {
+    return this.#retention.isBounded && this.#pruned.some((counter) => counter > 0) ? [...this.#pruned] : null;
   }
 
   /** Number and size of the local rumours that some member may be missing. */
   get ownUnstable(): { readonly rumours: number; readonly bytes: number } {
-    return { rumours: this.#frontier[this.#self]! - this.#stable[this.#self]!, bytes: this.#ownBytes };
+    return { rumours: this.#frontier[this.#self]! - this.#clock.stable[this.#self]!, bytes: this.#ownBytes };
   }
 
   /** Returns a stored rumour, or null if it was never received or has been pruned. */
@@ -131,7 +112,7 @@ export class RumourStore {
 
   /** Local rumours that have no signature yet. */
   get unsigned(): readonly Rumour[] {
-    return [...this.#kept[this.#self]!.values()].filter(({ signature }) => signature === undefined);
+    return [...this.after(this.#self, 0)].filter(({ signature }) => signature === undefined);
   }
 
   /** Replaces a stored rumour with its signed version. Returns false if it has been pruned. */
@@ -139,7 +120,12 @@ export class RumourStore {
     const kept = this.#kept[rumour.origin]!;
     const isKept = kept.has(rumour.counter);
     if (isKept) kept.set(rumour.counter, rumour);
-    return isKept;
+    if (!rumour.isPinned) return isKept;
+    const index = this.#pinned.findLastIndex(
+      ({ origin, counter }) => origin === this.#self && counter === rumour.counter,
+    );
+    this.#pinned[index] = rumour;
+    return true;
   }
 
   has(origin: number, counter: number): boolean {
@@ -177,11 +163,11 @@ export class RumourStore {
       reached++;
       this.#beyond[origin]!--;
       this.#beyondBytes -= rumourBytes(next);
-      this.#recentBytes[origin]! += rumourBytes(next);
+      this.#append(next);
     }
     this.#frontier = raised(this.#frontier, origin, reached);
-    this.#trimHistory(origin);
-    this.#setRow(this.#self, this.#frontier);
+    this.#clock.advance(this.#frontier);
+    this.#mayPrune = true;
   }
 
   #keep(rumour: Rumour): void {
@@ -196,13 +182,55 @@ export class RumourStore {
     this.#beyondBytes += bytes;
   }
 
-  /** Trims the read history of an origin to its count and size limits. */
-  #trimHistory(origin: number): void {
-    const kept = this.#kept[origin]!;
-    const frontier = this.#frontier[origin]!;
-    while (frontier - this.#historyStart[origin]! > this.#history || this.#recentBytes[origin]! > HISTORY_BYTES) {
-      this.#historyStart[origin]!++;
-      this.#recentBytes[origin]! -= rumourBytes(kept.get(this.#historyStart[origin]!)!);
+  #append(rumour: Rumour): void {
+    if (rumour.isPinned) this.#pinned.push(rumour);
+    else this.#retention.append(rumour, this.#kept);
+  }
+
+  #drop(rumour: Rumour): void {
+    const { origin, counter } = rumour;
+    const bytes = rumourBytes(rumour);
+    this.#kept[origin]!.delete(counter);
+    this.#count--;
+    this.#bytes -= bytes;
+    if (origin === this.#self) this.#ownBytes -= bytes;
+    if (counter <= this.#frontier[origin]!) return;
+    this.#beyond[origin]!--;
+    this.#beyondBytes -= bytes;
+  }
+
+  /** Returns the evicted events that a member with frontier `theirs` needs next, as one span per origin. */
+  gapsAfter(theirs: Vector): readonly Span[] {
+    if (!this.#retention.isBounded) return NONE;
+    return theirs.flatMap((last, origin) => {
+      if (last >= this.#pruned[origin]!) return [];
+      const [next] = this.after(origin, last);
+      return next === undefined || next.counter === last + 1 ? [] : { origin, from: last + 1, to: next.counter - 1 };
+    });
+  }
+
+  canSkip({ origin, from, to }: Span): boolean {
+    const next = this.#frontier[origin]! + 1;
+    return origin !== this.#self && from <= next && next <= to && to < this.#limits[origin]!;
+  }
+
+  /** Moves the frontier past a gap. Removes and returns the events before its end. */
+  skip({ origin, to }: Span): readonly Rumour[] {
+    const reached = this.#frontier[origin]!;
+    const older = [...this.#kept[origin]!.values()].filter(({ counter }) => counter <= to);
+    for (const rumour of older) this.#drop(rumour);
+    this.#pruned[origin] = to;
+    this.#retention.restart(origin, to);
+    this.#frontier = raised(this.#frontier, origin, to);
+    this.#advance(origin);
+    return older.filter(({ isPinned, counter }) => !isPinned || counter > reached);
+  }
+
+  /** Evicts what a peer that is not ahead has evicted, so that read histories agree even after `history` is raised. */
+  followEvictions(theirs: Vector, evicted: Vector): void {
+    for (const [origin, reached] of this.#frontier.entries()) {
+      if (theirs[origin]! > reached || evicted[origin]! >= reached) continue;
+      this.#retention.evictThrough(origin, evicted[origin]!, this.#kept);
     }
     this.#mayPrune = true;
   }
@@ -213,36 +241,12 @@ export class RumourStore {
   }
 
   acknowledge(k: number, vector: Vector): void {
-    const row = this.#matrix[k]!;
-    if (k === this.#self || row === vector || covers(row, vector)) return;
-    // Share rows where possible. With 1,000 members, separate rows would hold a million counters.
-    const joined = covers(vector, row) ? vector : joinVectors(row, vector);
-    this.#setRow(k, equalVectors(joined, this.#frontier) ? this.#frontier : joined);
-  }
-
-  /** Replaces a row. A column's minimum is recomputed only if the old row held it. */
-  #setRow(k: number, vector: Vector): void {
-    const before = this.#matrix[k]!;
-    this.#matrix[k] = vector;
-    for (let origin = 0; origin < vector.length; origin++) {
-      const least = this.#stable[origin]!;
-      if (before[origin] !== least || vector[origin] === least) continue;
-      let grown = Number.POSITIVE_INFINITY;
-      for (let i = 0; i < this.#matrix.length && grown > least; i++) grown = Math.min(grown, this.#matrix[i]![origin]!);
-      if (grown === least) continue;
-      invariant(grown > least, 'the stable frontier never falls', { origin, from: least, to: grown });
-      this.#stable[origin] = grown;
-      this.#mayPrune = true;
-    }
+    if (this.#clock.acknowledge(k, vector)) this.#mayPrune = true;
   }
 
   /** Whether member `k` is known to have the same frontier as this member. */
   isUpToDate(k: number): boolean {
-    const row = this.#matrix[k]!;
-    if (row === this.#frontier) return true;
-    if (!equalVectors(row, this.#frontier)) return false;
-    this.#matrix[k] = this.#frontier;
-    return true;
+    return this.#clock.isUpToDate(k);
   }
 
   /** The out-of-order rumours, as at most `MAX_SPANS` spans for a digest. */
@@ -250,7 +254,7 @@ export class RumourStore {
     const spans: Span[] = [];
     if (!this.hasGaps) return spans;
     for (const origin of this.#kept.keys()) {
-      for (const counter of this.#above(origin, this.#frontier[origin]!)) {
+      for (const { counter } of this.#above(origin, this.#frontier[origin]!)) {
         const last = spans.at(-1);
         if (last?.origin === origin && last.to === counter - 1) spans[spans.length - 1] = { ...last, to: counter };
         else spans.push({ origin, from: counter, to: counter });
@@ -260,15 +264,22 @@ export class RumourStore {
     return spans;
   }
 
-  /** Returns the stored counters of an origin above `floor`, in ascending order. */
-  #above(origin: number, floor: number): number[] {
-    const counters: number[] = [];
-    const frontier = this.#frontier[origin]!;
-    for (let counter = Math.max(floor, this.#pruned[origin]!) + 1; counter <= frontier; counter++)
-      counters.push(counter);
-    if (this.#beyond[origin] === 0) return counters;
-    const behind = [...this.#kept[origin]!.keys()].filter((counter) => counter > frontier && counter > floor);
-    return [...counters, ...behind.sort((a, b) => a - b)];
+  /** Yields the stored rumours of an origin above `floor` and up to the frontier, in order. */
+  *after(origin: number, floor: number): Generator<Rumour> {
+    const pruned = this.#pruned[origin]!;
+    const isWanted = (old: Rumour): boolean => old.origin === origin && old.counter > floor && old.counter <= pruned;
+    if (floor < pruned) yield* this.#pinned.filter(isWanted);
+    for (let counter = Math.max(floor, pruned) + 1; counter <= this.#frontier[origin]!; counter++) {
+      yield this.#kept[origin]!.get(counter)!;
+    }
+  }
+
+  /** Like `after`, followed by the out-of-order rumours. */
+  #above(origin: number, floor: number): readonly Rumour[] {
+    const least = Math.max(floor, this.#frontier[origin]!);
+    const stored = this.#beyond[origin] === 0 ? [] : [...this.#kept[origin]!.values()];
+    const early = stored.filter(({ counter }) => counter > least).sort((a, b) => a.counter - b.counter);
+    return [...this.after(origin, floor), ...early];
   }
 
   /** Returns the counters of a span that are missing and within the acceptance window. */
@@ -307,9 +318,9 @@ export class RumourStore {
         ({ origin, from, to }) => origin === rumour.origin && from <= rumour.counter && rumour.counter <= to,
       );
     const queues: Rumour[][] = [];
-    for (const [origin, kept] of this.#kept.entries()) {
+    for (const origin of this.#kept.keys()) {
       if (theirs[origin]! >= this.#frontier[origin]! && this.#beyond[origin] === 0) continue;
-      const rumours = this.#above(origin, theirs[origin]!).map((counter) => kept.get(counter)!);
+      const rumours = this.#above(origin, theirs[origin]!);
       queues.push(rumours.filter(lacks));
     }
     const rumours: Rumour[] = [];
@@ -331,23 +342,23 @@ export class RumourStore {
     return this.missing(vector, [], Number.POSITIVE_INFINITY).rumours;
   }
 
-  /** Removes and returns the rumours that are stable, delivered and no longer in the read history. */
+  /** Removes and returns the delivered events that need no longer be kept. */
   prune(delivered: Vector): readonly Rumour[] {
     if (!this.#mayPrune && delivered === this.#delivered) return NONE;
     this.#mayPrune = false;
     this.#delivered = delivered;
+    const retention = this.#retention;
+    retention.enforce(this.#kept);
     const forgotten: Rumour[] = [];
     for (const [origin, kept] of this.#kept.entries()) {
-      const floor = Math.min(this.#stable[origin]!, delivered[origin]!, this.#historyStart[origin]!);
+      const released = retention.isBounded ? retention.evicted(origin) : this.stable[origin]!;
+      const floor = Math.min(released, delivered[origin]!, retention.historyStart(origin));
       while (this.#pruned[origin]! < floor) {
         const counter = ++this.#pruned[origin]!;
-        invariant(counter <= this.#stable[origin]!, 'a rumour is kept until all members have it', { origin, counter });
+        invariant(counter <= released, 'a rumour is kept until it is stable or evicted', { origin, counter });
         const rumour = kept.get(counter)!;
-        kept.delete(counter);
-        this.#count--;
-        this.#bytes -= rumourBytes(rumour);
-        if (origin === this.#self) this.#ownBytes -= rumourBytes(rumour);
-        forgotten.push(rumour);
+        this.#drop(rumour);
+        if (!rumour.isPinned) forgotten.push(rumour);
       }
     }
     return forgotten;
@@ -355,16 +366,11 @@ export class RumourStore {
 
   /** Returns the read history of an origin, oldest first. Members with equal frontiers return the same rumours. */
   historyOf(origin: number): readonly Rumour[] {
-    const frontier = this.#frontier[origin]!;
-    const kept = this.#kept[origin]!;
-    const recent: Rumour[] = [];
-    for (let counter = this.#historyStart[origin]! + 1; counter <= frontier; counter++) recent.push(kept.get(counter)!);
-    return recent;
+    return [...this.after(origin, this.#retention.historyStart(origin))];
   }
 
   /** Loads the durable state. Returns false if a rumour is missing, which means that the state is corrupt. */
-  restore({ frontier, rumours, past }: Pick<Restored, 'frontier' | 'rumours' | 'past'>): boolean {
-    this.#transferred = past;
+  restore({ frontier, rumours }: Pick<Restored, 'frontier' | 'rumours'>): boolean {
     this.#frontier = frontier;
     for (const rumour of rumours) this.#keep(rumour);
     for (const [origin, kept] of this.#kept.entries()) {
@@ -372,25 +378,27 @@ export class RumourStore {
       let counter = reached;
       while (counter > 0 && kept.has(counter)) counter--;
       this.#pruned[origin] = counter;
-      this.#historyStart[origin] = counter;
-      for (; counter < reached; counter++) this.#recentBytes[origin]! += rumourBytes(kept.get(counter + 1)!);
-      this.#trimHistory(origin);
+      this.#retention.restart(origin, counter);
+      for (const rumour of [...kept.values()].sort((a, b) => a.counter - b.counter)) {
+        if (rumour.counter <= counter && !rumour.isPinned) return false;
+        if (rumour.counter <= reached) this.#append(rumour);
+        if (rumour.counter <= counter) this.#drop(rumour);
+      }
     }
-    const everywhere = [...this.#pruned]; // only stable rumours are pruned
-    [this.#matrix, this.#stable] = [this.#matrix.map(() => everywhere), [...everywhere]];
-    this.#setRow(this.#self, frontier);
-    return rumours.every(({ origin, counter }) => counter > this.#pruned[origin]!);
+    // Without eviction, every member has the pruned rumours.
+    if (!this.#retention.isBounded) this.#clock = new MatrixClock(this.#self, [...this.#pruned]);
+    this.#clock.advance(frontier);
+    return true;
   }
 
   clone(): RumourStore {
-    const copy = new RumourStore(this.#self, 0, this.#history);
+    const copy = new RumourStore(this.#self, 0, 0);
     copy.#frontier = this.#frontier;
-    copy.#matrix = [...this.#matrix];
-    copy.#stable = [...this.#stable];
+    copy.#clock = this.#clock.clone();
     copy.#kept = this.#kept.map((kept) => new Map(kept));
     copy.#pruned = [...this.#pruned];
-    copy.#historyStart = [...this.#historyStart];
-    copy.#recentBytes = [...this.#recentBytes];
+    copy.#retention = this.#retention.clone();
+    copy.#pinned = [...this.#pinned];
     copy.#limits = this.#limits;
     copy.#beyond = [...this.#beyond];
     copy.#beyondBytes = this.#beyondBytes;
@@ -399,13 +407,13 @@ export class RumourStore {
     copy.#count = this.#count;
     copy.#mayPrune = this.#mayPrune;
     copy.#delivered = this.#delivered;
-    copy.#transferred = this.#transferred;
     return copy;
   }
 
   writeTo(state: StateWriter): void {
-    state.data([this.#frontier, this.#matrix, this.#pruned, this.#limits]);
+    state.data([this.#frontier, this.matrix, this.#pruned, this.#limits]);
     for (const kept of this.#kept) state.map(kept, writeRumour);
-    writeTransferredState(state, this.#transferred);
+    state.list(this.#pinned, writeRumour);
+    this.#retention.writeTo(state);
   }
 }

@@ -1,5 +1,5 @@
 import type { StateWriter } from '@hypersync/consensus-kit';
-import { messageCost, idOf, rumourBytes, type Rumour } from './rumour.ts';
+import { messageCost, idOf, rumourBytes, type Rumour } from '../rumour.ts';
 
 /** Maximum bytes queued per link. Advertisements and push-pull deliver what does not fit. */
 const QUEUE_BYTES = 4 * 1024 * 1024;

@@ -1,20 +1,24 @@
 import {
   ByteReader,
   ByteWriter,
+  decodeStorageOwner,
+  encodeStorageOwner,
   FrontierCut,
   readVector,
   SessionTable,
+  Writers,
   writeVector,
   zeroVector,
   type Vector,
 } from '@hypersync/consensus-kit';
-import type { DurableImage, Epoch, KeyedValues, NodeId } from '@hypersync/interface';
-import { readRumour, VALUE_BYTES, writeRumour, type Rumour } from './rumour.ts';
-import type { PastRumour, TransferredState } from './transferred-state.ts';
+import type { DurableImage, KeyedValues, MechanismInit } from '@hypersync/interface';
+import { readRumour, VALUE_BYTES, writeRumour, type Rumour } from '../rumour.ts';
+import { NO_TRANSFERRED_STATE, ORIGIN_BYTES, type PastRumour, type TransferredState } from './transferred-state.ts';
 
 /*
- * Format version of the durable state, which has these records:
- * - `meta`: format version, epoch and member IDs
+ * The durable state has these records:
+ * - `meta`: format version, epoch and writers
+ * - `join`: present until a new member has fetched the state
  * - `clock`: the frontier and the vector of delivered rumours
  * - `life`: this member's incarnation
  * - `cut`: the members that have frozen for the end of the epoch
@@ -23,16 +27,21 @@ import type { PastRumour, TransferredState } from './transferred-state.ts';
  * - `k/<key>`: values imported from another mechanism
  * - `s/<session>`: the deduplication record of a client session
  */
-const FORMAT = 1;
+export const JOINING = 'join';
 export const META = 'meta';
 export const CLOCK = 'clock';
 export const INCARNATION = 'life';
 export const CUT = 'cut';
 
 export const rumourKey = (rumour: Rumour): string => `r/${rumour.origin}/${rumour.counter}`;
+export const pastKey = (index: number): string => `p/${String(index).padStart(8, '0')}`;
+export const entryKey = (key: string): string => `k/${key}`;
 export const sessionKey = (session: number): string => `s/${session}`;
 
 export interface Restored {
+  /** Which epoch of the lineage has last written the storage. */
+  readonly writtenIn: 'none' | 'earlier' | 'current';
+  readonly isJoining: boolean;
   readonly frontier: Vector;
   readonly delivered: Vector;
   readonly incarnation: number;
@@ -42,12 +51,12 @@ export interface Restored {
   readonly past: TransferredState;
 }
 
-export function encodeMeta(epoch: Epoch, members: readonly NodeId[]): Uint8Array {
-  return new ByteWriter()
-    .u8(FORMAT)
-    .varint(epoch)
-    .list(members, (writer, id) => writer.string(id))
-    .finish();
+export function encodePastRumour({ origin, value }: PastRumour): Uint8Array {
+  return new ByteWriter(80 + value.length).string(origin).bytes(value).finish();
+}
+
+export function encodeValues(values: readonly Uint8Array[]): Uint8Array {
+  return new ByteWriter().list(values, (writer, value) => writer.bytes(value)).finish();
 }
 
 export function encodeClock(frontier: Vector, delivered: Vector): Uint8Array {
@@ -74,48 +83,47 @@ export function encodeCut(cut: FrontierCut): Uint8Array {
 }
 
 /** Returns the initial durable state of an epoch that starts with the transferred state `past`. */
-export function initialImage(epoch: Epoch, members: readonly NodeId[], past: TransferredState): DurableImage {
-  const zero = zeroVector(members.length);
+export function initialImage(past: TransferredState, init: MechanismInit): DurableImage {
+  const writers = new Writers(init);
+  const zero = zeroVector(writers.count);
   const image = new Map([
-    [META, encodeMeta(epoch, members)],
+    [META, encodeStorageOwner(init.epoch, writers)],
     [CLOCK, encodeClock(zero, zero)],
     [INCARNATION, encodeIncarnation(0)],
   ]);
-  for (const [i, { origin, value }] of past.rumours.entries())
-    image.set(
-      `p/${String(i).padStart(8, '0')}`,
-      new ByteWriter(80 + value.length).string(origin).bytes(value).finish(),
-    );
-  for (const { key, values } of past.entries)
-    image.set(`k/${key}`, new ByteWriter().list(values, (writer, value) => writer.bytes(value)).finish());
+  for (const [i, rumour] of past.rumours.entries()) image.set(pastKey(i), encodePastRumour(rumour));
+  for (const { key, values } of past.entries) image.set(entryKey(key), encodeValues(values));
   return image;
 }
 
 export function readPastRumour(reader: ByteReader): PastRumour {
-  return { origin: reader.string(64), value: reader.bytes(VALUE_BYTES) };
+  return { origin: reader.string(ORIGIN_BYTES), value: reader.bytes(VALUE_BYTES) };
 }
 
 /**
- * Decodes the durable state. Returns null if it is empty.
- * @throws RangeError if it is corrupt or was written for another epoch, membership or format.
+ * Decodes the durable state, and extends its vectors to the current writers.
+ * @throws RangeError if it is corrupt or was written for another lineage or format.
  */
-export function readImage(image: DurableImage, epoch: Epoch, members: readonly NodeId[]): Restored | null {
-  if (image.size === 0) return null;
-  const expected = encodeMeta(epoch, members);
-  const meta = image.get(META);
-  if (meta?.length !== expected.length || !meta.every((byte, i) => byte === expected[i])) {
+export function readImage(image: DurableImage, init: MechanismInit): Restored {
+  const { epoch } = init;
+  const writers = new Writers(init);
+  if (image.size === 0) return emptyState(writers);
+  const owner = decodeStorageOwner(image.get(META), epoch, writers);
+  if (owner === null) {
     throw new RangeError(
-      `gossip: the durable state belongs to another epoch, other members or another format; expected epoch ${epoch} with members ${members.join(', ')}.`,
+      `gossip: the durable state belongs to another epoch, other members or another format; expected epoch ${epoch} with members ${writers.ids.join(', ')}.`,
     );
   }
   const [frontier, delivered] = readRecord(image, CLOCK, (reader) => [
-    readVector(reader, members.length),
-    readVector(reader, members.length),
+    writers.padded(readVector(reader, owner.width)),
+    writers.padded(readVector(reader, owner.width)),
   ]) as [Vector, Vector];
   const incarnation = readRecord(image, INCARNATION, (reader) => reader.varint());
-  const cut = image.has(CUT)
-    ? readRecord(image, CUT, (reader) => FrontierCut.read(reader, members.length))
-    : new FrontierCut(members.length);
+  const writtenIn = owner.epoch === epoch ? 'current' : 'earlier';
+  const cut =
+    writtenIn === 'current' && image.has(CUT)
+      ? readRecord(image, CUT, (reader) => FrontierCut.read(reader, writers.count))
+      : new FrontierCut(writers.count);
   const rumours: Rumour[] = [];
   const sessions = new SessionTable();
   const past: { rumours: PastRumour[]; entries: KeyedValues[] } = { rumours: [], entries: [] };
@@ -123,10 +131,25 @@ export function readImage(image: DurableImage, epoch: Epoch, members: readonly N
   for (const [key, bytes] of image) {
     if (key.startsWith('p/')) past.rumours.push(readRecord(image, key, readPastRumour));
     else if (key.startsWith('k/')) past.entries.push({ key: key.slice(2), values: readRecord(image, key, readValues) });
-    else if (key.startsWith('r/')) rumours.push(readRecord(image, key, (reader) => readRumour(reader, members.length)));
+    else if (key.startsWith('r/')) rumours.push(readRecord(image, key, (reader) => readRumour(reader, writers.count)));
     else if (key.startsWith('s/') && !sessions.restore(Number(key.slice(2)), bytes)) throw damaged(key);
   }
-  return { frontier, delivered, incarnation, rumours, sessions, cut, past };
+  return { writtenIn, isJoining: image.has(JOINING), frontier, delivered, incarnation, rumours, sessions, cut, past };
+}
+
+function emptyState({ count, isContinued }: Writers): Restored {
+  const zero = zeroVector(count);
+  return {
+    writtenIn: 'none',
+    isJoining: isContinued,
+    frontier: zero,
+    delivered: zero,
+    incarnation: 0,
+    rumours: [],
+    sessions: new SessionTable(),
+    cut: new FrontierCut(count),
+    past: NO_TRANSFERRED_STATE,
+  };
 }
 
 function readRecord<T>(image: DurableImage, key: string, read: (reader: ByteReader) => T): T {

@@ -1,13 +1,13 @@
 import { type Prng, type StateWriter, type Vector } from '@hypersync/consensus-kit';
 import type { Micros } from '@hypersync/interface';
-import type { GossipConfig } from './config.ts';
+import type { GossipConfig } from '../config.ts';
+import { messageCost, rumourBytes, type Rumour } from '../rumour.ts';
+import type { RumourStore, Span } from '../store/rumour-store.ts';
+import type { Outgoing, Body } from '../wire.ts';
 import { LazyPush } from './lazy-push.ts';
 import { Mesh, type PeerInfo } from './mesh.ts';
 import { PushQueues } from './push-queues.ts';
-import { messageCost, rumourBytes, type Rumour } from './rumour.ts';
-import type { RumourStore, Span } from './rumour-store.ts';
 import { GOSSIP_THRESHOLD, Scores } from './scores.ts';
-import type { Outgoing, Body } from './wire.ts';
 
 const MICROS_PER_MS = 1_000;
 export type OverlayBody = Extract<Body, { type: 'graft' | 'prune' | 'have' | 'want' }>;
@@ -19,7 +19,6 @@ export type OverlayBody = Extract<Body, { type: 'graft' | 'prune' | 'have' | 'wa
 export class Overlay {
   readonly #config: GossipConfig;
   readonly #peers: readonly number[];
-  readonly #members: number;
   #mesh: Mesh;
   #queues = new PushQueues();
   #lazy: LazyPush;
@@ -31,7 +30,6 @@ export class Overlay {
   constructor(now: Micros, peers: readonly number[], config: GossipConfig) {
     this.#config = config;
     this.#peers = peers;
-    this.#members = peers.length + 1;
     this.#mesh = new Mesh(peers, {
       degree: config.meshDegree,
       low: config.meshLow,
@@ -39,7 +37,7 @@ export class Overlay {
       backoff: config.pruneBackoffMs * MICROS_PER_MS,
     });
     this.#lazy = new LazyPush(config.heartbeatMs * MICROS_PER_MS);
-    this.#scores = new Scores(this.#members);
+    this.#scores = new Scores(Math.max(peers.length, ...peers) + 1);
     this.#nextBeat = now;
   }
 
