@@ -11,20 +11,14 @@ const READINGS = new Map([
 ]);
 
 await runExample(async (labs) => {
-  const submitAll = () =>
-    Promise.all([...labs].map(([name, client]) => client.submit(JSON.stringify(READINGS.get(name)))));
-  // An agreement starts with the first reading and treats late readings as zero. Submit twice, because only the second
-  // agreement is sure to include every reading.
-  await submitAll();
-  await submitAll();
+  await Promise.all([...labs].map(([name, { agreement }]) => agreement.submit(READINGS.get(name)!)));
 
-  const results = () => Promise.all([...labs.values()].map((client) => client.read('value')));
-  const roundsOf = (all: Awaited<ReturnType<typeof results>>): number =>
-    new Set(all.map(({ position }) => (position.class === 'approximate' ? position.round : 0))).size;
+  // Three readings are enough for a result. Wait until every laboratory has finished the same agreement.
+  const results = () => Promise.all([...labs.values()].map(({ agreement }) => agreement.result()));
   let found = await results();
-  while (roundsOf(found) > 1) found = await results();
+  while (!found.every(({ status, round }) => status === 'agreed' && round === found[0]!.round)) found = await results();
 
-  const points = found.map(({ value }) => value?.json() as [number, number]);
+  const points = found.map(({ value }) => value as [number, number]);
   const apart = Math.max(...points.flatMap((a) => points.map((b) => Math.hypot(a[0] - b[0], a[1] - b[1]))));
   for (const [i, name] of [...labs.keys()].entries()) {
     const [angle, phase] = points[i]!;

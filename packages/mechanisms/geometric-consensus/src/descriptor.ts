@@ -1,3 +1,4 @@
+import { seriesApi } from '@hypersync/consensus-kit';
 import type { Descriptor } from '@hypersync/interface';
 
 export const DESCRIPTOR: Descriptor<'approximate'> = {
@@ -29,5 +30,7 @@ export const DESCRIPTOR: Descriptor<'approximate'> = {
     snapshot: 'state',
     stop: 'frontier',
     maxFeatureVersion: 4,
+    exports: true,
   },
+  api: seriesApi(),
 };

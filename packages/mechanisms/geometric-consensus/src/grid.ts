@@ -49,10 +49,6 @@ export class Grid {
   read(reader: ByteReader): GridPoint {
     return Array.from({ length: this.dimension }, () => reader.varint(2 * this.limit) - this.limit);
   }
-
-  get origin(): GridPoint {
-    return Array.from({ length: this.dimension }, () => 0);
-  }
 }
 
 function powerOfTwoBelow(value: number): number {

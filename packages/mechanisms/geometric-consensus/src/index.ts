@@ -38,7 +38,13 @@ function create(init: MechanismInit, image: DurableImage): AgreementSeries {
         const point = grid.quantise(coordinates);
         return point === null ? null : encodeValue(grid, { point, final: false });
       },
-      origin: encodeValue(grid, { point: grid.origin, final: false }),
+      featureVersion: init.featureVersion,
+      space: {
+        name: `euclidean ${grid.dimension}`,
+        coordinates: grid.dimension,
+        rule: `A reading has ${grid.dimension} coordinates, each within ${grid.limit * grid.spacing} of zero. The settings "dimension" and "diameterBound" change that.`,
+        pointOf: (reading) => (grid.quantise(reading) === null ? null : reading),
+      },
     },
     init.now,
     image,

@@ -41,6 +41,11 @@ export class RoundValues {
     return this.#members.map(({ chain }) => chain);
   }
 
+  /** The final values that have arrived. */
+  get finals(): readonly GridPoint[] {
+    return this.#members.filter(({ over }) => over).map(({ chain }) => chain.at(-1)!);
+  }
+
   /** The highest round for which any member has a value. */
   get rounds(): number {
     return Math.max(...this.#members.map(({ chain }) => chain.length)) - 1;

@@ -39,6 +39,7 @@ export class VectorAgreement implements AgreementProtocol {
   readonly #used = new Map<number, number>();
   /** Upper bound on the number of rounds. */
   #bound: number;
+  #contributors: readonly number[] | null = null;
   #statements: Uint8Array[] = [];
 
   constructor(config: Config, committee: Committee) {
@@ -56,11 +57,19 @@ export class VectorAgreement implements AgreementProtocol {
   readonly deadline = null;
 
   get joined(): boolean {
-    return this.#own.length > 0;
+    return this.#own.length > 0 || this.#over;
   }
 
   get begun(): boolean {
     return this.#values.membersWith(0) !== 0;
+  }
+
+  get present(): readonly number[] {
+    return this.#values.chains.flatMap((chain, member) => (chain.length > 0 ? [member] : []));
+  }
+
+  get contributors(): readonly number[] | null {
+    return this.#contributors;
   }
 
   get output(): Uint8Array | null {
@@ -88,6 +97,19 @@ export class VectorAgreement implements AgreementProtocol {
     this.#advance();
   }
 
+  /** The safe area of n - f final values lies among the correct outputs, so it is as valid and as close as they are. */
+  observe(): void {
+    const { finals } = this.#values;
+    if (finals.length < this.#quorum) return;
+    this.#over = true;
+    this.#decide(nextPoint(finals, this.#committee.f, this.#config.validity, 0));
+  }
+
+  #decide(point: GridPoint): void {
+    this.#contributors = this.present;
+    this.#emit({ kind: 'done', point });
+  }
+
   #send(point: GridPoint, final: boolean): void {
     invariant(!this.#over, 'no value follows the final one', { round: this.#own.length });
     const slot = this.#own.length * this.#committee.n + this.#committee.self;
@@ -95,7 +117,7 @@ export class VectorAgreement implements AgreementProtocol {
     this.#over = final;
     this.#broadcast.send(slot, encodeValue(this.#config.grid, { point, final }));
     this.#flushBroadcast();
-    if (final) this.#emit({ kind: 'done', point });
+    if (final) this.#decide(point);
   }
 
   #emit(statement: Statement): void {
@@ -110,6 +132,7 @@ export class VectorAgreement implements AgreementProtocol {
   recall(bytes: Uint8Array): boolean {
     const decoded = decodeStatement(this.#config.grid, bytes);
     if (decoded?.kind === 'report') this.#reported.add(decoded.round);
+    if (decoded?.kind === 'done') this.#over = true;
     if (decoded?.kind !== 'broadcast') return decoded !== null;
     this.#broadcast.recall(decoded.statement);
     if (decoded.statement.step !== 'send') return true;
@@ -206,6 +229,7 @@ export class VectorAgreement implements AgreementProtocol {
     for (const [round, members] of this.#used) copy.#used.set(round, members);
     copy.#own.push(...this.#own);
     copy.#over = this.#over;
+    copy.#contributors = this.#contributors;
     copy.#output = this.#output;
     copy.#bound = this.#bound;
     copy.#statements = [...this.#statements];
@@ -218,6 +242,6 @@ export class VectorAgreement implements AgreementProtocol {
     state
       .set(this.#reported)
       .data(this.#used)
-      .data([this.#own, this.#over, this.#output, this.#bound, this.#statements]);
+      .data([this.#own, this.#over, this.#output, this.#contributors, this.#bound, this.#statements]);
   }
 }

@@ -59,9 +59,9 @@
     A restarted member forgets that it has joined and broadcasts another value in the same slot.
 
 - id: last-reading-is-forgotten
-  file: ../../sdk/consensus-kit/src/agreements/series.ts
-  anchor: this.#standing = reading.bytes;
-  replacement: ""
+  file: ../../sdk/consensus-kit/src/agreements/readings.ts
+  anchor: "this.#standing = oldest.bytes;"
+  replacement: "this.#standing ??= oldest.bytes;"
   story: >-
     A new reading is ignored, so the member's first value is used in every agreement.
 
@@ -89,8 +89,8 @@
 
 - id: output-is-the-reading
   file: src/vector-agreement.ts
-  anchor: "if (final) this.#emit({ kind: 'done', point });"
-  replacement: "if (final) this.#emit({ kind: 'done', point: this.#own[0]! });"
+  anchor: "if (final) this.#decide(point);"
+  replacement: "if (final) this.#decide(this.#own[0]!);"
   story: >-
     A member outputs its own input.
 

@@ -8,12 +8,17 @@ const ROUNDING = 1 + 1e-9;
 export class Ball {
   readonly manifold: Manifold;
   readonly radius: number;
+  /** Whether every point of the manifold is admissible, whatever the radius. */
+  readonly isWhole: boolean;
+  readonly #reach: number;
   /** 2^quantizationBits. Output coordinates are integer multiples of its inverse. */
   readonly #scale: number;
 
-  constructor(manifold: Manifold, radius: number, quantizationBits: number) {
+  constructor(manifold: Manifold, radius: number, quantizationBits: number, isWhole = false) {
     this.manifold = manifold;
     this.radius = radius;
+    this.isWhole = isWhole;
+    this.#reach = isWhole ? Number.POSITIVE_INFINITY : radius;
     let scale = 1;
     for (let i = 0; i < quantizationBits; i++) scale *= 2;
     this.#scale = scale;
@@ -29,8 +34,8 @@ export class Ball {
   }
 
   /**
-   * Converts a reading to a point. A reading is either a point's coordinates or a tangent vector at the base, in
-   * `dimension` orthonormal coordinates. Returns null if it is off the manifold or outside the ball.
+   * Converts a reading to a point. A reading is a point's coordinates, a tangent vector at the base in `dimension`
+   * orthonormal coordinates, or a quaternion. Returns null if it is off the manifold or outside the ball.
    */
   admit(reading: readonly number[]): Point | null {
     const { manifold } = this;
@@ -39,8 +44,8 @@ export class Ball {
         ? manifold.project(reading)
         : reading.length === manifold.dimension
           ? manifold.fromTangent(reading)
-          : null;
-    return projected !== null && manifold.distance(manifold.base, projected) <= this.radius ? projected : null;
+          : (manifold.fromQuaternion?.(reading) ?? null);
+    return projected !== null && manifold.distance(manifold.base, projected) <= this.#reach ? projected : null;
   }
 
   encode(point: Point): Uint8Array {
@@ -54,7 +59,7 @@ export class Ball {
     const reader = new ByteReader(bytes);
     const coordinates = Array.from({ length: this.manifold.coordinates }, () => reader.f64());
     const projected = reader.done() ? this.manifold.project(coordinates) : null;
-    return projected !== null && this.manifold.distance(this.manifold.base, projected) <= this.radius * ROUNDING
+    return projected !== null && this.manifold.distance(this.manifold.base, projected) <= this.#reach * ROUNDING
       ? projected
       : null;
   }

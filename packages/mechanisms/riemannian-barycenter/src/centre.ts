@@ -20,6 +20,8 @@ export interface CentreOptions {
   /** Steps shorter than this end the search. */
   readonly tolerance: number;
   readonly maxSteps: number;
+  /** The points may lie outside a ball of uniqueness, so a search from an outlier could end in a local minimum. */
+  readonly mayBeScattered?: boolean;
 }
 
 /** Minimum distance at which two points count as distinct. */
@@ -58,7 +60,8 @@ function searchAmong(manifold: Manifold, points: readonly Point[], options: Cent
  * Venkatasubramanian, Joshi 2009).
  */
 export function centreOf(manifold: Manifold, points: readonly Point[], options: CentreOptions): Point {
-  let here = options.kind === 'median' ? lowest(manifold, points, options) : points[0]!;
+  const startsAtLowest = options.kind === 'median' || options.mayBeScattered === true;
+  let here = startsAtLowest ? lowest(manifold, points, options) : points[0]!;
   let cost = costAt(manifold, points, here, options);
   const search = searchAmong(manifold, points, options);
   for (let step = 0; step < options.maxSteps; step++) {

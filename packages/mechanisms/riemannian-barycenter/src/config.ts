@@ -1,5 +1,5 @@
 import { SERIES_SETTINGS, settingProblems, withDefaults, type SeriesSettings } from '@hypersync/consensus-kit';
-import type { ConfigProblem, Micros } from '@hypersync/interface';
+import { MECHANISM_FEATURES, type ConfigProblem, type Micros } from '@hypersync/interface';
 import { Ball } from './ball.ts';
 import type { CentreKind, CentreOptions } from './centre.ts';
 import { MANIFOLDS, type ManifoldId } from './manifolds/index.ts';
@@ -132,23 +132,26 @@ function dimensionOf(config: Raw, manifold: ManifoldId): number {
 }
 
 /** Applies defaults. Each setting in `config` must be valid on its own. */
-export function mergeConfig(config: Raw, nodes: number): Config {
+export function mergeConfig(config: Raw, nodes: number, featureVersion = 0): Config {
   const { maxRounds, quantizationBits, deltaMs, dimension: _, ...integers } = withDefaults(SETTINGS, config);
   const number = (key: keyof typeof NUMBERS): number => (config[key] as number | undefined) ?? NUMBERS[key].default;
   const choice = <T>(key: keyof typeof CHOICES, byDefault: T): T => (config[key] as T | undefined) ?? byDefault;
   const manifoldId = choice<ManifoldId>('manifold', 'sphere');
   const mode = choice<'agree' | 'iterate'>('mode', 'agree');
+  const manifold = MANIFOLDS[manifoldId].make(dimensionOf(config, manifoldId));
+  const isWhole = manifoldId === 'rotations' && featureVersion >= MECHANISM_FEATURES.anyRotation;
   let tolerance = 0.125;
   for (let i = 0; i < quantizationBits; i++) tolerance /= 2;
   return {
     manifoldId,
-    ball: new Ball(MANIFOLDS[manifoldId].make(dimensionOf(config, manifoldId)), number('ballRadius'), quantizationBits),
+    ball: new Ball(manifold, number('ballRadius'), quantizationBits, isWhole),
     mode,
     centre: {
       kind: choice<CentreKind>('centre', 'median'),
       huberWidth: number('huberWidth'),
       tolerance,
       maxSteps: MAX_STEPS,
+      mayBeScattered: isWhole,
     },
     topology: choice<Topology>('topology', 'complete'),
     epsilon: number('epsilon'),

@@ -7,6 +7,7 @@ import { DESCRIPTOR } from './descriptor.ts';
 import { describeMessage } from './describe-message.ts';
 import { Iteration } from './iteration.ts';
 import { SetAgreement } from './set-agreement.ts';
+import { spaceOf } from './space.ts';
 import { maxStatement } from './statements.ts';
 
 const plugin: MechanismPlugin<'approximate'> = {
@@ -20,7 +21,7 @@ export default plugin;
 
 function create(init: MechanismInit, image: DurableImage): AgreementSeries {
   const ids = init.members.map(({ id }) => id);
-  const config = mergeConfig(init.config, ids.length);
+  const config = mergeConfig(init.config, ids.length, init.featureVersion);
   const { ball, mode, centre, f, maxRounds, manifoldId, settings } = config;
   const committee = { n: ids.length, f, self: ids.indexOf(init.self) };
   // Statements per agreement. Mode `agree`: a reading, an echo and a ready per member, and per member and round two
@@ -41,7 +42,8 @@ function create(init: MechanismInit, image: DurableImage): AgreementSeries {
         const point = ball.admit(reading);
         return point === null ? null : ball.encode(point);
       },
-      origin: ball.encode(ball.manifold.base),
+      featureVersion: init.featureVersion,
+      space: spaceOf(config),
     },
     init.now,
     image,

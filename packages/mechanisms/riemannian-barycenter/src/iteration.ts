@@ -1,5 +1,6 @@
 import { invariant, type AgreementProtocol, type Committee, type StateWriter } from '@hypersync/consensus-kit';
 import type { Micros } from '@hypersync/interface';
+import { centreOf } from './centre.ts';
 import type { Config } from './config.ts';
 import { scaledBy, sumOf, type Manifold, type Point, type Tangent } from './manifolds/manifold.ts';
 import { decodeStatement, encodeStatement, type Statement } from './statements.ts';
@@ -36,6 +37,14 @@ export class Iteration implements AgreementProtocol {
 
   get begun(): boolean {
     return this.#points[0]?.some((point) => point !== null) ?? false;
+  }
+
+  get present(): readonly number[] {
+    return this.#points[0]?.flatMap((point, member) => (point === null ? [] : [member])) ?? [];
+  }
+
+  get contributors(): readonly number[] | null {
+    return this.#over ? Array.from({ length: this.#committee.n }, (_, member) => member) : null;
   }
 
   get output(): Uint8Array | null {
@@ -102,8 +111,12 @@ export class Iteration implements AgreementProtocol {
   }
 
   #next(here: Point, points: readonly Point[]): Point {
-    const { ball, topology } = this.#config;
+    const { ball, centre, topology } = this.#config;
     const { manifold, radius } = ball;
+    // Steps between scattered points can stall, or exceed the step limit.
+    if (ball.isWhole && diameterOf(points, manifold) > Math.min(2 * radius, manifold.uniqueWithin.mean))
+      return centreOf(manifold, points, centre);
+
     const chart = manifold.at(here);
     const neighbours = neighboursOf(this.#committee.self, this.#committee.n, topology);
     let pull: Tangent = scaledBy(chart.log(here), 0);

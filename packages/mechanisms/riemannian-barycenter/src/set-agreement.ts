@@ -32,6 +32,7 @@ export class SetAgreement implements AgreementProtocol {
   #excludeAt: Micros | null = null;
   #sentDone = false;
   #output: Uint8Array | null = null;
+  #contributors: readonly number[] | null = null;
   #statements: Uint8Array[] = [];
 
   constructor(config: Config, committee: Committee) {
@@ -44,11 +45,19 @@ export class SetAgreement implements AgreementProtocol {
   }
 
   get joined(): boolean {
-    return this.#joined;
+    return this.#joined || this.#sentDone;
   }
 
   get begun(): boolean {
     return this.#readings.some((reading) => reading !== null);
+  }
+
+  get present(): readonly number[] {
+    return this.#readings.flatMap((reading, member) => (reading === null ? [] : [member]));
+  }
+
+  get contributors(): readonly number[] | null {
+    return this.#contributors;
   }
 
   get output(): Uint8Array | null {
@@ -87,6 +96,10 @@ export class SetAgreement implements AgreementProtocol {
     this.#joined = true;
     this.#broadcast.send(this.#committee.self, reading);
     this.#advance(now);
+  }
+
+  observe(): void {
+    this.#conclude();
   }
 
   recall(bytes: Uint8Array): boolean {
@@ -144,7 +157,7 @@ export class SetAgreement implements AgreementProtocol {
     if (this.#excludeAt !== null && now >= this.#excludeAt)
       for (const instance of this.#instances) instance.propose(now, 0);
     this.#flushStatements();
-    this.#conclude();
+    if (this.#joined) this.#conclude();
   }
 
   #flushStatements(): void {
@@ -159,7 +172,7 @@ export class SetAgreement implements AgreementProtocol {
 
   /** Computes the centre once all instances have decided and all accepted readings are delivered. */
   #conclude(): void {
-    if (this.#sentDone || !this.#joined) return;
+    if (this.#sentDone) return;
     const points: Point[] = [];
     for (const [member, { decision }] of this.#instances.entries()) {
       const reading = this.#readings[member] ?? null;
@@ -169,6 +182,7 @@ export class SetAgreement implements AgreementProtocol {
     if (points.length === 0) return; // only with more than f faults
     const { ball, centre } = this.#config;
     this.#sentDone = true;
+    this.#contributors = this.members.flatMap((isCounted, member) => (isCounted === true ? [member] : []));
     this.#emit({ kind: 'done', output: ball.quantise(centreOf(ball.manifold, points, centre)) });
   }
 
@@ -196,6 +210,7 @@ export class SetAgreement implements AgreementProtocol {
     copy.#joined = this.#joined;
     copy.#excludeAt = this.#excludeAt;
     copy.#sentDone = this.#sentDone;
+    copy.#contributors = this.#contributors;
     copy.#output = this.#output;
     copy.#statements = [...this.#statements];
     return copy;
@@ -204,6 +219,7 @@ export class SetAgreement implements AgreementProtocol {
   writeTo(state: StateWriter): void {
     this.#broadcast.writeTo(state);
     for (const instance of this.#instances) instance.writeTo(state);
+    state.data(this.#contributors);
     state.data([this.#readings, this.#joined, this.#excludeAt, this.#sentDone, this.#output, this.#statements]);
   }
 }

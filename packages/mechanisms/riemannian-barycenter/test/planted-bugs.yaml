@@ -1,6 +1,6 @@
 - id: no-ball-check
   file: src/ball.ts
-  anchor: "return projected !== null && manifold.distance(manifold.base, projected) <= this.radius ? projected : null;"
+  anchor: "return projected !== null && manifold.distance(manifold.base, projected) <= this.#reach ? projected : null;"
   replacement: "return projected;"
   story: >-
     Readings outside the ball of uniqueness are accepted. Antipodal readings have no unique centre.
@@ -130,8 +130,8 @@
   run: { nodes: 4, attackers: [equivocating], faults: { power-cut: 6, crash: 4, slow-disk: 3, loss: 0.05 } }
 
 - id: origin-instead-of-the-last-reading
-  file: ../../sdk/consensus-kit/src/agreements/series.ts
-  anchor: "this.#standing = reading.bytes;"
-  replacement: ""
+  file: ../../sdk/consensus-kit/src/agreements/readings.ts
+  anchor: "this.#standing = oldest.bytes;"
+  replacement: "this.#standing ??= oldest.bytes;"
   story: >-
-    A new reading is ignored, and the base point is used instead.
+    A new reading is ignored, and the member's original one is used instead.

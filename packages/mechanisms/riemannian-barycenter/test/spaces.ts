@@ -138,6 +138,8 @@ export function manifoldSpace(options: ManifoldSpaceOptions): ApproximateSpace {
     const length = Math.hypot(...v) || 1;
     return v.map((value) => value / length);
   };
+  // Any rotation is valid, so the farthest drawn reading bounds the output.
+  const reach = manifold === 'rotations' ? 1.2 * radius : radius;
   const cluster = unit(reference.dimension, 0).map((value) => value * 0.6 * radius);
   const draw = (random: Prng): Vector => {
     const size = (0.25 * radius * random.nextInt(GRAINS)) / GRAINS;
@@ -154,7 +156,7 @@ export function manifoldSpace(options: ManifoldSpaceOptions): ApproximateSpace {
       return manifold === 'euclidean' ? point.map((value) => value * 1e9) : point;
     },
     accepts: (point) =>
-      isOn(reference, manifold, point) && reference.distance(reference.base, point) <= radius * (1 + 1e-9),
+      isOn(reference, manifold, point) && reference.distance(reference.base, point) <= reach * (1 + 1e-9),
     hostile: (random) => reference.fromTangent(direction(random).map((value) => value * radius * 0.999)),
     distance: reference.distance,
     validityProblem(inputs, output, faulty) {
@@ -165,7 +167,7 @@ export function manifoldSpace(options: ManifoldSpaceOptions): ApproximateSpace {
         return ballProblem(reference, inputs, output, lies, tolerance);
       }
       const far = reference.distance(reference.base, output);
-      return far <= radius + tolerance ? null : `the output is ${far} from the base, outside the ball`;
+      return far <= reach + tolerance ? null : `the output is ${far} from the base, outside the ball`;
     },
   };
 }

@@ -3,7 +3,7 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Host, Node } from '@hypersync/host';
-import { effectiveConfig, loadCatalog } from '@hypersync/manifest';
+import { effectiveConfig, loadCatalog, tierCovers } from '@hypersync/manifest';
 import type { ClientToken, Role } from '@hypersync/network';
 import { openPersonalData } from '../../server/src/personal-data/service.ts';
 import { fixtureHost, type PluginFixture } from '../../host/test/fixture-host.ts';
@@ -24,7 +24,7 @@ export interface Running extends AsyncDisposable {
 
 async function made(id: string): Promise<PluginFixture> {
   const source = catalog.mechanisms.find((mechanism) => mechanism.id === id)!;
-  const config = effectiveConfig(catalog, 'advanced', id);
+  const config = effectiveConfig(catalog, tierCovers('advanced', source.firstTier) ? 'advanced' : source.firstTier, id);
   return { ...(await realMechanism(id)), edit: (entry) => ({ ...entry, config, profile: source.profile }) };
 }
 

@@ -23,6 +23,7 @@ import { Crdt } from './operations/crdt.ts';
 import { follow, type FollowOptions } from './operations/follow.ts';
 import { Gossip } from './operations/gossip.ts';
 import { Siblings } from './operations/siblings.ts';
+import { Agreement } from './operations/agreement.ts';
 import { Tree } from './operations/tree.ts';
 import { PersonalData } from './personal-data.ts';
 import {
@@ -89,6 +90,8 @@ export class Client {
   readonly gossip: Gossip = new Gossip(this);
   /** The operations of vector-clock. */
   readonly siblings: Siblings = new Siblings(this);
+  /** The operations of geometric-consensus and riemannian-barycenter. */
+  readonly agreement: Agreement = new Agreement(this);
   /** The operations of merkle-tree. */
   readonly tree: Tree = new Tree(this);
   readonly #connection: StoreConnection;

@@ -22,6 +22,7 @@ export type {
   SubscribeOptions,
 } from './operations/gossip.ts';
 export type { ConcurrentValues, Siblings } from './operations/siblings.ts';
+export type { Agreement, AgreementResult } from './operations/agreement.ts';
 export type { ProvenKey, Tree } from './operations/tree.ts';
 export type {
   Change,

@@ -115,10 +115,16 @@ export {
 } from './broadcast/reliable-broadcast.ts';
 export { decodeBroadcast, encodeBroadcast, FIRST_FREE_TAG } from './broadcast/broadcast-statement.ts';
 export { describeSeriesMessage } from './agreements/describe-message.ts';
+export { seriesApi } from './agreements/api.ts';
 export { AgreementSeries } from './agreements/series.ts';
 export { decodeSeriesMessage, encodeSeriesMessage, type SeriesMessage } from './agreements/messages.ts';
 export type { AgreementProtocol, StatementLimits } from './agreements/protocol.ts';
-export { SERIES_SETTINGS, type SeriesOptions, type SeriesSettings } from './agreements/series-options.ts';
+export {
+  SERIES_SETTINGS,
+  type SeriesOptions,
+  type SeriesSettings,
+  type SeriesSpace,
+} from './agreements/series-options.ts';
 export { STOP_STATEMENT_BYTES } from './agreements/stop-agreement.ts';
 export {
   acos,

@@ -101,7 +101,6 @@ const OPTIONS: SeriesOptions = {
   limits: { statements: 10, bytes: 16 },
   start: () => new Least(3),
   admit: ([value]) => (value === undefined || value > 200 ? null : Uint8Array.of(value)),
-  origin: Uint8Array.of(100),
 };
 
 /** Runs member `a`. The test controls its disk and scripts the messages of its peers. */
@@ -197,10 +196,11 @@ describe('a sequence of agreements', () => {
     expect(answers(done)).toEqual([[7, 'committed']]);
   });
 
-  it('joins an agreement that peers started, after a delay, with its last reading or the origin', () => {
+  it('joins an agreement that peers started, after a delay, with its last reading and never without one', () => {
     const bench = new Bench();
     bench.step({ t: 'time' });
-    expect(statementsOf(bench.says('b', 1, 0, [1, 9]))).toEqual([[1, 100]]);
+    expect(statementsOf(bench.says('b', 1, 0, [1, 9]))).toEqual([]);
+    bench.propose(100);
     bench.says('c', 1, 0, [1, 8]);
     bench.flush();
     bench.flush();
@@ -389,6 +389,7 @@ describe('a lagging member', () => {
 
   it('is notified that it lags', () => {
     const bench = new Bench();
+    bench.propose(7);
     for (let round = 1; round <= 5; round++) bench.agreement(round);
     bench.now += settings.retransmitMs * MS;
     expect(sent(bench.stands('d', 0)).map(({ to, message }) => [to, message.kind])).toEqual([['d', 'status']]);
@@ -396,6 +397,7 @@ describe('a lagging member', () => {
 
   it('retains only the most recent agreements', () => {
     const bench = new Bench();
+    bench.propose(7);
     for (let round = 1; round <= 8; round++) bench.agreement(round);
     bench.flush();
     const rounds = new Set(

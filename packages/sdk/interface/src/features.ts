@@ -8,4 +8,6 @@ export const MECHANISM_FEATURES = {
   stateRequests: 4,
   /** A majority can continue an epoch, and state transfer replaces the backlog for an absent member. */
   absentMembers: 4,
+  /** The members of an approximate agreement accept a rotation at any distance from the identity. */
+  anyRotation: 4,
 } as const;

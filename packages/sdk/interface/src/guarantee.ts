@@ -48,8 +48,12 @@ export type ConvergentOp =
 
 /**
  * A node's input point for approximate agreement. An epoch runs a sequence of agreements, and every member contributes
- * one point to each: its oldest unused input, or else its previous input, or else the mechanism's origin. The outputs
- * of correct members are close to each other and satisfy the descriptor's `validity` condition.
+ * one point to each: its oldest unused input, or else its previous input. There is no default input, so an agreement
+ * waits until enough members have one. The outputs of correct members are close to each other and satisfy the
+ * descriptor's `validity` condition.
+ *
+ * With `capabilities.exports`, the state is the last output, as a JSON array under the key `value`. At every start, the
+ * driver offers the previous epoch's in an `import` with session 0, which must not replace a newer result.
  */
 export interface ApproximateOp {
   readonly kind: 'input';

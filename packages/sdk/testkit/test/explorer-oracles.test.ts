@@ -96,8 +96,10 @@ describe('approximate', () => {
   };
 
   it('requires outputs that are close, within the range of the readings and in agreement order', () => {
-    const oracle = new ApproximatePathOracle(space, 2);
+    const readings = [0, 9];
+    const oracle = new ApproximatePathOracle({ ...space, draw: () => [readings.pop()!] }, 2);
     oracle.propose(0);
+    oracle.propose(1);
     oracle.check('n1', 0, output(1, 0));
     oracle.check('n2', 0, output(1, 1));
     oracle.check('n2', 0, output(2, 3));

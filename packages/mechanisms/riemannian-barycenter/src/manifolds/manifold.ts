@@ -16,7 +16,7 @@ export interface Manifold {
   /** Number of coordinates of a point. */
   readonly coordinates: number;
   readonly dimension: number;
-  /** The centre of the ball of admissible readings. It is also the input of a member that has no reading. */
+  /** The centre of the ball of admissible readings. */
   readonly base: Point;
   /**
    * Radii below which centres are unique (Afsari 2011): half of min(injectivity radius, pi / sqrt(K)) for the mean, and
@@ -33,6 +33,8 @@ export interface Manifold {
   project(coordinates: readonly number[]): Point | null;
   /** The exponential map at the base, for `dimension` orthonormal coordinates. Returns null if they are not finite. */
   fromTangent(velocity: readonly number[]): Point | null;
+  /** For rotations, converts [w, x, y, z]. Returns null unless it is a unit quaternion. */
+  fromQuaternion?(quaternion: readonly number[]): Point | null;
 }
 
 /** How far coordinates may be off the manifold. */

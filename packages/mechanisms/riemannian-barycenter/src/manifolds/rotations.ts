@@ -19,6 +19,11 @@ import {
   type Tangent,
 } from './manifold.ts';
 
+/** How far a quaternion's norm may be from 1. Sensors report only a few digits. */
+const NORM_TOLERANCE = 0.01;
+/** The largest angle of a reading, in radians. The sine of a much larger one is too imprecise. */
+const MAX_ANGLE = 1e5;
+
 /**
  * SO(3): rotation matrices, row by row, with the angle of the rotation between them as distance. Its largest sectional
  * curvature is 1/4, its injectivity radius pi.
@@ -37,8 +42,30 @@ export function rotations(): Manifold {
       const near = nearestRotation(coordinates);
       return near?.every((value, i) => Math.abs(value - coordinates[i]!) <= TOLERANCE) === true ? near : null;
     },
-    fromTangent: (velocity) => (isFiniteVector(velocity, 3) ? rotationAbout(velocity) : null),
+    fromTangent: (velocity) =>
+      isFiniteVector(velocity, 3) && euclideanNorm(velocity) <= MAX_ANGLE ? rotationAbout(velocity) : null,
+    fromQuaternion,
   };
+}
+
+/** Every entry is quadratic in the quaternion, so q and -q give the same matrix. */
+function fromQuaternion(reading: readonly number[]): Point | null {
+  if (!isFiniteVector(reading, 4)) return null;
+  const norm = euclideanNorm(reading);
+  if (Math.abs(norm - 1) > NORM_TOLERANCE) return null;
+  const [w, x, y, z] = scaledBy(reading, 1 / norm) as [number, number, number, number];
+  return [
+    [1 - 2 * (y * y + z * z), 2 * (x * y - w * z), 2 * (x * z + w * y)],
+    [2 * (x * y + w * z), 1 - 2 * (x * x + z * z), 2 * (y * z - w * x)],
+    [2 * (x * z - w * y), 2 * (y * z + w * x), 1 - 2 * (x * x + y * y)],
+  ].flat();
+}
+
+/** Returns the unit quaternion [w, x, y, z] with w >= 0. It is finite even if the matrix is not a rotation. */
+export function unitQuaternion(rotation: Point): readonly number[] {
+  const scaled = quaternion(rotation.map((entry) => Math.max(-1, Math.min(1, entry))));
+  const factor = (scaled[0] < 0 ? -1 : 1) / euclideanNorm(scaled);
+  return scaled.map((value) => value * factor + 0); // no negative zero
 }
 
 function chartAt(point: Point): Chart {

@@ -6,7 +6,7 @@ import {
   type Sealed,
   type StateEntry,
 } from '@hypersync/interface';
-import { DEFAULT_KEY, encodeOffer, Store, type StateMachine } from '@hypersync/state';
+import { encodeOffer, Store, type StateMachine } from '@hypersync/state';
 import { outcomeOf } from '../driver/outcome-listener.ts';
 import { convictedIn, type Convicted } from '../epoch/convictions.ts';
 import { decodeEpoch, type Epoch, type EpochEntry, type Genesis, type TransferredState } from '../epoch/epoch.ts';
@@ -28,6 +28,7 @@ import {
 import { countLosses } from '../migration/data/losses.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
 import type { NodeDeps } from './deps.ts';
+import { finalResult, inheritResult } from './inherited-result.ts';
 import type { NodeState } from './node-state.ts';
 import type { Preloader } from './preload.ts';
 import { exportedEntries, exportProblem, valueProblem } from './state-fit.ts';
@@ -116,7 +117,7 @@ async function buildEntry(
     return { genesis: { ...next, transferred: await transferState(member, end.state, epoch, to) }, offer: null };
   if (from.id === to.id && from.guarantee === 'register')
     return { genesis: { ...next, transferred: { kind: 'own', state: end.state } }, offer: null };
-  const offer = from.guarantee === 'approximate' ? member.lastOutput : await entriesOf(member, end.state);
+  const offer = from.guarantee === 'approximate' ? await finalResult(member, to) : await entriesOf(member, end.state);
   const kind = to.guarantee === 'total-order' ? 'awaited' : 'nothing';
   return { genesis: { ...next, transferred: { kind } }, offer };
 }
@@ -168,25 +169,6 @@ export async function entriesOf(member: EpochMember, sealed: Uint8Array): Promis
   );
 }
 
-/**
- * Returns the first input for approximate agreement: the point that the previous epoch left under the default key, if
- * any.
- */
-export function initialInput(entries: readonly KeyedValues[]): readonly number[] | null {
-  const value = entries.find(({ key }) => key === DEFAULT_KEY)?.values.at(-1);
-  return value === undefined ? null : readPoint(value);
-}
-
-/** Parses a point written as a JSON array, such as `[0.5, 2]`. */
-function readPoint(value: Uint8Array): readonly number[] | null {
-  try {
-    const point: unknown = JSON.parse(Buffer.from(value).toString());
-    return Array.isArray(point) && point.length > 0 && point.every(Number.isFinite) ? (point as number[]) : null;
-  } catch {
-    return null;
-  }
-}
-
 const RETRY_MS = 50;
 /** Initial chunk size for an offered state. It is halved while the mechanism rejects chunks as too large. */
 const PART_BYTES = 256 * 1024;
@@ -202,12 +184,8 @@ export async function proposeInitialState(
   options: { readonly session: number; readonly notifier: ChangeNotifier; readonly cancelled: () => boolean },
 ): Promise<void> {
   const { transferred } = member.genesis;
-  if (member.descriptor.guarantee === 'approximate') {
-    const input = initialInput(transferred.kind === 'keyed' ? transferred.entries : (offer ?? []));
-    if (input !== null)
-      await outcomeOf((listener) => member.driver.propose(listener, { kind: 'input', value: input }, 0, 0));
-    return;
-  }
+  if (member.descriptor.guarantee === 'approximate')
+    return inheritResult(member, transferred.kind === 'keyed' ? transferred.entries : (offer ?? []));
   // This member did not see the previous epoch end. It must not offer an empty state, which would complete first and
   // win.
   if (offer === null) return;

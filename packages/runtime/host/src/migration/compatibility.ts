@@ -76,7 +76,9 @@ function lostState(from: Descriptor, to: Descriptor): readonly string[] {
     return from.id === to.id ? [] : ['the last agreed point, if it is not in the new space'];
   if (to.guarantee === from.guarantee && to.guarantee !== 'convergent') return [];
   if (to.guarantee === 'approximate')
-    return ['all state except a point stored under the key "value", which becomes the first input'];
+    return [
+      'all state except a point stored under the key "value", which stands as the result until the members agree',
+    ];
   const types: readonly string[] = from.operations;
   if (types.includes('mutate') && to.id !== from.id)
     return ['data types (counters, sets and texts become text or JSON)'];

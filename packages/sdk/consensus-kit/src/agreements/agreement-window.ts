@@ -34,6 +34,12 @@ export class AgreementWindow {
     return this.get(this.last + 1);
   }
 
+  /** True if this member knows of no agreement in progress. */
+  get idle(): boolean {
+    const { current } = this;
+    return current === null || !(current.joined || current.begun);
+  }
+
   /** The oldest retained round. Earlier agreements have been discarded. */
   get oldest(): number {
     return Math.max(1, this.last + 1 - this.#options.settings.retained);

@@ -2,6 +2,7 @@ import type { BroadcastStatement } from '../broadcast/reliable-broadcast.ts';
 import { decodeBroadcast, FIRST_FREE_TAG } from '../broadcast/broadcast-statement.ts';
 import { STOP_ROUND } from './agreement-window.ts';
 import { decodeSeriesMessage } from './messages.ts';
+import { decodeRestore } from './restored-result.ts';
 
 /**
  * Describes an `AgreementSeries` message for traces. The cluster size is unknown here, so every size up to
@@ -13,6 +14,8 @@ export function describeSeriesMessage(
   mostMembers: number,
   describeOther: (statement: Uint8Array) => string,
 ): string {
+  const restore = decodeRestore(bytes);
+  if (restore !== null) return `restored [${restore.point.join(', ')}] after agreement ${restore.after}`;
   for (let members = 1; members <= mostMembers; members++) {
     const message = decodeSeriesMessage(bytes, members, () => bytes.length);
     if (message === null) continue;

@@ -3,6 +3,7 @@ import { ByteReader, ByteWriter } from '../codec.ts';
 import { decodeStopSign, encodeStopSign } from '../operations/ledger.ts';
 import { sha256 } from '../sha256.ts';
 import type { Output } from './output.ts';
+import { decodeRestore, encodeRestore, type Restore } from './restored-result.ts';
 
 /**
  * A member's durable state. Statements are stored under `s/<agreement>/<number>`, so that one range delete discards old
@@ -13,8 +14,12 @@ export interface DurableSeries {
   readonly fresh: boolean;
   readonly last: number;
   readonly output: Output | null;
-  /** The last reading that this member used as an input. */
+  /** The contributors by agreement. They are stored with the deciding statement, which is durable before `output`. */
+  readonly decided: ReadonlyMap<number, readonly number[]>;
+  readonly restore: Restore | null;
+  /** See `Readings`. */
   readonly standing: Uint8Array | null;
+  readonly attempts: number;
   readonly sealed: StopSign | null;
   readonly statements: ReadonlyMap<number, readonly Uint8Array[]>;
 }
@@ -52,6 +57,11 @@ export const writes = {
   output: (round: number, value: Uint8Array): StoreOp =>
     put('output', new ByteWriter(value.length + 16).varint(round).raw(value).finish()),
   standing: (reading: Uint8Array): StoreOp => put('standing', reading),
+  attempts: (count: number): StoreOp => put('attempts', Uint8Array.of(count)),
+  decided: (round: number, contributors: readonly number[]): StoreOp =>
+    put(`${roundKey(round)}decided`, encodeMembers(contributors)),
+  contributors: ({ contributors }: Output): StoreOp => put('contributors', encodeMembers(contributors)),
+  restore: (restore: Restore): StoreOp => put('restore', encodeRestore(restore)),
   sealed: (sign: StopSign): StoreOp => put('sealed', encodeStopSign(sign)),
 };
 
@@ -63,9 +73,14 @@ export function readSeries(stored: DurableImage, identity: string): DurableSerie
   const image = new Map([...stored].map(([key, value]) => [key, verifyRecord(key, value)]));
   const owner = image.get('owner');
   const statements = new Map<number, Uint8Array[]>();
+  const decided = new Map<number, readonly number[]>();
   for (const [key, value] of image) {
     const [kind, round, index] = key.split('/');
     if (kind !== 's') continue;
+    if (index === 'decided') {
+      decided.set(Number(round), readMembers(value));
+      continue;
+    }
     const known = statements.get(Number(round)) ?? [];
     if (Number(index) !== known.length) throw damaged(key);
     known.push(value);
@@ -77,10 +92,15 @@ export function readSeries(stored: DurableImage, identity: string): DurableSerie
     );
   const output = image.get('output');
   const sealed = image.get('sealed');
+  const restore = image.get('restore');
+  const contributors = readMembers(image.get('contributors') ?? Uint8Array.of(0));
   return {
     fresh: image.size === 0,
     last: new ByteReader(image.get('last') ?? Uint8Array.of(0)).varint(),
-    output: output === undefined ? null : readOutput(output),
+    output: output === undefined ? null : { ...readOutput(output), contributors },
+    decided,
+    restore: restore === undefined ? null : decodeRestore(restore),
+    attempts: image.get('attempts')?.[0] ?? 0,
     standing: image.get('standing') ?? null,
     sealed: sealed === undefined ? null : decodeStopSign(sealed),
     statements,
@@ -95,7 +115,15 @@ function verifyRecord(key: string, bytes: Uint8Array): Uint8Array {
   return value;
 }
 
-function readOutput(bytes: Uint8Array): Output {
+function encodeMembers(members: readonly number[]): Uint8Array {
+  return new ByteWriter().list(members, (writer, member) => writer.varint(member)).finish();
+}
+
+function readMembers(bytes: Uint8Array): readonly number[] {
+  return new ByteReader(bytes).list(bytes.length, (reader) => reader.varint());
+}
+
+function readOutput(bytes: Uint8Array): Pick<Output, 'round' | 'value'> {
   const reader = new ByteReader(bytes);
   const round = reader.varint();
   return { round, value: reader.raw(Math.min(reader.remaining, MAX_OUTPUT)) };

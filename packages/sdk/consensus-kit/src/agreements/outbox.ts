@@ -1,4 +1,4 @@
-import type { Micros, StoreOp, Token } from '@hypersync/interface';
+import type { Micros, Resolution, StoreOp, Token } from '@hypersync/interface';
 import type { EffectsBuilder } from '../effects-builder.ts';
 import type { StateWriter } from '../state-writer.ts';
 import type { Agreement } from './agreement.ts';
@@ -12,6 +12,7 @@ type Agreements = ReadonlyMap<number, Agreement>;
 interface Pending {
   readonly token: Token;
   readonly counts: ReadonlyMap<number, number>;
+  readonly answers: readonly Resolution<G>[];
 }
 
 /**
@@ -20,6 +21,8 @@ interface Pending {
  */
 export class Outbox {
   #writes: StoreOp[] = [];
+  #mustSync = false;
+  #answers: Resolution<G>[] = [];
   #pending: readonly Pending[] = [];
 
   /** True while some statements are not durable yet. */
@@ -32,8 +35,22 @@ export class Outbox {
     this.#writes.push(...ops);
   }
 
+  /** Adds writes to the next batch, and has it synced. */
+  rememberDurably(...ops: readonly StoreOp[]): void {
+    this.remember(...ops);
+    this.#mustSync = true;
+  }
+
+  /** Resolves a ticket once the writes from `rememberDurably` are durable. */
+  answer(fx: EffectsBuilder<G>, answer: Resolution<G>): void {
+    const last = this.#pending.at(-1);
+    if (this.#mustSync) this.#answers.push(answer);
+    else if (last === undefined) fx.resolve(answer.ticket, answer.outcome);
+    else this.#pending = [...this.#pending.slice(0, -1), { ...last, answers: [...last.answers, answer] }];
+  }
+
   /** Persists all new statements in one batch, and broadcasts them once it is durable. */
-  flush(fx: EffectsBuilder<G>, agreements: Agreements): void {
+  flush(fx: EffectsBuilder<G>, agreements: Agreements, storesContributors: boolean): void {
     const counts = new Map<number, number>();
     const messages: Uint8Array[] = [];
     for (const [round, agreement] of agreements) {
@@ -41,20 +58,27 @@ export class Outbox {
       if (statements.length === 0) continue;
       counts.set(round, agreement.sent);
       for (const [i, value] of statements.entries()) this.#writes.push(writes.statement(round, first + i, value));
+      const { output, contributors = null } = agreement.protocol;
+      if (storesContributors && contributors !== null && output === null)
+        this.#writes.push(writes.decided(round, contributors));
       messages.push(encodeSeriesMessage({ kind: 'say', round, first, statements }));
     }
     if (this.#writes.length === 0) return;
-    const token = fx.persist(this.#writes, counts.size > 0);
+    const sync = counts.size > 0 || this.#mustSync;
+    const token = fx.persist(this.#writes, sync);
     this.#writes = [];
-    if (counts.size === 0) return;
-    this.#pending = [...this.#pending, { token, counts }];
+    if (!sync) return;
+    this.#pending = [...this.#pending, { token, counts, answers: this.#answers }];
+    this.#answers = [];
+    this.#mustSync = false;
     for (const bytes of messages) fx.send('all', bytes, { after: token });
   }
 
-  durable(now: Micros, token: Token, agreements: Agreements): void {
+  durable(fx: EffectsBuilder<G>, now: Micros, token: Token, agreements: Agreements): void {
     const ready = this.#pending.filter((pending) => pending.token <= token);
     if (ready.length === 0) return;
     this.#pending = this.#pending.slice(ready.length);
+    for (const { ticket, outcome } of ready.flatMap(({ answers }) => answers)) fx.resolve(ticket, outcome);
     for (const { counts } of ready) for (const [round, count] of counts) agreements.get(round)?.makeDurable(now, count);
   }
 
@@ -66,7 +90,9 @@ export class Outbox {
   }
 
   writeTo(state: StateWriter): void {
-    state.list(this.#pending, (writer, { token, counts }) => void writer.data([token, counts]));
+    state.list(this.#pending, (writer, { token, counts, answers }) => {
+      writer.data([token, counts, JSON.stringify(answers)]);
+    });
     state.varint(this.#writes.length);
   }
 }

@@ -1,4 +1,5 @@
 import type { Decision, Position } from '@hypersync/interface';
+import { ByteReader, ByteWriter } from '../codec.ts';
 import type { SeriesOptions } from './series-options.ts';
 
 type G = 'approximate';
@@ -7,6 +8,19 @@ type G = 'approximate';
 export interface Output {
   readonly round: number;
   readonly value: Uint8Array;
+  /** The members, by index, whose readings the agreement used. */
+  readonly contributors: readonly number[];
+}
+
+export function coordinatesOf(value: Uint8Array): readonly number[] {
+  const reader = new ByteReader(value);
+  return Array.from({ length: value.length / 8 }, () => reader.f64());
+}
+
+export function encodePoint(point: readonly number[]): Uint8Array {
+  const writer = new ByteWriter(8 * point.length);
+  for (const coordinate of point) writer.f64(coordinate);
+  return writer.finish();
 }
 
 /** Returns the position of an output. The round is 0 if there is no output yet. */

@@ -13,14 +13,42 @@ export interface Reading {
   readonly used: boolean;
 }
 
+/** A reading that came too late for one agreement starts another. The bound keeps a slow member from looping. */
+const ATTEMPTS = 2;
+
 /** A FIFO queue of client readings. At most one is active, as the input of the current agreement. */
 export class Readings {
   readonly #limit: number;
   #waiting: Reading[] = [];
   #active: Reading | null = null;
+  #standing: Uint8Array | null;
+  #attempts: number;
 
-  constructor(limit: number) {
+  constructor(limit: number, standing: Uint8Array | null, attempts: number) {
     this.#limit = limit;
+    this.#standing = standing;
+    this.#attempts = attempts;
+  }
+
+  /** This member's input to every agreement until it is replaced, or null if it has never had a reading. */
+  get standing(): Uint8Array | null {
+    return this.#standing;
+  }
+
+  /** How many more agreements this member starts so that the reading from `replace` counts. */
+  get attempts(): number {
+    return this.#attempts;
+  }
+
+  /** Replaces the standing reading, for a client that does not wait for the agreement. */
+  replace(bytes: Uint8Array): void {
+    this.#standing = bytes;
+    this.#attempts = ATTEMPTS;
+  }
+
+  /** Records that this member's input counted. A reading that has replaced it meanwhile keeps its attempts. */
+  noteCounted(): void {
+    if (this.#attempts < ATTEMPTS) this.#attempts = 0;
   }
 
   get waiting(): number {
@@ -40,9 +68,11 @@ export class Readings {
     this.#waiting.push(reading);
   }
 
-  /** Makes the oldest waiting reading active and returns it, or null if none is waiting. */
+  /** Spends an attempt. Makes the oldest waiting reading, if any, the active and standing one, and returns it. */
   take(): Reading | null {
     const oldest = this.#waiting.shift();
+    if (oldest !== undefined) this.#standing = oldest.bytes;
+    this.#attempts = Math.max(0, this.#attempts - 1);
     this.#active = oldest === undefined ? null : { ...oldest, used: true };
     return this.#active;
   }
@@ -84,7 +114,7 @@ export class Readings {
   }
 
   clone(): Readings {
-    const copy = new Readings(this.#limit);
+    const copy = new Readings(this.#limit, this.#standing, this.#attempts);
     copy.#waiting = [...this.#waiting];
     copy.#active = this.#active;
     return copy;
@@ -92,7 +122,7 @@ export class Readings {
 
   writeTo(state: StateWriter): void {
     const all = this.#active === null ? this.#waiting : [this.#active, ...this.#waiting];
-    state.bool(this.#active !== null);
+    state.data([this.#active !== null, this.#standing, this.#attempts]);
     state.list(all, (writer, { ticket, bytes, expires, used }) => void writer.data([ticket, bytes, expires, used]));
   }
 }

@@ -1,4 +1,4 @@
-import type { Descriptor, Epoch } from '@hypersync/interface';
+import { MECHANISM_FEATURES, type Descriptor, type Epoch, type Json } from '@hypersync/interface';
 import type { Committee } from '../broadcast/reliable-broadcast.ts';
 import type { IntegerSetting } from '../convergence/integer-settings.ts';
 import type { AgreementProtocol, StatementLimits } from './protocol.ts';
@@ -78,6 +78,20 @@ export const SERIES_SETTINGS = {
   },
 } as const satisfies Record<string, IntegerSetting>;
 
+/** The points of a mechanism, as its operations and backups need them. */
+export interface SeriesSpace {
+  /** Identifies the space in backups. */
+  readonly name: string;
+  /** The number of coordinates of a result. */
+  readonly coordinates: number;
+  /** Full sentences that say which readings are valid. */
+  readonly rule: string;
+  /** Converts a reading to the coordinates of a result. Returns null if it is invalid. */
+  readonly pointOf: (reading: readonly number[]) => readonly number[] | null;
+  /** Returns further fields for the output of `result.get`. */
+  readonly otherForms?: (point: readonly number[]) => Readonly<Record<string, Json>>;
+}
+
 /** What an approximate agreement mechanism provides to `AgreementSeries`. */
 export interface SeriesOptions {
   readonly descriptor: Descriptor<'approximate'>;
@@ -97,6 +111,15 @@ export interface SeriesOptions {
   readonly start: () => AgreementProtocol;
   /** Encodes a client's reading for the protocol. Returns null if the reading is invalid. */
   readonly admit: (coordinates: readonly number[]) => Uint8Array | null;
-  /** The encoded input of a member that has never received a reading. */
-  readonly origin: Uint8Array;
+  /** With it, the descriptor may declare `seriesApi()` and `capabilities.exports`. */
+  readonly space?: SeriesSpace;
+  /** `MechanismInit.featureVersion`. */
+  readonly featureVersion?: number | undefined;
+  /** @deprecated It is ignored, because a member without a reading gives no input. */
+  readonly origin?: Uint8Array;
+}
+
+/** Whether contributors, submitted readings and restores may be stored and sent. */
+export function hasStateRequests({ featureVersion = 0 }: SeriesOptions): boolean {
+  return featureVersion >= MECHANISM_FEATURES.stateRequests;
 }

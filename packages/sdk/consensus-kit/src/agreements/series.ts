@@ -5,35 +5,32 @@ import type {
   Effects,
   Input,
   Micros,
-  NodeId,
   Position,
   ReadLevel,
+  RequestInput,
   Status,
   StopSign,
   Ticket,
 } from '@hypersync/interface';
 import { EffectsBuilder } from '../effects-builder.ts';
 import { decodeStopSign, encodeStopSign } from '../operations/ledger.ts';
-import { ServingBudget } from '../operations/serving-budget.ts';
 import { StateWriter } from '../state-writer.ts';
 import type { Agreement } from './agreement.ts';
 import { AgreementWindow, STOP_ROUND } from './agreement-window.ts';
 import { StatusTimer } from './status-timer.ts';
-import { readSeries, writes } from './durable-series.ts';
+import { readSeries, writes, type DurableSeries } from './durable-series.ts';
 import { EpochStop } from './epoch-stop.ts';
-import { decodeSeriesMessage, encodeSeriesMessage, type SeriesMessage } from './messages.ts';
 import { Outbox } from './outbox.ts';
-import { decisionOf, positionOf, type Output } from './output.ts';
+import { decisionOf, encodePoint, positionOf, type Output } from './output.ts';
 import { PeerClaims } from './peer-claims.ts';
+import { PeerExchange, type MemberParts } from './peer-exchange.ts';
 import type { AgreementProtocol } from './protocol.ts';
 import { Readings } from './readings.ts';
-import type { SeriesOptions } from './series-options.ts';
-import { STOP_STATEMENT_BYTES } from './stop-agreement.ts';
+import { serveRequest, type SeriesState } from './requests.ts';
+import { RestoredResult } from './restored-result.ts';
+import { hasStateRequests, type SeriesOptions } from './series-options.ts';
 
 type G = 'approximate';
-
-/** Maximum bytes retransmitted to one peer per retransmission interval. */
-const SERVED_BYTES = 1 << 20;
 
 /**
  * Part of the stored identity. It must not follow the plugin's version, or an upgrade would reject the node's own data.
@@ -44,9 +41,9 @@ const STORAGE_FORMAT = '1.0.0';
  * Runs agreements one after another. This is a complete approximate agreement mechanism, except for the protocol of a
  * single agreement.
  *
- * A member's input is its next client reading, or else its previous one. Its statements are durable before they are
- * sent or counted locally, and are retransmitted to peers that lack them. The protocol therefore sees reliable links,
- * even across crashes.
+ * A member's input is its next client reading, or else its previous one. Without any, it only relays and observes. Its
+ * statements are durable before they are sent or counted locally, and are retransmitted to peers that lack them. The
+ * protocol therefore sees reliable links, even across crashes.
  */
 export class AgreementSeries implements ConsensusMechanism<G> {
   readonly descriptor: Descriptor<G>;
@@ -57,14 +54,13 @@ export class AgreementSeries implements ConsensusMechanism<G> {
   #readings: Readings;
   #claims: PeerClaims;
   #stop: EpochStop;
-  #served: ServingBudget;
-  #standing: Uint8Array;
+  #peers: PeerExchange;
+  #restored: RestoredResult;
   #output: Output | null = null;
   #outbox = new Outbox();
   #statusTimer: StatusTimer;
   #pauseUntil: Micros = 0;
   #started = false;
-  #dropped = 0;
   #contradictions: number[];
 
   constructor(options: SeriesOptions, now: Micros, image: DurableImage) {
@@ -73,33 +69,38 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     this.#options = options;
     this.#now = now;
     this.#window = new AgreementWindow(options);
-    this.#readings = new Readings(settings.maxWaiting);
+    const known = readSeries(image, this.#identity);
+    this.#readings = new Readings(settings.maxWaiting, known.standing, known.attempts);
     this.#claims = new PeerClaims(committee.n, committee.f, committee.self);
     this.#stop = new EpochStop(options.epoch);
-    this.#served = new ServingBudget(settings.retransmitMs * 1000, SERVED_BYTES);
-    this.#standing = options.origin;
+    this.#restored = new RestoredResult(committee.f, known.restore);
     this.#statusTimer = new StatusTimer(settings.retransmitMs * 1000, settings.heartbeatMs * 1000, now);
     this.#contradictions = Array.from({ length: committee.n }, () => 0);
-    this.#restore(image);
+    this.#peers = new PeerExchange(options, this.#parts);
+    this.#recover(known);
   }
 
-  #restore(image: DurableImage): void {
-    const known = readSeries(image, this.#identity);
+  #recover(known: DurableSeries): void {
     if (known.fresh) this.#outbox.remember(writes.owner(this.#identity));
     const window = this.#window;
     window.last = known.last;
     this.#output = known.output;
-    this.#standing = known.standing ?? this.#standing;
     for (const [round, statements] of known.statements) {
       const agreement = window.open(round);
       agreement.restore(this.#now, statements);
       const { output } = agreement.protocol;
       if (round === STOP_ROUND || output === null || round <= (this.#output?.round ?? 0)) continue;
       window.last = Math.max(window.last, round);
-      this.#output = { round, value: output };
-      this.#outbox.remember(writes.output(round, output), writes.last(window.last));
+      const contributors = known.decided.get(round) ?? [];
+      this.#setOutput({ round, value: output, contributors });
     }
     if (known.sealed !== null) this.#stop.resume(known.sealed);
+  }
+
+  #setOutput(output: Output): void {
+    this.#output = output;
+    this.#outbox.remember(writes.output(output.round, output.value), writes.last(this.#window.last));
+    if (hasStateRequests(this.#options)) this.#outbox.remember(writes.contributors(output));
   }
 
   /** Stored in the durable image and compared at every restart, so the text must not change. */
@@ -122,8 +123,8 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     this.#progress();
     for (const input of inputs) if (input.t === 'read') this.#read(input.ticket, input.level);
     for (const agreement of this.#window.all.values()) this.#reportContradictions(agreement);
-    this.#outbox.flush(this.#fx, this.#window.all);
-    if (this.#statusTimer.poll(this.#now, this.#busy)) this.#sendStatus('all');
+    this.#outbox.flush(this.#fx, this.#window.all, hasStateRequests(this.#options));
+    if (this.#statusTimer.poll(this.#now, this.#busy)) this.#peers.sendStatus('all');
     return this.#fx.take();
   }
 
@@ -135,10 +136,30 @@ export class AgreementSeries implements ConsensusMechanism<G> {
   }
 
   #handle(input: Input<G>): void {
-    if (input.t === 'message') this.#message(input.from, input.bytes);
-    else if (input.t === 'durable') this.#outbox.durable(this.#now, input.token, this.#window.all);
+    if (input.t === 'message') this.#peers.receive(this.#now, input.from, input.bytes);
+    else if (input.t === 'durable') this.#outbox.durable(this.#fx, this.#now, input.token, this.#window.all);
     else if (input.t === 'propose') this.#propose(input);
     else if (input.t === 'stop') this.#requestStop(input);
+    else if (input.t === 'request') this.#request(input);
+  }
+
+  #request(input: RequestInput): void {
+    const { ticket } = input;
+    const state: SeriesState = {
+      options: this.#options,
+      readings: this.#readings,
+      restored: this.#restored,
+      outbox: this.#outbox,
+      output: this.#output,
+      present: this.#window.current?.present ?? [],
+      last: Math.max(this.#window.last, this.#claims.provenLast),
+      isFrozen: this.#stop.frozen,
+    };
+    this.#fx.open(ticket);
+    const result = serveRequest(state, input);
+    if (result.type === 'refusal') this.#fx.reject(ticket, result.reason, null, result.detail);
+    else this.#outbox.answer(this.#fx, { ticket, outcome: { kind: 'result', position: this.#position, result } });
+    if (result.type === 'import') this.#statusTimer.sendNow(this.#now);
   }
 
   #propose({ ticket, op, session, sequence }: Extract<Input<G>, { t: 'propose' }>): void {
@@ -148,7 +169,7 @@ export class AgreementSeries implements ConsensusMechanism<G> {
       return;
     }
     const bytes = this.#options.admit(op.value);
-    if (bytes === null) this.#fx.reject(ticket, 'invalid');
+    if (bytes === null) this.#fx.reject(ticket, 'invalid', null, this.#options.space?.rule);
     else if (this.#stop.frozen) this.#fx.reject(ticket, 'sealed');
     else if (this.#readings.full) this.#fx.reject(ticket, 'overloaded');
     else {
@@ -160,7 +181,9 @@ export class AgreementSeries implements ConsensusMechanism<G> {
   /** Serves a read. It runs after the step's other inputs, so that it includes everything this node has delivered. */
   #read(ticket: Ticket, level: ReadLevel): void {
     this.#fx.open(ticket);
-    const values = this.#output === null ? [] : [this.#output.value];
+    const restore = this.#restored.at(this.#position.round);
+    const value = restore === null ? this.#output?.value : encodePoint(restore.point);
+    const values = value === undefined ? [] : [value];
     if (!this.descriptor.reads.includes(level)) this.#fx.reject(ticket, 'unsupported');
     else this.#fx.resolve(ticket, { kind: 'values', position: this.#position, values });
   }
@@ -169,39 +192,17 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     return positionOf(this.#options, this.#output);
   }
 
-  #message(from: NodeId, bytes: Uint8Array): void {
-    const { ids, committee, limits } = this.#options;
-    const member = ids.indexOf(from);
-    const allowed = (round: number): number => (round === STOP_ROUND ? STOP_STATEMENT_BYTES : limits.bytes);
-    const message = decodeSeriesMessage(bytes, committee.n, allowed);
-    if (member < 0 || member === committee.self || message === null) this.#dropped++;
-    else if (message.kind === 'say') this.#onStatements(member, message);
-    else this.#onStatus(member, message);
-  }
-
-  #onStatements(from: number, { round, first, statements }: Extract<SeriesMessage, { kind: 'say' }>): void {
-    if (!this.#window.accepts(round)) return;
-    const { added, bad } = this.#window.open(round).hear(this.#now, from, first, statements);
-    this.#dropped += bad;
-    if (added > 0) this.#statusTimer.noteProgress();
-  }
-
-  /**
-   * Handles a peer's status: retransmits what the peer lacks, and replies with our status if it is ahead or far behind.
-   */
-  #onStatus(peer: number, status: Extract<SeriesMessage, { kind: 'status' }>): void {
-    this.#claims.learn(peer, status);
-    const { ids, settings } = this.#options;
-    const id = ids[peer]!;
-    const isSpent = this.#served.isSpent(id, this.#now);
-    for (const bytes of isSpent ? [] : this.#window.missing(status.last, status.reports)) {
-      if (!this.#served.spend(id, bytes.length, this.#now)) break;
-      this.#fx.send(id, bytes, { lane: 'bulk' });
-    }
-    const behind = status.last + 1 < this.#window.oldest; // needs a discarded agreement
-    const ahead = status.last > this.#window.last || this.#window.lacks(peer, status.reports);
-    if ((behind || ahead) && this.#claims.tryReserveReply(peer, this.#now, settings.retransmitMs * 500))
-      this.#sendStatus(id);
+  get #parts(): MemberParts {
+    return {
+      fx: this.#fx,
+      window: this.#window,
+      claims: this.#claims,
+      restored: this.#restored,
+      outbox: this.#outbox,
+      statusTimer: this.#statusTimer,
+      stop: this.#stop,
+      outputRound: () => this.#position.round,
+    };
   }
 
   #progress(): void {
@@ -209,8 +210,10 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     this.#catchUp();
     const sign = this.#window.get(STOP_ROUND)?.output ?? null;
     if (sign !== null && !this.#stop.frozen) this.#freeze(sign);
+    const { attempts } = this.#readings;
     while (this.#finish());
     this.#join();
+    if (this.#readings.attempts !== attempts) this.#outbox.remember(writes.attempts(this.#readings.attempts));
     this.#seal();
   }
 
@@ -240,12 +243,13 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     const window = this.#window;
     const value = window.current?.output ?? null;
     if (this.#stop.sealed || value === null) return false;
-    const round = ++window.last;
-    this.#output = { round, value };
+    const output = { round: window.last + 1, value, contributors: window.current?.contributors ?? [] };
+    window.last = output.round;
+    this.#setOutput(output);
+    if (output.contributors.includes(this.#options.committee.self)) this.#readings.noteCounted();
     const done = this.#readings.finish();
-    this.#fx.deliver(decisionOf(this.#options, this.#output, done));
+    this.#fx.deliver(decisionOf(this.#options, output, done));
     if (done !== null) this.#fx.resolve(done.ticket, { kind: 'committed', position: this.#position });
-    this.#outbox.remember(writes.output(round, value), writes.last(round));
     this.#pauseUntil = this.#now + this.#options.settings.pauseMs * 1000;
     this.#statusTimer.noteProgress();
     this.#forget();
@@ -264,14 +268,12 @@ export class AgreementSeries implements ConsensusMechanism<G> {
   #join(): void {
     const { current, last } = this.#window;
     if (this.#stop.sealed || current?.joined === true) return;
+    if (this.#readings.standing === null && this.#readings.waiting === 0) return current?.observe?.();
     const begun = current?.begun === true && this.#now >= this.#pauseUntil;
-    if (!begun && this.#readings.waiting === 0) return;
+    if (!begun && this.#readings.waiting === 0 && this.#readings.attempts === 0) return;
     const reading = this.#readings.take();
-    if (reading !== null) {
-      this.#standing = reading.bytes;
-      this.#outbox.remember(writes.standing(reading.bytes));
-    }
-    this.#window.open(last + 1).protocol.join(this.#now, this.#standing);
+    if (reading !== null) this.#outbox.remember(writes.standing(reading.bytes));
+    this.#window.open(last + 1).protocol.join(this.#now, this.#readings.standing!);
     this.#statusTimer.noteProgress();
   }
 
@@ -296,17 +298,11 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     this.#statusTimer.sendNow(this.#now);
   }
 
-  /** True if this member knows of no agreement in progress. */
-  get #idle(): boolean {
-    const { current } = this.#window;
-    return current === null || !(current.joined || current.begun);
-  }
-
   #seal(): void {
     const { committee } = this.#options;
     const { last } = this.#window;
     const resting = this.#claims.countIdlePeers(last) + 1 >= committee.n - committee.f;
-    if (!this.#stop.shouldSeal(this.#now, this.#idle, resting && this.#claims.provenLast <= last)) return;
+    if (!this.#stop.shouldSeal(this.#now, this.#window.idle, resting && this.#claims.provenLast <= last)) return;
     const taking = this.#readings.finish();
     if (taking !== null) this.#fx.resolve(taking.ticket, { kind: 'unknown' });
     const sign = this.#emitSealed();
@@ -331,16 +327,9 @@ export class AgreementSeries implements ConsensusMechanism<G> {
   /** True while there is work in progress, or this member is behind. */
   get #busy(): boolean {
     if (this.#stop.sealed) return false;
-    return !this.#idle || this.#stop.frozen || this.#outbox.waiting || this.#claims.provenLast > this.#window.last;
-  }
-
-  /** Sends this member's status, so that peers retransmit what it lacks. */
-  #sendStatus(to: NodeId): void {
-    const { last, oldest } = this.#window;
-    const reports = this.#window.reports((round) => this.#claims.allFinished(round));
-    const { frozen } = this.#stop;
-    const status = { last, oldest, frozen, resting: this.#idle, reports };
-    this.#fx.send(to, encodeSeriesMessage({ kind: 'status', ...status }));
+    return (
+      !this.#window.idle || this.#stop.frozen || this.#outbox.waiting || this.#claims.provenLast > this.#window.last
+    );
   }
 
   nextDeadline(): Micros | null {
@@ -351,7 +340,7 @@ export class AgreementSeries implements ConsensusMechanism<G> {
       this.#statusTimer.deadline,
       this.#readings.deadline,
       this.#stop.deadline,
-      waits ? this.#pauseUntil : null,
+      waits && this.#readings.standing !== null ? this.#pauseUntil : null,
     ];
     for (const { protocol } of this.#window.all.values()) wanted.push(protocol.deadline);
     return Math.min(...wanted.filter((time) => time !== null));
@@ -372,7 +361,7 @@ export class AgreementSeries implements ConsensusMechanism<G> {
         members: this.#options.committee.n,
         tolerates: this.#options.committee.f,
         waiting: this.#readings.waiting,
-        dropped: this.#dropped,
+        dropped: this.#peers.dropped,
         frozen: this.#stop.frozen,
         ...shown?.detail(),
       },
@@ -381,11 +370,12 @@ export class AgreementSeries implements ConsensusMechanism<G> {
 
   fingerprint(): Uint8Array {
     const state = new StateWriter(1024);
-    state.data([this.#now, this.#standing, this.#output?.round ?? 0, this.#output?.value ?? null]);
-    state.data([this.#pauseUntil, this.#started, this.#dropped]);
+    state.data([this.#now, this.#position.round, this.#output?.value ?? null, this.#output?.contributors ?? null]);
+    state.data([this.#pauseUntil, this.#started]);
     state.data(this.#contradictions);
     this.#window.writeTo(state);
-    const parts = [this.#fx, this.#readings, this.#claims, this.#stop, this.#served, this.#outbox, this.#statusTimer];
+    this.#restored.writeTo(state);
+    const parts = [this.#fx, this.#readings, this.#claims, this.#stop, this.#peers, this.#outbox, this.#statusTimer];
     for (const part of parts) part.writeTo(state);
     return state.digest();
   }
@@ -397,14 +387,13 @@ export class AgreementSeries implements ConsensusMechanism<G> {
     copy.#readings = this.#readings.clone();
     copy.#claims = this.#claims.clone();
     copy.#stop = this.#stop.clone();
-    copy.#served = this.#served.clone();
-    copy.#standing = this.#standing;
+    copy.#restored = this.#restored.clone();
     copy.#output = this.#output;
     copy.#outbox = this.#outbox.clone();
     copy.#statusTimer = this.#statusTimer.clone();
     copy.#pauseUntil = this.#pauseUntil;
     copy.#started = this.#started;
-    copy.#dropped = this.#dropped;
+    copy.#peers = this.#peers.clone(copy.#parts);
     copy.#contradictions = [...this.#contradictions];
     return copy;
   }

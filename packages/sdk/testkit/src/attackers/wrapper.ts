@@ -46,9 +46,14 @@ export function attacker(
 ): Attacker {
   return {
     name,
-    wrap: (honest) => ({
+    wrap: (honest, operation) => ({
       ...honest,
-      create: (init, image) => new AttackWrapper(honest, init, image, attack(contextOf(honest, init))),
+      create: (init, image) => {
+        const context = contextOf(honest, init);
+        const op = honest.descriptor.guarantee === 'approximate' ? operation?.(context.random) : null;
+        const first = op == null ? [] : [{ t: 'propose', ticket: 1, op, session: 0, sequence: 0 } as const];
+        return new AttackWrapper(honest, init, image, attack(context), first);
+      },
     }),
   };
 }
@@ -62,8 +67,17 @@ class AttackWrapper<G extends Guarantee> implements ConsensusMechanism<G> {
   readonly descriptor: Descriptor<G>;
   #inner: ConsensusMechanism<G>;
   readonly #attack: Attack<G>;
+  /** Extra inputs of the first step. No client gives an attacker the reading that approximate agreement needs. */
+  #first: readonly Input<G>[];
 
-  constructor(honest: MechanismPlugin<G>, init: MechanismInit, image: DurableImage, attack: Attack<G>) {
+  constructor(
+    honest: MechanismPlugin<G>,
+    init: MechanismInit,
+    image: DurableImage,
+    attack: Attack<G>,
+    first: readonly Input<G>[],
+  ) {
+    this.#first = first;
     this.descriptor = honest.descriptor;
     this.#inner = honest.create(init, image);
     this.#attack = attack;
@@ -71,7 +85,8 @@ class AttackWrapper<G extends Guarantee> implements ConsensusMechanism<G> {
 
   step(now: Micros, inputs: readonly Input<G>[]): Effects<G> {
     this.#inner = this.#attack.replace?.(now, this.#inner) ?? this.#inner;
-    const seen = this.#attack.inputs?.(inputs, now) ?? inputs;
+    const seen = [...(this.#attack.inputs?.(inputs, now) ?? inputs), ...this.#first];
+    this.#first = [];
     const time = this.#attack.clock?.inner(now) ?? now;
     const effects = seen.length === 0 ? noEffects<G>() : this.#inner.step(time, seen);
     return this.#attack.effects?.(effects, now, this.#inner) ?? effects;

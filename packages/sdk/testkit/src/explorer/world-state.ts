@@ -82,6 +82,9 @@ export class WorldState {
     );
     for (const index of members.keys()) state.#start(index, 1, new Disk(), 0, 0);
     if (oneClock) for (const index of members.keys()) state.#step(index, []);
+    // An agreement needs most members' readings. The first member's completes them, and the last member has none.
+    if (plugin.descriptor.guarantee === 'approximate')
+      for (let index = 1; index < members.length - 1; index++) state.#step(index, [state.#oracle.propose(index)]);
     if (budget.lies > 0) state.#startTwin();
     state.arrive();
     return state;

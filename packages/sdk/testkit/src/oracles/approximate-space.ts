@@ -13,7 +13,7 @@ export type PossibleInputs = readonly (readonly Vector[])[];
 export interface ApproximateSpace {
   /** The maximum distance between honest outputs of one agreement. 0 requires identical bytes. */
   readonly epsilon: number;
-  /** The input of a member that has not yet received one from a client. */
+  /** A point with as many coordinates as an output. It does not count as an input. */
   readonly origin: Vector;
   /** Draws a client input. It should occasionally be an invalid one. */
   draw(random: Prng): Vector;
@@ -65,6 +65,7 @@ export function vectorSpace(options: VectorSpaceOptions): ApproximateSpace {
     distance: (a, b) => Math.sqrt(a.reduce((sum, value, i) => sum + (value - b[i]!) ** 2, 0)),
     validityProblem(inputs, output) {
       const points = inputs.flat();
+      if (points.length === 0) return 'No honest member has an input.';
       const outside = validity === 'hull' ? hullDistance(points, output) : boxDistance(points, output);
       if (outside <= tolerance) return null;
       return `[${output.join(', ')}] is ${outside} outside the ${validity} of the honest inputs.`;

@@ -121,7 +121,7 @@ export class ApproximateOracle implements Oracle<G> {
 
   /**
    * Returns the inputs that each honest node may have contributed to an agreement that ends now. These are its client
-   * inputs that are not known to be superseded, plus the origin until one of them is known to have been used.
+   * inputs that are not known to be superseded.
    */
   #inputsOf(round: number): PossibleInputs {
     return this.#world.honest.map((node) => {
@@ -131,8 +131,7 @@ export class ApproximateOracle implements Oracle<G> {
         )
         .sort((a, b) => a.tried - b.tried || a.id - b.id);
       const settled = asked.findLastIndex((operation) => (this.#roundOf.get(operation) ?? Infinity) <= round);
-      const vectors = asked.slice(Math.max(0, settled)).map(({ op }) => op!.value);
-      return settled < 0 ? [this.#space.origin, ...vectors] : vectors;
+      return asked.slice(Math.max(0, settled)).map(({ op }) => op!.value);
     });
   }
 

@@ -74,6 +74,17 @@ export class Clients<G extends Guarantee> {
 
   begin(): void {
     for (const client of this.#clients) this.#rest(client);
+    if (this.#world.options.plugin.descriptor.guarantee !== 'approximate') return;
+    // No agreement ends before most members have a reading, which a few blocked clients would take long to provide.
+    for (const node of this.#world.honest) this.#giveFirstReading(node);
+  }
+
+  #giveFirstReading(node: SimNode<G>): void {
+    this.#world.at(this.#world.now + this.#random.between(0, BACKOFF), () => {
+      this.ask(-2 - node.index, 'write', null, 'k0', node, (ok) => {
+        if (!ok && !this.#stopped) this.#giveFirstReading(node);
+      });
+    });
   }
 
   stop(): void {

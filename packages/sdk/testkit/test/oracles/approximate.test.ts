@@ -64,15 +64,10 @@ describe('the oracle of approximate agreement', () => {
     expect(oracle.decisions).toBe(3);
   });
 
-  it('assumes the origin for a member whose first reading may not have been used', () => {
+  it('assumes no input for a member without a reading', () => {
+    broken('validity', () => oracle.deliver(w.a, output(1, 0, 0)));
     input('a', 1, 1);
-    oracle.deliver(w.a, output(1, 0.5, 0.5));
-    const [one, two] = [input('a', 1, 1), input('b', 3, 1)];
-    oracle.deliver(w.a, output(2, 2, 1));
-    oracle.committed(one, w.a, position(2));
-    oracle.deliver(w.b, output(2, 2, 1));
-    oracle.committed(two, w.b, position(2));
-    broken('validity', () => oracle.deliver(w.a, output(3, 0.5, 0.5)));
+    broken('validity', () => oracle.deliver(w.a, output(2, 0.5, 0.5)));
   });
 
   it.each<[string, ViolationKind, () => void]>([
@@ -89,6 +84,7 @@ describe('the oracle of approximate agreement', () => {
       'agreement',
       () => {
         start('hull', 0);
+        input('b', 0, 0);
         const at = { ...output(1, 0, 0), position: position(1, 0) };
         oracle.deliver(w.a, at);
         oracle.deliver(w.b, { ...at, value: bytes(-0, 0) });
@@ -107,6 +103,7 @@ describe('the oracle of approximate agreement', () => {
       'validity',
       () => {
         start('box');
+        input('b', 0, 0);
         input('a', 2, 2);
         oracle.deliver(w.a, output(1, 0.5, 1.97));
         oracle.deliver(w.b, output(1, 0.5, 2.01));
@@ -196,7 +193,10 @@ describe('the oracle of approximate agreement', () => {
         oracle.values(w.newOperation(oracle, { kind: 'read' }), w.a, position(1), [bytes(0, 1)]);
       },
     ],
-  ])('detects %s', (_what, kind, run) => broken(kind, run));
+  ])('detects %s', (_what, kind, run) => {
+    input('b', 0, 0);
+    broken(kind, run);
+  });
 
   it('cannot be created without a space', () => {
     const descriptor = { guarantee: 'approximate' } as Parameters<typeof oracleFor<G>>[0];

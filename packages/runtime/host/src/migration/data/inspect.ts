@@ -36,7 +36,7 @@ export async function readEntries(
 ): Promise<readonly StateEntry[]> {
   const { descriptor, deps, state } = member;
   if (descriptor.guarantee === 'total-order') return asPlainEntries(state.machine.entries?.() ?? []);
-  if (descriptor.guarantee === 'approximate') return asPlainEntries(member.lastOutput);
+  if (descriptor.guarantee === 'approximate' && !exportsState(deps.plugin)) return asPlainEntries(member.lastOutput);
   if (!exportsState(deps.plugin)) return asPlainEntries((await deps.exportState(member)).entries);
 
   const entries: StateEntry[] = [];

@@ -80,10 +80,7 @@ export class ApproximatePathOracle implements PathOracle<G> {
         violated('order', `Node "${node}" delivered agreement ${round} after ${other.round}.`);
       if (other.round === round) this.#compare(output, other);
     }
-    const inputs = Array.from({ length: this.#nodes }, (_, i) => [
-      this.#space.origin,
-      ...(this.#readings.get(i) ?? []),
-    ]);
+    const inputs = Array.from({ length: this.#nodes }, (_, i) => this.#readings.get(i) ?? []);
     const problem = this.#space.validityProblem(inputs, vector, 0);
     if (problem !== null)
       violated('validity', `Node "${node}" delivered an invalid output in agreement ${round}: ${problem}`);

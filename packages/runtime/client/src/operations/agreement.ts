@@ -1,0 +1,50 @@
+import type { CommandOptions } from '../store-access.ts';
+import type { OperationAccess } from './follow.ts';
+
+type Progress = {
+  /** The members from whose readings the value comes. */
+  readonly contributors: readonly string[];
+  /** The members without a reading in the latest agreement. */
+  readonly missing: readonly string[];
+  /** How many readings an agreement needs. */
+  readonly required: number;
+  /** The last agreement that the member finished in this epoch, or 0. */
+  readonly round: number;
+};
+
+type Point = {
+  /**
+   * A `restored` value comes from a backup or the previous epoch. An `unconfirmed` one is a restore that so few other
+   * members report that they could all be Byzantine.
+   */
+  readonly status: 'agreed' | 'restored' | 'unconfirmed';
+  readonly value: readonly number[];
+  /** The value of a rotation, with w >= 0. */
+  readonly quaternion?: readonly [w: number, x: number, y: number, z: number];
+};
+
+export type AgreementResult = Progress & (Point | { readonly status: 'waiting'; readonly value: null });
+
+/** The operations of geometric-consensus and riemannian-barycenter. All methods throw like `Client.call`. */
+export class Agreement {
+  readonly #client: OperationAccess;
+
+  /** @internal */
+  constructor(client: OperationAccess) {
+    this.#client = client;
+  }
+
+  /**
+   * Replaces the reading of the member that answers, and returns its name. Give the client only that member's address.
+   * @param value The coordinates. A quaternion is [w, x, y, z].
+   */
+  async submit(value: readonly number[], options?: CommandOptions): Promise<string> {
+    const { member } = await this.#client.call('reading.submit', { value }, options);
+    return member as string;
+  }
+
+  /** Returns the member's latest result, or whose readings are missing. */
+  async result(options?: CommandOptions): Promise<AgreementResult> {
+    return (await this.#client.call('result.get', {}, options)) as AgreementResult;
+  }
+}
