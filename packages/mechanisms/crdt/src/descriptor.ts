@@ -1,5 +1,6 @@
 import { INTERFACE_VERSION, type Descriptor } from '@hypersync/interface';
 import { API } from './api/schemas.ts';
+import { SETTINGS } from './config.ts';
 
 export const DESCRIPTOR: Descriptor<'convergent'> = {
   id: 'crdt',
@@ -34,4 +35,5 @@ export const DESCRIPTOR: Descriptor<'convergent'> = {
     continues: { fixedSettings: [] },
   },
   api: API,
+  limits: { stateBytes: { setting: 'maxStateBytes', default: SETTINGS.maxStateBytes.default } },
 };

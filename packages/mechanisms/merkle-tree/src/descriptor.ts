@@ -1,5 +1,6 @@
 import { INTERFACE_VERSION, type Descriptor } from '@hypersync/interface';
 import { API } from './requests/api.ts';
+import { SETTINGS } from './config.ts';
 
 export const DESCRIPTOR: Descriptor<'convergent'> = {
   id: 'merkle-tree',
@@ -34,4 +35,5 @@ export const DESCRIPTOR: Descriptor<'convergent'> = {
     continues: { fixedSettings: ['authentication'] },
   },
   api: API,
+  limits: { stateBytes: { setting: 'maxStateBytes', default: SETTINGS.maxStateBytes.default } },
 };

@@ -26,6 +26,8 @@ interface Range {
   readonly reason: string;
 }
 
+export const DEFAULT_MAX_BYTES = 268_435_456;
+
 const RANGES: Readonly<Record<string, Range>> = {
   readPercent: {
     byDefault: null,
@@ -82,7 +84,7 @@ const RANGES: Readonly<Record<string, Range>> = {
     reason: 'a replica holds this many registers; writes of further keys are rejected as "overloaded"',
   },
   maxBytes: {
-    byDefault: 268_435_456,
+    byDefault: DEFAULT_MAX_BYTES,
     low: 1024,
     high: 68_719_476_736,
     reason: 'a replica holds this many bytes in memory; writes that need more are rejected as "overloaded"',

@@ -1,4 +1,5 @@
 import { INTERFACE_VERSION, type Descriptor } from '@hypersync/interface';
+import { DEFAULT_MAX_BYTES } from './config.ts';
 
 export const descriptor: Descriptor<'register'> = {
   id: 'quorum',
@@ -29,4 +30,5 @@ export const descriptor: Descriptor<'register'> = {
     keyed: { watch: false },
     maxFeatureVersion: 4,
   },
+  limits: { stateBytes: { setting: 'maxBytes', default: DEFAULT_MAX_BYTES } },
 };

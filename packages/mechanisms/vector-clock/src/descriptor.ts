@@ -1,5 +1,6 @@
 import { INTERFACE_VERSION, type Descriptor } from '@hypersync/interface';
 import { API } from './api.ts';
+import { MAX_STATE_BYTES } from './dotted-store.ts';
 
 export const DESCRIPTOR: Descriptor<'causal'> = {
   id: 'vector-clock',
@@ -33,4 +34,5 @@ export const DESCRIPTOR: Descriptor<'causal'> = {
     continues: { fixedSettings: ['authentication'] },
   },
   api: API,
+  limits: { stateBytes: MAX_STATE_BYTES },
 };

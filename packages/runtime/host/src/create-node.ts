@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { systemRandom, type HyperSyncError, type Random } from '@hypersync/base';
-import { DEFAULT_LIMITS, type PluginLimits } from '@hypersync/sandbox';
+import type { PluginLimits } from '@hypersync/sandbox';
 import { canonicalSettings } from '@hypersync/settings';
 import { openTransport, type Credentials, type DiscoverySource, type GrpcTransport } from '@hypersync/network';
 import { KeyValue, type StateMachine } from '@hypersync/state';
@@ -77,7 +77,7 @@ export interface CreateNodeOptions extends BootstrapOptions {
   readonly record?: boolean;
   /** Retry policy for calls without their own timeout. The default is one attempt of 10,000 ms. */
   readonly patience?: RetryPolicy;
-  /** Overrides of the plugin's time and memory limits. */
+  /** Overrides of the plugin's time and memory limits, which otherwise follow the mechanism's state limit. */
   readonly limits?: Partial<PluginLimits>;
   /** Number of events buffered for a slow subscriber. @default 10000 */
   readonly eventBuffer?: number;
@@ -159,7 +159,7 @@ async function start(
   const { host, nodeId: self, random = systemRandom } = options;
   const signingKey = signingKeyOf(options);
   const addresses = new Map(options.peers.map(({ id, address }) => [id, address]));
-  const realms = realmSource(host.parts, { ...DEFAULT_LIMITS, ...options.limits }, 'per-node');
+  const realms = realmSource(host.parts, options.limits ?? {}, 'per-node');
   const admit = admission(host);
   const storage = await durableStorage(options.dataDir, self, {
     random,
@@ -180,8 +180,8 @@ async function start(
       plugin: (mechanism) => host.plugin(mechanism),
       admit,
       checkPlugin: (next) => requireFeatureSupport(host, next),
-      openRealm: (plugin) =>
-        realms.open(isRunning(node, plugin) ? { ...plugin, assertLoadable: async () => {} } : plugin),
+      openRealm: (plugin, stateBytes) =>
+        realms.open(isRunning(node, plugin) ? { ...plugin, assertLoadable: async () => {} } : plugin, stateBytes),
       ...(options.record === true ? { record: recorderIn(options.dataDir) } : {}),
       storage,
       release: (reason) => realms.end(reason).finally(release),

@@ -2,6 +2,7 @@ import { Worker } from 'node:worker_threads';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { AbiReader } from '@hypersync/interface';
 import { OPERATIONS, REPLY, type Operation } from './abi.ts';
+import { BYTES_PER_MS, type PluginLimits } from './limits.ts';
 import { SharedMemoryChannel } from './shared-memory-channel.ts';
 import type { LoadProblem } from './vm-context.ts';
 import { WORKER_EXIT, type WorkerReply, type WorkerRequest, type WorkerSetup } from './worker-protocol.ts';
@@ -14,48 +15,11 @@ export interface SandboxCode {
   readonly prelude: string;
 }
 
-/** Time and memory limits for a plugin. */
-export interface PluginLimits {
-  /**
-   * Timeout for one call into the plugin, in ms. It grows by 1 ms per 8 KiB of the largest input so far, because a
-   * later call may return that state.
-   *
-   * @default 5000
-   */
-  readonly stepTimeoutMs: number;
-  /**
-   * Timeout for starting the worker and evaluating the plugin, for its warm-up, and for creating its mechanism from the
-   * disk's contents, in ms.
-   *
-   * @default 20000
-   */
-  readonly loadTimeoutMs: number;
-  /** Heap limit of one worker, in MiB. @default 256 */
-  readonly memoryMb: number;
-  /**
-   * Limit on ArrayBuffer memory held after a call, in MiB. It grows to eight times the largest request, because at
-   * feature version 1 the whole state passes through the plugin.
-   *
-   * @default 2048
-   */
-  readonly buffersMb: number;
-}
-
-export const DEFAULT_LIMITS: PluginLimits = {
-  stepTimeoutMs: 5_000,
-  loadTimeoutMs: 20_000,
-  memoryMb: 256,
-  buffersMb: 2048,
-};
-
 /**
  * The number of ticks into which the watchdog divides a time limit. It counts ticks rather than time, so that a pause
  * of this process, during which no reply can be read, uses up only one of them.
  */
 const WATCHDOG_TICKS = 4;
-
-/** Input bytes per additional millisecond of timeout. It allows for a slow machine copying a snapshot several times. */
-const BYTES_PER_MS = 8 * 1024;
 
 interface Waiting {
   readonly what: string;

@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import { AbiReader, AbiWriter, decodeValue, encodeConfig, encodeInit, encodeInputs } from '@hypersync/interface';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { DEFAULT_LIMITS, PluginWorker, type PluginLimits, type Realm, type SandboxCode } from '../src/plugin-worker.ts';
+import { DEFAULT_LIMITS, PluginWorker, type PluginLimits, type Realm, type SandboxCode } from '../src/index.ts';
 import { runtimeParts } from './bundle.ts';
 import { ESCAPES } from './escape-corpus.ts';
 

@@ -4,7 +4,7 @@ import { Worker } from 'node:worker_threads';
 import { AbiWriter, decodeEffects, encodeInit, encodeInputs, noEffects, type Input } from '@hypersync/interface';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { SharedMemoryChannel } from '../src/shared-memory-channel.ts';
-import { DEFAULT_LIMITS, PluginWorker, type PluginLimits } from '../src/plugin-worker.ts';
+import { DEFAULT_LIMITS, PluginWorker, type PluginLimits } from '../src/index.ts';
 import { runtimeParts } from './bundle.ts';
 
 describe('the shared-memory channel', () => {

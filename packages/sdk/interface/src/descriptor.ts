@@ -1,5 +1,6 @@
 import type { Guarantee, OpKind } from './guarantee.ts';
 import type { Json } from './primitives.ts';
+import type { SizeLimits } from './size-limits.ts';
 
 /**
  * The consistency level of a read. A mechanism lists the levels that it supports and rejects others as `unsupported`.
@@ -126,6 +127,8 @@ export interface Descriptor<G extends Guarantee = Guarantee> {
   readonly capabilities: Capabilities;
   /** For a mechanism without total order, its own operations by name, such as `counter.add`. */
   readonly api?: Readonly<Record<string, OperationSpec>>;
+  /** For a mechanism without total order, the sizes that it accepts. */
+  readonly limits?: SizeLimits;
 }
 
 /** Whether a driver whose clock has a known error bound should pass a `clock` input before every batch. */

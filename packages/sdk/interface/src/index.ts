@@ -103,3 +103,4 @@ export type {
   StateResult,
   TypedValue,
 } from './requests.ts';
+export { resolveLimit, type SizeLimit, type SizeLimits } from './size-limits.ts';

@@ -90,7 +90,8 @@ function asDescriptor(value: JsonValue, source: string): Descriptor {
   if (maxFeatureVersion !== undefined && !isPositiveInteger(maxFeatureVersion))
     refuse('capabilities.maxFeatureVersion', 'must be an integer of at least 1');
   checkStateCapabilities(capabilities, refuse);
-  const { api } = value;
+  const { api, limits } = value;
+  if (limits !== undefined) checkLimits(limits, refuse);
   if (api !== undefined) checkApi(api, refuse);
   const declared = api ?? capabilities['keyed'] ?? capabilities['exports'] ?? capabilities['continues'];
   if (guarantee === 'total-order' && declared !== undefined)
@@ -108,6 +109,17 @@ function checkStateCapabilities({ keyed, exports, continues }: JsonObject, refus
   const settings = isObject(continues) ? continues['fixedSettings'] : undefined;
   if (!Array.isArray(settings) || !settings.every((name) => typeof name === 'string'))
     refuse('capabilities.continues.fixedSettings', 'must be a list of names');
+}
+
+function checkLimits(limits: JsonValue, refuse: Refuse): void {
+  if (!isObject(limits)) refuse('limits', 'must be an object');
+  for (const name of ['keyBytes', 'valueBytes', 'stateBytes']) {
+    const limit = limits[name];
+    if (limit === undefined) continue;
+    const bytes = isObject(limit) && typeof limit['setting'] === 'string' ? limit['default'] : limit;
+    if (!isPositiveInteger(bytes ?? null))
+      refuse(`limits.${name}`, 'must be a positive integer, or an object with a setting and its default');
+  }
 }
 
 function checkApi(api: JsonValue, refuse: Refuse): void {

@@ -1,6 +1,6 @@
 import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import { DEFAULT_LIMITS, type PluginLimits } from '@hypersync/sandbox';
+import type { PluginLimits } from '@hypersync/sandbox';
 import { canonicalSettings } from '@hypersync/settings';
 import { MemoryNetwork } from '@hypersync/network';
 import { KeyValue } from '@hypersync/state';
@@ -59,8 +59,7 @@ export interface ClusterOptions {
  * @throws HS-2007 to HS-2011 if the plugin fails to start.
  */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
-  const limits = { ...DEFAULT_LIMITS, ...options.limits };
-  return startClusterIn(realmSource(options.host.parts, limits, options.workers ?? 'per-node'), options);
+  return startClusterIn(realmSource(options.host.parts, options.limits ?? {}, options.workers ?? 'per-node'), options);
 }
 
 /** Like {@link startCluster}, with the sandboxes from a given source. */

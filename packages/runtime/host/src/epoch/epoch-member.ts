@@ -33,6 +33,7 @@ import type { NodePort } from '../driver/node-port.ts';
 import { outcomeOf } from '../driver/outcome-listener.ts';
 import { WriteFence } from '../driver/write-fence.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
+import { imageBytes, memberCapacity } from '../plugins/state-capacity.ts';
 import type { Time } from '../primitives/time.ts';
 import type { Genesis } from './epoch.ts';
 import { featureVersionOf, mechanismConfigOf } from './features.ts';
@@ -55,7 +56,7 @@ export interface MemberDeps {
   /** Returns 32 random bits to seed an incarnation. */
   readonly seed: () => number;
   /** Loads the plugin into a new realm, which lasts for one incarnation. */
-  readonly openRealm: (plugin: AdmittedPlugin) => Promise<Realm>;
+  readonly openRealm: (plugin: AdmittedPlugin, stateBytes?: number) => Promise<Realm>;
   /** Wraps the realm to record its inputs for replay. */
   readonly record?: RealmRecorder;
   /** Opens the epoch's disk, with the contents that the last incarnation left. */
@@ -220,12 +221,13 @@ export class EpochMember {
   async load(): Promise<void> {
     const { plugin, keys, time, openRealm, openDisk, record } = this.deps;
     const { number } = this.genesis.epoch;
-    this.#realm = await openRealm(plugin);
+    this.#disk = await openDisk(number);
+    const storedBytes = imageBytes(this.#disk.image());
+    this.#realm = await openRealm(plugin, memberCapacity(plugin.descriptor, this.genesis, storedBytes));
     if (record !== undefined) this.#realm = await record(this.#realm, plugin, number);
     const init = this.#init();
-    this.#disk = await openDisk(number);
     this.#recordsAtStart ??= this.#disk.records ?? 0;
-    if (this.#disk.image().size === 0) await this.#importState(init);
+    if (storedBytes === 0) await this.#importState(init);
     this.#log = this.#disk;
     this.#driver = new NodeDriver({
       realm: this.#realm,

@@ -36,7 +36,7 @@ export interface NodeDeps {
    * does not apply to an epoch that the node reaches through its own log.
    */
   readonly checkPlugin?: (epoch: Epoch) => void;
-  readonly openRealm: (plugin: AdmittedPlugin) => Promise<Realm>;
+  readonly openRealm: (plugin: AdmittedPlugin, stateBytes?: number) => Promise<Realm>;
   readonly record?: RealmRecorder;
   readonly storage: NodeStorage;
   /** Ends the realms that are still open and releases the lock on the storage. Called after every stop. */

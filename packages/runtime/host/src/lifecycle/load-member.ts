@@ -44,7 +44,7 @@ export async function loadMember(genesis: Genesis, node: MemberSurroundings): Pr
     time,
     seed: node.seed,
     dedupSince: node.current()?.dedupSince,
-    openRealm: (wanted) => node.preloader.openRealm(wanted),
+    openRealm: (wanted, stateBytes) => node.preloader.openRealm(wanted, stateBytes),
     ...(record === undefined ? {} : { record }),
     openDisk: (number) => node.preloader.openDisk(number, logEpochOf(genesis, self)),
     send: (to, bytes, lane) => sendToMembers(sender, epoch, to, bytes, lane),

@@ -7,6 +7,7 @@ import type { Epoch } from '../epoch/epoch.ts';
 import { importError, importState } from '../epoch/state-import.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
 import { checkConfig } from '../plugins/config.ts';
+import { inheritedBytes, stateCapacity } from '../plugins/state-capacity.ts';
 
 const onReleaseFailed = bestEffortErrorHandler('Releasing a preloaded sandbox or disk');
 
@@ -14,12 +15,14 @@ const onReleaseFailed = bestEffortErrorHandler('Releasing a preloaded sandbox or
 const EXPIRY_MS = 60_000;
 
 export interface PreloaderDeps {
-  readonly openRealm: (plugin: AdmittedPlugin) => Promise<Realm>;
+  readonly openRealm: (plugin: AdmittedPlugin, stateBytes?: number) => Promise<Realm>;
   readonly openDisk: (epoch: number) => Promise<Disk>;
 }
 
 interface PreloadedRealm {
   readonly plugin: AdmittedPlugin;
+  /** The state for which the realm has room. */
+  readonly stateBytes: number;
   readonly opening: Promise<Realm>;
   /** The warm-up run in this realm, once it has started. */
   warmUp: Promise<unknown> | null;
@@ -74,7 +77,7 @@ export class Preloader {
 
   /** Whether the mechanism can start the epoch with this state. Throws the errors of `check`. */
   async canImport(plugin: AdmittedPlugin, epoch: Epoch, inheritance: Inheritance): Promise<boolean> {
-    const preloaded = await this.#preloadRealm(plugin, epoch);
+    const preloaded = await this.#preloadRealm(plugin, epoch, inheritedBytes(inheritance));
     const image = preloaded.opening.then((realm) => importState(realm, inheritance, initOf(epoch)));
     return (await this.#discardOnError(preloaded, image)) !== null;
   }
@@ -87,10 +90,10 @@ export class Preloader {
     await this.#preloadRealm(plugin, epoch);
   }
 
-  /** Returns the preloaded realm if it holds this plugin, otherwise a new one. */
-  async openRealm(plugin: AdmittedPlugin): Promise<Realm> {
+  /** Returns the preloaded realm if it holds this plugin and has room for the state, otherwise a new one. */
+  async openRealm(plugin: AdmittedPlugin, stateBytes = 0): Promise<Realm> {
     const preloaded = this.#realm;
-    if (preloaded?.plugin !== plugin) return this.#deps.openRealm(plugin);
+    if (preloaded?.plugin !== plugin || preloaded.stateBytes < stateBytes) return this.#deps.openRealm(plugin, stateBytes);
     this.#realm = null;
     return preloaded.opening;
   }
@@ -125,12 +128,14 @@ export class Preloader {
     await Promise.all([releaseRealm(realm, reason), closeDisk(disk?.opening)]);
   }
 
-  async #preloadRealm(plugin: AdmittedPlugin, epoch: Epoch): Promise<PreloadedRealm> {
+  async #preloadRealm(plugin: AdmittedPlugin, epoch: Epoch, storedBytes = 0): Promise<PreloadedRealm> {
     if (this.#closed !== null) throw this.#closed;
     clearTimeout(this.#expiry);
     this.#expiry = setTimeout(() => void this.drop(), EXPIRY_MS).unref();
     const last = this.#realm;
-    const preloaded = last?.plugin === plugin ? last : { plugin, opening: this.#deps.openRealm(plugin), warmUp: null };
+    const stateBytes = stateCapacity(plugin.descriptor, epoch, storedBytes);
+    const isReusable = last?.plugin === plugin && last.stateBytes >= stateBytes;
+    const preloaded = isReusable ? last : { plugin, stateBytes, opening: this.#deps.openRealm(plugin, stateBytes), warmUp: null };
     this.#realm = preloaded;
     // Avoid an unhandled rejection before the promise is awaited below.
     preloaded.opening.catch(() => {});

@@ -8,6 +8,7 @@ import type { EpochMember } from '../epoch/epoch-member.ts';
 import { featureVersionOf, hasCheckpoints, inlineQuotaOf, storeSettingsOf } from '../epoch/features.ts';
 import { canContinueWith } from '../epoch/lineage.ts';
 import { storesOwnState } from '../epoch/state-import.ts';
+import { stateLimitOf } from '../plugins/state-capacity.ts';
 import { stateUsageOf } from './state-usage.ts';
 
 /** The most that leaves the built-in store for a mechanism with its own state. It passes through memory at once. */
@@ -31,13 +32,10 @@ export async function quotaProblem(member: EpochMember, next: Epoch, to: Descrip
 /** A continued epoch imports nothing, so no trial import would notice a lowered limit. */
 async function ownLimitProblem(member: EpochMember, { config }: Epoch): Promise<string | null> {
   const usage = await stateUsageOf(member);
-  const limit = ownLimitIn(config);
+  const limit = stateLimitOf(member.descriptor, config) ?? Infinity;
   if (usage === null || limit >= Math.min(usage.bytes, usage.quotaBytes)) return null;
   return `The state has ${formatSize(usage.bytes)}, which exceeds the new limit of ${formatSize(limit)}. Delete keys first.`;
 }
-
-const ownLimitIn = (config: Epoch['config']): number =>
-  Number(config['maxStateBytes'] ?? config['maxBytes'] ?? Infinity);
 
 /**
  * Returns why the built-in store cannot move into a mechanism with its own state, as a sentence, or null. The result
@@ -47,7 +45,7 @@ export function exportProblem(machine: StateMachine, { config }: Epoch, to: Desc
   if (!(machine instanceof Store) || !storesOwnState(to)) return null;
   const { keyspace } = machine.state;
   const { keys, bytes } = keyspace.usage;
-  const maxBytes = Math.min(MAX_EXPORT_BYTES, ownLimitIn(config));
+  const maxBytes = Math.min(MAX_EXPORT_BYTES, stateLimitOf(to, config) ?? Infinity);
   const maxKeys = Number(config['maxKeys'] ?? Infinity);
   const refusal = (found: string, most: string): string =>
     `The state has ${found}, but mechanism "${to.id}" can import only ${most}. Delete keys first.`;

@@ -1,6 +1,6 @@
 import { availableParallelism } from 'node:os';
 import type { HyperSyncError } from '@hypersync/base';
-import { PluginWorker, type PluginLimits, type Realm, type SandboxCode } from '@hypersync/sandbox';
+import { limitsForState, PluginWorker, type PluginLimits, type Realm, type SandboxCode } from '@hypersync/sandbox';
 import { checkModule, type AdmittedPlugin } from './admission.ts';
 
 /** Creates sandbox realms and owns the worker threads that they run in. */
@@ -8,10 +8,11 @@ export interface RealmSource {
   /**
    * Evaluates the plugin in a new realm.
    *
+   * @param stateBytes The state for which the realm needs room.
    * @throws HS-1212 if the plugin is quarantined.
    * @throws HS-2007 to HS-2011 if the plugin fails to load.
    */
-  open(this: void, plugin: AdmittedPlugin): Promise<Realm>;
+  open(this: void, plugin: AdmittedPlugin, stateBytes?: number): Promise<Realm>;
   /** Terminates all realms that are still open. A source with a worker for each realm opens no more afterwards. */
   end(reason: HyperSyncError): Promise<void>;
   /** The recommended number of realms to open concurrently. */
@@ -21,11 +22,13 @@ export interface RealmSource {
 /**
  * Creates a source of realms.
  *
+ * @param overrides Limits that apply whatever the size of the state.
  * @param workers `per-node` starts a worker for each realm, so that a fault affects only that realm. `shared` uses one
- * worker for all, which starts faster.
+ * worker for all, which starts faster and has the limits of its first realm.
  */
-export function realmSource(parts: SandboxCode, limits: PluginLimits, workers: 'per-node' | 'shared'): RealmSource {
-  if (workers === 'shared') return sharedWorker(() => new PluginWorker(parts, limits), false);
+export function realmSource(parts: SandboxCode, overrides: Partial<PluginLimits>, workers: 'per-node' | 'shared'): RealmSource {
+  const start = (stateBytes: number): PluginWorker => new PluginWorker(parts, { ...limitsForState(stateBytes), ...overrides });
+  if (workers === 'shared') return sharedWorker(start, false);
   const open = new Set<PluginWorker>();
   let ended: HyperSyncError | null = null;
   const end = async (worker: PluginWorker, reason: HyperSyncError): Promise<void> => {
@@ -38,9 +41,9 @@ export function realmSource(parts: SandboxCode, limits: PluginLimits, workers: '
       ended = reason;
       await Promise.all([...open].map((worker) => end(worker, reason)));
     },
-    async open(plugin) {
+    async open(plugin, stateBytes = 0) {
       if (ended !== null) throw ended;
-      const worker = new PluginWorker(parts, limits);
+      const worker = start(stateBytes);
       open.add(worker);
       try {
         const realm = await load(worker, plugin);
@@ -71,15 +74,15 @@ export function reusableRealmSource(parts: SandboxCode, limits: PluginLimits): R
 /**
  * Keeps one worker while any of its realms is in use, or until `end` with `keepIdle`. It replaces a terminated worker.
  */
-function sharedWorker(start: () => PluginWorker, keepIdle: boolean): RealmSource {
+function sharedWorker(start: (stateBytes: number) => PluginWorker, keepIdle: boolean): RealmSource {
   let worker: PluginWorker | null = null;
   let users = 0;
   return {
     concurrency: 1,
     end: async (reason) => worker?.terminate(reason),
-    async open(plugin) {
+    async open(plugin, stateBytes = 0) {
       if (worker === null || worker.ended !== null) {
-        worker = start();
+        worker = start(stateBytes);
         users = 0;
       }
       const mine = worker;

@@ -1,7 +1,6 @@
 import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
 import type { Descriptor, DurableImage, NodeId } from '@hypersync/interface';
 import { MemoryNetwork } from '@hypersync/network';
-import { DEFAULT_LIMITS } from '@hypersync/sandbox';
 import { KeyValue, type BlobStore, type StateMachine } from '@hypersync/state';
 import { MemoryDisk } from '@hypersync/storage';
 import { claimForMachine, durableStorage } from '../datadir/durable-storage.ts';
@@ -129,7 +128,7 @@ const DECIDE_MS = 60_000;
 async function commitWholeLog(host: Host, survivor: Survivor): Promise<TransferredState> {
   const { epoch } = survivor.entry.genesis;
   const plugin = host.plugin(epoch.mechanism);
-  const [network, realms] = [new MemoryNetwork(), realmSource(host.parts, DEFAULT_LIMITS, 'per-node')];
+  const [network, realms] = [new MemoryNetwork(), realmSource(host.parts, {}, 'per-node')];
   const node = nodeInMemory(host, survivor, network, realms);
   const hasNoBlobs = (await survivor.blobs.list()).length === 0;
   const simulated: NodeDriver[] = [];

@@ -7,20 +7,23 @@ import type { AdmittedPlugin } from '../../src/plugins/admission.ts';
 import type { Epoch } from '../../src/epoch/epoch.ts';
 import { Preloader } from '../../src/lifecycle/preload.ts';
 
-const [raft, paxos] = [{ id: 'raft' }, { id: 'paxos' }] as unknown as [AdmittedPlugin, AdmittedPlugin];
+const pluginOf = (id: string, guarantee: string) => ({ id, descriptor: { guarantee } }) as AdmittedPlugin;
+const [raft, paxos] = [pluginOf('raft', 'total-order'), pluginOf('paxos', 'total-order')];
 const epoch = (number: number): Epoch => ({ number, mechanism: 'raft', config: {}, members: [] });
 
 /** Fake realms and disks. As on a real disk, an epoch's log can be open only once. */
 class World {
   readonly logs = new Set<number>();
   readonly realms = new Set<AdmittedPlugin>();
+  readonly capacities: number[] = [];
   opened = 0;
   isFull = false;
   /** The operations called on any realm. The one named by `fails` throws. */
   readonly calls: string[] = [];
   fails = '';
   readonly preloader = new Preloader({
-    openRealm: async (plugin): Promise<Realm> => {
+    openRealm: async (plugin, stateBytes = 0): Promise<Realm> => {
+      this.capacities.push(stateBytes);
       this.realms.add(plugin);
       const call = async (operation: string): Promise<Uint8Array> => {
         this.calls.push(operation);
@@ -49,6 +52,15 @@ beforeEach(async () => {
   await world.preloader.openDisk(1);
   world.logs.clear();
   world.opened = 0;
+});
+
+it('reuses a preloaded realm only if it has room for the state', async () => {
+  const crdt = pluginOf('crdt', 'convergent');
+  await world.preloader.preload(crdt, { ...epoch(2), config: { maxStateBytes: 100 } });
+  await world.preloader.preload(crdt, { ...epoch(2), config: { maxStateBytes: 500 } });
+  await world.preloader.openRealm(crdt, 3000);
+  await world.preloader.openRealm(crdt, 1000);
+  expect(world.capacities).toEqual([200, 1000, 3000]);
 });
 
 it('creates the next log in advance, once for concurrent callers', async () => {
