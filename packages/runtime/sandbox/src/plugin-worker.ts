@@ -2,7 +2,7 @@ import { Worker } from 'node:worker_threads';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { AbiReader } from '@hypersync/interface';
 import { OPERATIONS, REPLY, type Operation } from './abi.ts';
-import { BYTES_PER_MS, type PluginLimits } from './limits.ts';
+import { BYTES_PER_MS, DEFAULT_LIMITS, type PluginLimits } from './limits.ts';
 import { SharedMemoryChannel } from './shared-memory-channel.ts';
 import type { LoadProblem } from './vm-context.ts';
 import { WORKER_EXIT, type WorkerReply, type WorkerRequest, type WorkerSetup } from './worker-protocol.ts';
@@ -59,6 +59,7 @@ export class PluginWorker {
       prelude: parts.prelude,
       externalBytes: limits.buffersMb * 1024 * 1024,
       callChannel: this.#channel.memory,
+      pacesCollection: limits.memoryMb > DEFAULT_LIMITS.memoryMb,
     };
     this.#worker = new Worker(entryOf(parts.worker), {
       execArgv: ['--experimental-vm-modules', '--disable-warning=ExperimentalWarning'],

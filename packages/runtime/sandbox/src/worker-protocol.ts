@@ -13,6 +13,8 @@ export interface WorkerSetup {
   readonly externalBytes: number;
   /** The memory of the worker's `SharedMemoryChannel`. */
   readonly callChannel: SharedArrayBuffer;
+  /** Whether the heap's limit is so high that the worker must start garbage collections itself. */
+  readonly pacesCollection?: boolean;
 }
 
 /** A message from the main thread to the worker. `slot` identifies a realm. Byte arrays are transferred. */

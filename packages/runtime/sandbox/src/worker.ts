@@ -2,9 +2,10 @@
  * @file The entry point of a plugin worker thread. It opens realms and forwards calls to them. It is trusted code and
  * imports only Node built-ins and this package.
  */
-import { getHeapStatistics, queryObjects } from 'node:v8';
+import { getHeapStatistics, queryObjects, type HeapInfo } from 'node:v8';
 import { parentPort, workerData } from 'node:worker_threads';
 import { limitFor } from './abi.ts';
+import { CollectionPacer } from './collection-pacer.ts';
 import { serveCalls, type WorkerHandlers } from './serve-calls.ts';
 import { Sandbox } from './vm-context.ts';
 import { WORKER_EXIT, type WorkerReply, type WorkerSetup } from './worker-protocol.ts';
@@ -17,6 +18,7 @@ process.on('uncaughtException', () => process.exit(WORKER_EXIT.surfaced));
 const setup = workerData as WorkerSetup;
 const realms = new Map<number, Sandbox>();
 let maxExternalBytes = setup.externalBytes;
+const pacer = setup.pacesCollection === true ? new CollectionPacer() : null;
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 serveCalls(parentPort!, setup.callChannel, {
@@ -28,7 +30,9 @@ serveCalls(parentPort!, setup.callChannel, {
 });
 
 function withinMemory<T>(reply: T): T {
-  if (holdsTooMuch()) process.exit(WORKER_EXIT.memory);
+  const heap = getHeapStatistics();
+  if (holdsTooMuch(heap)) process.exit(WORKER_EXIT.memory);
+  pacer?.observe(heap);
   return reply;
 }
 
@@ -36,12 +40,11 @@ function withinMemory<T>(reply: T): T {
  * Whether off-heap memory exceeds its limit even after garbage collection. Large snapshots leave several dead copies
  * behind.
  */
-function holdsTooMuch(): boolean {
-  const isOver = (): boolean => getHeapStatistics().external_memory > maxExternalBytes;
-  if (!isOver()) return false;
+function holdsTooMuch(heap: HeapInfo): boolean {
+  if (heap.external_memory <= maxExternalBytes) return false;
   // `queryObjects` forces a full garbage collection.
   queryObjects(Sandbox, { format: 'count' });
-  return isOver();
+  return getHeapStatistics().external_memory > maxExternalBytes;
 }
 
 function manage(request: Parameters<WorkerHandlers['manage']>[0]): WorkerReply {

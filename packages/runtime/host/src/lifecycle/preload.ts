@@ -93,7 +93,8 @@ export class Preloader {
   /** Returns the preloaded realm if it holds this plugin and has room for the state, otherwise a new one. */
   async openRealm(plugin: AdmittedPlugin, stateBytes = 0): Promise<Realm> {
     const preloaded = this.#realm;
-    if (preloaded?.plugin !== plugin || preloaded.stateBytes < stateBytes) return this.#deps.openRealm(plugin, stateBytes);
+    if (preloaded?.plugin !== plugin || preloaded.stateBytes < stateBytes)
+      return this.#deps.openRealm(plugin, stateBytes);
     this.#realm = null;
     return preloaded.opening;
   }
@@ -135,7 +136,9 @@ export class Preloader {
     const last = this.#realm;
     const stateBytes = stateCapacity(plugin.descriptor, epoch, storedBytes);
     const isReusable = last?.plugin === plugin && last.stateBytes >= stateBytes;
-    const preloaded = isReusable ? last : { plugin, stateBytes, opening: this.#deps.openRealm(plugin, stateBytes), warmUp: null };
+    const preloaded = isReusable
+      ? last
+      : { plugin, stateBytes, opening: this.#deps.openRealm(plugin, stateBytes), warmUp: null };
     this.#realm = preloaded;
     // Avoid an unhandled rejection before the promise is awaited below.
     preloaded.opening.catch(() => {});

@@ -1,13 +1,13 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { Descriptor, DurableImage, Sealed } from '@hypersync/interface';
+import { limitsForState } from '@hypersync/sandbox';
 import { KeyValue, ReplicatedState } from '@hypersync/state';
 import { MemoryDisk } from '@hypersync/storage';
 import { encodeEpoch, type Genesis } from '../epoch/epoch.ts';
 import { EpochMember, type ExportedState, type MemberDeps } from '../epoch/epoch-member.ts';
 import { needsAllToSeal } from '../epoch/fault-model.ts';
+import { imageBytes, memberCapacity } from '../plugins/state-capacity.ts';
 import { entriesOf } from './state-transfer.ts';
-
-const TIMEOUT_MS = 10_000;
 
 const exportsInFlight = new WeakMap<EpochMember, Promise<ExportedState>>();
 
@@ -80,7 +80,8 @@ async function exportViaReplica(
     events: { ...events, sealed: resolve, failed: reject },
   });
   const timeout = new HyperSyncError(codes.requestTimeout, `The state export on node "${self}" timed out.`);
-  const timer = setTimeout(() => reject(timeout), TIMEOUT_MS);
+  const { loadTimeoutMs } = limitsForState(memberCapacity(plugin.descriptor, genesis, imageBytes(image)));
+  const timer = setTimeout(() => reject(timeout), loadTimeoutMs);
   try {
     await replica.load();
     await replica.run();

@@ -26,8 +26,13 @@ export interface RealmSource {
  * @param workers `per-node` starts a worker for each realm, so that a fault affects only that realm. `shared` uses one
  * worker for all, which starts faster and has the limits of its first realm.
  */
-export function realmSource(parts: SandboxCode, overrides: Partial<PluginLimits>, workers: 'per-node' | 'shared'): RealmSource {
-  const start = (stateBytes: number): PluginWorker => new PluginWorker(parts, { ...limitsForState(stateBytes), ...overrides });
+export function realmSource(
+  parts: SandboxCode,
+  overrides: Partial<PluginLimits>,
+  workers: 'per-node' | 'shared',
+): RealmSource {
+  const start = (stateBytes: number): PluginWorker =>
+    new PluginWorker(parts, { ...limitsForState(stateBytes), ...overrides });
   if (workers === 'shared') return sharedWorker(start, false);
   const open = new Set<PluginWorker>();
   let ended: HyperSyncError | null = null;

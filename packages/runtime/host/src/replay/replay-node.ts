@@ -1,9 +1,12 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
+import { decodeInit, type Descriptor } from '@hypersync/interface';
+import { limitsForState } from '@hypersync/sandbox';
 import type { RealmRecorder } from '../epoch/epoch-member.ts';
 import type { Host } from '../plugins/host.ts';
-import { readRecord } from './read-record.ts';
+import { stateCapacity } from '../plugins/state-capacity.ts';
+import { readRecord, type RecordedCall } from './read-record.ts';
 import { nodeRecordFiles, partsIn, type EpochRecord } from './record-files.ts';
 import type { RecordHead } from './record-format.ts';
 import { recordRealm } from './recorder.ts';
@@ -55,13 +58,21 @@ export async function* replayNode(
   options: Pick<ReplayOptions, 'incarnation' | 'decided'> = {},
 ): AsyncGenerator<ReplayedCall> {
   try {
-    const { head } = await readRecord(record.files, record.directory, options.incarnation ?? null);
-    const { module, assertLoadable } = host.plugin(head.plugin);
+    const { head, calls } = await readRecord(record.files, record.directory, options.incarnation ?? null);
+    const { module, descriptor, assertLoadable } = host.plugin(head.plugin);
     await assertLoadable?.();
-    yield* replayRecord({ ...record, ...options, module, parts: host.parts });
+    const limits = limitsForState(await recordedCapacity(descriptor, calls));
+    yield* replayRecord({ ...record, ...options, module, limits, parts: host.parts });
   } catch (thrown) {
     throw asMalformed(thrown, record.directory);
   }
+}
+
+/** Returns the state for which the recorded sandbox had room. */
+async function recordedCapacity(descriptor: Descriptor, calls: AsyncIterable<RecordedCall>): Promise<number> {
+  for await (const { call, request } of calls)
+    return call === 0 ? stateCapacity(descriptor, decodeInit(request).init, request.length) : 0;
+  return 0;
 }
 
 /**

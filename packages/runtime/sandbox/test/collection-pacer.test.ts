@@ -1,0 +1,17 @@
+import { getHeapStatistics } from 'node:v8';
+import { expect, it, vi } from 'vitest';
+import { CollectionPacer } from '../src/collection-pacer.ts';
+
+it('starts one collection at a time, once the heap and its buffers have outgrown the live data', () => {
+  const collect = vi.fn(() => new Promise<void>(() => {}));
+  const pacer = new CollectionPacer(collect);
+  const observe = (heapMb: number, buffersMb: number): void =>
+    pacer.observe({ ...getHeapStatistics(), used_heap_size: heapMb * 2 ** 20, external_memory: buffersMb * 2 ** 20 });
+  observe(1, 0);
+  observe(20, 0);
+  expect(collect).not.toHaveBeenCalled();
+  observe(20, 10);
+  expect(collect).toHaveBeenCalledOnce();
+  observe(90, 10);
+  expect(collect).toHaveBeenCalledOnce();
+});
