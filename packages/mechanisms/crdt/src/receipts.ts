@@ -77,7 +77,8 @@ export class ReceiptTable {
   /** Returns the write's receipt, `new` if it has not been applied, or `forgotten` if it is too old to know. */
   find(session: number, sequence: number): StoredReceipt | 'new' | 'forgotten' {
     const recent = this.#sessions.get(session) ?? [];
-    const found = recent.find((receipt) => receipt.sequence === sequence);
+    const isLatest = sequence > (recent.at(-1)?.sequence ?? -1);
+    const found = isLatest ? undefined : recent.find((receipt) => receipt.sequence === sequence);
     if (found !== undefined) return found;
     const older = this.#older.size === 0 ? undefined : this.#older.get(idOf(session, sequence));
     return older ?? (recent.length === SESSION_DEPTH && sequence < recent[0]!.sequence ? 'forgotten' : 'new');

@@ -11,6 +11,9 @@ import { encodeSiblings, type Sibling } from './dotted-store.ts';
 import { encodeEvent, type CausalEvent } from './event.ts';
 import * as image from './image.ts';
 
+/** Deleting one record costs about as much as visiting this many. */
+const VISITS_PER_DELETE = 32;
+
 /** Persists changes to the in-memory state. See `image.ts` for the records. */
 export class ImageWriter {
   readonly #output: StableOutput<'causal'>;
@@ -48,11 +51,17 @@ export class ImageWriter {
     if (evicted !== null) this.#output.delete(image.sessionKey(evicted));
   }
 
-  /** Deletes the events that became stable between `before` and `after`. */
-  forget({ before, after }: { readonly before: Vector; readonly after: Vector }): void {
+  /**
+   * Deletes the events that became stable between `before` and `after`.
+   * @param keys The size of the store, all of which the storage visits to delete a range.
+   */
+  forget({ before, after }: { readonly before: Vector; readonly after: Vector }, keys: number): void {
     for (const [author, counter] of after.entries()) {
-      if (counter <= before[author]!) continue;
-      this.#output.deleteRange(image.eventKey(author, 0), image.eventKey(author, counter + 1));
+      const count = counter - before[author]!;
+      if (count <= 0) continue;
+      if (count * VISITS_PER_DELETE >= keys)
+        this.#output.deleteRange(image.eventKey(author, 0), image.eventKey(author, counter + 1));
+      else for (let i = 0; i < count; i++) this.#output.delete(image.eventKey(author, counter - i));
     }
   }
 

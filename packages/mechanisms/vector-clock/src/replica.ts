@@ -204,7 +204,7 @@ export class Replica {
     this.#merge = null;
     if (this.isJoining) this.#phase = 'entering';
     this.enterEpoch();
-    this.disk.forget(this.broadcast.skipTo(snapshot.vector));
+    this.disk.forget(this.broadcast.skipTo(snapshot.vector), this.store.size);
     this.#applied = joinVectors(this.#applied, this.broadcast.stable);
     this.#hasClockChanged = true;
     for (const [key, record] of changes) {
@@ -217,7 +217,7 @@ export class Replica {
   /** Ends a step: prunes the backlog, and persists each changed record once. */
   takeEffects(): Effects<'causal'> {
     const pruned = this.broadcast.prune(this.#applied, this.hasSnapshots ? this.config : null);
-    if (pruned !== null) this.disk.forget(pruned);
+    if (pruned !== null) this.disk.forget(pruned, this.store.size);
     for (const key of this.#changedKeys) this.disk.siblings(key, this.store.read(key));
     if (this.#hasClockChanged || pruned !== null) this.disk.clock(this.broadcast, this.#applied);
     this.#changedKeys.clear();

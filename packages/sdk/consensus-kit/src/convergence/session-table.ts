@@ -18,6 +18,14 @@ interface Session {
   readonly receipts: readonly Receipt[];
 }
 
+/** A session is kept encoded, because every write persists it, and only a retry reads it. */
+interface StoredSession {
+  readonly used: number;
+  /** The sequence number of its last receipt. */
+  readonly highest: number;
+  readonly record: Uint8Array;
+}
+
 /**
  * A deduplication table for mechanisms without a total order. A retry with the same session and sequence number gets
  * the stored receipt, which is the mechanism's own encoding of the outcome, and is not applied again. Session 0 is not
@@ -25,14 +33,15 @@ interface Session {
  */
 export class SessionTable {
   /** In LRU order if `#isInOrder` is true. After `restore`, `#evict` sorts it on demand. */
-  #sessions = new Map<number, Session>();
+  #sessions = new Map<number, StoredSession>();
   #isInOrder = true;
   #uses = 0;
 
   /** Returns the operation's receipt, `new` if it has not been applied, or `forgotten` if it is too old to know. */
   find(session: number, sequence: number): Uint8Array | 'new' | 'forgotten' {
-    const receipts = session === 0 ? undefined : this.#sessions.get(session)?.receipts;
-    if (receipts === undefined) return 'new';
+    const stored = session === 0 ? undefined : this.#sessions.get(session);
+    if (stored === undefined || sequence > stored.highest) return 'new';
+    const { receipts } = readSession(stored.record)!;
     const found = receipts.find((receipt) => receipt.sequence === sequence);
     if (found !== undefined) return found.receipt;
     return receipts.length === SESSION_DEPTH && sequence < receipts[0]!.sequence ? 'forgotten' : 'new';
@@ -40,17 +49,11 @@ export class SessionTable {
 
   /** Records an applied operation. Returns the session's encoded record to persist, and the evicted session, if any. */
   note(session: number, sequence: number, receipt: Uint8Array): { record: Uint8Array; evicted: number | null } {
-    const known = this.#sessions.get(session)?.receipts ?? [];
-    let receipts = known.length < SESSION_DEPTH ? known.slice() : known.slice(1 - SESSION_DEPTH);
-    // The operation almost always has the highest sequence number so far.
-    if ((known.at(-1)?.sequence ?? -1) < sequence) receipts.push({ sequence, receipt });
-    else receipts = [...known, { sequence, receipt }].sort((a, b) => a.sequence - b.sequence).slice(-SESSION_DEPTH);
-    const noted = { used: ++this.#uses, receipts };
+    this.#uses++;
+    const noted = withReceipt(this.#sessions.get(session), this.#uses, { sequence, receipt });
     this.#sessions.delete(session); // moves it to the end of the insertion order
     this.#sessions.set(session, noted);
-    const writer = new ByteWriter();
-    writeSession(writer, noted);
-    return { record: writer.finish(), evicted: this.#sessions.size > MAX_SESSIONS ? this.#evict() : null };
+    return { record: noted.record, evicted: this.#sessions.size > MAX_SESSIONS ? this.#evict() : null };
   }
 
   #evict(): number {
@@ -65,7 +68,7 @@ export class SessionTable {
   restore(session: number, record: Uint8Array): boolean {
     const known = readSession(record);
     if (known === null) return false;
-    this.#sessions.set(session, known);
+    this.#sessions.set(session, toStored(known));
     this.#uses = Math.max(this.#uses, known.used);
     this.#isInOrder = false;
     return true;
@@ -80,20 +83,43 @@ export class SessionTable {
   }
 
   writeTo(state: StateWriter): void {
-    state.map(this.#sessions, writeSession);
+    state.map(this.#sessions, (writer, { record }) => writer.raw(record));
   }
 }
 
-function writeSession(writer: ByteWriter, { used, receipts }: Session): void {
-  writer.varint(used).list(receipts, (inner, { sequence, receipt }) => inner.varint(sequence).bytes(receipt));
+function withReceipt(stored: StoredSession | undefined, used: number, added: Receipt): StoredSession {
+  if (stored === undefined) return toStored({ used, receipts: [added] });
+  if (added.sequence <= stored.highest) {
+    const receipts = [...readSession(stored.record)!.receipts, added].sort((a, b) => a.sequence - b.sequence);
+    return toStored({ used, receipts: receipts.slice(-SESSION_DEPTH) });
+  }
+
+  const reader = new ByteReader(stored.record);
+  reader.varint(); // the previous use
+  const count = reader.varint();
+  if (count === SESSION_DEPTH) readReceipt(reader); // drops the oldest
+  const writer = new ByteWriter().varint(used).varint(Math.min(count + 1, SESSION_DEPTH));
+  writer.raw(stored.record.subarray(stored.record.length - reader.remaining));
+  writeReceipt(writer, added);
+  return { used, highest: added.sequence, record: writer.finish() };
+}
+
+function toStored({ used, receipts }: Session): StoredSession {
+  const record = new ByteWriter().varint(used).list(receipts, writeReceipt).finish();
+  return { used, highest: receipts.at(-1)?.sequence ?? -1, record };
+}
+
+function readReceipt(reader: ByteReader): Receipt {
+  return { sequence: reader.varint(), receipt: reader.part(RECEIPT_BYTES) };
+}
+
+function writeReceipt(writer: ByteWriter, { sequence, receipt }: Receipt): void {
+  writer.varint(sequence).bytes(receipt);
 }
 
 function readSession(record: Uint8Array): Session | null {
   const reader = new ByteReader(record);
   const used = reader.varint();
-  const receipts = reader.list(SESSION_DEPTH, () => ({
-    sequence: reader.varint(),
-    receipt: reader.bytes(RECEIPT_BYTES),
-  }));
+  const receipts = reader.list(SESSION_DEPTH, () => readReceipt(reader));
   return reader.done() ? { used, receipts } : null;
 }
