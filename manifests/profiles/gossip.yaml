@@ -3,7 +3,7 @@ schemaVersion: 1
 kind: resource-profile
 mechanism: gossip
 cpuCores: 0.25
-memoryBytes: 67108864 # 64 MiB
+memoryBytes: 268435456 # 256 MiB
 diskBytes: 67108864 # 64 MiB
 networkMbps: 1
 latencyMs: 500 # highest peer round-trip time that the defaults support

@@ -3,7 +3,7 @@ schemaVersion: 1
 kind: resource-profile
 mechanism: vector-clock
 cpuCores: 0.25
-memoryBytes: 134217728 # 128 MiB
+memoryBytes: 268435456 # 256 MiB
 diskBytes: 134217728 # 128 MiB
 networkMbps: 1
 latencyMs: 500 # highest peer round-trip time that the defaults support

@@ -1,14 +1,15 @@
 // Generates the tables inside written pages from the manifests.
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { compareMechanisms, loadCatalog, tierName } from '../delivery/manifest/src/index.ts';
+import { compareMechanisms, describeUsage, loadCatalog, tierName } from '../delivery/manifest/src/index.ts';
 
 const PAGES = ['mechanisms/choosing.md', 'concepts/tiers.md'];
 
 /** Maps the path of each page that contains generated tables to its text with up-to-date tables. */
 export async function guidesWithTables(): Promise<ReadonlyMap<string, string>> {
   const tables = new Map([
-    ['mechanisms', mechanismTable()],
+    ['mechanisms', mechanismTable('properties')],
+    ['usage', mechanismTable('usage')],
     ['tiers', tierTable()],
   ]);
   const pages = PAGES.map((page): [string, string] => {
@@ -28,12 +29,13 @@ const markdown = (rows: readonly (readonly string[])[]): string => {
 };
 
 /** The output of `hypersync compare` for seven nodes, the smallest size at which fault tolerance differs clearly. */
-function mechanismTable(): string {
+function mechanismTable(part: 'properties' | 'usage'): string {
   const { mechanisms } = loadCatalog();
-  const aspects = compareMechanisms(mechanisms, 7);
+  const usage = describeUsage(mechanisms[0]!);
+  const aspects = compareMechanisms(mechanisms, 7).filter(({ title }) => usage.has(title) === (part === 'usage'));
   const link = (id: string): string => `[${id}](../../mechanisms/${id}/README.md)`;
   return markdown([
-    ['with 7 nodes', ...aspects.map(({ title }) => title)],
+    [part === 'usage' ? 'mechanism' : 'with 7 nodes', ...aspects.map(({ title }) => title)],
     ...mechanisms.map(({ id }, i) => [link(id), ...aspects.map(({ values }) => values[i]!.text)]),
   ]);
 }

@@ -1,22 +1,26 @@
 /** @file The catalog as an installation knows it: the compiled-in one, corrected by the signed tier manifest. */
 import { readFileSync } from 'node:fs';
+import { isHyperSyncError } from '@hypersync/base';
 import type { Host } from '@hypersync/host';
 import {
   parseTierManifest,
   tierName,
+  withDescriptors,
   withSignedManifest,
   type Catalog,
   type MechanismCapabilities,
   type TierId,
+  type TierManifest,
 } from '@hypersync/manifest';
+import { readDescriptor } from '@hypersync/manifest/descriptor';
 import type { Context } from './context.ts';
 
 type Descriptor = ReturnType<Host['plugin']>['descriptor'];
 
 /** Returns the catalog of a verified generation. */
 export function catalogOfHost(compiled: Catalog, host: Host): Catalog {
-  return withSignedManifest(compiled, host.manifest, (id) =>
-    host.mechanisms.some((one) => one.id === id) ? capabilitiesOf(host.plugin(id).descriptor) : null,
+  return installedCatalog(compiled, host.manifest, (id) =>
+    host.mechanisms.some((one) => one.id === id) ? host.plugin(id).descriptor : null,
   );
 }
 
@@ -29,10 +33,32 @@ export function activeCatalog({ environment, root }: Pick<Context, 'environment'
   const source = `${root}/current/manifest.json`;
   const bytes = root === null ? null : readIfPresent(source);
   if (bytes === null) return compiled;
-  return withSignedManifest(compiled, parseTierManifest(bytes, source), (id) => {
-    const descriptor = readIfPresent(`${root}/current/plugins/${id}/descriptor.json`);
-    return descriptor === null ? null : capabilitiesOf(JSON.parse(descriptor.toString()) as Descriptor);
+  return installedCatalog(compiled, parseTierManifest(bytes, source), (id) =>
+    findDescriptor(`${root}/current/plugins/${id}/descriptor.json`),
+  );
+}
+
+/** A damaged descriptor counts as missing. Verification reports it, and it must not stop commands such as `status`. */
+function findDescriptor(path: string): Descriptor | null {
+  const file = readIfPresent(path);
+  try {
+    return file === null ? null : readDescriptor(file, path).descriptor;
+  } catch (thrown) {
+    if (isHyperSyncError(thrown)) return null;
+    throw thrown;
+  }
+}
+
+function installedCatalog(
+  compiled: Catalog,
+  manifest: TierManifest,
+  descriptorOf: (id: string) => Descriptor | null,
+): Catalog {
+  const signed = withSignedManifest(compiled, manifest, (id) => {
+    const descriptor = descriptorOf(id);
+    return descriptor === null ? null : capabilitiesOf(descriptor);
   });
+  return withDescriptors(signed, descriptorOf);
 }
 
 /** Says that facts about other tiers may be out of date, unless `shown` is the installed tier. */

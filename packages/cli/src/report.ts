@@ -107,3 +107,18 @@ export const quotedList = (ids: readonly string[]): string => ids.map((id) => `"
 export function moreFailures(count: number): string {
   return `${count === 0 ? 'no' : count} more ${count === 1 ? 'failure' : 'failures'}`;
 }
+
+/** Continues a table's row on further rows where a comma-separated list is wider than `width`. */
+export function wrapLists(row: readonly string[], width: number): string[][] {
+  const columns = row.map((cell) => {
+    const lines: string[] = [];
+    for (const item of cell.split(/(?<=,) /)) {
+      const last = lines.at(-1);
+      if (last !== undefined && last.length + item.length < width) lines[lines.length - 1] = `${last} ${item}`;
+      else lines.push(item);
+    }
+    return lines;
+  });
+  const height = Math.max(...columns.map((lines) => lines.length));
+  return Array.from({ length: height }, (_, i) => columns.map((lines) => lines[i] ?? ''));
+}

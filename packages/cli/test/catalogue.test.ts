@@ -20,6 +20,25 @@ describe('choosing a mechanism needs no installation', () => {
     expect(out).toMatch(/^No mechanism meets all of these requirements/);
   });
 
+  it('recommend says what the nearest choice in the tier lacks', async () => {
+    const { out } = await program(null, 'recommend', '--tier', 'core');
+    expect(out).toContain('The nearest choice in the CORE tier is simple-bft, but it:\n  needs at least 4 nodes\n');
+  });
+
+  it("compare and info show the operations, and the limits with the tier's defaults", async () => {
+    const { out } = await program(null, 'compare', 'crdt', 'raft');
+    expect(out).toMatch(
+      /largest key +240 bytes +4 KiB\n.*\nlargest state +16 MiB +2 GiB\noperations +get[^]*counter\.add/,
+    );
+    expect((await program(null, 'info', 'crdt', '--tier', 'pro')).out).toMatch(
+      /largest state +64 MiB\n[^]*counter\.add/,
+    );
+    expect(JSON.parse((await program(null, 'info', 'quorum', '--output', 'json')).out)).toMatchObject({
+      operations: ['get', 'put', 'delete', 'list'],
+      limits: { keyBytes: 240, valueBytes: 2 ** 20, stateBytes: 2 ** 28, keys: 2 ** 20 },
+    });
+  });
+
   it.each([
     [['compare', 'raft'], 64, /At least two different mechanisms/],
     [['compare', 'raft', 'rafft'], 64, /There is no mechanism "rafft"/],

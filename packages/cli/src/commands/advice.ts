@@ -3,14 +3,18 @@ import {
   offeredMechanism,
   parseTier,
   recommend,
+  tierCovers,
   tierName,
+  withTierDefaults,
   type Aspect,
   type Consistency,
   type Recommendation,
 } from '@hypersync/manifest';
 import { activeCatalog, noteOtherTiers } from '../catalog.ts';
 import { integerFlag, usageError, type Context } from '../context.ts';
-import { table, type Style } from '../report.ts';
+import { table, wrapLists, type Style } from '../report.ts';
+
+const COLUMN_WIDTH = 32;
 
 /** Compares two or more mechanisms side by side. */
 export async function compare(
@@ -22,7 +26,7 @@ export async function compare(
     throw usageError('At least two different mechanisms are required, for example: hypersync compare raft pbft');
   const { report } = context;
   const catalog = activeCatalog(context);
-  const mechanisms = ids.map((id) => offeredMechanism(catalog, id));
+  const mechanisms = ids.map((id) => withTierDefaults(catalog, offeredMechanism(catalog, id)));
   const installed = catalog.tiers.find(({ id }) => id === catalog.installed?.tier)?.mechanisms ?? [];
   if (ids.some((id) => !installed.includes(id))) noteOtherTiers(context, catalog, null);
   const smallest = Math.max(3, ...mechanisms.map(({ profile }) => profile.minNodes));
@@ -43,7 +47,7 @@ function comparisonText(ids: readonly string[], nodes: number, aspects: readonly
     return strong.length === 0 ? `${id} is not the best in any aspect.` : `${id} is the best in: ${strong.join(', ')}.`;
   });
   const head = [`with ${nodes} nodes`, ...ids.map((id) => style.bold(id))];
-  return `${table([head, ...rows])}\n\n${better.join('\n')}\n(* best value in this row)`;
+  return `${table([head, ...rows.flatMap((row) => wrapLists(row, COLUMN_WIDTH))])}\n\n${better.join('\n')}\n(* best value in this row)`;
 }
 
 export interface Needs {
@@ -85,18 +89,28 @@ function recommendationText(mechanisms: readonly Recommendation[], style: Style)
   const fit = mechanisms.filter(({ fits }) => fits);
   const others = mechanisms.filter(({ fits }) => !fits);
   const [best, ...alternatives] = fit;
+  const nearest = mechanisms.flatMap((one) => nearestLines(one, style));
   const lines =
     best === undefined
-      ? ['No mechanism meets all of these requirements. The closest come first:']
+      ? ['No mechanism meets all of these requirements.', ...nearest, '', 'What each mechanism lacks:']
       : [
           `${style.green(best.mechanism)}${tierWords(best)}`,
           ...best.reasons.map((reason) => `  ${reason}`),
+          ...nearest,
           ...(alternatives.length === 0 ? [] : ['', 'Also suitable:']),
           ...rowsOf(alternatives),
           ...(others.length === 0 ? [] : ['', 'Not suitable:']),
         ];
   const next = best === undefined ? [] : ['', `For details, run: hypersync info ${best.mechanism}`];
   return [...lines, ...rowsOf(others), ...next].join('\n');
+}
+
+function nearestLines({ mechanism, fits, reasons, tier, nearestIn }: Recommendation, style: Style): readonly string[] {
+  if (nearestIn === undefined) return [];
+  const choice = `The nearest choice in the ${tierName(nearestIn)} tier is ${style.bold(mechanism)}`;
+  if (!fits) return ['', `${choice}, but it:`, ...reasons.map((reason) => `  ${reason}`)];
+  const allowsSize = tier !== null && tierCovers(nearestIn, tier);
+  return ['', `${choice}, ${allowsSize ? 'which also meets the requirements' : 'but that tier allows fewer nodes'}.`];
 }
 
 function rowsOf(mechanisms: readonly Recommendation[]): readonly string[] {

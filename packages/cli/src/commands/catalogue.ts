@@ -1,16 +1,21 @@
 import {
+  describeUsage,
   effectiveConfig,
   offeredMechanism,
   parseTier,
   GUARANTEE_NAMES,
   tierCovers,
   tierName,
+  usageOf,
+  usualTier,
   type MechanismSource,
   type TierSource,
 } from '@hypersync/manifest';
 import { activeCatalog, noteOtherTiers } from '../catalog.ts';
 import type { Context } from '../context.ts';
-import { table } from '../report.ts';
+import { table, wrapLists } from '../report.ts';
+
+const LIST_WIDTH = 72;
 
 /** Lists the mechanisms of a tier, whether installed or not. */
 export async function listOfTier(context: Context, name: string): Promise<number> {
@@ -38,18 +43,17 @@ export async function info(context: Context, flags: { readonly tier?: string }, 
   const { report } = context;
   const catalog = activeCatalog(context);
   const mechanism = offeredMechanism(catalog, id);
-  const installed = catalog.installed?.tier;
-  const usual = installed !== undefined && tierCovers(installed, mechanism.firstTier) ? installed : mechanism.firstTier;
-  const tier = flags.tier === undefined ? usual : parseTier(flags.tier);
+  const tier = flags.tier === undefined ? usualTier(catalog, mechanism) : parseTier(flags.tier);
   noteOtherTiers(context, catalog, tier);
   const config = effectiveConfig(catalog, tier, id);
-  const { number: _, defaults: __, ...facts } = mechanism;
-  const body = { schemaVersion: 1, kind: 'mechanism', ...facts, tier, config } as const;
-  report.result(body, `${factsText(mechanism)}\n\n${configText(config, tierName(tier))}\n\n${nextSteps(id)}`);
+  const { number: _number, defaults: _defaults, declared: _declared, ...facts } = mechanism;
+  const body = { schemaVersion: 1, kind: 'mechanism', ...facts, ...usageOf(mechanism, config), tier, config } as const;
+  report.result(body, `${factsText(mechanism, config)}\n\n${configText(config, tierName(tier))}\n\n${nextSteps(id)}`);
   return 0;
 }
 
-function factsText({ id, title, guarantee, weight, firstTier, capabilities, profile }: MechanismSource): string {
+function factsText(mechanism: MechanismSource, config: MechanismSource['defaults']): string {
+  const { id, title, guarantee, weight, firstTier, capabilities, profile } = mechanism;
   const { faults, tolerates, timing, finality, leader, weights } = capabilities;
   const share = {
     any: 'any number of',
@@ -67,8 +71,10 @@ function factsText({ id, title, guarantee, weight, firstTier, capabilities, prof
     ['votes', weights ? 'weighted' : 'one per member'],
     ['cluster', nodeRange(profile)],
     ['per node', `${profile.cpuCores} cores, ${profile.memoryBytes / 2 ** 20} MiB, ${profile.networkMbps} Mbit/s`],
+    ['memory in use', `${usageOf(mechanism).nodeMemoryBytes / 2 ** 20} MiB for a whole node with little data`],
     ['round-trip time', `up to ${profile.latencyMs} ms with the defaults`],
     ['tier', `${tierName(firstTier)} and above`],
+    ...[...describeUsage(mechanism, config)].flatMap((row) => wrapLists(row, LIST_WIDTH)),
   ]);
 }
 

@@ -27,7 +27,7 @@ export { parseSignerPolicy, type PackageRule, type SignerKey, type SignerPolicy 
 export { parseRevocationList, yankOf, type Revocation, type RevocationList, type YankLevel } from './revocations.ts';
 export { parseLockFile, serializeLockFile, type LockedArtifact, type LockFile } from './lock-file.ts';
 export { loadCatalog } from './catalog/catalog.ts';
-export { offeredMechanism, withSignedManifest } from './catalog/installed-catalog.ts';
+export { offeredMechanism, withDescriptors, withSignedManifest } from './catalog/installed-catalog.ts';
 export { loadVendorCatalog, type VendorCatalog } from './catalog/vendor-catalog.ts';
 export type {
   Catalog,
@@ -38,7 +38,7 @@ export type {
 } from './catalog/catalog-types.ts';
 export { readCatalogEntry, withCatalogEntry } from './catalog/catalog-entry.ts';
 export type { CatalogEntry } from './catalog/catalog-types.ts';
-export { effectiveConfig, mechanismOf } from './catalog/mechanism.ts';
+export { effectiveConfig, mechanismOf, usualTier, withTierDefaults } from './catalog/mechanism.ts';
 export { canonicalSettings } from '@hypersync/settings';
 export type { CatalogRule, Rules } from './catalog/catalog-types.ts';
 export type { ConfigurationRule } from '@hypersync/settings';
@@ -53,6 +53,7 @@ export {
   type Recommendation,
   type Requirements,
 } from './catalog/recommend.ts';
+export { describeUsage, usageOf, type Usage } from './catalog/usage.ts';
 export { compareMechanisms, type Aspect } from './catalog/compare.ts';
 export { parseYaml, type YamlLimits } from '@hypersync/document-parser';
 export type { AuditConfiguration, NodeConfiguration, PeerConfiguration } from '@hypersync/settings';

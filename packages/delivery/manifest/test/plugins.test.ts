@@ -1,6 +1,8 @@
-import type { MechanismPlugin } from '@hypersync/interface';
+import { applicationOperations, type MechanismPlugin } from '@hypersync/interface';
 import { existsSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import { DECLARED_USAGE } from '../src/generated/declared-usage.ts';
+import { NODE_MEMORY_MIB } from '../src/generated/node-memory.ts';
 import { effectiveConfig, loadCatalog, tierCovers } from '../src/index.ts';
 
 const catalog = loadCatalog();
@@ -30,6 +32,18 @@ describe.each(written.map((mechanism) => [mechanism.id, mechanism] as const))('%
         expect(plugin.validateConfig(config, nodes), `${tier.id}, ${nodes} nodes`).toEqual([]);
       }
     }
+  });
+
+  test('the operations and limits that `npm run docs` has generated match its descriptor', async () => {
+    const { descriptor } = await pluginOf(id);
+    expect(DECLARED_USAGE.get(id)).toEqual({
+      operations: applicationOperations(descriptor),
+      limits: descriptor.limits,
+    });
+  });
+
+  test('its profile covers the measured memory of a node', () => {
+    expect(NODE_MEMORY_MIB.get(id)).toBeLessThanOrEqual(profile.memoryBytes / 2 ** 20);
   });
 
   test('its plugin refuses a misspelled key', async () => {

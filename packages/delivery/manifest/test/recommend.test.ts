@@ -5,6 +5,7 @@ import {
   messagesPerDecision,
   recommend,
   survives,
+  usageOf,
   type Recommendation,
   type Requirements,
 } from '../src/index.ts';
@@ -12,8 +13,8 @@ import {
 const catalog = loadCatalog();
 const source = (id: string) => catalog.mechanisms.find((mechanism) => mechanism.id === id)!;
 
-function recommendFor(wanted: Partial<Requirements>): readonly Recommendation[] {
-  return recommend(catalog, {
+function recommendFor(wanted: Partial<Requirements>, from = catalog): readonly Recommendation[] {
+  return recommend(from, {
     nodes: 3,
     consistency: 'order',
     faults: 'crash',
@@ -67,9 +68,25 @@ describe('recommend', () => {
     expect(first).toMatchObject({ fits: false, tier: 'pro', reasons: ['needs the PRO tier for 13 nodes'] });
   });
 
+  it('judges memory by the whole node, whatever a profile claims', () => {
+    const gossip = source('gossip');
+    const profile = { ...gossip.profile, memoryBytes: 2 ** 20 };
+    for (const id of ['gossip', 'own'])
+      expect(usageOf({ ...gossip, id, profile }).nodeMemoryBytes).toBeGreaterThan(2 ** 26);
+    expect(recommendFor({ consistency: 'eventual', memoryBytes: 2 ** 26 }).filter(({ fits }) => fits)).toEqual([]);
+  });
+
+  it('offers the choice within the tier that keeps the guarantee, if nothing there fits', () => {
+    const nearest = (all: readonly Recommendation[]) => all.filter(({ nearestIn }) => nearestIn !== undefined);
+    const offer = [{ mechanism: 'simple-bft', nearestIn: 'core', fits: false }];
+    expect(nearest(recommendFor({ tier: 'core' }))).toMatchObject(offer);
+    expect(nearest(recommendFor({}, { ...catalog, installed: { tier: 'core', unplaced: [] } }))).toMatchObject(offer);
+    expect(nearest(recommendFor({ tier: 'basic' }))).toEqual([]);
+  });
+
   it('excludes mechanisms that need a larger machine', () => {
     const reasons = recommendFor({ memoryBytes: 2 ** 20, cpuCores: 0.1 }).flatMap((one) => one.reasons);
-    expect(reasons).toContain('needs 512 MiB');
+    expect(reasons).toContain(`needs ${usageOf(source('raft')).nodeMemoryBytes / 2 ** 20} MiB`);
     expect(reasons).toContain('needs 1 core');
   });
 });

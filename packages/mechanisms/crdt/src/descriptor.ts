@@ -1,6 +1,10 @@
+import { LIMITS } from '@hypersync/base';
 import { INTERFACE_VERSION, type Descriptor } from '@hypersync/interface';
 import { API } from './api/schemas.ts';
 import { SETTINGS } from './config.ts';
+
+/** A put travels as a mutation, whose type and length count toward the limit on a proposal. */
+const PUT_HEADER_BYTES = 5;
 
 export const DESCRIPTOR: Descriptor<'convergent'> = {
   id: 'crdt',
@@ -35,5 +39,8 @@ export const DESCRIPTOR: Descriptor<'convergent'> = {
     continues: { fixedSettings: [] },
   },
   api: API,
-  limits: { stateBytes: { setting: 'maxStateBytes', default: SETTINGS.maxStateBytes.default } },
+  limits: {
+    valueBytes: LIMITS.proposalBytes - PUT_HEADER_BYTES,
+    stateBytes: { setting: 'maxStateBytes', default: SETTINGS.maxStateBytes.default },
+  },
 };

@@ -26,6 +26,7 @@ interface Range {
   readonly reason: string;
 }
 
+export const DEFAULT_MAX_KEYS = 1_048_576;
 export const DEFAULT_MAX_BYTES = 268_435_456;
 
 const RANGES: Readonly<Record<string, Range>> = {
@@ -78,7 +79,7 @@ const RANGES: Readonly<Record<string, Range>> = {
     reason: 'this many keys are tracked for hinted repair; further keys are repaired only by reads',
   },
   maxKeys: {
-    byDefault: 1_048_576,
+    byDefault: DEFAULT_MAX_KEYS,
     low: 1,
     high: 16_777_216,
     reason: 'a replica holds this many registers; writes of further keys are rejected as "overloaded"',

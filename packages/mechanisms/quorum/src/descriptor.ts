@@ -1,5 +1,5 @@
 import { INTERFACE_VERSION, type Descriptor } from '@hypersync/interface';
-import { DEFAULT_MAX_BYTES } from './config.ts';
+import { DEFAULT_MAX_BYTES, DEFAULT_MAX_KEYS } from './config.ts';
 
 export const descriptor: Descriptor<'register'> = {
   id: 'quorum',
@@ -30,5 +30,8 @@ export const descriptor: Descriptor<'register'> = {
     keyed: { watch: false },
     maxFeatureVersion: 4,
   },
-  limits: { stateBytes: { setting: 'maxBytes', default: DEFAULT_MAX_BYTES } },
+  limits: {
+    stateBytes: { setting: 'maxBytes', default: DEFAULT_MAX_BYTES },
+    keys: { setting: 'maxKeys', default: DEFAULT_MAX_KEYS },
+  },
 };

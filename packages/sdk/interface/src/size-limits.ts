@@ -1,6 +1,6 @@
 /** @file The sizes that a mechanism without total order accepts. */
 
-/** A number of bytes, or the setting that holds it together with that setting's default. */
+/** A number, or the setting that holds it together with that setting's default. */
 export type SizeLimit = number | { readonly setting: string; readonly default: number };
 
 /** The host limits keys to 240 bytes and values to 1 MiB, so a mechanism declares these two only if it accepts less. */
@@ -10,9 +10,11 @@ export interface SizeLimits {
   readonly valueBytes?: SizeLimit;
   /** The size at which a member refuses to grow its state. A host derives the sandbox's heap and timeouts from it. */
   readonly stateBytes?: SizeLimit;
+  /** The number of keys, if it has a limit of its own. */
+  readonly keys?: SizeLimit;
 }
 
-/** Returns a limit in bytes under a configuration, or null if there is none. */
+/** Returns a limit under a configuration, or null if there is none. */
 export function resolveLimit(limit: SizeLimit | undefined, config: Readonly<Record<string, unknown>>): number | null {
   if (typeof limit !== 'object') return limit ?? null;
   const configured = config[limit.setting];

@@ -113,11 +113,11 @@ function checkStateCapabilities({ keyed, exports, continues }: JsonObject, refus
 
 function checkLimits(limits: JsonValue, refuse: Refuse): void {
   if (!isObject(limits)) refuse('limits', 'must be an object');
-  for (const name of ['keyBytes', 'valueBytes', 'stateBytes']) {
+  for (const name of ['keyBytes', 'valueBytes', 'stateBytes', 'keys']) {
     const limit = limits[name];
     if (limit === undefined) continue;
-    const bytes = isObject(limit) && typeof limit['setting'] === 'string' ? limit['default'] : limit;
-    if (!isPositiveInteger(bytes ?? null))
+    const amount = isObject(limit) && typeof limit['setting'] === 'string' ? limit['default'] : limit;
+    if (!isPositiveInteger(amount ?? null))
       refuse(`limits.${name}`, 'must be a positive integer, or an object with a setting and its default');
   }
 }

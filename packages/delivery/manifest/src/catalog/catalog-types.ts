@@ -1,4 +1,5 @@
 /** @file The types of the catalog and of the files that it is loaded from. */
+import type { SizeLimits } from '@hypersync/interface';
 import type { TierId } from '../tier.ts';
 import type { ConfigurationRule } from '@hypersync/settings';
 import type { Config } from '@hypersync/settings';
@@ -52,6 +53,12 @@ export interface MeasuredCost {
   readonly messages: number;
 }
 
+/** What a plugin's descriptor offers to applications. */
+export interface DeclaredUsage {
+  readonly operations: readonly string[];
+  readonly limits?: SizeLimits | undefined;
+}
+
 /** A mechanism as defined in `manifests/`. */
 export interface MechanismSource extends MechanismFacts {
   readonly number: number;
@@ -60,6 +67,8 @@ export interface MechanismSource extends MechanismFacts {
   readonly defaults: Readonly<Record<string, unknown>>;
   /** In ascending order of cluster size. Empty for mechanisms that do not produce a sequence of decisions. */
   readonly costs: readonly MeasuredCost[];
+  /** Set if the plugin is installed. */
+  readonly declared?: DeclaredUsage;
 }
 
 /** The contents of `manifests/`, validated and cross-checked. */

@@ -1,6 +1,7 @@
 import type { MechanismSource } from './catalog-types.ts';
 import { formatEstimate, mebibytes, messagesPerDecision, GUARANTEE_NAMES, survives } from './recommend.ts';
 import { TIERS, tierName } from '../tier.ts';
+import { describeUsage, nodeMemoryOf } from './usage.ts';
 
 /** One row of a comparison of mechanisms. */
 export interface Aspect {
@@ -49,8 +50,8 @@ const MEASURES: readonly Measure[] = [
   },
   {
     title: 'memory per node',
-    text: ({ profile }) => mebibytes(profile.memoryBytes),
-    cost: ({ profile }) => profile.memoryBytes,
+    text: (mechanism) => mebibytes(nodeMemoryOf(mechanism)),
+    cost: nodeMemoryOf,
   },
   {
     title: 'cores per node',
@@ -77,7 +78,7 @@ const FINALITY = {
 
 /** Compares mechanisms property by property, for a cluster of `nodes` nodes. */
 export function compareMechanisms(mechanisms: readonly MechanismSource[], nodes: number): readonly Aspect[] {
-  return MEASURES.map(({ title, text, cost }) => {
+  const measured = MEASURES.map(({ title, text, cost }) => {
     const costs = mechanisms.map((mechanism) => cost?.(mechanism, nodes) ?? Number.NaN);
     const [least, most] = [Math.min(...costs), Math.max(...costs)];
     return {
@@ -88,4 +89,11 @@ export function compareMechanisms(mechanisms: readonly MechanismSource[], nodes:
       })),
     };
   });
+  return [...measured, ...usageAspects(mechanisms)];
+}
+
+function usageAspects(mechanisms: readonly MechanismSource[]): readonly Aspect[] {
+  const cells = mechanisms.flatMap((mechanism) => [...describeUsage(mechanism)]);
+  const rows = Map.groupBy(cells, ([title]) => title);
+  return [...rows].map(([title, row]) => ({ title, values: row.map(([, text]) => ({ text, best: false })) }));
 }

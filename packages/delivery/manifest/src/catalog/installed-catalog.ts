@@ -1,5 +1,6 @@
 /** @file Corrects the catalog that is compiled into a runtime with the signed manifest of its installation. */
 import { codes, HyperSyncError } from '@hypersync/base';
+import { applicationOperations, type Descriptor } from '@hypersync/interface';
 import type { Config } from '@hypersync/settings';
 import type { Catalog, MechanismCapabilities, MechanismSource } from './catalog-types.ts';
 import { mechanismOf } from './mechanism.ts';
@@ -41,6 +42,16 @@ export function withSignedManifest(
   const overrides = Object.fromEntries(tiers.map(({ id }) => [id, id === installed ? {} : settingsIn(id)]));
   const unplaced = compiled.mechanisms.filter(isUnplaced);
   return { tiers, mechanisms, overrides, rules: compiled.rules, installed: { tier: installed, unplaced } };
+}
+
+/** Adds the operations and limits of the installed plugins. `descriptorOf` returns null for any other. */
+export function withDescriptors(catalog: Catalog, descriptorOf: (id: string) => Descriptor | null): Catalog {
+  const mechanisms = catalog.mechanisms.map((mechanism) => {
+    const descriptor = descriptorOf(mechanism.id);
+    if (descriptor === null) return mechanism;
+    return { ...mechanism, declared: { operations: applicationOperations(descriptor), limits: descriptor.limits } };
+  });
+  return { ...catalog, mechanisms };
 }
 
 function signedFacts({

@@ -36,3 +36,13 @@ export function effectiveConfig(catalog: Catalog, tier: TierId, mechanism: strin
   }
   return { ...source.defaults, ...catalog.overrides[tier]?.[mechanism] };
 }
+
+/** Returns the installed tier if it includes the mechanism, and otherwise the lowest that does. */
+export function usualTier({ installed }: Catalog, { firstTier }: MechanismSource): TierId {
+  return installed !== undefined && tierCovers(installed.tier, firstTier) ? installed.tier : firstTier;
+}
+
+/** Returns the mechanism with the defaults that it has in its {@link usualTier}. */
+export function withTierDefaults(catalog: Catalog, mechanism: MechanismSource): MechanismSource {
+  return { ...mechanism, defaults: effectiveConfig(catalog, usualTier(catalog, mechanism), mechanism.id) };
+}

@@ -1,6 +1,7 @@
 import type { Catalog, MechanismSource, TierSource } from './catalog-types.ts';
 import type { MechanismFacts } from '../tier-manifest.ts';
 import { tierCovers, tierName, type TierId } from '../tier.ts';
+import { nodeMemoryOf } from './usage.ts';
 
 /** What an application requires of its cluster. Requirements that are null exclude no mechanism. */
 export interface Requirements {
@@ -37,6 +38,11 @@ export interface Recommendation {
   readonly survives: number;
   /** Messages per decision, summed over all nodes. Null if the mechanism does not produce a sequence of decisions. */
   readonly messages: number | null;
+  /**
+   * The requested or else the installed tier, on that tier's nearest choice. It is set only if no mechanism fits, or
+   * the best one needs a higher tier.
+   */
+  readonly nearestIn?: TierId;
 }
 
 const STRENGTH: Readonly<Record<MechanismFacts['guarantee'], number>> = {
@@ -78,9 +84,25 @@ export function recommend(catalog: Catalog, wanted: Requirements): readonly Reco
       survives: survives(mechanism, wanted.nodes),
       messages: messagesPerDecision(mechanism, wanted.nodes),
     };
-    return { recommendation, sortKey: sortKeyOf(mechanism, wanted, against.length) };
+    return { mechanism, recommendation, sortKey: sortKeyOf(mechanism, wanted, against.length) };
   });
-  return evaluated.sort((a, b) => compare(a.sortKey, b.sortKey)).map(({ recommendation }) => recommendation);
+  const ranked = evaluated.sort((a, b) => compare(a.sortKey, b.sortKey)).map(({ recommendation }) => recommendation);
+  const tier = wanted.tier ?? catalog.installed?.tier;
+  const [best] = ranked;
+  if (tier === undefined || (best?.fits === true && best.tier !== null && tierCovers(tier, best.tier))) return ranked;
+
+  const [nearest] = evaluated
+    .map(({ mechanism }) => mechanism)
+    .filter(({ firstTier }) => tierCovers(tier, firstTier))
+    .sort((a, b) => compare(shortfallOf(a, wanted), shortfallOf(b, wanted)));
+  return ranked.map((one) => (one.mechanism === nearest?.id ? { ...one, nearestIn: tier } : one));
+}
+
+/** Ranks what more or larger machines cannot make up for: first the guarantee, and then the fault model. */
+function shortfallOf({ guarantee, capabilities }: MechanismSource, wanted: Requirements): readonly number[] {
+  const isOtherKind = (guarantee === 'approximate') !== (wanted.consistency === 'approximate');
+  const lacksBft = wanted.faults === 'byzantine' && capabilities.faults === 'crash';
+  return [Number(isOtherKind), Math.max(0, WANTED[wanted.consistency] - STRENGTH[guarantee]), Number(lacksBft)];
 }
 
 /** Returns how many of `nodes` members can fail at the same time, whichever ones they are. */
@@ -120,7 +142,8 @@ function reasonsAgainst(catalog: Catalog, mechanism: MechanismSource, wanted: Re
   if (spare < failures) found.push(`tolerates the loss of ${spare} of ${nodes} nodes, not ${failures}`);
   if (roundTripMs !== null && roundTripMs > profile.latencyMs)
     found.push(`is tuned for round-trip times up to ${profile.latencyMs} ms`);
-  if (memoryBytes !== null && memoryBytes < profile.memoryBytes) found.push(`needs ${mebibytes(profile.memoryBytes)}`);
+  const nodeMemory = nodeMemoryOf(mechanism);
+  if (memoryBytes !== null && memoryBytes < nodeMemory) found.push(`needs ${mebibytes(nodeMemory)}`);
   if (cpuCores !== null && cpuCores < profile.cpuCores) found.push(`needs ${coresOf(mechanism)}`);
   const needed = tierFor(catalog, mechanism, nodes);
   if (tier !== null && needed !== undefined && !tierCovers(tier, needed.id))
@@ -131,7 +154,7 @@ function reasonsAgainst(catalog: Catalog, mechanism: MechanismSource, wanted: Re
 }
 
 function reasonsFor(mechanism: MechanismSource, { nodes, faults }: Requirements): readonly string[] {
-  const { guarantee, capabilities, profile } = mechanism;
+  const { guarantee, capabilities } = mechanism;
   const messages = messagesPerDecision(mechanism, nodes);
   const spare = survives(mechanism, nodes);
   const byzantineNote = capabilities.faults === 'byzantine' ? ', including Byzantine faults' : '';
@@ -139,7 +162,7 @@ function reasonsFor(mechanism: MechanismSource, { nodes, faults }: Requirements)
     `provides ${GUARANTEE_NAMES[guarantee]}`,
     `tolerates the failure of ${spare} of ${nodes} nodes${byzantineNote}`,
     ...(messages === null ? [] : [`sends about ${formatEstimate(messages)} messages per decision`]),
-    `needs ${mebibytes(profile.memoryBytes)} and ${coresOf(mechanism)} per node`,
+    `needs ${mebibytes(nodeMemoryOf(mechanism))} and ${coresOf(mechanism)} per node, plus memory for its data`,
     ...(capabilities.finality === 'economic' ? ['finalizes decisions only after several epochs'] : []),
     ...(faults === 'crash' && byzantineNote !== ''
       ? ['has the overhead of Byzantine fault tolerance, which you did not request']
@@ -152,12 +175,12 @@ function reasonsFor(mechanism: MechanismSource, { nodes, faults }: Requirements)
  * cost performance), then the cheapest.
  */
 function sortKeyOf(mechanism: MechanismSource, wanted: Requirements, problems: number): readonly number[] {
-  const { guarantee, capabilities, profile, number } = mechanism;
+  const { guarantee, capabilities, number } = mechanism;
   const unneededBft = wanted.faults === 'crash' && capabilities.faults === 'byzantine' ? 1 : 0;
   const late = capabilities.finality === 'economic' ? 1 : 0;
   const messages = messagesPerDecision(mechanism, wanted.nodes) ?? 0;
   const spare = STRENGTH[guarantee] - WANTED[wanted.consistency];
-  return [problems, spare, unneededBft, late, messages, profile.memoryBytes, number];
+  return [problems, spare, unneededBft, late, messages, nodeMemoryOf(mechanism), number];
 }
 
 function compare(a: readonly number[], b: readonly number[]): number {

@@ -38,6 +38,9 @@ export const EXAMPLES: Readonly<Record<string, unknown>> = {
       linearizable: true,
       weights: false,
     },
+    operations: ['get', 'put', 'delete', 'list', 'watch', 'txn', 'lease', 'lock'],
+    limits: { keyBytes: 4096, valueBytes: 1_572_864, stateBytes: 2_147_483_648, keys: null },
+    nodeMemoryBytes: 167_772_160,
     config: { electionTimeoutMs: 1000, heartbeatIntervalMs: 100, proposalTimeoutMs: 10_000 },
   },
   getTier: {

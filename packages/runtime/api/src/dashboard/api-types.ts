@@ -180,6 +180,7 @@ export interface Recommendation {
   readonly mechanism: string;
   readonly title: string;
   readonly fits: boolean;
+  readonly nearestIn?: string;
   readonly reasons: readonly string[];
   readonly tier: string | null;
 }

@@ -91,6 +91,7 @@ function recommendations(all: readonly Recommendation[], { cluster }: FeedState)
   const fitting = all.filter(({ fits }) => fits);
   const [best, ...others] = fitting;
   const rest = all.filter(({ fits }) => !fits);
+  const nearest = all.filter(({ nearestIn }) => nearestIn !== undefined);
   // Omit reasons that already appear under the best match.
   const line = ({ title, reasons }: Recommendation): readonly Child[] => [
     title,
@@ -112,6 +113,7 @@ function recommendations(all: readonly Recommendation[], { cluster }: FeedState)
             ? quiet('The cluster already runs this mechanism.')
             : command(`hypersync migrate plan --to ${best.mechanism}`),
         ),
+    nearest.length === 0 ? null : table('Nearest choice in your tier', ['Mechanism', 'Differences'], nearest.map(line)),
     others.length === 0 ? null : table('Other suitable mechanisms', ['Mechanism', 'Differences'], others.map(line)),
     rest.length === 0
       ? null

@@ -9,6 +9,8 @@ import {
   parseTier,
   recommend,
   tierCovers,
+  usageOf,
+  withTierDefaults,
   type Consistency,
   type MechanismSource,
   type TierSource,
@@ -33,7 +35,8 @@ export const getMechanism: Handler = async ({ parameters }, { catalog, host }) =
   const mechanism = offeredMechanism(catalog, String(parameters['mechanism']));
   const { profile, capabilities, firstTier } = mechanism;
   const tier = tierCovers(host.tier, firstTier) ? host.tier : firstTier;
-  return { ...factsOf(mechanism, host), profile, capabilities, config: effectiveConfig(catalog, tier, mechanism.id) };
+  const config = effectiveConfig(catalog, tier, mechanism.id);
+  return { ...factsOf(mechanism, host), profile, capabilities, ...usageOf(mechanism, config), config };
 };
 
 export const validateConfiguration: Handler = async ({ parameters, body }, { catalog, host }) => {
@@ -71,7 +74,8 @@ export const compareMechanisms: Handler = async ({ parameters }, { catalog }) =>
     );
   const smallest = Math.max(...mechanisms.map(usualSize));
   const nodes = Number(parameters['nodes'] ?? smallest);
-  return { nodes, mechanisms: mechanisms.map(({ id }) => id), aspects: compare(mechanisms, nodes) };
+  const configured = mechanisms.map((mechanism) => withTierDefaults(catalog, mechanism));
+  return { nodes, mechanisms: mechanisms.map(({ id }) => id), aspects: compare(configured, nodes) };
 };
 
 export const recommendMechanism: Handler = async ({ parameters }, { catalog }) => {

@@ -40,6 +40,14 @@ export const CATALOGUE_SCHEMAS: Readonly<Record<string, Schema>> = {
     ...FACTS,
     profile: PROFILE,
     capabilities: CAPABILITIES,
+    operations: list(text('Operation name.'), 'The operations of the key API, and then those of the mechanism.'),
+    limits: object('Size limits with this configuration. One that does not apply or is not declared is null.', {
+      keyBytes: orNull(count('Longest key, in bytes.')),
+      valueBytes: orNull(count('Largest value, in bytes. Under total order, it includes the rest of the request.')),
+      stateBytes: orNull(count('Largest state, in bytes.')),
+      keys: orNull(count('Largest number of keys.')),
+    }),
+    nodeMemoryBytes: count('Memory of a whole node with little data, in bytes.'),
     config: CONFIG,
   }),
   TierMechanisms: object('The mechanisms of a tier.', {
@@ -112,15 +120,24 @@ export const CATALOGUE_SCHEMAS: Readonly<Record<string, Schema>> = {
   }),
   Recommendation: object('All mechanisms, best match first.', {
     mechanisms: list(
-      object('One mechanism, evaluated against the requirements.', {
-        mechanism: text('Mechanism ID.'),
-        title: text('Display name.'),
-        fits: flag('Whether it meets all requirements.'),
-        reasons: list(text('A reason.'), 'Why it fits, or every requirement that it fails.'),
-        tier: { ...orNull(TIER), enum: [...(TIER['enum'] as string[]), null] },
-        survives: count('Number of simultaneous node failures that it tolerates.'),
-        messages: orNull(amount('Measured number of messages per decision, over all nodes.')),
-      }),
+      object(
+        'One mechanism, evaluated against the requirements.',
+        {
+          mechanism: text('Mechanism ID.'),
+          title: text('Display name.'),
+          fits: flag('Whether it meets all requirements.'),
+          reasons: list(text('A reason.'), 'Why it fits, or every requirement that it fails.'),
+          tier: { ...orNull(TIER), enum: [...(TIER['enum'] as string[]), null] },
+          survives: count('Number of simultaneous node failures that it tolerates.'),
+          messages: orNull(amount('Measured number of messages per decision, over all nodes.')),
+          nearestIn: {
+            ...TIER,
+            description:
+              'The requested or installed tier, on its nearest choice, unless the first mechanism fits in that tier.',
+          },
+        },
+        ['nearestIn'],
+      ),
       'Mechanisms that fit come first.',
     ),
   }),
