@@ -26,7 +26,7 @@ export interface Lab {
   readonly tree: string;
   /** The vendor's hyper-install.mjs. */
   readonly installer: string;
-  readonly licenses: Readonly<Record<'Advanced' | 'PRO' | 'Basic', string>>;
+  readonly licenses: Readonly<Record<'QM Venture' | 'Advanced' | 'PRO' | 'Basic', string>>;
   readonly registry: Served;
   /** Has the same packages plus `@hypersync/metadata`, and requires its own token. */
   readonly verdaccio: Served;
@@ -98,6 +98,7 @@ async function build(folder: string, servers: Set<number>, published: string | u
   const address = `http://127.0.0.1:${await freePort()}`;
   const publish = publisherOf(folder);
   const licenses = {
+    'QM Venture': join(folder, 'qm-venture.jwt'),
     Advanced: join(folder, 'advanced.jwt'),
     PRO: join(folder, 'pro.jwt'),
     Basic: join(folder, 'basic.jwt'),

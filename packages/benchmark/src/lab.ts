@@ -18,7 +18,7 @@ export interface Lab {
   readonly folder: string;
   readonly tree: string;
   readonly installer: string;
-  readonly licenses: { readonly PRO: string; readonly Advanced: string };
+  readonly licenses: Readonly<Record<'PRO' | 'Advanced' | 'QM Venture', string>>;
   readonly registry: Served;
   readonly verdaccio: Served;
   readonly tools: { readonly npm: readonly string[]; readonly pnpm: readonly string[] };

@@ -32,6 +32,14 @@ const GROUPS: Readonly<Record<string, () => Promise<readonly BenchmarkRow[]>>> =
   'etcd-import': async () => (await import('./cluster/etcd-import.ts')).etcdImportRows(),
   'etcd-scale': async () => (await import('./cluster/etcd-scale.ts')).etcdScaleRows(),
   'small-state': async () => (await import('./cluster/small-state.ts')).smallStateRows(),
+  keyed: async () => (await import('./nodes/keyed.ts')).keyedRows(),
+  'full-state': async () => (await import('./nodes/full-state.ts')).fullStateRows(),
+  'node-memory': async () => {
+    const { measureNodeMemory, nodeMemoryRow, writeNodeMemory } = await import('./nodes/node-memory.ts');
+    const peaks = await measureNodeMemory();
+    writeNodeMemory(peaks);
+    return [...peaks].map(nodeMemoryRow);
+  },
   raft: async () => (await import('./mechanisms/raft-core.ts')).raftCoreRows(),
   pbft: async () => (await import('./mechanisms/pbft.ts')).pbftRows(),
   gossip: async () => (await import('./mechanisms/gossip.ts')).gossipRows(),

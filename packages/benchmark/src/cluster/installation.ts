@@ -11,7 +11,7 @@ export interface Installation {
 }
 
 /**
- * Builds the checkout and installs its Advanced tier.
+ * Builds the checkout and installs the lowest tier that has all mechanisms.
  * @param kept The directory of an installation that outlasts the run. If it exists, it is used as it is.
  */
 export async function installCheckout(kept = process.env['BENCH_ROOT']): Promise<Installation> {
@@ -22,7 +22,16 @@ export async function installCheckout(kept = process.env['BENCH_ROOT']): Promise
   if (existsSync(join(root, 'bin/hypersync'))) console.error(`bench: using the installation in ${root}`);
   else
     await withLab(async ({ installer, licenses }) =>
-      mustRun([process.execPath, installer, '--tier', 'Advanced', '--license', licenses.Advanced, '--root', root]),
+      mustRun([
+        process.execPath,
+        installer,
+        '--tier',
+        'QM Venture',
+        '--license',
+        licenses['QM Venture'],
+        '--root',
+        root,
+      ]),
     );
   return { root, folder };
 }

@@ -35,12 +35,12 @@ export class Variables {
   }
 
   plan<Row extends string>(choices: Choices<Row>): Plan<Row> {
-    const systems = this.#list('SYSTEMS', choices.systems) ?? choices.defaultSystems;
+    const systems = this.list('SYSTEMS', choices.systems) ?? choices.defaultSystems;
     const baseline = this.#path('BASELINE');
     if (baseline === undefined && systems.some((id) => id.endsWith('/baseline')))
       throw this.#invalid('BASELINE', 'the directory of an installation');
     return {
-      rows: this.#list('ROWS', choices.rows) ?? choices.rows,
+      rows: this.list('ROWS', choices.rows) ?? choices.rows,
       systems,
       rounds: this.count('ROUNDS', 6),
       roundMs: this.#milliseconds('SECONDS', 1),
@@ -63,7 +63,7 @@ export class Variables {
     return 1000 * seconds;
   }
 
-  #list<T extends string>(name: string, known: readonly T[]): readonly T[] | undefined {
+  list<T extends string>(name: string, known: readonly T[]): readonly T[] | undefined {
     const ids = this.#read(name)?.split(',');
     if (ids?.some((id) => !known.includes(id as T))) throw this.#invalid(name, `a list of some of ${known.join(', ')}`);
     return ids && known.filter((id) => ids.includes(id));
