@@ -33,17 +33,22 @@ interface Samples {
 export async function keyedRows(): Promise<readonly BenchmarkRow[]> {
   const variables = new Variables(process.env, 'BENCH_KEYED_');
   const parts = variables.list('ROWS', ['put', 'get']) ?? ['put', 'get'];
+  const mechanisms = variables.list('MECHANISMS', KEYED) ?? KEYED;
   const rounds = variables.count('ROUNDS', 6);
   const installation = await installCheckout();
-  const rows = parts.includes('put') ? await putRows(installation, rounds) : [];
-  if (parts.includes('get')) for (const id of KEYED) rows.push(...(await getRows(installation, id, rounds)));
+  const rows = parts.includes('put') ? await putRows(installation, mechanisms, rounds) : [];
+  if (parts.includes('get')) for (const id of mechanisms) rows.push(...(await getRows(installation, id, rounds)));
   return rows;
 }
 
-async function putRows(installation: Installation, rounds: number): Promise<BenchmarkRow[]> {
+async function putRows(
+  installation: Installation,
+  mechanisms: readonly string[],
+  rounds: number,
+): Promise<BenchmarkRow[]> {
   await using running = new AsyncDisposableStack();
   const sides: Side[] = [];
-  for (const name of ['raft', ...MERGING]) {
+  for (const name of ['raft', ...MERGING.filter((id) => mechanisms.includes(id))]) {
     const cluster = running.use(await RunningCluster.start(installation, name, 3));
     const client = running.use(new ClientProcess(cluster.store));
     const load = async (depth: number): Promise<Timed> =>

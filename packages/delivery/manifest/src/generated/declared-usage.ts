@@ -3,9 +3,9 @@ import type { DeclaredUsage } from '../catalog/catalog-types.ts';
 
 // prettier-ignore
 export const DECLARED_USAGE: ReadonlyMap<string, DeclaredUsage> = new Map<string, DeclaredUsage>([
-  ["crdt",{"operations":["get","put","delete","list","watch","object.get","object.repair","counter.add","set.add","set.remove","map.put","map.remove","register.set","list.insert","list.delete","text.insert","text.delete"],"limits":{"stateBytes":{"setting":"maxStateBytes","default":67108864}}}],
-  ["geometric-consensus",{"operations":[]}],
-  ["gossip",{"operations":[]}],
+  ["crdt",{"operations":["get","put","delete","list","watch","object.get","object.repair","counter.add","set.add","set.remove","map.put","map.remove","register.set","list.insert","list.delete","text.insert","text.delete"],"limits":{"valueBytes":1048571,"stateBytes":{"setting":"maxStateBytes","default":67108864}}}],
+  ["geometric-consensus",{"operations":["reading.submit","result.get"]}],
+  ["gossip",{"operations":["members.list","events.publish","events.read"]}],
   ["hotstuff",{"operations":["get","put","delete","list","watch","txn","lease","lock"]}],
   ["merkle-tree",{"operations":["get","put","delete","list","watch","tree.root","tree.prove","tree.absence"],"limits":{"stateBytes":{"setting":"maxStateBytes","default":67108864}}}],
   ["paxos",{"operations":["get","put","delete","list","watch","txn","lease","lock"]}],
@@ -13,7 +13,7 @@ export const DECLARED_USAGE: ReadonlyMap<string, DeclaredUsage> = new Map<string
   ["proof-of-stake",{"operations":["get","put","delete","list","watch","txn","lease","lock"]}],
   ["quorum",{"operations":["get","put","delete","list"],"limits":{"stateBytes":{"setting":"maxBytes","default":268435456},"keys":{"setting":"maxKeys","default":1048576}}}],
   ["raft",{"operations":["get","put","delete","list","watch","txn","lease","lock"]}],
-  ["riemannian-barycenter",{"operations":[]}],
+  ["riemannian-barycenter",{"operations":["reading.submit","result.get"]}],
   ["simple-bft",{"operations":["get","put","delete","list","watch","txn","lease","lock"]}],
   ["tendermint",{"operations":["get","put","delete","list","watch","txn","lease","lock"]}],
   ["vector-clock",{"operations":["get","put","delete","list","watch","siblings.get","siblings.put","siblings.delete"],"limits":{"stateBytes":134217728}}],
