@@ -1,7 +1,8 @@
-import { readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
 import { AT_ONCE, NodeHost } from './harness/nodes.ts';
 import { run } from './harness/vendor.ts';
 
@@ -10,7 +11,6 @@ vi.setConfig(AT_ONCE);
 const EXAMPLES_DIR = fileURLToPath(new URL('../../packages/examples', import.meta.url));
 
 const EXAMPLES = [
-  { name: 'robot-fleet', mechanism: 'simple-bft', ids: ['r1', 'r2', 'r3', 'r4'] },
   { name: 'field-notes', mechanism: 'crdt', ids: ['north', 'river', 'south'] },
   { name: 'fintech-platform', mechanism: 'raft', ids: ['n1', 'n2', 'n3', 'n4'], role: 'admin' },
   { name: 'quantum-research', mechanism: 'geometric-consensus', ids: ['delft', 'kyoto', 'oslo', 'quito'] },
@@ -29,5 +29,20 @@ it.concurrent.each(EXAMPLES)('the example $name prints what its README shows', a
   await Promise.all(nodes.map((node) => node.end('SIGTERM')));
   expect([code, stderr]).toEqual([0, '']);
   expect(stdout.length).toBeGreaterThan(0);
+  expect(readFileSync(join(dirname(program), 'README.md'), 'utf8')).toContain(`\n${stdout}\`\`\``);
+});
+
+it('the robot fleet loses no reading while one robot is offline, one joins and one is removed', async () => {
+  const founders = await host.configure('robot-fleet', { mechanism: 'gossip', ids: ['r1', 'r2', 'r3'] });
+  const joiners = await host.configure('robot-fleet', { mechanism: 'gossip', ids: ['r4'] });
+  for (const path of [...founders, ...joiners]) {
+    const address = `api_address: "127.0.0.1:${await freePort()}"`;
+    writeFileSync(path, readFileSync(path, 'utf8').replace(/api_address: .*/, address));
+  }
+  const program = join(EXAMPLES_DIR, 'src/robot-fleet/main.ts');
+  const PATH = [join(host.folder, 'root/bin'), process.env['PATH']].join(delimiter);
+  const { code, stdout, stderr } = await run(process.execPath, [program, join(host.folder, 'robot-fleet')], { PATH });
+  expect([code, stderr]).toEqual([0, '']);
+  for (const robot of ['r1', 'r3', 'r4']) expect(stdout).toContain(`${robot} has 60 readings and lacks 0`);
   expect(readFileSync(join(dirname(program), 'README.md'), 'utf8')).toContain(`\n${stdout}\`\`\``);
 });

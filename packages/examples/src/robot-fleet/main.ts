@@ -1,29 +1,66 @@
-// Four robots divide up pallets and stop together. Each robot is a node, and simple-bft tolerates one Byzantine robot.
+// Robots share sensor readings through gossip. One works offline while another joins and a third is removed.
+import type { Client } from '@hypersync/client';
 import { runExample } from '../cluster.ts';
+import { Fleet } from './fleet.ts';
 
-const PALLETS = Array.from({ length: 8 }, (_, i) => `pallet/${i + 1}`);
+/** What one robot has heard. */
+class Logbook {
+  readonly readings: string[] = [];
+  #cursor: string | undefined;
 
-await runExample(async (robots) => {
-  // Every robot claims every pallet concurrently. Only the first claim finds the key empty, so each pallet gets one
-  // owner.
-  const taken = await Promise.all(
-    [...robots].map(async ([name, client]) => {
-      const claims = PALLETS.map((pallet) => client.propose(pallet, name, { expected: null }));
-      return (await Promise.all(claims)).filter(({ success }) => success).length;
-    }),
-  );
-  const maps = await Promise.all(
-    [...robots.values()].map(async (client) => {
-      const owners = PALLETS.map(async (pallet) => (await client.read(pallet)).value?.text());
-      return (await Promise.all(owners)).join();
-    }),
-  );
-  console.log(`${taken.reduce((sum, count) => sum + count)} successful claims for ${PALLETS.length} pallets`);
-  console.log(`all ${robots.size} robots see the same assignment: ${new Set(maps).size === 1}`);
-
-  await robots.get('r3')?.propose('stop', 'person in aisle 2');
-  for (const [name, client] of robots) {
-    const { value } = await client.read('stop');
-    console.log(`${name} ${value === undefined ? 'keeps driving' : `stopped: ${value.text()}`}`);
+  /** Reads on from the last cursor, until there are at least `count` readings. */
+  async catchUp({ gossip }: Client, count: number): Promise<void> {
+    for await (const page of gossip.subscribe({ cursor: this.#cursor, signal: AbortSignal.timeout(60_000) })) {
+      if (page.gaps.length > 0) throw new Error(`Readings were missed: ${JSON.stringify(page.gaps)}`);
+      this.readings.push(...page.events.map(({ value }) => value.text()));
+      this.#cursor = page.cursor;
+      if (this.readings.length >= count) return;
+    }
   }
-});
+}
+
+await runExample(
+  async (robots, folder) => {
+    const taken: string[] = [];
+    const logbooks = new Map([...robots.keys()].map((robot) => [robot, new Logbook()]));
+
+    async function measure(robot: string): Promise<void> {
+      for (let aisle = 1; aisle <= 10; aisle++) {
+        const reading = JSON.stringify({ number: taken.length, robot, aisle, celsius: 18 + aisle / 10 });
+        taken.push(reading);
+        await robots.get(robot)!.gossip.publish(reading);
+      }
+    }
+
+    async function report(robot: string, count: number): Promise<void> {
+      const client = robots.get(robot)!;
+      const logbook = logbooks.get(robot)!;
+      await logbook.catchUp(client, count);
+      const lacking = taken.filter((reading) => !logbook.readings.includes(reading));
+      const members = (await client.gossip.members()).map(({ id }) => id).join(' ');
+      console.log(
+        `  ${robot} has ${logbook.readings.length} readings and lacks ${lacking.length}; members: ${members}`,
+      );
+    }
+
+    await using fleet = new Fleet(folder);
+    console.log('r1, r2 and r3 start');
+    await Promise.all(['r1', 'r2', 'r3'].map((robot) => fleet.bringOnline(robot)));
+    await Promise.all(['r1', 'r2', 'r3'].map(measure));
+    await report('r1', 30);
+    await report('r3', 30);
+
+    console.log('r3 works offline, while r4 joins and r2 is removed');
+    await fleet.takeOffline('r3');
+    await fleet.add('r4', 'r1');
+    await Promise.all(['r2', 'r3', 'r4'].map(measure));
+    await fleet.remove('r2', 'r1');
+    await report('r3', 40);
+    await report('r4', 50);
+
+    console.log('r3 returns');
+    await fleet.bringOnline('r3');
+    for (const robot of ['r1', 'r3', 'r4']) await report(robot, taken.length);
+  },
+  { failsOver: false },
+);
