@@ -94,7 +94,8 @@ export interface OperationSpec {
   readonly featureVersion?: number;
   /**
    * The operation reads a stream. Its output has a `cursor`, from which the next input continues, and its input has
-   * `waitMs`, for which the mechanism holds the request while there is nothing new.
+   * `waitMs`, for which the mechanism holds the request while there is nothing new. A caller also needs the right to
+   * watch.
    */
   readonly follows?: true;
 }

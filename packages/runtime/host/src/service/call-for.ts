@@ -18,7 +18,8 @@ export async function callFor(
   options: ProposeOptions,
 ): Promise<OperationAnswer> {
   const spec = requireOperation(node.member.deps.plugin, name);
-  return guard.perform(permissionsFor(`keys:${spec.access}`, keyOfCall(spec, input)), async (readmit) => {
+  const right = spec.follows === true ? 'watch' : spec.access;
+  return guard.perform(permissionsFor(`keys:${right}`, keyOfCall(spec, input)), async (readmit) => {
     const send = (): Promise<OperationAnswer> => node.call(name, input, { ...options, readmit });
     if (spec.access !== 'read') return write(send);
     const answer = await send();
