@@ -19,6 +19,7 @@ import { Overlay } from './overlay/overlay.ts';
 import { PushPull, type Digest } from './push-pull.ts';
 import { Replica } from './replica.ts';
 import { execute, type ClientInput } from './requests/commands.ts';
+import { Pacer } from './requests/pacer.ts';
 import { BACKLOG_FULL, JOINING } from './requests/refusals.ts';
 import { Subscribers } from './requests/subscribers.ts';
 import { statementOf, VALUE_BYTES, type Rumour } from './rumour.ts';
@@ -59,6 +60,7 @@ export class Gossip implements ConsensusMechanism<G> {
   #authorship: Authorship<Rumour, Rumours>;
   #pushPull: PushPull;
   #subscribers = new Subscribers();
+  #pacer = new Pacer<ClientInput>();
   #join: Join | null = null;
   #nextRound: Micros;
   /** Before its first step, a member is `entering` the epoch or `restarting` in it. */
@@ -134,7 +136,7 @@ export class Gossip implements ConsensusMechanism<G> {
       case 'request':
       case 'stop':
         if (this.#join !== null) return this.#output.reject(input.ticket, JOINING.reason, JOINING.detail);
-        return input.t === 'stop' ? this.#stop(input) : this.#request(now, input);
+        return input.t === 'stop' ? this.#stop(input) : this.#request(now, input, this.#pacer);
       case 'durable':
         return this.#output.durable(input.token);
       case 'signed':
@@ -161,11 +163,10 @@ export class Gossip implements ConsensusMechanism<G> {
 
   // Publishing and reading
 
-  #request(now: Micros, input: ClientInput): void {
-    execute(
-      { now, replica: this.#replica, view: this.view, subscribers: this.#subscribers, isClosed: this.#isClosed },
-      input,
-    );
+  #request(now: Micros, input: ClientInput, pacer: Pacer<ClientInput> | null): void {
+    const { view, isAlive } = this.#membership;
+    const parts = { replica: this.#replica, subscribers: this.#subscribers, pacer };
+    execute({ now, view, isAlive, isClosed: this.#isClosed, ...parts }, input);
     for (const rumour of this.#replica.outgoing.splice(0)) {
       this.#spread(now, this.#authorship.make(this.#output, rumour, statementOf));
     }
@@ -309,6 +310,8 @@ export class Gossip implements ConsensusMechanism<G> {
       this.#join = null;
       this.#disk.endJoin();
     }
+    const surroundings = { now, replica: this.#replica, isAlive: this.#membership.isAlive };
+    for (const input of this.#pacer.release(surroundings)) this.#request(now, input, null);
     this.#settleEnd();
     this.#subscribers.serve(now, this.#replica, this.#end.sealed);
     this.#replica.prune();
@@ -341,11 +344,11 @@ export class Gossip implements ConsensusMechanism<G> {
   }
 
   nextDeadline(): Micros | null {
-    const reads = this.#subscribers.deadline;
-    if (this.#peers.length === 0) return Number.isFinite(reads) ? reads : null;
+    const clients = Math.min(this.#subscribers.deadline, this.#pacer.deadline);
+    if (this.#peers.length === 0) return Number.isFinite(clients) ? clients : null;
     const join = this.#join?.deadline ?? Number.POSITIVE_INFINITY;
     const round = this.#hasUpdates ? this.#nextRound : Number.POSITIVE_INFINITY;
-    return Math.min(this.#membership.deadline, this.#overlay.deadline, this.#pushPull.deadline, round, reads, join);
+    return Math.min(this.#membership.deadline, this.#overlay.deadline, this.#pushPull.deadline, round, clients, join);
   }
 
   /** The membership view, for inspection. */
@@ -376,7 +379,7 @@ export class Gossip implements ConsensusMechanism<G> {
   fingerprint(): Uint8Array {
     const state = new StateWriter();
     const parts = [this.#replica, this.#overlay, this.#membership, this.#end, this.#pushPull, this.#authorship];
-    for (const part of [...parts, this.#subscribers, this.#join]) part?.writeTo(state);
+    for (const part of [...parts, this.#subscribers, this.#pacer, this.#join]) part?.writeTo(state);
     state.data([this.#prng.state(), this.#nextRound, this.#phase, this.#malformed]);
     return state.digest();
   }
@@ -389,6 +392,7 @@ export class Gossip implements ConsensusMechanism<G> {
     copy.#authorship = this.#authorship.clone();
     copy.#pushPull = this.#pushPull.clone();
     copy.#subscribers = this.#subscribers.clone();
+    copy.#pacer = this.#pacer.clone();
     copy.#join = this.#join?.clone() ?? null;
     copy.#nextRound = this.#nextRound;
     copy.#phase = this.#phase;

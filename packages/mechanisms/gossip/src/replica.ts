@@ -94,6 +94,7 @@ export class Replica {
     const rumour = { origin, counter: this.store.frontier[origin]! + 1, ...content };
     this.take(rumour);
     this.outgoing.push(rumour);
+    if (this.evicts) this.prune();
   }
 
   /** Stores and delivers a rumour. `StableOutput` holds back all later effects until the write is durable. */

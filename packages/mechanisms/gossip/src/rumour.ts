@@ -61,7 +61,7 @@ export function idOf(origin: number, counter: number): string {
 }
 
 /** Upper bound of the encoded size, without a signature. */
-export function rumourBytes(rumour: Rumour): number {
+export function rumourBytes(rumour: Pick<Rumour, 'value'>): number {
   return 40 + rumour.value.length;
 }
 

@@ -72,14 +72,14 @@
   story: >-
     Pruning a rumour also forgets that it was seen, like a seen cache with too short a TTL. A late duplicate is
     delivered again.
-  run: { nodes: 3, featureVersion: 3, config: { history: 0 }, faults: { reorder: 0.2, duplicate: 0.2, delay: 3 } }
+  run: { nodes: 3, config: { history: 0, maxUnstableRumours: 16 }, faults: { reorder: 0.2, duplicate: 0.2, delay: 3 } }
 - id: prunes-unstable-rumour
   file: src/store/rumour-store.ts
   anchor: const floor = Math.min(released, delivered[origin]!, retention.historyStart(origin));
   replacement: const floor = Math.min(this.#frontier[origin]!, delivered[origin]!, retention.historyStart(origin));
   story: >-
     A rumour is pruned before it is stable, so a member that missed the push can never get it.
-  run: { nodes: 3, featureVersion: 3, config: { history: 0 } }
+  run: { nodes: 3, config: { history: 0 } }
 - id: frontier-jumps-over-holes
   file: src/store/rumour-store.ts
   anchor: if (rumour.counter === this.#frontier[rumour.origin]! + 1) this.#advance(rumour.origin);

@@ -19,6 +19,13 @@ import type { Refusal } from './refusals.ts';
 
 const EVENT = 'event';
 const MAX_ARCHIVE_MIB = 96;
+/** The events are one entry, so a single step must be able to scan or import all of them. */
+const MAX_EVENTS = 150_000;
+const MAX_EVENT_MIB = 64;
+const TOO_MANY_EVENTS: Refusal = {
+  reason: 'too-large',
+  detail: `A cluster can restore ${MAX_EVENTS} events of ${MAX_EVENT_MIB} MiB in total, including those of earlier restores.`,
+};
 const NO_SESSION = { session: 0, sequence: 0 } as const;
 
 /** Answers a scan. The events are the values of one key, and the saved form of each is its origin. */
@@ -49,6 +56,7 @@ export function importEntries(replica: Replica, entries: readonly StateEntry[]):
     if (values.length === 0) return { reason: 'invalid', detail: 'An imported key needs at least one value.' };
     const reason = values.some(({ value }) => value.length > VALUE_BYTES) ? 'too-large' : validateKey(key);
     if (reason !== null) return { reason };
+    if (key === UNKEYED && areTooMany(values)) return TOO_MANY_EVENTS;
   }
   const byKey = new Map(entries.map(({ key, values }) => [key, values]));
   const items = [...byKey].flatMap(([key, values]) =>
@@ -56,6 +64,11 @@ export function importEntries(replica: Replica, entries: readonly StateEntry[]):
   );
   if (items.length === 0) return null;
   return replica.pins ? pin(replica, items) : publishAgain(replica, items);
+}
+
+function areTooMany(events: readonly { readonly value: Uint8Array }[]): boolean {
+  const bytes = events.reduce((sum, { value }) => sum + value.length, 0);
+  return events.length > MAX_EVENTS || bytes > MAX_EVENT_MIB * 1024 * 1024;
 }
 
 function changedValues({ archive }: Replica, key: string, values: readonly TypedValue[]): readonly Item[] {
@@ -81,11 +94,11 @@ function missingEvents(replica: Replica, values: readonly TypedValue[]): readonl
   for (const typed of values) {
     const event = { origin: originOf(typed), value: typed.value };
     const content = contentOf(event);
-    const ids = idsByContent.get(content) ?? [];
-    const id = `restored:${content}:${ids.length}`;
-    ids.push(id);
-    idsByContent.set(content, ids);
-    missing.set(id, { ...event, id });
+    const ids = idsByContent.get(content);
+    const id = `restored:${content}:${ids?.length ?? 0}`;
+    if (ids === undefined) idsByContent.set(content, [id]);
+    else ids.push(id);
+    missing.set(id, { id, origin: event.origin, value: event.value });
   }
 
   const held = retainedEvents(replica);
@@ -109,6 +122,9 @@ function pin(replica: Replica, items: readonly Item[]): Refusal | null {
     const detail = `Inherited and restored data may take ${MAX_ARCHIVE_MIB} MiB together. Restore into a new cluster.`;
     return { reason: 'full', detail };
   }
+  const events = items.filter(isEvent);
+  if (events.length > 0 && areTooMany([...replica.archive.restoredEvents, ...events])) return TOO_MANY_EVENTS;
+
   const stamp = replica.store.total;
   for (let offset = 0; offset < items.length;) {
     const batch = batchAt(items, offset);

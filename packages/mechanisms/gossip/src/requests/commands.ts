@@ -4,11 +4,12 @@ import type { CallRequest, Input, Micros, Outcome, StateResult, Ticket } from '@
 import { DESCRIPTOR } from '../descriptor.ts';
 import type { SwimView } from '../membership/swim-view.ts';
 import type { Replica } from '../replica.ts';
-import { VALUE_BYTES, type Rumour } from '../rumour.ts';
+import { rumourBytes, VALUE_BYTES } from '../rumour.ts';
 import { digestOf, valuesUnder } from '../views.ts';
 import { MAX_WAIT_MS } from './api.ts';
 import { importEntries, scan } from './backup.ts';
 import { decodeCursor } from './cursor.ts';
+import type { Pacer } from './pacer.ts';
 import { cursorAtEnd, cursorAtStart } from './pages.ts';
 import { BACKLOG_FULL, type Refusal } from './refusals.ts';
 import type { Subscribers } from './subscribers.ts';
@@ -21,6 +22,9 @@ interface Context {
   readonly now: Micros;
   readonly replica: Replica;
   readonly view: SwimView;
+  readonly isAlive: (member: number) => boolean;
+  /** Null for a request that has already waited. */
+  readonly pacer: Pacer<ClientInput> | null;
   readonly subscribers: Subscribers;
   /** Whether the epoch takes no more rumours from this member. */
   readonly isClosed: boolean;
@@ -75,7 +79,7 @@ function call(context: Context, request: Request, { name, input }: CallRequest):
       const value = bytesFromJson(input['value']);
       if (value === null) return { reason: 'invalid', detail: 'The value must be text or {"base64": "..."}.' };
       const reply = publish(context, request, value);
-      if (!('position' in reply)) return reply;
+      if (reply === 'waiting' || !('position' in reply)) return reply;
       return { kind: 'result', position: reply.position, result: { type: 'call', output: {} } };
     }
     default:
@@ -83,17 +87,16 @@ function call(context: Context, request: Request, { name, input }: CallRequest):
   }
 }
 
-function publish(
-  { replica, isClosed }: Context,
-  { session, sequence }: Pick<Rumour, 'session' | 'sequence'>,
-  value: Uint8Array,
-): Reply {
+function publish(context: Context, input: Exclude<ClientInput, { t: 'read' }>, value: Uint8Array): Reply | 'waiting' {
+  const { replica, isClosed, pacer } = context;
+  const { session, sequence } = input;
   const earlier = replica.sessions.find(session, sequence);
   if (earlier === 'forgotten') return { kind: 'unknown' };
   if (earlier !== 'new') return { kind: 'committed', position: replica.positions.fromReceipt(earlier) };
   if (isClosed) return SEALED;
   if (value.length > VALUE_BYTES) return { reason: 'too-large' };
   if (replica.isBacklogFull(value.length)) return BACKLOG_FULL;
+  if (pacer?.hold(context, input, rumourBytes({ value })) === true) return 'waiting';
   replica.publish({ session, sequence, value });
   return { kind: 'committed', position: replica.position };
 }

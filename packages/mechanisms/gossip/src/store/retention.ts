@@ -90,6 +90,22 @@ export class Retention {
     }
   }
 
+  /** Returns the highest counter of an origin that one more event of this size may evict. */
+  evictedAfter(origin: number, bytes: number, kept: Kept): number {
+    const before = this.#retained[origin]!;
+    if (this.#limits === null) return before.start;
+    const { maxUnstableRumours, maxUnstableBytes } = this.#limits;
+    const others = this.#retained.filter((_, k) => k !== origin).map(memoryOf);
+    // The total limit trims only the largest origin.
+    const room = Math.max(TOTAL_BYTES - others.reduce((sum, memory) => sum + memory, 0), ...others);
+    const maxCount = Math.max(maxUnstableRumours, this.#historyLength);
+    let after = { ...before, count: before.count + 1, bytes: before.bytes + bytes };
+    while (after.count > 1 && (after.count > maxCount || after.bytes > maxUnstableBytes || memoryOf(after) > room)) {
+      after = shortened(after, kept[origin]!);
+    }
+    return after.start;
+  }
+
   /** Evicts the events of an origin up to a counter, even from the read history. */
   evictThrough(origin: number, counter: number, kept: Kept): void {
     while (this.evicted(origin) < counter) this.#evictOldest(origin, kept);
@@ -107,8 +123,7 @@ export class Retention {
   }
 
   #memoryOf(origin: number): number {
-    const { count, bytes } = this.#retained[origin]!;
-    return bytes + count * OVERHEAD_BYTES;
+    return memoryOf(this.#retained[origin]!);
   }
 
   clone(): Retention {
@@ -121,6 +136,10 @@ export class Retention {
   writeTo(state: StateWriter): void {
     if (this.isBounded) state.data(this.#retained.map(({ start }) => start));
   }
+}
+
+function memoryOf({ count, bytes }: Suffix): number {
+  return bytes + count * OVERHEAD_BYTES;
 }
 
 function extended({ start, count, bytes }: Suffix, event: Rumour): Suffix {

@@ -209,6 +209,13 @@ export class RumourStore {
     });
   }
 
+  /** Returns the local events that one more of this size may evict. The span may be empty. */
+  displacedBy(bytes: number): Span {
+    const origin = this.#self;
+    const from = this.#retention.evicted(origin) + 1;
+    return { origin, from, to: this.#retention.evictedAfter(origin, bytes, this.#kept) };
+  }
+
   canSkip({ origin, from, to }: Span): boolean {
     const next = this.#frontier[origin]! + 1;
     return origin !== this.#self && from <= next && next <= to && to < this.#limits[origin]!;
