@@ -17,7 +17,7 @@ interface Gap {
   readonly count: number | null;
 }
 
-export interface Page {
+interface Page {
   readonly events: readonly GossipEvent[];
   readonly gaps: readonly Gap[];
   readonly cursor: Cursor;
