@@ -80,6 +80,17 @@ describe('a new mechanism', () => {
     await succeedIn(mechanism, process.execPath, 'entries.ts');
   });
 
+  it('compiles, passes the keyed checks and builds if it starts from the keyed template', async () => {
+    const keyed = vendor.path('my-map');
+    await vendor.publish('new', 'my-map', '--keyed', '--out', keyed, '--registry', registry);
+    cpSync(join(mechanism, 'node_modules'), join(keyed, 'node_modules'), { recursive: true });
+    await succeedIn(keyed, process.execPath, TSC);
+    const tests = await succeedIn(keyed, process.execPath, '--test', '--test-name-pattern', 'scan');
+    expect(tests).toContain('imports a scan');
+    const { json } = await vendor.publish('build', keyed, '--output', 'json');
+    expect(json.packages).toMatchObject([{ name: '@hypersync/mechanism-my-map' }]);
+  });
+
   it('builds to the same bytes with and without node_modules', async () => {
     const bare = vendor.path('bare');
     cpSync(mechanism, bare, { recursive: true, filter: (path) => basename(path) !== 'node_modules' });

@@ -17,6 +17,8 @@ export const INTEGRATION_FILES = '**/*.integration.test.ts';
 
 /** Each compliance suite simulates for seconds, so they belong to `sim`. */
 const COMPLIANCE = 'packages/mechanisms/*/test/compliance.test.ts';
+/** It cannot carry the tag for slow tests, because vendors get a copy of it. */
+const KEYED_TEMPLATE = 'packages/sdk/template/keyed/test/compliance.test.ts';
 /** Checks the output of `npm run docs`. It belongs to `tidy` so that `npm run check` finds a stale page. */
 const GENERATED = 'packages/**/test/generated.test.ts';
 
@@ -34,14 +36,14 @@ export const SUITES: readonly Suite[] = [
   {
     name: 'unit',
     include: ['{packages,registry,installer,deployment}/**/test/**/*.test.ts', 'test/{runner,harness}/*.test.ts'],
-    exclude: [COMPLIANCE, GENERATED],
+    exclude: [COMPLIANCE, KEYED_TEMPLATE, GENERATED],
     timeoutSeconds: 120,
     isDefault: true,
   },
   { name: 'attacks', include: ['test/attacks/*.test.ts'], timeoutSeconds: 120, isDefault: false },
   {
     name: 'sim',
-    include: [COMPLIANCE, '{packages,test}/**/*.sim.ts'],
+    include: [COMPLIANCE, KEYED_TEMPLATE, '{packages,test}/**/*.sim.ts'],
     quickInclude: [COMPLIANCE],
     timeoutSeconds: 240,
     isDefault: true,

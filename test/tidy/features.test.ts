@@ -48,7 +48,10 @@ it('the runtime, the mechanisms and the template declare the newest feature vers
     `feature-version-${FEATURE_VERSION}`,
   );
   const isDescriptor = (path: string): boolean => path.endsWith('/src/descriptor.ts');
-  const paths = [...filesBelow('packages/mechanisms', isDescriptor), 'packages/sdk/template/src/descriptor.ts'];
+  const paths = [
+    ...filesBelow('packages/mechanisms', isDescriptor),
+    ...filesBelow('packages/sdk/template', isDescriptor),
+  ];
   for (const path of paths) {
     const capabilities = expect.objectContaining({ maxFeatureVersion: FEATURE_VERSION });
     expect(Object.values(await import(join(ROOT, path))), path).toContainEqual(

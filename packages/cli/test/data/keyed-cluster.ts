@@ -33,7 +33,13 @@ export async function startKeyed(
     decide: (_, permissions) => (permissions.some(isDenied) ? { message: 'Denied.' } : null),
     allows: (_, permission) => !isDenied(permission),
   };
-  const running = await startRunning({ mechanisms, nodes: 1, api: { policy }, node: () => options });
+  const running = await startRunning({
+    mechanisms,
+    host: options.host,
+    nodes: 1,
+    api: { policy },
+    node: () => options,
+  });
   const node = running.nodes[0]!;
   const api = running.apis[0]!;
   const handler = clientHandler(node);

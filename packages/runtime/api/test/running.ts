@@ -35,6 +35,7 @@ export async function hostWith(...mechanisms: readonly string[]): Promise<Host> 
 export async function startRunning(
   options: {
     mechanisms?: readonly string[];
+    host?: Host | undefined;
     nodes?: number;
     api?: Partial<ApiOptions>;
     personalData?: boolean;
@@ -42,7 +43,7 @@ export async function startRunning(
   } = {},
 ): Promise<Running> {
   const { mechanisms = ['raft'], nodes: size = 3 } = options;
-  const host = await hostWith(...mechanisms);
+  const host = options.host ?? (await hostWith(...mechanisms));
   const each = options.node === undefined ? {} : { each: options.node };
   const cluster = await startNodes({ host, mechanism: mechanisms[0]!, nodes: size, ...each });
   const { nodes } = cluster;

@@ -4,19 +4,25 @@ import type { SdkOrigin } from './origin.ts';
 
 /** Adds the commands that start a project with the SDK. */
 export function addSdkCommands(program: Command, add: AddCommand): void {
-  add<{ out?: string; registry?: string }>(
+  add<{ out?: string; registry?: string; keyed?: boolean }>(
     program,
     'new <name>',
     'create a folder with a small working mechanism and its compliance test',
     [
       'hyper-publish new my-register -w vendor',
+      'hyper-publish new my-map --keyed -w vendor',
       'hyper-publish new my-register --out ~/src/my-register --registry https://registry.example',
     ],
     async (context, flags, [name = '']) => {
       const { checkMechanismName, createMechanism } = await import('./new-mechanism.ts');
       checkMechanismName(name);
       const sdk = await findOrigin(context, flags.registry);
-      const { directory, files } = createMechanism({ name, directory: flags.out ?? name, sdk });
+      const { directory, files } = createMechanism({
+        name,
+        directory: flags.out ?? name,
+        sdk,
+        keyed: flags.keyed === true,
+      });
       context.console.result(
         { kind: 'new-mechanism', id: name, directory, files, registry: sdk.registry },
         [
@@ -27,6 +33,7 @@ export function addSdkCommands(program: Command, add: AddCommand): void {
       );
     },
   )
+    .option('--keyed', 'start from a replicated map with the key API, watches, backups and an operation')
     .option('--out <dir>', 'folder to create (default: ./<name>)')
     .option('--registry <url>', 'URL of the vendor’s registry, for use without a workspace');
 }

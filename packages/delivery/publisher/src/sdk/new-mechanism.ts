@@ -13,9 +13,11 @@ export interface NewMechanism {
   /** The folder to create. It may exist if it is empty. */
   readonly directory: string;
   readonly sdk: SdkOrigin;
+  /** Starts from the replicated map instead of the atomic register. */
+  readonly keyed?: boolean;
 }
 
-/** The files that every new mechanism starts with, relative to the root of a checkout or of the npm package. */
+/** The files that a new mechanism starts with, relative to the root of a checkout or of the npm package. */
 const TEMPLATE = 'packages/sdk/template';
 /** The ID of the mechanism in those files. */
 const TEMPLATE_ID = 'my-mechanism';
@@ -46,7 +48,7 @@ export function createMechanism(request: NewMechanism): {
   readonly files: readonly string[];
 } {
   const directory = resolve(request.directory);
-  const files = new Map([...templateFiles(request.name), ...projectFiles(request)]);
+  const files = new Map([...templateFiles(request), ...projectFiles(request)]);
   const created: string[] = [];
   try {
     checkUnused(directory);
@@ -71,8 +73,8 @@ function checkUnused(directory: string): void {
   throw new HyperSyncError(codes.mechanismFolderInUse, `${directory} already exists and is not an empty directory.`);
 }
 
-function templateFiles(name: string): (readonly [string, string])[] {
-  const folder = join(ownCheckout(), TEMPLATE);
+function templateFiles({ name, keyed = false }: NewMechanism): (readonly [string, string])[] {
+  const folder = join(ownCheckout(), TEMPLATE, keyed ? 'keyed' : '');
   return ['README.md', 'mechanism.yaml', ...globSync('{src,test}/*.ts', { cwd: folder })].map((path) => [
     path,
     readFileSync(join(folder, path), 'utf8').replaceAll(TEMPLATE_ID, name),
