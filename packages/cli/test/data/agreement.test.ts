@@ -2,6 +2,8 @@
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { clientHandler } from '@hypersync/host';
+import { openClientService } from '@hypersync/network';
 import { describe, expect, it } from 'vitest';
 import { ask, startRunning, type Running } from '../../../runtime/api/test/running.ts';
 import { programWith } from '../program.ts';
@@ -17,12 +19,16 @@ async function expectResult(cluster: Running, member: number, expected: object):
   await expect.poll(() => resultAt(cluster, member), { timeout: 20_000 }).toMatchObject(expected);
 }
 
-async function snapshot({ apis }: Running, member: number, ...words: string[]): Promise<void> {
-  const { code, err } = await programWith({}, null, 'snapshot', ...words, '--api', apis[member]!.address);
+async function snapshot({ apis, nodes }: Running, member: number, ...words: string[]): Promise<void> {
+  const handler = clientHandler(nodes[member]!);
+  const service = await openClientService({ listen: '127.0.0.1:0', insecure: true, tokens: null, handler });
+  const target = ['--api', apis[member]!.address, '--clients', service.address];
+  const { code, err } = await programWith({}, null, 'snapshot', ...words, ...target);
+  await service.close({ drainMs: 0 });
   expect(code, err).toBe(0);
 }
 
-describe.each(['geometric-consensus', 'riemannian-barycenter'])('%s', { timeout: 60_000 }, (mechanism) => {
+describe.each(['geometric-consensus', 'riemannian-barycenter'])('%s', (mechanism) => {
   it('keeps a result and its contributors through a backup and new epochs, but not as a reading', async () => {
     await using directory = await mkdtempDisposable(join(tmpdir(), 'hypersync-agreement-'));
     await using source = await startRunning({ mechanisms: [mechanism], nodes: 4 });
@@ -42,12 +48,13 @@ describe.each(['geometric-consensus', 'riemannian-barycenter'])('%s', { timeout:
       for (const member of ids.keys()) await expectResult(cluster, member, restored);
     }
 
+    const asked = target.nodes.slice(0, 2);
     const first = target.nodes[0]!;
     await first.call('reading.submit', { value: [0.1, 0.1] });
-    await first.migration.start({ mechanism, config: { pauseMs: 6 } });
+    await Promise.all(asked.map(({ migration }) => migration.start({ mechanism, config: { pauseMs: 6 } })));
     await expect.poll(() => target.nodes.map(({ epoch }) => epoch.number), { timeout: 20_000 }).toEqual([2, 2, 2, 2]);
     for (const member of ids.keys()) await expectResult(target, member, { ...restored, missing: ids });
-    await first.migration.start({ mechanism: 'raft' }, { allowWeaker: true });
+    await Promise.all(asked.map(({ migration }) => migration.start({ mechanism: 'raft' }, { allowWeaker: true })));
     const { values } = await first.read('value');
     expect(JSON.parse(Buffer.from(values[0]!).toString())).toEqual(value);
   });

@@ -27,6 +27,12 @@ async function commits(node: Node, timeoutMs = 15_000): Promise<boolean> {
   }
 }
 
+/** Approximate agreement commits nothing until the other members have a reading too. */
+async function giveReadings(world: World): Promise<void> {
+  if (world.node('a').descriptor.guarantee !== 'approximate') return;
+  await Promise.all(NODES.map((id) => commits(world.node(id))));
+}
+
 interface Scenario {
   readonly mechanism: string;
   /** The members fail in this order, one after the other. The last one is asked. */
@@ -59,6 +65,7 @@ describe('reported health equals whether a write commits, for each number of fai
     const member = (id: NodeId) => ({ weight: weights[NODES.indexOf(id)]! });
     await inWorld({ mechanisms: [mechanism], nodes: NODES, member, config, reporting: true }, async (world) => {
       const asked = world.node('d');
+      await giveReadings(world);
       expect(await commits(asked)).toBe(true);
       for (const failing of [null, 'a', 'b', 'c']) {
         const before = asked.health;
@@ -88,6 +95,7 @@ describe.each(IN_FULL)('%s', (mechanism) => {
   it('excludes a member restored from an old copy, and every member counts it as down', async () => {
     // The oracle rejects any failure of a member that is not declared faulty.
     await inWorld({ ...options, faulty: { d: (plugin) => plugin } }, async (world) => {
+      await giveReadings(world);
       expect(await commits(world.node('d'))).toBe(true);
       const putBack = await world.copyLog('d');
       for (let i = 0; i < 2; i++) expect(await commits(world.node('d'))).toBe(true);
