@@ -121,6 +121,8 @@ export const LIMITS = {
   snapshotUploadBytes: 1024 * MIB,
   /** The input of a mechanism's own operation as JSON, and its levels of nesting. */
   operationInputBytes: 1 * MIB,
+  /** The input of `hypersync verify-proof`, which holds the value twice. */
+  proofFileBytes: 16 * MIB,
   operationInputDepth: 16,
   /** The undelivered changes of one key watch, and of all on a node, under a mechanism without total order. */
   keyWatchBytes: 8 * MIB,

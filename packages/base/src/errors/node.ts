@@ -93,6 +93,13 @@ export const NODE_ERRORS = {
     exit: 65,
     http: 410,
   },
+  'HS-2062': {
+    title: 'Invalid Merkle proof',
+    cause: 'The proof is malformed, was changed, or belongs to another key or root. Every write changes the root.',
+    hint: 'Do not trust the value. Get the root and the proof again, from members that have the same writes.',
+    exit: 65,
+    http: 400,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -109,4 +116,5 @@ export const NODE_CODES = {
   noQuorum: 'HS-2059',
   stateFull: 'HS-2060',
   watchInterrupted: 'HS-2061',
+  invalidProof: 'HS-2062',
 } as const satisfies Record<string, keyof typeof NODE_ERRORS>;

@@ -5,6 +5,7 @@ import type { DeleteFlags, ReadKeysFlags } from '../commands/store/keys.ts';
 import type { LeaseFlags } from '../commands/store/lease.ts';
 import type { LockFlags } from '../commands/store/lock.ts';
 import type { CallFlags } from '../commands/store/operations.ts';
+import type { ProofFlags } from '../commands/store/verify-proof.ts';
 import type { WatchKeysFlags } from '../commands/store/watch-keys.ts';
 import type { Add } from './add.ts';
 import { containmentOption } from './containment.ts';
@@ -113,7 +114,20 @@ function addOperations(add: Add): void {
       .option('--follow', 'keep reading a stream, and print one output per line')
       .addHelpText('after', CALL),
   );
+  add<ProofFlags>(
+    'verify-proof <root> [file]',
+    'check the output of tree.prove or tree.absence against a trusted root, offline; the default is stdin',
+    async (context, flags, args) => (await store()).verifyProof(context, flags, args),
+  )
+    .option('--key <key>', 'refuse a proof about any other key')
+    .addHelpText('after', VERIFY_PROOF);
 }
+
+const VERIFY_PROOF = `
+Example:
+  hypersync call tree.prove key=apple > proof.json
+  hypersync verify-proof "$ROOT" proof.json --key apple
+`;
 
 const CALL = `
 In field=value, the value is text if the field takes text, and otherwise JSON. In field:=value, it is always JSON.

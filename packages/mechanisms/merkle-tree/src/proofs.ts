@@ -17,4 +17,3 @@ export {
 } from './verification/set-proofs.ts';
 export type { Row, RowKind } from './row.ts';
 export { put, rootHash, treeOf, type Tree } from './search-tree.ts';
-export { verifyKeyProof, type KeyProof, type KeyVerdict } from './verification/key-proof.ts';

@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto';
 import { KeyedCluster } from '@hypersync/testkit/consensus';
 import { describe, expect, it } from 'vitest';
 import plugin from '../src/index.ts';
-import { verifyKeyProof, type KeyProof } from '../src/proofs.ts';
-import type { ProofRow } from '../src/verification/key-proof.ts';
+import { verifyKeyProof } from '../../../runtime/client/src/operations/key-proof.ts';
+import type { KeyProof, ProofRow } from '../src/verification/key-proof.ts';
 
 const valueOf = (i: number): string => 'v'.repeat(i);
 const cluster = new KeyedCluster(plugin, ['a', 'b']);

@@ -23,6 +23,7 @@ export type {
 } from './operations/gossip.ts';
 export type { ConcurrentValues, Siblings } from './operations/siblings.ts';
 export type { Agreement, AgreementResult } from './operations/agreement.ts';
+export { verifyKeyProof, type KeyVerdict } from './operations/key-proof.ts';
 export type { ProvenKey, Tree } from './operations/tree.ts';
 export type {
   Change,

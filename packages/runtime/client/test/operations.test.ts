@@ -1,14 +1,13 @@
 // @module-tag slow
 import { expect, it, vi } from 'vitest';
-import { verifyKeyProof } from '../../../mechanisms/merkle-tree/src/proofs.ts';
-import type { Client, GossipPage } from '../src/index.ts';
+import { verifyKeyProof, type Client, type GossipPage } from '../src/index.ts';
 import { serveCluster } from './served-cluster.ts';
 
 const BINARY = Uint8Array.of(0xff, 0);
 
 /** Runs steps against a real node, and checks that they use every operation and input field of its descriptor. */
-async function coverOperations(mechanism: string, steps: (client: Client) => Promise<void>): Promise<void> {
-  await using cluster = await serveCluster(mechanism, 1);
+async function coverOperations(mechanism: string, steps: (client: Client) => Promise<void>, nodes = 1): Promise<void> {
+  await using cluster = await serveCluster(mechanism, nodes);
   const client = cluster.client();
   const call = vi.spyOn(client, 'call');
   await steps(client);
@@ -41,6 +40,15 @@ it('client.tree offers every operation of merkle-tree', () =>
     expect(verifyKeyProof(root, 'apple', apple.proof)).toEqual({ kind: 'present', value: BINARY });
     expect(verifyKeyProof(root, 'pear', (await tree.absence('pear')).proof)).toEqual({ kind: 'absent' });
   }));
+
+it('client.agreement offers every operation of the geometric mechanisms', async () => {
+  const steps = async ({ agreement }: Client): Promise<void> => {
+    const member = await agreement.submit([1, 2]);
+    const missing = ['n1', 'n2', 'n3', 'n4'].filter((id) => id !== member);
+    await expect.poll(() => agreement.result()).toMatchObject({ status: 'waiting', value: null, missing });
+  };
+  await coverOperations('geometric-consensus', steps, 4);
+});
 
 it('client.crdt offers every operation of crdt', () =>
   coverOperations('crdt', async ({ crdt }) => {

@@ -3,5 +3,6 @@ export { compact, deleteKeys, readKeys } from './keys.ts';
 export { lease } from './lease.ts';
 export { lock } from './lock.ts';
 export { txn } from './txn.ts';
+export { verifyProof } from './verify-proof.ts';
 export { watchKeys } from './watch-keys.ts';
 export { call, operations } from './operations.ts';

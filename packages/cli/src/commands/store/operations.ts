@@ -64,11 +64,16 @@ function requireOperation(list: OperationList, name: string): OperationSpec {
   return operation;
 }
 
-async function readInput({ environment }: Context, file: string): Promise<JsonObject> {
+async function readInput(context: Context, file: string): Promise<JsonObject> {
+  return parseOperationInput(await readInputText(context, file, LIMITS.operationInputBytes));
+}
+
+/** Reads a file, or standard input for `-`. */
+export async function readInputText({ environment }: Context, file: string, maxBytes: number): Promise<string> {
   const source = file === '-' ? 'Standard input' : absolute(environment, file);
   try {
     const chunks = file === '-' ? environment.stdin() : createReadStream(source);
-    return parseOperationInput(fromUtf8(await allOf(chunks, LIMITS.operationInputBytes, source)));
+    return fromUtf8(await allOf(chunks, maxBytes, source));
   } catch (cause) {
     if (isHyperSyncError(cause)) throw cause;
     throw new HyperSyncError(codes.fileUnreadable, `${source} cannot be read: ${(cause as Error).message}.`, { cause });

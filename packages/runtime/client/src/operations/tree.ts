@@ -4,7 +4,7 @@ import type { Value } from '../value.ts';
 import type { OperationAccess } from './follow.ts';
 import { valueFromJson } from './json-bytes.ts';
 
-/** What a member claims about a key. `verifyKeyProof` of the mechanism's package checks it against a trusted root. */
+/** What a member claims about a key. `verifyKeyProof` checks it against a trusted root. */
 export interface ProvenKey {
   readonly root: string;
   readonly value: Value | undefined;
