@@ -90,6 +90,9 @@ export async function prepareRestore(context: Context, file: string): Promise<Re
 /** The numbers of keys that a restore has not given back as they were saved. Those of 0 are absent. */
 type Losses = Partial<Pick<RestoreSummary, 'untyped' | 'flattened' | 'kept'>>;
 
+const REPEAT_RESTORE =
+  'Under approximate agreement, the other members adopt the result once it was restored at f + 1 members, such as 2 of 4.';
+
 /** @param exact Replaces the state instead of merging into it. */
 export async function restoreSnapshot(
   context: Context,
@@ -100,7 +103,8 @@ export async function restoreSnapshot(
   const { head, survey } = source;
   const result = await importState(context, client, source, exact);
   if (result.kind === 'imported') {
-    reportNotAtomic(context, survey, 'on this cluster');
+    if (head.position.class === 'approximate') context.report.note(REPEAT_RESTORE);
+    else reportNotAtomic(context, survey, 'on this cluster');
     return { atomic: false, losses: reportLosses(context, source, result.summary) };
   }
 

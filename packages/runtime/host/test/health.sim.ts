@@ -126,6 +126,7 @@ describe.each(IN_FULL)('%s', (mechanism) => {
 
   it('counts a member as up again after it has crashed and caught up on an idle cluster', async () => {
     await inWorld(options, async (world) => {
+      await giveReadings(world);
       expect(await commits(world.node('d'))).toBe(true);
       await world.simulation.pass(SETTLE_MS);
       await crash(world, 'd');
