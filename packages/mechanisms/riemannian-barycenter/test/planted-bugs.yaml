@@ -130,8 +130,8 @@
   run: { nodes: 4, attackers: [equivocating], faults: { power-cut: 6, crash: 4, slow-disk: 3, loss: 0.05 } }
 
 - id: origin-instead-of-the-last-reading
-  file: ../../sdk/consensus-kit/src/agreements/readings.ts
-  anchor: "this.#standing = oldest.bytes;"
-  replacement: "this.#standing ??= oldest.bytes;"
+  file: src/index.ts
+  anchor: "ball.encode(point);"
+  replacement: "ball.encode(ball.manifold.base);"
   story: >-
-    A new reading is ignored, and the member's original one is used instead.
+    A new reading is ignored, and the base point is used instead.
