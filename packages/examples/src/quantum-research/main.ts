@@ -10,6 +10,9 @@ const READINGS = new Map([
   ['quito', [3.1, -3.1]],
 ]);
 
+/** A reading belongs to the member that receives it. */
+const OWN_NODE_ONLY = { failsOver: false };
+
 await runExample(async (labs) => {
   await Promise.all([...labs].map(([name, { agreement }]) => agreement.submit(READINGS.get(name)!)));
 
@@ -27,4 +30,4 @@ await runExample(async (labs) => {
     );
   }
   console.log(`results are at most 0.001 apart: ${apart <= 0.001}`);
-});
+}, OWN_NODE_ONLY);
