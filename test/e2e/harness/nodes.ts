@@ -67,11 +67,11 @@ export class NodeHost {
       ids = ['n1', 'n2', 'n3'],
       mechanism = 'raft',
       role = 'write',
-    }: { readonly ids?: readonly string[]; readonly mechanism?: string; readonly role?: string } = {},
+    }: { readonly ids?: readonly string[]; readonly mechanism?: string; readonly role?: string | null } = {},
   ): Promise<readonly string[]> {
     const nodes = (await Promise.all(ids.map(async (id) => `${id}=127.0.0.1:${await freePort()}`))).join();
     const out = join(this.folder, cluster);
-    const clients = ['--clients', `app=${role}`];
+    const clients = role === null ? [] : ['--clients', `app=${role}`];
     const made = await this.hypersync('certs', '--nodes', nodes, ...clients, '--mechanism', mechanism, '--out', out);
     const { configurations } = made.json as { readonly configurations: readonly string[] };
     // By default the client port is the peer port plus 100, which another test's cluster may be using.

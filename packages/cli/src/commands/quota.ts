@@ -44,6 +44,7 @@ async function showQuota({ report }: Context, remote: Remote): Promise<number> {
   };
   const lines = [
     state === null ? 'This node does not report the size of its state.' : usageText(state),
+    ...(mechanism.guarantee === 'total-order' ? [] : [`The mechanism sets the limits. ${settingsHint(mechanism.id)}`]),
     ...(store === undefined ? [] : [`The history keeps up to ${store.historyRevisions} revisions.`]),
     ...(store?.requestBytes === undefined
       ? []
@@ -88,10 +89,14 @@ function requireRequestLimits({ featureVersion = 1 }: NodeReport): void {
   );
 }
 
+function settingsHint(id: string): string {
+  return `hypersync info ${id} lists its settings. Change them with hypersync migrate start --to ${id} --protocol-config JSON.`;
+}
+
 function requireStore({ mechanism: { id, guarantee }, featureVersion = 1 }: NodeReport): void {
   if (guarantee !== 'total-order')
     throw new HyperSyncError(codes.unsupportedOperation, `Mechanism "${id}" has its own limits on the state.`, {
-      hint: `hypersync info ${id} lists its settings. Change them with hypersync migrate start --to ${id} --protocol-config JSON.`,
+      hint: settingsHint(id),
     });
   if (!hasFeature(featureVersion, 'revisionedStore'))
     throw new HyperSyncError(

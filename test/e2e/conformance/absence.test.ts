@@ -1,0 +1,110 @@
+// Takes installed nodes through the steps of the manual's page on members that are away.
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { parse, parseDocument } from 'yaml';
+import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
+import { NodeHost } from '../harness/nodes.ts';
+import { eventually, Member, startCluster, untilConnected } from './cluster.ts';
+
+const POLICY = `version: 1
+rules: [{ name: frozen, effect: deny, actions: ["keys:write"], prefixes: [frozen/] }]
+`;
+
+let host: NodeHost;
+beforeAll(async () => void (host = await NodeHost.create()));
+afterAll(() => host?.remove());
+
+function edit({ configuration }: Member, change: (text: string) => string): void {
+  writeFileSync(configuration, change(readFileSync(configuration, 'utf8')));
+}
+
+async function keysAt({ client }: Member): Promise<string[]> {
+  return (await client.kv.list({ prefix: '' })).entries.map(({ key }) => key.text());
+}
+
+async function addTwo(cluster: string, mechanism: string, at: Member): Promise<Member[]> {
+  const configurations = await host.configure(cluster, { ids: ['n4', 'n5'], mechanism, role: null });
+  const added = configurations.map((path) => new Member(host, path));
+  await Promise.all(added.map((member) => member.start()));
+  const peers = added.map(({ id, configuration }) => peerOf(id, configuration));
+  const named = peers.map(({ id, address }) => `${id}=${address}`);
+  await at.cli('members', 'add', ...named, '--public-key', peers.map((peer) => peer['public_key']).join());
+  return added;
+}
+
+function peerOf(id: string, configuration: string): Record<string, string> {
+  const { peers } = parse(readFileSync(configuration, 'utf8')).consensus;
+  return peers.find((peer: { id: string }) => peer.id === id);
+}
+
+it.for([
+  ['crdt', { maxStateBytes: 2_000_000 }],
+  ['merkle-tree', { maxStateBytes: 2_000_000 }],
+  ['vector-clock', { maxSiblings: 8 }],
+] as const)(
+  'under %s, a member returns from a new address to other members, limits and rules, and its writes are merged',
+  async ([mechanism, limits]) => {
+    const [a, b, away] = await startCluster(host, mechanism, mechanism, 3);
+    await a.client.kv.put('deleted', 'x');
+    await eventually(async () => expect(await keysAt(away)).toEqual(['deleted']));
+    await Promise.all([a.kill(), b.kill()]);
+    await away.client.kv.put('offline', 'x');
+    await away.kill();
+    await Promise.all([a.start(), b.start()]);
+
+    await a.client.kv.delete('deleted');
+    await b.client.kv.put('meanwhile', 'x');
+    const policy = join(host.folder, 'policy.yaml');
+    writeFileSync(policy, POLICY);
+    await a.cli('access', 'apply', policy);
+    await a.cli('migrate', 'start', '--to', mechanism, '--protocol-config', JSON.stringify(limits));
+    const added = await addTwo(mechanism, mechanism, a);
+    await a.cli('members', 'remove', b.id);
+    await b.kill();
+    await eventually(async () => expect((await a.run('status')).stdout).toMatch(/"n3" is \d+ updates behind/));
+
+    const port = await freePort();
+    edit(away, (text) => text.replace(/(?<=bind_address: "[\d.]+:)\d+/, `${port}`));
+    await away.start();
+    for (const member of [away, a, ...added]) {
+      await eventually(async () => expect(await keysAt(member)).toEqual(['meanwhile', 'offline']));
+      await untilConnected(member);
+    }
+    await expect(away.client.kv.put('frozen/key', 'x')).rejects.toThrow(/frozen/);
+    expect(await a.run('check')).toMatchObject({ code: 0 });
+    expect(await away.rest('GET', '/v1/cluster/mechanism')).toMatchObject({ config: limits });
+  },
+);
+
+it('a member is not ready while its state is full', async () => {
+  const [member] = await startCluster(host, 'full', 'crdt', 1);
+  await member.cli('migrate', 'start', '--to', 'crdt', '--protocol-config', '{"maxStateBytes":2000000}');
+  const fill = async () => {
+    for (let i = 0; i < 100; i++) await member.client.kv.put(`large/${i}`, 'x'.repeat(50_000));
+  };
+  await expect(fill()).rejects.toMatchObject({ code: 'HS-2060' });
+  const { stdout, stderr } = await member.run('status');
+  expect(stdout).toContain('is not ready');
+  expect(stderr).toContain('refuses writes');
+  await member.client.kv.delete({ prefix: 'large/' });
+  expect(await member.run('status')).toMatchObject({ code: 0 });
+});
+
+it('a member returns after all members that it knows were replaced, once its file names a current one', async () => {
+  const [a, b, away] = await startCluster(host, 'replaced', 'crdt', 3);
+  await away.kill();
+  await a.client.kv.put('meanwhile', 'x');
+  const [current] = await addTwo('replaced', 'crdt', a);
+  await eventually(async () => expect(await keysAt(current!)).toEqual(['meanwhile']));
+  await current!.cli('members', 'remove', a.id, b.id);
+  await Promise.all([a.kill(), b.kill()]);
+
+  edit(away, (text) => {
+    const document = parseDocument(text);
+    document.addIn(['consensus', 'peers'], peerOf(current!.id, current!.configuration));
+    return String(document);
+  });
+  await away.start();
+  await eventually(async () => expect(await keysAt(away)).toEqual(['meanwhile']));
+});

@@ -1,0 +1,79 @@
+/** @file Saves what the steps have left, and restores it into the same cluster and into a new one. */
+import { expect } from 'vitest';
+import { eventually, type Member, type Members } from './cluster.ts';
+
+/** One kind of state that a backup must give back. */
+interface Kind<State = unknown> {
+  /** A mechanism has this kind of state if it has the operation. */
+  readonly operation: string;
+  readonly flags: readonly string[];
+  read(member: Member): Promise<State>;
+  /** Changes the state after the backup. */
+  change(members: Members): Promise<void>;
+  /** Names what the state contains, for the manual. */
+  describe(state: State): string;
+}
+
+interface SavedKey {
+  readonly key: string;
+  readonly values: readonly string[];
+  readonly type: string | undefined;
+  readonly modRevision: number;
+  readonly lease: number;
+}
+
+const KEYS: Kind<readonly SavedKey[]> = {
+  operation: 'list',
+  flags: ['--exact'],
+  async read({ client }) {
+    const { entries } = await client.kv.list({ prefix: '' });
+    return entries.map((entry) => {
+      const { key, type, modRevision, lease, siblings = [] } = entry;
+      const values = [entry, ...siblings].map(({ value }) => Buffer.from(value.bytes).toString('latin1'));
+      return { key: key.text(), values: values.toSorted(), type, modRevision, lease };
+    });
+  },
+  async change([{ client }]) {
+    await client.kv.delete({ from: 'c', to: 'q' });
+    await client.kv.put('by/rest', 'overwritten');
+    await client.kv.put('later', 'not saved');
+  },
+  describe(keys) {
+    const found = {
+      Keys: keys.length > 0,
+      revisions: keys.some(({ modRevision }) => modRevision > 0),
+      leases: keys.some(({ lease }) => lease > 0),
+      types: keys.some(({ type }) => type !== undefined),
+      siblings: keys.some(({ values }) => values.length > 1),
+    };
+    return new Intl.ListFormat('en-GB').format(Object.entries(found).flatMap(([name, has]) => (has ? name : [])));
+  },
+};
+
+const KINDS: readonly Kind[] = [KEYS];
+
+/** Returns the cells of the mechanism's row on the page on disaster recovery. It stops the first cluster. */
+export async function saveAndRestore(
+  members: Members,
+  operations: readonly string[],
+  file: string,
+  startAnother: () => Promise<Members>,
+): Promise<string[]> {
+  const kind = KINDS.find(({ operation }) => operations.includes(operation))!;
+  const saved = await eventually(async () => {
+    const [first, ...others] = await Promise.all(members.map((member) => kind.read(member)));
+    for (const state of others) expect(state).toEqual(first);
+    return first;
+  });
+  const restoreInto = async (target: Members): Promise<void> => {
+    await target[0].cli('snapshot', 'restore', file, ...kind.flags);
+    for (const member of target) await eventually(async () => expect(await kind.read(member)).toEqual(saved));
+  };
+
+  await members[1].cli('snapshot', 'save', file);
+  await kind.change(members);
+  await restoreInto(members);
+  await Promise.all(members.map((member) => member.kill()));
+  await restoreInto(await startAnother());
+  return [kind.describe(saved), `\`${['snapshot restore FILE', ...kind.flags].join(' ')}\``];
+}

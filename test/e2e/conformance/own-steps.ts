@@ -1,0 +1,108 @@
+/** @file What an application does with the operations that mechanisms declare. */
+import { verifyKeyProof } from '@hypersync/mechanism-merkle-tree/proofs';
+import { expect } from 'vitest';
+import { eventually, type Member } from './cluster.ts';
+import type { Step } from './key-steps.ts';
+
+async function post(member: Member, name: string, input: object = {}) {
+  return (await member.rest('POST', `/v1/operations/${name}`, input)).output;
+}
+
+/** Waits until a member has the value, and returns the context of that read. */
+function seen({ client }: Member, key: string, value: unknown): Promise<string> {
+  return eventually(async () => {
+    const object = await client.crdt.get(key);
+    expect(object.value).toEqual(value);
+    return object.context;
+  });
+}
+
+export const OWN_STEPS: readonly Step[] = [
+  {
+    task: 'counters, registers, sets and maps',
+    operations: [
+      'object.get',
+      'object.repair',
+      'counter.add',
+      'register.set',
+      'set.add',
+      'set.remove',
+      'map.put',
+      'map.remove',
+    ],
+    async run([a, b, c]) {
+      await a.client.crdt.addToCounter('visits', 40);
+      await post(b, 'counter.add', { key: 'visits', amount: 3 });
+      await c.cli('call', 'counter.add', 'key=visits', 'amount=-1');
+      await a.client.crdt.repair('visits', 'pn-counter');
+      await seen(a, 'visits', 42);
+      const { context } = await a.client.crdt.get('mode');
+      for (const { id, client } of [a, b]) {
+        await client.crdt.setRegister('mode', id, { type: 'mv-register', context });
+        await client.crdt.addToSet('tags', id);
+        await client.crdt.putField('robots', id, 'idle');
+      }
+      await c.client.crdt.removeFromSet('tags', 'n1', { context: await seen(c, 'tags', ['n1', 'n2']) });
+      await c.client.crdt.removeField('robots', 'n2', { context: await seen(c, 'robots', { n1: 'idle', n2: 'idle' }) });
+      await seen(a, 'tags', ['n2']);
+      await seen(a, 'robots', { n1: 'idle' });
+    },
+  },
+  {
+    task: 'lists and text',
+    operations: ['list.insert', 'list.delete', 'text.insert', 'text.delete'],
+    async run([a, b, c]) {
+      await a.client.crdt.insertText('note', 'Hello, world');
+      const context = await seen(b, 'note', 'Hello, world');
+      await post(a, 'text.insert', { key: 'note', index: 0, text: 'Oh! ' });
+      await seen(c, 'note', 'Oh! Hello, world');
+      await c.cli('call', 'text.delete', 'key=note', 'index=5', 'length=7', `context=${context}`);
+      await seen(a, 'note', 'Oh! Hello');
+      await a.client.crdt.insertValues('route', ['x', 'y']);
+      await b.client.crdt.deleteValues('route', { index: 0, length: 1, context: await seen(b, 'route', ['x', 'y']) });
+      await seen(a, 'route', ['y']);
+    },
+  },
+  {
+    task: 'siblings',
+    operations: ['siblings.get', 'siblings.put', 'siblings.delete'],
+    async run([a, b, c]) {
+      const read = (member: Member, key: string, expected: string[]) =>
+        eventually(async () => {
+          const { values, context } = await post(member, 'siblings.get', { key });
+          expect(values.toSorted()).toEqual(expected);
+          return context as string;
+        });
+      for (const key of ['cart', 'order']) {
+        await a.client.siblings.put(key, 'milk');
+        await post(b, 'siblings.put', { key, value: 'eggs' });
+      }
+      await c.cli(
+        'call',
+        'siblings.put',
+        'key=order',
+        'value=both',
+        `context=${await read(c, 'order', ['eggs', 'milk'])}`,
+      );
+      expect(await a.client.siblings.delete('order', await read(a, 'order', ['both']))).toBe(true);
+      await read(b, 'order', []);
+      await read(a, 'cart', ['eggs', 'milk']);
+    },
+  },
+  {
+    task: 'roots and proofs',
+    operations: ['tree.root', 'tree.prove', 'tree.absence'],
+    async run([a, b, c]) {
+      const before = await a.client.tree.root();
+      await a.client.kv.put('apple', 'red');
+      await eventually(async () => {
+        const { proof } = await post(b, 'tree.prove', { key: 'apple' });
+        const absence = await a.client.tree.absence('pear');
+        const { root } = (await c.cli('call', 'tree.root')).output;
+        expect(verifyKeyProof(root, 'apple', proof).kind).toBe('present');
+        expect(verifyKeyProof(root, 'pear', absence.proof).kind).toBe('absent');
+        expect(verifyKeyProof(before, 'apple', proof).kind).toBe('invalid');
+      });
+    },
+  },
+];
