@@ -30,12 +30,12 @@ const VERSION_1 = { CONSENSUS_FEATURE_VERSION: '1' };
 it('raises the feature version only when confirmed, and then changes the quota', async () => {
   const { json, run } = await clusterOf(['a'], 'raft', VERSION_1);
   await json(`propose big ${'x'.repeat(70_000)}`);
-  expect((await run('status')).out).toMatch(/0% of its quota of 192 MiB[^]*Every member supports version 3/);
+  expect((await run('status')).out).toMatch(/0% of its quota of 192 MiB[^]*Every member supports version 4/);
   expect((await run('quota 1GiB')).err).toMatch(/HS-2019[^]*feature-version raise/);
   expect((await run('feature-version raise')).err).toMatch(/HS-1612[^]*cannot be undone[^]*--yes/);
   expect(await json('feature-version')).toMatchObject({ featureVersion: 1, changed: false, reason: null });
-  expect(await json('feature-version raise --yes')).toMatchObject({ featureVersion: 3, changed: true });
-  expect(await json('feature-version raise --yes')).toMatchObject({ featureVersion: 3, changed: false });
+  expect(await json('feature-version raise --yes')).toMatchObject({ featureVersion: 4, changed: true });
+  expect(await json('feature-version raise --yes')).toMatchObject({ featureVersion: 4, changed: false });
 
   expect(await json('quota')).toMatchObject({ bytes: 70_019, quotaBytes: 2 ** 31, historyRevisions: 100_000 });
   expect((await run('quota 64KiB')).err).toMatch(/HS-2053[^]*exceeds the new quota of 64 KiB/);
@@ -43,7 +43,7 @@ it('raises the feature version only when confirmed, and then changes the quota',
   expect(await json('quota 80KiB')).toMatchObject({ quotaBytes: 81_920 });
   expect(await json('quota --history 5')).toMatchObject({ quotaBytes: 81_920, historyRevisions: 5 });
   expect((await run('status --wait 30')).out).toContain('85% of its quota of 80 KiB. Delete keys');
-  expect(await json('status')).toMatchObject({ running: { featureVersion: 3, state: { bytes: 70_019 } } });
+  expect(await json('status')).toMatchObject({ running: { featureVersion: 4, state: { bytes: 70_019 } } });
 }, 60_000);
 
 it('bootstraps with the configured quota and history', async () => {
@@ -92,7 +92,7 @@ it.each([
   [{ CONSENSUS_FEATURE_VERSION: '2', CONSENSUS_STATE_TXN_OPERATIONS: '500' }, /need feature version 3/],
   [{ CONSENSUS_STATE_QUOTA: '9GiB' }, /CONSENSUS_STATE_QUOTA.*64 KiB to 8 GiB/],
   [{ CONSENSUS_STATE_QUOTA: '2 gigs' }, /CONSENSUS_STATE_QUOTA.*not a size/],
-  [{ CONSENSUS_FEATURE_VERSION: '4' }, /CONSENSUS_FEATURE_VERSION/],
+  [{ CONSENSUS_FEATURE_VERSION: '5' }, /CONSENSUS_FEATURE_VERSION/],
   [{ ...VERSION_1, CONSENSUS_STATE_HISTORY: '7' }, /need feature version 2/],
 ])('refuses the settings %j', async (settings, message) => {
   const space = new Workspace(hostWith('raft'));
@@ -106,6 +106,6 @@ it.each([
 it('raises a Byzantine cluster from one host', { tags: ['slow'], timeout: 90_000 }, async () => {
   const { json } = await clusterOf(['a', 'b', 'c', 'd'], 'simple-bft', { CONSENSUS_FEATURE_VERSION: '2' });
   await json('propose color blue');
-  expect(await json('feature-version raise --yes')).toMatchObject({ featureVersion: 3, changed: true });
+  expect(await json('feature-version raise --yes')).toMatchObject({ featureVersion: 4, changed: true });
   expect(await json('quota 1GiB')).toMatchObject({ bytes: 25, quotaBytes: 2 ** 30 });
 });
