@@ -12,6 +12,7 @@ import { convictedIn, type Convicted } from '../epoch/convictions.ts';
 import { decodeEpoch, type Epoch, type EpochEntry, type Genesis, type TransferredState } from '../epoch/epoch.ts';
 import { extendHistory } from '../epoch/epoch-history.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
+import { isContinuable } from '../epoch/lineage.ts';
 import { sealsSameState } from '../epoch/fault-model.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import { storesOwnState } from '../epoch/state-import.ts';
@@ -37,17 +38,18 @@ import { exportedEntries, exportProblem, valueProblem } from './state-fit.ts';
  * Builds the entry into the next epoch from the record in the stop sign and this member's final state. Writes since the
  * preflight may have grown the state beyond what the next mechanism can import, or added data whose loss the operator
  * has not accepted. All members then reach that same conclusion, and the new epoch keeps the old mechanism,
- * configuration and members. Otherwise, what the migration drops or changes is first saved to a file.
+ * configuration and members. What the migration drops or changes is first saved to a file.
  */
 export async function nextEpochEntry(member: EpochMember, end: Sealed, deps: EntryDeps): Promise<EpochEntry> {
   const { node, emit } = deps;
   const wanted = decodeEpoch(end.sign.metadata, "The migration's stop sign");
-  const entry = await requestedEntry(member, end, wanted, deps);
-  if (entry === null)
-    return buildEntry(member, end, unchangedEpoch(member.genesis, wanted.number), member.descriptor, deps);
+  const entry =
+    (await requestedEntry(member, end, wanted, deps)) ??
+    (await buildEntry(member, end, unchangedEpoch(member.genesis, wanted.number), member.descriptor, deps));
 
   const { number: epoch } = member.genesis.epoch;
-  const move = { from: member.descriptor, to: node.plugin(wanted.mechanism).descriptor };
+  const to = node.plugin(entry.genesis.epoch.mechanism).descriptor;
+  const move = { from: member.descriptor, to, endsLineage: isContinuable(member) };
   const lines = await backupOfLosses(member, move, end.position);
   const file = lines === null ? undefined : await node.storage.saveDropped?.(epoch, lines);
   if (file !== undefined) emit({ type: 'data-saved', node: member.self, epoch, file });

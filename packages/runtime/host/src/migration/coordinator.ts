@@ -11,7 +11,7 @@ import { requiredAuthorizers, type MigrationAssessment } from './compatibility.t
 import { checksConsent, stopSignFor } from './data/consent.ts';
 import { inspectData } from './data/inspect.ts';
 import { describeLoss, type Move } from './data/losses.ts';
-import { decideEnding, MAY_STILL_FINISH } from './ending.ts';
+import { decideEnding, endsLineage, MAY_STILL_FINISH } from './ending.ts';
 import {
   buildPlan,
   requestEpoch,
@@ -242,7 +242,8 @@ export class Migration {
         if (this.#deps.isInactive(id)) results.set(id, { kind: 'unreachable' });
     const plan = buildPlan(member, to, this.#deps.descriptorOf(to.mechanism), results, this.#deps.connectionProblem);
     if (plan.problem !== null) return plan;
-    const data = await inspectData(member, this.#moveOf(plan), mayShow);
+    const move = { ...this.#moveOf(plan), endsLineage: endsLineage(member, plan) };
+    const data = await inspectData(member, move, mayShow);
     return withAssessment(withDataLosses(plan, data), await this.#deps.assess(plan));
   }
 

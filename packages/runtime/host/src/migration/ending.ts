@@ -1,7 +1,8 @@
-import { codes, HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { Continuation } from '../continuation/continuation.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { canContinueWith } from '../epoch/lineage.ts';
+import { canContinueWith, isContinuable } from '../epoch/lineage.ts';
+import { hasEvents } from './data/losses.ts';
 import { retiredWriters, type MigrationPlan } from './plan.ts';
 
 export const MAY_STILL_FINISH =
@@ -9,6 +10,14 @@ export const MAY_STILL_FINISH =
 
 /** From this many retired writers on, a change at which every member is present seals the epoch to drop them. */
 const FOLD_WRITERS = 32;
+
+/** Whether a plan seals an epoch that a majority could otherwise continue. */
+export function endsLineage(member: EpochMember, { to, members }: MigrationPlan): boolean {
+  if (!canContinueWith(member, to)) return isContinuable(member);
+  // A seal costs the history of events, so it waits until there is no choice.
+  const limit = hasEvents(member.descriptor) ? LIMITS.retiredWriters : FOLD_WRITERS;
+  return to.members.every(({ id }) => members[id] === '') && retiredWriters(member.genesis) >= limit;
+}
 
 /**
  * Has the members of an epoch that can be continued decide whether it is, or whether the caller must seal it.
@@ -19,13 +28,13 @@ const FOLD_WRITERS = 32;
 export async function decideEnding(
   continuation: Pick<Continuation, 'decide'>,
   member: EpochMember,
-  { to, lost, members }: MigrationPlan,
+  plan: MigrationPlan,
   until: number,
 ): Promise<'continued' | 'seal'> {
+  const { to, lost, members } = plan;
   const { number } = member.genesis.epoch;
   const absent = to.members.map(({ id }) => id).filter((id) => members[id] !== '');
-  const folds = absent.length === 0 && retiredWriters(member.genesis) >= FOLD_WRITERS;
-  const next = canContinueWith(member, to) && !folds ? to : null;
+  const next = endsLineage(member, plan) ? null : to;
   const result = await continuation.decide(member, { next, lost, until });
   switch (result) {
     case 'continued':

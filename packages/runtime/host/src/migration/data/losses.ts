@@ -31,17 +31,19 @@ export interface DataLoss {
 export interface Move {
   readonly from: Descriptor;
   readonly to: Descriptor;
+  /** Whether it seals a lineage. That ends the history of events even if the mechanism stays. */
+  readonly endsLineage?: boolean;
 }
 
 export const MAX_EXAMPLES = 3;
 const EXAMPLE_VALUES = 4;
 const EXAMPLE_CHARACTERS = 40;
 
-const hasEvents = ({ operations }: Descriptor): boolean => operations.includes('publish');
+export const hasEvents = ({ operations }: Descriptor): boolean => operations.includes('publish');
 
 /** Whether the move can lose data, so that the state must be inspected. */
-export function mayLoseData({ from, to }: Move): boolean {
-  if (from.id === to.id) return false;
+export function mayLoseData({ from, to, endsLineage = false }: Move): boolean {
+  if (from.id === to.id) return endsLineage && hasEvents(from);
   return to.guarantee === 'approximate' || from.guarantee === 'causal' || from.guarantee === 'convergent';
 }
 

@@ -90,3 +90,15 @@ it('refuses a typed value that is too large for a plain one, and names its key',
     for (let i = 0; i < 3; i++) await world.node('a').propose({ kind: 'mutate', key: 'book', value });
     await expect(world.migrate({ mechanism: 'merkle-tree' }, { allowWeaker: true })).rejects.toThrow(/"book".*Split/);
   }));
+
+it('a setting that seals a gossip epoch needs consent to the loss of its events, and saves them', () =>
+  inCluster(['gossip'], async (world) => {
+    const { migration } = world.node('a');
+    const events = Array.from({ length: 100 }, (_, i) => `event ${i}`);
+    for (const event of events) await world.node('a').propose(event);
+    await migration.start({ mechanism: 'gossip', config: { maxUnstableRumours: 1000 } });
+    const signed = { mechanism: 'gossip', config: { authentication: 'signatures' } };
+    await expect(migration.start(signed)).rejects.toThrow('the history of 100 events');
+    await migration.start(signed, { allowWeaker: true });
+    expect(savedAt(world, 'a')).toEqual({ value: events.toSorted() });
+  }));
