@@ -1,12 +1,15 @@
 /** @file Saves what the steps have left, and restores it into the same cluster and into a new one. */
 import { expect } from 'vitest';
 import { eventually, type Member, type Members } from './cluster.ts';
+import { pointAt } from './own-steps.ts';
 
 /** One kind of state that a backup must give back. */
 interface Kind<State = unknown> {
   /** A mechanism has this kind of state if it has the operation. */
   readonly operation: string;
   readonly flags: readonly string[];
+  /** Whether f + 1 members must receive the restore. */
+  readonly needsConfirmation?: true;
   read(member: Member): Promise<State>;
   /** Changes the state after the backup. */
   change(members: Members): Promise<void>;
@@ -50,7 +53,36 @@ const KEYS: Kind<readonly SavedKey[]> = {
   },
 };
 
-const KINDS: readonly Kind[] = [KEYS];
+const EVENTS: Kind = {
+  operation: 'events.read',
+  flags: [],
+  async read({ client }) {
+    const { events } = await client.call('events.read', {});
+    const texts = (events as { origin: string; value: string }[]).map(({ origin, value }) => `${origin} ${value}`);
+    return texts.filter((text) => text !== 'n1 later').toSorted();
+  },
+  change: ([{ client }]) => client.gossip.publish('later'),
+  describe: () => 'Retained events and their origins',
+};
+
+const RESULT: Kind = {
+  operation: 'result.get',
+  flags: [],
+  needsConfirmation: true,
+  async read({ client }) {
+    const { status, value, contributors } = await client.agreement.result();
+    expect(['agreed', 'restored']).toContain(status);
+    return { value: value!.map((coordinate) => coordinate.toFixed(2)), contributors };
+  },
+  async change(members) {
+    for (const member of members) await member.client.agreement.submit(await pointAt(member, 0.4));
+    for (const { client } of members)
+      await eventually(async () => expect((await client.agreement.result()).value?.[0]).toBeCloseTo(0.4));
+  },
+  describe: () => 'The result and its contributors',
+};
+
+const KINDS: readonly Kind[] = [KEYS, EVENTS, RESULT];
 
 /** Returns the cells of the mechanism's row on the page on disaster recovery. It stops the first cluster. */
 export async function saveAndRestore(
@@ -66,7 +98,8 @@ export async function saveAndRestore(
     return first;
   });
   const restoreInto = async (target: Members): Promise<void> => {
-    await target[0].cli('snapshot', 'restore', file, ...kind.flags);
+    for (const member of target.slice(0, kind.needsConfirmation === true ? 2 : 1))
+      await member.cli('snapshot', 'restore', file, ...kind.flags);
     for (const member of target) await eventually(async () => expect(await kind.read(member)).toEqual(saved));
   };
 
@@ -75,5 +108,6 @@ export async function saveAndRestore(
   await restoreInto(members);
   await Promise.all(members.map((member) => member.kill()));
   await restoreInto(await startAnother());
-  return [kind.describe(saved), `\`${['snapshot restore FILE', ...kind.flags].join(' ')}\``];
+  const command = ['snapshot restore FILE', ...kind.flags].join(' ');
+  return [kind.describe(saved), `\`${command}\`${kind.needsConfirmation === true ? ' at f + 1 members' : ''}`];
 }

@@ -43,7 +43,7 @@ it.for(loadCatalog().mechanisms.map(({ id }) => id))(
   async (id) => {
     const path = join(host.folder, 'root/current/plugins', id, 'descriptor.json');
     const descriptor = JSON.parse(readFileSync(path, 'utf8')) as Descriptor;
-    const start = (name: string) => startCluster(host, name, id, descriptor.faultModel === 'byzantine' ? 4 : 3);
+    const start = (name: string) => startCluster(host, name, id, descriptor.faults.model === 'byzantine' ? 4 : 3);
     const members = await start(id);
 
     const onKeys = await runSteps(KEY_STEPS, members);

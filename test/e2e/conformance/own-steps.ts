@@ -17,6 +17,12 @@ function seen({ client }: Member, key: string, value: unknown): Promise<string> 
   });
 }
 
+/** Returns a point of the cluster's dimension whose coordinates are all equal. */
+export async function pointAt(member: Member, coordinate: number): Promise<number[]> {
+  const { config } = await member.rest('GET', '/v1/cluster/mechanism');
+  return Array.from({ length: config.dimension }, () => coordinate);
+}
+
 export const OWN_STEPS: readonly Step[] = [
   {
     task: 'counters, registers, sets and maps',
@@ -102,6 +108,40 @@ export const OWN_STEPS: readonly Step[] = [
         expect(verifyKeyProof(root, 'apple', proof).kind).toBe('present');
         expect(verifyKeyProof(root, 'pear', absence.proof).kind).toBe('absent');
         expect(verifyKeyProof(before, 'apple', proof).kind).toBe('invalid');
+      });
+    },
+  },
+  {
+    task: 'members and events',
+    operations: ['members.list', 'events.publish', 'events.read'],
+    async run([a, b, c]) {
+      const members = await a.client.gossip.members();
+      expect(members.map(({ id }) => id)).toEqual(['n1', 'n2', 'n3']);
+      await a.client.gossip.publish('first');
+      const { cursor } = await eventually(async () => {
+        const page = await post(b, 'events.read');
+        expect(page).toMatchObject({ events: [{ origin: 'n1', value: 'first' }], gaps: [] });
+        return page;
+      });
+      await b.cli('call', 'events.publish', 'value=second');
+      const resumed = await post(c, 'events.read', { cursor, waitMs: 60_000 });
+      expect(resumed).toMatchObject({ events: [{ origin: 'n2', value: 'second' }], gaps: [] });
+    },
+  },
+  {
+    task: 'readings and their result',
+    operations: ['reading.submit', 'result.get'],
+    async run([a, b, c]) {
+      expect(await a.client.agreement.result()).toMatchObject({ status: 'waiting', required: 3 });
+      await a.client.agreement.submit(await pointAt(a, 0.21));
+      await post(b, 'reading.submit', { value: await pointAt(b, 0.22) });
+      const waiting = { status: 'waiting', value: null, missing: ['n3', 'n4'] };
+      await eventually(async () => expect(await post(a, 'result.get')).toMatchObject(waiting));
+      await c.cli('call', 'reading.submit', `value=${JSON.stringify(await pointAt(c, 0.23))}`);
+      await eventually(async () => {
+        const { value, contributors } = await a.client.agreement.result();
+        expect(contributors).toEqual(['n1', 'n2', 'n3']);
+        for (const coordinate of value!) expect(Math.abs(coordinate - 0.22)).toBeLessThan(0.011);
       });
     },
   },
