@@ -100,5 +100,5 @@ it('a setting that seals a gossip epoch needs consent to the loss of its events,
     const signed = { mechanism: 'gossip', config: { authentication: 'signatures' } };
     await expect(migration.start(signed)).rejects.toThrow('the history of 100 events');
     await migration.start(signed, { allowWeaker: true });
-    expect(savedAt(world, 'a')).toEqual({ value: events.toSorted() });
+    expect(savedAt(world, 'a', 2)).toEqual({ value: events.toSorted() });
   }));

@@ -31,8 +31,8 @@ export async function read(world: World, id: string, key: string) {
 }
 
 /** Returns the contents of the backup that a member saved when the first epoch ended. */
-export function savedAt(world: World, id: string): Contents {
-  const lines = world.droppedAt(id).get(1);
+export function savedAt(world: World, id: string, epoch = 1): Contents {
+  const lines = world.droppedAt(id).get(epoch);
   if (lines === undefined) return {};
   const reader = new SnapshotReader('backup');
   const entries = lines.flatMap((line) => reader.read(line.trimEnd()) ?? []);
