@@ -1,5 +1,5 @@
 /** @file What an application does with the operations that mechanisms declare. */
-import { verifyKeyProof } from '@hypersync/mechanism-merkle-tree/proofs';
+import { verifyKeyProof } from '@hypersync/client';
 import { expect } from 'vitest';
 import { eventually, type Member } from './cluster.ts';
 import type { Step } from './key-steps.ts';
