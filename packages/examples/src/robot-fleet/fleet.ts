@@ -1,4 +1,5 @@
 // Plays the operator and the radio link: it runs each robot's node as a process on this machine.
+import assert from 'node:assert/strict';
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -63,7 +64,7 @@ export class Fleet implements AsyncDisposable {
     this.#nodes.set(robot, node);
     // A node prints its addresses once it listens.
     await Promise.race([once(createInterface(node.stdout), 'line'), once(node, 'close')]);
-    if (node.exitCode !== null) throw new Error(`${robot} did not start:\n${log}`);
+    assert.ok(node.exitCode === null, `${robot} did not start:\n${log}`);
   }
 
   async #stop(robot: string): Promise<void> {

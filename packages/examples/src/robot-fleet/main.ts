@@ -11,7 +11,7 @@ class Logbook {
   /** Reads on from the last cursor, until there are at least `count` readings. */
   async catchUp({ gossip }: Client, count: number): Promise<void> {
     for await (const page of gossip.subscribe({ cursor: this.#cursor, signal: AbortSignal.timeout(60_000) })) {
-      if (page.gaps.length > 0) throw new Error(`Readings were missed: ${JSON.stringify(page.gaps)}`);
+      for (const gap of page.gaps) console.log(`  missed ${gap.count} readings of ${gap.origin}`);
       this.readings.push(...page.events.map(({ value }) => value.text()));
       this.#cursor = page.cursor;
       if (this.readings.length >= count) return;

@@ -20,7 +20,7 @@ export interface GossipEvent {
   readonly value: Value;
 }
 
-/** Events that the subscriber has missed. Both fields are null if the cursor is from a sealed epoch or another cluster. */
+/** Missed events. Both fields are null if the cursor is from a sealed epoch or another cluster. */
 export interface GossipGap extends JsonObject {
   readonly origin: string | null;
   readonly count: number | null;
@@ -63,7 +63,7 @@ export class Gossip {
     await this.#client.call('events.publish', { value: valueToJson(value) }, options);
   }
 
-  /** Yields a first page at once, which may be empty, and then more as events arrive. It survives the loss of a node. */
+  /** Yields a first page at once, which may be empty, and more as events arrive. It survives the loss of a node. */
   subscribe({ cursor, from, ...options }: SubscribeOptions = {}): AsyncIterableIterator<GossipPage> {
     const outputs = this.#client.follow('events.read', { cursor, from }, options);
     return {
