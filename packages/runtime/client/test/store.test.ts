@@ -223,7 +223,10 @@ describe('a key watch', () => {
 
   it('leaves a node that has lost its quorum', { tags: ['slow'] }, async () => {
     await using isolated = await serveCluster('raft', 2);
-    const watch = clientOf([isolated.addresses[0]!, cluster.addresses[0]!]).kv.watch('moved', { revision: 1 });
+    // A watch would skip a node that has no leader yet.
+    await isolated.nodes[0]!.propose({ key: 'elected', value: '' }, { timeoutMs: 60_000 });
+    const addresses = [isolated.addresses[0]!, cluster.addresses[0]!];
+    const watch = clientOf(addresses, { followsLeader: false }).kv.watch('moved', { revision: 1 });
     await watch.next();
     await isolated.nodes[1]!.stop({ drainMs: 0 });
     const { kv } = cluster.client();

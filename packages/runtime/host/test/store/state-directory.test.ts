@@ -55,7 +55,7 @@ it('the owner file holds only the ID, as release 0.1.0 requires, until the featu
   const owner = await ownerOf(dataDir);
   expect(owner).toMatch(/newer HyperSync release.*feature version 2/);
   await expect(durableStorage(dataDir, 'b')).rejects.toThrow('belongs to node "a", not to node "b"');
-  await writeDurably(join(dataDir, 'node'), Buffer.from(owner.replace('2', '4')));
+  await writeDurably(join(dataDir, 'node'), Buffer.from(owner.replace('2', '99')));
   await expect(durableStorage(dataDir, 'a')).rejects.toMatchObject({ code: 'HS-2025' });
 });
 
