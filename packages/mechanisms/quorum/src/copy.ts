@@ -9,7 +9,7 @@ export function cloneNode(node: QuorumNode): QuorumNode {
     signed: node.signed.clone(),
     claims: new Map(node.claims),
     awake: new Set(node.awake),
-    registers: new Map(node.registers),
+    registers: node.registers.clone(),
     inherited: new Map(node.inherited),
     keys: node.keys.clone(),
     tombstones: new Set(node.tombstones),
@@ -52,5 +52,5 @@ export function writeNode(node: QuorumNode, state: StateWriter): void {
   fx.writeTo(state);
   signed.writeTo(state);
   state.data({ ...settings });
-  state.data(rest as unknown as Record<string, PlainData>);
+  state.data({ ...rest, registers: new Map(node.registers) } as unknown as Record<string, PlainData>);
 }

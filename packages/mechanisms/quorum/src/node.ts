@@ -31,6 +31,7 @@ import {
   type Register,
   type Tag,
 } from './register.ts';
+import { RegisterTable } from './register-table.ts';
 import { signedValues, type SignedValues } from './signed-values.ts';
 
 /** The write that must be durable before a message is sent: none, the boot record, this step's batch or a token. */
@@ -50,7 +51,7 @@ export interface QuorumNode {
 
   now: Micros;
   /** The local replica. A register not yet written in this epoch holds its transferred value, with tag 0. */
-  registers: Map<string, Register>;
+  registers: RegisterTable;
   /** The values transferred from the previous epoch. All members have them, so they are never sent. */
   readonly inherited: Map<string, Uint8Array>;
   /** The keys of `registers` in order, and those of them that are deleted. */
@@ -149,7 +150,7 @@ export function createNode(init: MechanismInit, image: DurableImage): QuorumNode
     signed: signedValues(init.self, table.ids, init.epoch, settings.faultyStores > 0),
     fx: new EffectsBuilder(),
     now: init.now,
-    registers: restored.registers,
+    registers: new RegisterTable(restored.registers),
     inherited: restored.inherited,
     ...indexesOf(restored.registers),
     bytes: bytesOf(restored.registers),

@@ -46,12 +46,13 @@ function setSign(node: QuorumNode, sign: StopSign): void {
 
 /** Starts collecting registers, after a freeze or after the restart of a frozen replica. */
 export function beginSealing(node: QuorumNode): void {
+  const joined = new Map(node.registers);
   node.sealing = {
     resendAt: node.now,
     enoughSince: null,
     cursors: new Map(node.peers.map((peer) => [peer, { after: null, done: false }])),
-    joined: new Map(node.registers),
-    keys: [...node.registers].flatMap(([key, { tag }]) => (tag.ts === 0 ? [] : [key])).sort(),
+    joined,
+    keys: [...joined].flatMap(([key, { tag }]) => (tag.ts === 0 ? [] : [key])).sort(),
   };
 }
 
