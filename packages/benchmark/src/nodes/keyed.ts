@@ -16,6 +16,12 @@ const ROUND_MS = 1000;
 /** The warm-up is counted in operations, so that a slow machine also measures compiled code. */
 const WARM_UP = { serial: 2000, concurrent: 30_000 };
 
+interface Plan {
+  readonly rounds: number;
+  /** The longest warm-up of one side. */
+  readonly warmUpMs: number;
+}
+
 interface Side {
   readonly name: string;
   readonly cluster: RunningCluster;
@@ -34,18 +40,14 @@ export async function keyedRows(): Promise<readonly BenchmarkRow[]> {
   const variables = new Variables(process.env, 'BENCH_KEYED_');
   const parts = variables.list('ROWS', ['put', 'get']) ?? ['put', 'get'];
   const mechanisms = variables.list('MECHANISMS', KEYED) ?? KEYED;
-  const rounds = variables.count('ROUNDS', 6);
+  const plan = { rounds: variables.count('ROUNDS', 6), warmUpMs: 1000 * variables.count('WARM_UP_SECONDS', 30) };
   const installation = await installCheckout();
-  const rows = parts.includes('put') ? await putRows(installation, mechanisms, rounds) : [];
-  if (parts.includes('get')) for (const id of mechanisms) rows.push(...(await getRows(installation, id, rounds)));
+  const rows = parts.includes('put') ? await putRows(installation, mechanisms, plan) : [];
+  if (parts.includes('get')) for (const id of mechanisms) rows.push(...(await getRows(installation, id, plan)));
   return rows;
 }
 
-async function putRows(
-  installation: Installation,
-  mechanisms: readonly string[],
-  rounds: number,
-): Promise<BenchmarkRow[]> {
+async function putRows(installation: Installation, mechanisms: readonly string[], plan: Plan): Promise<BenchmarkRow[]> {
   await using running = new AsyncDisposableStack();
   const sides: Side[] = [];
   for (const name of ['raft', ...MERGING.filter((id) => mechanisms.includes(id))]) {
@@ -58,14 +60,14 @@ async function putRows(
 
   const rows: BenchmarkRow[] = [];
   for (const depth of [256, 1]) {
-    const [raft, ...others] = await alternate(sides, depth, rounds);
+    const [raft, ...others] = await alternate(sides, depth, plan);
     for (const side of others)
       rows.push(...rowsOf(`${side.name}, puts of ${VALUE_BYTES} B, ${depth} in flight`, side, raft!, 1));
   }
   return rows;
 }
 
-async function getRows(installation: Installation, mechanism: string, rounds: number): Promise<BenchmarkRow[]> {
+async function getRows(installation: Installation, mechanism: string, plan: Plan): Promise<BenchmarkRow[]> {
   await using running = new AsyncDisposableStack();
   const sides: Side[] = [];
   for (const keys of [2000, 200_000]) {
@@ -82,16 +84,21 @@ async function getRows(installation: Installation, mechanism: string, rounds: nu
     sides.push({ name: `${keys.toLocaleString('en-US')} keys`, cluster, load });
   }
 
-  const [few, many] = await alternate(sides, 1, rounds);
+  const [few, many] = await alternate(sides, 1, plan);
   return rowsOf(`${mechanism}, gets at ${many!.name}`, many!, few!, 0.5);
 }
 
 /** Loads the sides in turn, and reverses their order in every round. */
-async function alternate(sides: readonly Side[], depth: number, rounds: number): Promise<readonly Samples[]> {
+async function alternate(
+  sides: readonly Side[],
+  depth: number,
+  { rounds, warmUpMs }: Plan,
+): Promise<readonly Samples[]> {
   const all = sides.map((side): Side & Samples => ({ ...side, rates: [], cpu: [] }));
   for (const { cluster, load } of sides) {
     let left = depth === 1 ? WARM_UP.serial : WARM_UP.concurrent;
-    while (left > 0) left -= (await load(depth)).latencies.length;
+    const deadline = performance.now() + warmUpMs;
+    while (left > 0 && performance.now() < deadline) left -= (await load(depth)).latencies.length;
     await cluster.untilQuiet();
   }
 
