@@ -33,14 +33,14 @@ import type { NodePort } from '../driver/node-port.ts';
 import { outcomeOf } from '../driver/outcome-listener.ts';
 import { WriteFence } from '../driver/write-fence.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
-import { imageBytes, memberCapacity } from '../plugins/state-capacity.ts';
+import { importState, memberCapacity } from './state-import.ts';
+import { imageBytes, storesOwnState } from '../plugins/state-capacity.ts';
 import type { Time } from '../primitives/time.ts';
 import type { Genesis } from './epoch.ts';
 import { featureVersionOf, mechanismConfigOf } from './features.ts';
 import { InlineSnapshots } from './inline-snapshots.ts';
 import { frontierOf } from './lineage.ts';
 import type { Snapshots } from './snapshots.ts';
-import { importState, storesOwnState } from './state-import.ts';
 
 export type RealmRecorder = (realm: Realm, plugin: AdmittedPlugin, epoch: number) => Promise<Realm>;
 

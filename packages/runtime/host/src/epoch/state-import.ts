@@ -9,14 +9,8 @@ import {
   type MechanismInit,
 } from '@hypersync/interface';
 import type { Realm } from '@hypersync/sandbox';
-
-/**
- * Whether the mechanism stores the data itself. Under total order the application does, and approximate agreement has
- * only a point.
- */
-export function storesOwnState({ guarantee }: Descriptor): boolean {
-  return guarantee !== 'total-order' && guarantee !== 'approximate';
-}
+import { stateCapacity } from '../plugins/state-capacity.ts';
+import type { Genesis, TransferredState } from './epoch.ts';
 
 /**
  * Has the plugin convert transferred state into the disk contents with which a member starts an epoch. Returns null if
@@ -40,4 +34,19 @@ export function importError(mechanism: string): HyperSyncError {
       hint: 'The state is larger than the configuration of that mechanism allows, or contains a key that it does not support.',
     },
   );
+}
+
+/** Returns the capacity for a member that starts from its disk or, if that is empty, from the transferred state. */
+export function memberCapacity(descriptor: Descriptor, { epoch, transferred }: Genesis, diskBytes: number): number {
+  const init = transferred.kind === 'continued' ? { ...epoch, lineage: transferred.lineage } : epoch;
+  return stateCapacity(descriptor, init, diskBytes || inheritedBytes(transferred));
+}
+
+/** Returns the size of the state that a plugin is to import. */
+export function inheritedBytes(transferred: TransferredState): number {
+  if (transferred.kind === 'own') return transferred.state.length;
+  if (transferred.kind !== 'keyed') return 0;
+  let bytes = 0;
+  for (const { key, values } of transferred.entries) for (const value of values) bytes += key.length + value.length;
+  return bytes;
 }

@@ -5,7 +5,7 @@ import type { Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { needsAllToSeal } from '../epoch/fault-model.ts';
 import { canContinueWith } from '../epoch/lineage.ts';
-import { storesOwnState } from '../epoch/state-import.ts';
+import { storesOwnState } from '../plugins/state-capacity.ts';
 import { readEntries, transfersReadableValues, withoutTypes } from '../migration/data/inspect.ts';
 import type { NodeDeps } from './deps.ts';
 import type { Preloader } from './preload.ts';

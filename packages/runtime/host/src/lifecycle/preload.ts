@@ -4,10 +4,10 @@ import { AbiWriter, encodeInit, type Inheritance, type KeyedValues, type Mechani
 import type { Realm } from '@hypersync/sandbox';
 import type { Disk } from '@hypersync/storage';
 import type { Epoch } from '../epoch/epoch.ts';
-import { importError, importState } from '../epoch/state-import.ts';
+import { importError, importState, inheritedBytes } from '../epoch/state-import.ts';
+import { stateCapacity } from '../plugins/state-capacity.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
 import { checkConfig } from '../plugins/config.ts';
-import { inheritedBytes, stateCapacity } from '../plugins/state-capacity.ts';
 
 const onReleaseFailed = bestEffortErrorHandler('Releasing a preloaded sandbox or disk');
 

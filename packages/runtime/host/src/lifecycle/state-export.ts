@@ -6,7 +6,8 @@ import { MemoryDisk } from '@hypersync/storage';
 import { encodeEpoch, type Genesis } from '../epoch/epoch.ts';
 import { EpochMember, type ExportedState, type MemberDeps } from '../epoch/epoch-member.ts';
 import { needsAllToSeal } from '../epoch/fault-model.ts';
-import { imageBytes, memberCapacity } from '../plugins/state-capacity.ts';
+import { memberCapacity } from '../epoch/state-import.ts';
+import { imageBytes } from '../plugins/state-capacity.ts';
 import { entriesOf } from './state-transfer.ts';
 
 const exportsInFlight = new WeakMap<EpochMember, Promise<ExportedState>>();

@@ -7,8 +7,7 @@ import type { Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { featureVersionOf, hasCheckpoints, inlineQuotaOf, storeSettingsOf } from '../epoch/features.ts';
 import { canContinueWith } from '../epoch/lineage.ts';
-import { storesOwnState } from '../epoch/state-import.ts';
-import { stateLimitOf } from '../plugins/state-capacity.ts';
+import { stateLimitOf, storesOwnState } from '../plugins/state-capacity.ts';
 import { stateUsageOf } from './state-usage.ts';
 
 /** The most that leaves the built-in store for a mechanism with its own state. It passes through memory at once. */

@@ -15,7 +15,7 @@ import type { EpochMember } from '../epoch/epoch-member.ts';
 import { isContinuable } from '../epoch/lineage.ts';
 import { sealsSameState } from '../epoch/fault-model.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
-import { storesOwnState } from '../epoch/state-import.ts';
+import { storesOwnState } from '../plugins/state-capacity.ts';
 import { governEpoch } from '../governance/ledger.ts';
 import { unchangedEpoch } from '../governance/requests.ts';
 import { acceptsAll, checksConsent } from '../migration/data/consent.ts';

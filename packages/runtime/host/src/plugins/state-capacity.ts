@@ -1,7 +1,5 @@
 /** @file How much state a plugin's sandbox must be able to hold. */
 import { resolveLimit, type Descriptor, type DurableImage, type MechanismInit } from '@hypersync/interface';
-import type { Genesis, TransferredState } from '../epoch/epoch.ts';
-import { storesOwnState } from '../epoch/state-import.ts';
 
 /** The limit that is assumed for a plugin that has a state but does not say how large it gets. */
 const ASSUMED_LIMIT_BYTES = 64 * 1024 * 1024;
@@ -9,6 +7,14 @@ const ASSUMED_LIMIT_BYTES = 64 * 1024 * 1024;
 const MIN_STATES = 2;
 /** Keeps the limits of a large cluster low enough to stop a runaway plugin. */
 const MAX_STATES = 8;
+
+/**
+ * Whether the mechanism stores the data itself. Under total order the application does, and approximate agreement has
+ * only a point.
+ */
+export function storesOwnState({ guarantee }: Descriptor): boolean {
+  return guarantee !== 'total-order' && guarantee !== 'approximate';
+}
 
 /** Returns the size at which a mechanism refuses to grow its own state, or null if that is unknown. */
 export function stateLimitOf({ limits }: Descriptor, config: MechanismInit['config']): number | null {
@@ -35,21 +41,7 @@ export function stateCapacity(
   return Math.max(states * limit, MIN_STATES * storedBytes);
 }
 
-/** Returns the capacity for a member that starts from its disk or, if that is empty, from the transferred state. */
-export function memberCapacity(descriptor: Descriptor, { epoch, transferred }: Genesis, diskBytes: number): number {
-  const init = transferred.kind === 'continued' ? { ...epoch, lineage: transferred.lineage } : epoch;
-  return stateCapacity(descriptor, init, diskBytes || inheritedBytes(transferred));
-}
-
 export function imageBytes(image: DurableImage): number {
   return image.entries().reduce((sum, [key, value]) => sum + key.length + value.length, 0);
 }
 
-/** Returns the size of the state that a plugin is to import. */
-export function inheritedBytes(transferred: TransferredState): number {
-  if (transferred.kind === 'own') return transferred.state.length;
-  if (transferred.kind !== 'keyed') return 0;
-  let bytes = 0;
-  for (const { key, values } of transferred.entries) for (const value of values) bytes += key.length + value.length;
-  return bytes;
-}

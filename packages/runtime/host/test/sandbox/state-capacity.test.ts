@@ -1,7 +1,8 @@
 import { startLineage, type Descriptor } from '@hypersync/interface';
 import { expect, it } from 'vitest';
 import type { ClusterMember } from '../../src/epoch/epoch.ts';
-import { memberCapacity, stateCapacity, stateLimitOf } from '../../src/plugins/state-capacity.ts';
+import { memberCapacity } from '../../src/epoch/state-import.ts';
+import { stateCapacity, stateLimitOf } from '../../src/plugins/state-capacity.ts';
 
 const declaring = { guarantee: 'convergent', limits: { stateBytes: { setting: 'room', default: 100 } } } as Descriptor;
 const silent = { guarantee: 'convergent' } as Descriptor;
