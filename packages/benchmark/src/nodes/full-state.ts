@@ -76,14 +76,25 @@ async function fill(cluster: RunningCluster, { depth, write }: Shape): Promise<n
   let keys = 0;
   try {
     await pipeline(Infinity, depth, async (i) => {
-      await write(cluster.client(), keyAt(i));
+      await withRepeats(() => write(cluster.client(), keyAt(i)));
       keys++;
     });
   } catch (thrown) {
     if (errorFrom(thrown).code !== codes.stateFull)
       throw new Error([`A write failed after ${keys} keys.`, ...cluster.failures()].join('\n'), { cause: thrown });
   }
-  return keys;
+  return (await cluster.client().kv.count({ prefix: 'key-' })).count;
+}
+
+/** On an overloaded machine a write can time out, and the client does not repeat it under these mechanisms. */
+async function withRepeats(write: () => Promise<unknown>, repeats = 3): Promise<unknown> {
+  try {
+    return await write();
+  } catch (thrown) {
+    const { code } = errorFrom(thrown);
+    if (repeats === 0 || (code !== codes.writeOutcomeUnknown && code !== codes.requestTimeout)) throw thrown;
+    return withRepeats(write, repeats - 1);
+  }
 }
 
 /** The command stops waiting after 30 s, while the migration goes on. */
