@@ -24,7 +24,9 @@ const BATCH_BYTES = 512 * 1024;
 /** Returns the whole state at one position. */
 export async function saveState(state: StateRequests, options: CallOptions): Promise<SavedState> {
   const all = { from: '', to: null, limit: UNLIMITED, maxBytes: UNLIMITED, form: 'saved' } as const;
-  const { result, position } = await state.scan(all, { timeoutMs: TIMEOUT_MS, ...options });
+  const { timeoutMs = TIMEOUT_MS } = options;
+  // One attempt gets all the time. A second one would copy the whole state beside the first.
+  const { result, position } = await state.scan(all, { ...options, timeoutMs: 0, waitMs: timeoutMs });
   const mechanism = state.plugin.id;
   if (result.more)
     throw new HyperSyncError(

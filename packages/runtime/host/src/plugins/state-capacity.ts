@@ -44,4 +44,3 @@ export function stateCapacity(
 export function imageBytes(image: DurableImage): number {
   return image.entries().reduce((sum, [key, value]) => sum + key.length + value.length, 0);
 }
-

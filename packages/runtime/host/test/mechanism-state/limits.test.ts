@@ -1,7 +1,7 @@
 // @module-tag slow
 import { loadCatalog, mechanismOf, usageOf } from '@hypersync/manifest';
 import { prefixRange } from '@hypersync/network';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { CreateNodeOptions } from '../../src/create-node.ts';
 import type { Node } from '../../src/node/node.ts';
 import { fixtureHost } from '../fixture-host.ts';
@@ -91,4 +91,14 @@ describe('a plugin that holds 320 MiB of heap', () => {
       await expect(startHeavy(options)).rejects.toThrow('heap limit');
     },
   );
+});
+
+it('a backup scans the state once, even if that takes longer than an attempt', async () => {
+  await using cluster = await start('crdt', { patience: { attemptMs: 50, retries: 0 } });
+  const node = cluster.nodes[0]!;
+  const { driver } = node.member;
+  const request = driver.request.bind(driver);
+  const delayed = vi.spyOn(driver, 'request').mockImplementation((...args) => void setTimeout(request, 300, ...args));
+  await node.entries();
+  expect(delayed.mock.calls.filter(([, input]) => input.request.type === 'scan')).toHaveLength(1);
 });
