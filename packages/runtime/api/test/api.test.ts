@@ -186,7 +186,7 @@ describe('the API over a cluster', () => {
   });
 });
 
-it('may apply a retry twice without total order, as documented', async () => {
+it('recognizes a retry at another crdt member, and merges concurrent mutations', async () => {
   await using running = await startRunning({ mechanisms: ['crdt'] });
   const [first, other] = running.apis as [Api, Api];
   const request = { body: { key: 'color', value: 'blue' }, headers: { 'idempotency-key': 'k-1' } };
@@ -195,7 +195,7 @@ it('may apply a retry twice without total order, as documented', async () => {
   await ask(first, '/v1/proposals', { body: { key: 'color', value: 'red' } });
   await expect.poll(held).toEqual(['red']);
   await ask(other, '/v1/proposals', request);
-  expect(await held()).toEqual(['blue']);
+  expect(await held()).toEqual(['red']);
   // five more on a counter, from both sides at once: tag, action, sign, amount
   const add = { body: { key: 'seen', value: { base64: 'AQEABQ==' }, mutates: true } };
   await Promise.all([ask(first, '/v1/proposals', add), ask(other, '/v1/proposals', add)]);
