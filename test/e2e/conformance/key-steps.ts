@@ -45,8 +45,9 @@ export const KEY_STEPS: readonly Step[] = [
     async run(members) {
       const keys = await fill(members, 'page/');
       const [a, b, c] = members;
-      const pages = await Array.fromAsync(a.client.kv.pages({ prefix: 'page/' }, { pageSize: 2 }));
-      expect(pages.map(({ entries }) => entries.length)).toEqual([2, 2, 1]);
+      const sizes: number[] = [];
+      for await (const page of a.client.kv.pages({ prefix: 'page/' }, { pageSize: 2 })) sizes.push(page.entries.length);
+      expect(sizes).toEqual([2, 2, 1]);
       const first = await b.rest('GET', '/v1/values?prefix=page/&limit=3');
       const second = await c.rest('GET', `/v1/values?prefix=page/&limit=3&cursor=${first.next}`);
       const entries = keys.map((key) => ({ key, value: 'x' }));
@@ -86,7 +87,7 @@ export const KEY_STEPS: readonly Step[] = [
       expect(await next()).toEqual(['put door/1']);
       await a.client.kv.delete('door/1');
       expect(await next()).toEqual(['delete door/1']);
-      await watch.return();
+      await watch.return?.();
     },
   },
   {
