@@ -14,6 +14,8 @@ const TICK_MS = 200;
 const REPEAT_MS = 1000;
 /** Storing the log marks delays one flush of the write-ahead log, so it is rare while the peers stay connected. */
 const SAVE_MS = 60_000;
+/** Without a quorum, a single unnoticed old copy reuses the IDs of acknowledged writes, which is worth the delay. */
+const SAVE_WITHOUT_QUORUM_MS = 400;
 
 export interface ProgressDeps {
   readonly self: NodeId;
@@ -253,7 +255,7 @@ export class ProgressExchange {
       }
       if (this.frontiers !== null) void this.#sendFrontier(this.frontiers);
     }
-    if (now() - this.#savedAt < SAVE_MS) return;
+    if (now() - this.#savedAt < (this.frontiers === null ? SAVE_MS : SAVE_WITHOUT_QUORUM_MS)) return;
     this.#savedAt = now();
     this.#epoch?.marks.save();
   }

@@ -3,7 +3,14 @@ import type { NodeId } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
 import type { Genesis } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { isPresumedRemoved, isRefusal, PRESUMED_REMOVED_MS, presumedRemovedError, removedError } from './peers.ts';
+import {
+  isPresumedRemoved,
+  isRefusal,
+  isRefusedByLaterEpoch,
+  PRESUMED_REMOVED_MS,
+  presumedRemovedError,
+  removedError,
+} from './peers.ts';
 
 export interface ExclusionDeps {
   readonly self: NodeId;
@@ -53,6 +60,8 @@ export class Exclusion {
 
   #checkRemoval(): void {
     const { self, member, peers } = this.#deps;
-    if (this.#reason === null && isPresumedRemoved(member(), peers())) this.exclude(presumedRemovedError(self), true);
+    if (this.#reason !== null) return;
+    if (isRefusedByLaterEpoch(member(), peers())) this.exclude(presumedRemovedError(self));
+    else if (isPresumedRemoved(member(), peers())) this.exclude(presumedRemovedError(self), true);
   }
 }

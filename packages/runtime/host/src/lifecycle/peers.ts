@@ -1,7 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { WHOLE, type Stability } from '@hypersync/governance';
 import type { Lane, NodeId } from '@hypersync/interface';
-import type { PeerAddress, PeerState, Transport } from '@hypersync/network';
+import { refusingEpoch, type PeerAddress, type PeerState, type Transport } from '@hypersync/network';
 import type { ClusterMember, Epoch, Genesis } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { periodsSince } from '../epoch/epoch-history.ts';
@@ -107,4 +107,14 @@ export function isPresumedRemoved(
   const refusing = new Set(peers.filter(isRefusal).map(({ id }) => id));
   if (refusing.size === 0 || peers.some(({ connected }) => connected)) return false;
   return includesHonestMember({ ...genesis.epoch, faults: descriptor.faults }, ({ id }) => refusing.has(id));
+}
+
+/**
+ * Whether a member in a later epoch refuses this node, under a mechanism that needs no quorum. Nodes that were removed
+ * together would otherwise stay connected to each other, and acknowledge writes that never reach the cluster.
+ */
+export function isRefusedByLaterEpoch(member: EpochMember | null, peers: readonly PeerState[]): boolean {
+  if (member === null || !needsAllToSeal(member.descriptor)) return false;
+  const { number, members } = member.genesis.epoch;
+  return peers.some((peer) => members.some(({ id }) => id === peer.id) && (refusingEpoch(peer) ?? 0) > number);
 }

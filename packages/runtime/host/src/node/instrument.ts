@@ -34,7 +34,7 @@ export function instrument(deps: NodeDeps, stats: NodeStats): NodeDeps {
 function instrumentTransport(transport: Transport, stats: NodeStats): Transport {
   return {
     self: transport.self,
-    connect: (peers) => transport.connect(peers),
+    connect: (peers, epoch) => transport.connect(peers, epoch),
     peers: () => transport.peers(),
     close: (options) => transport.close(options),
     send(to: NodeId, channel, bytes, lane) {

@@ -13,6 +13,7 @@ import { describeNode } from '../tls/identity.ts';
 import { FRAME_PAYLOAD } from '../grpc/frame-writer.ts';
 import { PeerLink, type PeerContext, type Purpose } from './peer-link.ts';
 import { listenerOf } from '../primitives/address.ts';
+import { describeNonMember } from './non-member.ts';
 import { Refusals, type Refusal } from '../primitives/refusals.ts';
 import { systemTime, type TransportTime } from '../primitives/time.ts';
 import type { PeerAddress, PeerState, Transport, TransportHandlers } from './transport.ts';
@@ -123,6 +124,7 @@ class MemberTransport implements GrpcTransport {
   #tls: SecureContextOptions | null = null;
   #listener: GrpcListener | null = null;
   #cancelTick = (): void => {};
+  #epoch: number | undefined;
   #ticks = 0;
   #nextTickAt = Number.POSITIVE_INFINITY;
   #closed = false;
@@ -178,8 +180,9 @@ class MemberTransport implements GrpcTransport {
     return this.#listener?.address ?? '';
   }
 
-  connect(peers: readonly PeerAddress[]): void {
+  connect(peers: readonly PeerAddress[], epoch?: number): void {
     if (this.#closed) return;
+    this.#epoch = epoch;
     const wanted = new Map(peers.filter(({ id }) => id !== this.self).map((peer) => [peer.id, peer]));
     for (const [id, link] of this.#links) {
       if (wanted.has(id)) continue;
@@ -290,8 +293,7 @@ class MemberTransport implements GrpcTransport {
       );
     if (header('cluster') !== this.#cluster)
       return refuse(codes.clusterMismatch, `nodes "${this.self}" and "${from}" belong to different clusters`);
-    if (link === undefined)
-      return refuse(codes.peerNotAMember, `node "${this.self}" does not list node "${from}" as a member`);
+    if (link === undefined) return refuse(codes.peerNotAMember, describeNonMember(this.self, from, this.#epoch));
     if (lane === 'knock' && from > this.self) {
       call.end();
       this.#discovery?.miss();

@@ -66,8 +66,11 @@ export interface PeerState extends PeerAddress {
  */
 export interface Transport {
   readonly self: NodeId;
-  /** Sets the peers (excluding this node): connects new ones and disconnects the rest. Has no effect after `close`. */
-  connect(peers: readonly PeerAddress[]): void;
+  /**
+   * Sets the peers (excluding this node): connects new ones and disconnects the rest. Has no effect after `close`.
+   * @param epoch Is named to refused nodes, which can then tell their removal from a list that is out of date.
+   */
+  connect(peers: readonly PeerAddress[], epoch?: number): void;
   /**
    * Queues a message without copying it, so `bytes` must not be modified afterwards.
    * @param channel Unsigned 32-bit number that separates independent traffic, such as the epochs of a cluster.
