@@ -108,3 +108,14 @@ it('a member returns after all members that it knows were replaced, once its fil
   await away.start();
   await eventually(async () => expect(await keysAt(away)).toEqual(['meanwhile']));
 });
+
+it('members that were removed together stop taking writes when they return', async () => {
+  const [a, b, c] = await startCluster(host, 'removed', 'crdt', 3);
+  await Promise.all([b.kill(), c.kill()]);
+  await a.cli('members', 'remove', b.id, c.id, '--allow-weaker');
+  await Promise.all([b.start(), c.start()]);
+  for (const member of [b, c])
+    await eventually(async () => {
+      await expect(member.rest('PUT', '/v1/values/late', { value: 'x' })).rejects.toMatchObject({ code: 'HS-2052' });
+    });
+});

@@ -1,3 +1,4 @@
+import { requireWholeState } from '@hypersync/host';
 import { absolute, usageError, type Context } from '../context.ts';
 import { remoteOf, withClient } from '../remote/endpoints.ts';
 import { detectFileKind } from '../snapshot/file-kind.ts';
@@ -50,6 +51,7 @@ async function restore(context: Context, flags: SnapshotFlags, file: string): Pr
   }
   const { exact = false } = flags;
   const source = await prepareRestore(context, file);
+  if (exact) requireWholeState(source.head);
   const security = await restoreSecurity(context, flags, source);
   const { atomic, losses, moved } = await withClient(context, flags, async (client) => {
     const restored = await restoreSnapshot(context, client, source, exact);

@@ -33,4 +33,5 @@ export const DESCRIPTOR: Descriptor<'approximate'> = {
     exports: true,
   },
   api: seriesApi(),
+  resettingSettings: ['manifold', 'dimension', 'ballRadius'],
 };

@@ -130,6 +130,8 @@ export interface Descriptor<G extends Guarantee = Guarantee> {
   readonly api?: Readonly<Record<string, OperationSpec>>;
   /** For a mechanism without total order, the sizes that it accepts. */
   readonly limits?: SizeLimits;
+  /** The settings whose change can drop the state. The host asks for consent, and saves the state first. */
+  readonly resettingSettings?: readonly string[];
 }
 
 /** Whether a driver whose clock has a known error bound should pass a `clock` input before every batch. */

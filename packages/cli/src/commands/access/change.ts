@@ -88,7 +88,7 @@ export async function changeSettings(
   const repeated = { ...command, flags: { ...command.flags, override: flags.override } };
   const changed = await commitChange(context, flags, repeated, plan);
   const since = changed.revision === null ? '' : `, after revision ${changed.revision}`;
-  const outcome = `The settings are in force on all members from epoch ${changed.epoch}${since}.`;
+  const outcome = `The settings are in force from epoch ${changed.epoch}${since}. A member that is down adopts them when it returns.`;
   return finish('applied', asks ? outcome : `${preview}\n${outcome}`, changed);
 }
 

@@ -51,7 +51,7 @@ async function printWatches(report: Reporter, open: () => AsyncIterable<Changes>
 }
 
 function printGap(report: Reporter, reason: string): void {
-  const text = oneLine(`${reason} It continues from now; read the keys again.`);
+  const text = oneLine(`${reason.replace(/\.$/, '')}. It continues from now; read the keys again.`);
   const event = { id: 'watch.gap', level: 'warn', text, facts: {} };
   report.item({ schemaVersion: 1, kind: 'event', event }, report.style.yellow(text));
 }

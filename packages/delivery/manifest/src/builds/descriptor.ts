@@ -90,7 +90,8 @@ function asDescriptor(value: JsonValue, source: string): Descriptor {
   if (maxFeatureVersion !== undefined && !isPositiveInteger(maxFeatureVersion))
     refuse('capabilities.maxFeatureVersion', 'must be an integer of at least 1');
   checkStateCapabilities(capabilities, refuse);
-  const { api, limits } = value;
+  const { api, limits, resettingSettings = [] } = value;
+  if (!isNameList(resettingSettings)) refuse('resettingSettings', 'must be a list of names');
   if (limits !== undefined) checkLimits(limits, refuse);
   if (api !== undefined) checkApi(api, refuse);
   const declared = api ?? capabilities['keyed'] ?? capabilities['exports'] ?? capabilities['continues'];
@@ -107,8 +108,7 @@ function checkStateCapabilities({ keyed, exports, continues }: JsonObject, refus
   if (exports !== undefined && exports !== true) refuse('capabilities.exports', 'must be true or absent');
   if (continues === undefined) return;
   const settings = isObject(continues) ? continues['fixedSettings'] : undefined;
-  if (!Array.isArray(settings) || !settings.every((name) => typeof name === 'string'))
-    refuse('capabilities.continues.fixedSettings', 'must be a list of names');
+  if (!isNameList(settings)) refuse('capabilities.continues.fixedSettings', 'must be a list of names');
 }
 
 function checkLimits(limits: JsonValue, refuse: Refuse): void {
@@ -144,6 +144,10 @@ function checkOperation(spec: JsonObject, refuse: Refuse): void {
   const canContinue = isObject(properties) && 'cursor' in properties && 'waitMs' in properties;
   if (follows !== true || access !== 'read' || !canContinue)
     refuse('follows', 'must be true, and needs a read whose input has cursor and waitMs');
+}
+
+function isNameList(value: JsonValue | undefined): boolean {
+  return Array.isArray(value) && value.every((name) => typeof name === 'string');
 }
 
 function isPositiveInteger(value: JsonValue): boolean {

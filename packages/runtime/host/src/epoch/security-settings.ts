@@ -123,3 +123,16 @@ const isText = (value: unknown, maxBytes: number): boolean =>
 
 const fieldsOf = (value: unknown): Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null ? { ...value } : {};
+
+/**
+ * Returns the settings for the header of a backup; undefined if they are the defaults.
+ *
+ * @param own The member's own settings, which apply unless the epoch has any.
+ */
+export function securityForBackup(
+  decided: SecurityRecord | undefined,
+  own: SecuritySettings | undefined,
+): SecuritySettings | undefined {
+  const settings = decided === undefined ? own : unpackSecurity(decided);
+  return settings && securityDigest(settings) !== securityDigest(DEFAULT_SECURITY) ? settings : undefined;
+}

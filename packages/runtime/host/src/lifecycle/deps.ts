@@ -10,6 +10,7 @@ import type { ClusterMember, Epoch, Genesis } from '../epoch/epoch.ts';
 import type { RealmRecorder } from '../epoch/epoch-member.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import type { MigrationMessage } from '../epoch/peer-messages.ts';
+import type { SecuritySettings } from '../epoch/security-settings.ts';
 import type { Reporting } from '../health/health-monitor.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
@@ -92,6 +93,8 @@ export interface EpochManagerEvents {
   /** Called when the built-in store may have gained background work. */
   readonly storeChanged?: () => void;
   readonly observer?: StateObserver;
+  /** Returns the security settings with which the node is served, if it is. */
+  readonly servedSecurity?: () => SecuritySettings | undefined;
   /** Receives peers' migration messages. */
   readonly peerMessage: (from: NodeId, message: MigrationMessage) => void;
   readonly peerCall?: (from: NodeId, message: CallMessage) => void;

@@ -383,12 +383,13 @@ export class EpochManager {
   /** Connects to the members of the current epoch, of the previous one while it runs, and to prospective members. */
   #connect(): void {
     const known = [this.#previous.member, this.#member].flatMap((one) => one?.genesis.epoch.members ?? []);
-    this.#transport?.connect(peerAddresses([...known, ...this.#invited], this.#deps, this.#member));
+    const peers = peerAddresses([...known, ...this.#invited], this.#deps, this.#member);
+    this.#transport?.connect(peers, this.#member?.genesis.epoch.number);
   }
 
   #onSealed(member: EpochMember, end: Sealed): void {
     this.#reports.sealed(end);
-    const deps = { node: this.#deps, preloader: this.#preloader, state: this.state, emit: this.#events.emit };
+    const deps = { node: this.#deps, preloader: this.#preloader, state: this.state, events: this.#events };
     this.#enter(async () => (member === this.#member ? nextEpochEntry(member, end, deps) : null));
   }
 

@@ -13,8 +13,8 @@ import { decodeEpoch, type Epoch, type EpochEntry, type Genesis, type Transferre
 import { extendHistory } from '../epoch/epoch-history.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { isContinuable } from '../epoch/lineage.ts';
+import { securityForBackup } from '../epoch/security-settings.ts';
 import { sealsSameState } from '../epoch/fault-model.ts';
-import type { NodeEvent } from '../epoch/node-event.ts';
 import { storesOwnState } from '../plugins/state-capacity.ts';
 import { governEpoch } from '../governance/ledger.ts';
 import { unchangedEpoch } from '../governance/requests.ts';
@@ -22,13 +22,14 @@ import { acceptsAll, checksConsent } from '../migration/data/consent.ts';
 import {
   asPlainEntries,
   backupOfLosses,
+  resetsData,
   readEntries,
   transfersReadableValues,
   withoutTypes,
 } from '../migration/data/inspect.ts';
 import { countLosses } from '../migration/data/losses.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
-import type { NodeDeps } from './deps.ts';
+import type { EpochManagerEvents, NodeDeps } from './deps.ts';
 import { finalResult, inheritResult } from './inherited-result.ts';
 import type { NodeState } from './node-state.ts';
 import type { Preloader } from './preload.ts';
@@ -41,7 +42,7 @@ import { exportedEntries, exportProblem, valueProblem } from './state-fit.ts';
  * configuration and members. What the migration drops or changes is first saved to a file.
  */
 export async function nextEpochEntry(member: EpochMember, end: Sealed, deps: EntryDeps): Promise<EpochEntry> {
-  const { node, emit } = deps;
+  const { node, events } = deps;
   const wanted = decodeEpoch(end.sign.metadata, "The migration's stop sign");
   const entry =
     (await requestedEntry(member, end, wanted, deps)) ??
@@ -49,10 +50,11 @@ export async function nextEpochEntry(member: EpochMember, end: Sealed, deps: Ent
 
   const { number: epoch } = member.genesis.epoch;
   const to = node.plugin(entry.genesis.epoch.mechanism).descriptor;
-  const move = { from: member.descriptor, to, endsLineage: isContinuable(member) };
-  const lines = await backupOfLosses(member, move, end.position);
+  const move = { from: member.descriptor, to, resets: resetsData(member, entry.genesis.epoch, isContinuable(member)) };
+  const security = securityForBackup(member.genesis.epoch.security, events.servedSecurity?.());
+  const lines = await backupOfLosses(member, move, { position: end.position, security });
   const file = lines === null ? undefined : await node.storage.saveDropped?.(epoch, lines);
-  if (file !== undefined) emit({ type: 'data-saved', node: member.self, epoch, file });
+  if (file !== undefined) events.emit({ type: 'data-saved', node: member.self, epoch, file });
   return entry;
 }
 
@@ -60,7 +62,7 @@ interface EntryDeps {
   readonly node: Pick<NodeDeps, 'plugin' | 'storage' | 'onWeightsCalculated'>;
   readonly preloader: Pick<Preloader, 'canImport'>;
   readonly state: Pick<NodeState, 'handOver'>;
-  readonly emit: (event: NodeEvent) => void;
+  readonly events: Pick<EpochManagerEvents, 'emit' | 'servedSecurity'>;
 }
 
 /** Returns the entry into the requested epoch, or null if the final state does not allow it. */

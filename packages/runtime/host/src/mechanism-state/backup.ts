@@ -55,6 +55,14 @@ export function requireImports(plugin: AdmittedPlugin): void {
   });
 }
 
+/** @throws HS-2018 for a backup whose exact restore would delete keys that its cluster had. */
+export function requireWholeState({ partial }: Pick<SavedState, 'partial'>): void {
+  if (partial !== true) return;
+  const message =
+    'This backup has only the keys that a migration affected, so an exact restore would delete the others.';
+  throw new HyperSyncError(codes.operationRejected, message, { hint: 'Restore it without --exact.' });
+}
+
 /** Replaces the saved keys in batches. It is not atomic, and repeating it gives the same result. */
 export async function restoreState(
   state: StateRequests,
@@ -65,6 +73,7 @@ export async function restoreState(
   const { id, guarantee, operations } = state.plugin.descriptor;
   const isForeign = source.mechanism !== id;
   checkTarget(state.plugin, source, exact);
+  if (exact) requireWholeState(source);
   const present = source.entries.filter(({ values }) => values.length > 0);
   const wanted = present.filter(({ key }) => !isReserved(key));
   const entries = wanted.map((entry) => stateEntryOf(isForeign ? { key: entry.key, values: entry.values } : entry));

@@ -9,7 +9,7 @@ import type { NodeEvent } from '../epoch/node-event.ts';
 import type { MigrationMessage } from '../epoch/peer-messages.ts';
 import { requiredAuthorizers, type MigrationAssessment } from './compatibility.ts';
 import { checksConsent, stopSignFor } from './data/consent.ts';
-import { inspectData } from './data/inspect.ts';
+import { inspectData, resetsData } from './data/inspect.ts';
 import { describeLoss, type Move } from './data/losses.ts';
 import { decideEnding, endsLineage, MAY_STILL_FINISH } from './ending.ts';
 import {
@@ -242,7 +242,7 @@ export class Migration {
         if (this.#deps.isInactive(id)) results.set(id, { kind: 'unreachable' });
     const plan = buildPlan(member, to, this.#deps.descriptorOf(to.mechanism), results, this.#deps.connectionProblem);
     if (plan.problem !== null) return plan;
-    const move = { ...this.#moveOf(plan), endsLineage: endsLineage(member, plan) };
+    const move = { ...this.#moveOf(plan), resets: resetsData(member, to, endsLineage(member, plan)) };
     const data = await inspectData(member, move, mayShow);
     return withAssessment(withDataLosses(plan, data), await this.#deps.assess(plan));
   }

@@ -143,6 +143,7 @@ export class Node {
       },
       notifier: this.#notifier,
       storeChanged: this.#housekeeping.wake,
+      servedSecurity: () => this.security?.settings,
       peerMessage: (from, message) => this.migration.receive(from, message),
       peerCall: (from, message) => this.peerCalls.receive(from, message),
     });

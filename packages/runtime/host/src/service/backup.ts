@@ -5,7 +5,7 @@ import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import { endOfTurn } from '@hypersync/base/event-loop';
 import { keyAfter, RESERVED_KEYS, type KeyEntry, type KeyRange, type LeaseInfo } from '@hypersync/kv-model';
 import { CLUSTER_OWNER, idsByOwner, SnapshotWriter, type SnapshotHead } from '@hypersync/state';
-import { DEFAULT_SECURITY, securityDigest, unpackSecurity, type SecuritySettings } from '../epoch/security-settings.ts';
+import { securityForBackup, type SecuritySettings } from '../epoch/security-settings.ts';
 import type { Node } from '../node/node.ts';
 import { localPage, localState } from './local-store.ts';
 
@@ -67,8 +67,7 @@ export async function startBackup(
 
 /** Returns the security settings for the header of a backup; undefined if they are the defaults. */
 export function securityToSave({ epoch, security }: Node): SecuritySettings | undefined {
-  const settings = epoch.security === undefined ? security?.settings : unpackSecurity(epoch.security);
-  return settings && securityDigest(settings) !== securityDigest(DEFAULT_SECURITY) ? settings : undefined;
+  return securityForBackup(epoch.security, security?.settings);
 }
 
 /**

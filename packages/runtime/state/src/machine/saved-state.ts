@@ -19,6 +19,8 @@ export interface SavedState {
   readonly entries: readonly SavedValues[];
   /** Set if the entries record their types. Otherwise a typed value cannot be told from plain bytes. */
   readonly typed?: true | undefined;
+  /** Set if the entries are only those that a migration dropped or changed. */
+  readonly partial?: true;
 }
 
 /** The header of a snapshot file. */

@@ -1,20 +1,31 @@
 /** @file Reads a member's state for a migration. */
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { KeyedValues, Position, ScanRequest, StateEntry, StateResult } from '@hypersync/interface';
+import type { KeyedValues, ScanRequest, StateEntry, StateResult } from '@hypersync/interface';
 import { hasFeature, type KeyEntry } from '@hypersync/kv-model';
-import { bytesOfKey, SnapshotWriter, Store } from '@hypersync/state';
+import { bytesOfKey, SnapshotWriter, Store, type SnapshotHead } from '@hypersync/state';
 import { outcomeOf } from '../../driver/outcome-listener.ts';
 import type { Epoch } from '../../epoch/epoch.ts';
 import type { EpochMember } from '../../epoch/epoch-member.ts';
 import { savedValuesOf } from '../../mechanism-state/backup.ts';
 import { exportsState, isKeyed } from '../../plugins/requests.ts';
-import { countLosses, isAffected, MAX_EXAMPLES, mayLoseData, type DataLoss, type Move } from './losses.ts';
+import { countLosses, hasEvents, isAffected, MAX_EXAMPLES, mayLoseData, type DataLoss, type Move } from './losses.ts';
 
 const PAGE = { limit: 4096, maxBytes: 4 * 1024 * 1024 } as const;
 
 /** Whether the next mechanism gets the values as an application reads them, not as the sealed state exports them. */
 export function transfersReadableValues(member: EpochMember, next: Epoch): boolean {
   return isKeyed(member.deps.plugin) && hasFeature(next.featureVersion, 'checkedLosses');
+}
+
+/** Whether a mechanism that stays drops its events because its lineage ends, or its state for a changed setting. */
+export function resetsData(
+  { descriptor, genesis: { epoch } }: EpochMember,
+  next: Epoch,
+  endsLineage: boolean,
+): boolean {
+  if (next.mechanism !== epoch.mechanism) return false;
+  if (endsLineage && hasEvents(descriptor)) return true;
+  return descriptor.resettingSettings?.some((name) => next.config[name] !== epoch.config[name]) === true;
 }
 
 export function withoutTypes(entries: readonly StateEntry[]): readonly KeyedValues[] {
@@ -75,12 +86,12 @@ export async function inspectData(
 export async function backupOfLosses(
   member: EpochMember,
   move: Move,
-  position: Position,
+  header: Pick<SnapshotHead, 'position' | 'security'>,
 ): Promise<Iterable<string> | null> {
   if (!mayLoseData(move)) return null;
   const { machine } = member.state;
   const writer = new SnapshotWriter();
-  const head = { mechanism: move.from.id, position, at: new Date().toISOString() };
+  const head = { mechanism: move.from.id, ...header, at: new Date().toISOString() };
   function* framed(header: string, lines: Iterable<string>): Generator<string> {
     yield header;
     yield* lines;
@@ -94,7 +105,7 @@ export async function backupOfLosses(
   const affected = (await readEntries(member, 'saved')).filter((entry) => isAffected(entry, move));
   const lines = affected.values().map((entry) => writer.entry(savedValuesOf(entry)));
   const typed = exportsState(member.deps.plugin) || undefined;
-  return affected.length === 0 ? null : framed(writer.header({ ...head, typed }), lines);
+  return affected.length === 0 ? null : framed(writer.header({ ...head, typed, partial: true }), lines);
 }
 
 /** Yields the keys without their revisions and leases, which end with total order. */

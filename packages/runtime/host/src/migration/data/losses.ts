@@ -31,8 +31,8 @@ export interface DataLoss {
 export interface Move {
   readonly from: Descriptor;
   readonly to: Descriptor;
-  /** Whether it seals a lineage. That ends the history of events even if the mechanism stays. */
-  readonly endsLineage?: boolean;
+  /** Whether the mechanism stays, but drops its events or, if it has none, its state. */
+  readonly resets?: boolean;
 }
 
 export const MAX_EXAMPLES = 3;
@@ -42,8 +42,8 @@ const EXAMPLE_CHARACTERS = 40;
 export const hasEvents = ({ operations }: Descriptor): boolean => operations.includes('publish');
 
 /** Whether the move can lose data, so that the state must be inspected. */
-export function mayLoseData({ from, to, endsLineage = false }: Move): boolean {
-  if (from.id === to.id) return endsLineage && hasEvents(from);
+export function mayLoseData({ from, to, resets = false }: Move): boolean {
+  if (from.id === to.id) return resets;
   return to.guarantee === 'approximate' || from.guarantee === 'causal' || from.guarantee === 'convergent';
 }
 
@@ -86,8 +86,9 @@ export function describeLoss({ kind, count }: DataLoss): string {
   }
 }
 
-function countsIn({ key, values }: StateEntry, { from, to }: Move): Partial<Record<LossKind, number>> {
-  const dropsAll = to.guarantee === 'approximate';
+function countsIn({ key, values }: StateEntry, move: Move): Partial<Record<LossKind, number>> {
+  const { from, to, resets = false } = move;
+  const dropsAll = to.guarantee === 'approximate' || (resets && !hasEvents(from));
   // A single event arrives as the value of the default key.
   if (hasEvents(from) && key === DEFAULT_KEY) return dropsAll || values.length > 1 ? { events: values.length } : {};
   if (dropsAll) return { keys: 1 };
@@ -102,12 +103,12 @@ function keptOf(values: readonly TypedValue[], to: Descriptor): readonly TypedVa
   return to.guarantee === 'causal' || hasEvents(to) ? values : values.slice(-1);
 }
 
-function exampleOf({ key, values }: StateEntry, { to }: Move): LossExample {
+function exampleOf({ key, values }: StateEntry, { to, resets = false }: Move): LossExample {
   const shown = values.slice(-EXAMPLE_VALUES);
   return {
     key,
     before: shown.map(({ type, value }) => (type === undefined ? preview(value) : `${type} ${preview(value)}`)),
-    after: keptOf(shown, to).map(({ value }) => preview(value)),
+    after: resets ? [] : keptOf(shown, to).map(({ value }) => preview(value)),
   };
 }
 

@@ -102,3 +102,20 @@ it('a setting that seals a gossip epoch needs consent to the loss of its events,
     await migration.start(signed, { allowWeaker: true });
     expect(savedAt(world, 'a', 2)).toEqual({ value: events.toSorted() });
   }));
+
+it.for(['geometric-consensus', 'riemannian-barycenter'])(
+  'a new dimension under %s needs consent to the loss of the result, and saves it',
+  async (mechanism) => {
+    const nodes = ['a', 'b', 'c', 'd'];
+    await inWorld({ mechanisms: [mechanism], nodes, featureVersion: FEATURE_VERSION }, async (world) => {
+      const { migration, epoch } = world.node('a');
+      const dimension = Number(epoch.config['dimension']);
+      const point = Array.from({ length: dimension }, () => 0.25);
+      await Promise.all(nodes.map((id) => world.node(id).propose(point, { timeoutMs: 60_000 })));
+      const target = { mechanism, config: { dimension: dimension + 1 } };
+      await expect(migration.start(target)).rejects.toMatchObject({ code: 'HS-2055' });
+      await world.migrate(target, { allowWeaker: true });
+      expect(savedAt(world, 'a')['value']).toHaveLength(1);
+    });
+  },
+);
