@@ -326,10 +326,11 @@ export class Crdt implements ConsensusMechanism<G> {
     }
   }
 
-  /** Discards the resets, log entries and tombstones that no member needs any more. */
+  /** Discards the resets, import records, log entries and tombstones that no member needs any more. */
   #collectGarbage(): void {
     if (this.#availability === 'open') {
       this.#replica.absorbResets();
+      this.#replica.dropImportRecords(this.#peers.matrix(this.#vector));
       // Once all members agree in this epoch, nothing more of a retired writer can arrive.
       if (this.#peers.differingFrom(this.#vector).length === 0) this.#replica.dropRetiredResets();
     }

@@ -2,7 +2,16 @@ import { ByteReader, type ByteWriter } from '@hypersync/consensus-kit';
 import { LIMITS } from '@hypersync/base';
 import { readDot, writeDot, type Dot } from './dots.ts';
 import { packCopy, unpack, type Packed } from './packed.ts';
-import { COUNTERS, FIELD_BYTES, readAddress, TYPES, writeAddress, type LeafTag, type Address } from './address.ts';
+import {
+  COUNTERS,
+  FIELD_BYTES,
+  MV_REGISTER,
+  readAddress,
+  TYPES,
+  writeAddress,
+  type LeafTag,
+  type Address,
+} from './address.ts';
 
 export const PAYLOAD_BYTES = LIMITS.proposalBytes;
 /** Space for the timestamp in the payload of a last-writer-wins register. */
@@ -10,7 +19,8 @@ const STAMP_BYTES = 8;
 
 /**
  * One live dot of a counter, register or set. A dot's object and payload are immutable, so a join never has to merge
- * payloads. `field` is the element for a set, the owner of the share for a counter's reset, and otherwise empty.
+ * payloads. `field` is the element for a set, the owner of the share for a counter's reset, `IMPORT_FIELD` for the
+ * record of an import, and otherwise empty.
  */
 export interface Entry extends Dot, NewEntry {}
 
@@ -23,6 +33,13 @@ export interface NewEntry extends Address {
 /** Whether the entry records the removal of a counter's share (see `types/counter.ts`). It is no value itself. */
 export function isReset({ type, field }: NewEntry): boolean {
   return field !== '' && COUNTERS.includes(type);
+}
+
+export const IMPORT_FIELD = 'import';
+
+/** Whether the entry records an import (see `keyed/import-records.ts`). It belongs to no key. */
+export function isImportRecord({ type, field }: NewEntry): boolean {
+  return type === MV_REGISTER && field === IMPORT_FIELD;
 }
 
 export function writeEntry(writer: ByteWriter, entry: Entry): void {

@@ -11,7 +11,7 @@ import {
 } from '@hypersync/consensus-kit';
 import { rangeOfDot, type Delta } from './delta.ts';
 import { compareDots, gaps, includesDot, normalised, type Dot, type DotRange } from './dots.ts';
-import { isReset, type Entry } from './entry.ts';
+import { isImportRecord, isReset, type Entry } from './entry.ts';
 import { TombstoneTracker } from './sequence/tombstone-tracker.ts';
 import { EntrySum, toHex } from './entry-sum.ts';
 import { COLLECTION_BYTES, entryFootprint } from './footprint.ts';
@@ -51,7 +51,8 @@ export class ReplicaState {
   #bytes = 0;
   /** The resets of counters, by the writer whose shares they are for. */
   readonly #resets = new Map<string, Set<Entry>>();
-  #resetBytes = 0;
+  readonly #importRecords = new Set<Entry>();
+  #hiddenBytes = 0;
   readonly #sum = new EntrySum();
   #root: string | null = null;
 
@@ -80,9 +81,9 @@ export class ReplicaState {
     return this.#bytes + this.#sequences.bytes + COLLECTION_BYTES * this.#tree.collections;
   }
 
-  /** The footprint of tombstones and resets. */
+  /** The footprint of tombstones, resets and import records. */
   get garbageBytes(): number {
-    return this.#resetBytes + this.#sequences.garbageBytes;
+    return this.#hiddenBytes + this.#sequences.garbageBytes;
   }
 
   /** The names that have a value, in the order of a scan. */
@@ -93,6 +94,10 @@ export class ReplicaState {
   /** Returns the resets for a writer's shares, sorted by dot. */
   resetsFor(writer: number): Entry[] {
     return [...(this.#resets.get(String(writer)) ?? [])].sort(compareDots);
+  }
+
+  importRecords(): Entry[] {
+    return [...this.#importRecords];
   }
 
   /**
@@ -183,8 +188,9 @@ export class ReplicaState {
     // Adding first keeps the node of an overwritten key in the index.
     for (const entry of added) this.#add(entry);
     for (const entry of removed) this.#remove(entry);
-    for (const entry of removed) if (!isReset(entry)) names.add(entry.name);
+    for (const entry of removed) if (!isReset(entry) && !isImportRecord(entry)) names.add(entry.name);
     for (const entry of added) {
+      if (isImportRecord(entry)) continue;
       if (!isReset(entry) || this.node(entry.name, entry.path)!.has(entry.type)) names.add(entry.name);
     }
     const inserted = this.#insertRuns(placement, names, true);
@@ -222,20 +228,22 @@ export class ReplicaState {
     if (!this.#live.has(entry.author)) this.#live.set(entry.author, new Map());
     this.#live.get(entry.author)!.set(entry.counter, entry);
     if (isReset(entry)) this.#resets.set(entry.field, (this.#resets.get(entry.field) ?? new Set<Entry>()).add(entry));
-    this.#tree.add(entry);
+    if (isImportRecord(entry)) this.#importRecords.add(entry);
+    else this.#tree.add(entry);
     this.#account(1, entry);
   }
 
   #remove(entry: Entry): void {
     this.#live.get(entry.author)!.delete(entry.counter);
     if (isReset(entry)) this.#resets.get(entry.field)!.delete(entry);
-    this.#tree.remove(entry);
+    if (isImportRecord(entry)) this.#importRecords.delete(entry);
+    else this.#tree.remove(entry);
     this.#account(-1, entry);
   }
 
   #account(sign: 1 | -1, entry: Entry): void {
     this.#size += sign;
-    if (isReset(entry)) this.#resetBytes += sign * entryFootprint(entry);
+    if (isReset(entry) || isImportRecord(entry)) this.#hiddenBytes += sign * entryFootprint(entry);
     else this.#bytes += sign * entryFootprint(entry);
     this.#sum.update(sign, entry);
   }

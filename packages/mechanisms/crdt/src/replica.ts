@@ -8,6 +8,8 @@ import { decisionOf, type Origin } from './decisions.ts';
 import { rangeOfDot, writeDelta, type Delta } from './delta.ts';
 import { includesDot } from './dots.ts';
 import { deltaOfEdit, removalOf, type Edit } from './edit.ts';
+import { isImportRecord, type Entry } from './entry.ts';
+import { supersededDots } from './keyed/import-records.ts';
 import { finishPooled } from './packed.ts';
 import { ReceiptTable, type Increment, type Receipt } from './receipts.ts';
 import { ReplicaState } from './replica-state.ts';
@@ -16,8 +18,8 @@ import { contentBytes } from './sequence/content.ts';
 import { damaged, type Restored } from './storage/image.ts';
 import { ImageWriter } from './storage/image-writer.ts';
 import type { Stability } from './sequence/tombstone-tracker.ts';
-import { findResetShare, isShare, planAbsorption, planCancellation } from './types/corrections.ts';
-import { readShare, resetOf } from './types/counter.ts';
+import { findResetShare, planAbsorption, planCancellation } from './types/corrections.ts';
+import { isWritableShare, readShare, resetOf } from './types/counter.ts';
 import type { Author } from './types/plan.ts';
 
 type G = 'convergent';
@@ -144,13 +146,13 @@ export class Replica {
     if (!this.#hasReceipts) return edit;
     const shares = this.#state
       .entriesWithin(edit.remove.filter(({ author }) => author !== this.writers.self))
-      .filter(isShare);
+      .filter(isWritableShare);
     return shares.length === 0 ? edit : { ...edit, entries: [...edit.entries, ...shares.map(resetOf)] };
   }
 
   /**
-   * Joins a peer's delta, and takes back the local writes that an earlier writer has applied too. Returns false if the
-   * delta does not fit the state.
+   * Joins a peer's delta, and takes back superseded imports and the local writes that an earlier writer has applied
+   * too. Returns false if the delta does not fit the state.
    */
   merge(delta: Delta, proposer: NodeId, canWrite: boolean): boolean {
     const receipts = delta.receipts?.filter((receipt) => !includesDot(this.#state.vector, receipt)) ?? [];
@@ -160,7 +162,19 @@ export class Replica {
       .merge(receipts)
       .filter(({ author, effect }) => author === self && effect === 'cumulative');
     if (canWrite && duplicates.length > 0) this.commit(planCancellation(this.#state, self, duplicates));
+    const imports = delta.entries.filter(isImportRecord);
+    if (canWrite && imports.length > 0) {
+      // The sender has compared them with the imports that it knew.
+      const concurrent = this.#state.importRecords().filter((record) => !includesDot(delta.upTo, record));
+      if (concurrent.length > 0)
+        this.#resolveImports([...imports.filter((each) => this.#state.has(each)), ...concurrent]);
+    }
     return true;
+  }
+
+  #resolveImports(records: readonly Entry[]): void {
+    const superseded = supersededDots(this.#state, records);
+    if (superseded.length > 0) this.commit(removalOf(superseded));
   }
 
   /** `StableOutput` holds back all later effects until the change is durable. */
@@ -187,6 +201,21 @@ export class Replica {
     const resets = this.writers.retired.flatMap((writer) => this.#state.resetsFor(writer));
     const unused = resets.filter((reset) => findResetShare(this.#state, reset) === undefined);
     if (unused.length > 0) this.commit(removalOf(unused.map(rangeOfDot)));
+  }
+
+  /**
+   * Removes the records of the imports that no concurrent one can follow any more.
+   * @param matrix The last known vector of each writer.
+   */
+  dropImportRecords(matrix: readonly Vector[]): void {
+    const records = this.#state.importRecords();
+    if (records.length === 0) return;
+    const vectors = this.writers.peers.map((peer) => matrix[peer]!);
+    if (!vectors.every((vector) => covers(this.#state.vector, vector))) return;
+    const stable = records.filter((record) => vectors.every((vector) => includesDot(vector, record)));
+    if (stable.length === 0) return;
+    this.#resolveImports(records); // they may have met at a member that could not write
+    this.commit(removalOf(stable.map(rangeOfDot)));
   }
 
   compact({ known, heard, exposed }: Stability): void {
@@ -240,6 +269,8 @@ export class Replica {
 }
 
 function effectOf({ entries, insertions, remove }: Edit): Receipt['effect'] {
+  // The records choose between the copies of an import. Receipts might cancel the chosen one.
+  if (entries.some(isImportRecord)) return 'idempotent';
   if (insertions.length > 0 || entries.some(({ type }) => type === MV_REGISTER || COUNTERS.includes(type)))
     return 'cumulative';
   return entries.length + remove.length > 0 ? 'idempotent' : 'none';

@@ -1,7 +1,7 @@
 import { type StateFormat, stateTransferHooks, encodeFinalState } from '@hypersync/consensus-kit';
 import { hasFeature, readConfig } from './config.ts';
 import { decodeDelta, encodeDelta, type Delta } from './delta.ts';
-import { entryBytes, isReset, type Entry, type NewEntry } from './entry.ts';
+import { entryBytes, isImportRecord, isReset, type Entry, type NewEntry } from './entry.ts';
 import { deltaOfEdit } from './edit.ts';
 import { entryFootprint } from './footprint.ts';
 import { encodeObject } from './keyed/binary.ts';
@@ -70,7 +70,8 @@ export const heritage = stateTransferHooks(stateFormat);
 /** Encodes the final state of the epoch. All members produce the same bytes. */
 export function encodeSealedState(state: ReplicaState): Uint8Array {
   const { entries, parts } = state.canonical();
-  return encodeFinalState(stateFormat, deltaOf(withJoinedCounters(state, entries), parts));
+  const values = entries.filter((entry) => !isImportRecord(entry));
+  return encodeFinalState(stateFormat, deltaOf(withJoinedCounters(state, values), parts));
 }
 
 /** Renumbers the dots, keeping their order because it breaks ties in registers. */

@@ -8,9 +8,20 @@ const SEEDS = Number(process.env['HYPERSYNC_RUNS'] ?? 12);
 const KEYS = ['list', 'set', 'counter'] as const;
 type Key = (typeof KEYS)[number];
 
+interface Import {
+  readonly key: Key;
+  readonly token: string;
+  readonly frontier: Readonly<Record<string, number>>;
+}
+
+function hasSeen(later: Import, earlier: Import): boolean {
+  return Object.entries(earlier.frontier).every(([id, counter]) => (later.frontier[id] ?? 0) >= counter);
+}
+
 /**
  * A random life of a cluster. Every write adds a unique token, which for the counter is a bit of its total. The model
- * is that a token survives unless a removal has seen it or its writer was removed before passing it on.
+ * is that a token survives unless a removal has seen it or its writer was removed before passing it on. Of
+ * concurrent imports of a key, at most one survives.
  */
 class Life {
   readonly app: Application;
@@ -20,6 +31,7 @@ class Life {
   readonly removed = new Set<string>();
   /** Every list that a member has returned. */
   readonly reads: { readonly tokens: string[]; readonly context: string }[] = [];
+  readonly imports: Import[] = [];
   readonly #behind = new Set<string>();
   #bits = 0;
   #joined = 0;
@@ -85,9 +97,20 @@ class Life {
   #replace(id: string, key: Key): void {
     this.#noteRemoval(id, this.tokens(id, key));
     const source = new Application([id]);
-    if (this.#random.chance(1, 2) && this.#add(id, key, source))
-      this.app.ask(id, { type: 'import', entries: source.export(id) });
+    if (this.#random.chance(1, 2) && this.#add(id, key, source)) this.#import(id, key, source);
     else this.app.delete(id, key);
+  }
+
+  #import(id: string, key: Key, source: Application): void {
+    const outcome = this.app.attempt(id, { type: 'import', entries: source.export(id) });
+    if (outcome.kind !== 'result') throw new Error(JSON.stringify(outcome));
+    this.imports.push({ key, token: [...this.added.keys()].at(-1)!, frontier: outcome.position.frontier });
+  }
+
+  /** Whether the token was imported concurrently with another import of its key. */
+  isContested(token: string): boolean {
+    const own = this.imports.find((each) => each.token === token);
+    return this.imports.some((other) => other.key === own?.key && !hasSeen(own, other) && !hasSeen(other, own));
   }
 
   #noteRemoval(id: string, tokens: readonly string[]): void {
@@ -128,8 +151,11 @@ it.each(Array.from({ length: SEEDS }, (_, i) => i + 1))(
     for (const [token, { by }] of life.added) {
       const removers = [...app.sites.keys()].filter((id) => life.removed.has(`${token} ${id}`));
       if (removers.some((id) => life.members.includes(id))) expect(final).not.toContain(token);
-      else if (removers.length === 0 && life.members.includes(by)) expect(final).toContain(token);
+      else if (removers.length === 0 && life.members.includes(by) && !life.isContested(token))
+        expect(final).toContain(token);
     }
+    const importedKeys = life.imports.filter(({ token }) => final.includes(token)).map(({ key }) => key);
+    expect(importedKeys).toEqual([...new Set(importedKeys)]);
     for (const { tokens } of life.reads) {
       expect(final.filter((token) => tokens.includes(token))).toEqual(tokens.filter((token) => final.includes(token)));
     }

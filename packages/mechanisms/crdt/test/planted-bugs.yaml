@@ -19,7 +19,7 @@
     add later diverge.
 - id: counter-share-not-per-member
   file: src/types/counter.ts
-  anchor: const own = entries.filter((entry) => entry.author === self && !isReset(entry));
+  anchor: const own = entries.filter((entry) => entry.author === self && isWritableShare(entry));
   replacement: const own = entries.filter((entry) => entry.author >= Math.min(self, 0));
   story: >-
     Counter shares are not kept per member. Two members continue from the same share, which is then counted twice.

@@ -79,6 +79,17 @@ describe.each([3, 4])('the key requests at feature version %i', (version) => {
 });
 
 describe('an import', () => {
+  it('leaves no record in a sealed state', () => {
+    const app = new Application(['a', 'b']);
+    app.partition();
+    app.ask('a', { type: 'import', entries: [{ key, values: [{ value: bytes('v') }] }] });
+    for (const id of ['a', 'b']) app.stop(id, 1_000);
+    app.heal();
+    app.run(6 * SECOND);
+    const next = new Application(['x', 'y'], { inheritance: { kind: 'own', state: app.site('a').sealed!.state } });
+    expect(next.detail('x', 'entries')).toBe(1);
+  });
+
   it('replicates an object that is larger than a message', () => {
     const app = new Application(['a', 'b']);
     app.ask('a', {
@@ -104,6 +115,80 @@ describe('an import', () => {
     ];
     expect(() => app.ask('a', { type: 'import', entries })).toThrow(problem);
     expect(app.export('a')).toEqual([]);
+  });
+});
+
+describe('concurrent imports', () => {
+  const counter = (name: string, total: number) => ({
+    key: name,
+    values: [{ type: 'pn-counter', value: bytes(String(total)) }],
+  });
+
+  it.each([
+    ['separate requests', 0],
+    ['retries of one request', 7],
+  ])('leave one copy of every type and no garbage as %s', (_, session) => {
+    const entries = populated().export('a');
+    const app = new Application();
+    for (const sequence of [1, 2]) {
+      app.partition();
+      for (const id of ['a', 'b', 'c']) {
+        app.ask(id, { type: 'import', entries }, [session, sequence]);
+        app.restart(id);
+      }
+      app.run(6 * SECOND);
+      app.settle();
+      expect([app.export('a'), app.detail('a', 'garbageBytes')]).toEqual([entries, 0]);
+      app.call('b', 'counter.add', { key: 'counter', amount: 1 });
+    }
+  });
+
+  it('keep the additions that followed each of them', () => {
+    const entries = populated().export('a');
+    const app = new Application(['a', 'b']);
+    app.partition();
+    for (const id of ['a', 'b']) {
+      app.ask(id, { type: 'import', entries });
+      app.call(id, 'counter.add', { key: 'counter', amount: 1 });
+      app.call(id, 'set.add', { key: 'set', element: id });
+      app.call(id, 'text.insert', { key: 'text', text: id });
+    }
+    app.settle();
+    expect(['counter', 'set', 'text'].map((each) => app.get('a', each)['value'])).toEqual([
+      -40,
+      ['a', 'b', 'x"'],
+      'ahé😀b',
+    ]);
+  });
+
+  it('are decided key by key, while a member is absent', () => {
+    const entries = Array.from({ length: 2_100 }, (_, i) => counter(`k${1_000 + i}`, i));
+    const app = new Application();
+    app.crash('c');
+    app.partition();
+    app.ask('a', { type: 'import', entries: entries.slice(0, -10) });
+    app.ask('b', { type: 'import', entries: entries.slice(10, 500) });
+    app.ask('b', { type: 'import', entries: entries.slice(500) });
+    app.settle();
+    expect(app.export('a')).toEqual(entries);
+  });
+
+  it('yield to the latest, and to an import that has seen them even if its clock is behind', () => {
+    const app = new Application();
+    const restore = (id: string, total: number, wall: number): void => {
+      app.step(id, [{ t: 'clock', earliest: wall, latest: wall }]);
+      app.ask(id, { type: 'import', entries: [counter(key, total)] });
+    };
+    app.crash('c');
+    app.partition();
+    restore('a', 1, 1e15);
+    restore('b', 2, SECOND);
+    app.settle();
+    expect(app.get('b', key)['value']).toBe(1);
+    restore('b', 4, SECOND);
+    app.start('c');
+    app.settle();
+    expect(app.get('c', key)['value']).toBe(4);
   });
 });
 

@@ -11,8 +11,10 @@ import { pack, type Packed } from '../packed.ts';
 import type { ReplicaState } from '../replica-state.ts';
 import { readContent, type Content } from '../sequence/content.ts';
 import { dotsIn } from '../types/collections.ts';
-import { firstShare } from '../types/counter.ts';
+import { firstShare, importedShare } from '../types/counter.ts';
+import type { Author } from '../types/plan.ts';
 import { nextStamp, registerPayload } from '../types/registers.ts';
+import { planImportRecords, type ImportedKey } from './import-records.ts';
 
 /** Merged partitions can hold more siblings than one member accepts. */
 const MAX_SAVED_SIBLINGS = 64 * MAX_SIBLINGS;
@@ -24,18 +26,23 @@ const MAX_SAVED_SIBLINGS = 64 * MAX_SIBLINGS;
 export function planImport(
   state: ReplicaState,
   saved: readonly StateEntry[],
-  wall: number,
+  author: Author,
   room: number,
 ): Edit | Refusal {
   const byKey = new Map(saved.map(({ key, values }) => [key, values]));
   const replaced = [...byKey.keys()].flatMap((key) => state.node(key) ?? []);
   const freed = replaced.reduce((sum, node) => sum + nodeFootprint(node), 0);
-  const builder = new ObjectBuilder(state, wall, room + freed);
+  const builder = new ObjectBuilder(state, author, room + freed);
   for (const [key, values] of byKey) {
     const refusal = checkKey(key) ?? builder.addKey(key, values);
     if (refusal !== null) return refusal;
   }
-  return { entries: builder.entries, insertions: builder.insertions, remove: replaced.flatMap((node) => dotsIn(node)) };
+  const records = author.resetsCounters ? planImportRecords(state, builder.keys, author) : [];
+  return {
+    entries: [...records, ...builder.entries],
+    insertions: builder.insertions,
+    remove: replaced.flatMap((node) => dotsIn(node)),
+  };
 }
 
 function sequenceFootprint(address: Address, contents: readonly Content[]): number {
@@ -61,17 +68,20 @@ function nodeFootprint(node: ObjectNode): number {
 class ObjectBuilder {
   readonly entries: NewEntry[] = [];
   readonly insertions: Insertion[] = [];
+  readonly keys: ImportedKey[] = [];
   readonly #state: ReplicaState;
-  readonly #wall: number;
+  readonly #author: Author;
   #room: number;
 
-  constructor(state: ReplicaState, wall: number, room: number) {
+  constructor(state: ReplicaState, author: Author, room: number) {
     this.#state = state;
-    this.#wall = wall;
+    this.#author = author;
     this.#room = room;
   }
 
   addKey(name: string, values: readonly TypedValue[]): Refusal | null {
+    const firstEntry = this.entries.length;
+    const firstInsertion = this.insertions.length;
     const known = values.map(({ type }) => TAGS.find((tag) => TYPES[tag] === type));
     // Several plain values are another mechanism's siblings.
     const plain = known.filter((tag) => tag === undefined).length > 1 ? MV_REGISTER : LWW_REGISTER;
@@ -86,6 +96,8 @@ class ObjectBuilder {
       if (this.#room < 0) return new Refusal('full');
       if (!isValid) return new Refusal('invalid', `The saved ${TYPES[tag]} of the key "${name}" is malformed.`);
     }
+    const elements = this.insertions.slice(firstInsertion).reduce((sum, { content }) => sum + content.length, 0);
+    this.keys.push({ key: name, entries: this.entries.length - firstEntry, elements });
     return null;
   }
 
@@ -101,7 +113,7 @@ class ObjectBuilder {
       const text = decodeUtf8(value) ?? '';
       const pattern = TYPES[tag] === 'g-counter' ? /^\d+$/ : /^-?\d+$/;
       if (!pattern.test(text) || !Number.isSafeInteger(Number(text))) return false;
-      this.#addEntry(address, firstShare(Number(text)));
+      this.#addCounter(address, Number(text));
     } else {
       if (saved?.[0] !== tag) return false;
       const reader = new ByteReader(saved);
@@ -115,9 +127,9 @@ class ObjectBuilder {
     const address: Address = { name, path, type: tag as LeafTag };
     switch (TYPES[tag]) {
       case 'pn-counter':
-        return this.#addEntry(address, firstShare((reader.bool() ? -1 : 1) * reader.varint()));
+        return this.#addCounter(address, (reader.bool() ? -1 : 1) * reader.varint());
       case 'g-counter':
-        return this.#addEntry(address, firstShare(reader.varint()));
+        return this.#addCounter(address, reader.varint());
       case 'lww-register':
       case 'mv-register': {
         const values = reader.list(tag === LWW_REGISTER ? 1 : MAX_SAVED_SIBLINGS, () => reader.bytes(PAYLOAD_BYTES));
@@ -157,10 +169,14 @@ class ObjectBuilder {
     }
   }
 
+  #addCounter(address: Address, total: number): void {
+    this.#addEntry(address, this.#author.resetsCounters ? importedShare(total) : firstShare(total));
+  }
+
   #addRegister(address: Address, value: Uint8Array): void {
     if (address.type === MV_REGISTER) return this.#addEntry(address, pack(value));
     const replaced = this.#state.node(address.name, address.path)?.entries(LWW_REGISTER) ?? [];
-    this.#addEntry(address, registerPayload(nextStamp(replaced, this.#wall), value));
+    this.#addEntry(address, registerPayload(nextStamp(replaced, this.#author.wall), value));
   }
 
   #addEntry({ name, path, type }: Address, payload: Packed, field = ''): void {

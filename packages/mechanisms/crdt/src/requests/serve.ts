@@ -80,7 +80,10 @@ function prepare(replica: Replica, request: StateRequest): StateResult | Write |
       };
     case 'import': {
       const room = Math.max(0, (1 + IMPORT_MARGIN) * replica.config.maxStateBytes - replica.usedBytes);
-      return { plan: () => planImport(state, request.entries, replica.wall, room), result: () => ({ type: 'import' }) };
+      return {
+        plan: () => planImport(state, request.entries, replica.author, room),
+        result: () => ({ type: 'import' }),
+      };
     }
     case 'call':
       return prepareCall(replica, request);

@@ -1,11 +1,18 @@
 /** @file The edits with which a member corrects its own earlier writes after a merge. */
-import { COUNTERS } from '../address.ts';
 import { rangeOfDot } from '../delta.ts';
 import { removalOf, type Edit } from '../edit.ts';
-import { isReset, type Entry } from '../entry.ts';
+import type { Entry } from '../entry.ts';
 import type { StoredReceipt } from '../receipts.ts';
 import type { ReplicaState } from '../replica-state.ts';
-import { encodeShare, isResetOf, readShare, shareAfterResets, withVoid, type Share } from './counter.ts';
+import {
+  encodeShare,
+  isResetOf,
+  isWritableShare,
+  readShare,
+  shareAfterResets,
+  withVoid,
+  type Share,
+} from './counter.ts';
 
 /** Returns the live share to which a reset applies, if there is one. */
 export function findResetShare(state: ReplicaState, reset: Entry): Entry | undefined {
@@ -26,7 +33,8 @@ export function planCancellation(state: ReplicaState, self: number, duplicates: 
   const byOrigin = new Map<number, Entry>();
   for (const key of new Set(duplicates.flatMap(({ increment }) => increment?.key ?? []))) {
     for (const part of state.node(key)?.everything() ?? []) {
-      if ('payload' in part && isShare(part) && part.author === self) byOrigin.set(readShare(part).origin, part);
+      if ('payload' in part && isWritableShare(part) && part.author === self)
+        byOrigin.set(readShare(part).origin, part);
     }
   }
   const shares = new Map<Entry, Share>();
@@ -38,10 +46,6 @@ export function planCancellation(state: ReplicaState, self: number, duplicates: 
     if (counter > share.resetAt) shares.set(entry, withVoid(share, Math.max(amount, 0), Math.max(-amount, 0)));
   }
   return withShares(removalOf(state.aliveWithin(duplicates.filter(({ increment }) => increment === null))), shares);
-}
-
-export function isShare(entry: Entry): boolean {
-  return COUNTERS.includes(entry.type) && !isReset(entry);
 }
 
 function counterEntries(state: ReplicaState, { name, path, type }: Entry): readonly Entry[] {

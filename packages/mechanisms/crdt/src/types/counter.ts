@@ -5,12 +5,18 @@
  * A replacement would bring back the totals that a concurrent removal has observed. Whoever removes another writer's
  * share therefore leaves a reset: an entry with those totals, whose field is the index of that writer. The writer
  * folds it into its share, if that has survived, and removes it.
+ *
+ * An imported total is a further share that nobody replaces, so it can be removed without the increments that follow.
  */
 import { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
+import { COUNTERS } from '../address.ts';
 import { rangeOfDot } from '../delta.ts';
 import { isReset, type Entry, type NewEntry } from '../entry.ts';
 import { pack, unpack, type Packed } from '../packed.ts';
 import type { Author, Plan } from './plan.ts';
+
+/** The origin of an imported share. No dot has this counter. */
+const IMPORTED = 0;
 
 export interface Share {
   readonly plus: number;
@@ -26,7 +32,7 @@ export interface Share {
 
 /** Plans an update. Returns null if a total would overflow. */
 export function planCounter(entries: readonly Entry[], amount: number, { self, resetsCounters }: Author): Plan | null {
-  const own = entries.filter((entry) => entry.author === self && !isReset(entry));
+  const own = entries.filter((entry) => entry.author === self && isWritableShare(entry));
   if (!Number.isSafeInteger(amount)) return null;
   if (own.length === 0) return { add: { field: '', payload: firstShare(amount) }, remove: [] };
 
@@ -53,6 +59,17 @@ export function counterTotal(entries: readonly Entry[]): number {
 /** Returns the payload of a share that starts with this total. */
 export function firstShare(total: number): Packed {
   return encodeNumbers([Math.max(total, 0), Math.max(-total, 0)]);
+}
+
+export function importedShare(total: number): Packed {
+  const plus = Math.max(total, 0);
+  const minus = Math.max(-total, 0);
+  return encodeShare({ plus, minus, origin: IMPORTED, voidPlus: 0, voidMinus: 0, resetAt: 0 });
+}
+
+/** Whether the entry is a share that its writer's next update replaces. */
+export function isWritableShare(entry: Entry): boolean {
+  return COUNTERS.includes(entry.type) && !isReset(entry) && readShare(entry).origin !== IMPORTED;
 }
 
 /** Returns the reset that accompanies the removal of a share. */

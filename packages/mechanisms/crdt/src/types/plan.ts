@@ -15,6 +15,6 @@ export interface Author {
   readonly self: number;
   /** Wall clock in microseconds since 1970, or 0 if there is none. */
   readonly wall: number;
-  /** Whether all replicas understand the resets of counters. */
+  /** Whether all replicas understand the resets of counters and the records of imports. */
   readonly resetsCounters: boolean;
 }

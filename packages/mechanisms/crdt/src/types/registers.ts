@@ -56,6 +56,6 @@ export function lastWritten(entries: readonly Entry[]): Uint8Array {
   return payload.subarray(reader.offset);
 }
 
-function readStamp(entry: Entry): number {
+export function readStamp(entry: Entry): number {
   return new ByteReader(unpack(entry.payload)).varint();
 }
