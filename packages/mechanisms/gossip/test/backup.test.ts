@@ -45,6 +45,15 @@ describe('a restore', () => {
     expect(mechanism.clone().fingerprint()).toEqual(mechanism.fingerprint());
   });
 
+  it('matches an inherited event without an origin with one saved event of its value', () => {
+    const saved = source().save('a');
+    const entries = [{ key: 'value', values: [bytes('same')] }];
+    const cluster = new EventCluster('x', { config, inheritance: { kind: 'keyed', entries } });
+    for (let i = 0; i < 2; i++) cluster.restore('x', saved);
+    const copies = cluster.drain('x').events.filter(({ value }) => value === 'same');
+    expect(copies.map(({ origin }) => origin).sort()).toEqual(['', 'a', 'a', 'b']);
+  });
+
   it('replicates the largest value under the longest key', () => {
     const cluster = new EventCluster('ab');
     cluster.restore('a', [{ key: 'k'.repeat(LIMITS.keyBytes), values: [{ value: new Uint8Array(2 ** 20) }] }]);

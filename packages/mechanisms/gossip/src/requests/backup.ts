@@ -79,15 +79,12 @@ function changedValues({ archive }: Replica, key: string, values: readonly Typed
 
 /**
  * Returns the saved events that have no counterpart here. Counters start again after a seal and in a new cluster, so
- * events are matched one to one by value, and by origin if both sides preserve it.
+ * events are matched one to one by value, and by origin if both sides preserve it. An event inherited from another
+ * mechanism has no origin.
  */
 function missingEvents(replica: Replica, values: readonly TypedValue[]): readonly Item[] {
   const hasOrigins = replica.pins && values.some(({ saved }) => saved !== undefined);
-  const contentOf = ({ origin, value }: PastRumour): string => {
-    const checksum = new Checksum();
-    checksum.add(value);
-    return `${hasOrigins ? origin : ''}:${checksum.hex}`;
-  };
+  const contentOf = ({ origin, value }: PastRumour): string => `${hasOrigins ? origin : ''}:${checksumOf(value)}`;
 
   const missing = new Map<string, GossipEvent>();
   const idsByContent = new Map<string, string[]>();
@@ -104,13 +101,30 @@ function missingEvents(replica: Replica, values: readonly TypedValue[]): readonl
   const held = retainedEvents(replica);
   const unmatched = held.filter(({ id }) => !missing.has(id));
   for (const { id } of held) missing.delete(id);
+  const inherited: GossipEvent[] = [];
   for (const event of unmatched) {
     const ids = idsByContent.get(contentOf(event)) ?? [];
     let id = ids.pop();
     while (id !== undefined && !missing.has(id)) id = ids.pop();
     if (id !== undefined) missing.delete(id);
+    else if (event.origin === '') inherited.push(event);
   }
-  return [...missing.values()];
+  return withoutValuesOf([...missing.values()], inherited);
+}
+
+/** Leaves out, for each of `others`, the last event with its value. */
+function withoutValuesOf(events: readonly GossipEvent[], others: readonly GossipEvent[]): readonly GossipEvent[] {
+  if (others.length === 0) return events;
+  const byValue = Map.groupBy(events, ({ value }) => checksumOf(value));
+  const matched = new Set<GossipEvent | undefined>();
+  for (const { value } of others) matched.add(byValue.get(checksumOf(value))?.pop());
+  return events.filter((event) => !matched.has(event));
+}
+
+function checksumOf(value: Uint8Array): string {
+  const checksum = new Checksum();
+  checksum.add(value);
+  return checksum.hex;
 }
 
 function originOf({ type, saved }: TypedValue): string {
