@@ -1,5 +1,5 @@
 // Takes installed nodes through the steps of the manual's page on members that are away.
-import { readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parse, parseDocument } from 'yaml';
@@ -118,4 +118,28 @@ it('members that were removed together stop taking writes when they return', asy
     await eventually(async () => {
       await expect(member.rest('PUT', '/v1/values/late', { value: 'x' })).rejects.toMatchObject({ code: 'HS-2052' });
     });
+});
+
+it('an old copy is refused although its only peer crashed soon after the lost writes', async () => {
+  const [a, b] = await startCluster(host, 'copied', 'vector-clock', 2);
+  const data = join(b.configuration, '../data');
+  b.signal('SIGSTOP');
+  cpSync(data, `${data}.copy`, { recursive: true });
+  b.signal('SIGCONT');
+  const storedMarks = () => readFileSync(join(a.configuration, '../data/lives'), 'hex');
+  for (let i = 0; i < 5; i++) {
+    const before = storedMarks();
+    await b.client.kv.put(`lost/${i}`, 'x');
+    await expect.poll(storedMarks, { timeout: 30_000 }).not.toBe(before);
+  }
+  await a.kill();
+  await b.kill();
+
+  rmSync(data, { recursive: true });
+  renameSync(`${data}.copy`, data);
+  await b.start();
+  for (let i = 0; i < 20; i++) await b.rest('PUT', `/v1/values/new/${i}`, { value: 'x' });
+  await a.start();
+  await eventually(() => expect(b.rest('GET', '/v1/values/new/0')).rejects.toMatchObject({ code: 'HS-2024' }));
+  expect(await keysAt(a)).not.toContain('new/19');
 });

@@ -46,6 +46,10 @@ export class Member {
     this.#node = await this.#host.serve(this.configuration);
   }
 
+  signal(signal: NodeJS.Signals): void {
+    this.#node!.process.kill(signal);
+  }
+
   async kill(): Promise<void> {
     await this.#node?.end('SIGKILL');
     this.#node = null;

@@ -57,22 +57,6 @@ describe.for(ALL)('%s', (mechanism) => {
     }));
 });
 
-it('refuses an old copy although all members crashed a second after the lost writes', () =>
-  inFleet('vector-clock', async (fleet) => {
-    const { world } = fleet;
-    world.oracle.allowDamage();
-    const putBack = await world.copyLog('c');
-    await fleet.write('c', 5);
-    await world.simulation.pass(1000);
-    for (const id of 'abc') world.kill(id);
-    putBack();
-    await world.restart('c');
-    await fleet.write('c', 40);
-    for (const id of 'ab') await world.restart(id);
-    await world.simulation.pass(3000);
-    expect(world.node('c').ended).toMatchObject({ code: 'HS-2024' });
-  }));
-
 it('a member that has never met the original refuses an old copy', () =>
   inFleet('crdt', async (fleet) => {
     const { world } = fleet;
