@@ -2,7 +2,6 @@
 import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { parse, parseDocument } from 'yaml';
 import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
 import { NodeHost } from '../harness/nodes.ts';
 import { eventually, Member, startCluster, untilConnected } from './cluster.ts';
@@ -15,10 +14,6 @@ let host: NodeHost;
 beforeAll(async () => void (host = await NodeHost.create()));
 afterAll(() => host?.remove());
 
-function edit({ configuration }: Member, change: (text: string) => string): void {
-  writeFileSync(configuration, change(readFileSync(configuration, 'utf8')));
-}
-
 async function keysAt({ client }: Member): Promise<string[]> {
   return (await client.kv.list({ prefix: '' })).entries.map(({ key }) => key.text());
 }
@@ -27,15 +22,14 @@ async function addTwo(cluster: string, mechanism: string, at: Member): Promise<M
   const configurations = await host.configure(cluster, { ids: ['n4', 'n5'], mechanism, role: null });
   const added = configurations.map((path) => new Member(host, path));
   await Promise.all(added.map((member) => member.start()));
-  const peers = added.map(({ id, configuration }) => peerOf(id, configuration));
+  const peers = added.map(peerOf);
   const named = peers.map(({ id, address }) => `${id}=${address}`);
   await at.cli('members', 'add', ...named, '--public-key', peers.map((peer) => peer['public_key']).join());
   return added;
 }
 
-function peerOf(id: string, configuration: string): Record<string, string> {
-  const { peers } = parse(readFileSync(configuration, 'utf8')).consensus;
-  return peers.find((peer: { id: string }) => peer.id === id);
+function peerOf({ id, settings }: Member): Record<string, string> {
+  return settings.peers.find((peer: { id: string }) => peer.id === id);
 }
 
 it.for([
@@ -65,7 +59,7 @@ it.for([
     await eventually(async () => expect((await a.run('status')).stdout).toMatch(/"n3" is \d+ updates behind/));
 
     const port = await freePort();
-    edit(away, (text) => text.replace(/(?<=bind_address: "[\d.]+:)\d+/, `${port}`));
+    away.edit((file) => file.setIn(['consensus', 'bind_address'], `127.0.0.1:${port}`));
     await away.start();
     for (const member of [away, a, ...added]) {
       await eventually(async () => expect(await keysAt(member)).toEqual(['meanwhile', 'offline']));
@@ -100,11 +94,7 @@ it('a member returns after all members that it knows were replaced, once its fil
   await current!.cli('members', 'remove', a.id, b.id);
   await Promise.all([a.kill(), b.kill()]);
 
-  edit(away, (text) => {
-    const document = parseDocument(text);
-    document.addIn(['consensus', 'peers'], peerOf(current!.id, current!.configuration));
-    return String(document);
-  });
+  away.edit((file) => file.addIn(['consensus', 'peers'], peerOf(current!)));
   await away.start();
   await eventually(async () => expect(await keysAt(away)).toEqual(['meanwhile']));
 });

@@ -1,8 +1,9 @@
 /** @file A cluster of installed nodes, with each interface through which an application reaches a member. */
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { connect, type Client } from '@hypersync/client';
 import { expect, onTestFinished, vi } from 'vitest';
+import { parse, parseDocument, type Document } from 'yaml';
 import type { NodeHost, Served } from '../harness/nodes.ts';
 import type { Run } from '../harness/vendor.ts';
 
@@ -10,6 +11,9 @@ export type Members = readonly [Member, Member, Member, ...Member[]];
 
 /** The commands that use the REST API, whose port is not in the configuration. */
 const REST_COMMANDS = ['snapshot', 'status', 'members', 'access', 'migrate', 'check'];
+
+/** With the default slots, each request waits about ten seconds for finality. */
+const SHORT_SLOTS = { slotMs: 400, slotsPerEpoch: 2 };
 
 /** Repeats assertions until a write has spread to the member that they read. */
 export function eventually<T>(check: () => Promise<T>): Promise<T> {
@@ -31,19 +35,25 @@ export class Member {
     this.#host = host;
     const pem = (file: string) => readFileSync(join(configuration, '../../clients/app', file), 'utf8');
     const credentials = { ca: pem('ca.crt'), certificate: pem('client.crt'), key: pem('client.key') };
-    this.client = connect({ addresses: [this.setting('client_address')], credentials, timeoutMs: 60_000 });
+    this.client = connect({ addresses: [this.settings.client_address], credentials, timeoutMs: 60_000 });
     onTestFinished(async () => {
       this.client.close();
       await this.kill();
     });
   }
 
-  setting(name: string): string {
-    return new RegExp(`${name}: "([^"]+)"`).exec(readFileSync(this.configuration, 'utf8'))![1]!;
+  get settings(): Run['json'] {
+    return parse(readFileSync(this.configuration, 'utf8')).consensus;
+  }
+
+  edit(change: (file: Document) => void): void {
+    const file = parseDocument(readFileSync(this.configuration, 'utf8'));
+    change(file);
+    writeFileSync(this.configuration, String(file));
   }
 
   async start(): Promise<void> {
-    this.#node = await this.#host.serve(this.configuration);
+    this.#node = await this.#host.serve(this.configuration, { CONSENSUS_PROTOCOL_TIMEOUT: '30s' });
   }
 
   signal(signal: NodeJS.Signals): void {
@@ -80,6 +90,8 @@ export async function startCluster(host: NodeHost, name: string, mechanism: stri
   const ids = Array.from({ length: size }, (_, i) => `n${i + 1}`);
   const configurations = await host.configure(name, { ids, mechanism, role: 'admin' });
   const members = configurations.map((path) => new Member(host, path));
+  if (mechanism === 'proof-of-stake')
+    for (const member of members) member.edit((file) => file.setIn(['consensus', 'protocol', 'config'], SHORT_SLOTS));
   await Promise.all(members.map((member) => member.start()));
   for (const member of members) await untilConnected(member);
   return members as [Member, Member, Member];

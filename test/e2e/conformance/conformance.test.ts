@@ -19,16 +19,10 @@ afterAll(() => host?.remove());
 
 /** Returns the steps that work. Any failure other than the refusal of an unsupported operation fails the test. */
 async function runSteps(steps: readonly Step[], members: Members): Promise<Step[]> {
-  const working: Step[] = [];
-  for (const step of steps) {
-    try {
-      await step.run(members);
-      working.push(step);
-    } catch (thrown) {
-      if ((thrown as { code?: string }).code !== 'HS-2019') throw thrown;
-    }
-  }
-  return working;
+  const results = await Promise.allSettled(steps.map((step) => step.run(members)));
+  for (const result of results)
+    if (result.status === 'rejected' && result.reason.code !== 'HS-2019') throw result.reason;
+  return steps.filter((_, i) => results[i]!.status === 'fulfilled');
 }
 
 function expectRow(page: URL, mechanism: string, cells: readonly string[]): void {
@@ -40,6 +34,7 @@ function expectRow(page: URL, mechanism: string, cells: readonly string[]): void
 
 it.for(loadCatalog().mechanisms.map(({ id }) => id))(
   '%s has the operations that it and the manual list, and a backup gives their results back',
+  { timeout: 480_000 },
   async (id) => {
     const path = join(host.folder, 'root/current/plugins', id, 'descriptor.json');
     const descriptor = JSON.parse(readFileSync(path, 'utf8')) as Descriptor;

@@ -141,7 +141,8 @@ export const OWN_STEPS: readonly Step[] = [
       await eventually(async () => {
         const { value, contributors } = await a.client.agreement.result();
         expect(contributors).toEqual(['n1', 'n2', 'n3']);
-        for (const coordinate of value!) expect(Math.abs(coordinate - 0.22)).toBeLessThan(0.011);
+        // A point on the sphere has a third coordinate.
+        for (const coordinate of value!.slice(0, 2)) expect(Math.abs(coordinate - 0.22)).toBeLessThan(0.011);
       });
     },
   },
