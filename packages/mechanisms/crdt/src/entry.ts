@@ -37,7 +37,7 @@ export function isReset({ type, field }: NewEntry): boolean {
 
 export const IMPORT_FIELD = 'import';
 
-/** Whether the entry records an import (see `keyed/import-records.ts`). It belongs to no key. */
+/** Whether the entry records an import, as in `keyed/import-records.ts`. It belongs to no key. */
 export function isImportRecord({ type, field }: NewEntry): boolean {
   return type === MV_REGISTER && field === IMPORT_FIELD;
 }
