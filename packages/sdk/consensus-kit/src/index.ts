@@ -122,6 +122,7 @@ export type { AgreementProtocol, StatementLimits } from './agreements/protocol.t
 export {
   SERIES_SETTINGS,
   type SeriesOptions,
+  type SeriesSetup,
   type SeriesSettings,
   type SeriesSpace,
 } from './agreements/series-options.ts';

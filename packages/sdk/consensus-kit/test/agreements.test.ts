@@ -8,7 +8,7 @@ import {
   SERIES_SETTINGS,
   type AgreementProtocol,
   type SeriesMessage,
-  type SeriesOptions,
+  type SeriesSetup,
   withDefaults,
 } from '../src/index.ts';
 
@@ -90,7 +90,7 @@ class Least implements AgreementProtocol {
 const descriptor = { id: 'least', version: '1.0.0', reads: ['eventual'] } as unknown as Descriptor<G>;
 const settings = withDefaults(SERIES_SETTINGS, {});
 
-const OPTIONS: SeriesOptions = {
+const OPTIONS: SeriesSetup = {
   descriptor,
   epoch: 1,
   agreeOn: 'nothing',
@@ -110,7 +110,7 @@ class Bench {
   readonly image = new Map<string, Uint8Array>();
   #batches: Effects<G>['persist'][number][] = [];
 
-  constructor(options: Partial<SeriesOptions> = {}) {
+  constructor(options: Partial<SeriesSetup> = {}) {
     this.series = new AgreementSeries({ ...OPTIONS, ...options }, 0, this.image);
   }
 
@@ -134,7 +134,7 @@ class Bench {
     return this.step(...tokens.map((token) => ({ t: 'durable', token }) as const));
   }
 
-  restart(options: Partial<SeriesOptions> = {}): Effects<G> {
+  restart(options: Partial<SeriesSetup> = {}): Effects<G> {
     this.#batches = [];
     const image: DurableImage = new Map([...this.image].sort(([a], [b]) => (a < b ? -1 : 1)));
     this.series = new AgreementSeries({ ...OPTIONS, ...options }, this.now, image);

@@ -2,7 +2,7 @@ import { encodeSeriesMessage, BATCH_BYTES, MAX_REPORTS, type AgreementReport } f
 import type { StateWriter } from '../state-writer.ts';
 import { Agreement } from './agreement.ts';
 import type { AgreementProtocol } from './protocol.ts';
-import type { SeriesOptions } from './series-options.ts';
+import type { SeriesSetup } from './series-options.ts';
 import { StopAgreement } from './stop-agreement.ts';
 
 /** The round number reserved for agreeing on the end of the epoch. */
@@ -12,12 +12,12 @@ const AHEAD = 2;
 
 /** The agreements that a member holds: a few finished ones for lagging peers, the current one and the next. */
 export class AgreementWindow {
-  readonly #options: SeriesOptions;
+  readonly #options: SeriesSetup;
   #agreements = new Map<number, Agreement>();
   /** The last agreement that this member has finished. */
   last = 0;
 
-  constructor(options: SeriesOptions) {
+  constructor(options: SeriesSetup) {
     this.#options = options;
   }
 

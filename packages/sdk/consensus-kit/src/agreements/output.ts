@@ -1,6 +1,6 @@
 import type { Decision, Position } from '@hypersync/interface';
 import { ByteReader, ByteWriter } from '../codec.ts';
-import type { SeriesOptions } from './series-options.ts';
+import type { SeriesSetup } from './series-options.ts';
 
 type G = 'approximate';
 
@@ -24,7 +24,7 @@ export function encodePoint(point: readonly number[]): Uint8Array {
 }
 
 /** Returns the position of an output. The round is 0 if there is no output yet. */
-export function positionOf({ epoch, epsilon }: SeriesOptions, output: Output | null): Position<G> {
+export function positionOf({ epoch, epsilon }: SeriesSetup, output: Output | null): Position<G> {
   return { class: 'approximate', epoch, round: output?.round ?? 0, epsilon };
 }
 
@@ -33,7 +33,7 @@ export function positionOf({ epoch, epsilon }: SeriesOptions, output: Output | n
  * @param own The client reading that was this member's input, or null if the member reused its previous reading.
  */
 export function decisionOf(
-  options: SeriesOptions,
+  options: SeriesSetup,
   output: Output,
   own: { readonly session: number; readonly sequence: number } | null,
 ): Decision<G> {

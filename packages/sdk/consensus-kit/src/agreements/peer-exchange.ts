@@ -9,7 +9,7 @@ import { decodeSeriesMessage, encodeSeriesMessage, type SeriesMessage } from './
 import type { Outbox } from './outbox.ts';
 import type { PeerClaims } from './peer-claims.ts';
 import { decodeRestore, encodeRestore, type RestoredResult } from './restored-result.ts';
-import { hasStateRequests, type SeriesOptions } from './series-options.ts';
+import { hasStateRequests, type SeriesSetup } from './series-options.ts';
 import type { StatusTimer } from './status-timer.ts';
 import { STOP_STATEMENT_BYTES } from './stop-agreement.ts';
 
@@ -30,12 +30,12 @@ export interface MemberParts {
 
 /** Handles the messages of a member's peers, and retransmits what they lack. */
 export class PeerExchange {
-  readonly #options: SeriesOptions;
+  readonly #options: SeriesSetup;
   readonly #member: MemberParts;
   #served: ServingBudget;
   #dropped = 0;
 
-  constructor(options: SeriesOptions, member: MemberParts) {
+  constructor(options: SeriesSetup, member: MemberParts) {
     this.#options = options;
     this.#member = member;
     this.#served = new ServingBudget(options.settings.retransmitMs * 1000, SERVED_BYTES);

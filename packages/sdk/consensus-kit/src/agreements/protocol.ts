@@ -20,7 +20,7 @@ export interface AgreementProtocol {
   readonly contributors?: readonly number[] | null;
   /** When `time` should next be called, or null if no timer is pending. */
   readonly deadline: Micros | null;
-  /** Provides this member's input, as encoded by `SeriesOptions.admit`. Called at most once. */
+  /** Provides this member's input, as encoded by `SeriesSetup.admit`. Called at most once. */
   join(now: Micros, reading: Uint8Array): void;
   /** Decides from the other members' statements, if they suffice. Called in each step while there is no input. */
   observe?(): void;

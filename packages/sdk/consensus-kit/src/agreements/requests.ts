@@ -6,11 +6,11 @@ import { coordinatesOf, type Output } from './output.ts';
 import type { Readings } from './readings.ts';
 import type { RestoredResult, Result } from './restored-result.ts';
 import { isVector, parseResult, scanResult } from './saved-result.ts';
-import { hasStateRequests, type SeriesOptions, type SeriesSpace } from './series-options.ts';
+import { hasStateRequests, type SeriesSetup, type SeriesSpace } from './series-options.ts';
 
 /** The parts of a member that requests read or change. */
 export interface SeriesState {
-  readonly options: SeriesOptions;
+  readonly options: SeriesSetup;
   readonly readings: Readings;
   readonly restored: RestoredResult;
   readonly outbox: Outbox;

@@ -93,7 +93,7 @@ export interface SeriesSpace {
 }
 
 /** What an approximate agreement mechanism provides to `AgreementSeries`. */
-export interface SeriesOptions {
+export interface SeriesSetup {
   readonly descriptor: Descriptor<'approximate'>;
   readonly epoch: Epoch;
   /**
@@ -119,7 +119,12 @@ export interface SeriesOptions {
   readonly origin?: Uint8Array;
 }
 
+/** @deprecated Use {@link SeriesSetup}, which needs no `origin`. */
+export interface SeriesOptions extends SeriesSetup {
+  readonly origin: Uint8Array;
+}
+
 /** Whether contributors, submitted readings and restores may be stored and sent. */
-export function hasStateRequests({ featureVersion = 0 }: SeriesOptions): boolean {
+export function hasStateRequests({ featureVersion = 0 }: SeriesSetup): boolean {
   return featureVersion >= MECHANISM_FEATURES.stateRequests;
 }

@@ -28,7 +28,7 @@ import type { AgreementProtocol } from './protocol.ts';
 import { Readings } from './readings.ts';
 import { serveRequest, type SeriesState } from './requests.ts';
 import { RestoredResult } from './restored-result.ts';
-import { hasStateRequests, type SeriesOptions } from './series-options.ts';
+import { hasStateRequests, type SeriesSetup } from './series-options.ts';
 
 type G = 'approximate';
 
@@ -47,7 +47,7 @@ const STORAGE_FORMAT = '1.0.0';
  */
 export class AgreementSeries implements ConsensusMechanism<G> {
   readonly descriptor: Descriptor<G>;
-  readonly #options: SeriesOptions;
+  readonly #options: SeriesSetup;
   #fx = new EffectsBuilder<G>();
   #now: Micros;
   #window: AgreementWindow;
@@ -63,7 +63,7 @@ export class AgreementSeries implements ConsensusMechanism<G> {
   #started = false;
   #contradictions: number[];
 
-  constructor(options: SeriesOptions, now: Micros, image: DurableImage) {
+  constructor(options: SeriesSetup, now: Micros, image: DurableImage) {
     const { committee, settings } = options;
     this.descriptor = options.descriptor;
     this.#options = options;
