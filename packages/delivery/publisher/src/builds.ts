@@ -34,7 +34,7 @@ import { anchorFrom } from './publication/self-check.ts';
 import { lockTree } from './tree/tree-lock.ts';
 import { recoverTree } from './tree/tree-transaction.ts';
 import { readHeads } from './tree/tuf-author.ts';
-import { catalogOf, storeCatalogEntry } from './workspace-catalog.ts';
+import { catalogOf, catalogOfCheckout, storeCatalogEntry } from './workspace-catalog.ts';
 import type { Workspace } from './workspace.ts';
 
 /** A build stored in the workspace, ready for `publish`. */
@@ -90,7 +90,9 @@ export async function buildPackages(workspace: Workspace, options: BuildOptions)
     for (const id of ids) {
       onBuild(id);
       const request = { checkout, directory: sourceOf(checkout, id), types, onNote, ...stamp };
-      made.push(id === 'runtime' ? await runtime(workspace, request, catalog) : await buildPlugin(request));
+      if (id === 'runtime')
+        made.push(await runtime(workspace, request, catalogOfCheckout(workspace, folders, options.source)));
+      else made.push(await buildPlugin(request));
     }
     for (const { directory, entry } of folders) {
       onBuild(entry.id);

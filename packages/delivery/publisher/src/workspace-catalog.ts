@@ -31,15 +31,25 @@ export function catalogOf(workspace: Place, pending: readonly SourcedEntry[] = [
   return loadWorkspaceCatalog(workspace, pending).catalog;
 }
 
+/** Like {@link catalogOf}, with a checkout's `manifests/`, so that its runtime has the same bytes whoever builds it. */
+export function catalogOfCheckout(workspace: Place, pending: readonly SourcedEntry[], checkout: string): Catalog {
+  const manifests = join(checkout, 'manifests');
+  return loadWorkspaceCatalog(workspace, pending, existsSync(manifests) ? manifests : standardManifests()).catalog;
+}
+
 /** Like {@link catalogOf}, with what the workspace's `manifests/` leaves open. */
-export function loadWorkspaceCatalog(workspace: Place, pending: readonly SourcedEntry[] = []): VendorCatalog {
+export function loadWorkspaceCatalog(
+  workspace: Place,
+  pending: readonly SourcedEntry[] = [],
+  standard: string = standardManifests(),
+): VendorCatalog {
   const stored = globSync('*.json', { cwd: folderOf(workspace) })
     .map((name) => join(folderOf(workspace), name))
     .map((source) => ({ entry: readCatalogEntry(source), source }));
   const own = new Map([...stored, ...pending].map((sourced) => [sourced.entry.id, sourced]));
   const known = [...own.values()]
     .sort((a, b) => (a.entry.id < b.entry.id ? -1 : 1))
-    .reduce((catalog, { entry, source }) => withCatalogEntry(catalog, entry, source), loadCatalog(standardManifests()));
+    .reduce((catalog, { entry, source }) => withCatalogEntry(catalog, entry, source), loadCatalog(standard));
   const directory = manifestsOf(workspace);
   if (!existsSync(directory)) return { catalog: known, inheritedSettings: {}, notes: [] };
   return loadVendorCatalog(directory, known, [...own.keys()]);
