@@ -109,13 +109,13 @@
   replacement: "return { delta: { since, base, upTo, entries, parts, kept, removed: removed.slice(0, 0) }, whole: false };"
   story: >-
     The delta log omits removals, although the receiver's vector then covers them.
-- id: restarts-running-transfer
-  file: src/crdt.ts
-  anchor: if (!isDue || this.#transfers.isReceiving(now))
-  replacement: if (!isDue)
+- id: repeats-finished-transfer
+  file: src/replication/transfer.ts
+  anchor: if (interval !== null && covers(theirs, interval.upTo)) this.#outgoing = null;
+  replacement: ""
   story: >-
-    A member requests the state again during a transfer, which restarts it. On a slow link, the transfer never
-    completes.
+    The sender keeps a prepared transfer that the receiver already has, and repeats it instead of sending the newer
+    writes.
   run: { nodes: 2, latency: [60000, 90000] }
 - id: full-state-omits-kept-dots
   file: src/replication/delta-log.ts
@@ -151,7 +151,7 @@
 - id: fingerprint-omits-protocol-state
   file: src/crdt.ts
   anchor: this.#replica.writeTo(state);
-  replacement: this.#replica.writeTo(state); return state.digest();
+  replacement: return state.data(this.#vector).digest();
   story: >-
     The fingerprint omits the protocol state, so the explorer confuses distinct states and stops early.
   run: { check: fingerprint }
