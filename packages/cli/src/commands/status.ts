@@ -134,7 +134,7 @@ function problemOf(running: Running): HyperSyncError | null {
   if (reason === null) return null;
   if (reason.kind === 'removed')
     return new HyperSyncError(codes.nodeNotRunning, reason.message, {
-      hint: 'Stop this node and point its clients at a current member. To use this host again, add it as a new member with an empty data directory.',
+      hint: 'Stop this node and point its clients at a current member. To use this host again, add it as a new member with an empty data directory. Keep the old one if the node took writes while it was away.',
     });
   if (fault !== null)
     return new HyperSyncError(codes.nodeNotRunning, `The mechanism on node "${node}" is not running: ${fault}`, {

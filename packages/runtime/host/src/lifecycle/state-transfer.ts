@@ -121,6 +121,8 @@ async function buildEntry(
     return { genesis: { ...next, transferred: await transferState(member, end.state, epoch, to) }, offer: null };
   if (from.id === to.id && from.guarantee === 'register')
     return { genesis: { ...next, transferred: { kind: 'own', state: end.state } }, offer: null };
+  // The coordinates of the old result may be valid in the new space too, but mean something else there.
+  if (resetsData(member, epoch, false)) return { genesis: { ...next, transferred: { kind: 'nothing' } }, offer: [] };
   const offer = from.guarantee === 'approximate' ? await finalResult(member, to) : await entriesOf(member, end.state);
   const kind = to.guarantee === 'total-order' ? 'awaited' : 'nothing';
   return { genesis: { ...next, transferred: { kind } }, offer };

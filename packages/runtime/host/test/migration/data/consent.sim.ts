@@ -104,7 +104,7 @@ it('a setting that seals a gossip epoch needs consent to the loss of its events,
   }));
 
 it.for(['geometric-consensus', 'riemannian-barycenter'])(
-  'a new dimension under %s needs consent to the loss of the result, and saves it',
+  'a new space under %s needs consent to the loss of the result, and saves it',
   async (mechanism) => {
     const nodes = ['a', 'b', 'c', 'd'];
     await inWorld({ mechanisms: [mechanism], nodes, featureVersion: FEATURE_VERSION }, async (world) => {
@@ -112,10 +112,13 @@ it.for(['geometric-consensus', 'riemannian-barycenter'])(
       const dimension = Number(epoch.config['dimension']);
       const point = Array.from({ length: dimension }, () => 0.25);
       await Promise.all(nodes.map((id) => world.node(id).propose(point, { timeoutMs: 60_000 })));
-      const target = { mechanism, config: { dimension: dimension + 1 } };
+      const manifold = mechanism === 'riemannian-barycenter' && { manifold: 'rotations' };
+      const target = { mechanism, config: { dimension: 3, ...manifold } };
       await expect(migration.start(target)).rejects.toMatchObject({ code: 'HS-2055' });
       await world.migrate(target, { allowWeaker: true });
       expect(savedAt(world, 'a')['value']).toHaveLength(1);
+      await world.simulation.pass(2000);
+      expect(await read(world, 'a', 'value')).toEqual([]);
     });
   },
 );
