@@ -7,5 +7,6 @@ for (let token = 1; ; token++) {
   number++;
   disk.write({ token, sync: true, writes: [{ op: 'put', key: `k${number}`, value: new Uint8Array(100 * number) }] });
   await disk.flush();
-  process.stdout.write(`${number}\n`);
+  // A full pipe makes the stream buffer the line, which a kill would lose.
+  await new Promise((resolve) => void process.stdout.write(`${number}\n`, resolve));
 }
