@@ -6,7 +6,7 @@ import { work } from './evaluate.ts';
 const CASES: Readonly<Record<string, readonly [bug: string, rule: string]>> = {
   crdt: ['delta-without-its-interval', 'a delta is joined after its causes'],
   'geometric-consensus': ['reports-before-a-quorum', 'most reported values are from correct members'],
-  gossip: ['prunes-unstable-rumour', 'a rumour is kept until all members have it'],
+  gossip: ['prunes-unstable-rumour', 'a rumour is kept until it is stable or evicted'],
   hotstuff: ['old-qc-lowers-round', 'the round never falls'],
   'merkle-tree': ['gap-in-an-authors-rows', 'writes are applied once and without gaps'],
   paxos: ['promises-lower-ballot', 'a promise never falls'],

@@ -22,14 +22,18 @@ it.for(['gossip', 'vector-clock', 'crdt', 'merkle-tree', 'quorum'])(
         await (mechanism === 'gossip' ? client.submit(text) : client.propose(text, text));
         written.push(text);
       }
-      for (const client of clients)
-        await eventually(async () => {
-          const reads = await Promise.all(
-            (mechanism === 'gossip' ? ['value'] : written).map((key) => client.read(key)),
-          );
-          const found = reads.flatMap(({ values }) => values.map((value) => value.text()));
-          expect(found.toSorted()).toEqual(written.toSorted());
-        });
+      for (const id of ids)
+        await eventually(async () => expect((await valuesAt(id, stage)).toSorted()).toEqual(written.toSorted()));
+    };
+    const valuesAt = async (id: string, stage: string): Promise<string[]> => {
+      // In a plain read, each new event displaces one of the previous epoch.
+      if (mechanism === 'gossip' && stage === 'raised') {
+        const answer = await output(runtimeOf(upgraded.root), 'call', 'events.read', ...cluster.configFlags(id));
+        return answer.output.events.map(({ value }: { value: string }) => value);
+      }
+      const client = await cluster.client([id]);
+      const reads = await Promise.all((mechanism === 'gossip' ? ['value'] : written).map((key) => client.read(key)));
+      return reads.flatMap(({ values }) => values.map((value) => value.text()));
     };
 
     const stages = [

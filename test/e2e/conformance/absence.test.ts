@@ -42,7 +42,11 @@ it.for([
     const [a, b, away] = await startCluster(host, mechanism, mechanism, 3);
     await a.client.kv.put('deleted', 'x');
     await eventually(async () => expect(await keysAt(away)).toEqual(['deleted']));
-    await Promise.all([a.kill(), b.kill()]);
+    // A member knows the lag of another from its last report, which it stores when it shuts down.
+    await eventually(async () => {
+      expect((await a.rest('GET', '/v1/cluster')).health.members[2]).toMatchObject({ id: away.id, lag: 0 });
+    });
+    await Promise.all([a.kill('SIGTERM'), b.kill()]);
     await away.client.kv.put('offline', 'x');
     await away.kill();
     await Promise.all([a.start(), b.start()]);

@@ -60,8 +60,8 @@ export class Member {
     this.#node!.process.kill(signal);
   }
 
-  async kill(): Promise<void> {
-    await this.#node?.end('SIGKILL');
+  async kill(signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
+    await this.#node?.end(signal);
     this.#node = null;
   }
 
