@@ -37,6 +37,8 @@ export class Preloader {
   readonly #deps: PreloaderDeps;
   #realm: PreloadedRealm | null = null;
   #disk: { readonly epoch: number; readonly opening: Promise<Disk> } | null = null;
+  /** The checks that are using the realm. They all have the same plugin. */
+  readonly #reservations = new Map<Promise<unknown>, AdmittedPlugin>();
   #expiry: NodeJS.Timeout | undefined;
   /** The latest epoch that is running or about to run. */
   #running = 0;
@@ -57,11 +59,13 @@ export class Preloader {
   async preload(plugin: AdmittedPlugin, epoch: Epoch, { keepsLog = false } = {}): Promise<void> {
     // The request arrived after the migration had finished.
     if (epoch.number <= this.#running) return;
-    const preloaded = await this.#preloadRealm(plugin, epoch);
-    await this.#discardOnError(
-      preloaded,
-      (preloaded.warmUp ??= preloaded.opening.then((realm) => realm.call('rehearse', warmUpRequest(epoch)))),
-    );
+    await this.#reserve(plugin, async () => {
+      const preloaded = await this.#preloadRealm(plugin, epoch);
+      await this.#discardOnError(
+        preloaded,
+        (preloaded.warmUp ??= preloaded.opening.then((realm) => realm.call('rehearse', warmUpRequest(epoch)))),
+      );
+    });
     // Create a log only for the next epoch, so that a peer cannot fill the disk by naming others.
     if (!keepsLog && epoch.number === this.#running + 1) await this.#preloadDisk(epoch.number);
   }
@@ -77,9 +81,11 @@ export class Preloader {
 
   /** Whether the mechanism can start the epoch with this state. Throws the errors of `check`. */
   async canImport(plugin: AdmittedPlugin, epoch: Epoch, inheritance: Inheritance): Promise<boolean> {
-    const preloaded = await this.#preloadRealm(plugin, epoch, inheritedBytes(inheritance));
-    const image = preloaded.opening.then((realm) => importState(realm, inheritance, initOf(epoch)));
-    return (await this.#discardOnError(preloaded, image)) !== null;
+    return this.#reserve(plugin, async () => {
+      const preloaded = await this.#preloadRealm(plugin, epoch, inheritedBytes(inheritance));
+      const image = preloaded.opening.then((realm) => importState(realm, inheritance, initOf(epoch)));
+      return (await this.#discardOnError(preloaded, image)) !== null;
+    });
   }
 
   /**
@@ -87,7 +93,7 @@ export class Preloader {
    * log.
    */
   async check(plugin: AdmittedPlugin, epoch: Epoch): Promise<void> {
-    await this.#preloadRealm(plugin, epoch);
+    await this.#reserve(plugin, () => this.#preloadRealm(plugin, epoch));
   }
 
   /** Returns the preloaded realm if it holds this plugin and has room for the state, otherwise a new one. */
@@ -127,6 +133,19 @@ export class Preloader {
     const realm = this.#realm;
     this.#realm = null;
     await Promise.all([releaseRealm(realm, reason), closeDisk(disk?.opening)]);
+  }
+
+  /** Runs `work` once no check of another plugin is in progress, because each would replace the other's realm. */
+  async #reserve<T>(plugin: AdmittedPlugin, work: () => Promise<T>): Promise<T> {
+    while (this.#reservations.values().some((other) => other !== plugin))
+      await Promise.allSettled(this.#reservations.keys());
+    const running = work();
+    this.#reservations.set(running, plugin);
+    try {
+      return await running;
+    } finally {
+      this.#reservations.delete(running);
+    }
   }
 
   async #preloadRealm(plugin: AdmittedPlugin, epoch: Epoch, storedBytes = 0): Promise<PreloadedRealm> {

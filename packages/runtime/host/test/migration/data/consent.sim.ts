@@ -76,9 +76,7 @@ it('at feature version 3, the plan says how to get typed values as text', () =>
     ['crdt', 'raft'],
     async (world) => {
       await writeTyped(world);
-      await expect(world.node('a').migration.start({ mechanism: 'raft' })).rejects.toThrow(
-        /binary encoding.*feature-version raise/,
-      );
+      await expect(world.migrate({ mechanism: 'raft' }, {})).rejects.toThrow(/binary encoding.*feature-version raise/);
       await world.migrate({ mechanism: 'crdt', featureVersion: FEATURE_VERSION }, {});
       await world.migrate({ mechanism: 'raft' }, { allowWeaker: true });
       expect(await read(world, 'a', 'note')).toEqual(['hello']);
