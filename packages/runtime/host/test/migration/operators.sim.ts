@@ -1,4 +1,5 @@
 import { expect, it, vi } from 'vitest';
+import { EpochManager } from '../../src/lifecycle/epoch-manager.ts';
 import { IN_TIME_MS } from './guarantees.ts';
 import { inWorld, type World } from './harness/world.ts';
 
@@ -36,12 +37,12 @@ it('a partitioned coordinator does not report success after the others have migr
 });
 
 it.each([
-  ['that has not connected yet', (world: World) => vi.spyOn(world.node('a'), 'peers', 'get').mockReturnValue([])],
+  ['that has not connected yet', () => vi.spyOn(EpochManager.prototype, 'peers', 'get').mockReturnValue([])],
   ['that does not answer', (world: World) => vi.spyOn(world.node('c').migration, 'receive').mockReturnValue()],
 ])('a migration times out on a member %s, and changes nothing', async (_, hinder) => {
   await inWorld(cluster, async (world) => {
     const a = world.node('a');
-    hinder(world);
+    using _spy = hinder(world);
     const asked = world.simulation.ms;
     await expect(a.migration.start({ mechanism: 'paxos' }, { timeoutMs: 500 })).rejects.toMatchObject({
       code: 'HS-2017',
