@@ -31,7 +31,7 @@ export function catalogOf(workspace: Place, pending: readonly SourcedEntry[] = [
   return loadWorkspaceCatalog(workspace, pending).catalog;
 }
 
-/** Like {@link catalogOf}, with a checkout's `manifests/`, so that its runtime has the same bytes whoever builds it. */
+/** Like {@link catalogOf}, with a checkout's `manifests/`, so that every publisher builds the same runtime. */
 export function catalogOfCheckout(workspace: Place, pending: readonly SourcedEntry[], checkout: string): Catalog {
   const manifests = join(checkout, 'manifests');
   return loadWorkspaceCatalog(workspace, pending, existsSync(manifests) ? manifests : standardManifests()).catalog;

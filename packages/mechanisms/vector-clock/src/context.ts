@@ -1,6 +1,6 @@
 /**
- * @file The opaque context of `siblings.get`. It names each value by a hash of its dot and its bytes, so whoever has
- * not read a value cannot write a context that replaces it.
+ * @file The opaque context of `siblings.get`. It names each value by a hash of its dot and its bytes, so a client that
+ * has not read a value cannot write a context that replaces it.
  */
 import {
   ByteReader,

@@ -22,8 +22,8 @@ export interface Stability {
  * 1. Wait until all members have seen the deletion. No new insertion can refer to the element after that.
  * 2. Wait until all members have everything that any member had at that point, including all such insertions.
  *
- * Neither phase waits for an absent member that cannot have the element. Whoever sends it the element's dot later also
- * sends the deletion and those insertions.
+ * Neither phase waits for an absent member that cannot have the element. A member that sends it the element's dot later
+ * also sends the deletion and those insertions.
  */
 export class TombstoneTracker {
   /** Batches in phase 1; `#known` holds those in phase 2. Vectors only increase, so each list completes in order. */

@@ -2,9 +2,9 @@
  * @file G-Counters and PN-Counters. Each writer has one entry, its share, with the totals of its increments and
  * decrements. Only that writer replaces it, so duplicate deltas are harmless.
  *
- * A replacement would bring back the totals that a concurrent removal has observed. Whoever removes another writer's
- * share therefore leaves a reset: an entry with those totals, whose field is the index of that writer. The writer
- * folds it into its share, if that has survived, and removes it.
+ * A replacement would bring back the totals that a concurrent removal has observed. A member that removes another
+ * writer's share therefore leaves a reset: an entry with those totals, whose field is the index of that writer. The
+ * writer folds it into its share, if that has survived, and removes it.
  *
  * An imported total is a further share that nobody replaces, so it can be removed without the increments that follow.
  */
