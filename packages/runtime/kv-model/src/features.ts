@@ -49,6 +49,8 @@ export const FEATURES = {
 
   /** A stop sign names the accepted losses of data, and typed values migrate as text or JSON. */
   checkedLosses: 4,
+  /** The epoch record names the cluster's ID and the data directory with which each member votes. */
+  clusterIdentity: 4,
 
   // Plugins cannot import this package, so the interface defines their rows.
   ...MECHANISM_FEATURES,

@@ -74,6 +74,8 @@ export interface Epoch {
   readonly unattended?: UpgradePolicy;
   /** Present if the cluster, and not each member's files, decides the security settings. Requires feature version 3. */
   readonly security?: SecurityRecord;
+  /** The cluster's random ID, as 32 hex digits. Requires feature version 4. */
+  readonly clusterId?: string;
 }
 
 /** The newest feature version that this runtime supports. New clusters start with it. */
