@@ -74,7 +74,7 @@ export interface Epoch {
   readonly unattended?: UpgradePolicy;
   /** Present if the cluster, and not each member's files, decides the security settings. Requires feature version 3. */
   readonly security?: SecurityRecord;
-  /** The cluster's random ID, as 32 hex digits. Requires feature version 4. */
+  /** The cluster's ID, from feature version 4 on. The first epoch lacks it, so read `Node.clusterId` instead. */
   readonly clusterId?: string;
 }
 

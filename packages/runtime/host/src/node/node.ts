@@ -204,6 +204,14 @@ export class Node {
     return this.member.genesis.epoch;
   }
 
+  /**
+   * The cluster's random ID, as 32 hex digits; null below feature version 4 and until the cluster is founded. Use this
+   * instead of `epoch.clusterId`, which the first epoch lacks. A forced recovery keeps the ID.
+   */
+  get clusterId(): string | null {
+    return this.isMember ? (this.epoch.clusterId ?? null) : null;
+  }
+
   /** Members proved to have misbehaved in earlier epochs, oldest first. The epoch's `certificate` covers this list. */
   get convictions(): readonly Convicted[] {
     return this.member.genesis.convictions ?? [];
