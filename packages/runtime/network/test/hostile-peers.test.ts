@@ -69,6 +69,8 @@ function call(
 }
 
 const frame = (...parts: Part[]): Buffer => encodeFrame(parts, { ping: null, pong: null });
+const ignore = (): void => {};
+const reader = { part: ignore, ping: ignore, pong: ignore, mark: ignore, ack: ignore, flags: ignore, probe: ignore };
 const refused = (code: ErrorCode) => n3.transport.refusals().get(code)?.count ?? 0;
 
 /** The good peer is served all along. */
@@ -209,7 +211,7 @@ it('answers a flood of heartbeats once per batch', async () => {
     stream.on('data', (bytes: Buffer) => {
       answers++;
       const pong = (stamp: number): void => void (stamp === 999_999 && resolve());
-      readFrame(bytes, { part: () => {}, ping: () => {}, pong });
+      readFrame(bytes, { ...reader, pong });
     });
   });
   // Many in one frame, as no honest peer sends them: fields may be repeated.
@@ -241,7 +243,6 @@ it('admits a member while idle unauthenticated connections fill the limit', asyn
 
 it('refuses a frame with more parts than a member can produce', async () => {
   const empty = (count: number): Buffer => Buffer.alloc(2 * count, Uint8Array.of(0x0a, 0));
-  const reader = { part() {}, ping() {}, pong() {} };
   expect(readFrame(empty(Math.ceil(FRAME_PAYLOAD / PART_OVERHEAD) + 2), reader)).toBe(true);
   expect(readFrame(empty(32_768), reader)).toBe(false);
 });
@@ -259,4 +260,15 @@ it('closes connections that do not speak TLS, or HTTP/2 inside it', async () => 
   }
   expect(refused('HS-2208')).toBe(1);
   await stillServes();
+});
+
+it('sends a large message to a peer that acknowledges nothing, as released nodes do', async () => {
+  const { stream, accepted } = call('n1', n3);
+  let received = 0;
+  const part = (_channel: number, _remaining: number, { length }: Uint8Array): void => void (received += length);
+  stream.on('data', (bytes: Buffer) => readFrame(bytes, { ...reader, part }));
+  await accepted;
+  n3.transport.send('n1', 1, new Uint8Array(90_000), 'control');
+  stream.write(encodeFrame([], { ping: 1, pong: null }));
+  await eventually(() => expect(received).toBe(90_000));
 });

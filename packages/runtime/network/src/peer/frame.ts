@@ -12,16 +12,27 @@ export interface Part {
   readonly payload: Uint8Array;
 }
 
-/** Heartbeat timestamps in microseconds modulo 2^32; null if absent. */
-export interface Beat {
-  readonly ping: number | null;
-  readonly pong: number | null;
+/** The fields of a frame besides its parts; null if absent. peer.proto describes them. */
+export interface Signals {
+  ping: number | null;
+  pong: number | null;
+  mark?: number | null;
+  ack?: number | null;
+  flags?: number | null;
+  probe?: boolean;
 }
 
-export interface FrameReader extends Record<'ping' | 'pong', (stamp: number) => void> {
+export interface FrameReader extends Record<'ping' | 'pong' | 'mark' | 'ack' | 'flags', (value: number) => void> {
   /** `payload` is a view into the frame. */
   part(channel: number, remaining: number, payload: Uint8Array): void;
+  probe(): void;
 }
+
+/** The bits of a frame's `flags`. */
+export const FLAGS = { backlog: 1, congested: 2, stalled: 4 } as const;
+
+/** More than a jumbo frame holds. */
+const PROBE_BYTES = 10_000;
 
 /** Upper bound on the encoding overhead of a part, in bytes. */
 export const PART_OVERHEAD = 24;
@@ -33,13 +44,16 @@ export const PART_OVERHEAD = 24;
 const MAX_FIELDS = 3000;
 
 const [PARTS, PING, PONG] = [0x0a, 0x10, 0x18];
+const [MARK, ACK, LINK_FLAGS, PROBE] = [0x20, 0x28, 0x30, 0x3a];
 const [CHANNEL, REMAINING, PAYLOAD] = [0x08, 0x10, 0x1a];
-/** The lowest tag that belongs to no known field of either message. */
-const UNKNOWN = 0x20;
+/** The lowest tags that belong to no known field. */
+const [UNKNOWN_IN_FRAME, UNKNOWN_IN_PART] = [0x40, 0x20];
 
 /** Encodes a frame with one allocation and one copy. Zero-valued fields are omitted, as in proto3. */
-export function encodeFrame(parts: readonly Part[], { ping, pong }: Beat): Buffer {
-  let size = (ping === null ? 0 : 1 + varintBytes(ping)) + (pong === null ? 0 : 1 + varintBytes(pong));
+export function encodeFrame(parts: readonly Part[], signals: Readonly<Signals>): Buffer {
+  const { ping, pong, mark = null, ack = null, flags = null, probe = false } = signals;
+  let size = optionalBytes(ping) + optionalBytes(pong) + optionalBytes(mark) + optionalBytes(ack);
+  size += optionalBytes(flags) + (probe ? fieldBytes(PROBE_BYTES) : 0);
   for (const part of parts) size += fieldBytes(partSize(part));
   const frame = Buffer.allocUnsafe(size);
   let at = 0;
@@ -48,8 +62,16 @@ export function encodeFrame(parts: readonly Part[], { ping, pong }: Beat): Buffe
     at = writePart(frame, at, part);
   }
   if (ping !== null) at = writeField(frame, at, PING, ping);
-  if (pong !== null) writeField(frame, at, PONG, pong);
+  if (pong !== null) at = writeField(frame, at, PONG, pong);
+  if (mark !== null) at = writeField(frame, at, MARK, mark);
+  if (ack !== null) at = writeField(frame, at, ACK, ack);
+  if (flags !== null) at = writeField(frame, at, LINK_FLAGS, flags);
+  if (probe) frame.fill(0, writeField(frame, at, PROBE, PROBE_BYTES));
   return frame;
+}
+
+function optionalBytes(value: number | null): number {
+  return value === null ? 0 : 1 + varintBytes(value);
 }
 
 function partSize({ channel, remaining, payload }: Part): number {
@@ -78,7 +100,13 @@ export function readFrame(frame: Uint8Array, reader: FrameReader): boolean {
     if (tag === PARTS) readPart(cursor, reader);
     else if (tag === PING) reader.ping(cursor.varint());
     else if (tag === PONG) reader.pong(cursor.varint());
-    else cursor.skip(tag);
+    else if (tag === MARK) reader.mark(cursor.varint());
+    else if (tag === ACK) reader.ack(cursor.varint());
+    else if (tag === LINK_FLAGS) reader.flags(cursor.varint());
+    else if (tag === PROBE) {
+      cursor.at = cursor.span();
+      reader.probe();
+    } else cursor.skip(tag, UNKNOWN_IN_FRAME);
   }
   return !cursor.failed;
 }
@@ -97,7 +125,7 @@ function readPart(frame: Cursor, reader: FrameReader): void {
       const to = cursor.span();
       payload = cursor.bytes.subarray(cursor.at, to);
       cursor.at = to;
-    } else cursor.skip(tag);
+    } else cursor.skip(tag, UNKNOWN_IN_PART);
   }
   frame.at = end;
   frame.failed = cursor.failed;
@@ -142,9 +170,9 @@ class Cursor {
   }
 
   /** Skips an unknown field. A known field with the wrong wire type is an error. */
-  skip(tag: number): void {
+  skip(tag: number, firstUnknown: number): void {
     const type = tag & 7;
-    if (tag < UNKNOWN) this.#fail();
+    if (tag < firstUnknown) this.#fail();
     else if (type === WIRE_TYPES.varint) {
       const start = this.at;
       while (this.at < this.#end && (this.bytes[this.at] ?? 0) > 0x7f) this.at++;

@@ -18,7 +18,11 @@ export interface LaneContext {
 export interface LaneOwner extends LaneListener {
   /** Called with null when the lane opens, and with a human-readable reason when it is lost or cannot be opened. */
   changed(problem: string | null): void;
+  /** Whether a new connection must show that large packets pass before it is used. */
+  needsProbe(): boolean;
 }
+
+export const TIMED_OUT = 'the connection timed out';
 
 /** Heartbeat intervals without an incoming frame after which a connection is replaced. */
 const SILENT_BEATS = 10;
@@ -81,6 +85,11 @@ export class LaneLink {
     return this.#connection?.ready ?? false;
   }
 
+  /** The stream of the current connection, once that is ready. */
+  get stream(): LaneStream | null {
+    return this.#connection?.ready === true ? this.#connection.lane : null;
+  }
+
   get queued(): number {
     return this.#connection?.lane.queued ?? 0;
   }
@@ -104,7 +113,7 @@ export class LaneLink {
     call.once('end', () => call.end());
     call.once('close', () => this.#onClosed(connection, 'the peer closed the connection'));
     call.sendMetadata(new Metadata());
-    this.#ready(connection);
+    this.#onAccepted(connection);
   }
 
   /** Must be called once per heartbeat interval. */
@@ -113,7 +122,7 @@ export class LaneLink {
     if (connection === null) return;
     connection.age++;
     const silent = connection.ready ? connection.lane.silentBeats : connection.age;
-    if (silent >= SILENT_BEATS) this.hangUp('the connection timed out');
+    if (silent >= SILENT_BEATS) this.hangUp(TIMED_OUT);
     else if (connection.ready) connection.lane.beat();
   }
 
@@ -138,7 +147,7 @@ export class LaneLink {
       const { address, stream, close } = dial();
       this.#address = address;
       const connection = this.#begin(stream, close);
-      stream.once('metadata', () => this.#ready(connection));
+      stream.once('metadata', () => this.#onAccepted(connection));
       stream.once('status', ({ code, details }: StatusObject) => {
         this.#onClosed(connection, code === status.OK ? 'the peer closed the connection' : plainReason(details));
         close();
@@ -156,6 +165,11 @@ export class LaneLink {
         if ((this.#connection?.lane ?? lane) === lane) this.#owner.message(channel, bytes);
       },
       heartbeat: () => this.#owner.heartbeat(),
+      flags: (flags) => {
+        if (this.#connection?.lane === lane) this.#owner.flags(flags);
+      },
+      backlogChanged: () => this.#owner.backlogChanged(),
+      fragment: (bytes) => this.#owner.fragment(bytes),
       fault: (what) => {
         this.#owner.fault(what);
         this.hangUp(`the peer sent ${what}`);
@@ -163,6 +177,11 @@ export class LaneLink {
     });
     this.#connection = { lane, ready: false, age: 0, sentHandshake: null, hangUp };
     return this.#connection;
+  }
+
+  #onAccepted(connection: Connection): void {
+    if (this.#owner.needsProbe()) connection.lane.sendProbe(() => this.#ready(connection));
+    else this.#ready(connection);
   }
 
   #ready(connection: Connection): void {

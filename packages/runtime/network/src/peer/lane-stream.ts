@@ -1,7 +1,11 @@
 import { FrameWriter, plainView, type FrameStream } from '../grpc/frame-writer.ts';
-import { encodeFrame, readFrame, type FrameReader } from './frame.ts';
+import { Backlog } from './backlog.ts';
+import { DuplicateFilter } from './duplicate-filter.ts';
+import { encodeFrame, readFrame, type FrameReader, type Part, type Signals } from './frame.ts';
 import { Inbox } from './inbox.ts';
 import { Outbox } from './outbox.ts';
+import { SendWindow } from './send-window.ts';
+import type { LaneProgress } from './stall-detector.ts';
 import type { TransportTime } from '../primitives/time.ts';
 
 export interface LaneListener {
@@ -11,7 +15,25 @@ export interface LaneListener {
   heartbeat(): void;
   /** Called with a description of a protocol violation. The lane stops reading and must be closed. */
   fault(what: string): void;
+  /** Receives the peer's `FLAGS`. */
+  flags(flags: number): void;
+  /** Called when a backlog begins or ends. */
+  backlogChanged(): void;
+  /** Called with the size of each fragment of a message that is still incomplete. */
+  fragment(bytes: number): void;
 }
+
+/** Fewer bytes than this fit into a packet on any path, so their mark can wait for the next heartbeat. */
+const SMALL_PACKET = 400;
+
+const noSignals = (): Required<Signals> => ({
+  ping: null,
+  pong: null,
+  mark: null,
+  ack: null,
+  flags: null,
+  probe: false,
+});
 
 /** One lane over one gRPC stream, on the client or the server side. Outgoing messages wait in a bounded queue. */
 export class LaneStream implements FrameReader {
@@ -20,8 +42,21 @@ export class LaneStream implements FrameReader {
   readonly #listener: LaneListener;
   readonly #outbox: Outbox;
   readonly #inbox: Inbox;
-  #ping: number | null = null;
-  #pong: number | null = null;
+  readonly #window = new SendWindow();
+  readonly #duplicates = new DuplicateFilter();
+  readonly backlog = new Backlog();
+  /** What the next frame carries besides messages. */
+  #signals = noSignals();
+  #needsMark = false;
+  /** Whether the peer acknowledges marks, which its first heartbeat shows. If not, only TCP paces the lane. */
+  #peerAcknowledges: boolean | null = null;
+  #hasProbed = false;
+  #onProbePassed: (() => void) | null = null;
+  #isEnding = false;
+  /** The payload bytes of all messages that were queued. */
+  #offset = 0;
+  #framesReceived = 0;
+  #receivedFlags: number | null = null;
   /** Whether the frame being read contains a ping. */
   #heartbeat = false;
   /** Round-trip time of the last heartbeat, in microseconds. */
@@ -56,52 +91,149 @@ export class LaneStream implements FrameReader {
     return this.#outbox.length;
   }
 
+  get progress(): LaneProgress {
+    const waitingSince = this.#peerAcknowledges === true ? this.#window.waitingSince : null;
+    return { waitingSince, deliveredUpTo: this.#window.deliveredUpTo, framesReceived: this.#framesReceived };
+  }
+
   send(channel: number, bytes: Uint8Array): boolean {
+    if (this.#duplicates.has(channel, bytes, this.#now)) return true;
     if (!this.#outbox.add(channel, bytes)) return false;
+    this.#offset += bytes.length;
+    const mustWait = this.#isPaced && this.#offset - this.#window.acknowledged > this.#window.size;
+    if (mustWait) this.#duplicates.add(channel, bytes, this.#offset, this.#now());
     this.#writer.wake();
     return true;
   }
 
   /** Half-closes the stream once the queue is drained. */
   end(): void {
+    this.#isEnding = true;
     this.#writer.end();
   }
 
   beat(): void {
     this.silentBeats++;
-    this.#ping = this.#time.monotonic() >>> 0;
+    this.#signals.ping = this.#now() >>> 0;
+    this.sendMark();
+  }
+
+  sendMark(): void {
+    this.#needsMark = true;
     this.#writer.wake();
   }
 
+  /** Asks the peer to acknowledge what was sent since the last mark, if that may have filled a large packet. */
+  markSent(): void {
+    if (this.#isPaced && this.#window.unmarked >= SMALL_PACKET) this.sendMark();
+  }
+
+  sendFlags(flags: number): void {
+    this.#signals.flags = flags;
+    this.#writer.wake();
+  }
+
+  /** Pads the first heartbeat, and calls back when large packets have passed in both directions. */
+  sendProbe(onPassed: () => void): void {
+    this.#onProbePassed = onPassed;
+    this.probe();
+    this.beat();
+  }
+
   part(channel: number, remaining: number, payload: Uint8Array): void {
+    if (remaining > 0) this.#listener.fragment(payload.length);
     this.#inbox.part(channel, remaining, payload);
   }
 
   /** A frame counts as one heartbeat however many pings it holds, and only the latest ping is answered. */
   ping(stamp: number): void {
-    this.#pong = stamp;
+    this.#signals.pong = stamp;
     this.#heartbeat = true;
   }
 
   pong(stamp: number): void {
-    this.roundTrip = ((this.#time.monotonic() >>> 0) - stamp) >>> 0;
+    this.roundTrip = ((this.#now() >>> 0) - stamp) >>> 0;
+    const onPassed = this.#onProbePassed;
+    this.#onProbePassed = null;
+    onPassed?.();
+  }
+
+  mark(number: number): void {
+    this.#peerAcknowledges ??= true;
+    this.#signals.ack = number;
+    this.#writer.wake();
+  }
+
+  ack(number: number): void {
+    const now = this.#now();
+    const hadBacklog = this.backlog.exists;
+    this.#window.acknowledge(number, now);
+    this.#duplicates.acknowledge(this.#window.acknowledged, now);
+    this.backlog.advance(this.#window, now);
+    if (hadBacklog && !this.backlog.exists) this.#listener.backlogChanged();
+    this.#writer.wake();
+  }
+
+  flags(flags: number): void {
+    this.#receivedFlags = flags;
+  }
+
+  probe(): void {
+    if (!this.#hasProbed) this.#signals.probe = true;
+    this.#hasProbed = true;
+  }
+
+  readonly #now = (): number => this.#time.monotonic();
+
+  get #isPaced(): boolean {
+    return this.#peerAcknowledges !== false && !this.#isEnding;
   }
 
   #read(frame: Buffer): void {
     if (this.#inbox.fault !== null) return;
     this.silentBeats = 0;
+    this.#framesReceived++;
     if (!readFrame(plainView(frame), this)) this.#inbox.fault ??= 'a malformed frame';
     if (this.#inbox.fault !== null) return this.#listener.fault(this.#inbox.fault);
-    if (!this.#heartbeat) return;
+    if (this.#heartbeat) this.#onHeartbeat();
+    if (this.#receivedFlags !== null) this.#listener.flags(this.#receivedFlags);
+    this.#receivedFlags = null;
+  }
+
+  #onHeartbeat(): void {
     this.#heartbeat = false;
+    this.#peerAcknowledges ??= false;
+    if (!this.#peerAcknowledges) this.#duplicates.acknowledge(this.#offset, this.#now());
     this.#writer.wake();
     this.#listener.heartbeat();
   }
 
   #takeFrame(): Buffer | null {
-    const beat = { ping: this.#ping, pong: this.#pong };
-    const parts = this.#outbox.take();
-    this.#ping = this.#pong = null;
-    return parts.length === 0 && beat.ping === null && beat.pong === null ? null : encodeFrame(parts, beat);
+    const parts = this.#isPaced ? this.#takePacedParts() : this.#outbox.take();
+    const signals = this.#signals;
+    if (this.#needsMark && this.#peerAcknowledges !== false) signals.mark = this.#window.mark(this.#now());
+    this.#needsMark = false;
+    const hasSignal = (signals.ping ?? signals.pong ?? signals.mark ?? signals.ack ?? signals.flags) !== null;
+    if (parts.length === 0 && !hasSignal) return null;
+    this.#signals = noSignals();
+    return encodeFrame(parts, signals);
+  }
+
+  #takePacedParts(): Part[] {
+    const window = this.#window;
+    if (this.#outbox.length === 0) return [];
+    if (window.isFull) {
+      const hadBacklog = this.backlog.exists;
+      this.backlog.extend(this.#offset, window, this.#now());
+      if (!hadBacklog && this.backlog.exists) this.#listener.backlogChanged();
+      if (window.unmarked > 0) this.#needsMark = true;
+      return [];
+    }
+
+    const parts = this.#outbox.take(window.frameBytes);
+    for (const { payload } of parts) window.sent += payload.length;
+    const endsBacklog = this.backlog.exists && this.#outbox.length === 0;
+    if (endsBacklog || window.unmarked >= window.frameBytes) this.#needsMark = true;
+    return parts;
   }
 }

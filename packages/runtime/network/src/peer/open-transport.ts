@@ -18,6 +18,7 @@ import { Refusals, type Refusal } from '../primitives/refusals.ts';
 import { systemTime, type TransportTime } from '../primitives/time.ts';
 import type { PeerAddress, PeerState, Transport, TransportHandlers } from './transport.ts';
 import { AddressBook } from './address-book.ts';
+import { ProgressMonitor } from './progress-monitor.ts';
 import { PeerIdentities } from './peer-identities.ts';
 
 export interface TransportOptions {
@@ -120,6 +121,7 @@ class MemberTransport implements GrpcTransport {
   readonly #addressBook: AddressBook;
   readonly #ownAddress: string;
   readonly #identities: PeerIdentities;
+  readonly #progress: ProgressMonitor;
   #discovery: Discovery | null = null;
   #tls: SecureContextOptions | null = null;
   #listener: GrpcListener | null = null;
@@ -148,7 +150,9 @@ class MemberTransport implements GrpcTransport {
       threshold: suspectThreshold,
       pendingPause: () => Math.max(0, time.monotonic() - this.#nextTickAt),
       fault: (peer, what) => this.#refusals.add(codes.protocolViolation, `node "${peer.id}" sent ${what}`),
+      congestionChanged: () => this.#progress.reportCongestion(),
     };
+    this.#progress = new ProgressMonitor(self, this.#links, this.#context);
     this.#addressBook = new AddressBook(random);
   }
 
@@ -165,6 +169,7 @@ class MemberTransport implements GrpcTransport {
       refused: (reason, from) => this.#refusals.add(codes.handshakeFailed, reason, from),
     });
     this.#tick();
+    this.#progress.start();
   }
 
   follow({ source, failed }: TransportDiscovery, names?: Resolver): void {
@@ -207,6 +212,10 @@ class MemberTransport implements GrpcTransport {
     return [...this.#links.values()].map((link) => link.state);
   }
 
+  bulkProgress(from: NodeId): number {
+    return this.#links.get(from)?.fragmentBytes ?? 0;
+  }
+
   refusals(): ReadonlyMap<ErrorCode, Refusal> {
     return this.#refusals.counts;
   }
@@ -220,6 +229,7 @@ class MemberTransport implements GrpcTransport {
   async close({ drainMs = 1000 }: { readonly drainMs?: number } = {}): Promise<void> {
     this.#closed = true;
     this.#cancelTick();
+    this.#progress.stop();
     this.#discovery?.stop();
     const links = [...this.#links.values()];
     const { time } = this.#context;

@@ -44,9 +44,9 @@ export class Outbox {
   }
 
   /** Dequeues the parts for the next frame. Only messages larger than a frame are split. */
-  take(): Part[] {
+  take(frameBytes: number = FRAME_PAYLOAD): Part[] {
     const parts: Part[] = [];
-    for (let space = FRAME_PAYLOAD; space > 0;) {
+    for (let space = frameBytes; space > 0;) {
       const message = this.#waiting[this.#head] ?? null;
       if (message === null) break;
       const { channel, bytes } = message;

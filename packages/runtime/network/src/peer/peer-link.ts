@@ -2,8 +2,10 @@ import { SUSPECT_PHI, type Lane } from '@hypersync/interface';
 import type { Dialled } from '../grpc/dialer.ts';
 import type { Call } from '../grpc/listener.ts';
 import { DialBack } from './dial-back.ts';
-import { LaneLink, type LaneContext, type LaneOwner } from './lane-link.ts';
+import { FLAGS } from './frame.ts';
+import { LaneLink, TIMED_OUT, type LaneContext, type LaneOwner } from './lane-link.ts';
 import { PhiAccrual } from './phi-accrual.ts';
+import { StallDetector } from './stall-detector.ts';
 import type { PeerAddress, PeerState, TransportHandlers } from './transport.ts';
 
 export interface PeerContext extends LaneContext {
@@ -16,6 +18,8 @@ export interface PeerContext extends LaneContext {
   readonly pendingPause: () => number;
   /** Called when a peer violates the protocol. */
   fault(peer: PeerAddress, what: string): void;
+  /** Called when the `congestion` of a link may have changed. */
+  congestionChanged(): void;
 }
 
 /** Purpose of a connection: a lane, or a dial-back request (`knock` on the wire). */
@@ -26,6 +30,20 @@ const STEPS = [1 / 8, 1 / 4, 1 / 2, 1, 2];
 
 /** Dial-back requests without a connection after which the other of a peer's two addresses is tried. */
 const REQUESTS_PER_ADDRESS = 2;
+
+const STALLED =
+  'data stopped arriving although both nodes run; the likely cause is a wrong MTU or a firewall that drops large packets';
+/** Problems that say more about a peer than an earlier stall does. */
+const DEFINITE_PROBLEM = /HS-\d{4}|ECONNREFUSED|certificate/;
+
+/** Where messages wait for a slow link. */
+export interface LinkCongestion {
+  /** Whether this node or another has a backlog for the peer. */
+  readonly toPeer: boolean;
+  readonly fromPeer: boolean;
+  /** Whether the congestion has lasted, so that packets may be getting lost. */
+  readonly isSustained: boolean;
+}
 
 /** The link to one peer: its two lanes and its failure detector. */
 export class PeerLink {
@@ -50,6 +68,18 @@ export class PeerLink {
   /** Whether the control lane has closed since the last heartbeat. The peer is suspected until the next one. */
   #isLost = false;
   #problem: string | null = 'not connected yet';
+  readonly #stalls = { control: new StallDetector(), bulk: new StallDetector() };
+  /**
+   * What is known of the path. Unless it is `sound`, new connections must pass a probe.
+   *
+   * - `silent`: a connection has timed out.
+   * - `stalling`: a lane has stalled, and the peer is being told.
+   * - `stalled`: the lanes were closed for that, and neither is used until both are back.
+   */
+  #path: 'sound' | 'silent' | 'stalling' | 'stalled' = 'sound';
+  #sentFlags = 0;
+  #peerFlags = 0;
+  #fragmentBytes = 0;
 
   /** @param dials Whether this side dials. */
   constructor(
@@ -87,7 +117,54 @@ export class PeerLink {
     };
   }
 
+  /** See `Transport.bulkProgress`. */
+  get fragmentBytes(): number {
+    return this.#fragmentBytes;
+  }
+
+  get congestion(): LinkCongestion {
+    const now = this.#context.time.monotonic();
+    const flags = this.#connected && this.#step <= STEPS.indexOf(1) ? this.#peerFlags : 0;
+    return {
+      toPeer: this.#hasBacklog || (flags & FLAGS.congested) !== 0,
+      fromPeer: (flags & FLAGS.backlog) !== 0,
+      isSustained: Object.values(this.#lanes).some(({ stream }) => stream?.backlog.isSustained(now)),
+    };
+  }
+
+  /** Tells the peer whether this node has a backlog for it, and whether any member has one for this node. */
+  announceCongestion(isCongested: boolean): void {
+    const flags = (this.#hasBacklog ? FLAGS.backlog : 0) | (isCongested ? FLAGS.congested : 0);
+    const { stream } = this.#lanes.control;
+    if (flags === this.#sentFlags || stream === null || this.#path === 'stalling') return;
+    this.#sentFlags = flags;
+    stream.sendFlags(flags);
+  }
+
+  /** Disconnects the peer if a lane has stalled. Must be called every `PROGRESS_CHECK_MS`. */
+  checkProgress(isCongested: boolean): void {
+    if (this.#path === 'stalling') return this.#closeStalled();
+    const [control, bulk] = [this.#lanes.control.stream, this.#lanes.bulk.stream];
+    if (control === null || bulk === null) return;
+
+    const ofControl = this.#stalls.control.check(control.progress, bulk.progress, isCongested);
+    const ofBulk = this.#stalls.bulk.check(bulk.progress, control.progress, isCongested);
+    if (ofControl === 'waiting') bulk.sendMark();
+    if (ofBulk === 'waiting') control.sendMark();
+    control.markSent();
+    bulk.markSent();
+    if (ofControl !== 'stalled' && ofBulk !== 'stalled') return;
+
+    this.#path = 'stalling';
+    control.sendFlags(FLAGS.stalled);
+    bulk.sendFlags(FLAGS.stalled);
+  }
+
   send(channel: number, bytes: Uint8Array, lane: Lane): boolean {
+    if (this.#path === 'stalled') {
+      this.#lanes[lane].dropped++;
+      return false;
+    }
     return this.#lanes[lane].send(channel, bytes, this.#context.handlers.greeting?.() ?? null);
   }
 
@@ -153,6 +230,33 @@ export class PeerLink {
     return this.#detector.phi(time.monotonic() - pendingPause());
   }
 
+  get #hasBacklog(): boolean {
+    const now = this.#context.time.monotonic();
+    return Object.values(this.#lanes).some(({ stream }) => stream?.backlog.isMoving(now));
+  }
+
+  #closeStalled(): void {
+    this.#path = 'stalled';
+    this.hangUp(STALLED);
+  }
+
+  #onFlags(flags: number): void {
+    if ((flags & FLAGS.stalled) !== 0) return this.#closeStalled();
+    if (flags === this.#peerFlags) return;
+    this.#peerFlags = flags;
+    this.#context.congestionChanged();
+  }
+
+  #onLaneLost(lane: Lane, problem: string): void {
+    if (lane === 'control') {
+      this.#steady = false;
+      this.#sentFlags = 0;
+      this.#peerFlags = 0;
+    }
+    if (this.#path === 'stalling') this.#closeStalled();
+    else if (this.#path === 'sound' && problem === TIMED_OUT) this.#path = 'silent';
+  }
+
   /** The two addresses take turns, because the named one is useless behind a NAT or a proxy. */
   #chooseAddress(named: string | null): void {
     const isItsTurn = Math.floor(this.#unansweredRequests / REQUESTS_PER_ADDRESS) % 2 === 1;
@@ -167,11 +271,17 @@ export class PeerLink {
     return {
       message: (channel, bytes) => this.#context.handlers.message(this.peer.id, channel, bytes, lane),
       heartbeat: () => {
-        if (lane === 'control') this.#heartbeat();
+        if (lane === 'control' && this.#path !== 'stalled' && this.#lanes.control.ready) this.#heartbeat();
       },
+      flags: (flags) => this.#onFlags(flags),
+      backlogChanged: () => this.#context.congestionChanged(),
+      fragment: (bytes) => {
+        if (lane === 'bulk') this.#fragmentBytes += bytes;
+      },
+      needsProbe: () => this.#path !== 'sound',
       fault: (what) => this.#context.fault(this.peer, what),
       changed: (problem) => {
-        if (lane === 'control' && problem !== null) this.#steady = false;
+        if (problem !== null) this.#onLaneLost(lane, problem);
         this.#changed(problem);
       },
     };
@@ -187,7 +297,9 @@ export class PeerLink {
     this.checkSuspicion();
   }
 
-  #changed(problem: string | null): void {
+  #changed(cause: string | null): void {
+    const followsStall = this.#path === 'stalled' && cause !== null && !DEFINITE_PROBLEM.test(cause);
+    const problem = followsStall ? STALLED : cause;
     const controlIsUp = this.#lanes.control.ready;
     if (this.#controlWasUp && !controlIsUp) {
       this.#isLost = true;
@@ -195,6 +307,7 @@ export class PeerLink {
     }
     this.#controlWasUp = controlIsUp;
     const connected = this.#lanes.control.ready && this.#lanes.bulk.ready;
+    if (connected) this.#path = 'sound';
     if (connected) this.#dialBack?.end();
     else if (!this.#isOver) this.#dialBack?.begin();
     if (connected === this.#connected && (connected || problem === null || problem === this.#problem)) return;

@@ -33,6 +33,11 @@ export interface TransportHandlers {
    * cannot be queued, the message is dropped too.
    */
   greeting?(): HandshakeMessage | null;
+  /**
+   * Reports the members, possibly including this node, for which messages are waiting on a link that is slow but moves.
+   * It is a hint, and partly rests on what peers say of themselves.
+   */
+  congestion?(members: readonly NodeId[]): void;
 }
 
 /** Message that precedes all others on a connection. See `TransportHandlers.greeting`. */
@@ -72,12 +77,15 @@ export interface Transport {
    */
   connect(peers: readonly PeerAddress[], epoch?: number): void;
   /**
-   * Queues a message without copying it, so `bytes` must not be modified afterwards.
+   * Queues a message without copying it, so `bytes` must not be modified afterwards. A large message is not
+   * sent again while an identical one is still crossing a slow link.
    * @param channel Unsigned 32-bit number that separates independent traffic, such as the epochs of a cluster.
    * @returns False if the message was dropped: the peer is unknown or disconnected, or its queue is full.
    */
   send(to: NodeId, channel: number, bytes: Uint8Array, lane: Lane): boolean;
   peers(): readonly PeerState[];
+  /** Returns a count of bytes that grows while a large message from the peer is arriving on the bulk lane. */
+  bulkProgress?(from: NodeId): number;
   /** Drains the queues for at most `drainMs`, then closes all connections. */
   close(options?: { readonly drainMs?: number }): Promise<void>;
 }

@@ -1,35 +1,49 @@
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { encodeFrame, readFrame, type Beat, type Part } from '../../src/peer/frame.ts';
+import { encodeFrame, readFrame, type Part, type Signals } from '../../src/peer/frame.ts';
 import { Inbox } from '../../src/peer/inbox.ts';
 import { Outbox } from '../../src/peer/outbox.ts';
 import { FRAME_PAYLOAD } from '../../src/grpc/frame-writer.ts';
 import { FrameSchema, PartSchema } from '../generated/peer_pb.ts';
 
+type Beat = Required<Signals>;
+
 /** Decodes a frame with the hand-written reader; null if it is malformed. */
 function read(bytes: Uint8Array): { parts: Part[]; beat: Beat } | null {
   const parts: Part[] = [];
-  const beat: { ping: number | null; pong: number | null } = { ping: null, pong: null };
+  const beat: Beat = { ping: null, pong: null, mark: null, ack: null, flags: null, probe: false };
   const good = readFrame(bytes, {
     part: (channel, remaining, payload) => void parts.push({ channel, remaining, payload }),
     ping: (stamp) => void (beat.ping = stamp),
     pong: (stamp) => void (beat.pong = stamp),
+    mark: (number) => void (beat.mark = number),
+    ack: (number) => void (beat.ack = number),
+    flags: (flags) => void (beat.flags = flags),
+    probe: () => void (beat.probe = true),
   });
   return good ? { parts, beat } : null;
 }
 
 function byGeneratedCode({ parts, beat }: { parts: readonly Part[]; beat: Beat }): Uint8Array {
   const message = create(FrameSchema, { parts: parts.map((part) => create(PartSchema, part)) });
-  if (beat.ping !== null) message.ping = beat.ping;
-  if (beat.pong !== null) message.pong = beat.pong;
+  for (const field of ['ping', 'pong', 'mark', 'ack', 'flags'] as const)
+    if (beat[field] !== null) message[field] = beat[field];
+  if (beat.probe) message.probe = new Uint8Array(10_000);
   return toBinary(FrameSchema, message);
 }
 
 const uint32 = fc.oneof(fc.nat(300), fc.integer({ min: 0, max: 0xffff_ffff }));
 const frames = fc.record({
   parts: fc.array(fc.record({ channel: uint32, remaining: uint32, payload: fc.uint8Array({ maxLength: 300 }) })),
-  beat: fc.record({ ping: fc.option(uint32), pong: fc.option(uint32) }),
+  beat: fc.record({
+    ping: fc.option(uint32),
+    pong: fc.option(uint32),
+    mark: fc.option(uint32),
+    ack: fc.option(uint32),
+    flags: fc.option(uint32),
+    probe: fc.nat(9).map((n) => n === 9),
+  }),
 });
 
 describe('the frame codec', () => {
@@ -56,7 +70,8 @@ describe('the frame codec', () => {
         expect(mine.parts).toEqual(
           theirs.parts.map(({ channel, remaining, payload }) => ({ channel, remaining, payload })),
         );
-        expect(mine.beat).toEqual({ ping: theirs.ping ?? null, pong: theirs.pong ?? null });
+        const { ping = null, pong = null, mark = null, ack = null, flags = null } = theirs;
+        expect(mine.beat).toEqual({ ping, pong, mark, ack, flags, probe: theirs.probe !== undefined });
       }),
       { numRuns: 2000 },
     );
@@ -72,7 +87,7 @@ describe('the frame codec', () => {
   });
 
   it('skips unknown fields', () => {
-    const later = Uint8Array.of(0x20, 0xff, 0x01, 0x2a, 2, 9, 9, 0x31, 1, 2, 3, 4, 5, 6, 7, 8, 0x3d, 1, 2, 3, 4);
+    const later = Uint8Array.of(0x40, 0xff, 0x01, 0x4a, 2, 9, 9, 0x51, 1, 2, 3, 4, 5, 6, 7, 8, 0x5d, 1, 2, 3, 4);
     const known = encodeFrame([{ channel: 1, remaining: 0, payload: Uint8Array.of(7) }], { ping: 5, pong: null });
     expect(read(Buffer.concat([later, known, later]))).toEqual(read(known));
   });

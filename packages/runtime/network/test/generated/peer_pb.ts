@@ -16,7 +16,7 @@ import type { Message } from '@bufbuild/protobuf';
 export const file_peer: GenFile =
   /*@__PURE__*/
   fileDesc(
-    'CgpwZWVyLnByb3RvEhRoeXBlcnN5bmMubmV0d29yay52MSJqCgVGcmFtZRIpCgVwYXJ0cxgBIAMoCzIaLmh5cGVyc3luYy5uZXR3b3JrLnYxLlBhcnQSEQoEcGluZxgCIAEoDUgAiAEBEhEKBHBvbmcYAyABKA1IAYgBAUIHCgVfcGluZ0IHCgVfcG9uZyI7CgRQYXJ0Eg8KB2NoYW5uZWwYASABKA0SEQoJcmVtYWluaW5nGAIgASgNEg8KB3BheWxvYWQYAyABKAwyUQoFUGVlcnMSSAoIRXhjaGFuZ2USGy5oeXBlcnN5bmMubmV0d29yay52MS5GcmFtZRobLmh5cGVyc3luYy5uZXR3b3JrLnYxLkZyYW1lKAEwAWIGcHJvdG8z',
+    'CgpwZWVyLnByb3RvEhRoeXBlcnN5bmMubmV0d29yay52MSLcAQoFRnJhbWUSKQoFcGFydHMYASADKAsyGi5oeXBlcnN5bmMubmV0d29yay52MS5QYXJ0EhEKBHBpbmcYAiABKA1IAIgBARIRCgRwb25nGAMgASgNSAGIAQESEQoEbWFyaxgEIAEoDUgCiAEBEhAKA2FjaxgFIAEoDUgDiAEBEhIKBWZsYWdzGAYgASgNSASIAQESEgoFcHJvYmUYByABKAxIBYgBAUIHCgVfcGluZ0IHCgVfcG9uZ0IHCgVfbWFya0IGCgRfYWNrQggKBl9mbGFnc0IICgZfcHJvYmUiOwoEUGFydBIPCgdjaGFubmVsGAEgASgNEhEKCXJlbWFpbmluZxgCIAEoDRIPCgdwYXlsb2FkGAMgASgMMlEKBVBlZXJzEkgKCEV4Y2hhbmdlEhsuaHlwZXJzeW5jLm5ldHdvcmsudjEuRnJhbWUaGy5oeXBlcnN5bmMubmV0d29yay52MS5GcmFtZSgBMAFiBnByb3RvMw',
   );
 
 /**
@@ -41,6 +41,34 @@ export type Frame = Message<'hypersync.network.v1.Frame'> & {
    * @generated from field: optional uint32 pong = 3;
    */
   pong?: number | undefined;
+
+  /**
+   * Asks for an acknowledgement of everything up to this frame. Marks count up from 0, and the receiver echoes the
+   * latest as ack. Every ping comes with one, unless the sender does not know this field and the following ones.
+   *
+   * @generated from field: optional uint32 mark = 4;
+   */
+  mark?: number | undefined;
+
+  /**
+   * @generated from field: optional uint32 ack = 5;
+   */
+  ack?: number | undefined;
+
+  /**
+   * The sender's view of the link, until it sends another. Bit 0: it has a backlog for the receiver. Bit 1: some member
+   * has a backlog for the sender. Bit 2: one of its lanes to the receiver has stalled.
+   *
+   * @generated from field: optional uint32 flags = 6;
+   */
+  flags?: number | undefined;
+
+  /**
+   * Padding that shows whether large packets pass. A receiver that has sent none on this stream adds one to its pong.
+   *
+   * @generated from field: optional bytes probe = 7;
+   */
+  probe?: Uint8Array | undefined;
 };
 
 /**

@@ -1,0 +1,43 @@
+import type { SendWindow } from './send-window.ts';
+
+/** A lane that has reached this window is fast, however much is queued. */
+const FAST_WINDOW = 1024 * 1024;
+/** A backlog of which nothing has arrived for this long is not moving. */
+const IDLE_MICROS = 1_500_000;
+/** A backlog that has moved for this long shows a slow link, and not just a window that has yet to grow. */
+const SUSTAINED_MICROS = 300_000;
+
+/** Tracks whether the messages of a lane wait for a link that is slow but moves. */
+export class Backlog {
+  /** `end` is the lane's offset after the last message that had to wait. */
+  #current: { readonly since: number; end: number; acknowledged: number; movedAt: number } | null = null;
+
+  get exists(): boolean {
+    return this.#current !== null;
+  }
+
+  isMoving(now: number): boolean {
+    return this.#current !== null && now - this.#current.movedAt < IDLE_MICROS;
+  }
+
+  isSustained(now: number): boolean {
+    const current = this.#current;
+    return current !== null && this.isMoving(now) && current.movedAt - current.since >= SUSTAINED_MICROS;
+  }
+
+  /** Call when the messages up to the offset `end` do not fit into the window. */
+  extend(end: number, { size, acknowledged }: SendWindow, now: number): void {
+    if (size >= FAST_WINDOW) return;
+    this.#current ??= { since: now, end, acknowledged, movedAt: now };
+    this.#current.end = end;
+  }
+
+  /** Call after each acknowledgement. */
+  advance({ size, acknowledged }: SendWindow, now: number): void {
+    const current = this.#current;
+    if (current === null || acknowledged === current.acknowledged) return;
+    current.acknowledged = acknowledged;
+    current.movedAt = now;
+    if (acknowledged >= current.end || size >= FAST_WINDOW) this.#current = null;
+  }
+}

@@ -1,0 +1,56 @@
+import { crc32 } from 'node:zlib';
+
+/** Smaller messages are cheap to repeat. */
+const MIN_BYTES = 1024;
+/** A copy that follows sooner than this is not the result of a timeout. */
+const MIN_AGE_MICROS = 30_000;
+/** The receiver gets half of a message's transit time to answer it, but no more than this. */
+const MAX_ANSWER_MICROS = 2_000_000;
+const SAMPLE_BYTES = 128;
+
+interface Original {
+  readonly bytes: Uint8Array;
+  /** The lane's offset after the message. */
+  readonly end: number;
+  readonly queuedAt: number;
+  /** Null until the message has been acknowledged. */
+  expiresAt: number | null;
+}
+
+/**
+ * Recognizes the retransmission of a message that is still on its way, or has only just arrived. A connection loses
+ * nothing, so the copy would only delay what follows it.
+ */
+export class DuplicateFilter {
+  /** In the order of sending. */
+  readonly #originals = new Map<string, Original>();
+
+  add(channel: number, bytes: Uint8Array, end: number, now: number): void {
+    if (bytes.length < MIN_BYTES) return;
+    const key = keyOf(channel, bytes);
+    this.#originals.delete(key);
+    this.#originals.set(key, { bytes, end, queuedAt: now, expiresAt: null });
+  }
+
+  has(channel: number, bytes: Uint8Array, now: () => number): boolean {
+    if (bytes.length < MIN_BYTES || this.#originals.size === 0) return false;
+    const original = this.#originals.get(keyOf(channel, bytes));
+    if (original === undefined) return false;
+    const isCurrent = now() >= original.queuedAt + MIN_AGE_MICROS && now() < (original.expiresAt ?? Infinity);
+    return isCurrent && Buffer.compare(original.bytes, bytes) === 0;
+  }
+
+  /** Call when the peer has acknowledged everything up to `offset`. */
+  acknowledge(offset: number, now: number): void {
+    for (const [key, original] of this.#originals) {
+      if (original.end > offset) return;
+      original.expiresAt ??= now + Math.min(MAX_ANSWER_MICROS, (now - original.queuedAt) / 2);
+      if (original.expiresAt <= now) this.#originals.delete(key);
+    }
+  }
+}
+
+function keyOf(channel: number, bytes: Uint8Array): string {
+  const ends = crc32(bytes.subarray(-SAMPLE_BYTES), crc32(bytes.subarray(0, SAMPLE_BYTES)));
+  return `${channel} ${bytes.length} ${ends}`;
+}

@@ -1,0 +1,52 @@
+import type { NodeId } from '@hypersync/interface';
+import type { PeerContext, PeerLink } from './peer-link.ts';
+import { PROGRESS_CHECK_MS } from './stall-detector.ts';
+
+/** Checks the links of a transport for stalls, and tells the peers and the handlers where they are congested. */
+export class ProgressMonitor {
+  readonly #self: NodeId;
+  readonly #links: ReadonlyMap<NodeId, PeerLink>;
+  readonly #context: Pick<PeerContext, 'time' | 'handlers'>;
+  #congested: readonly NodeId[] = [];
+  /** Whether all peers are told that this node is congested. That waits for a check, which a fast link rarely meets. */
+  #isAnnounced = false;
+  #cancel = (): void => {};
+
+  constructor(self: NodeId, links: ReadonlyMap<NodeId, PeerLink>, context: Pick<PeerContext, 'time' | 'handlers'>) {
+    this.#self = self;
+    this.#links = links;
+    this.#context = context;
+  }
+
+  start(): void {
+    const { time } = this.#context;
+    this.#cancel = time.wake(time.monotonic() + PROGRESS_CHECK_MS * 1000, () => {
+      this.start();
+      this.#check();
+    });
+  }
+
+  stop(): void {
+    this.#cancel();
+  }
+
+  reportCongestion(): void {
+    const links = [...this.#links].map(([id, link]) => ({ id, ...link.congestion }));
+    const congested = links.filter(({ toPeer }) => toPeer).map(({ id }) => id);
+    if (links.some(({ fromPeer }) => fromPeer)) congested.push(this.#self);
+    else this.#isAnnounced = false;
+    for (const link of this.#links.values()) link.announceCongestion(this.#isAnnounced);
+
+    if (congested.join() === this.#congested.join()) return;
+    this.#congested = congested;
+    this.#context.handlers.congestion?.(congested);
+  }
+
+  #check(): void {
+    const links = [...this.#links.values()];
+    const isCongested = links.some(({ congestion }) => congestion.isSustained);
+    for (const link of links) link.checkProgress(isCongested);
+    this.#isAnnounced = this.#congested.includes(this.#self);
+    this.reportCongestion();
+  }
+}

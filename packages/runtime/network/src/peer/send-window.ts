@@ -1,0 +1,97 @@
+import { FRAME_PAYLOAD } from '../grpc/frame-writer.ts';
+
+const MIN_FRAME = 4 * 1024;
+const MIN_WINDOW = 2 * MIN_FRAME;
+/** The window of a lane that has not been limited by it lately. */
+const INITIAL_WINDOW = 16 * 1024;
+const FRAMES_PER_WINDOW = 8;
+/** Added to the shortest round trip. A saturated lane keeps about twice this much queued in the network. */
+const SLACK_MICROS = 20_000;
+/** A peak of the delivery rate is remembered for one to two times this many sampling intervals. */
+const PEAK_INTERVALS = 8;
+
+interface Mark {
+  readonly number: number;
+  /** The payload bytes that were sent up to this mark. */
+  readonly offset: number;
+  readonly sentAt: number;
+}
+
+/**
+ * Limits the unacknowledged bytes of a lane. TCP alone fills the queue of a slow link, which delays or drops the
+ * heartbeats that share it.
+ *
+ * As in BBR, the window is twice the most that was recently acknowledged within about one round trip. A slow link
+ * spreads the acknowledgements out, so the window stays small. A busy process acknowledges late but all at once, so the
+ * window doubles. Times are in microseconds.
+ */
+export class SendWindow {
+  readonly #marks: Mark[] = [];
+  #nextMark = 0;
+  #marked = 0;
+  #minRoundTrip = Number.POSITIVE_INFINITY;
+  #sample = { since: Number.NEGATIVE_INFINITY, bytes: 0 };
+  #peak = { current: 0, previous: 0, samples: 0 };
+  #size = INITIAL_WINDOW;
+  sent = 0;
+  acknowledged = 0;
+  /** When the last acknowledged mark was sent. */
+  deliveredUpTo = Number.NEGATIVE_INFINITY;
+
+  get size(): number {
+    return this.#size;
+  }
+
+  get isFull(): boolean {
+    return this.sent - this.acknowledged >= this.#size;
+  }
+
+  /** The payload of the next frame. Frames shrink with the window, so that a slow lane shows progress often. */
+  get frameBytes(): number {
+    return Math.min(FRAME_PAYLOAD, Math.max(MIN_FRAME, Math.floor(this.#size / FRAMES_PER_WINDOW)));
+  }
+
+  /** The bytes that were sent after the last mark. */
+  get unmarked(): number {
+    return this.sent - this.#marked;
+  }
+
+  /** When the oldest unacknowledged mark was sent; null if there is none. */
+  get waitingSince(): number | null {
+    return this.#marks[0]?.sentAt ?? null;
+  }
+
+  /** Records a mark after all that was sent, and returns its number. */
+  mark(now: number): number {
+    const number = this.#nextMark;
+    this.#nextMark = (number + 1) >>> 0;
+    this.#marked = this.sent;
+    this.#marks.push({ number, offset: this.sent, sentAt: now });
+    return number;
+  }
+
+  /** Handles the acknowledgement of a mark and all before it. An unknown number is ignored. */
+  acknowledge(number: number, now: number): void {
+    const index = (number - (this.#marks[0]?.number ?? 0)) >>> 0;
+    const mark = this.#marks[index];
+    if (mark === undefined) return;
+
+    const floor = this.isFull ? MIN_WINDOW : INITIAL_WINDOW;
+    this.#marks.splice(0, index + 1);
+    this.#minRoundTrip = Math.min(this.#minRoundTrip, now - mark.sentAt);
+    this.#record(mark.offset - this.acknowledged, now);
+    this.acknowledged = mark.offset;
+    this.deliveredUpTo = mark.sentAt;
+    this.#size = Math.max(floor, 2 * this.#peak.current, 2 * this.#peak.previous);
+  }
+
+  #record(bytes: number, now: number): void {
+    if (now - this.#sample.since > this.#minRoundTrip + SLACK_MICROS) {
+      this.#sample = { since: now, bytes: 0 };
+      this.#peak.samples++;
+    }
+    if (this.#peak.samples === PEAK_INTERVALS) this.#peak = { current: 0, previous: this.#peak.current, samples: 0 };
+    this.#sample.bytes += bytes;
+    this.#peak.current = Math.max(this.#peak.current, this.#sample.bytes);
+  }
+}

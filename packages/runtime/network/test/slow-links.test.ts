@@ -1,0 +1,66 @@
+// @module-tag slow
+import { setTimeout as sleep } from 'node:timers/promises';
+import { SUSPECT_PHI } from '@hypersync/interface';
+import { it, type TestContext } from 'vitest';
+import { SlowLink } from '../../../../test/harness/slow-link.ts';
+import { allConnected, eventually, openMember } from './members.ts';
+
+async function linkedPair({ expect, onTestFinished }: TestContext, heartbeatInterval: number) {
+  const link = new SlowLink();
+  const options = { heartbeatInterval, insecure: true } as const;
+  const [n1, n2] = [await openMember('n1', options), await openMember('n2', options)];
+  onTestFinished(async () => {
+    await Promise.all([n1, n2].map(({ transport }) => transport.close({ drainMs: 0 })));
+    link.close();
+  });
+  n2.transport.connect([{ id: 'n1', address: await link.proxy(n1.transport.address) }]);
+  n1.transport.connect([{ id: 'n2', address: await link.proxy(n2.transport.address) }]);
+  await eventually(() => expect([n1, n2].map(allConnected)).toEqual([true, true]));
+  return { link, n1, n2 };
+}
+
+it.concurrent('sends a retransmitted message once over a slow link, and lets control messages pass it', async (test) => {
+  const { link, n1, n2 } = await linkedPair(test, 1000);
+  const large = new Uint8Array(1_000_000);
+  link.bytesPerSecond = 250_000;
+  n1.transport.send('n2', 1, large, 'bulk');
+  await sleep(100);
+  n1.transport.send('n2', 1, large.slice(), 'bulk');
+  n1.transport.send('n2', 2, Uint8Array.of(2), 'control');
+  n1.transport.send('n2', 3, Uint8Array.of(3), 'bulk');
+
+  await eventually(() => test.expect(n2.received.map(({ channel }) => channel)).toEqual([2, 1, 3]));
+  test.expect(link.carried).toBeLessThan(1.1 * large.length);
+  test.expect([...n1.suspicions, ...n2.suspicions].filter(({ phi }) => phi >= SUSPECT_PHI)).toEqual([]);
+});
+
+it.concurrent.for([
+  ['toServer', 'bulk'],
+  ['toClient', 'bulk'],
+  ['toClient', 'control'],
+] as const)(
+  'disconnects both sides for as long as large packets are lost (%s, %s)',
+  async ([direction, lane], test) => {
+    const { expect } = test;
+    const { link, n1, n2 } = await linkedPair(test, 500);
+    const [sender, receiver] = direction === 'toServer' ? [n1, n2] : [n2, n1];
+    const send = (length: number) => sender.transport.send(receiver.transport.self, 1, new Uint8Array(length), lane);
+    const expectStalled = (): void => {
+      for (const { transport, suspicions } of [n1, n2]) {
+        expect(transport.peers()).toMatchObject([{ connected: false, problem: expect.stringContaining('MTU') }]);
+        expect(suspicions.at(-1)?.phi).toBeGreaterThanOrEqual(SUSPECT_PHI);
+      }
+    };
+    link.largestBurst[direction] = 1450;
+    send(3000);
+    await eventually(expectStalled);
+    await sleep(1000);
+    expectStalled();
+    expect(send(1)).toBe(false);
+
+    link.largestBurst[direction] = Infinity;
+    await eventually(() => expect([n1, n2].map(allConnected)).toEqual([true, true]));
+    send(3000);
+    await eventually(() => expect(receiver.received).toHaveLength(1));
+  },
+);
