@@ -147,6 +147,8 @@ function problemOf(running: Running): HyperSyncError | null {
 }
 
 function remedyFor({ kind }: Unreadiness, running: Running): string {
+  if (kind === 'stalled')
+    return 'Use another member meanwhile, and check the disk and the network of this one. It recovers without a restart when they do.';
   if (isInProgress(running.upgrade) && running.upgrade?.isStuck === false)
     return 'An upgrade is restarting members, so leave them to it. Follow it with hypersync upgrade watch.';
   const down = downMembers(running);
@@ -309,7 +311,7 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
   return [
     '',
     `Node "${node}" ${health}. The cluster has ${members.length === 1 ? '1 member' : `${members.length} members`} and ${leader === null ? 'no leader' : `is led by node "${leader}"`}.`,
-    ...(reason?.kind === 'behind' ? [style.yellow(reason.message)] : []),
+    ...(reason?.kind === 'behind' || reason?.kind === 'stalled' ? [style.yellow(reason.message)] : []),
     ...members
       .filter(({ connected }) => !connected)
       .map(({ id, problem: why }) =>

@@ -74,7 +74,7 @@ export async function openApi(options: ApiOptions): Promise<Api> {
   let node = options.node;
   let personalData: PersonalDataSource | null = null;
   let certificate = tls?.certificate;
-  const streams = new Streams();
+  const streams = new Streams(() => context.nodeOrNull()?.unreadiness ?? null);
   const otherMetrics: (() => string)[] = [];
   const context: ApiContext = {
     host: options.host,

@@ -1,6 +1,7 @@
 import { Readable } from 'node:stream';
 import type { SecureContextOptions, TlsOptions } from 'node:tls';
 import { codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
+import { PATIENCE, ReadinessWatchdog, type Unreadiness } from '@hypersync/host';
 import { ConnectionLimiter, trustAnchors } from '@hypersync/network';
 import { addPages } from '@hypersync/web';
 import { createHttpServer } from '@hypersync/http-server';
@@ -136,6 +137,8 @@ export function createServer(deps: ServerDeps): ApiServer {
 class Pipeline {
   readonly #context: ApiContext;
   readonly #authenticator: Authenticator;
+  readonly #watchdog: ReadinessWatchdog;
+  readonly #waitingWatchdog: ReadinessWatchdog;
   readonly #validator = new RequestValidator();
   readonly #idempotency = new IdempotencyCache();
   readonly #callers = new WeakMap<FastifyRequest, Pick<Call, 'caller' | 'guard' | 'held'>>();
@@ -146,6 +149,9 @@ class Pipeline {
   constructor(context: ApiContext, authenticator: Authenticator) {
     this.#context = context;
     this.#authenticator = authenticator;
+    const unreadiness = (): Unreadiness | null => context.nodeOrNull()?.unreadiness ?? null;
+    this.#watchdog = new ReadinessWatchdog(unreadiness, PATIENCE.call);
+    this.#waitingWatchdog = new ReadinessWatchdog(unreadiness, PATIENCE.waitingCall);
   }
 
   admit(request: FastifyRequest, operation: Operation): void {
@@ -199,9 +205,12 @@ class Pipeline {
     if (idempotencyKey !== null) this.#idempotency.register(caller, idempotencyKey, requestOf(call));
     guard(operation, call, this.#context);
     const perform = (): Promise<unknown> => handler(call, this.#context).then((answer) => monitored(answer, call));
-    if (call.wantsStream && isStreaming(operation)) return perform().catch(askToReconnect);
-    if (idempotencyKey === null || operation.idempotent === 'cluster') return perform();
-    return this.#idempotency.answer(caller, idempotencyKey, perform);
+    const watchdog = 'timeoutMs' in parameters ? this.#waitingWatchdog : this.#watchdog;
+    const isCached = idempotencyKey !== null && operation.idempotent !== 'cluster';
+    // The cache must get the real outcome, also of a call that the watchdog gives up.
+    const answer = isCached ? this.#idempotency.answer(caller, idempotencyKey, perform) : perform();
+    if (isStreaming(operation)) return call.wantsStream ? answer.catch(askToReconnect) : answer;
+    return operation.errors?.includes(codes.noQuorum) === true ? watchdog.guard(answer) : answer;
   }
 }
 

@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream';
 import { codes, ERRORS, HyperSyncError, isHyperSyncError, LIMITS } from '@hypersync/base';
-import type { Lagged } from '@hypersync/host';
+import { PATIENCE, ReadinessWatchdog, type Lagged, type Unreadiness } from '@hypersync/host';
 import { RawResponse } from './raw-response.ts';
 
 /**
@@ -39,12 +39,34 @@ export function askToReconnect(error: unknown): RawResponse {
 /** Server-sent event streams (HTML standard, section 9.2) for a bounded number of clients. */
 export class Streams {
   readonly #open = new Set<Source<unknown>>();
+  readonly #watchdog: ReadinessWatchdog;
+
+  constructor(unreadiness: () => Unreadiness | null = () => null) {
+    this.#watchdog = new ReadinessWatchdog(unreadiness, PATIENCE.stream);
+  }
+
+  /** Settles like `result`, or rejects with HS-2059 if the node is not ready for as long as a stream may wait. */
+  whileReady<T>(result: Promise<T>): Promise<T> {
+    return this.#watchdog.guard(result);
+  }
+
+  /** Opens a stream of the cluster's data. It ends if the node is not ready, so that the client resumes elsewhere. */
+  answerWhileReady<T>(open: () => Source<T>, toEvent: ToEvent<T>): RawResponse {
+    const { source, out } = this.#start(open, toEvent, []);
+    const closed = new Promise((resolve) => out.once('close', resolve));
+    this.whileReady(closed).catch(() => void source.return?.());
+    return new RawResponse(MEDIA_TYPE, out);
+  }
 
   /**
    * Opens a stream that sends `past` and then the source's items. The source is closed with the connection.
    * @throws HS-2305 if too many streams are open.
    */
   answer<T>(open: () => Source<T>, toEvent: ToEvent<T>, past: readonly T[] = []): RawResponse {
+    return new RawResponse(MEDIA_TYPE, this.#start(open, toEvent, past).out);
+  }
+
+  #start<T>(open: () => Source<T>, toEvent: ToEvent<T>, past: readonly T[]): { source: Source<T>; out: PassThrough } {
     if (this.#open.size >= LIMITS.eventReaders)
       throw new HyperSyncError(
         codes.rateLimited,
@@ -61,7 +83,7 @@ export class Streams {
     });
     out.write(`: hello\n\n${past.map((item) => lineOf(toEvent(item))).join('')}`);
     void pump(source, toEvent, out);
-    return new RawResponse(MEDIA_TYPE, out);
+    return { source, out };
   }
 
   /** Ends all streams. */

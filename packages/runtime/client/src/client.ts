@@ -228,7 +228,12 @@ export class Client {
    * @throws HS-2213 if no node answers within the call timeout.
    */
   watch(from?: ResumePosition): AsyncIterableIterator<WatchEvent> {
-    return new ResumableWatch((next) => this.#connection.watch(next), this.#retrier.timeoutMs, from);
+    return new ResumableWatch(
+      (next) => this.#connection.watch(next),
+      this.#retrier.timeoutMs,
+      from,
+      () => this.#retrier.leave(),
+    );
   }
 
   /**

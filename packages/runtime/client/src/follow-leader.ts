@@ -49,7 +49,7 @@ export class FollowLeader implements StoreConnection {
   #chosen: StoreConnection;
   #calls = 0;
   #nextLookup = 0;
-  /** Only calls detect that a node is partitioned, so once a watch is open, calls stay on the watched node. */
+  /** Calls are the first to detect a partitioned node, so once a watch is open, calls stay on the watched node. */
   #watches = false;
   #closed = false;
 
@@ -82,7 +82,7 @@ export class FollowLeader implements StoreConnection {
 
   watch(from?: ResumePosition): AsyncIterableIterator<ClientWatchEvent> {
     this.#watches = true;
-    return this.#chooseConnection().watch(from);
+    return this.#watch((connection) => connection.watch(from));
   }
 
   execute(request: StoreRequest, options: ExecuteOptions = {}): Promise<StoreResponse> {
@@ -91,15 +91,7 @@ export class FollowLeader implements StoreConnection {
   }
 
   watchKeys(request: KeyWatchRequest): AsyncIterableIterator<KeyWatchBatch> {
-    const connection = this.#chooseConnection();
-    const watch = connection.watchKeys(request);
-    return {
-      [Symbol.asyncIterator]() {
-        return this;
-      },
-      next: () => this.#ask(() => watch.next(), connection),
-      return: async () => (await watch.return?.()) ?? { done: true, value: undefined },
-    };
+    return this.#watch((connection) => connection.watchKeys(request));
   }
 
   personalData(request: PersonalDataRequest): Promise<PersonalDataResult> {
@@ -138,6 +130,18 @@ export class FollowLeader implements StoreConnection {
   close(): void {
     this.#closed = true;
     for (const connection of [this.#first, ...this.#others.values()]) connection.close();
+  }
+
+  #watch<T>(open: (connection: StoreConnection) => AsyncIterableIterator<T>): AsyncIterableIterator<T> {
+    const connection = this.#chooseConnection();
+    const watch = open(connection);
+    return {
+      [Symbol.asyncIterator]() {
+        return this;
+      },
+      next: () => this.#ask(() => watch.next(), connection),
+      return: async () => (await watch.return?.()) ?? { done: true, value: undefined },
+    };
   }
 
   #ask<T>(call: (connection: StoreConnection) => Promise<T>, connection = this.#chooseConnection()): Promise<T> {

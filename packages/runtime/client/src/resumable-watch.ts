@@ -1,5 +1,6 @@
 import { codes, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
 import type { ClientWatchEvent, LogPosition, ResumePosition } from '@hypersync/network';
+import { isNodeFailure } from './retry.ts';
 
 /** Event of a watch: a decision, a node event, or a gap in the decisions. */
 export type WatchEvent =
@@ -19,19 +20,25 @@ const PAUSE_MS = 50;
 export class ResumableWatch implements AsyncIterableIterator<WatchEvent> {
   readonly #open: (from: ResumePosition | undefined) => AsyncIterableIterator<ClientWatchEvent>;
   readonly #timeoutMs: number;
+  readonly #leave: () => void;
   #source: AsyncIterableIterator<ClientWatchEvent>;
   /** Position of the next decision; undefined until the first node has reported where the watch starts. */
   #next: ResumePosition | undefined;
   #isClosed = false;
 
-  /** @param timeoutMs How long reconnecting may take. */
+  /**
+   * @param timeoutMs How long reconnecting may take.
+   * @param leave Moves on to another node, if there is one.
+   */
   constructor(
     open: (from: ResumePosition | undefined) => AsyncIterableIterator<ClientWatchEvent>,
     timeoutMs: number,
     from?: ResumePosition,
+    leave = (): void => {},
   ) {
     this.#open = open;
     this.#timeoutMs = timeoutMs;
+    this.#leave = leave;
     this.#next = from;
     this.#source = open(from);
   }
@@ -54,6 +61,7 @@ export class ResumableWatch implements AsyncIterableIterator<WatchEvent> {
         if (isHyperSyncError(error) && error.details['closed'] === true) break;
         deadline = Math.min(deadline, performance.now() + this.#timeoutMs);
         if (!isResumable(error) || performance.now() >= deadline) throw error;
+        if (isNodeFailure(error)) this.#leave();
         await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
         if (!this.#isClosed) this.#source = this.#open(this.#next);
       }

@@ -21,7 +21,7 @@ const INDETERMINATE = [...TRANSIENT, codes.writeOutcomeUnknown, codes.repliesDis
 const NODE_FAILURES: readonly ErrorCode[] = [codes.noQuorum, codes.nodeNotInCluster, codes.storageCorrupt];
 
 /**
- * Whether the error is specific to this node (no quorum, removed, or corrupt storage), so that another node may
+ * Whether the error is specific to this node (not ready, removed, or corrupt storage), so that another node may
  * succeed.
  */
 export function isNodeFailure(error: unknown): error is HyperSyncError {
@@ -37,6 +37,10 @@ export function isClosed(error: unknown): boolean {
 export function isTransient(error: unknown): error is HyperSyncError {
   if (!isHyperSyncError(error) || isClosed(error) || isStoreRefusal(error)) return false;
   return error.details['retryable'] === true || TRANSIENT.includes(error.code);
+}
+
+function mayHaveTakenEffect({ code, details }: HyperSyncError): boolean {
+  return details['sent'] === true || (UNCERTAIN.includes(code) && details['reason'] !== 'not-accepted');
 }
 
 /** Wraps an error, if needed, in one whose code means that the write may have taken effect. */
@@ -56,6 +60,11 @@ export class Retrier {
   constructor(timeoutMs: number, leave: (() => void) | null) {
     this.timeoutMs = timeoutMs;
     this.#leave = leave;
+  }
+
+  /** Moves on to another node, if there is one. */
+  leave(): void {
+    this.#leave?.();
   }
 
   /** Returns whether a call that failed with `error` is worth repeating. If its node is to blame, leaves that node. */
@@ -84,7 +93,7 @@ export class Retrier {
       } catch (error) {
         if (deadline - performance.now() <= RETRY_MS || !this.recovers(error)) throw error;
         reason = asIndeterminate(error);
-        if (error.details['sent'] === true || UNCERTAIN.includes(error.code)) since ??= now;
+        if (mayHaveTakenEffect(error)) since ??= now;
       }
       await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
     }

@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import { type ClientIdentity, DEFAULT_POLICY } from '@hypersync/access';
 import { codes, errorFrom } from '@hypersync/base';
+import { PATIENCE, type Patience } from '@hypersync/host';
 import type { ClientServiceOptions, Refusals } from '@hypersync/network';
 import { Accounts, guardOf, type ClientAuthenticator } from '@hypersync/network/server';
 import { ResponseMemory } from './answers/memory.ts';
@@ -15,6 +16,14 @@ import type { ListenerSettings } from './settings.ts';
 
 /** The methods whose calls may stay open for as long as the client likes. */
 const LASTING = /\/(Watch|LeaseKeepAlive|Observe|Lock|Campaign)$/;
+
+/** Returns for how long the calls of a method stay on a node that is not ready. */
+function patienceOf(path: string): Patience {
+  // Operators need these most when something is wrong.
+  if (/\.(Maintenance|Cluster|Auth)\//.test(path)) return {};
+  if (/\/(Watch|LeaseKeepAlive)$/.test(path)) return PATIENCE.stream;
+  return LASTING.test(path) ? PATIENCE.waitingCall : PATIENCE.call;
+}
 
 /** Whether a connection identifies a client without a token. */
 export function identifiesClient(access: ClientAuthenticator, socket: Socket): boolean {
@@ -62,6 +71,7 @@ export function authenticated(
   };
   return (path, handler) => {
     const [counts, isLasting] = [metrics.add(path), LASTING.test(path)];
+    const patience = patienceOf(path);
     return (call) => {
       const { socket } = call.connection;
       const token = call.header('token') || call.header('authorization');
@@ -79,7 +89,7 @@ export function authenticated(
       const exchange = new Exchange(call, counts, depsFor(client, socket));
       const isStillValid = (): boolean => access.isStillValid(client, token, socket);
       try {
-        calls.add({ exchange, isStillValid, isLasting });
+        calls.add({ exchange, isStillValid, isLasting, patience });
         handler(exchange);
       } catch (thrown) {
         exchange.fail(thrown);

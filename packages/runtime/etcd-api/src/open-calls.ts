@@ -1,12 +1,19 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Node } from '@hypersync/host';
+import { Outage, type Node, type Patience } from '@hypersync/host';
 import { PendingCalls } from '@hypersync/network';
 import { etcdError } from './errors.ts';
 import type { Exchange } from './exchange.ts';
 
 const CHECK_MS = 500;
-/** Consecutive checks without a quorum after which the node counts as having no leader. etcd also waits 3 s. */
-const MAX_FAILED_CHECKS = 6;
+/** When the node counts as having no leader. etcd also waits 3 s. */
+const NO_LEADER: Patience = {
+  stalled: 0,
+  behind: 5000,
+  'no-quorum': 3000,
+  waiting: 3000,
+  'not-running': 3000,
+  removed: 3000,
+};
 const DRAIN_POLL_MS = 10;
 
 interface OpenCall {
@@ -15,22 +22,21 @@ interface OpenCall {
   readonly isStillValid: () => boolean;
   /** Whether the call may stay open for as long as the client likes. */
   readonly isLasting: boolean;
+  readonly patience: Patience;
 }
 
-/** The calls of a listener, which it ends if their client's access is revoked, the quorum is lost or it closes. */
+/** The calls of a listener, which it ends if their client's access is revoked, the node is unready or it closes. */
 export class OpenCalls {
   readonly #calls = new PendingCalls<OpenCall>();
   #lastId = 0;
   readonly #timer: NodeJS.Timeout;
-  #failedChecks = 0;
+  readonly #outage = new Outage();
   #isClosing = false;
 
-  constructor(node: Pick<Node, 'isReady'>) {
+  constructor(node: Pick<Node, 'unreadiness'>) {
     this.#timer = setInterval(() => {
-      this.#failedChecks = node.isReady ? 0 : this.#failedChecks + 1;
-      if (this.#failedChecks < MAX_FAILED_CHECKS) return;
-      for (const { exchange, isLasting } of this.#each())
-        if (isLasting && requiresLeader(exchange)) exchange.fail(etcdError('noLeader'));
+      this.#outage.record(node.unreadiness, CHECK_MS);
+      if (this.#hasNoLeader) for (const call of this.#each()) this.#endIfOverdue(call);
     }, CHECK_MS).unref();
   }
 
@@ -41,7 +47,7 @@ export class OpenCalls {
   add(call: OpenCall): void {
     const { exchange } = call;
     if (this.#isClosing) throw etcdError('stopped');
-    if (this.#failedChecks >= MAX_FAILED_CHECKS && requiresLeader(exchange)) throw etcdError('noLeader');
+    if (this.#hasNoLeader && requiresLeader(exchange)) throw etcdError('noLeader');
     const id = ++this.#lastId;
     this.#calls.set(id, call);
     exchange.call.onClose(() => this.#calls.take(id));
@@ -59,6 +65,16 @@ export class OpenCalls {
     for (const { exchange, isLasting } of this.#each()) if (isLasting) exchange.fail(etcdError('stopped'));
     const until = performance.now() + drainMs;
     while (this.#calls.size > 0 && performance.now() < until) await sleep(DRAIN_POLL_MS);
+  }
+
+  get #hasNoLeader(): boolean {
+    return this.#outage.reasonBeyond(NO_LEADER) !== null;
+  }
+
+  /** etcd's clients give up a watch after "no leader", but resume it at another member after "server stopped". */
+  #endIfOverdue({ exchange, isLasting, patience }: OpenCall): void {
+    if (isLasting && requiresLeader(exchange)) exchange.fail(etcdError('noLeader'));
+    else if (this.#outage.reasonBeyond(patience) !== null) exchange.fail(etcdError(isLasting ? 'stopped' : 'timeout'));
   }
 
   *#each(): Generator<OpenCall> {

@@ -25,6 +25,8 @@ export type { Health, MemberHealth, MemberState, Unreadiness } from './health/he
 export { FINDING_KINDS, type Finding, type FindingKind } from './epoch/finding.ts';
 export type { ClusterCheck, MemberCheck } from './integrity/cluster-check.ts';
 export type { Integrity, IntegrityReport } from './integrity/integrity.ts';
+export { Outage, PATIENCE, type Patience } from './health/outage.ts';
+export { ReadinessWatchdog } from './service/readiness-watchdog.ts';
 export type { MigrationReadiness } from './health/health-monitor.ts';
 export { awaitScheduledEpoch, reportOf, type MemberReport, type NodeReport } from './node/report.ts';
 export type { CallOptions, Committed, ProposeOptions, ReadAnswer, ReadOptions } from './requests/calls.ts';

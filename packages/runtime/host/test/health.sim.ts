@@ -1,37 +1,13 @@
-import type { Descriptor, MechanismPlugin, NodeId } from '@hypersync/interface';
+import type { MechanismPlugin, NodeId } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
-import type { Proposal } from '@hypersync/state';
 import { IS_LONG } from '../../../../test/strict.ts';
 import type { Epoch } from '../src/epoch/epoch.ts';
 import { MAX_LAG_MS } from '../src/health/head-history.ts';
-import type { Node } from '../src/node/node.ts';
+import { commits, giveReadings, NODES } from './health/writes.ts';
 import { MECHANISMS } from './migration/harness/mechanisms.ts';
 import { inWorld, type World } from './migration/harness/world.ts';
 
-const NODES = ['a', 'b', 'c', 'd'];
 const SETTLE_MS = 1500;
-
-function proposalFor({ id, guarantee }: Descriptor): Proposal {
-  if (guarantee === 'approximate') return { kind: 'input', value: id === 'riemannian-barycenter' ? [0, 0, 1] : [0, 0] };
-  return id === 'gossip' ? { kind: 'publish', value: Uint8Array.of(1) } : { key: 'color', value: 'blue' };
-}
-
-/** Attempts a write, and returns whether it commits. */
-async function commits(node: Node, timeoutMs = 15_000): Promise<boolean> {
-  try {
-    await node.propose(proposalFor(node.descriptor), { timeoutMs });
-    return true;
-  } catch (thrown) {
-    expect(thrown).toMatchObject({ code: expect.stringMatching(/^HS-20(17|58)$/) });
-    return false;
-  }
-}
-
-/** Approximate agreement commits nothing until the other members have a reading too. */
-async function giveReadings(world: World): Promise<void> {
-  if (world.node('a').descriptor.guarantee !== 'approximate') return;
-  await Promise.all(NODES.map((id) => commits(world.node(id))));
-}
 
 interface Scenario {
   readonly mechanism: string;

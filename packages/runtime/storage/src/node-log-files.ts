@@ -1,6 +1,7 @@
 import fs from 'node:fs';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
+import { reportSync } from '@hypersync/base/sync-observers';
 import type { LogFile, LogFiles } from './log-files.ts';
 
 const { O_CREAT, O_DSYNC, O_NOFOLLOW, O_RDWR, O_TRUNC } = fs.constants;
@@ -52,7 +53,7 @@ export const nodeLogFiles: LogFiles = {
   async open(path, which) {
     const flags = O_RDWR | O_NOFOLLOW | (WRITES_ARE_DURABLE ? O_DSYNC : 0);
     const handle = await promisify(fs.open)(path, which === 'new' ? flags | O_CREAT | O_TRUNC : flags, 0o600);
-    return new NodeLogFile(handle);
+    return new NodeLogFile(path, handle);
   },
 
   async isUnchanged(path, file, size) {
@@ -77,16 +78,18 @@ async function syncFolder(path: string): Promise<void> {
   if (process.platform === 'win32') return;
   const folder = fs.openSync(path, fs.constants.O_RDONLY);
   try {
-    await fsync(folder);
+    await reportSync(path, 0, fsync(folder));
   } finally {
     fs.closeSync(folder);
   }
 }
 
 class NodeLogFile implements LogFile {
+  readonly #path: string;
   readonly #handle: number;
 
-  constructor(handle: number) {
+  constructor(path: string, handle: number) {
+    this.#path = path;
     this.#handle = handle;
   }
 
@@ -94,18 +97,16 @@ class NodeLogFile implements LogFile {
     return fs.fstatSync(this.#handle).ino;
   }
 
-  async write(bytes: Uint8Array, at: number): Promise<void> {
+  write(bytes: Uint8Array, at: number): Promise<void> {
+    return reportSync(this.#path, bytes.length, this.#writeDurably(bytes, at));
+  }
+
+  async #writeDurably(bytes: Uint8Array, at: number): Promise<void> {
     for (let done = 0; done < bytes.length;) {
       const { bytesWritten } = await write(this.#handle, bytes, done, bytes.length - done, at + done);
       done += bytesWritten;
     }
     if (!WRITES_ARE_DURABLE) await fdatasync(this.#handle);
-  }
-
-  writeSync(bytes: Uint8Array, at: number): void {
-    for (let done = 0; done < bytes.length;)
-      done += fs.writeSync(this.#handle, bytes, done, bytes.length - done, at + done);
-    if (!WRITES_ARE_DURABLE) fs.fdatasyncSync(this.#handle);
   }
 
   async close(): Promise<void> {

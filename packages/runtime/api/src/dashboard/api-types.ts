@@ -45,7 +45,7 @@ export interface Cluster {
   readonly migration: 'idle' | 'preparing' | 'sealing' | 'draining';
   readonly health: {
     readonly reason: {
-      readonly kind: 'removed' | 'not-running' | 'no-quorum' | 'behind' | 'waiting';
+      readonly kind: 'removed' | 'not-running' | 'stalled' | 'no-quorum' | 'behind' | 'waiting';
       readonly message: string;
     } | null;
     readonly members: readonly MemberHealth[];

@@ -81,6 +81,8 @@ function describeOutage(
         headline: `The mechanism on node "${node}" is not running.`,
         reason: fault === null ? message : `${fault.code}: ${fault.message}`,
       };
+    case 'stalled':
+      return { headline: `Node "${node}" is stalled.`, reason: message };
     case 'no-quorum':
       return { headline: 'The cluster has lost its quorum.', reason: `Too many members are down: ${quoted(down)}.` };
     case 'behind':

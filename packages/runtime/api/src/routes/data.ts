@@ -111,7 +111,7 @@ export const watchDecisions: Handler = async ({ guard, parameters, lastEventId }
   const withChecksums = parameters['ids'] === 'checksum';
   const idBefore = (next: ResumePosition, checksum: string | undefined): string =>
     formatCursor(withChecksums ? { ...next, checksum } : next);
-  return streams.answer<WatchItem>(
+  return streams.answerWhileReady<WatchItem>(
     () => watchNode(asked, from),
     (event) => {
       if (event.type === 'bearing') {

@@ -107,8 +107,8 @@ export const watchKeys: Handler = async (call, { node, streams }) => {
   );
   try {
     // A watch that cannot start gets an error status, on which an EventSource stops reconnecting.
-    const first = (await watch.next()).value as KeyWatchBatch;
-    return streams.answer<readonly StreamedEvent[]>(
+    const first = (await streams.whileReady(watch.next())).value as KeyWatchBatch;
+    return streams.answerWhileReady<readonly StreamedEvent[]>(
       () => new KeyEvents(watch, first, resumed),
       (events) => events,
     );

@@ -15,16 +15,16 @@ export const startupz: Handler = async (_call, { node }) => {
 };
 
 export const readyz: Handler = async (_call, { node }) => {
-  const { id, isMember } = node();
-  if (!isMember) throw new HyperSyncError(codes.nodeNotReady, `Node "${id}" is waiting to be added to the cluster.`);
   await awaitScheduledEpoch(node());
-  const { reason } = node().health;
+  const reason = node().unreadiness;
   if (reason !== null) throw new HyperSyncError(codes.nodeNotReady, reason.message);
   return OK;
 };
 
 export const leaderz: Handler = async (_call, { node }) => {
-  const { id, leader } = node();
+  const { id, leader, unreadiness } = node();
+  if (leader === id && unreadiness?.kind === 'stalled')
+    throw new HyperSyncError(codes.nodeNotReady, unreadiness.message, { details: { leader: null } });
   if (leader === id) return OK;
   throw new HyperSyncError(
     codes.nodeNotReady,

@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { ENTRY_BYTES } from './key-entry.ts';
 import { flush } from '@hypersync/base/durable-write';
+import { reportSync } from '@hypersync/base/sync-observers';
 
 const MAGIC = Buffer.from('hypersync data keys 1\n');
 /** The offset of the header's flag that the file has been filled from the other members. */
@@ -108,7 +109,8 @@ export class KeyFile {
         const { bytesWritten } = await this.#handle.write(bytes, 0, bytes.length, position);
         if (bytesWritten < bytes.length) throw new RangeError('the disk is full');
       }
-      await this.#handle.datasync();
+      const size = writes.reduce((sum, [, bytes]) => sum + bytes.length, 0);
+      await reportSync(this.path, size, this.#handle.datasync());
     } catch (cause) {
       throw failure('write', this.path, cause);
     }

@@ -29,6 +29,8 @@ export interface AuditHead {
   readonly hash: string;
 }
 
+const UNAUDITED: ReadonlySet<NodeEvent['type']> = new Set(['peer', 'readiness', 'slow-sync', 'disk-space']);
+
 /** Longest time before a decision is covered by a digest entry, in microseconds. */
 const DIGEST_MICROS = 10_000_000;
 /**
@@ -87,8 +89,8 @@ export class AuditLog {
       this.#cancelDigest ??= this.#deps.time.wake(this.#deps.time.monotonic() + DIGEST_MICROS, () => this.#endBatch());
       return;
     }
-    // Connects and disconnects are not actions or decisions, so they are not audited.
-    if (event.type === 'peer') return;
+    // Changes of connections and of health are not actions or decisions, so they are not audited.
+    if (UNAUDITED.has(event.type)) return;
     // `migrateFor` records a failed migration itself, with the administrator's name.
     if (event.type === 'migration-failed') return;
     const { id, facts } = describeEvent(event);

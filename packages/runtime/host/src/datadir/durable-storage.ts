@@ -24,6 +24,7 @@ import type { NodeStorage } from './node-storage.ts';
 import { OwnerFile } from './owner-file.ts';
 import { withRecoverySteps } from './recovery-steps.ts';
 import { durableStorageIds, type StorageIds } from './storage-ids.ts';
+import { DirectoryVolume } from './volume.ts';
 
 const RECOVERY_ARCHIVE = 'before-recovery';
 
@@ -89,6 +90,7 @@ export async function durableStorage(
   return {
     storageIds,
     blobs: storage.blobs,
+    volume: new DirectoryVolume(directory),
     latest: () => storage.latest(),
     begin: (entry) => storage.begin(entry),
     openDisk: (epoch) => storage.openDisk(epoch),

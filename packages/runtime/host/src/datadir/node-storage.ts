@@ -2,11 +2,14 @@ import { memoryBlobs, type BlobStore } from '@hypersync/state';
 import { MemoryDisk, type Disk, type OnFinding } from '@hypersync/storage';
 import type { EpochEntry } from '../epoch/epoch.ts';
 import { memoryStorageIds, type StorageIds } from './storage-ids.ts';
+import type { Volume } from './volume.ts';
 
 /** A node's persistent state: the genesis and the disk of each epoch, and the checkpoints of the application. */
 export interface NodeStorage {
   readonly storageIds: StorageIds;
   readonly blobs: BlobStore;
+  /** It is absent without files. */
+  readonly volume?: Volume;
   /** Returns the newest epoch that this node has entered, or null if it has never run. */
   latest(): Promise<EpochEntry | null>;
   /** Durably records the entry into an epoch. Once this resolves, the node never returns to an earlier epoch. */

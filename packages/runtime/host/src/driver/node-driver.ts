@@ -92,6 +92,8 @@ const MAX_OVERDUE_STEPS = 1000;
  * violation of the interface stops only this driver, and its pending requests resolve as `unknown`.
  */
 export class NodeDriver {
+  /** @internal The number of requests that have ended in each way. */
+  readonly outcomes: Record<Outcome['kind'], number> = { committed: 0, values: 0, result: 0, rejected: 0, unknown: 0 };
   readonly #options: NodeOptions;
   readonly #writer = new AbiWriter(REQUEST_BYTES, 64 * 1024);
   /** Timers, completed crypto operations and control messages. Only completed writes go before them. */
@@ -456,6 +458,7 @@ export class NodeDriver {
   #resolve(ticket: Ticket, outcome: Outcome): void {
     const listener = this.#pending.take(ticket);
     if (listener === undefined) throw this.#violation(`request ${ticket} was answered twice or was never submitted`);
+    this.outcomes[outcome.kind]++;
     listener.resolve(outcome);
   }
 

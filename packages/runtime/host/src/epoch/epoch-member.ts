@@ -105,6 +105,8 @@ export class EpochMember {
   readonly snapshots: Snapshots;
   /** Null unless the mechanism can continue an epoch. */
   readonly fence: WriteFence | null;
+  /** While it is set, the mechanism neither sends nor receives messages, as in a partition. */
+  isWithdrawn = false;
   #leaving: Disposable | undefined;
   #isReceiving = true;
   #driver: NodeDriver | null = null;
@@ -180,7 +182,7 @@ export class EpochMember {
   }
 
   receive(from: NodeId, bytes: Uint8Array, lane: Lane): void {
-    if (this.#isReceiving) this.#driver?.receive(from, bytes, lane);
+    if (this.#isReceiving && !this.isWithdrawn) this.#driver?.receive(from, bytes, lane);
   }
 
   /** Whether the member refuses writes, because it has handed its own over to those that stay in the cluster. */
@@ -346,7 +348,9 @@ export class EpochMember {
     const { events, send } = this.deps;
     const { signal } = (this.#incarnation = new AbortController());
     return {
-      send,
+      send: (to, bytes, lane) => {
+        if (!this.isWithdrawn) send(to, bytes, lane);
+      },
       // The built-in store waits for its disk before each entry instead, so that the mechanism goes on meanwhile.
       prepare: (install) =>
         install === null && this.#hasStore && !this.state.isLoading ? null : this.snapshots.prepare(install, signal),

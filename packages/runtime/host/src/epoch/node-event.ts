@@ -55,5 +55,21 @@ export type NodeEvent =
       readonly change: 'started' | 'step' | 'stopping' | 'ended';
       readonly detail: string;
     }
+  /** The node has stalled, or has been unready for some seconds. With a null reason, it is ready again. */
+  | {
+      readonly type: 'readiness';
+      readonly node: NodeId;
+      readonly reason: { readonly kind: string; readonly message: string } | null;
+    }
+  /** A sync took more than a second. The event occurs at most once a minute. */
+  | { readonly type: 'slow-sync'; readonly node: NodeId; readonly ms: number }
+  /** The space for the data directory has become low, or is enough again. */
+  | {
+      readonly type: 'disk-space';
+      readonly node: NodeId;
+      readonly isLow: boolean;
+      readonly freeBytes: number;
+      readonly totalBytes: number;
+    }
   | { readonly type: 'node-failed'; readonly node: NodeId; readonly error: HyperSyncError }
   | { readonly type: 'node-restarted'; readonly node: NodeId };

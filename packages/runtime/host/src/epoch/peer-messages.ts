@@ -1,5 +1,6 @@
 import { AbiReader, AbiWriter, readVector, writeVector, type VersionVector } from '@hypersync/interface';
 import { CALL_TAGS, readCallMessage, writeCallMessage, type CallMessage } from './call-messages.ts';
+import { readVitals, writeVitals, type Vitals } from './messages/vitals.ts';
 import { readTransferMessage, TRANSFER_TAGS, writeTransferMessage, type TransferMessage } from './transfer-messages.ts';
 
 /** The transport channel for control messages between hosts. Epochs use their own numbers, which start at 1. */
@@ -18,6 +19,7 @@ export const PEER_CHANNEL = 0;
  * - `vouch` carries the sender's signature for the epoch certificate.
  * - `progress` is the sender's periodic {@link Progress} report.
  * - `supports` is the sender's {@link Declaration} of what its build can do.
+ * - `vitals` are the sender's {@link Vitals}.
  * - `outdated` says that the receiver's given run started with a shorter log than the receiver had reported earlier.
  * - `starts` is the sender's {@link StartHistory}, and `frontier` its periodic {@link FrontierReport}.
  *
@@ -26,6 +28,7 @@ export const PEER_CHANNEL = 0;
 export type PeerMessage =
   | ProgressMessage
   | Declaration
+  | Vitals
   | TransferMessage
   | CallMessage
   | {
@@ -135,6 +138,7 @@ const TAGS = [
   'supports',
   'starts',
   'frontier',
+  'vitals',
 ] as const satisfies readonly PeerMessage['t'][];
 
 export function encodePeerMessage(message: PeerMessage): Uint8Array {
@@ -185,6 +189,9 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
     case 'starts':
     case 'outdated':
       writeProgressMessage(writer, message);
+      break;
+    case 'vitals':
+      writeVitals(writer, message);
       break;
     case 'supports':
       for (const count of [message.run, message.runtime, message.plugin]) writer.uint(count);
@@ -304,6 +311,8 @@ function read(reader: AbiReader, t: PeerMessage['t'] | undefined): PeerMessage {
       };
     case 'progress':
       return readProgress(reader);
+    case 'vitals':
+      return readVitals(reader);
     case 'supports':
       return { t, run: reader.uint(), runtime: reader.uint(), plugin: reader.uint() };
     case 'outdated':

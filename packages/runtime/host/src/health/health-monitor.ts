@@ -1,14 +1,17 @@
-import type { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
+import type { NodeStorage } from '../datadir/node-storage.ts';
 import { FEATURE_VERSION, type Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { includesHonestMember } from '../epoch/fault-model.ts';
+import type { Stall } from '../epoch/messages/vitals.ts';
 import type { FeatureSupport, Progress } from '../epoch/peer-messages.ts';
 import { pluginFeatureVersion, type AdmittedPlugin } from '../plugins/admission.ts';
-import { judgeHealth, type Health, type MemberFacts } from './health.ts';
+import { judgeHealth, type Health, type MemberFacts, type Unreadiness } from './health.ts';
 import { PeerBuilds } from './peer-builds.ts';
 import { ProgressExchange, type ProgressDeps } from './progress-exchange.ts';
+import { SelfCheck, type SelfCheckDeps } from './self-check.ts';
 
 /** The state of the node that a {@link HealthMonitor} observes. */
 export interface MonitoredNode {
@@ -20,10 +23,14 @@ export interface MonitoredNode {
   readonly peerEpochs: { readonly behind: readonly NodeId[]; absenceOf(peer: NodeId): string | null };
 }
 
-export interface MonitorDeps extends Omit<ProgressDeps, 'own' | 'support' | 'run' | 'applied' | 'connectedPeers'> {
+export interface MonitorDeps
+  extends
+    Omit<ProgressDeps, 'own' | 'support' | 'run' | 'applied' | 'connectedPeers' | 'storageIds'>,
+    Pick<SelfCheckDeps, 'emit' | 'onAbsenceChanged'> {
   readonly node: MonitoredNode;
+  readonly storage: Pick<NodeStorage, 'storageIds' | 'volume'>;
   /** Without it, the node sends no progress reports. */
-  readonly reporting: Reporting | undefined;
+  readonly reporting?: Reporting;
   readonly plugin: (mechanism: string) => AdmittedPlugin;
   /** Returns 32 random bits. */
   readonly random: () => number;
@@ -46,6 +53,7 @@ export interface MigrationReadiness {
 /** Gathers the facts about a node and its peers from which {@link judgeHealth} judges. */
 export class HealthMonitor {
   readonly progress: ProgressExchange;
+  readonly selfCheck: SelfCheck;
   readonly builds = new PeerBuilds();
   readonly #deps: MonitorDeps;
   /** Distinguishes this process from earlier ones on the same data directory. */
@@ -60,16 +68,33 @@ export class HealthMonitor {
     const connectedPeers = (): NodeId[] => node.peers.filter(({ connected }) => connected).map(({ id }) => id);
     this.progress = new ProgressExchange({
       ...deps,
+      storageIds: deps.storage.storageIds,
       run: this.#run,
       own: () => this.#ownProgress(),
       support: () => this.#ownSupport(),
       applied: () => node.member.state.applied,
       connectedPeers,
     });
+    this.selfCheck = new SelfCheck({ ...deps, volume: deps.storage.volume, judge: (ignored) => this.judge(ignored) });
   }
 
-  /** @throws HS-2020 if the node has entered no epoch. */
-  judge(): Health {
+  start(): void {
+    if (this.#deps.reporting === undefined) return;
+    this.progress.start();
+    this.selfCheck.start();
+  }
+
+  stop(): void {
+    this.progress.stop();
+    void this.selfCheck.stop();
+  }
+
+  /**
+   * @param ignored A kind of stall to leave out of the judgement.
+   * @throws HS-2020 if the node has entered no epoch.
+   */
+  judge(ignored?: Stall): Health {
+    const { stalls } = this.selfCheck;
     const { self, node, reporting } = this.#deps;
     const { descriptor, genesis, driver, state, isLeaving } = node.member;
     const { lastStatus: status } = driver;
@@ -82,12 +107,14 @@ export class HealthMonitor {
       descriptor.guarantee === 'total-order' || this.progress.frontiers !== null ? this.progress.lags() : null;
     const members = genesis.epoch.members.map(({ id, address }): MemberFacts => {
       const peer = peers.get(id);
+      const stall = id === self ? stalls.own : stalls.stallOf(id);
       return {
         id,
         address: peer?.address || address || (id === self ? (reporting?.address ?? '') : ''),
         versions: this.#versionsOf(id),
         peer,
         absence: id === self && state.isLoading ? 'it is fetching the state from its peers' : this.absenceOf(id),
+        stall: stall === ignored ? null : stall,
         missesEpoch: id === self ? this.#hasMissedEpoch(node.member) : isInEarlierEpoch(id),
         lag: lags?.get(id),
       };
@@ -105,6 +132,26 @@ export class HealthMonitor {
       leaderHasQuorum,
       members,
     });
+  }
+
+  get unreadiness(): Unreadiness | null {
+    const { self, node } = this.#deps;
+    if (node.isMember) return this.judge().reason;
+    return { kind: 'waiting', message: `Node "${self}" is waiting to be added to the cluster.` };
+  }
+
+  /** @throws HS-2059 while the disk hangs. Its reason tells the client that the write has had no effect. */
+  requireWorkingDisk(): void {
+    const reason = this.selfCheck.stalls.own === 'disk' ? this.unreadiness : null;
+    if (reason !== null)
+      throw new HyperSyncError(codes.noQuorum, reason.message, { details: { reason: 'not-accepted' } });
+  }
+
+  /** Whether the peers can count on this node's mechanism. */
+  get isParticipating(): boolean {
+    const { node } = this.#deps;
+    if (!node.isMember || this.selfCheck.stalls.isAbsent) return false;
+    return node.member.driver.ended === null && !node.member.state.isLoading;
   }
 
   /** Returns why a reachable member is not participating, or null if no reason is known. */

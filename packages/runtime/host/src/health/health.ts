@@ -1,8 +1,9 @@
-/** @file The one judgement of health behind `hypersync status`, `/readyz`, the metrics and the dashboard. */
+/** @file The one judgement of health behind `hypersync status`, the probes, upgrades and all client protocols. */
 import { codes, type HyperSyncError } from '@hypersync/base';
 import type { Descriptor, NodeId, Status } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
 import type { Epoch } from '../epoch/epoch.ts';
+import type { Stall } from '../epoch/messages/vitals.ts';
 import { quorumOf, remainingTolerance } from '../epoch/quorum.ts';
 import type { Lag } from './progress-exchange.ts';
 
@@ -10,7 +11,7 @@ import type { Lag } from './progress-exchange.ts';
  * The condition of a member. Only a member that is `up` counts toward the quorum.
  *
  * - `behind`: it is reachable, but lacks decisions that it should have by now, or the latest epoch.
- * - `failed`: it is reachable, but its mechanism is not running or its messages are ignored.
+ * - `failed`: it is reachable, but it is stalled, its mechanism is not running or its messages are ignored.
  * - `unreachable`: it is not connected, or has stopped sending heartbeats.
  */
 export type MemberState = 'up' | 'behind' | 'failed' | 'unreachable';
@@ -32,7 +33,7 @@ export interface MemberHealth {
 
 /** Why a node cannot serve writes. */
 export interface Unreadiness {
-  readonly kind: 'removed' | 'not-running' | 'no-quorum' | 'behind' | 'waiting';
+  readonly kind: 'removed' | 'not-running' | 'stalled' | 'no-quorum' | 'behind' | 'waiting';
   readonly message: string;
 }
 
@@ -53,6 +54,7 @@ export interface MemberFacts extends Pick<MemberHealth, 'id' | 'address' | 'vers
   readonly peer: PeerState | undefined;
   /** Why the member does not participate although it may be reachable; null if no reason is known. */
   readonly absence: string | null;
+  readonly stall: Stall | null;
   /** Whether the cluster has moved on to an epoch that the member has not entered. */
   readonly missesEpoch: boolean;
   readonly lag: Lag | undefined;
@@ -73,6 +75,11 @@ export interface HealthFacts {
   readonly leaderHasQuorum: boolean;
   readonly members: readonly MemberFacts[];
 }
+
+const STALL_PROBLEMS: Readonly<Record<Stall, string>> = {
+  disk: 'its disk does not complete writes',
+  commit: 'it reaches a quorum, but writes do not commit',
+};
 
 /** Judges a node and its cluster by the quorum that the mechanism applies and by each member's progress. */
 export function judgeHealth(facts: HealthFacts): Health {
@@ -95,15 +102,17 @@ export function judgeHealth(facts: HealthFacts): Health {
 }
 
 function conditionOf(
-  { id, peer, absence, missesEpoch, lag }: MemberFacts,
+  { id, peer, absence, stall, missesEpoch, lag }: MemberFacts,
   { self, ended, fault }: HealthFacts,
 ): Pick<MemberHealth, 'state' | 'problem'> {
   if (id === self) {
     const failure = ended ?? fault;
     if (failure !== null) return { state: 'failed', problem: `it has stopped with ${failure.code}` };
+    if (stall !== null) return { state: 'failed', problem: STALL_PROBLEMS[stall] };
     if (absence !== null) return { state: 'behind', problem: absence };
   } else if (peer?.connected !== true) return { state: 'unreachable', problem: peer?.problem ?? 'not connected yet' };
   else if (peer.suspected) return { state: 'unreachable', problem: 'it has stopped sending heartbeats' };
+  else if (stall !== null) return { state: 'failed', problem: STALL_PROBLEMS[stall] };
   else if (absence !== null) return { state: 'failed', problem: absence };
   if (missesEpoch) return { state: 'behind', problem: 'it has not entered the latest epoch' };
   if (lag?.isBehind === true) return { state: 'behind', problem: `it has yet to apply ${decisions(lag.decisions)}` };
@@ -120,6 +129,7 @@ function reasonOf(
   if (failure !== null)
     return { kind: 'not-running', message: `Node "${self}" is not participating: ${failure.code}: ${failure.message}` };
   const own = members.find(({ id }) => id === self);
+  if (own?.state === 'failed') return { kind: 'stalled', message: `Node "${self}" is stalled: ${own.problem}.` };
   if (own?.state === 'behind')
     return { kind: 'behind', message: `Node "${self}" is behind the cluster: ${own.problem}.` };
   if (tolerance < 0) return { kind: 'no-quorum', message: `Node "${self}" cannot reach a quorum.` };

@@ -75,14 +75,13 @@ export class EpochManager {
       certified: (certificate) => events.emit({ type: 'certificate', node: deps.self, certificate }),
     });
     this.health = new HealthMonitor({
-      self: deps.self,
+      ...deps,
       node: this,
-      reporting: deps.reporting,
-      plugin: (mechanism) => deps.plugin(mechanism),
       random: this.#randomSeed,
       now: () => deps.time.monotonic() / 1000,
       send: (to, message, lane) => this.send(to, message, lane),
-      storageIds: storage.storageIds,
+      emit: events.emit,
+      onAbsenceChanged: () => this.#announceToAll(),
       onPeerOutdated: (peer) => this.#reports.peerIgnored('forgetful', peer),
       onOutdated: (epoch) => this.#onStateLost(epoch),
     });
@@ -148,7 +147,7 @@ export class EpochManager {
     this.#transport = await cleanUpOnError(network(handlers), async (error) => member?.end(error));
     if (member === null) this.#waitToJoin(bootstrap);
     else this.#switchTo(member);
-    if (this.#deps.reporting !== undefined) this.health.progress.start();
+    this.health.start();
   }
 
   /**
@@ -250,7 +249,7 @@ export class EpochManager {
   async end(reason: HyperSyncError, drainMs: number): Promise<void> {
     if (this.#ended !== null) return;
     this.#ended = reason;
-    this.health.progress.stop();
+    this.health.stop();
     await this.#supervisor.stop();
     await Promise.all([this.#member?.end(reason), this.#previous.member?.end(reason), this.#preloader.close(reason)]);
     await this.#transport?.close({ drainMs });
@@ -330,7 +329,7 @@ export class EpochManager {
       send: (to, message) => this.send(to, message),
       adopt: (from, bytes) => this.#adopt(from, bytes),
       storageIds: this.#deps.storage.storageIds,
-      isRunning: () => this.#member?.driver.ended === null && !this.#member.state.isLoading,
+      isRunning: () => this.health.isParticipating,
       onStateLost: (epoch) => this.#onStateLost(epoch),
       onDiverged: () => this.#events.observer?.onGenesisDiffers(),
     });

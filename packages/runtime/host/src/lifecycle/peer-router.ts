@@ -16,7 +16,7 @@ export interface PeerRoutes {
   readonly previous: () => EpochMember | null;
   readonly catchUp: () => CatchUp | null;
   readonly certifier: Pick<EpochCertifier, 'receive'>;
-  readonly health: Pick<HealthMonitor, 'progress' | 'builds'>;
+  readonly health: Pick<HealthMonitor, 'progress' | 'builds' | 'selfCheck'>;
   readonly reports: Pick<EpochReports, 'peerIgnored'>;
   readonly migration: (from: NodeId, message: MigrationMessage) => void;
   readonly call?: ((from: NodeId, message: CallMessage) => void) | undefined;
@@ -97,6 +97,7 @@ export class PeerRouter {
     if (message.t === 'prepare' || message.t === 'ready' || message.t === 'over') return migration(from, message);
     if (isTransferMessage(message)) return this.#routes.transfer(from, message);
     if (isCallMessage(message)) return this.#routes.call?.(from, message);
+    if (message.t === 'vitals') return health.selfCheck.stalls.receive(from, message);
     if (message.t === 'vouch') return certifier.receive(from, message);
     const catchUp = this.#routes.catchUp();
     if (isProgressMessage(message))

@@ -1,6 +1,10 @@
+import { withDeadline } from '@hypersync/network';
 import { FINDING_KINDS } from '../epoch/finding.ts';
 import type { Node } from '../node/node.ts';
 import { each, single, type Family } from './family.ts';
+
+/** A disk that hangs must not hold up the scrape that reports it. */
+const DISK_WAIT_MS = 2000;
 
 const secondsOf = (ms: number | null): number | null => (ms === null ? null : ms / 1000);
 
@@ -12,7 +16,7 @@ export async function integrityMetrics({ integrity }: Node): Promise<readonly Fa
       'gauge',
       'hypersync_state_disk_bytes',
       'Size of the files that hold the state, including history, garbage and the index.',
-      await integrity.diskBytes(),
+      await withDeadline<number | null>(integrity.diskBytes(), DISK_WAIT_MS, () => null),
     ),
     each(
       ['counter', 'hypersync_state_damage_total', 'Number of damaged files and differences from other members found.'],

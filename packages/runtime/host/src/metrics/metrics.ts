@@ -3,6 +3,7 @@ import type { Node } from '../node/node.ts';
 import { reportOf } from '../node/report.ts';
 import type { Host } from '../plugins/host.ts';
 import { clusterMetrics } from './cluster-metrics.ts';
+import { diskMetrics } from './disk-metrics.ts';
 import { single, type Family, type Sample } from './family.ts';
 import { governanceMetrics } from './governance-metrics.ts';
 import { installationMetrics } from './installation-metrics.ts';
@@ -60,7 +61,7 @@ export class Metrics {
     const cluster = clusterMetrics(node, await reportOf(node));
     const data = [...(await integrityMetrics(node)), ...(await personalDataMetrics(node))];
     const services = [...upgradeMetrics(node), ...securityMetrics(node), ...this.#governance(node)];
-    return [...installation, quarantined, ...cluster, ...data, ...services];
+    return [...installation, quarantined, ...cluster, ...diskMetrics(node), ...data, ...services];
   }
 
   /** Governance metrics exist only under the Byzantine fault model. */

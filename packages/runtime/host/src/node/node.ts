@@ -12,7 +12,8 @@ import type { EpochMember } from '../epoch/epoch-member.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import { adaptiveQuorumOf } from '../epoch/threat.ts';
 import type { FeatureSupport } from '../epoch/peer-messages.ts';
-import type { Health } from '../health/health.ts';
+import type { DiskReport } from '../health/disk-monitor.ts';
+import type { Health, Unreadiness } from '../health/health.ts';
 import type { MigrationReadiness } from '../health/health-monitor.ts';
 import { Integrity } from '../integrity/integrity.ts';
 import type { NodeDeps } from '../lifecycle/deps.ts';
@@ -111,6 +112,7 @@ export class Node {
       notifier,
       record: this.record,
       member: () => this.#runningMember(),
+      admitWrite: () => this.#epochs.health.requireWorkingDisk(),
       hasEnded: () => this.ended !== null,
     };
     this.#onEvent = deps.onEvent ?? (() => undefined);
@@ -277,9 +279,19 @@ export class Node {
     return this.#epochs.leader;
   }
 
-  /** Whether the mechanism last reported that it can make progress. `health` also checks the quorum and the lag. */
+  /** Whether the node is a member and `health` finds it ready. */
   get isReady(): boolean {
-    return this.isMember && this.fault === null && this.member.driver.lastStatus?.ready === true;
+    return this.unreadiness === null;
+  }
+
+  /** @internal The reason of `health`, also for a node that is not a member yet. */
+  get unreadiness(): Unreadiness | null {
+    return this.#epochs.health.unreadiness;
+  }
+
+  /** @internal The delays and the space of the node's disk; null without a data directory. */
+  get disk(): DiskReport | null {
+    return this.#epochs.health.selfCheck.disk;
   }
 
   /** Why the mechanism is not running, or null if it is. */

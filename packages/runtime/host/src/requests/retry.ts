@@ -60,6 +60,8 @@ export interface RequestTarget {
   readonly member: () => EpochMember;
   /** Whether the node has been stopped or excluded. `member` then throws the reason. */
   readonly hasEnded: () => boolean;
+  /** Throws if the node takes no new write. */
+  readonly admitWrite?: () => void;
   readonly notifier: ChangeNotifier;
 }
 
@@ -108,6 +110,7 @@ class RetryLoop {
       if (left <= 0) throw this.#timeoutError();
       this.#attempts++;
       const member = this.#member(this.#since !== null);
+      if (this.#attempts === 1 && request.what === 'propose') this.#target.admitWrite?.();
       this.#admittedBy ??= member;
       if (!member.state.complete) return this.#attemptAfterChange(left);
       request.prepare?.(member);

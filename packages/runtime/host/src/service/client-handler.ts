@@ -12,6 +12,7 @@ import type { AccessGuard } from '@hypersync/network/access';
 import type { KeyWatchBatch, PersonalDataRequest, PersonalDataResult } from '@hypersync/kv-model';
 import { proposed, type Proposal } from '@hypersync/state';
 import type { AuditLog } from '../audit/audit-log.ts';
+import { PATIENCE } from '../health/outage.ts';
 import type { Node } from '../node/node.ts';
 import type { StoreOptions } from '../node/node-store.ts';
 import { reportOf } from '../node/report.ts';
@@ -22,7 +23,7 @@ import { readAdminRequest } from './admin-request.ts';
 import { callFor } from './call-for.ts';
 import { executeFor } from './execute-for.ts';
 import { migrateFor } from './migrate-for.ts';
-import { QuorumWatchdog } from './quorum-watchdog.ts';
+import { ReadinessWatchdog } from './readiness-watchdog.ts';
 import { withoutReserved } from './reserved-decisions.ts';
 import { restoreFor } from './restore-for.ts';
 import { SessionBinder } from './session-binder.ts';
@@ -47,7 +48,8 @@ export function clientHandler(
   audit: AuditLog | null = null,
   personalData: () => PersonalDataSource | null = () => null,
 ): ClientHandler {
-  const watchdog = new QuorumWatchdog(node);
+  const watchdog = new ReadinessWatchdog(() => node.unreadiness, PATIENCE.retriedCall);
+  const streamWatchdog = new ReadinessWatchdog(() => node.unreadiness, PATIENCE.stream);
   const sessions = new SessionBinder(node);
   return {
     propose(request, { name }, readmit) {
@@ -64,14 +66,14 @@ export function clientHandler(
       node.readFor(call, request.key, { ...request, readmit } as ReadOptions);
       return call.answer;
     },
-    watch: (from, _, seesReserved = () => false) => watchEventsOf(node, from, seesReserved),
+    watch: (from, _, seesReserved = () => false) => watchEventsOf(node, from, seesReserved, streamWatchdog),
     execute(request, { session: own, repeats, level, after }, { name: by }, actor, readmit) {
       const session = own && sessions.bind(by, own, request);
       // The current mechanism validates the read level.
       const options = { session, repeats, level, after, actor, readmit, poolsBytes: true } as StoreOptions;
       return watchdog.guard(executeFor({ by, audit }, node, request, options));
     },
-    watchKeys: (request) => whileInQuorum(node.store.watchKeys(request, { sharesChanges: true }), watchdog),
+    watchKeys: (request) => whileReady(node.store.watchKeys(request, { sharesChanges: true }), watchdog),
     operations: async () => node.mechanism.operations,
     call(call, { session: own, ...others }, { name }, guard, admitWrite) {
       const options = own === undefined ? others : { ...others, session: sessions.bind(name, own, call) };
@@ -89,7 +91,7 @@ export function clientHandler(
     },
     status: async () => plain({ ...(await reportOf(node)), forwardsTo: forwardsTo(node) }),
     admin: (command, body, { name: by }) => administer(node, command, body, { by, audit }),
-    isReady: () => node.isMember && node.health.ready,
+    isReady: () => node.isReady,
   };
 }
 
@@ -126,6 +128,7 @@ function watchEventsOf(
   node: Node,
   from: ResumePosition | null,
   seesReserved: () => boolean,
+  watchdog: ReadinessWatchdog,
 ): AsyncIterableIterator<ClientWatchEvent> {
   const watched = watchNode(node, from);
   const convert = ({ done, value }: IteratorResult<WatchItem>): IteratorResult<ClientWatchEvent> =>
@@ -134,24 +137,26 @@ function watchEventsOf(
     [Symbol.asyncIterator]() {
       return this;
     },
-    next: async () => convert(await watched.next()),
+    next: async () => convert(await guardWatch(watched, watched.next(), watchdog)),
     return: async () => convert(await watched.return()),
   };
 }
 
-/** Ends a key watch with HS-2059 if the node loses its quorum, so that the client resumes it at another node. */
-function whileInQuorum(watch: PacedWatch<KeyWatchBatch>, watchdog: QuorumWatchdog): PacedWatch<KeyWatchBatch> {
-  const guard = <T>(waiting: Promise<T>): Promise<T> =>
-    watchdog.guard(waiting).catch(async (error: unknown) => {
-      await watch.return?.();
-      throw error;
-    });
+/** Ends a watch with HS-2059 if the node is not ready during a wait, so that the client resumes it at another node. */
+function guardWatch<T>(watch: AsyncIterator<unknown>, waiting: Promise<T>, watchdog: ReadinessWatchdog): Promise<T> {
+  return watchdog.guard(waiting).catch(async (error: unknown) => {
+    await watch.return?.();
+    throw error;
+  });
+}
+
+function whileReady(watch: PacedWatch<KeyWatchBatch>, watchdog: ReadinessWatchdog): PacedWatch<KeyWatchBatch> {
   return {
     [Symbol.asyncIterator]() {
       return this;
     },
-    next: () => guard(watch.next()),
-    ready: () => guard(watch.ready()),
+    next: () => guardWatch(watch, watch.next(), watchdog),
+    ready: () => guardWatch(watch, watch.ready(), watchdog),
     poll: () => watch.poll(),
     return: async () => (await watch.return?.()) ?? { done: true, value: undefined },
   };

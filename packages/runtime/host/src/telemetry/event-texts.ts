@@ -50,15 +50,8 @@ export function describeEvent(event: DescribableEvent): EventDescription {
       const text = `Node "${culprit}" ${provable ? 'provably violated' : 'is suspected of violating'} the protocol: ${kind}`;
       return { id: 'member.misbehaved', level: 'warn', text, facts: { member: culprit, kind, provable } };
     }
-    case 'membership': {
-      const members = event.membership.voters.map(({ id }) => id);
-      return {
-        id: 'members.changed',
-        level: 'info',
-        text: `The members are now: ${members.join(', ')}`,
-        facts: { members },
-      };
-    }
+    case 'membership':
+      return describeMembership(event);
     case 'lookup-failed': {
       const { code, message } = event.error;
       return { id: 'discovery.failed', level: 'warn', text: `${code}: ${message}`, facts: { code } };
@@ -77,6 +70,10 @@ export function describeEvent(event: DescribableEvent): EventDescription {
       return describeRepair(event);
     case 'upgrade':
       return describeUpgrade(event);
+    case 'readiness':
+    case 'slow-sync':
+    case 'disk-space':
+      return describeHealth(event);
     case 'log-cut':
       return describeTruncation(event);
     case 'node-restarted':
@@ -112,6 +109,16 @@ function describeEpoch({
   if (convictions.length === 0) return description;
   const text = `${description.text}; earlier convictions: ${convictions.map(describeConviction).join('; ')}`;
   return { ...description, text, facts: { ...description.facts, convictions: convictions.map((one) => ({ ...one })) } };
+}
+
+function describeMembership(event: Extract<NodeEvent, { type: 'membership' }>): EventDescription {
+  const members = event.membership.voters.map(({ id }) => id);
+  return {
+    id: 'members.changed',
+    level: 'info',
+    text: `The members are now: ${members.join(', ')}`,
+    facts: { members },
+  };
 }
 
 function describeFailedMigration({ to, error }: Extract<NodeEvent, { type: 'migration-failed' }>): EventDescription {
@@ -185,6 +192,30 @@ function describeUpgrade({ id, release, change, detail }: Extract<NodeEvent, { t
         text: `${subject} has ended: ${detail}`,
         facts: { ...facts, outcome: detail },
       };
+    }
+  }
+}
+
+function describeHealth(
+  event: Extract<NodeEvent, { type: 'readiness' | 'slow-sync' | 'disk-space' }>,
+): EventDescription {
+  switch (event.type) {
+    case 'readiness': {
+      if (event.reason === null)
+        return { id: 'node.recovered', level: 'info', text: 'The node is ready again', facts: {} };
+      const { kind, message } = event.reason;
+      return { id: 'node.unready', level: kind === 'stalled' ? 'error' : 'warn', text: message, facts: { kind } };
+    }
+    case 'slow-sync': {
+      const text = `The disk is slow: a sync in the data directory took ${event.ms} ms`;
+      return { id: 'disk.slow', level: 'warn', text, facts: { ms: event.ms } };
+    }
+    case 'disk-space': {
+      const { isLow, freeBytes, totalBytes } = event;
+      const free = `${Math.floor(freeBytes / 2 ** 20)} MiB are free for the data directory`;
+      const facts = { freeBytes, totalBytes };
+      if (isLow) return { id: 'disk.space-low', level: 'warn', text: `Disk space is low: ${free}`, facts };
+      return { id: 'disk.space-recovered', level: 'info', text: `There is enough disk space again: ${free}`, facts };
     }
   }
 }

@@ -5,7 +5,6 @@ import type { LogFile, LogFiles } from '../log-files.ts';
 import { frame, SECTOR } from '../record.ts';
 import { encodeHead, fileName, type FileHead } from './log-format.ts';
 import type { Recovered, Segment } from './recover.ts';
-import { WritePolicy } from './write-policy.ts';
 
 /** The size of each write when preallocating, and of the largest record buffer that is reused. */
 const CHUNK_BYTES = 1024 * 1024;
@@ -35,7 +34,6 @@ interface Open extends Segment {
  */
 export class Log {
   readonly #options: LogOptions;
-  readonly #policy = new WritePolicy();
   #active: Open;
   #offset: number;
   #sequence: number;
@@ -97,10 +95,7 @@ export class Log {
     // Fill a segment only once the next one exists. Recovery can then treat a full last segment as proof that a file is
     // missing.
     if (end >= capacity) await this.#ensureSpare();
-    const began = performance.now();
-    if (file.writeSync !== undefined && this.#policy.isInline(record.length)) file.writeSync(record, this.#offset);
-    else await file.write(record, this.#offset);
-    this.#policy.took(record.length, performance.now() - began);
+    await file.write(record, this.#offset);
     this.#sequence++;
     this.#offset = end;
   }

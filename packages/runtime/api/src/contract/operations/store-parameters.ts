@@ -7,6 +7,7 @@ type Parameters = Readonly<Record<string, Parameter>>;
 export const CALL_ERRORS = [
   codes.limitExceeded,
   codes.requestTimeout,
+  codes.noQuorum,
   codes.operationRejected,
   codes.unsupportedOperation,
   codes.nodeNotRunning,

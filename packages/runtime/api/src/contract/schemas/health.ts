@@ -10,7 +10,7 @@ export const HEALTH_SCHEMAS: Readonly<Record<string, Schema>> = {
     members: list(ref('MemberHealth'), 'Sorted by node ID.'),
   }),
   Unreadiness: object('Why a node is not ready.', {
-    kind: choice(['removed', 'not-running', 'no-quorum', 'behind', 'waiting'], 'The kind of reason.'),
+    kind: choice(['removed', 'not-running', 'stalled', 'no-quorum', 'behind', 'waiting'], 'The kind of reason.'),
     message: text('The reason as a sentence.'),
   }),
   MemberHealth: object('The condition of a member.', {

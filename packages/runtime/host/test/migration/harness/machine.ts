@@ -9,6 +9,7 @@ import type { KeyRing } from '../../../src/driver/key-ring.ts';
 import { memoryStorage, type NodeStorage } from '../../../src/datadir/node-storage.ts';
 import { Dispatcher } from '../../../../sandbox/src/prelude/dispatcher.ts';
 import type { Simulation } from '../simulation.ts';
+import { SimulatedVolume } from './volume.ts';
 
 /** One incarnation of a node. */
 export interface Incarnation {
@@ -28,6 +29,7 @@ export class SimulatedDataDirectory {
   readonly epochs = new Set<number>();
   /** The lines of each backup of dropped data, by epoch. */
   readonly dropped = new Map<number, readonly string[]>();
+  readonly volume: SimulatedVolume;
   readonly #simulation: Simulation;
   readonly #kept = memoryStorage();
   readonly #open = new Set<Disk>();
@@ -36,6 +38,7 @@ export class SimulatedDataDirectory {
 
   constructor(simulation: Simulation) {
     this.#simulation = simulation;
+    this.volume = new SimulatedVolume(simulation);
   }
 
   /** The stored blobs, for changes behind the node's back. */
@@ -50,6 +53,7 @@ export class SimulatedDataDirectory {
     return {
       storageIds: this.#kept.storageIds,
       blobs: this.#openBlobs(incarnation),
+      volume: this.volume,
       latest: () => this.#kept.latest(),
       scrub: (onFinding) => this.#kept.scrub(onFinding),
       begin: async (entry) => {
@@ -89,6 +93,7 @@ export class SimulatedDataDirectory {
 
   async #reach(incarnation: Incarnation, what: string, about?: string): Promise<void> {
     await this.#simulation.take('disk');
+    if (what.startsWith('before') && this.volume.isImpaired) await this.volume.sync(what);
     incarnation.step(what, about);
     if (incarnation.isOver) throw new HyperSyncError('HS-2021', 'The machine is off.');
     if (incarnation.isFull && what.startsWith('before')) throw new HyperSyncError('HS-2027', 'No space is left.');

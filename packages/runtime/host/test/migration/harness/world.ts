@@ -20,6 +20,7 @@ import { Oracle } from './oracle.ts';
 import { SimulatedDataDirectory, openRealm, simulatedKeys, type Incarnation } from './machine.ts';
 import { mechanismsAt, type Installed } from './mechanisms.ts';
 import { SimulatedNetwork } from './network.ts';
+import type { SimulatedVolume } from './volume.ts';
 import { Simulation, type Conditions, type Simulated } from '../simulation.ts';
 
 /**
@@ -96,6 +97,8 @@ export class World {
   onEvent: (event: NodeEvent) => void = () => {};
   /** Returns what a node sends in place of a control message. */
   forge: (sent: SentMessage) => Uint8Array = ({ bytes }) => bytes;
+  /** Returns whether a mechanism's message is lost although the connection stays up. */
+  loses: (sent: SentMessage) => boolean = () => false;
   /** A sample of recent mechanism messages, to be replayed in later epochs. */
   readonly sentMessages: SentMessage[] = [];
   readonly #options: WorldOptions;
@@ -127,6 +130,10 @@ export class World {
 
   droppedAt(id: NodeId): ReadonlyMap<number, readonly string[]> {
     return this.#folders.get(id)!.dropped;
+  }
+
+  volumeOf(id: NodeId): SimulatedVolume {
+    return this.#folders.get(id)!.volume;
   }
 
   blobsOf(id: NodeId): BlobStore {
@@ -310,6 +317,7 @@ export class World {
         else {
           this.#step(from, incarnation, `sends to ${to}`, `epoch ${channel}`, sent);
           this.#keep(sent);
+          if (this.loses(sent)) return true;
         }
         return (
           !incarnation.isOver && transport.send(to, channel, channel === PEER_CHANNEL ? this.forge(sent) : bytes, lane)

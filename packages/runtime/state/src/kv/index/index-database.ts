@@ -4,6 +4,7 @@ import type { DatabaseSync, StatementSync } from 'node:sqlite';
 import { pathToFileURL } from 'node:url';
 import type { Worker } from 'node:worker_threads';
 import { errorFrom, InvariantError, isHyperSyncError, type HyperSyncError } from '@hypersync/base';
+import { reportSync } from '@hypersync/base/sync-observers';
 import { storageError } from '@hypersync/storage';
 import { startCheckpointer, type CheckpointMode } from './checkpointer.ts';
 import { isResourceError } from './sqlite-codes.ts';
@@ -22,11 +23,13 @@ const definitionOf = (table: Table): string => `CREATE TABLE ${table} (id INTEGE
 /** How long a connection waits for the lock of another one. */
 const BUSY_TIMEOUT_MS = 10_000;
 
+const JOURNAL_BYTES = 64 * 1024 * 1024;
+
 const SETTINGS = `
   PRAGMA journal_mode = WAL;
   PRAGMA synchronous = NORMAL;
   PRAGMA wal_autocheckpoint = 0;
-  PRAGMA journal_size_limit = 67108864;
+  PRAGMA journal_size_limit = ${JOURNAL_BYTES};
   PRAGMA cache_size = -6144;`;
 
 /** These take effect only before anything else has been written. */
@@ -151,7 +154,7 @@ export class IndexDatabase {
     worker.ref();
     worker.postMessage(mode, []);
     try {
-      await once(worker, 'message');
+      await reportSync(this.#path, JOURNAL_BYTES, once(worker, 'message'));
       worker.unref();
     } catch (thrown) {
       this.#checkpointer = null;

@@ -1,17 +1,18 @@
 import { connect } from '@hypersync/client';
 import { openClientService } from '@hypersync/network';
 import { describe, expect, it } from 'vitest';
-import { clientHandler } from '../src/service/client-handler.ts';
-import { QuorumWatchdog } from '../src/service/quorum-watchdog.ts';
-import { fixtureHost } from './fixture-host.ts';
-import { realMechanism } from './real-mechanism.ts';
-import { startNodes } from './running-nodes.ts';
+import { PATIENCE } from '../../src/health/outage.ts';
+import { clientHandler } from '../../src/service/client-handler.ts';
+import { ReadinessWatchdog } from '../../src/service/readiness-watchdog.ts';
+import { fixtureHost } from '../fixture-host.ts';
+import { realMechanism } from '../real-mechanism.ts';
+import { startNodes } from '../running-nodes.ts';
 
 describe('a node without a quorum', () => {
   /** Sets up a node. `look` advances time by one check interval. */
   const stage = () => {
     let wake = (): void => {};
-    const node = { id: 'n1', isReady: true };
+    const node = { isReady: true };
     const time = {
       monotonic: () => 0,
       wall: () => ({ at: 0, uncertainty: 0 }),
@@ -20,7 +21,8 @@ describe('a node without a quorum', () => {
         return () => {};
       },
     };
-    return { node, watchdog: new QuorumWatchdog(node, time), look: () => wake() };
+    const unreadiness = () => (node.isReady ? null : ({ kind: 'no-quorum', message: 'No quorum.' } as const));
+    return { node, watchdog: new ReadinessWatchdog(unreadiness, PATIENCE.retriedCall, time), look: () => wake() };
   };
 
   it('rejects pending calls, but not during an ordinary election', async () => {

@@ -1,33 +1,32 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { Node } from '../node/node.ts';
+import type { Unreadiness } from '../health/health.ts';
+import { Outage, type Patience } from '../health/outage.ts';
 import { systemTime, type Time } from '../primitives/time.ts';
 import type { Caller } from '../requests/calls.ts';
 
 const CHECK_MS = 250;
-/** Number of consecutive failed checks before calls are rejected. Together they take longer than an election. */
-const MAX_FAILED_CHECKS = 6;
 
 /**
- * Rejects pending client calls when the node has had no quorum for 1.5 s, so that clients fail over. The node may be
- * partitioned from a cluster that is still working. A rejected operation may still take effect later.
+ * Rejects pending client calls when the node has not been ready for too long, so that clients fail over. The rest of
+ * the cluster may still be working. A rejected operation may still take effect later.
  */
-export class QuorumWatchdog {
-  readonly #node: Pick<Node, 'id' | 'isReady'>;
+export class ReadinessWatchdog {
+  readonly #unreadiness: () => Unreadiness | null;
+  readonly #patience: Patience;
   readonly #time: Time;
   /** The sentinel of the circular list of pending calls, between the newest and the oldest. */
   readonly #sentinel = new Link();
   #isChecking = false;
-  /** Number of consecutive checks that found no quorum. */
-  #failedChecks = 0;
+  #outage = new Outage();
 
-  constructor(node: Pick<Node, 'id' | 'isReady'>, time: Time = systemTime) {
-    this.#node = node;
+  constructor(unreadiness: () => Unreadiness | null, patience: Patience, time: Time = systemTime) {
+    this.#unreadiness = unreadiness;
+    this.#patience = patience;
     this.#time = time;
   }
 
   /**
-   * Returns a tracked caller to pass to the node. Its `answer` resolves to the mapped result, or rejects with HS-2059
-   * on quorum loss.
+   * Returns a tracked caller to pass to the node. Its `answer` resolves to the mapped result, or rejects with HS-2059.
    */
   call<Result, Answer>(map: (result: Result) => Answer): Call<Result, Answer> {
     const call = new Call(map);
@@ -36,7 +35,7 @@ export class QuorumWatchdog {
     return call;
   }
 
-  /** Settles like `result`, or rejects with HS-2059 on quorum loss. */
+  /** Settles like `result`, or rejects with HS-2059. */
   guard<Result>(result: Promise<Result>): Promise<Result> {
     const call = this.call((value: Result) => value);
     result.then(
@@ -50,13 +49,14 @@ export class QuorumWatchdog {
   #scheduleCheck(): void {
     this.#isChecking = this.#sentinel.newer !== this.#sentinel;
     if (this.#isChecking) this.#time.wake(this.#time.monotonic() + CHECK_MS * 1000, () => this.#check());
-    else this.#failedChecks = 0;
+    else this.#outage = new Outage();
   }
 
   #check(): void {
-    this.#failedChecks = this.#node.isReady ? 0 : this.#failedChecks + 1;
-    if (this.#failedChecks >= MAX_FAILED_CHECKS) {
-      const error = new HyperSyncError(codes.noQuorum, `Node "${this.#node.id}" cannot reach a quorum.`);
+    this.#outage.record(this.#unreadiness(), CHECK_MS);
+    const reason = this.#outage.reasonBeyond(this.#patience);
+    if (reason !== null) {
+      const error = new HyperSyncError(codes.noQuorum, reason.message, { details: { retryable: true } });
       while (this.#sentinel.newer instanceof Call) this.#sentinel.newer.reject(error);
     }
     this.#scheduleCheck();

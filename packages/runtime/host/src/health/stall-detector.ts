@@ -1,0 +1,134 @@
+import type { NodeId } from '@hypersync/interface';
+import type { PeerState } from '@hypersync/network';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import { quorumOf } from '../epoch/quorum.ts';
+import type { Stall, Vitals } from '../epoch/messages/vitals.ts';
+import { CommitProgress } from './commit-progress.ts';
+import { NOTABLE_SYNC_MS, type DiskMonitor } from './disk-monitor.ts';
+import type { Health } from './health.ts';
+
+/** The bounds on the delay at which a sync counts as hung. The upper one is the default timeout of a request. */
+const MIN_HUNG_MS = 2500;
+const MAX_HUNG_MS = 10_000;
+/** Between them, a sync hangs when it takes this many times as long as the member's last ones, and as the others'. */
+const OWN_FACTOR = 2;
+const PEER_FACTOR = 4;
+/** Vitals are repeated at every tick, and forgotten after this time. */
+const VITALS_MS = 3000;
+
+type DiskDelays = Pick<DiskMonitor, 'pendingMs' | 'recentMs'>;
+
+interface StallDeps {
+  /** Returns the time of a `RunningClock`. */
+  readonly now: () => number;
+  readonly peers: () => readonly PeerState[];
+  readonly send: (to: NodeId, vitals: Vitals) => void;
+  /** Returns the judgement as it would be if no member had found that it cannot commit. */
+  readonly judge: () => Health;
+}
+
+/**
+ * Finds out whether this member is stalled, and exchanges that with its peers. It also decides whether the member
+ * withdraws, which cuts its mechanism off from the others. Every mechanism replaces a leader that is cut off, and that
+ * takes no write to the leader's disk.
+ */
+export class StallDetector {
+  readonly #deps: StallDeps;
+  readonly #commits = new CommitProgress();
+  readonly #received = new Map<NodeId, Vitals & { readonly at: number }>();
+  #own: Stall | null = null;
+  #withdrawn: EpochMember | null = null;
+  #wasHeldUp = false;
+
+  constructor(deps: StallDeps) {
+    this.#deps = deps;
+  }
+
+  get own(): Stall | null {
+    return this.#own;
+  }
+
+  /** Whether the mechanisms of the peers should stop waiting for this member. */
+  get isAbsent(): boolean {
+    return this.#own === 'disk' || this.#withdrawn !== null;
+  }
+
+  get isPeerSlow(): boolean {
+    return this.#received.values().some(({ syncMs }) => syncMs > 0 && syncMs < MAX_HUNG_MS);
+  }
+
+  stallOf(peer: NodeId): Stall | null {
+    return this.#received.get(peer)?.stall ?? null;
+  }
+
+  receive(from: NodeId, vitals: Vitals): void {
+    this.#received.set(from, { ...vitals, at: this.#deps.now() });
+  }
+
+  tick(member: EpochMember, disk: DiskDelays): void {
+    for (const [peer, { at }] of this.#received) if (this.#deps.now() - at > VITALS_MS) this.#received.delete(peer);
+    const peers = this.#deps.peers().filter(({ connected }) => connected);
+    const isSending = peers.some(({ queued, suspected }) => queued > 0 && !suspected);
+    const delayMs = Math.round(Math.max(disk.pendingMs, disk.recentMs));
+    const syncMs = delayMs >= NOTABLE_SYNC_MS ? delayMs : 0;
+    this.#trackCommits(member, isSending || syncMs > 0);
+    this.#own = this.#findStall(member, disk);
+    this.#setWithdrawn(this.#shouldWithdraw(member) ? member : null);
+
+    const isHeldUp = this.#own !== null || syncMs > 0 || isSending;
+    if (isHeldUp || this.#wasHeldUp)
+      for (const { id } of peers) this.#deps.send(id, { t: 'vitals', stall: this.#own, syncMs, isSending });
+    this.#wasHeldUp = isHeldUp;
+  }
+
+  #trackCommits(member: EpochMember, isBusy: boolean): void {
+    const { descriptor, genesis, state, driver } = member;
+    // Other mechanisms commit locally, or wait for the inputs of other clients.
+    const needsQuorum = descriptor.guarantee === 'total-order' || descriptor.guarantee === 'register';
+    const isPeerBusy = ({ stall, syncMs, isSending }: Vitals): boolean => stall === null && (isSending || syncMs > 0);
+    this.#commits.record(this.#deps.now(), {
+      position: [genesis.epoch.number, state.applied, driver.outcomes.committed, trustedLeaderOf(member)].join(),
+      hasRequests: needsQuorum && driver.pendingRequests > 0,
+      abandoned: driver.outcomes.unknown,
+      isExplained: () => isBusy || this.#received.values().some(isPeerBusy) || !this.#deps.judge().ready,
+    });
+  }
+
+  #findStall(member: EpochMember, disk: DiskDelays): Stall | null {
+    if (this.#isHung(member, disk)) return 'disk';
+    if (this.#commits.isStalled) return 'commit';
+    // A leader may have no client of its own.
+    const isAnswerable = trustedLeaderOf(member) === member.self && this.#commits.isAtStandstill;
+    return isAnswerable && this.#received.values().some(({ stall }) => stall === 'commit') ? 'commit' : null;
+  }
+
+  /** Giving up early helps only if faster members can take over. */
+  #isHung(member: EpochMember, { pendingMs, recentMs }: DiskDelays): boolean {
+    if (pendingMs >= MAX_HUNG_MS) return true;
+    if (pendingMs < Math.max(MIN_HUNG_MS, OWN_FACTOR * recentMs)) return false;
+    return this.#areOthersQuorum(member, (id) => PEER_FACTOR * (this.#received.get(id)?.syncMs ?? 0) <= pendingMs);
+  }
+
+  #shouldWithdraw(member: EpochMember): boolean {
+    if (this.#own === null || !member.descriptor.capabilities.leader) return false;
+    if (this.#own === 'commit' && trustedLeaderOf(member) !== member.self) return false;
+    return this.#areOthersQuorum(member, () => true);
+  }
+
+  #areOthersQuorum({ self, descriptor, genesis, driver }: EpochMember, counts: (id: NodeId) => boolean): boolean {
+    const others = this.#deps.judge().members.filter(({ id, state }) => id !== self && state === 'up' && counts(id));
+    const quorum = quorumOf(descriptor, genesis.epoch, driver.lastStatus?.detail);
+    return others.length > 0 && quorum.isMetBy(others.map(({ id }) => id));
+  }
+
+  #setWithdrawn(member: EpochMember | null): void {
+    if (this.#withdrawn !== null) this.#withdrawn.isWithdrawn = false;
+    this.#withdrawn = member;
+    if (member !== null) member.isWithdrawn = true;
+  }
+}
+
+/** Returns the leader of a crash-tolerant mechanism. A Byzantine one replaces an idle leader by itself. */
+function trustedLeaderOf({ descriptor, driver }: EpochMember): NodeId | null {
+  return descriptor.faults.model === 'crash' ? (driver.lastStatus?.leader ?? null) : null;
+}
