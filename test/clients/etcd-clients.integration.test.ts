@@ -140,7 +140,7 @@ describe('etcd clients, with mutual TLS to an installed runtime', () => {
     expect(await etcdctl('get anonymous')).toBe('');
     for (const words of [
       ['user', 'list'],
-      ['move-leader', '1'],
+      ['member', 'remove', '1'],
     ])
       expect((await run('etcdctl', [...flags(), ...words])).stderr).toContain('code = Unimplemented');
   });

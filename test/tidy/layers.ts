@@ -155,6 +155,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     'migration',
     'lifecycle',
     'integrity',
+    'leadership',
     'upgrade',
     'security',
     'node',

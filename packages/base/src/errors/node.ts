@@ -100,6 +100,28 @@ export const NODE_ERRORS = {
     exit: 65,
     http: 400,
   },
+  'HS-2090': {
+    title: 'Member cannot lead',
+    cause: 'The node that should become the leader is not a member, or is unreachable, behind or failed.',
+    hint: 'Choose a member that hypersync status shows as up.',
+    exit: 65,
+    http: 409,
+  },
+  'HS-2091': {
+    title: 'Leader not moved',
+    cause: 'There is no leader, the leader did not accept the request, or the target did not take over in time.',
+    hint: 'See who leads and who is up with hypersync status, and then repeat the request.',
+    exit: 75,
+    http: 503,
+  },
+  'HS-2092': {
+    title: 'Too few members received the request',
+    cause:
+      'Under a Byzantine mechanism, members do not trust a relayed request. Members with more than a third of the weight must each receive it from the operator.',
+    hint: 'Name enough members with --api URL1,URL2, or run the same command with --partial on each of their hosts within 30 s.',
+    exit: 75,
+    http: 409,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -117,4 +139,7 @@ export const NODE_CODES = {
   stateFull: 'HS-2060',
   watchInterrupted: 'HS-2061',
   invalidProof: 'HS-2062',
+  unfitLeader: 'HS-2090',
+  leaderNotMoved: 'HS-2091',
+  tooFewAuthorizers: 'HS-2092',
 } as const satisfies Record<string, keyof typeof NODE_ERRORS>;

@@ -5,6 +5,7 @@ import type { FeatureVersionFlags } from '../commands/feature-version.ts';
 import type { QuotaFlags } from '../commands/quota.ts';
 import type { SelectFlags } from '../commands/select.ts';
 import type { StatusFlags } from '../commands/status.ts';
+import type { AuthorizerFlags } from '../remote/authorizers.ts';
 import type { Add } from './add.ts';
 import { withCredentials } from './credentials.ts';
 import { addValues } from './values.ts';
@@ -18,6 +19,7 @@ export function addCluster(add: Add): void {
   addStatus(add);
   addValues(add);
   addAdministration(add);
+  addLeader(add);
   addStateSettings(add);
 }
 
@@ -66,6 +68,16 @@ function addAdministration(add: Add): void {
       .option('--protocol-config <json>', 'overrides for the default configuration of the mechanism')
       .option('--allow-weaker', 'accept the losses that migrate plan lists')
       .option('--partial', PARTIAL),
+  );
+}
+
+function addLeader(add: Add): void {
+  viaApi(
+    add<AuthorizerFlags>(
+      'leader [action] [member]',
+      'show the leader, or move it to a member, by default the next healthy one: move [name]',
+      async (context, flags, args) => (await online()).leader(context, flags, args),
+    ).option('--partial', PARTIAL),
   );
 }
 

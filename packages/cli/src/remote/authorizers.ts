@@ -1,8 +1,8 @@
 /**
- * @file Finds the members that must each receive a request to end the epoch. Byzantine members do not trust a relayed
- * request, so one member's API is not enough.
+ * @file Finds the members that must each receive a request to change the cluster. Byzantine members do not trust a
+ * relayed request, so one member's API is not enough.
  */
-import type { HyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, type HyperSyncError } from '@hypersync/base';
 import { activeCatalog } from '../catalog.ts';
 import { usageError, type Context } from '../context.ts';
 import { namedApis, remotesOf, type NodeFlags } from './endpoints.ts';
@@ -16,7 +16,7 @@ export interface AuthorizerFlags extends NodeFlags {
   readonly partial?: boolean;
 }
 
-/** A command that ends the epoch, without the flags that select nodes and credentials. */
+/** A command that changes the cluster, without the flags that select nodes and credentials. */
 export interface EpochChange {
   readonly words: readonly string[];
   readonly flags: Flags;
@@ -63,6 +63,19 @@ export async function authorizersOf(
   const { tokenFile, cert, key, ca } = flags;
   const command = { ...change, flags: { ...change.flags, tokenFile, cert, key, ca } };
   throw tooFewAuthorizers(inUse.mechanism, { needed, reached, refusals }, command);
+}
+
+/**
+ * Sends a request that succeeds only once it is authorized, so that one answer is enough. If all fail, it throws the
+ * error of a member that refused, for which the others waited in vain.
+ */
+export async function askAuthorizers<T>(remotes: readonly Remote[], ask: (remote: Remote) => Promise<T>): Promise<T> {
+  const errors: unknown[] = [];
+  for (const result of await Promise.allSettled(remotes.map(ask))) {
+    if (result.status === 'fulfilled') return result.value;
+    errors.push(result.reason);
+  }
+  throw errors.find((error) => errorFrom(error).code !== codes.tooFewAuthorizers) ?? errors[0];
 }
 
 /** Returns the test of whether some members include an honest one, which is when the others believe them. */

@@ -12,7 +12,7 @@ export type { DecisionClaim };
 
 /**
  * Resolves to true if `claim.certificate` proves that the members decided `claim.value` in `claim.epoch`. Votes are
- * weighed by the initial stakes, so a valid certificate may be rejected after slashing, exits or reputation changes.
+ * weighed by the initial stakes.
  */
 export function isDecided(claim: DecisionClaim): Promise<boolean> {
   return isProven(RULES, claim);

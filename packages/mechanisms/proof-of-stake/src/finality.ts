@@ -17,8 +17,11 @@ export function advanceFinality(s: State): void {
   const votes = finalizingVotes(s, checkpoint);
   const path = s.tree.pathTo(node.key).flatMap(({ signed, state }) => (signed === null ? [] : [{ signed, state }]));
   const blocks = path.map(({ signed }) => signed.block);
+  // A third party knows only the initial stakes. Where those do not suffice, the hosts attest the decision.
+  const isProvable = s.setup.table.hasByzantineQuorum(votes.map(({ validator }) => validator));
   for (const [i, { signed, state }] of path.entries()) {
-    deliver(s, signed.block, encodeFinalityProof({ checkpoint, votes }, blocks.slice(i), s.setup.table));
+    const proof = isProvable ? encodeFinalityProof({ checkpoint, votes }, blocks.slice(i), s.setup.table) : null;
+    deliver(s, signed.block, proof ?? new Uint8Array(0));
     appendToLog(s, signed);
     s.savepoints.reached(s.ledger, () => s.savepoint(state));
   }

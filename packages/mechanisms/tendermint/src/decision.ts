@@ -9,8 +9,7 @@ export type { DecisionClaim };
 
 /**
  * Resolves to true if `claim.certificate` proves that the members decided `claim.value` in `claim.epoch`. Votes are
- * weighed by the epoch's initial validator set. After validators have been removed, a valid proof may therefore need
- * the light client instead.
+ * weighed by the epoch's initial validator set.
  * @param config The cluster's mechanism settings. Omitted keys take their defaults.
  */
 export function isDecided(claim: DecisionClaim, config: Readonly<Record<string, unknown>> = {}): Promise<boolean> {

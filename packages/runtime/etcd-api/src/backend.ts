@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { create, toBinary, type MessageInitShape } from '@bufbuild/protobuf';
 import { codes, HyperSyncError } from '@hypersync/base';
-import { executeFor, type AuditLog, type Node, type StoreOptions } from '@hypersync/host';
+import { executeFor, moveLeaderFor, type AuditLog, type Node, type StoreOptions } from '@hypersync/host';
 import { FIRST_NARROWED_ID, narrowLeaseId, type StoreRequest, type StoreResponse } from '@hypersync/kv-model';
 import { UNREACHED } from './convert.ts';
 import { etcdError } from './errors.ts';
@@ -87,6 +87,10 @@ export class Backend {
     if (this.#encoded?.epoch !== epoch)
       this.#encoded = { epoch, fields: toBinary(ResponseHeaderSchema, create(ResponseHeaderSchema, this.header(0))) };
     return encodeHeaderOnly(this.#encoded.fields, revision);
+  }
+
+  async moveLeader(by: string, target: string): Promise<void> {
+    await moveLeaderFor({ by, audit: this.#audit }, this.node, target);
   }
 
   /** Carries out a request. The node gives each command a session, so its own retries take effect once. */

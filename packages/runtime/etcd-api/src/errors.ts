@@ -24,6 +24,7 @@ const STATUSES = {
   invalidToken: [status.UNAUTHENTICATED, 'etcdserver: invalid auth token'],
   permissionDenied: [status.PERMISSION_DENIED, 'etcdserver: permission denied'],
   noLeader: [status.UNAVAILABLE, 'etcdserver: no leader'],
+  badTransferee: [status.FAILED_PRECONDITION, 'etcdserver: bad leader transferee'],
   stopped: [status.UNAVAILABLE, 'etcdserver: server stopped'],
   timeout: [status.UNAVAILABLE, 'etcdserver: request timed out'],
   notElected: [status.UNKNOWN, 'election: not leader'],
@@ -85,6 +86,7 @@ const CONDITIONS: Partial<Record<ErrorCode, Condition>> = {
   [codes.leaseNotFound]: 'leaseNotFound',
   [codes.leaseExists]: 'leaseExists',
   [codes.clientForbidden]: 'permissionDenied',
+  [codes.unfitLeader]: 'badTransferee',
   [codes.nodeNotRunning]: 'stopped',
   // Of etcd's errors, only a timeout tells a client that its write may have taken effect.
   [codes.requestTimeout]: 'timeout',
@@ -95,6 +97,7 @@ const CONDITIONS: Partial<Record<ErrorCode, Condition>> = {
 const OTHER_CODES: Partial<Record<ErrorCode, status>> = {
   [codes.limitExceeded]: status.INVALID_ARGUMENT,
   [codes.invalidStoreRequest]: status.INVALID_ARGUMENT,
+  [codes.tooFewAuthorizers]: status.FAILED_PRECONDITION,
   [codes.unsupportedOperation]: status.FAILED_PRECONDITION,
 };
 

@@ -145,6 +145,18 @@ describe('the access policy', () => {
   });
 });
 
+it('only an administrator may move the leader', async () => {
+  const { as } = await open();
+  const moveAs = (role: 'write' | 'admin') =>
+    as(role).method(
+      '/etcdserverpb.Maintenance/MoveLeader',
+      etcd.MoveLeaderRequestSchema,
+      etcd.HeaderResponseSchema,
+    )({});
+  await expect(moveAs('write')).rejects.toMatchObject(DENIED);
+  await expect(moveAs('admin')).rejects.toThrow('etcdserver: bad leader transferee');
+});
+
 describe('limits', () => {
   it('refuses the watch beyond the limit, and goes on serving the other watches and calls', async () => {
     const { as } = await open({ clientWatches: 3, clientRequests: 1 });
@@ -184,11 +196,11 @@ describe('limits', () => {
       'etcdserver: request is too large',
     );
     await expect(client.put({ ...KEY, lease: 2n ** 60n })).rejects.toMatchObject({ code: status.NOT_FOUND });
-    const moveLeader = client.method(
-      '/etcdserverpb.Maintenance/MoveLeader',
+    const downgrade = client.method(
+      '/etcdserverpb.Maintenance/Downgrade',
       etcd.EmptyRequestSchema,
       etcd.HeaderResponseSchema,
     );
-    await expect(moveLeader({})).rejects.toMatchObject({ code: status.UNIMPLEMENTED });
+    await expect(downgrade({})).rejects.toMatchObject({ code: status.UNIMPLEMENTED });
   });
 });

@@ -47,6 +47,8 @@ export { nodeAuditPaths } from './audit/files.ts';
 export { applyRetention } from './audit/retention.ts';
 export { verifyAudit, type AuditSummary } from './audit/verify-audit.ts';
 export type { AuditEntry } from './audit/entry.ts';
+export type { LeaderMove, LeaderStatus } from './leadership/leadership.ts';
+export { moveLeaderFor } from './service/move-leader-for.ts';
 export { migrateFor } from './service/migrate-for.ts';
 export { reportRefusals } from './telemetry/refusal-reports.ts';
 export { readTraceSettings } from './telemetry/otel-environment.ts';

@@ -49,6 +49,8 @@ export const FEATURES = {
 
   /** A stop sign names the accepted losses of data, and typed values migrate as text or JSON. */
   checkedLosses: 4,
+  /** Every member attests decisions, so a write that promises a certificate waits for one. */
+  attestedDecisions: 4,
   /** The epoch record names the cluster's ID and the data directory with which each member votes. */
   clusterIdentity: 4,
 

@@ -22,6 +22,7 @@ export {
   type Verdict,
   signedBytes,
 } from './authenticator.ts';
+export { attestedStatement, encodeAttestations } from './operations/attested-certificate.ts';
 export { Authorship, type Authored } from './authorship.ts';
 export {
   BATCH_OVERHEAD,

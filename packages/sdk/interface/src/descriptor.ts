@@ -38,7 +38,7 @@ export interface Capabilities {
   /**
    * The mechanism accepts the `transfer` input only with a null target, before the leader's node stops. A host also
    * uses `transfer` to postpone a leader's snapshot, which a mechanism whose members must compact at the same index
-   * cannot allow. A host may ignore this capability.
+   * cannot allow. The member with the next ID then leads the next term. A host may ignore this capability.
    */
   readonly resign?: true;
   readonly leases: boolean;

@@ -9,8 +9,6 @@ import { OTHER_MECHANISM } from '../releases.ts';
 const KEY = `${ACME.prefix}payment`;
 /** The cluster keeps the record of its epochs from this feature version on. */
 const RECORD_VERSION = 3;
-/** A member that has caught up by state transfer answers a write without a certificate. */
-const EXTRA_WRITES = 3;
 
 interface Receipt {
   readonly value: string;
@@ -41,23 +39,18 @@ export function certificates(life: Life): Feature {
   const receipts = new Map<number, Receipt>();
   let count = 0;
 
-  async function use(): Promise<void> {
-    if (life.cluster.featureVersion < RECORD_VERSION) return;
-    const value = String(++count);
-    const { position, certificate } = await life.cluster.client(ACME.client).propose(KEY, value);
-    const { epoch } = position;
-    if (certificate.length > 0 && !receipts.has(epoch)) receipts.set(epoch, { value, epoch, certificate });
-  }
-
   return {
     name: 'certificates',
-    use,
+    async use() {
+      if (life.cluster.featureVersion < RECORD_VERSION) return;
+      const value = String(++count);
+      const { position, certificate } = await life.cluster.client(ACME.client).propose(KEY, value);
+      const { epoch } = position;
+      if (certificate.length > 0 && !receipts.has(epoch)) receipts.set(epoch, { value, epoch, certificate });
+    },
     async check() {
       if (life.cluster.featureVersion < RECORD_VERSION) return;
-      if (life.cluster.mechanism !== OTHER_MECHANISM) {
-        for (let i = 0; i < EXTRA_WRITES && receipts.size === 0; i++) await use();
-        assert.ok(receipts.size > 0, 'No write has had a certificate.');
-      }
+      assert.ok(receipts.size > 0 || life.cluster.mechanism === OTHER_MECHANISM, 'No write has had a certificate.');
       const member = life.anyMember();
       // A linearizable read brings the member to the epoch of the latest receipt.
       await member.grpc(ACME.client).read(KEY);

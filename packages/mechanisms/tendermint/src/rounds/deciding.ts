@@ -2,6 +2,7 @@ import { certifierOf, invariant } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
 import { recordProof } from '../evidence-pool.ts';
 import { encodeDecisionProof } from '../chain/decision-proof.ts';
+import { signersOf } from '../chain/vote.ts';
 import { Instance } from '../instance.ts';
 import type { Decided } from '../messages.ts';
 import { remember } from '../past-heights.ts';
@@ -41,6 +42,11 @@ export function moveTo(s: State, chain: State['chain']): void {
   for (const [culprit, proof] of s.evidence) if (!chain.isNewEvidence(proof)) s.evidence.delete(culprit);
 }
 
+/** A third party knows only the initial validators. Where their weights do not suffice, the hosts attest the decision. */
+function proofOf({ setup: { table } }: State, decided: Decided): Uint8Array {
+  return table.hasByzantineQuorum(signersOf(decided.commit)) ? encodeDecisionProof(decided, table) : new Uint8Array(0);
+}
+
 /** Delivers each operation of a decided block to the application once, and resolves local clients' tickets. */
 export function deliver(s: State, decided: Decided): void {
   const { block } = decided;
@@ -50,7 +56,7 @@ export function deliver(s: State, decided: Decided): void {
     let certify: ReturnType<typeof certifierOf> | null = null;
     for (const { operation, place, index, result } of results) {
       if (result !== 'delivered' || index <= s.floor) continue;
-      certificate ??= encodeDecisionProof(decided, s.setup.table);
+      certificate ??= proofOf(s, decided);
       certify ??= certifierOf(certificate, bundle);
       s.fx.deliver({
         position: { class: 'total-order', epoch: s.setup.epoch, index },

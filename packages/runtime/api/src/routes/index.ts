@@ -6,6 +6,7 @@ import * as data from './data.ts';
 import * as dataKeys from './data-keys.ts';
 import * as governance from './governance.ts';
 import * as keys from './keys.ts';
+import * as leader from './leader.ts';
 import * as leases from './leases.ts';
 import * as mechanismState from './mechanism-state.ts';
 import * as migration from './migration.ts';
@@ -24,6 +25,7 @@ export const HANDLERS: Readonly<Record<OperationId, Handler>> = {
   ...dataKeys,
   ...governance,
   ...keys,
+  ...leader,
   ...leases,
   ...mechanismState,
   ...migration,

@@ -9,6 +9,7 @@ import { unary, type Fields, type Service } from '../methods.ts';
 import { alarmMethod, describeAlarm } from './alarm.ts';
 import { hashService } from './hash.ts';
 import type { MemberDirectory } from './member-directory.ts';
+import { moveLeaderMethod } from './move-leader.ts';
 import { ETCD_VERSION } from './version.ts';
 
 const CLUSTER_READ = permissionsFor('cluster:read');
@@ -82,6 +83,8 @@ export function clusterService(deps: ClusterDeps): Service {
     ),
 
     '/etcdserverpb.Maintenance/Alarm': alarmMethod(deps.directory),
+
+    '/etcdserverpb.Maintenance/MoveLeader': moveLeaderMethod,
 
     ...hashService(),
 

@@ -54,6 +54,7 @@ const SERVICES: Readonly<Record<string, readonly Row[]>> = {
     ['maintenance/defragment', 'Defragment', EMPTY, HEADER],
     ['maintenance/hash', 'Hash', EMPTY, etcd.HashResponseSchema],
     ['maintenance/hashkv', 'HashKV', etcd.HashKVRequestSchema, etcd.HashKVResponseSchema],
+    ['maintenance/transfer-leadership', 'MoveLeader', etcd.MoveLeaderRequestSchema, HEADER],
     ['maintenance/snapshot', 'Snapshot', etcd.SnapshotRequestSchema, etcd.SnapshotResponseSchema, 'responses'],
   ],
   'etcdserverpb.Auth': [
@@ -85,4 +86,4 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map(
 
 /** The routes of etcd's other methods, which fail as unimplemented. */
 export const UNSERVED_ROUTES =
-  /^(cluster\/member\/(add|remove|update|promote)|maintenance\/(transfer-leadership|downgrade)|auth\/(enable|disable|(user|role)\/(add|get|list|delete|grant|revoke)|user\/changepw))$/;
+  /^(cluster\/member\/(add|remove|update|promote)|maintenance\/downgrade|auth\/(enable|disable|(user|role)\/(add|get|list|delete|grant|revoke)|user\/changepw))$/;

@@ -47,6 +47,9 @@ export const AUDIT_EVENTS = {
   'migration.failed': ['administration', 'A migration did not complete.', `${MIGRATION}, code`],
   'migration.cancelling': ['administration', 'The cancellation of a migration was requested.', 'epoch'],
   'migration.cancelled': ['administration', 'A migration was cancelled.', 'epoch'],
+  'leader.move-asked': ['administration', 'A move of the leadership was requested.', 'from, to'],
+  'leader.moved': ['administration', 'The requested member has become the leader.', 'from, to'],
+  'leader.move-failed': ['administration', 'A move of the leadership was refused or failed.', 'from, to, code'],
   'upgrade.asked': [
     'administration',
     'An upgrade of the cluster was requested.',

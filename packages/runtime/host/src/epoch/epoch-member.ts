@@ -118,7 +118,7 @@ export class EpochMember {
   #lastOutput: Uint8Array | null = null;
   #sealed = false;
   #retired: HyperSyncError | null = null;
-  /** The certificates of the most recent decisions, by index. */
+  /** The certificates of the most recent log entries, by index. */
   readonly #certificates = new Map<number, Uint8Array>();
   /** Aborted when the current incarnation ends. */
   #incarnation = new AbortController();
@@ -170,7 +170,7 @@ export class EpochMember {
     return point === null ? [] : [{ key: DEFAULT_KEY, values: [toUtf8(JSON.stringify(point))] }];
   }
 
-  /** Returns the certificate of a recent decision, or empty bytes if there is none. */
+  /** Returns the certificate of a recent log entry, or empty bytes if there is none. */
   certificateOf(index: number): Uint8Array {
     return this.#certificates.get(index) ?? NO_CERTIFICATE;
   }
@@ -399,9 +399,9 @@ export class EpochMember {
     const packed = state.isPacking ? unpackWrites(entry) : null;
     // The certificate of a packed entry proves the whole entry, and cannot be verified with one of its writes.
     const certificate = packed === null ? entry.certificate : NO_CERTIFICATE;
+    this.#keepCertificate(index, certificate);
     const decided: LogEntry['decided'] = ({ session, sequence, value }, applied) => {
       const position = { class: 'total-order', epoch, index: state.applied } as const;
-      this.#keepCertificate(position.index, certificate);
       this.deps.events.decided({ position, proposer, session, sequence, key, value, certificate }, applied);
     };
     const finish = (): Work | null => this.#prepareCheckpoint(entry.value, packed?.length ?? 1);

@@ -21,9 +21,19 @@ export function includesHonestMember(
 ): boolean {
   const matching = members.filter(predicate);
   if (faults.model === 'crash') return matching.length > faultyStores(config);
-  const weigh = (some: readonly Member[]): number => some.reduce((sum, { weight }) => sum + weight, 0);
   return weigh(matching) * faults.safety.denominator >= faults.safety.numerator * weigh(members);
 }
+
+/** How long a member's word counts that it has received a request from its operator. */
+export const AUTHORIZATION_MS = 30_000;
+
+/** Whether the others act on a request that these members have each received, by the same rule as for a migration. */
+export function canAuthorize({ members, faults, config }: FaultModel, ids: readonly NodeId[]): boolean {
+  const askers = members.filter(({ id }) => ids.includes(id));
+  return faults.model === 'crash' ? askers.length > faultyStores(config) : 3 * weigh(askers) > weigh(members);
+}
+
+const weigh = (some: readonly Member[]): number => some.reduce((sum, { weight }) => sum + weight, 0);
 
 /**
  * Returns the value that more than half of the members claim, if one of those must be honest; otherwise null. The

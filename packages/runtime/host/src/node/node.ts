@@ -16,6 +16,7 @@ import type { DiskReport } from '../health/disk-monitor.ts';
 import type { Health, Unreadiness } from '../health/health.ts';
 import type { MigrationReadiness } from '../health/health-monitor.ts';
 import { Integrity } from '../integrity/integrity.ts';
+import { Leadership } from '../leadership/leadership.ts';
 import type { NodeDeps } from '../lifecycle/deps.ts';
 import { EpochManager } from '../lifecycle/epoch-manager.ts';
 import { stateUsageOf, type StateUsage } from '../lifecycle/state-usage.ts';
@@ -35,6 +36,7 @@ import {
   type ReadAnswer,
   type ReadOptions,
 } from '../requests/calls.ts';
+import { DecisionCertifier } from '../requests/decision-certifier.ts';
 import { PeerCalls } from '../requests/peer-calls.ts';
 import { DEFAULT_RETRY_POLICY, submitWithRetries } from '../requests/retry.ts';
 import type { NodeSecurity } from '../security/api.ts';
@@ -75,6 +77,8 @@ export class Node {
     isConnected: (id) => this.peers.some((peer) => peer.id === id && peer.connected),
     send: (to, message) => this.#epochs.send(to, message, 'bulk'),
   });
+  /** Reports and moves the leader. */
+  readonly leadership: Leadership = new Leadership(this);
   /** @internal The preflight checks of optional services. */
   readonly epochChecks = new EpochChecks();
   /** @internal The node's link to personal data. */
@@ -111,6 +115,7 @@ export class Node {
       timeoutMs,
       notifier,
       record: this.record,
+      certifier: new DecisionCertifier(this),
       member: () => this.#runningMember(),
       admitWrite: () => this.#epochs.health.requireWorkingDisk(),
       hasEnded: () => this.ended !== null,

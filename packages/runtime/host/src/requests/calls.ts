@@ -37,6 +37,7 @@ import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
 import { isKeyed } from '../plugins/requests.ts';
 import type { NodeStats } from '../telemetry/node-stats.ts';
 import { ClientOperation } from './client-operation.ts';
+import { promisesCertificates, type DecisionCertifier } from './decision-certifier.ts';
 import type { RequestTarget, RetryableRequest, Success } from './retry.ts';
 
 export interface CallOptions {
@@ -90,10 +91,7 @@ export interface Committed {
   readonly attempts: number;
   /** The state machine's result; null if there is no state machine or it returned nothing. */
   readonly answer: Uint8Array | null;
-  /**
-   * Proof of the decision that third parties can verify. Empty if the mechanism produces none or this node does not
-   * have it.
-   */
+  /** Proof of the decision that third parties can verify. Empty if the mechanism produces none. */
   readonly certificate: Uint8Array;
   /**
    * After a failed comparison, what the key held when this node answered; null if it had no value. That includes any
@@ -123,6 +121,7 @@ export interface CallContext extends RequestTarget {
   /** Default timeout for a call, in ms. */
   readonly timeoutMs: number;
   readonly record: NodeStats;
+  readonly certifier: Pick<DecisionCertifier, 'certify'>;
 }
 
 /** The outcome when the client has seen a later epoch. It is retryable because this node will catch up. */
@@ -157,6 +156,8 @@ export class ProposeCall implements RetryableRequest {
   /** The member for which `session` was chosen. */
   #member: EpochMember | null = null;
   #wasSubmitted = false;
+  /** The proposed bytes, if the result must have a certificate for them. */
+  #toCertify: Uint8Array | null = null;
 
   constructor(
     context: CallContext,
@@ -209,6 +210,8 @@ export class ProposeCall implements RetryableRequest {
     const hasQuota = member.state.machine.outgrows !== undefined;
     if (hasQuota && !this.#wasSubmitted && !wasDecided(member.state, this.session)) checkStateQuota(member, op);
     this.#wasSubmitted = true;
+    const needsCertificate = promisesCertificates(member) && !(this.#proposal instanceof CommandOp);
+    this.#toCertify = needsCertificate && op.kind === 'append' ? op.value : null;
     const { id, sequence } = this.session;
     if (op.kind === 'append' && isPackable(member, op, this.session))
       member.driver.proposePacked(listener, { session: id, sequence, value: op.value });
@@ -222,13 +225,25 @@ export class ProposeCall implements RetryableRequest {
     const isOrdered = position.class === 'total-order';
     const answer = isOrdered ? resultOf(member.state, this.session) : null;
     if (member.state.machine instanceof Store) throwIfRefused(answer);
-    const certificate = isOrdered ? member.certificateOf(position.index) : NO_CERTIFICATE;
+    const entry = outcome.position;
+    const certificate = entry.class === 'total-order' ? member.certificateOf(entry.index) : NO_CERTIFICATE;
     this.#context.record.committed(this.#began);
     const committed = { position, node: member.self, attempts, answer, certificate };
     const key = answer?.[0] === UNCHANGED[0] ? comparedKey(this.#proposal) : null;
-    this.#caller.resolve(
-      key === null ? committed : { ...committed, current: member.state.machine.read(key)[0] ?? null },
+    const result = key === null ? committed : { ...committed, current: member.state.machine.read(key)[0] ?? null };
+    if (this.#toCertify === null || certificate.length > 0) return this.#caller.resolve(result);
+    this.#withCertificate(result, this.#toCertify).then(
+      (certified) => this.#caller.resolve(certified),
+      (error: unknown) => this.#caller.reject(error),
     );
+  }
+
+  async #withCertificate(result: Committed, value: Uint8Array): Promise<Committed> {
+    const { id, sequence } = this.session;
+    const certified = await this.#context.certifier.certify({ id, sequence, value }, this.until);
+    if (certified === null) return result;
+    const { member, position, certificate } = certified;
+    return { ...result, position: decisionPosition(member, position, this.session), certificate };
   }
 
   failed(error: unknown): void {

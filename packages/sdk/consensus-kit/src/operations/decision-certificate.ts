@@ -2,6 +2,7 @@ import type { Epoch, Member, NodeId } from '@hypersync/interface';
 import { signedBytes, type Signed } from '../authenticator.ts';
 import { ByteReader, ByteWriter } from '../codec.ts';
 import { WeightTable } from '../weights.ts';
+import { attestedStatement, readAttestations } from './attested-certificate.ts';
 import { computeBatchId, leavesOf, MAX_OPERATIONS, operationLeaf, type SignedBatch } from './signed-batch.ts';
 import { hashKey } from './hash-key.ts';
 import { pathsOf, rootFrom } from './hash-tree.ts';
@@ -67,6 +68,13 @@ const MAX_DEPTH = 16;
 export async function isProven(rules: ProofRules, claim: DecisionClaim): Promise<boolean> {
   const { epoch, certificate, value, verify } = claim;
   const members = new WeightTable(claim.members);
+  const attestations = readAttestations(certificate, members);
+  if (attestations !== null) {
+    const statement = attestedStatement(epoch, members, value);
+    for (const [signer, signature] of attestations) if (!(await verify(signer, statement, signature))) return false;
+    return true;
+  }
+
   const reader = new ByteReader(certificate);
   const proof = reader.bytes(MAX_PROOF);
   const [origin, incarnation, number] = [reader.string(64), reader.varint(), reader.varint()];

@@ -3,6 +3,7 @@ import { CLUSTER } from './cluster.ts';
 import { DATA } from './data.ts';
 import { GOVERNANCE } from './governance.ts';
 import { KEYS } from './keys.ts';
+import { LEADER } from './leader.ts';
 import { LEASES } from './leases.ts';
 import { MECHANISM_STATE } from './mechanism-state.ts';
 import { NODE } from './node.ts';
@@ -15,6 +16,7 @@ import { UNATTENDED } from './unattended.ts';
 export const OPERATIONS = {
   ...CATALOGUE,
   ...CLUSTER,
+  ...LEADER,
   ...GOVERNANCE,
   ...UPGRADE,
   ...UNATTENDED,

@@ -2,6 +2,7 @@ import type { Schema } from '../operation.ts';
 import { CATALOGUE_SCHEMAS } from './catalogue.ts';
 import { CLUSTER_SCHEMAS } from './cluster.ts';
 import { GOVERNANCE_SCHEMAS } from './governance.ts';
+import { LEADER_SCHEMAS } from './leader.ts';
 import { MECHANISM_STATE_SCHEMAS } from './mechanism-state.ts';
 import { NODE_SCHEMAS } from './node.ts';
 import { PERSONAL_DATA_SCHEMAS } from './personal-data.ts';
@@ -19,6 +20,7 @@ export const SCHEMAS: Readonly<Record<string, Schema>> = {
   ...MECHANISM_STATE_SCHEMAS,
   ...PERSONAL_DATA_SCHEMAS,
   ...CLUSTER_SCHEMAS,
+  ...LEADER_SCHEMAS,
   ...GOVERNANCE_SCHEMAS,
   ...UPGRADE_SCHEMAS,
   ...UNATTENDED_SCHEMAS,

@@ -1,0 +1,119 @@
+// @module-tag slow
+import { toUtf8 } from '@hypersync/base';
+import { attestedStatement, encodeAttestations, WeightTable, type DecisionClaim } from '@hypersync/consensus-kit';
+import { encodeWrite } from '@hypersync/kv-model';
+import { expect, it } from 'vitest';
+import { isDecided as hotstuff } from '../../../../mechanisms/hotstuff/src/decision.ts';
+import { isDecided as pbft } from '../../../../mechanisms/pbft/src/decision.ts';
+import { isDecided as proofOfStake } from '../../../../mechanisms/proof-of-stake/src/decision.ts';
+import { isDecided as simpleBft } from '../../../../mechanisms/simple-bft/src/decision.ts';
+import { isDecided as tendermint } from '../../../../mechanisms/tendermint/src/decision.ts';
+import type { Epoch } from '../../src/epoch/epoch.ts';
+import type { Committed } from '../../src/requests/calls.ts';
+import { inWorld, type World, type WorldOptions } from '../migration/harness/world.ts';
+
+type Verifier = (claim: DecisionClaim, config: Epoch['config']) => Promise<boolean>;
+
+const VERIFIERS: Readonly<Record<string, Verifier>> = {
+  pbft,
+  hotstuff,
+  tendermint,
+  'simple-bft': simpleBft,
+  'proof-of-stake': proofOfStake,
+};
+const NODES = ['a', 'b', 'c', 'd'];
+const TOPIC = 'attesting decisions';
+const PATIENTLY = { timeoutMs: 60_000 };
+
+const optionsFor = (mechanism: string): WorldOptions => ({
+  mechanisms: [mechanism],
+  nodes: NODES,
+  featureVersion: 4,
+  shortLogs: true,
+  geometry: { bytes: 4096, records: 8 },
+});
+
+const decided = (value: string): Uint8Array => encodeWrite({ key: 'payment', value: toUtf8(value) });
+
+const pay = (world: World, id: string, options = PATIENTLY): Promise<Committed> =>
+  world.node(id).propose({ key: 'payment', value: '5' }, { ...options, session: { id: 7, sequence: 1 } });
+
+function proves(world: World, { position, certificate }: Committed, value = '5'): Promise<boolean> {
+  const { epoch, member } = world.node('d');
+  const verify: DecisionClaim['verify'] = (...signed) => member.deps.keys.verify(...signed);
+  const claim = { epoch: position.epoch, members: epoch.members, value: decided(value), certificate, verify };
+  return VERIFIERS[epoch.mechanism]!(claim, epoch.config);
+}
+
+/** Decides the payment and enough further writes that "d" learns of it from a snapshot. */
+async function payBehindTheBackOfD(world: World): Promise<void> {
+  await world.node('d').readBarrier(PATIENTLY);
+  world.kill('d');
+  await pay(world, 'a');
+  const write = (key: string) => world.node('a').propose({ key, value: 'later' }, PATIENTLY);
+  const rounds = world.node('a').epoch.mechanism === 'pbft' ? 20 : 4;
+  for (let i = 0; i < rounds; i++) await Promise.all(['payment', 'u', 'v', 'w', 'x', 'y'].map(write));
+  await world.restart('d');
+}
+
+it.each(Object.keys(VERIFIERS))(
+  'under %s, a retry is certified after a snapshot, a restart of all members and a new epoch',
+  async (mechanism) => {
+    await inWorld(optionsFor(mechanism), async (world) => {
+      await payBehindTheBackOfD(world);
+      expect(await proves(world, await pay(world, 'd'))).toBe(true);
+
+      await Promise.all(NODES.map((id) => world.restart(id)));
+      const retried = await pay(world, 'b');
+      expect(await proves(world, retried)).toBe(true);
+      expect(await proves(world, retried, '6')).toBe(false);
+      expect(await proves(world, { ...retried, position: { ...retried.position, epoch: 2 } })).toBe(false);
+
+      await world.migrate({ mechanism, store: { historyRevisions: 1000 } }, PATIENTLY);
+      expect(await proves(world, await pay(world, 'a'))).toBe(true);
+      expect((await world.node('a').read('payment', PATIENTLY)).values).toEqual([toUtf8('later')]);
+    });
+  },
+  60_000,
+);
+
+it('a write is certified although its voters hold less than two thirds of the recorded weight', async () => {
+  const member = (id: string) => ({ weight: id === 'a' ? 4000 : 1000 });
+  const options = { ...optionsFor('proof-of-stake'), nodes: [...NODES, 'e', 'f'], member };
+  await inWorld({ ...options, config: { weighting: 'capped' } }, async (world) => {
+    await world.node('d').readBarrier(PATIENTLY);
+    world.kill('a');
+    expect(await proves(world, await pay(world, 'd'))).toBe(true);
+  });
+}, 60_000);
+
+it('a write waits for valid signatures, and is certified by the next epoch if that comes first', async () => {
+  await inWorld(optionsFor('pbft'), async (world) => {
+    await payBehindTheBackOfD(world);
+    for (const id of NODES) world.node(id).peerCalls.serve(TOPIC, async () => new Uint8Array(64));
+    await expect(pay(world, 'd', { timeoutMs: 5000 })).rejects.toThrow(/has been decided, but too few/);
+
+    const paying = pay(world, 'd');
+    await world.migrate({ mechanism: 'pbft', store: { historyRevisions: 1000 } }, {});
+    expect((await paying).position.epoch).toBe(2);
+    expect(await proves(world, await paying)).toBe(true);
+  });
+});
+
+it('one member can neither certify a value alone nor have an unknown write attested', async () => {
+  await inWorld(optionsFor('pbft'), async (world) => {
+    const paid = await pay(world, 'a');
+    const { epoch, member, peerCalls } = world.node('a');
+    const signature = await member.deps.keys.sign(
+      'a',
+      attestedStatement(1, new WeightTable(epoch.members), decided('6')),
+    );
+    for (const signers of [['a'], ['a', 'b'], ['a', 'z']]) {
+      const certificate = encodeAttestations(new Map(signers.map((id) => [id, signature])));
+      expect(await proves(world, { ...paid, certificate }, '6')).toBe(false);
+    }
+    const request = (session: number) => Uint8Array.of(1, session, 1, decided('5').length, ...decided('5'));
+    expect(await peerCalls.call('b', TOPIC, request(7))).toHaveLength(64);
+    await expect(peerCalls.call('b', TOPIC, request(8))).rejects.toThrow(/does not know that decision/);
+  });
+});
