@@ -17,6 +17,8 @@ export interface ClusterOptions {
   /** One weight for each member. A quorum has more than half of their sum. */
   readonly weights?: readonly number[];
   readonly lossPercent?: number;
+  /** Whether it takes more than a third of the members to start or stop an upgrade. */
+  readonly isByzantine?: boolean;
 }
 
 export class SimulatedCluster implements World {
@@ -31,8 +33,8 @@ export class SimulatedCluster implements World {
   #leader: SimulatedHost | undefined;
   #allowsDowntime = false;
 
-  private constructor({ seed = 1, weights = [1, 1, 1], lossPercent = 10 }: ClusterOptions) {
-    this.#options = { seed, weights, lossPercent };
+  private constructor({ seed = 1, weights = [1, 1, 1], lossPercent = 10, isByzantine = false }: ClusterOptions) {
+    this.#options = { seed, weights, lossPercent, isByzantine };
     this.random = new Prng(seed);
     this.#members = weights.map((_, index) => `n${index + 1}`);
     this.hosts = this.#members.map((id) => new SimulatedHost(id, this));
@@ -144,6 +146,9 @@ export class SimulatedCluster implements World {
       fault: null,
       isMigrating: false,
       isQuorum: this.#isQuorum,
+      ...(this.#options.isByzantine && {
+        canAuthorize: (ids: readonly string[]) => 3 * ids.length > this.hosts.length,
+      }),
     };
   }
 

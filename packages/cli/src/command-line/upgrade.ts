@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import type { AbortFlags, UpgradeFlags } from '../commands/upgrade/index.ts';
 import type { NodeFlags } from '../remote/endpoints.ts';
 import type { Add } from './add.ts';
-import { viaApi } from './cluster.ts';
+import { PARTIAL, viaApi } from './cluster.ts';
 import { addUnattended } from './unattended.ts';
 
 const online = () => import('../commands/online.ts');
@@ -32,7 +32,8 @@ export function addUpgrade(add: Add, addTo: (parent: Command) => Add): void {
       .option('--yes', 'start without asking for confirmation')
       .option('--allow-downtime', 'restart a member even if the others are no quorum without it')
       .option('--soak <seconds>', 'how long a restarted member must stay healthy (default: 10)')
-      .option('--step-timeout <seconds>', 'how long a step may take before the upgrade stops (default: 300)'),
+      .option('--step-timeout <seconds>', 'how long a step may take before the upgrade stops (default: 300)')
+      .option('--partial', PARTIAL),
   )
     .addHelpText('after', EXAMPLES)
     .hook('preAction', forwardFlags);
@@ -54,7 +55,9 @@ export function addUpgrade(add: Add, addTo: (parent: Command) => Add): void {
       'abort',
       'stop the upgrade in progress and roll the members back',
       async (context, flags) => (await online()).abortUpgrade(context, flags),
-    ).option('--keep', 'leave each member on the release that it runs'),
+    )
+      .option('--keep', 'leave each member on the release that it runs')
+      .option('--partial', PARTIAL),
   );
   addUnattended(addSubcommand);
 }

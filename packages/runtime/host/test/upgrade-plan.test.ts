@@ -29,6 +29,19 @@ it('refuses a plan that removes the running mechanism, and names a pin as the ca
   expect(problemsIfRemoving('paxos', null)).toEqual([]);
 });
 
+it('believes a recall only if enough Byzantine members report it', () => {
+  const cluster = {
+    ...CLUSTER,
+    members: ['a', 'b', 'c', 'd'],
+    canAuthorize: (ids: readonly string[]) => ids.length > 1,
+  };
+  const about = { release: 3, name: null, notes: null, channel: null, changesChoice: false, generation: null };
+  const offer: Offer = { ...about, changes: [], warnings: [], recalls: [{ id: 'runtime', description: 'Recalled.' }] };
+  const recallIfReportedBy = (...ids: string[]) =>
+    planOf(new Map(ids.map((id) => [id, { offer, problem: null, running: null }])), cluster, 'pbft').recall;
+  expect([recallIfReportedBy('a'), recallIfReportedBy('a', 'b')]).toEqual([null, 'Recalled.']);
+});
+
 it('asks for a release that was rolled back only if an operator names the channel', () => {
   const targets = [{ channel: 'stable', isAsked: true }, { channel: 'stable' }, { isAsked: true }];
   expect(targets.map((target) => selectorOf(target).isAsked)).toEqual([true, false, false]);

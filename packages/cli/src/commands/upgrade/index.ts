@@ -3,10 +3,13 @@ import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import type { UpgradePlan, UpgradeProgress, UpgradeStatus, UpgradeTarget } from '@hypersync/host';
 import { confirm } from '../../confirm.ts';
 import { integerFlag, usageError, type Context } from '../../context.ts';
+import { askAuthorizers, type AuthorizerFlags } from '../../remote/authorizers.ts';
 import { remotesOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { discoverMembers } from '../../remote/member-apis.ts';
+import type { Remote } from '../../remote/remote.ts';
 import { createReporter } from '../../report.ts';
 import { shellCommand } from '../../shell-command.ts';
+import { requireJointStart, upgradeAuthorizers } from './authorizers.ts';
 import {
   isInProgress,
   nothingToDoText,
@@ -18,7 +21,7 @@ import {
 } from './format.ts';
 import { UPGRADE_PATH, UpgradeWatcher, type FollowedStatus, type Sighting } from './watcher.ts';
 
-export interface UpgradeFlags extends NodeFlags, UpgradeTarget {
+export interface UpgradeFlags extends AuthorizerFlags, UpgradeTarget {
   readonly dryRun?: boolean;
   readonly yes?: boolean;
   readonly allowDowntime?: boolean;
@@ -26,7 +29,7 @@ export interface UpgradeFlags extends NodeFlags, UpgradeTarget {
   readonly stepTimeout?: string;
 }
 
-export interface AbortFlags extends NodeFlags {
+export interface AbortFlags extends AuthorizerFlags {
   readonly keep?: boolean;
 }
 
@@ -50,10 +53,14 @@ export async function upgrade(context: Context, flags: UpgradeFlags): Promise<nu
   if (flags.dryRun === true) return finish(context, { status, plan, error: obstacle }, planText(plan));
   report.note(`${planText(plan)}\n\n`);
   if (obstacle !== null) throw obstacle;
+  const { allowDowntime, soak, stepTimeout } = flags;
+  const command = { words: ['upgrade'], flags: { ...target, allowDowntime, soak, stepTimeout, yes: true } };
+  const authorizers = await upgradeAuthorizers(context, flags, before, command);
+  await requireJointStart(authorizers);
   await requireConsent(context, flags, plan);
   watcher.add(await discoverMembers(context, flags, remote));
   const last = await explainInterruption(context, flags, async () => {
-    const started = await start(watcher, before, { ...target, ...options, expected: plan.release });
+    const started = await start(watcher, authorizers, status, { ...target, ...options, expected: plan.release });
     return watcher.follow(started);
   });
   return finish(context, { status: last, plan, error: failureOf(last) }, statusText(last));
@@ -78,10 +85,13 @@ export async function watchUpgrade(context: Context, flags: NodeFlags): Promise<
 
 /** Aborts the upgrade in progress, and follows it until the members have settled. */
 export async function abortUpgrade(context: Context, flags: AbortFlags): Promise<number> {
-  const { watcher, remote } = await attach(context, flags);
+  const { watcher, ...sighting } = await attach(context, flags);
+  const command = { words: ['upgrade', 'abort'], flags: { keep: flags.keep } };
+  const authorizers = await upgradeAuthorizers(context, flags, sighting, command);
   const last = await explainInterruption(context, flags, async () => {
     const body = { keep: flags.keep === true };
-    return watcher.follow(await remote.request<UpgradeProgress>('POST', `${UPGRADE_PATH}/abort`, body));
+    const abort = (remote: Remote): Promise<UpgradeProgress> => remote.request('POST', `${UPGRADE_PATH}/abort`, body);
+    return watcher.follow(await askAuthorizers(authorizers, abort));
   });
   return finish(context, { status: last, error: abortFailureOf(last) }, statusText(last));
 }
@@ -136,11 +146,14 @@ async function requireConsent({ environment }: Context, flags: UpgradeFlags, pla
 /** Starts the upgrade. If the response is lost, finds out whether it has started all the same. */
 async function start(
   watcher: UpgradeWatcher,
-  { remote, status: before }: Sighting,
+  authorizers: readonly Remote[],
+  before: UpgradeStatus,
   request: { readonly expected: number | null },
 ): Promise<UpgradeProgress> {
   try {
-    return await remote.request<UpgradeProgress>('POST', UPGRADE_PATH, request, PLAN_MS);
+    return await askAuthorizers(authorizers, (one) =>
+      one.request<UpgradeProgress>('POST', UPGRADE_PATH, request, PLAN_MS),
+    );
   } catch (thrown) {
     if (!isHyperSyncError(thrown) || thrown.code !== codes.connectionLost) throw thrown;
     const { upgrade: latest } = (await watcher.attach()).status;

@@ -2,8 +2,10 @@
 import { join } from 'node:path';
 import { LIMITS, sha256Hex, type HyperSyncError } from '@hypersync/base';
 import { shape } from '@hypersync/base/updater';
+import type { NodeId } from '@hypersync/interface';
 import { writeDurably } from '@hypersync/storage';
 import { readExpendable } from '../datadir/guarded-file.ts';
+import { canAuthorize } from '../epoch/fault-model.ts';
 import { featureVersionOf } from '../epoch/features.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import type { Host } from '../plugins/host.ts';
@@ -53,6 +55,8 @@ function viewOf(node: Node): ClusterView | null {
   const { epoch, descriptor, health, fault, leader } = node;
   const members = epoch.members.map(({ id }) => id);
   const { phase, isRenewing } = node.migration;
+  const model = { ...epoch, faults: descriptor.faults };
+  const trustsEach = members.every((id) => canAuthorize(model, [id]));
   return {
     fingerprint: sha256Hex(shape.encode([epoch.mechanism, featureVersionOf(epoch), members.toSorted()])),
     members,
@@ -63,6 +67,8 @@ function viewOf(node: Node): ClusterView | null {
     fault: fault && `${fault.code}: ${fault.message}`,
     isMigrating: phase === 'preparing' || (phase === 'sealing' && !isRenewing),
     isRenewing,
+    clusterId: epoch.clusterId,
+    ...(!trustsEach && { canAuthorize: (ids: readonly NodeId[]) => canAuthorize(model, ids) }),
     isQuorum: (ids) =>
       ids.length > 0 && quorumOf(descriptor, epoch, node.member.driver.lastStatus?.detail).isMetBy(ids),
   };

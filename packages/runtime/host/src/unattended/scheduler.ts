@@ -5,6 +5,7 @@ import type { AuditLog } from '../audit/audit-log.ts';
 import { isKnownTimeZone, type UpgradePolicy } from '../epoch/upgrade-policy.ts';
 import type { Log } from '../telemetry/log.ts';
 import type { UpgradePlan, UpgradeProgress, UpgradeRequest, Upgrades } from '../upgrade/api.ts';
+import { UNATTENDED } from '../upgrade/part.ts';
 import { openingAt } from './window.ts';
 
 const MINUTE_MS = 60_000;
@@ -57,7 +58,7 @@ const isoOf = (instant: number): string => new Date(instant).toISOString();
 /**
  * Starts the upgrades that the cluster's policy calls for. Every member has one, and only one of them acts. It stores
  * nothing, so any member can take over. The wall clock decides whether the window is open; intervals are measured on
- * the monotonic clock.
+ * the monotonic clock. In a Byzantine cluster, its request makes the others check for themselves that one is due.
  */
 export class Scheduler {
   readonly #deps: SchedulerDeps;
@@ -94,7 +95,10 @@ export class Scheduler {
       await this.#check();
     } catch (thrown) {
       const { code, message } = errorFrom(thrown);
-      this.#report(blocker(`The last attempt failed with ${code}: ${message}`));
+      // In a Byzantine cluster, the other members may have been enough to start it.
+      const upgrade = this.#deps.upgrades()?.status.upgrade;
+      const failure = blocker(`The last attempt failed with ${code}: ${message}`);
+      this.#report(upgrade?.endedAt === null ? inProgress(upgrade.release) : failure);
     } finally {
       this.#isChecking = false;
     }
@@ -134,7 +138,7 @@ export class Scheduler {
     await this.#startAudited(upgrades, {
       channel,
       expected: release,
-      by: 'unattended',
+      by: UNATTENDED,
       allowDowntime,
       ...(soakSeconds !== undefined && { soakSeconds }),
       ...(!overrides && { notAfter: closes }),
@@ -163,11 +167,13 @@ export class Scheduler {
     if (outcome.error !== null) throw outcome.error;
   }
 
-  /** Returns the policy if it is this member's turn to apply it. */
+  /** Returns the policy if it is this member's turn to apply it, or another member needs its word to. */
   #activePolicy(): UpgradePolicy | null {
-    const { policy, scheduler, self } = this.#deps;
+    const { policy, scheduler, self, upgrades } = this.#deps;
     const current = policy();
-    return current !== null && scheduler() === self ? current : null;
+    if (current === null) return null;
+    const isAsked = upgrades()?.status.requests?.some(({ member, by }) => member !== self && by === UNATTENDED);
+    return scheduler() === self || isAsked === true ? current : null;
   }
 
   /** Returns what rules out an upgrade whatever the hosts are offered. */

@@ -108,11 +108,20 @@ export interface UpgradeProgress {
   readonly isStuck: boolean;
 }
 
+/** A request that a member has received, and that too few others have so far. */
+export interface PendingRequest {
+  readonly member: NodeId;
+  readonly action: 'start' | 'abort';
+  readonly by: string;
+}
+
 export interface UpgradeStatus {
   /** The upgrade in progress, or else the last one; null if there has been none. */
   readonly upgrade: UpgradeProgress | null;
   /** In the order of that upgrade while it is in progress. */
   readonly members: readonly MemberUpgradeStatus[];
+  /** Present only if members with more than a third of the weight must each receive a request. */
+  readonly requests?: readonly PendingRequest[];
 }
 
 /** The upgrades of a cluster, as one member sees them. Any member can answer any of these. */
@@ -125,12 +134,14 @@ export interface Upgrades {
    *
    * @throws HS-2801 if one is in progress.
    * @throws HS-2800 if the plan has problems, has nothing to do or needs downtime that was not allowed.
+   * @throws HS-2092 if too few members of a Byzantine cluster receive the same request in time.
    */
   start(request: UpgradeRequest): Promise<UpgradeProgress>;
   /**
    * Stops the upgrade in progress. The members go back, or with `keep` stay as they are.
    *
    * @throws HS-2804 if none is in progress.
+   * @throws HS-2092 if too few members of a Byzantine cluster receive the same request in time.
    */
   abort(request: { readonly by: string; readonly keep?: boolean }): Promise<UpgradeProgress>;
   /** @throws HS-2801 if an upgrade is in progress. */

@@ -1,6 +1,7 @@
 import type { NodeState, UpdaterState } from '@hypersync/base/updater';
 import type { NodeId } from '@hypersync/interface';
-import type { UpgradeStatus, UpgradeStep } from './api.ts';
+import { agreedPart, agreedStop, type Hearing, type Word } from './agreement.ts';
+import type { PendingRequest, UpgradeStatus, UpgradeStep } from './api.ts';
 import { merged, type Part, type Report } from './part.ts';
 import { progressOf } from './progress.ts';
 import { actionFor, advance } from './rules.ts';
@@ -28,23 +29,29 @@ export interface MemberDeps {
 
 /** How long a leader waits for its successor before it restarts anyway. */
 const HAND_OVER_MS = 3000;
+/** How long the request of a peer counts after its last report. */
+const REQUEST_MS = 15_000;
+const WITHDRAWN: ReadonlySet<UpgradeStep> = new Set(['unchanged', 'reverting', 'reverted']);
 
 /** One member's side of the upgrade protocol. Nobody learns of a step before it is durable. */
 export class UpgradeMember {
+  /** The request for which this member waits for the word of others. */
+  request: Pick<Report, 'start' | 'abort'> = {};
   readonly #deps: MemberDeps;
-  readonly #reports = new Map<NodeId, Report>();
+  readonly #reports = new Map<NodeId, Report & { readonly heardAt: number }>();
   #part: Part | null;
   #serial = 0;
   #writes: Promise<unknown> = Promise.resolve();
   #readiness: { readonly isReady: boolean; readonly since: number };
-  #progress: { readonly steps: string; readonly since: number };
+  /** The steps seen so far. A repeated one is no progress, so that no member can put off the timeout forever. */
+  #progress: { readonly steps: ReadonlySet<string>; readonly since: number };
   #handOverUntil: number | null = null;
 
   constructor(deps: MemberDeps, stored: Part | null) {
     this.#deps = deps;
     this.#part = stored;
     this.#readiness = { isReady: false, since: deps.monotonic() };
-    this.#progress = { steps: '', since: deps.monotonic() };
+    this.#progress = { steps: new Set(), since: deps.monotonic() };
   }
 
   get part(): Part | null {
@@ -57,22 +64,31 @@ export class UpgradeMember {
 
   report(): Report {
     const { run, release, updater } = this.#deps;
-    return { run, serial: ++this.#serial, release, hasUpdater: updater() !== null, part: this.#part };
+    return { run, serial: ++this.#serial, release, hasUpdater: updater() !== null, part: this.#part, ...this.request };
   }
 
   async receive(from: NodeId, report: Report): Promise<void> {
     const last = this.#reports.get(from);
     if (last?.run === report.run && last.serial > report.serial) return;
-    this.#reports.set(from, report);
+    this.#reports.set(from, { ...report, heardAt: this.#deps.monotonic() });
     const { part } = report;
-    if (part !== null) await this.update((own) => merged(own, part, this.#deps.wall()));
+    await this.update((own) => {
+      const cluster = this.#deps.cluster();
+      if (cluster === null) return own;
+      const hearing = this.#hearing(own, cluster);
+      if (hearing !== null) return agreedPart(own, hearing);
+      return part === null ? own : merged(own, part, this.#deps.wall());
+    });
   }
 
   /** Takes the next step, if one is due. */
   tick(): Promise<void> {
     return this.update((part) => {
       const cluster = this.#deps.cluster();
-      if (part === null || cluster === null) return part;
+      if (cluster === null) return part;
+      const hearing = this.#hearing(part, cluster);
+      const agreed = hearing === null ? part : agreedPart(part, hearing);
+      if (part === null || agreed !== part) return agreed;
       this.#observe(part, cluster);
       return advance(part, this.#situation(part, cluster));
     });
@@ -87,7 +103,7 @@ export class UpgradeMember {
       await this.#deps.save(after);
       this.#part = after;
       if (after.upgrade.id !== before?.upgrade.id || after.stop !== before.stop)
-        this.#progress = { steps: '', since: this.#deps.monotonic() };
+        this.#progress = { steps: new Set(), since: this.#deps.monotonic() };
       this.#deps.onChange(before, after);
     });
     this.#writes = done.catch(() => {});
@@ -127,7 +143,27 @@ export class UpgradeMember {
         step: isSameUpgrade ? (report.part?.step ?? null) : null,
       };
     });
-    return { upgrade: part && progressOf(part, this.#situation(part, cluster)), members };
+    const hearing = this.#hearing(part, cluster);
+    const upgrade = part && progressOf(part, this.#situation(part, cluster));
+    return { upgrade, members, ...(hearing && { requests: pendingRequests(hearing) }) };
+  }
+
+  /** Returns null if the word of any member counts. */
+  #hearing(part: Part | null, { members, canAuthorize }: ClusterView): Hearing | null {
+    if (canAuthorize === undefined) return null;
+    const { self, monotonic, wall } = this.#deps;
+    const words = new Map<NodeId, Word>([[self, { part, ...this.request }]]);
+    for (const [id, report] of this.#reports)
+      if (members.includes(id))
+        words.set(id, monotonic() - report.heardAt < REQUEST_MS ? report : { part: report.part });
+    return { words, canAuthorize, now: wall() };
+  }
+
+  #withdrawn({ upgrade }: Part): ReadonlyMap<NodeId, string> {
+    const reasons = new Map<NodeId, string>();
+    for (const [id, { part }] of this.#reports)
+      if (part?.upgrade.id === upgrade.id && part.stop !== null && WITHDRAWN.has(part.step)) reasons.set(id, part.stop);
+    return reasons;
   }
 
   #hasHandedOver({ leader }: ClusterView): boolean {
@@ -143,8 +179,8 @@ export class UpgradeMember {
     const isReady = cluster.isReady || (cluster.isRenewing === true && this.#readiness.isReady);
     // The soak counts from its own start, not from an earlier time at which this member was ready.
     if (isReady !== this.#readiness.isReady || part.step === 'restarting') this.#readiness = { isReady, since };
-    const steps = JSON.stringify([part.step, ...this.#steps(part)]);
-    if (steps !== this.#progress.steps) this.#progress = { steps, since };
+    const steps = new Set([...this.#progress.steps, part.step, ...this.#steps(part).entries().map(String)]);
+    if (steps.size > this.#progress.steps.size) this.#progress = { steps, since };
   }
 
   #steps({ upgrade }: Part): ReadonlyMap<NodeId, UpgradeStep> {
@@ -157,6 +193,7 @@ export class UpgradeMember {
     const { self, generation, release, updater, monotonic, wall } = this.#deps;
     const job = updater()?.job;
     const { isReady, since } = this.#readiness;
+    const hearing = this.#hearing(part, cluster);
     const elapsedMs = monotonic() - since;
     return {
       self,
@@ -164,6 +201,8 @@ export class UpgradeMember {
       generation,
       release,
       steps: this.#steps(part),
+      hasStoppedAlone: hearing !== null && part.stop !== null && agreedStop(part, hearing) === null,
+      withdrawn: this.#withdrawn(part),
       releaseOf: (peer) => this.#reports.get(peer)?.release,
       job: job?.upgrade === part.upgrade.id ? job : null,
       readyMs: isReady && cluster.isReady ? elapsedMs : 0,
@@ -172,4 +211,11 @@ export class UpgradeMember {
       now: wall(),
     };
   }
+}
+
+function pendingRequests({ words }: Hearing): readonly PendingRequest[] {
+  return [...words].flatMap(([member, { start, abort }]): PendingRequest[] => {
+    if (start !== undefined) return [{ member, action: 'start', by: start.by }];
+    return abort === undefined ? [] : [{ member, action: 'abort', by: abort.by }];
+  });
 }

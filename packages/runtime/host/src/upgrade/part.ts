@@ -26,6 +26,9 @@ export interface Upgrade {
   readonly timeoutSeconds: number;
 }
 
+/** Who asks for an upgrade that the cluster's policy calls for. */
+export const UNATTENDED = 'unattended';
+
 export interface End {
   readonly outcome: UpgradeOutcome;
   readonly at: number;
@@ -47,6 +50,16 @@ export interface Report {
   readonly release: number;
   readonly hasUpdater: boolean;
   readonly part: Part | null;
+  /** Under a Byzantine mechanism, what the sender has been asked for and waits for others to authorize. */
+  readonly start?: Upgrade | undefined;
+  readonly abort?: Abort | undefined;
+}
+
+export interface Abort {
+  /** The ID of the upgrade. */
+  readonly id: string;
+  readonly by: string;
+  readonly keep: boolean;
 }
 
 const { count, flag, list, nullable, oneOf, optional, record, text } = shape;
@@ -55,23 +68,25 @@ const { count, flag, list, nullable, oneOf, optional, record, text } = shape;
 const MAX_TIME = 8.64e15;
 const time = (value: unknown): value is number => count(value) && value <= MAX_TIME;
 
+const isUpgrade = record<Upgrade>({
+  id: text,
+  number: count,
+  release: count,
+  name: nullable(text),
+  selector: isSelector,
+  by: text,
+  startedAt: time,
+  notAfter: nullable(time),
+  order: list(text),
+  outdated: optional(list(text)),
+  cluster: text,
+  allowDowntime: flag,
+  soakSeconds: count,
+  timeoutSeconds: count,
+});
+
 export const isPart = record<Part>({
-  upgrade: record<Upgrade>({
-    id: text,
-    number: count,
-    release: count,
-    name: nullable(text),
-    selector: isSelector,
-    by: text,
-    startedAt: time,
-    notAfter: nullable(time),
-    order: list(text),
-    outdated: optional(list(text)),
-    cluster: text,
-    allowDowntime: flag,
-    soakSeconds: count,
-    timeoutSeconds: count,
-  }),
+  upgrade: isUpgrade,
   step: oneOf('preparing', 'prepared', 'restarting', 'soaking', 'upgraded', 'reverting', 'reverted', 'unchanged'),
   stop: nullable(text),
   end: nullable(record<End>({ outcome: oneOf('done', 'cancelled', 'rolled-back', 'stopped'), at: time })),
@@ -83,7 +98,11 @@ export const isReport = record<Report>({
   release: count,
   hasUpdater: flag,
   part: nullable(isPart),
+  start: optional(isUpgrade),
+  abort: optional(record<Abort>({ id: text, by: text, keep: flag })),
 });
+
+export const abortReason = (by: string): string => `The upgrade was aborted by ${by}.`;
 
 /** Stops an upgrade. The first reason stands. */
 export function stopped(part: Part, reason: string): Part {

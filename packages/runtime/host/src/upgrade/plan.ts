@@ -30,12 +30,10 @@ export function selectorOf({ release, channel, isAsked = false }: UpgradeTarget)
 }
 
 export function planOf(answers: ReadonlyMap<NodeId, Answer>, cluster: ClusterView, mechanism: string): UpgradePlan {
-  // The leader restarts last, so that leadership changes only once.
-  const order = cluster.members.toSorted((a, b) => Number(a === cluster.leader) - Number(b === cluster.leader));
+  const order = orderOf(cluster);
   const members = order.map((id) => plannedMember(id, answers.get(id)));
   const offers = order.flatMap((id) => answers.get(id)?.offer ?? []);
   const [first] = offers;
-  const recall = offers.flatMap(({ recalls }) => recalls).find(({ id }) => id === 'runtime' || id === mechanism);
   const isIndispensable = (id: NodeId): boolean => !cluster.isQuorum(order.filter((other) => other !== id));
   return {
     release: first?.release ?? null,
@@ -45,13 +43,32 @@ export function planOf(answers: ReadonlyMap<NodeId, Answer>, cluster: ClusterVie
     members,
     isPending: members.some(({ restarts }) => restarts) || offers.some(({ changesChoice }) => changesChoice),
     needsDowntime: members.some(({ id, restarts }) => restarts && isIndispensable(id)),
-    recall: recall?.description ?? null,
+    recall: recallOf(answers, cluster, mechanism),
     problems: [
       ...order.flatMap((id) => problemOf(id, answers.get(id), cluster) ?? []),
       ...disagreement(answers),
       ...removalProblem(offers, mechanism),
     ],
   };
+}
+
+/**
+ * Puts the leader last, so that leadership changes only once. Several authorizers may see different leaders, so they
+ * go against the line of succession instead, in which a leader hands over to a member that has had its turn.
+ */
+function orderOf({ members, leader, canAuthorize }: ClusterView): readonly NodeId[] {
+  if (canAuthorize !== undefined) return members.toSorted().toReversed();
+  return members.toSorted((a, b) => Number(a === leader) - Number(b === leader));
+}
+
+/** A recall overrides the maintenance window and admits an older release, so it takes as many members as a start. */
+function recallOf(answers: ReadonlyMap<NodeId, Answer>, cluster: ClusterView, mechanism: string): string | null {
+  const reports = [...answers].flatMap(([member, { offer }]) => {
+    const recall = offer?.recalls.find(({ id }) => id === 'runtime' || id === mechanism);
+    return recall === undefined ? [] : [{ member, recall }];
+  });
+  if (cluster.canAuthorize?.(reports.map(({ member }) => member)) === false) return null;
+  return reports[0]?.recall.description ?? null;
 }
 
 function plannedMember(id: NodeId, answer: Answer | undefined): PlannedMember {

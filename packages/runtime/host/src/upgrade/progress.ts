@@ -17,7 +17,7 @@ export function progressOf(part: Part, situation: Situation): UpgradeProgress {
     state: end?.outcome ?? phaseOf(part, situation),
     reason: stop,
     waitingFor: end === null ? waitingFor(part, situation) : null,
-    isStuck: end === null && stop !== null && hasTimedOut(part, situation),
+    isStuck: end === null && stop !== null && !situation.hasStoppedAlone && hasTimedOut(part, situation),
   };
 }
 
@@ -35,6 +35,9 @@ function phaseOf(part: Part, situation: Situation): UpgradeProgress['state'] {
 export function waitingFor(part: Part, situation: Situation): string {
   const { order } = part.upgrade;
   const step = (id: NodeId): UpgradeStep | undefined => stepOf(id, part, situation);
+  const [withdrawn] = situation.withdrawn;
+  if (part.stop === null && withdrawn !== undefined) return `Node "${withdrawn[0]}" has given up: ${withdrawn[1]}`;
+  if (situation.hasStoppedAlone) return 'Members with more than a third of the weight have yet to stop the upgrade.';
   if (phaseOf(part, situation) === 'preparing') {
     const unprepared = order.filter((id) => step(id) !== 'prepared');
     if (unprepared.length > 0) return `These members have yet to download and test the release: ${quoted(unprepared)}.`;

@@ -5,6 +5,11 @@ import { stopped, stoppedInPlace, type Part } from './part.ts';
 import { hasTimedOut, waitingFor } from './progress.ts';
 import { isTurnToRevert, mayAdvance, outcomeOf, quoted, type Situation } from './turn.ts';
 
+/** How long an upgrade goes on after a member has withdrawn from it, without which it cannot finish. */
+const WITHDRAWAL_SECONDS = 20;
+/** How long after the timeout of a step a Byzantine cluster stops waiting for a member to go back. */
+const GIVE_UP_SECONDS = 60;
+
 /** Returns the part that this member should store next. */
 export function advance(stored: Part, situation: Situation): Part {
   const { self, job, cluster, now } = situation;
@@ -21,8 +26,23 @@ export function advance(stored: Part, situation: Situation): Part {
   const reason = failure ?? reasonToStop(part, situation);
   const current = reason === null ? part : stopped(part, reason);
   const next = { ...current, step: ownStep(current, situation) };
+  if (cluster.canAuthorize !== undefined) return next.stop === stored.stop ? endedIfDue(next, situation) : next;
   const outcome = outcomeOf(next, situation);
   return outcome === null ? next : ended(next, outcome, situation);
+}
+
+/**
+ * Ends an upgrade among members that may be Byzantine. An upgrade in progress holds off the migration that would
+ * remove a faulty member, so the others do not wait for it forever.
+ */
+function endedIfDue(part: Part, situation: Situation): Part {
+  const { timeoutSeconds, soakSeconds } = part.upgrade;
+  const isOverdue = part.stop !== null && situation.idleMs > 1000 * (timeoutSeconds + soakSeconds + GIVE_UP_SECONDS);
+  const outcome = situation.hasStoppedAlone ? null : outcomeOf(part, situation);
+  if (outcome !== null) return ended(part, outcome, situation);
+  return isOverdue
+    ? stoppedInPlace(part, `Going back was given up. ${waitingFor(part, situation)}`, situation.now)
+    : part;
 }
 
 /**
@@ -74,6 +94,7 @@ function reasonToStop(part: Part, situation: Situation): string | null {
   const isWaiting = part.step === 'preparing' || part.step === 'prepared';
   if (order[0] === self && isWaiting && notAfter !== null && now > notAfter)
     return 'The maintenance window ended before the first restart.';
+  if (situation.withdrawn.size > 0 && situation.idleMs > 1000 * WITHDRAWAL_SECONDS) return waitingFor(part, situation);
   if (!hasTimedOut(part, situation)) return null;
   return `The upgrade made no progress for ${timeoutSeconds} s. ${waitingFor(part, situation)}`;
 }

@@ -24,6 +24,9 @@ export interface ClusterView {
   /** Whether a scheduled epoch is beginning, during which healthy members are briefly behind or not ready. */
   readonly isRenewing?: boolean;
   readonly isQuorum: (members: readonly NodeId[]) => boolean;
+  /** Whether the word of these members starts or stops an upgrade. It is absent if that of any member does. */
+  readonly canAuthorize?: (members: readonly NodeId[]) => boolean;
+  readonly clusterId?: string | undefined;
 }
 
 /** Everything that a member's next step depends on. */
@@ -32,6 +35,10 @@ export interface Situation {
   readonly cluster: ClusterView;
   /** The last steps that the peers have reported for this upgrade. */
   readonly steps: ReadonlyMap<NodeId, UpgradeStep>;
+  /** Whether this member has stopped, and too few others have for the cluster to follow. */
+  readonly hasStoppedAlone: boolean;
+  /** The peers that have gone back or refuse their turn, with the reasons that they give. */
+  readonly withdrawn: ReadonlyMap<NodeId, string>;
   /** Returns the release that a peer has last reported to run. */
   readonly releaseOf: (peer: NodeId) => number | undefined;
   /** The generation and the release that this member runs. */

@@ -1,11 +1,13 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
-import type { Selector } from '@hypersync/base/updater';
+import { shape, type Selector } from '@hypersync/base/updater';
 import type { NodeId } from '@hypersync/interface';
+import { AUTHORIZATION_MS } from '../epoch/fault-model.ts';
 import type { PeerCalls } from '../requests/peer-calls.ts';
+import { withSharedId } from './agreement.ts';
 import type { UpgradePlan, UpgradeProgress, UpgradeRequest, Upgrades, UpgradeStatus, UpgradeTarget } from './api.ts';
 import { UpgradeExchange } from './exchange.ts';
 import { UpgradeMember, type MemberDeps } from './member.ts';
-import { stopped, stoppedInPlace, type Part } from './part.ts';
+import { abortReason, stopped, stoppedInPlace, UNATTENDED, type Part, type Upgrade } from './part.ts';
 import { planOf, selectorOf, settingsOf, upgradeFrom, type Answer } from './plan.ts';
 import type { ClusterView } from './turn.ts';
 import type { UpdaterLink } from './updater-link.ts';
@@ -23,6 +25,8 @@ const BUSY = { tickMs: 50, repeatMs: 500 } as const;
 const IDLE = { tickMs: 500, repeatMs: 5000 } as const;
 const RENEWAL_POLL_MS = 100;
 const RENEWAL_POLLS = 50;
+/** The other members begin to plan an unattended upgrade only when they hear of the first request. */
+const UNATTENDED_AUTHORIZATION_MS = 150_000;
 
 /** Runs a node's part in the upgrades of its cluster. */
 export class ClusterUpgrades implements Upgrades, AsyncDisposable {
@@ -69,22 +73,35 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
 
   async start(request: UpgradeRequest): Promise<UpgradeProgress> {
     settingsOf(request);
-    const { fingerprint } = this.#cluster();
+    const { fingerprint, canAuthorize, clusterId } = this.#cluster();
     const plan = await this.plan(request);
-    await this.#member.update((last) => {
+    const upgradeAfter = (last: Part | null): Upgrade => {
       this.requireIdle();
       const start = { number: (last?.upgrade.number ?? 0) + 1, cluster: fingerprint, startedAt: this.#deps.wall() };
-      return { upgrade: upgradeFrom(plan, request, start), step: 'preparing', stop: null, end: null };
-    });
+      return upgradeFrom(plan, request, start);
+    };
+    if (canAuthorize === undefined) {
+      await this.#member.update((last) => ({ upgrade: upgradeAfter(last), step: 'preparing', stop: null, end: null }));
+    } else {
+      const start = withSharedId(upgradeAfter(this.#member.part), clusterId);
+      const waitMs = request.by === UNATTENDED ? UNATTENDED_AUTHORIZATION_MS : AUTHORIZATION_MS;
+      await this.#authorize({ start }, waitMs, ({ upgrade }) => upgrade.number >= start.number);
+      if (this.#member.part?.upgrade.id !== start.id)
+        throw new HyperSyncError(codes.upgradeInProgress, 'Another upgrade was started at the same time.');
+    }
     return this.#spread();
   }
 
   async abort({ by, keep = false }: { readonly by: string; readonly keep?: boolean }): Promise<UpgradeProgress> {
-    await this.#member.update((part) => {
-      if (part?.end !== null) throw new HyperSyncError(codes.noUpgrade, 'No upgrade is in progress.');
-      const reason = `The upgrade was aborted by ${by}.`;
-      return keep ? stoppedInPlace(part, reason, this.#deps.wall()) : stopped(part, reason);
-    });
+    if (this.#cluster().canAuthorize === undefined) {
+      await this.#member.update((last) => {
+        const part = requireInProgress(last);
+        return keep ? stoppedInPlace(part, abortReason(by), this.#deps.wall()) : stopped(part, abortReason(by));
+      });
+    } else {
+      const abort = { id: requireInProgress(this.#member.part).upgrade.id, by: shape.clip(by), keep };
+      await this.#authorize({ abort }, AUTHORIZATION_MS, ({ stop, end }) => end !== null || (!keep && stop !== null));
+    }
     return this.#spread();
   }
 
@@ -119,6 +136,26 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
     }
   }
 
+  /** Gives this member's word for a request until it has taken effect. A later request replaces it. */
+  async #authorize(request: UpgradeMember['request'], waitMs: number, isDone: (part: Part) => boolean): Promise<void> {
+    const { self, monotonic } = this.#deps;
+    const member = this.#member;
+    const deadline = monotonic() + waitMs;
+    const hasTakenEffect = (): boolean => member.part !== null && isDone(member.part);
+    member.request = request;
+    this.#schedule(0);
+    while (!hasTakenEffect() && !this.#isClosed && monotonic() < deadline)
+      await new Promise((resolve) => setTimeout(resolve, BUSY.tickMs));
+    if (member.request === request) member.request = {};
+    this.#schedule(0);
+    if (hasTakenEffect()) return;
+    if (this.#isClosed) throw new HyperSyncError(codes.nodeNotRunning, `Node "${self}" is stopping.`);
+    throw new HyperSyncError(
+      codes.tooFewAuthorizers,
+      `Members with more than a third of the weight did not receive the same request as node "${self}" within ${waitMs / 1000} s. Nothing has changed.`,
+    );
+  }
+
   /** Tells the other members before it returns, so that the caller's request outlives this one. */
   async #spread(): Promise<UpgradeProgress> {
     await Promise.all(this.#cluster().connected.map((peer) => this.#exchange.sync(peer)));
@@ -148,7 +185,7 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
     if (this.#isClosed) return;
     link.tell(this.#member.instruct());
     const peers = cluster()?.connected ?? [];
-    const text = JSON.stringify([this.#member.part, link.updater !== null, peers]);
+    const text = JSON.stringify([this.#member.part, this.#member.request, link.updater !== null, peers]);
     if (text === this.#sent.text && monotonic() - this.#sent.at < repeatMs) return;
     this.#sent = { at: monotonic(), text };
     for (const peer of peers) this.#exchange.sync(peer).catch(this.#onError);
@@ -159,4 +196,9 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
     if (error.message !== this.#lastError) this.#deps.onError(error);
     this.#lastError = error.message;
   };
+}
+
+function requireInProgress(part: Part | null): Part {
+  if (part?.end === null) return part;
+  throw new HyperSyncError(codes.noUpgrade, 'No upgrade is in progress.');
 }

@@ -254,3 +254,15 @@ it('reports a time zone that this runtime does not know', async () => {
   expect(await scene.checkAfter()).toBe(0);
   expect(scene.scheduler.reason).toContain('does not know the time zone "Mars/Olympus"');
 });
+
+it.each([
+  ['unattended', OPENS, ['upgrade.asked', 'upgrade.accepted']],
+  ['unattended', OPENS - HOUR, []],
+  ['admin', OPENS, []],
+])("joins another member's request only if it is unattended and due: %s at %d", async (by, wall, audited) => {
+  const scene = new Scene(wall);
+  scene.turn = 'n2';
+  scene.upgrades.status = { upgrade: null, members: [], requests: [{ member: 'n2', action: 'start', by }] };
+  await scene.scheduler.check();
+  expect(scene.audited).toEqual(audited);
+});

@@ -3,6 +3,8 @@ import type { Operation } from '../operation.ts';
 
 const UNAVAILABLE = [codes.nodeNotReady, codes.nodeNotRunning, codes.upgradeNotPossible] as const;
 const NOT_A_MEMBER = [codes.clusterStopped, codes.nodeNotInCluster] as const;
+const BYZANTINE =
+  'Under a Byzantine mechanism, send the same request to members with more than a third of the weight within 30 s.';
 
 /** Operations that upgrade the cluster to another release. Any member answers them. */
 export const UPGRADE = {
@@ -35,25 +37,24 @@ export const UPGRADE = {
     path: '/v1/cluster/upgrade',
     tag: 'cluster',
     summary: 'Start a rolling upgrade of the cluster',
-    description:
-      'Plans the upgrade again, which can take a minute, and responds once it has started. It then runs without the caller, and restarts this node too.',
+    description: `Plans the upgrade again, which can take a minute, and responds once it has started. It then runs without the caller, and restarts this node too. ${BYZANTINE}`,
     role: 'admin',
     action: 'cluster:admin',
     body: { schema: 'UpgradeRequest', example: { channel: 'stable', expected: 8 } },
     idempotent: 'node',
     answers: { 200: { description: 'The upgrade that has started.', schema: 'UpgradeProgress' } },
-    errors: [...UNAVAILABLE, ...NOT_A_MEMBER, codes.upgradeInProgress, codes.storageFailed],
+    errors: [...UNAVAILABLE, ...NOT_A_MEMBER, codes.upgradeInProgress, codes.tooFewAuthorizers, codes.storageFailed],
   },
   abortUpgrade: {
     method: 'POST',
     path: '/v1/cluster/upgrade/abort',
     tag: 'cluster',
     summary: 'Abort the upgrade in progress',
-    description: 'Responds at once. The members then go back to their former release, unless `keep` is set.',
+    description: `The members go back to their former release after the response, unless \`keep\` is set. ${BYZANTINE}`,
     role: 'admin',
     action: 'cluster:admin',
     body: { schema: 'UpgradeAbort', example: { keep: false } },
     answers: { 200: { description: 'The upgrade that is being aborted.', schema: 'UpgradeProgress' } },
-    errors: [...UNAVAILABLE, codes.noUpgrade, codes.storageFailed],
+    errors: [...UNAVAILABLE, codes.noUpgrade, codes.tooFewAuthorizers, codes.storageFailed],
   },
 } as const satisfies Readonly<Record<string, Operation>>;

@@ -101,11 +101,23 @@ export const UPGRADE_SCHEMAS: Readonly<Record<string, Schema>> = {
       ),
     ),
   }),
-  UpgradeStatus: object('The latest upgrade and the release of each member, as seen by the responding node.', {
-    upgrade: refOrNull(
-      'UpgradeProgress',
-      'The upgrade in progress, or else the last one; null if there has been none.',
-    ),
-    members: list(ref('MemberUpgradeStatus'), 'In the order of that upgrade while it is in progress.'),
-  }),
+  UpgradeStatus: object(
+    'The latest upgrade and the release of each member, as seen by the responding node.',
+    {
+      upgrade: refOrNull(
+        'UpgradeProgress',
+        'The upgrade in progress, or else the last one; null if there has been none.',
+      ),
+      members: list(ref('MemberUpgradeStatus'), 'In the order of that upgrade while it is in progress.'),
+      requests: list(
+        object('A request that a member has received, and that too few others have so far.', {
+          member: text('Node ID.'),
+          action: text('`start` or `abort`.'),
+          by: text('Who asked.'),
+        }),
+        'Present only if members with more than a third of the weight must each receive a request.',
+      ),
+    },
+    ['requests'],
+  ),
 };

@@ -1,0 +1,98 @@
+/**
+ * @file What a member believes if its peers may be Byzantine. It joins, stops or ends an upgrade only on its own
+ * observation, or on the word of members that can authorize a migration.
+ */
+import { sha256Hex } from '@hypersync/base';
+import { shape } from '@hypersync/base/updater';
+import type { NodeId } from '@hypersync/interface';
+import { abortReason, merged, stopped, stoppedInPlace, type Part, type Report, type Upgrade } from './part.ts';
+
+/** What one member says: its part, and the request that its operator is waiting for. */
+export type Word = Pick<Report, 'part' | 'start' | 'abort'>;
+
+export interface Hearing {
+  /** The word of each member, beginning with this one. */
+  readonly words: ReadonlyMap<NodeId, Word>;
+  readonly canAuthorize: (members: readonly NodeId[]) => boolean;
+  /** The time in ms since the Unix epoch. */
+  readonly now: number;
+}
+
+/** Returns the fields on which the authorizers must agree, without any that a peer has added. */
+function termsOf(upgrade: Upgrade): Omit<Upgrade, 'by' | 'startedAt'> {
+  const { id, number, release, name, notAfter, order, outdated, cluster } = upgrade;
+  const { allowDowntime, soakSeconds, timeoutSeconds } = upgrade;
+  const { release: pin, channel, isAsked } = upgrade.selector;
+  const settings = { selector: { release: pin, channel, isAsked }, allowDowntime, soakSeconds, timeoutSeconds };
+  return { id, number, release, name, notAfter, order, outdated, cluster, ...settings };
+}
+
+/** Gives an upgrade the ID that every member derives from the same request. */
+export function withSharedId(upgrade: Upgrade, clusterId = ''): Upgrade {
+  const digest = sha256Hex(shape.encode({ ...termsOf(upgrade), id: clusterId }));
+  return { ...upgrade, id: digest.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, '$1-$2-$3-$4-$5') };
+}
+
+/** Returns this member's part after it has heard all members. */
+export function agreedPart(own: Part | null, hearing: Hearing): Part | null {
+  const joined = laterPart(own, hearing) ?? own;
+  if (joined === null) return null;
+  const part = withAgreedEnd(joined, hearing);
+  const reason = part.end === null ? agreedStop(part, hearing) : null;
+  return reason === null ? part : stopped(part, reason);
+}
+
+/** Returns why enough members want to go back, or null if they do not. */
+export function agreedStop({ upgrade: { id } }: Part, hearing: Hearing): string | null {
+  return agreedClaim(hearing, ({ part, abort }) => {
+    if (part?.upgrade.id === id && part.stop !== null && part.end?.outcome !== 'stopped') return part.stop;
+    return abort?.id === id && !abort.keep ? abortReason(abort.by) : null;
+  });
+}
+
+function laterPart(own: Part | null, hearing: Hearing): Part | null {
+  const isLater = ({ number }: Upgrade): boolean => number > (own?.upgrade.number ?? 0);
+  const claimOf = ({ part, start }: Word): Omit<Part, 'step'> | null => {
+    if (start !== undefined && isLater(start)) return { upgrade: start, stop: null, end: null };
+    return part !== null && isLater(part.upgrade) ? part : null;
+  };
+  // The word that an upgrade has ended must not help to start it again.
+  const later = agreedClaim(hearing, claimOf, ({ upgrade, end }) => JSON.stringify([termsOf(upgrade), end?.outcome]));
+  if (later === null) return null;
+  const { stop, end } = later;
+  const upgrade = { ...termsOf(later.upgrade), by: later.upgrade.by, startedAt: later.upgrade.startedAt };
+  if (end === null) return { upgrade, step: 'preparing', stop: null, end };
+  return { upgrade, step: 'unchanged', stop, end: { outcome: end.outcome, at: end.at } };
+}
+
+function withAgreedEnd(own: Part, hearing: Hearing): Part {
+  const { id, order } = own.upgrade;
+  const { words, now } = hearing;
+  const claimOf = ({ part, abort }: Word): Part | null => {
+    if (part?.upgrade.id === id && part.end !== null)
+      return part.end.outcome === own.end?.outcome ? null : { ...part, end: { outcome: part.end.outcome, at: now } };
+    return abort?.id === id && abort.keep ? stoppedInPlace(own, abortReason(abort.by), now) : null;
+  };
+  const ended = agreedClaim(hearing, claimOf, ({ end }) => end?.outcome ?? '');
+  if (ended !== null) return merged(own, { ...ended, upgrade: own.upgrade }, now) ?? own;
+
+  // Only the last member can tell that nobody will go back. It is believed if each member confirms its own step.
+  const parts = order.map((member) => words.get(member)?.part);
+  const areUpgraded = parts.every((part) => part?.upgrade.id === id && part.step === 'upgraded');
+  const isDone = own.end === null && areUpgraded && parts.at(-1)?.end?.outcome === 'done';
+  return isDone ? { ...own, stop: null, end: { outcome: 'done', at: now } } : own;
+}
+
+/** Returns a claim that enough members make. Claims with the same key count as one. */
+function agreedClaim<Claim>(
+  { words, canAuthorize }: Hearing,
+  claimOf: (word: Word) => Claim | null,
+  keyOf: (claim: Claim) => string = () => '',
+): Claim | null {
+  const claims = [...words].flatMap(([member, word]) => {
+    const claim = claimOf(word);
+    return claim === null ? [] : [{ member, claim }];
+  });
+  const groups = Map.groupBy(claims, ({ claim }) => keyOf(claim)).values();
+  return groups.find((group) => canAuthorize(group.map(({ member }) => member)))?.[0]?.claim ?? null;
+}
