@@ -196,6 +196,21 @@ const OTHER_CLUSTERS = [
 describe.each(IS_LONG ? OTHER_CLUSTERS : [])('four members of $mechanism', ({ mechanism, isOrdered }) => {
   const cluster = useCluster(mechanism, ['a', 'b', 'c', 'd'], isOrdered);
 
+  if (isOrdered)
+    it('start nothing on the word of one member, and abort on that of two', async () => {
+      const [first] = cluster.hosts as [Host];
+      const upgrade = ['upgrade', '--yes', '--soak', '600', '--release', String(after)];
+      expect(JSON.stringify(await first.hypersync(...upgrade, '--partial'))).toContain('HS-2092');
+      const latest = async () => (await first.hypersync('upgrade', 'status')).json.upgrade;
+      expect(await latest()).toBeNull();
+
+      const upgrading = first.hypersync(...upgrade);
+      await expect.poll(latest, SOON).not.toBeNull();
+      expect(await first.hypersync('upgrade', 'abort')).toMatchObject({ code: 0 });
+      expect(await upgrading).toMatchObject({ code: 82 });
+      await untilHealthy(cluster.hosts);
+    });
+
   it('upgrade without a failed request', async ({ annotate }) => {
     const { hosts, load, clients } = cluster;
     showLogsOnFailure(hosts);
@@ -209,5 +224,16 @@ describe.each(IS_LONG ? OTHER_CLUSTERS : [])('four members of $mechanism', ({ me
     await load.readAll(clients[0]!);
     expect(failures(load)).toBe(0);
     expect(() => checkHistory(load)).not.toThrow();
+  });
+
+  it('follow their channel unattended', async () => {
+    const { hosts } = cluster;
+    showLogsOnFailure(hosts);
+    await buildFragileRuntime(vendor);
+    await vendor.publishAdvancedWith(MECHANISMS);
+    const { release } = (await vendor.install('root', 'plan', ...registry)).json;
+    await enablePolicy(hosts[1]!, 'open');
+    await vi.waitUntil(() => hosts[0]!.updaterLog.includes(`release ${release} has ended`), WITHIN_AN_UPGRADE);
+    await untilUpgrade(hosts[0]!, { by: 'unattended', state: 'done' }, allRun(hosts, release));
   });
 });

@@ -2,7 +2,7 @@
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { codes, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, systemClock, toUtf8 } from '@hypersync/base';
 import type { Client } from '@hypersync/client';
 import { snapshotLines, startBackup, type CreateNodeOptions, type Node } from '@hypersync/host';
 import { encodeSavedEntry, type RestoreChunkRequest } from '@hypersync/network';
@@ -11,7 +11,7 @@ import { startRunning, tokenFor } from '../../../runtime/api/test/running.ts';
 import { localState } from '../../../runtime/host/src/service/local-store.ts';
 import { serveNode } from '../../src/library/host.ts';
 import { Upload } from '../../src/snapshot/upload.ts';
-import { program } from '../program.ts';
+import { program, programWith } from '../program.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'hypersync snapshots '));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -30,6 +30,7 @@ async function startServed(options: Partial<CreateNodeOptions> = {}, mechanism =
     node,
     host: running.host,
     auditDir,
+    target,
     snapshot: (...argv: string[]) => program(null, 'snapshot', ...argv, ...target),
     entries: async () => (await node.store.execute({ type: 'range', ...ALL })).entries,
     async [Symbol.asyncDispose]() {
@@ -253,3 +254,30 @@ it('stays below the value limit of the mechanism', { tags: ['slow'] }, async () 
   expect(await served.snapshot('restore', unversionedFile(many(50, 1000)))).toMatchObject({ code: 0, err: '' });
   expect(await served.entries()).toHaveLength(50);
 });
+
+it('a rebuilt cluster passes the revisions of the old one and of an earlier rebuild, and refuses their watches', async () => {
+  const write = async ({ store }: Node): Promise<number> =>
+    (await store.execute({ type: 'put', key: toUtf8('k'), value: toUtf8('v') })).revision;
+  const file = newPath();
+  await using old = await startServed({}, 'raft', 1);
+  await write(old.node);
+  await old.snapshot('save', file);
+  let issued = Math.max(...(await Promise.all(Array.from({ length: 20 }, () => write(old.node)))));
+  for (const source of [[file], [file, '--exact'], [unversionedFile({ k: 'v' })]]) {
+    await using rebuilt = await startServed({}, 'raft', 1);
+    const restored = await programWith(
+      { clock: systemClock },
+      null,
+      'snapshot',
+      'restore',
+      ...source,
+      ...rebuilt.target,
+    );
+    expect(restored.code).toBe(0);
+    const resumed = rebuilt.node.store.watch({ ...ALL, revision: issued + 1 });
+    await expect(resumed.next()).rejects.toMatchObject({ code: codes.revisionCompacted });
+    const revision = await write(rebuilt.node);
+    expect(revision).toBeGreaterThan(issued);
+    issued = revision;
+  }
+}, 60_000);

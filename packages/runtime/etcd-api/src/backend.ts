@@ -3,6 +3,7 @@ import { create, toBinary, type MessageInitShape } from '@bufbuild/protobuf';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { executeFor, moveLeaderFor, type AuditLog, type Node, type StoreOptions } from '@hypersync/host';
 import { FIRST_NARROWED_ID, narrowLeaseId, type StoreRequest, type StoreResponse } from '@hypersync/kv-model';
+import { ClusterIdentity, type Identity } from './cluster/identity.ts';
 import { UNREACHED } from './convert.ts';
 import { etcdError } from './errors.ts';
 import { ResponseHeaderSchema } from './generated/rpc_pb.ts';
@@ -17,16 +18,16 @@ export const idOf = (name: string): bigint => createHash('sha256').update(name).
 export class Backend {
   readonly node: Node;
   readonly #audit: AuditLog | null;
-  readonly #clusterId: bigint;
+  readonly #identity: ClusterIdentity;
   readonly #memberId: bigint;
   #revision = 0;
-  /** The encoded header of an epoch, without a revision. */
-  #encoded: { readonly epoch: number; readonly fields: Uint8Array } | null = null;
+  /** The encoded header of a term, without a revision. */
+  #encoded: { readonly identity: Identity; readonly fields: Uint8Array } | null = null;
 
   constructor(node: Node, clusterName: string, audit: AuditLog | null) {
     this.node = node;
     this.#audit = audit;
-    this.#clusterId = idOf(clusterName);
+    this.#identity = new ClusterIdentity(node, idOf(clusterName));
     this.#memberId = idOf(node.id);
   }
 
@@ -49,6 +50,10 @@ export class Backend {
   /** The number of the current epoch, or 0 while the node waits to join a cluster. */
   get epoch(): number {
     return this.node.isMember ? this.node.epoch.number : 0;
+  }
+
+  get term(): bigint {
+    return this.#identity.current.raftTerm;
   }
 
   /** Why the cluster's mechanism or feature version rules out the API, or null if they do not. */
@@ -75,17 +80,20 @@ export class Backend {
     return (this.node.store.etcdIdOfLease(lease) ?? id) === id ? lease : UNREACHED;
   }
 
-  /** Returns the header of a response. The epoch takes the place of the Raft term. */
+  /** Returns the header of a response. */
   header(revision = this.revision): Header {
-    const raftTerm = BigInt(this.epoch);
-    return { clusterId: this.#clusterId, memberId: this.#memberId, revision: BigInt(revision), raftTerm };
+    const { clusterId, raftTerm } = this.#identity.current;
+    return { clusterId, memberId: this.#memberId, revision: BigInt(revision), raftTerm };
   }
 
   /** Returns an encoded response that has only a header. */
   headerOnly(revision: number): Uint8Array {
-    const { epoch } = this;
-    if (this.#encoded?.epoch !== epoch)
-      this.#encoded = { epoch, fields: toBinary(ResponseHeaderSchema, create(ResponseHeaderSchema, this.header(0))) };
+    const identity = this.#identity.current;
+    if (this.#encoded?.identity !== identity)
+      this.#encoded = {
+        identity,
+        fields: toBinary(ResponseHeaderSchema, create(ResponseHeaderSchema, this.header(0))),
+      };
     return encodeHeaderOnly(this.#encoded.fields, revision);
   }
 

@@ -30,7 +30,7 @@ import { watchService } from './watch-stream.ts';
 export interface EtcdApiOptions
   extends Omit<ClientServiceOptions, 'handler'>, Omit<AddressSources, 'credentials'>, Partial<ListenerSettings> {
   readonly node: Node;
-  /** Determines the cluster ID in response headers. */
+  /** Determines the cluster ID in response headers, unless the cluster has a random one. */
   readonly clusterName?: string;
   /** The file that keeps the other members' addresses across restarts. */
   readonly membersFile?: string;

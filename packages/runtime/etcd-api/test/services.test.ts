@@ -164,9 +164,10 @@ it('applies each write once and keeps a watch across a change of leader and a mi
   };
   const [node] = running.nodes;
   await writeDuring(running.nodes.find(({ id }) => id === node!.leader)!.restart());
+  const { header } = await put('before');
   await writeDuring(node!.migration.start({ mechanism: 'pbft' }));
   expect(node!.descriptor.id).toBe('pbft');
-  expect((await put('after')).header!.raftTerm).toBe(2n);
+  expect((await put('after')).header!.raftTerm).toBeGreaterThan(header!.raftTerm);
   await expect.poll(keys).toEqual(written);
 });
 

@@ -5,6 +5,7 @@ export { assertValidKey, decodeWrite, encodeWrite, type KeyWrite } from './key-w
 export type { LogPosition } from './log-position.ts';
 export { claimLeaseId, isClaimLeaseId } from './claim-lease.ts';
 export { FEATURES, hasFeature, type Feature } from './features.ts';
+export { rebuiltRevision } from './rebuilt-revision.ts';
 export { highestLimitsAt, RAISE_FEATURE_VERSION, VERSION_2_LIMITS, type RequestLimits } from './request-limits.ts';
 export { etcdLeaseId, FIRST_NARROWED_ID, isWideIdOf, isWideLeaseId, narrowLeaseId } from './wide-lease.ts';
 export {

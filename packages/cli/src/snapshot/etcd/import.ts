@@ -3,7 +3,13 @@ import { codes, formatSize, HyperSyncError, LIMITS, sha256Hex, toUtf8 } from '@h
 import type { Client } from '@hypersync/client';
 import { EtcdSnapshotFile } from '@hypersync/etcd-api/snapshot';
 import { FEATURE_VERSION, type NodeReport, type SnapshotHead, type StateUsage } from '@hypersync/host';
-import { encodeSavedEntry, encodeSavedLease, hasFeature, RAISE_FEATURE_VERSION } from '@hypersync/kv-model';
+import {
+  encodeSavedEntry,
+  encodeSavedLease,
+  hasFeature,
+  RAISE_FEATURE_VERSION,
+  rebuiltRevision,
+} from '@hypersync/kv-model';
 import { counted } from '../../commands/personal-data/shared.ts';
 import type { Context } from '../../context.ts';
 import { commitRestore, type Uploaded } from '../commit.ts';
@@ -169,7 +175,8 @@ function mergingText({ survey }: Source, { bytes, quotaBytes }: StateUsage): str
 
 /** Sends what the store does not have yet, and returns the arguments of the commit. */
 async function upload(context: Context, client: Client, source: Source, exact: boolean): Promise<Uploaded> {
-  const { sha256, revision } = source.file.facts;
+  const { sha256, revision: saved, modifiedAt } = source.file.facts;
+  const revision = rebuiltRevision(saved, context.environment.clock.now(), modifiedAt.getTime());
   const omitted = exact ? new OmittedKeys() : await source.survey.leasedKeys.findInUse(context, client);
   const digest = omitted.uploadDigest(sha256);
   // The stream depends on the feature version, so an upload must not continue one from before that was raised.

@@ -63,7 +63,7 @@ async function memberStatus(
     dbSize: BigInt(Math.max(logBytes, bytes)),
     dbSizeInUse: BigInt(bytes),
     leader: leader === null ? 0n : idOf(leader),
-    raftTerm: BigInt(backend.epoch),
+    raftTerm: backend.term,
     raftIndex: applied,
     raftAppliedIndex: applied,
     errors: [...(fault === null ? [] : [statusOf(fault).message]), ...directory.alarms().map(describeAlarm)],

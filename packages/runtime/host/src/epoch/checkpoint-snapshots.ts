@@ -96,6 +96,11 @@ export class CheckpointSnapshots implements Snapshots {
     return this.#decisions === 0 && this.#last !== null ? this.#last() : this.#take();
   }
 
+  /** Makes `final` take a new checkpoint, because the state has been changed outside the log. */
+  invalidateLast(): void {
+    this.#last = null;
+  }
+
   readonly #compact = async (checkpoint: Checkpoint): Promise<void> => {
     await this.#deps.taken(checkpoint);
     const { descriptor, driver } = this.#member;

@@ -68,6 +68,17 @@ export class Leadership {
     return leaderModeOf(this.#node.member.descriptor, this.#mechanism);
   }
 
+  /**
+   * The term of a stable leader in this epoch; null if there is none or it is uncertain. A Byzantine replica can be
+   * alone in a view that never starts, whereas the members of a crash-tolerant cluster adopt the highest term.
+   */
+  get term(): number | null {
+    const { mode } = this;
+    const status = this.#mechanism;
+    if (status === null || mode === 'rotating' || mode === 'none') return null;
+    return status.ready || this.#node.member.descriptor.faults.model === 'crash' ? status.term : null;
+  }
+
   get status(): LeaderStatus {
     const { mode } = this;
     const leader = this.#mechanism?.leader ?? null;

@@ -67,7 +67,7 @@ function viewOf(node: Node): ClusterView | null {
     fault: fault && `${fault.code}: ${fault.message}`,
     isMigrating: phase === 'preparing' || (phase === 'sealing' && !isRenewing),
     isRenewing,
-    clusterId: epoch.clusterId,
+    clusterId: node.clusterId ?? undefined,
     ...(!trustsEach && { canAuthorize: (ids: readonly NodeId[]) => canAuthorize(model, ids) }),
     isQuorum: (ids) =>
       ids.length > 0 && quorumOf(descriptor, epoch, node.member.driver.lastStatus?.detail).isMetBy(ids),

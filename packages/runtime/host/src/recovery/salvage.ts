@@ -1,12 +1,14 @@
 import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
 import type { Descriptor, DurableImage, NodeId } from '@hypersync/interface';
+import { rebuiltRevision } from '@hypersync/kv-model';
 import { MemoryNetwork } from '@hypersync/network';
-import { KeyValue, type BlobStore, type StateMachine } from '@hypersync/state';
+import { KeyValue, Store, type BlobStore, type StateMachine } from '@hypersync/state';
 import { MemoryDisk } from '@hypersync/storage';
 import { claimForMachine, durableStorage } from '../datadir/durable-storage.ts';
 import { memoryStorage } from '../datadir/node-storage.ts';
 import { createKeyRing } from '../driver/key-ring.ts';
 import type { NodeDriver } from '../driver/node-driver.ts';
+import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
 import type { Epoch, EpochEntry, Genesis, TransferredState } from '../epoch/epoch.ts';
 import { extendHistory } from '../epoch/epoch-history.ts';
 import { quorumOf } from '../epoch/quorum.ts';
@@ -147,6 +149,7 @@ async function commitWholeLog(host: Host, survivor: Survivor): Promise<Transferr
     await Promise.race([failure, last.catch(() => {}), node.until(isDone, DECIDE_MS)]);
     if (node.member.state.isLoading) throw missingState();
     if (!node.member.sealed) await last;
+    await skipLostRevisions(node);
     return await node.finalState();
   } finally {
     const reason = new HyperSyncError(codes.clusterStopped, 'Salvaging the local state has finished.');
@@ -154,6 +157,15 @@ async function commitWholeLog(host: Host, survivor: Survivor): Promise<Transferr
     await node.stop({ drainMs: 0 });
     await realms.end(reason);
   }
+}
+
+/** The lost members may have issued revisions, and so fencing tokens, that the survivor has never seen. */
+async function skipLostRevisions({ member: { state, snapshots } }: Node): Promise<void> {
+  const { machine } = state;
+  if (!(machine instanceof Store && snapshots instanceof CheckpointSnapshots)) return;
+  await machine.untilIdle();
+  machine.skipToRevision(rebuiltRevision(machine.state.keyspace.state.revision, Date.now()));
+  snapshots.invalidateLast();
 }
 
 function missingForQuorum(descriptor: Descriptor, { members, config }: Epoch, self: NodeId): readonly NodeId[] {

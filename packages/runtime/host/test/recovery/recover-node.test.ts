@@ -1,5 +1,5 @@
 // @module-tag slow
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '@hypersync/network';
@@ -84,3 +84,29 @@ it('the old epoch is kept even if the recovery is interrupted before moving it',
   await node.stop({ drainMs: 0 });
   expect(readdirSync(join(kept, '1'))).toEqual(expect.arrayContaining(['begin', 'log']));
 });
+
+it('a recovery from a member that lagged passes the revisions that it missed, and refuses their watches', async () => {
+  const [dataDir, lagging] = [join(folder, 'ahead'), join(folder, 'lagging')];
+  const put = { type: 'put', key: Uint8Array.of(1), value: Uint8Array.of(2) } as const;
+  const writeThrice = async (): Promise<number> => {
+    const node = await make(dataDir, { peers: [] }).start();
+    const written = await Promise.all([put, put, put].map((request) => node.store.execute(request)));
+    await node.stop({ drainMs: 0 });
+    return Math.max(...written.map(({ revision }) => revision));
+  };
+  const known = await writeThrice();
+  cpSync(dataDir, lagging, { recursive: true });
+  const issued = await writeThrice();
+
+  await make(lagging, { peers: [] }).recover();
+  const node = await make(lagging, { peers: [] }).start();
+  try {
+    expect((await node.store.execute({ type: 'range', key: put.key })).entries).toMatchObject([{ modRevision: known }]);
+    expect((await node.store.execute(put)).revision).toBeGreaterThan(issued);
+    await expect(node.store.watch({ key: put.key, revision: issued + 1 }).next()).rejects.toMatchObject({
+      code: 'HS-2401',
+    });
+  } finally {
+    await node.stop({ drainMs: 0 });
+  }
+}, 30_000);

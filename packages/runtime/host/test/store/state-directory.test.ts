@@ -69,7 +69,8 @@ it('a recovery continues with the store, and keeps the old checkpoints as hard l
   expect(files.map((name) => statSync(join(kept, name)).nlink)).toEqual(files.map(() => 2));
   await withNode(dataDir, async (node) => {
     expect(await intactKeys(node)).toBe(KEYS);
-    expect(node.store.status).toMatchObject({ keys: KEYS, leases: 1, revision: KEYS + 1 });
+    expect(node.store.status).toMatchObject({ keys: KEYS, leases: 1 });
+    expect(node.store.status?.revision).toBeGreaterThan(2 ** 30);
   });
 });
 

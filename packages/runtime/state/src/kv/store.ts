@@ -1,7 +1,7 @@
 import { codes, errorFrom, HyperSyncError, invariant } from '@hypersync/base';
 import { endOfTurn } from '@hypersync/base/event-loop';
 import type { KeyedValues, NodeId } from '@hypersync/interface';
-import { decodeWrite } from '@hypersync/kv-model';
+import { decodeWrite, hasFeature } from '@hypersync/kv-model';
 import type { BlobRef } from '../checkpoint/blob-store.ts';
 import type { Capture, Persistence } from '../checkpoint/persistence.ts';
 import { UNCHANGED } from '../machine/key-value.ts';
@@ -158,6 +158,19 @@ export class Store extends BuiltInMachine implements Persistence {
   load(entries: Iterable<KeyedValues>): void {
     this.#replaced.push(this.#state.keyspace.index);
     this.#replace(StoreState.of(this.#resources, entries, this.revisionFloor));
+  }
+
+  /**
+   * Continues from a later revision and without history, as after a restore. It bypasses the log, so it is only for
+   * a state from which a new cluster starts.
+   */
+  skipToRevision(revision: number): void {
+    const { keyspace, leases } = this.state;
+    const from = keyspace.state.revision;
+    invariant(!this.#isBusy && revision >= from, 'only an idle store skips, and only forward', { from, revision });
+    keyspace.state.revision = revision;
+    keyspace.state.compactRevision = revision;
+    if (hasFeature(this.rules.featureVersion, 'lockClaims')) leases.claims.restoredAt = revision;
   }
 
   capture(): Capture {
