@@ -46,12 +46,5 @@ export function federation(life: Life): Feature {
       });
       assert.deepEqual(violations, []);
     },
-    remember() {
-      const saved = highestToken;
-      return (into) => {
-        // A new cluster issues the tokens from after the backup again.
-        if (into === 'new cluster') highestToken = saved;
-      };
-    },
   };
 }

@@ -72,12 +72,5 @@ export function locks(life: Life): Feature {
       await Promise.all([next, handOver()]);
       assert.equal(await writeUnder(before), false, `A former holder of ${HELD} could write.`);
     },
-    remember() {
-      const saved = new Map(highestTokens);
-      return (into) => {
-        // A new cluster issues the tokens from after the backup again.
-        if (into === 'new cluster') for (const [name, token] of saved) highestTokens.set(name, token);
-      };
-    },
   };
 }

@@ -42,7 +42,7 @@ export function moveTo(s: State, chain: State['chain']): void {
   for (const [culprit, proof] of s.evidence) if (!chain.isNewEvidence(proof)) s.evidence.delete(culprit);
 }
 
-/** A third party knows only the initial validators. Where their weights do not suffice, the hosts attest the decision. */
+/** A third party knows only the initial validators. Where those do not suffice, the hosts attest the decision. */
 function proofOf({ setup: { table } }: State, decided: Decided): Uint8Array {
   return table.hasByzantineQuorum(signersOf(decided.commit)) ? encodeDecisionProof(decided, table) : new Uint8Array(0);
 }
