@@ -228,6 +228,36 @@ tests:
               summary: "n1 has not repaired damage of kind segment"
               description: "Run hypersync status on the node for the cause and the steps, and hypersync check to compare all members."
 
+  - name: HyperSyncIdentityAlarm
+    interval: 1m
+    input_series:
+      - { series: 'hypersync_identity_alarms{job="hypersync",instance="n1"}', values: "0 1x3" }
+      - { series: 'hypersync_identity_alarms{job="hypersync",instance="near"}', values: "0 1 0 0" }
+    alert_rule_test:
+      - { eval_time: 0m, alertname: HyperSyncIdentityAlarm, exp_alerts: [] }
+      - eval_time: 3m
+        alertname: HyperSyncIdentityAlarm
+        exp_alerts:
+          - exp_labels: { severity: critical, job: hypersync, instance: n1 }
+            exp_annotations:
+              summary: "n1 has met a peer that is not who it should be"
+              description: "A peer belongs to another cluster with the same names, or two processes run under one name. Run hypersync status on the node for the peer and the steps."
+
+  - name: HyperSyncNotRejoining
+    interval: 1m
+    input_series:
+      - { series: 'hypersync_rejoining{job="hypersync",instance="n1"}', values: "0 1x3" }
+      - { series: 'hypersync_rejoining{job="hypersync",instance="near"}', values: "0 1 0 0" }
+    alert_rule_test:
+      - { eval_time: 2m, alertname: HyperSyncNotRejoining, exp_alerts: [] }
+      - eval_time: 3m
+        alertname: HyperSyncNotRejoining
+        exp_alerts:
+          - exp_labels: { severity: critical, job: hypersync, instance: n1 }
+            exp_annotations:
+              summary: "n1 has lost its data and has not been readmitted"
+              description: "Run hypersync status on the node for the cause and the steps."
+
   - name: HyperSyncMultiSignaturesStopped
     interval: 1m
     input_series:

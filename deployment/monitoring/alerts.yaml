@@ -135,6 +135,21 @@ groups:
           summary: "{{ $labels.instance }} has not repaired damage of kind {{ $labels.kind }}"
           description: "Run hypersync status on the node for the cause and the steps, and hypersync check to compare all members."
 
+      - alert: HyperSyncIdentityAlarm
+        expr: hypersync_identity_alarms > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has met a peer that is not who it should be"
+          description: "A peer belongs to another cluster with the same names, or two processes run under one name. Run hypersync status on the node for the peer and the steps."
+
+      - alert: HyperSyncNotRejoining
+        expr: hypersync_rejoining > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has lost its data and has not been readmitted"
+          description: "Run hypersync status on the node for the cause and the steps."
+
       - alert: HyperSyncAuditNotWritten
         expr: hypersync_audit_failing == 1
         for: 1m

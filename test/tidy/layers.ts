@@ -153,6 +153,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     'mechanism-state',
     'migration/data',
     'migration',
+    'identity',
     'lifecycle',
     'integrity',
     'leadership',

@@ -1,5 +1,6 @@
 import type { RunFlags, SelfTestFlags } from '../commands/installed.ts';
-import type { RecoverFlags } from '../commands/recover.ts';
+import type { RecoverFlags } from '../commands/data-directory/recover.ts';
+import type { WipeFlags } from '../commands/data-directory/wipe.ts';
 import type { ReplayFlags } from '../commands/replay.ts';
 import type { BundleFlags } from '../commands/support-bundle.ts';
 import { addAudit } from './access.ts';
@@ -43,6 +44,15 @@ export function addDiagnostics(add: Add): void {
     .option('--data-dir <dir>', 'data directory, if the node runs with --data-dir (services do)')
     .option('--force-new-cluster', 'confirm that the lost members will never return')
     .addHelpText('after', RECOVER);
+  add<WipeFlags>('wipe', 'destroy the data and the data keys of a removed node', async (context, flags) =>
+    (await online()).wipe(context, flags),
+  )
+    .option('--config <file>', 'configuration file of the stopped node')
+    .option('--data-dir <dir>', 'data directory, if the node runs with --data-dir (services do)')
+    .option('--cluster-file <file>', 'cluster file, if it is not in the configuration or beside it')
+    .option('--force', 'wipe a node that is still a member, or has missed its removal')
+    .option('--forget-cluster', 'also delete the cluster file, so that the node can found or join another cluster')
+    .addHelpText('after', '\nExample:\n  hypersync wipe --config cluster/c/node.yaml\n');
   add<ReplayFlags>(
     'replay [file-or-data-dir...]',
     'replay recorded mechanism calls, print the trace and check the guarantees',

@@ -81,7 +81,7 @@ export async function members(context: Context, flags: MembersFlags, args: reado
   for (const { id } of added) await warnIfUnlisted(context, remote, id);
   for (const who of leavesKeys ? removes : [])
     context.report.note(
-      `Node "${who}" keeps its data keys of personal data, and no later erasure reaches them. Stop it and destroy its key directory: personal-data in its data directory, or personal_data.key_dir.`,
+      `Node "${who}" keeps its data keys of personal data, and no later erasure reaches them. Stop it, and run hypersync wipe on its host to destroy them.`,
     );
   return exitCode;
 }

@@ -4,6 +4,7 @@ import {
   describeQuarantine,
   type Finding,
   type Health,
+  type IdentityStatus,
   type IntegrityReport,
   type MultiSignatureStatus,
   type Quarantine,
@@ -81,6 +82,7 @@ interface Running {
   readonly upgrade: UpgradeProgress | null;
   /** Null for a node of an earlier release. */
   readonly security: SecurityReport | null;
+  readonly identity: IdentityStatus | null;
   /** Null unless multi-signatures are on. */
   readonly multiSignatures: MultiSignatureStatus | null;
 }
@@ -134,8 +136,10 @@ function problemOf(running: Running): HyperSyncError | null {
   if (reason === null) return null;
   if (reason.kind === 'removed')
     return new HyperSyncError(codes.nodeNotRunning, reason.message, {
-      hint: 'Stop this node and point its clients at a current member. To use this host again, add it as a new member with an empty data directory. Keep the old one if the node took writes while it was away.',
+      hint: 'Stop this node and point its clients at a current member. Then run hypersync wipe to destroy its data, unless the node took writes while it was away.',
     });
+  if (running.identity?.waiting != null)
+    return new HyperSyncError(codes.nodeNotReady, running.identity.waiting, { hint: 'Use another member meanwhile.' });
   if (fault !== null)
     return new HyperSyncError(codes.nodeNotRunning, `The mechanism on node "${node}" is not running: ${fault}`, {
       hint:
@@ -160,7 +164,7 @@ function remedyFor({ kind }: Unreadiness, running: Running): string {
 
 /** Adds the remedy for a node that is waiting to join, the only case in which a running node has no epoch to report. */
 function withJoinHint(problem: HyperSyncError): HyperSyncError {
-  if (problem.code !== codes.nodeNotRunning) return problem;
+  if (problem.code !== codes.nodeNotRunning || problem.details['isRejoining'] === true) return problem;
   return new HyperSyncError(codes.nodeNotReady, problem.message, {
     hint: 'On the host of a member, run the command that hypersync certs printed: hypersync members add NAME=HOST:PORT --public-key KEY. A node that is already a member rejoins automatically.',
   });
@@ -190,6 +194,7 @@ interface ClusterAnswer extends ReportedUpgrades {
   /** Nodes of release 0.2.0 do not report this either. */
   readonly integrity?: Pick<IntegrityReport, 'damage' | 'repaired'>;
   readonly security?: SecurityReport | null;
+  readonly identity?: IdentityStatus;
   readonly multiSignatures?: MultiSignatureStatus | null;
 }
 
@@ -230,6 +235,7 @@ async function runningOf(remote: Remote): Promise<Running> {
     missingPersonalValues: reason === null ? await askMissingValues(remote) : null,
     upgrade: cluster.upgrades?.upgrade ?? null,
     security: cluster.security ?? null,
+    identity: cluster.identity ?? null,
     multiSignatures: cluster.multiSignatures ?? null,
   };
 }
@@ -290,7 +296,18 @@ function statusText({ desired, installed, running }: States, problem: HyperSyncE
     ],
   ];
   const text = table(rows.map((row, i) => (i === 0 ? row.map(style.bold) : row.map(plain))));
-  return [text, ...clusterLines(running, problem, style), ...advice({ desired, installed, running }, style)].join('\n');
+  return [
+    text,
+    ...clusterLines(running, problem, style),
+    ...identityLines(running?.identity ?? null, style),
+    ...advice({ desired, installed, running }, style),
+  ].join('\n');
+}
+
+function identityLines(identity: IdentityStatus | null, style: Style): readonly string[] {
+  if (identity === null) return [];
+  const alarms = identity.alarms.map(({ message }) => style.red(`${plain(message)}.`));
+  return identity.clusterId === null ? alarms : [`The cluster's ID is ${plain(identity.clusterId)}.`, ...alarms];
 }
 
 const mechanismText = (running: Running | null): string =>

@@ -5,7 +5,10 @@ import { canonicalSettings } from '@hypersync/settings';
 import { openTransport, type Credentials, type DiscoverySource, type GrpcTransport } from '@hypersync/network';
 import { KeyValue, type StateMachine } from '@hypersync/state';
 import { auditScrub } from './audit/scrub-audit.ts';
+import { openClusterFile } from './datadir/cluster-file.ts';
 import { claimForMachine, durableStorage, lockDataFolder } from './datadir/durable-storage.ts';
+import { isLogLost } from './datadir/recovery-steps.ts';
+import { canRejoin, isBeingSetAside, setAside } from './datadir/set-aside.ts';
 import { keyRingFrom } from './driver/key-ring.ts';
 import type { Epoch, Genesis } from './epoch/epoch.ts';
 import { nextFeatures } from './epoch/features.ts';
@@ -13,6 +16,7 @@ import type { GovernanceSettings } from './epoch/governance-record.ts';
 import type { NodeEvent } from './epoch/node-event.ts';
 import { governEpoch } from './governance/ledger.ts';
 import { withGovernance } from './governance/requests.ts';
+import type { IdentitySettings } from './identity/view.ts';
 import type { NodeDeps } from './lifecycle/deps.ts';
 import { admission, membersOf, signingKeyOf, type BootstrapOptions } from './node/bootstrap.ts';
 import { Node } from './node/node.ts';
@@ -44,6 +48,17 @@ export interface CreateNodeOptions extends BootstrapOptions {
    * @default false
    */
   readonly joins?: boolean;
+  /**
+   * A file outside the data directory, in which the node remembers its cluster. With it, a node that has lost its data
+   * founds no second cluster even while its peers are unreachable.
+   */
+  readonly clusterFile?: string;
+  /** Whether the node asks to be readmitted after it has lost its data or its log is damaged. @default true */
+  readonly rejoins?: boolean;
+  /** Whether it founds a new cluster once all members in its cluster file have lost their data. @default true */
+  readonly refounds?: boolean;
+  /** Without a writable cluster file, listens for 6 s for unknown members before it founds a cluster. @default false */
+  readonly listensFirst?: boolean;
   /** The mechanism with which to bootstrap the cluster. A running cluster changes its mechanism by migration. */
   readonly mechanism: string;
   /** Mechanism settings, which override the defaults of the mechanism and tier. Keys may be in snake_case. */
@@ -135,15 +150,16 @@ export function createNode(options: CreateNodeOptions): NewNode {
   return {
     registerStateMachine: (own) => void (machine = own),
     async start() {
-      const lock = new DisposableStack();
+      using lock = new DisposableStack();
       if (options.holdsLock !== true) lock.defer(await lockDataFolder(options.dataDir));
-      const release = (): void => lock.dispose();
-      try {
-        return await start(options, machine, { release, onTransport: (opened) => void (transport = opened) });
-      } catch (thrown) {
-        release();
-        throw thrown;
-      }
+      // The lock passes to the node only once that has started, because a second attempt may need it.
+      let held: Disposable | undefined = undefined;
+      const node = await startOrRejoin(options, machine, {
+        release: () => held?.[Symbol.dispose](),
+        onTransport: (opened) => void (transport = opened),
+      });
+      held = lock.move();
+      return node;
     },
     recover: async () => (await recoverNode(options, machine)).epoch,
     reload: (credentials) => transport?.reload(credentials),
@@ -151,10 +167,39 @@ export function createNode(options: CreateNodeOptions): NewNode {
   };
 }
 
+interface StartHooks {
+  readonly release: () => void;
+  readonly onTransport: (transport: GrpcTransport) => void;
+}
+
+/** Starts the node. If its log is damaged and other members can readmit it, it starts without that log. */
+async function startOrRejoin(options: CreateNodeOptions, machine: StateMachine, hooks: StartHooks): Promise<Node> {
+  const { dataDir, nodeId: self, peers, rejoins = true } = options;
+  if (isBeingSetAside(dataDir)) await setAside(dataDir, self);
+  try {
+    return await start(options, machine, hooks);
+  } catch (thrown) {
+    if (!rejoins || !isLogLost(thrown)) throw thrown;
+    const { found: remembered } = await openClusterFile(options.clusterFile, false);
+    if (!(await canRejoin(dataDir, self, { remembered, hasPeers: peers.some(({ id }) => id !== self) }))) throw thrown;
+
+    const directory = await setAside(dataDir, self);
+    const node = await start(options, machine, hooks);
+    node.emit({ type: 'identity', node: self, change: { kind: 'set-aside', problem: thrown.message, directory } });
+    return node;
+  }
+}
+
+async function identitySettingsOf(options: CreateNodeOptions, isBlank: boolean): Promise<IdentitySettings> {
+  const { rejoins = true, refounds = true, listensFirst = false } = options;
+  const clusterFile = await openClusterFile(options.clusterFile, isBlank);
+  return { clusterFile, rejoins, refounds, listensFirst: listensFirst && !clusterFile.isWritable };
+}
+
 async function start(
   options: CreateNodeOptions,
   machine: StateMachine,
-  { release, onTransport }: { readonly release: () => void; readonly onTransport: (transport: GrpcTransport) => void },
+  { release, onTransport }: StartHooks,
 ): Promise<Node> {
   const { host, nodeId: self, random = systemRandom } = options;
   const signingKey = signingKeyOf(options);
@@ -170,13 +215,15 @@ async function start(
   const latest = await storage.latest();
   const first = latest?.genesis ?? firstEpoch(options);
   const { epoch } = first;
-  admit(epoch, latest === null ? epoch.members.length : null);
+  const identity = await identitySettingsOf(options, latest === null);
+  admit(epoch, latest === null && identity.clusterFile.found === null ? epoch.members.length : null);
   await claimForMachine(options.dataDir, machine, latest === null);
   const node: Node = new Node(
     {
       self,
       bootstrap: { epoch, ledger: first.ledger, transferred: { kind: 'nothing' } },
       joins: options.joins ?? false,
+      identity,
       plugin: (mechanism) => host.plugin(mechanism),
       admit,
       checkPlugin: (next) => requireFeatureSupport(host, next),

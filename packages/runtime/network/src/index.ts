@@ -1,5 +1,12 @@
 /** @file Authenticated transport between cluster members, and both ends of the gRPC client service. */
-export type { HandshakeMessage, PeerAddress, PeerState, Transport, TransportHandlers } from './peer/transport.ts';
+export type {
+  HandshakeMessage,
+  PeerAddress,
+  PeerState,
+  Transport,
+  TransportHandlers,
+  UnexpectedCall,
+} from './peer/transport.ts';
 export { refusingEpoch } from './peer/non-member.ts';
 export { MemoryNetwork } from './peer/memory-network.ts';
 export { openTransport, type GrpcTransport, type TransportOptions } from './peer/open-transport.ts';

@@ -30,6 +30,9 @@ export interface NodeConfigurationFile {
     readonly traces_endpoint?: string;
     readonly record: boolean;
     readonly join: boolean;
+    readonly rejoin?: boolean;
+    readonly refound?: boolean;
+    readonly cluster_file?: string;
     readonly feature_version?: number;
     readonly state?: {
       readonly quota?: string | number;

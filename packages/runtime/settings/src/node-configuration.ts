@@ -32,6 +32,8 @@ export interface NodeConfiguration {
   readonly tracesEndpoint: string | null;
   readonly records: boolean;
   readonly joins: boolean;
+  /** What the node does when it has no data, as far as that is set or follows from the file's location. */
+  readonly identity?: { readonly clusterFile?: string; readonly rejoins?: boolean; readonly refounds?: boolean };
   /** The feature version and the settings of the built-in store with which to bootstrap, as far as they are set. */
   readonly features?: FeatureConfiguration;
   /** Present if personal data is enabled. Without `keyDir`, the keys are in the data directory. */
@@ -153,6 +155,7 @@ export function readNodeConfiguration(sources: SettingSources, offer: MechanismO
     tracesEndpoint: consensus.traces_endpoint ?? null,
     records: consensus.record,
     joins: consensus.join,
+    identity: identityOf(settings, sources),
     ...(hasFeatures && { features: featuresOf(settings) }),
     ...servicesOf(settings),
     weight: own?.weight ?? 1,
@@ -174,6 +177,16 @@ export function readNodeConfiguration(sources: SettingSources, offer: MechanismO
     suspectThreshold: faults.suspect_threshold,
     heartbeatIntervalMs: milliseconds(faults.heartbeat_interval) || INSTEAD_OF_ZERO.heartbeatIntervalMs,
     maxClockErrorMs: milliseconds(faults.max_clock_error),
+  };
+}
+
+function identityOf(settings: NodeSettings, { file }: SettingSources): NonNullable<NodeConfiguration['identity']> {
+  const { node_id: nodeId, cluster_file: named, rejoin, refound } = settings.document.consensus;
+  const path = named ?? (file === null ? DISABLED : `${nodeId}.cluster.json`);
+  return {
+    ...(path !== DISABLED && { clusterFile: settings.absolute(['consensus', 'cluster_file'], path) }),
+    ...(rejoin !== undefined && { rejoins: rejoin }),
+    ...(refound !== undefined && { refounds: refound }),
   };
 }
 

@@ -3,6 +3,7 @@ import { extendLineage } from '@hypersync/interface';
 import { decodeGenesis, encodeGenesis, type Epoch, type Genesis, type WriterMarks } from '../epoch/epoch.ts';
 import { extendHistory } from '../epoch/epoch-history.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
+import { replacedBetween } from '../epoch/identity.ts';
 import { lineageOf } from '../epoch/lineage.ts';
 import { governEpoch } from '../governance/ledger.ts';
 import type { Ending } from './votes.ts';
@@ -10,11 +11,15 @@ import type { Ending } from './votes.ts';
 /** Returns the ending that continues a member's epoch with `next`. It omits the history, which every member has. */
 export function endingFor({ genesis, descriptor }: EpochMember, next: Epoch, marks: WriterMarks): Ending {
   const members = next.members.map(({ id }) => id);
+  // A new incarnation is a new writer, as if the member had been removed and added again.
+  const replaced = replacedBetween(genesis.epoch, next);
+  const kept = members.filter((id) => !replaced.includes(id));
+  const lineage = extendLineage(extendLineage(lineageOf(genesis), next.number, kept), next.number, members);
   return encodeGenesis({
     ...governEpoch(next, descriptor, { ...genesis, convicted: [], uptimeReports: new Map() }),
     convictions: genesis.convictions,
     revision: genesis.revision,
-    transferred: { kind: 'continued', lineage: extendLineage(lineageOf(genesis), next.number, members), marks },
+    transferred: { kind: 'continued', lineage, marks },
   });
 }
 

@@ -19,7 +19,9 @@ import { featureVersionOf } from '../epoch/features.ts';
 import { CheckpointMark, MarkedBlobs } from './checkpoint-mark.ts';
 import { saveDroppedData } from './dropped-data.ts';
 import { EpochFolder, type OnCut } from './epoch-folder.ts';
+import { readExclusion, writeExclusion } from './exclusion-file.ts';
 import { GuardedFile, MARKER, MISSING } from './guarded-file.ts';
+import { keepState } from './keep-state.ts';
 import type { NodeStorage } from './node-storage.ts';
 import { OwnerFile } from './owner-file.ts';
 import { withRecoverySteps } from './recovery-steps.ts';
@@ -54,6 +56,8 @@ interface StorageOptions {
  * epochs/<k>/state/   the checkpoints at the time of that recovery (see keep-state.ts)
  * state/              the checkpoints of the application state (see checkpoint/directory-blobs.ts)
  * before-recovery/    epochs that a recovery has replaced; they are never read or deleted
+ * set-aside/<n>/      the files that the node had when it found its log damaged (see set-aside.ts)
+ * excluded            the node was removed, and serves nothing (see exclusion-file.ts)
  * dropped/            backups of the data that migrations have dropped or changed; never read or deleted
  * audit/              the audit log
  * upgrade             this member's part in the latest upgrade of the cluster (see upgrade/part.ts)
@@ -97,6 +101,9 @@ export async function durableStorage(
     readVote: (epoch) => storage.readVote(epoch),
     writeVote: (epoch, vote) => storage.writeVote(epoch, vote),
     saveDropped: (epoch, lines) => saveDroppedData(directory, epoch, lines),
+    keep: async () => void (await keepEpochs(directory)),
+    readExclusion: () => readExclusion(directory),
+    writeExclusion: (exclusion) => writeExclusion(directory, exclusion),
     retire: (before, logEpoch) => storage.retire(before, logEpoch),
     scrub: (onFinding) => storage.scrub(onFinding),
   };
@@ -128,7 +135,7 @@ interface OpenedFiles {
   readonly repairs: Finding[];
 }
 
-class DirectoryStorage implements NodeStorage {
+class DirectoryStorage implements Omit<NodeStorage, 'readExclusion' | 'writeExclusion'> {
   readonly storageIds: StorageIds;
   readonly blobs: BlobStore;
   readonly #directory: string;
@@ -193,7 +200,7 @@ class DirectoryStorage implements NodeStorage {
       this.#folders.delete(epoch);
       await folder.release();
     }
-    await moveKeptEpochs(this.#directory, before);
+    await moveKeptEpochs(this.#directory, Math.min(before, logEpoch ?? before));
     for (const epoch of await numbersIn(this.#epochs))
       if (isRetired(epoch)) await removeEpoch(join(this.#epochs, String(epoch)), epoch === before - 1);
   }
@@ -285,14 +292,18 @@ export async function lockDataFolder(directory: string): Promise<() => void> {
 }
 
 /**
- * Marks all existing epochs so that they are moved instead of deleted when they are retired.
+ * Marks all existing epochs so that they are moved instead of deleted when they are retired. The latest also
+ * keeps the checkpoints.
  *
  * @returns The directory to which they will be moved.
  * @throws HS-2027 on an I/O error.
  */
 export async function keepEpochs(directory: string): Promise<string> {
   const epochs = join(directory, 'epochs');
-  for (const epoch of await numbersIn(epochs)) await writeDurably(join(epochs, String(epoch), 'keep'), MARKER);
+  const numbers = await numbersIn(epochs);
+  const latest = numbers.findLast((epoch) => existsSync(join(epochs, String(epoch), 'begin')));
+  if (latest !== undefined) await keepState(directory, join(epochs, String(latest)));
+  for (const epoch of numbers) await writeDurably(join(epochs, String(epoch), 'keep'), MARKER);
   return join(directory, RECOVERY_ARCHIVE);
 }
 
@@ -325,7 +336,8 @@ async function removeEpoch(folder: string, isLast: boolean): Promise<void> {
   for (const name of names) await rm(join(folder, name), { recursive: true, force: true });
 }
 
-async function numbersIn(folder: string): Promise<number[]> {
+/** Returns the numbers among the names in a folder, in ascending order. */
+export async function numbersIn(folder: string): Promise<number[]> {
   const names = await readdir(folder);
   return names
     .filter((name) => /^[1-9]\d{0,14}$/.test(name))

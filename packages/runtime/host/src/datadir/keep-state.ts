@@ -8,13 +8,13 @@ import { nodeLogFiles, storageError } from '@hypersync/storage';
 const IMMUTABLE = /^(checkpoint|[0-9a-f]{64})$/;
 
 /**
- * Links the checkpoints into the directory of an epoch that a recovery replaces, so that they are kept with it. The
- * epoch's log holds only their descriptors, and the recovered node deletes the blobs that it no longer needs.
+ * Links the checkpoints into the folder in which a replaced log is kept, so that they are kept with it. The
+ * log holds only their descriptors, and the recovered node deletes the blobs that it no longer needs.
  *
  * @throws HS-2027 on an I/O error.
  */
-export async function keepState(dataDir: string, epoch: number): Promise<void> {
-  const [state, kept] = [join(dataDir, 'state'), join(dataDir, 'epochs', String(epoch), 'state')];
+export async function keepState(dataDir: string, folder: string): Promise<void> {
+  const [state, kept] = [join(dataDir, 'state'), join(folder, 'state')];
   if (!existsSync(state)) return;
   try {
     // An interrupted recovery may have left an older copy.

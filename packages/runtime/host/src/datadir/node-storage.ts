@@ -1,6 +1,7 @@
 import { memoryBlobs, type BlobStore } from '@hypersync/state';
 import { MemoryDisk, type Disk, type OnFinding } from '@hypersync/storage';
 import type { EpochEntry } from '../epoch/epoch.ts';
+import type { StoredExclusion } from './exclusion-file.ts';
 import { memoryStorageIds, type StorageIds } from './storage-ids.ts';
 import type { Volume } from './volume.ts';
 
@@ -22,6 +23,11 @@ export interface NodeStorage {
   writeVote(epoch: number, vote: Uint8Array): Promise<void>;
   /** Stores the backup of what the end of an epoch drops, and returns its path. It is absent without files. */
   saveDropped?(epoch: number, lines: Iterable<string>): Promise<string>;
+  /** Keeps the present epochs and checkpoints aside when they are retired. It is absent without files. */
+  keep?(): Promise<void>;
+  readExclusion(): Promise<StoredExclusion | null>;
+  /** Durably stores why the node is out of service, or that it no longer is. Calls must not overlap. */
+  writeExclusion(exclusion: StoredExclusion | null): Promise<void>;
   /** Discards all epochs older than `before`, except the one whose log is still in use. */
   retire(before: number, logEpoch?: number): Promise<void>;
   /**
@@ -39,6 +45,7 @@ export function memoryStorage(storageId?: string): NodeStorage {
   const disks = new Map<number, Disk>();
   const votes = new Map<number, Uint8Array>();
   let latest: EpochEntry | null = null;
+  let exclusion: StoredExclusion | null = null;
   return {
     storageIds: memoryStorageIds(storageId),
     blobs: memoryBlobs(),
@@ -51,6 +58,8 @@ export function memoryStorage(storageId?: string): NodeStorage {
     },
     readVote: async (epoch) => votes.get(epoch) ?? null,
     writeVote: async (epoch, vote) => void votes.set(epoch, vote),
+    readExclusion: async () => exclusion,
+    writeExclusion: async (stored) => void (exclusion = stored),
     async retire(before, logEpoch) {
       for (const epoch of disks.keys()) if (epoch < before && epoch !== logEpoch) disks.delete(epoch);
       for (const epoch of votes.keys()) if (epoch < before) votes.delete(epoch);

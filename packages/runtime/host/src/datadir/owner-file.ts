@@ -44,6 +44,10 @@ export class OwnerFile {
     return new OwnerFile(path, self, await readExpendable(path, MAX_BYTES));
   }
 
+  get featureVersion(): number {
+    return this.#featureVersion;
+  }
+
   /** Durably stores the feature version, unless the file has it or a later one. Returns whether it wrote the file. */
   async raiseTo(featureVersion: number): Promise<boolean> {
     if (featureVersion <= this.#featureVersion) return false;

@@ -1,11 +1,17 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 
 const REPLACE_MEMBER =
-  'Do not repair or empty the data directory, because this member may have voted on what it lost. ' +
-  '(1) Stop it and check its disk. ' +
-  '(2) On another member, run hypersync members remove with the name of this one. ' +
-  '(3) Create a node with a new name (hypersync certs), start it with an empty data directory and --join true, and run hypersync members add. ' +
-  'If the other members have no quorum without this one, run hypersync recover --force-new-cluster on an intact member instead of step 2.';
+  'Do not repair the data directory, because this member may have voted on what it lost. Check its disk. ' +
+  'At feature version 4, start it with --rejoin true, and it comes back by itself. At an earlier version: ' +
+  '(1) Create a node with a new name (hypersync certs), and start it. ' +
+  '(2) On another member, run hypersync members add for it. ' +
+  '(3) Run hypersync members remove with the name of this one. Swap steps 2 and 3 if the license has no spare place. ' +
+  'If the other members have no quorum without this one, run hypersync recover --force-new-cluster on an intact member, or see the manual on disaster recovery.';
+
+/** Whether an error says that the node's epoch, votes or consensus log are damaged. */
+export function isLogLost(thrown: unknown): thrown is HyperSyncError {
+  return isHyperSyncError(thrown) && thrown.details['isLogLost'] === true;
+}
 
 function restoreSteps(directory: string, lengthFile: unknown): string {
   const steps =
@@ -27,5 +33,5 @@ export function withRecoverySteps(thrown: unknown, directory: string, members: n
   let hint = `If the cluster has other members: ${REPLACE_MEMBER} If this is its only member: ${restore}`;
   if (members === 1) hint = `This is the only member, so no peer has the data. ${restore}`;
   else if (members !== null) hint = REPLACE_MEMBER;
-  return new HyperSyncError(codes.storageCorrupt, message, { hint, details });
+  return new HyperSyncError(codes.storageCorrupt, message, { hint, details: { ...details, isLogLost: true } });
 }

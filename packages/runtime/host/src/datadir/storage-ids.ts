@@ -6,7 +6,7 @@ import type { StartHistory } from '../epoch/peer-messages.ts';
 import { CORRUPT, readExpendable, type GuardedFile } from './guarded-file.ts';
 
 /**
- * Tracks which data directory each member uses in the current epoch. A member that rejoins with an empty directory has
+ * Tracks which data directory each member uses. A member that comes back with an empty directory has
  * lost its votes and its log, and would vote as if nothing had been decided. Each data directory therefore has a random
  * storage ID, which distinguishes such a member from one that was only unreachable. The log marks do the same for an
  * old copy of a directory, whose storage ID is unchanged.
@@ -16,14 +16,29 @@ export interface StorageIds {
   readonly own: string;
   /** The latest epoch in which this node has seen another member; 0 if none. */
   readonly epoch: number;
-  /** Whether `id` is the first storage ID that the member presented in this epoch. Stores it if there is none yet. */
-  matches(epoch: number, member: NodeId, id: string): boolean;
+  /**
+   * Whether `id` is the first storage ID that the member presented. Stores it if there is none yet.
+   *
+   * @param since The epoch from which the stored IDs count. The default is this one.
+   */
+  matches(epoch: number, member: NodeId, id: string, since?: number): boolean;
+  /** Returns the first storage ID that a member has presented since an epoch; null if there is none. */
+  seenOf(member: NodeId, since: number): string | null;
+  /** The ID that the founders chose; null if this node is none of them, or they have not chosen yet. */
+  readonly clusterId: string | null;
+  setClusterId(id: string | null): void;
+  /** This node's vote on that ID, in hex; null if it has cast none. */
+  readonly foundingVote: string | null;
+  setFoundingVote(vote: string): void;
   /**
    * The epoch in which peers reported that this node has lost its state; 0 if none. It is stored because those peers
    * may be unreachable when this node next starts.
    */
   readonly stateLostInEpoch: number;
-  markStateLost(epoch: number): void;
+  /** @param renewed The storage ID with which the node asks to rejoin, if it does. */
+  markStateLost(epoch: number, renewed?: string): void;
+  /** Whether the node took a new storage ID when it last lost its state. */
+  readonly isRenewed: boolean;
   /** Returns how long the other members' logs of an epoch were when this node last stored that. */
   marksIn(epoch: number): WriterMarks;
   setMarks(epoch: number, marks: WriterMarks): void;
@@ -44,6 +59,9 @@ interface StoredIds {
   readonly generation?: number;
   readonly epoch: number;
   readonly forgotten?: number;
+  readonly renewedIn?: number;
+  readonly clusterId?: string | null;
+  readonly foundingVote?: string;
   readonly others: Readonly<Record<NodeId, string>>;
   readonly marksEpoch?: number;
   readonly marks?: WriterMarks;
@@ -124,15 +142,43 @@ class StorageIdTable implements StorageIds {
     return this.#current.forgotten ?? 0;
   }
 
-  matches(epoch: number, member: NodeId, id: string): boolean {
-    const others = epoch > this.#current.epoch ? {} : this.#current.others;
-    if (Object.hasOwn(others, member)) return others[member] === id;
-    this.#change({ epoch: Math.max(epoch, this.#current.epoch), others: { ...others, [member]: id } });
-    return true;
+  get isRenewed(): boolean {
+    return this.#current.renewedIn === this.stateLostInEpoch;
   }
 
-  markStateLost(epoch: number): void {
-    if (epoch !== this.stateLostInEpoch) this.#change({ forgotten: epoch });
+  get clusterId(): string | null {
+    return this.#current.clusterId ?? null;
+  }
+
+  setClusterId(clusterId: string | null): void {
+    this.#change({ clusterId });
+  }
+
+  get foundingVote(): string | null {
+    return this.#current.foundingVote ?? null;
+  }
+
+  setFoundingVote(foundingVote: string): void {
+    this.#change({ foundingVote });
+  }
+
+  matches(epoch: number, member: NodeId, id: string, since = epoch): boolean {
+    const seen = this.seenOf(member, since);
+    if (seen === null || epoch > this.epoch) {
+      const others = since > this.epoch ? {} : this.#current.others;
+      this.#change({ epoch: Math.max(epoch, this.epoch), others: { ...others, [member]: seen ?? id } });
+    }
+    return (seen ?? id) === id;
+  }
+
+  seenOf(member: NodeId, since: number): string | null {
+    const { epoch, others } = this.#current;
+    return since <= epoch && Object.hasOwn(others, member) ? others[member]! : null;
+  }
+
+  markStateLost(epoch: number, renewed?: string): void {
+    if (renewed !== undefined) this.#change({ forgotten: epoch, renewedIn: epoch, own: renewed, others: {} });
+    else if (epoch !== this.stateLostInEpoch) this.#change({ forgotten: epoch });
   }
 
   marksIn(epoch: number): WriterMarks {

@@ -36,6 +36,7 @@ import {
   type GovernanceLedger,
   type GovernanceRecord,
 } from './governance-record.ts';
+import { isEpochIdentity, type EpochIdentity } from './identity.ts';
 import { isSecurityRecord, type SecurityRecord } from './security-settings.ts';
 import { isUpgradePolicy, type UpgradePolicy } from './upgrade-policy.ts';
 
@@ -56,7 +57,7 @@ export interface ClusterMember {
  * The epoch record. An epoch is a period in which a cluster runs one mechanism with one configuration and member list.
  * The record is byte-identical on all members.
  */
-export interface Epoch {
+export interface Epoch extends EpochIdentity {
   /** The epoch number, starting at 1. */
   readonly number: number;
   readonly mechanism: string;
@@ -74,8 +75,6 @@ export interface Epoch {
   readonly unattended?: UpgradePolicy;
   /** Present if the cluster, and not each member's files, decides the security settings. Requires feature version 3. */
   readonly security?: SecurityRecord;
-  /** The cluster's ID, from feature version 4 on. The first epoch lacks it, so read `Node.clusterId` instead. */
-  readonly clusterId?: string;
 }
 
 /** The newest feature version that this runtime supports. New clusters start with it. */
@@ -197,6 +196,7 @@ function hasValidFeatures({ store = {}, governance, unattended, security }: Epoc
 function isEpoch(value: unknown): value is Epoch {
   if (!isObject(value) || !isCount(value['number']) || typeof value['mechanism'] !== 'string') return false;
   const { config, members } = value;
+  if (!isEpochIdentity(value)) return false;
   if (!isObject(config) || !Object.values(config).every(isPlain)) return false;
   return Array.isArray(members) && members.every(isClusterMember) && areSorted(members);
 }

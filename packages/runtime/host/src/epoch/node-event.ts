@@ -5,6 +5,7 @@ import type { EpochCertificate } from './certifier.ts';
 import type { Convicted } from './convictions.ts';
 import type { EpochPeriod } from './epoch-history.ts';
 import type { Finding } from './finding.ts';
+import type { IdentityChange } from './identity.ts';
 
 /** An event on one node. Each node emits its own events, so a decision appears once on every node that delivers it. */
 export type NodeEvent =
@@ -33,6 +34,8 @@ export type NodeEvent =
   | { readonly type: 'stranger'; readonly node: NodeId; readonly peer: NodeId }
   /** A member rejoined after losing its state for this epoch. Its messages are ignored. */
   | { readonly type: 'forgetful'; readonly node: NodeId; readonly peer: NodeId }
+  /** The cluster was founded, a member has lost its data or rejoined, or a peer is not who it should be. */
+  | { readonly type: 'identity'; readonly node: NodeId; readonly change: IdentityChange }
   /** Address discovery failed (HS-2209). The event is repeated only when the reason changes. */
   | { readonly type: 'lookup-failed'; readonly node: NodeId; readonly error: HyperSyncError }
   /** A write torn by a crash was truncated from the log. It had never been acknowledged. */

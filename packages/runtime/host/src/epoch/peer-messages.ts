@@ -1,5 +1,7 @@
+import { decode, encode } from '@hypersync/base/shape';
 import { AbiReader, AbiWriter, readVector, writeVector, type VersionVector } from '@hypersync/interface';
-import { CALL_TAGS, readCallMessage, writeCallMessage, type CallMessage } from './call-messages.ts';
+import { CALL_TAGS, readCallMessage, writeCallMessage, type CallMessage } from './messages/calls.ts';
+import { isIdentityReport, type IdentityReport } from './identity.ts';
 import { readVitals, writeVitals, type Vitals } from './messages/vitals.ts';
 import { readTransferMessage, TRANSFER_TAGS, writeTransferMessage, type TransferMessage } from './transfer-messages.ts';
 
@@ -22,12 +24,14 @@ export const PEER_CHANNEL = 0;
  * - `vitals` are the sender's {@link Vitals}.
  * - `outdated` says that the receiver's given run started with a shorter log than the receiver had reported earlier.
  * - `starts` is the sender's {@link StartHistory}, and `frontier` its periodic {@link FrontierReport}.
+ * - `identity` is the sender's {@link IdentityReport}, as JSON.
  *
  * A node ignores message types that it does not know.
  */
 export type PeerMessage =
   | ProgressMessage
   | Declaration
+  | IdentityReport
   | Vitals
   | TransferMessage
   | CallMessage
@@ -139,6 +143,7 @@ const TAGS = [
   'starts',
   'frontier',
   'vitals',
+  'identity',
 ] as const satisfies readonly PeerMessage['t'][];
 
 export function encodePeerMessage(message: PeerMessage): Uint8Array {
@@ -169,6 +174,9 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
       writer.text(message.problem);
       break;
     case 'over':
+      break;
+    case 'identity':
+      writer.bytes(encode(message));
       break;
     case 'life':
       writer.uint(message.epoch);
@@ -277,7 +285,7 @@ function readBoundedText(reader: AbiReader): string {
   return text;
 }
 
-function read(reader: AbiReader, t: PeerMessage['t'] | undefined): PeerMessage {
+function read(reader: AbiReader, t: PeerMessage['t'] | undefined): PeerMessage | null {
   switch (t) {
     case 'at':
       return { t, epoch: reader.uint(), digest: readBoundedText(reader), runs: reader.byte() === 1 };
@@ -297,6 +305,8 @@ function read(reader: AbiReader, t: PeerMessage['t'] | undefined): PeerMessage {
       return { t, id: reader.uint(), problem: reader.text() };
     case 'over':
       return { t };
+    case 'identity':
+      return decode(reader.bytes(), isIdentityReport);
     case 'life':
       return { t, epoch: reader.uint(), record: readBoundedText(reader), life: readBoundedText(reader) };
     case 'forgot':

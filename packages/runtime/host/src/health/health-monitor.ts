@@ -20,7 +20,8 @@ export interface MonitoredNode {
   readonly ended: HyperSyncError | null;
   readonly fault: HyperSyncError | null;
   readonly peers: readonly PeerState[];
-  readonly peerEpochs: { readonly behind: readonly NodeId[]; absenceOf(peer: NodeId): string | null };
+  readonly peerEpochs: { readonly behind: readonly NodeId[] };
+  readonly participation: { readonly waitingError: HyperSyncError; absenceOf(peer: NodeId): string | null };
 }
 
 export interface MonitorDeps
@@ -135,9 +136,9 @@ export class HealthMonitor {
   }
 
   get unreadiness(): Unreadiness | null {
-    const { self, node } = this.#deps;
+    const { node } = this.#deps;
     if (node.isMember) return this.judge().reason;
-    return { kind: 'waiting', message: `Node "${self}" is waiting to be added to the cluster.` };
+    return { kind: 'waiting', message: node.participation.waitingError.message };
   }
 
   /** @throws HS-2059 while the disk hangs. Its reason tells the client that the write has had no effect. */
@@ -158,7 +159,7 @@ export class HealthMonitor {
   absenceOf(peer: NodeId): string | null {
     if (this.progress.isOutdated(peer)) return 'it was restored from an old copy of its data directory';
     if (this.progress.frontiers?.differsFrom(peer) === true) return 'its state has diverged from that of this node';
-    return this.#deps.node.peerEpochs.absenceOf(peer);
+    return this.#deps.node.participation.absenceOf(peer);
   }
 
   /** Returns what a member's build supports, or null if it sends no reports. */

@@ -51,7 +51,8 @@ export class Repair {
     const { findings, epochs } = this.#context;
     findings.add({ kind: 'divergence', file: null, problem });
     findings.resolve(({ kind }) => kind === 'dispute');
-    if (currentCheckpoints(this.#context) === null) return epochs().halt(divergedError(problem, REPLACE_HINT));
+    if (currentCheckpoints(this.#context) === null)
+      return epochs().participation.halt(divergedError(problem, REPLACE_HINT));
     this.#reloadReason = divergedError(problem, FETCH_HINT);
     epochs().state.discard(this.#reloadReason).catch(this.#onFailed);
     this.#stopMechanism();

@@ -36,7 +36,7 @@ export interface CatchUpOptions {
    * of this epoch. Resolves to false if it is malformed or this node cannot run it.
    */
   readonly adopt: (from: NodeId, genesis: Uint8Array) => Promise<boolean>;
-  readonly storageIds: StorageIds;
+  readonly storageIds: Pick<StorageIds, 'own' | 'matches'>;
   /** Whether this node's mechanism is running. */
   readonly isRunning: () => boolean;
   /** Called when enough members report that this node used a different data directory earlier in the epoch. */
@@ -127,12 +127,19 @@ export class CatchUp {
     this.#retryMs = FIRST_RETRY_MS;
     for (const set of [this.#mismatched, this.#lostState, this.#reportingOurLoss, this.#badSources, this.#unresponsive])
       set.clear();
-    const life = { t: 'life', epoch: own.epoch, record: own.record, life: this.#options.storageIds.own } as const;
-    this.#handshake = { channel: PEER_CHANNEL, bytes: encodePeerMessage(life) };
+    this.renewHandshake();
     // Peers that entered this epoch before us have already sent their handshake and will not repeat it.
     for (const [peer, storageIds] of this.#earlyHandshakes)
       for (const handshake of storageIds) this.#checkHandshake(own, peer, handshake);
     this.#compareGenesis(own);
+  }
+
+  /** Makes every connection start its next message with a new handshake. */
+  renewHandshake(): void {
+    if (this.#own === null) return;
+    const { epoch, record } = this.#own;
+    const bytes = encodePeerMessage({ t: 'life', epoch, record, life: this.#options.storageIds.own });
+    this.#handshake = { channel: PEER_CHANNEL, bytes };
   }
 
   /** Call when this node has replaced the genesis of its epoch. What it knows about its peers still holds. */

@@ -5,13 +5,15 @@ import type { Realm } from '@hypersync/sandbox';
 import type { Checkpoint, Damage, Geometry, StateMachine } from '@hypersync/state';
 import type { NodeStorage } from '../datadir/node-storage.ts';
 import type { KeyRing } from '../driver/key-ring.ts';
-import type { CallMessage } from '../epoch/call-messages.ts';
+import type { CallMessage } from '../epoch/messages/calls.ts';
 import type { ClusterMember, Epoch, Genesis } from '../epoch/epoch.ts';
 import type { RealmRecorder } from '../epoch/epoch-member.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import type { MigrationMessage } from '../epoch/peer-messages.ts';
 import type { SecuritySettings } from '../epoch/security-settings.ts';
 import type { Reporting } from '../health/health-monitor.ts';
+import type { IdentityActions } from '../identity/identity.ts';
+import type { IdentitySettings } from '../identity/view.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
 import type { Time } from '../primitives/time.ts';
@@ -25,6 +27,8 @@ export interface NodeDeps {
   readonly bootstrap: Genesis;
   /** Instead of bootstrapping, a new node waits until the members of `bootstrap` add it to their current epoch. */
   readonly joins: boolean;
+  /** Makes the node found its cluster once, and rejoin it. Nodes that end with their process do not need that. */
+  readonly identity?: IdentitySettings;
   readonly plugin: (mechanism: string) => AdmittedPlugin;
   /**
    * Throws if this installation may not take part in the epoch.
@@ -97,5 +101,6 @@ export interface EpochManagerEvents {
   readonly servedSecurity?: () => SecuritySettings | undefined;
   /** Receives peers' migration messages. */
   readonly peerMessage: (from: NodeId, message: MigrationMessage) => void;
+  readonly readmit?: IdentityActions['readmit'];
   readonly peerCall?: (from: NodeId, message: CallMessage) => void;
 }

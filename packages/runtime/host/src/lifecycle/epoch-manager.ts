@@ -5,26 +5,28 @@ import type { PeerState, Transport, TransportHandlers } from '@hypersync/network
 import { EpochCertifier } from '../epoch/certifier.ts';
 import type { ClusterMember, Epoch, EpochEntry, Genesis } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { logEpochOf } from '../epoch/lineage.ts';
+import { canContinueWith } from '../epoch/lineage.ts';
 import { encodePeerMessage, PEER_CHANNEL, type PeerMessage } from '../epoch/peer-messages.ts';
 import { HealthMonitor } from '../health/health-monitor.ts';
 import { cleanUpOnError } from '../primitives/clean-up-on-error.ts';
-import { CatchUp, GRACE_MS, ownEpoch, validateGenesis, type OwnEpoch } from './catch-up.ts';
+import { CatchUp, GRACE_MS, ownEpoch, type OwnEpoch } from './catch-up.ts';
+import { Connections } from './connections.ts';
 import type { EpochManagerEvents, NodeDeps } from './deps.ts';
 import { EpochReports } from './epoch-reports.ts';
-import { Exclusion } from './exclusion.ts';
 import { Failures } from './failures.ts';
 import { loadMember } from './load-member.ts';
 import { NodeState } from './node-state.ts';
-import { PreviousEpoch, retireUnsealed } from './previous-epoch.ts';
+import { Participation } from './participation.ts';
+import { PreviousEpoch } from './previous-epoch.ts';
 import { PeerRouter } from './peer-router.ts';
-import { configuredNewcomers, peerAddresses, stateLostError } from './peers.ts';
+import { configuredNewcomers } from './peers.ts';
 import { preflight } from './preflight.ts';
 import { Preloader } from './preload.ts';
 import { Reloader } from './reloader.ts';
 import { nextEpochEntry, proposeInitialState } from './state-transfer.ts';
 import { subjectToCertify } from './subject-to-certify.ts';
 import { Supervisor } from './supervisor.ts';
+import { Transitions } from './transitions.ts';
 
 const onLastFlushFailed = bestEffortErrorHandler('Storing the log marks of peers');
 
@@ -41,7 +43,9 @@ export class EpochManager {
   readonly #reloader: Reloader;
   readonly #router: PeerRouter;
   readonly #supervisor: Supervisor;
-  readonly #exclusion: Exclusion;
+  readonly #connections: Connections;
+  readonly #transitions: Transitions;
+  readonly participation: Participation;
   readonly state: NodeState;
   /** Collects the members' signatures on each epoch's genesis. */
   readonly certifier: EpochCertifier;
@@ -51,13 +55,6 @@ export class EpochManager {
   #member: EpochMember | null = null;
   #catchUp: CatchUp | null = null;
   #offer: EpochEntry['offer'] = null;
-  #invited: readonly ClusterMember[] = [];
-  /**
-   * The latest epoch that this node has stored as entered. The application state belongs to it even if loading it
-   * failed.
-   */
-  #storedEpoch = 0;
-  #entering = false;
   #ended: HyperSyncError | null = null;
 
   constructor(deps: NodeDeps, events: EpochManagerEvents) {
@@ -83,7 +80,7 @@ export class EpochManager {
       emit: events.emit,
       onAbsenceChanged: () => this.#announceToAll(),
       onPeerOutdated: (peer) => this.#reports.peerIgnored('forgetful', peer),
-      onOutdated: (epoch) => this.#onStateLost(epoch),
+      onOutdated: (epoch) => this.participation.loseState(epoch),
     });
     const connected = (): NodeId[] => this.peers.flatMap((peer) => (peer.connected && !peer.suspected ? peer.id : []));
     this.state = new NodeState(
@@ -96,24 +93,14 @@ export class EpochManager {
       },
     );
     this.#reloader = new Reloader({ state: this.state, storage, load: (genesis) => this.#load(genesis) });
-    this.#router = new PeerRouter({
-      transfer: (from, message) => this.state.receive(from, message),
-      health: this.health,
+    this.participation = this.#createParticipation();
+    this.#connections = new Connections(deps, {
       current: () => this.#member,
       previous: () => this.#previous.member,
-      catchUp: () => this.#catchUp,
-      certifier: this.certifier,
-      reports: this.#reports,
-      migration: events.peerMessage,
-      call: events.peerCall,
-      epochAnnounced: () => this.#dropPreviousSoon(),
+      identity: this.participation.identity?.view,
+      connect: (peers, epoch) => this.#transport?.connect(peers, epoch),
     });
-    this.#exclusion = new Exclusion({
-      self: deps.self,
-      member: () => this.#member,
-      peers: () => this.peers,
-      excluded: (reason) => this.failures.report(reason),
-    });
+    this.#router = this.#createRouter();
     this.#supervisor = new Supervisor({
       isCurrent: (member) => member === this.#member,
       restart: () => this.restart(),
@@ -124,14 +111,19 @@ export class EpochManager {
       current: () => this.#member,
       previous: () => this.#previous.member,
       announce: () => this.#announceToAll(),
+      loseState: (epoch) => this.participation.loseState(epoch),
     });
+    this.#transitions = this.#createTransitions();
   }
 
   /** Resumes the latest stored epoch, bootstraps the first epoch, or waits to join. Then opens the transport. */
   async start(): Promise<void> {
     const { storage, bootstrap, joins, network } = this.#deps;
     const known = await storage.latest();
-    const entry = known ?? (joins ? null : { genesis: bootstrap, offer: null });
+    const { identity, exclusion } = this.participation;
+    await exclusion.load();
+    const bootstraps = known === null && !joins && (await identity?.mayBootstrap()) !== false;
+    const entry = bootstraps ? { genesis: bootstrap, offer: null } : known;
     if (known === null && entry !== null) await storage.begin(entry);
     this.#offer = entry?.offer ?? null;
     const member = entry === null ? null : await this.#load(entry.genesis);
@@ -142,12 +134,14 @@ export class EpochManager {
         this.#events.notifier.notify();
       },
       changed: (peer) => this.#onPeer(peer),
+      unexpected: (call) => this.#connections.onUnexpectedCall(call),
       greeting: () => this.#catchUp?.handshake ?? null,
     };
     this.#transport = await cleanUpOnError(network(handlers), async (error) => member?.end(error));
-    if (member === null) this.#waitToJoin(bootstrap);
+    if (member === null) this.#waitToJoin();
     else this.#switchTo(member);
     this.health.start();
+    identity?.start();
   }
 
   /**
@@ -157,9 +151,7 @@ export class EpochManager {
   async run(): Promise<void> {
     if (this.#member === null) return;
     const member = this.#member;
-    const { number } = member.genesis.epoch;
-    if (this.#deps.storage.storageIds.stateLostInEpoch >= logEpochOf(member.genesis, member.self))
-      return this.#onStateLost(number);
+    if (!(await this.participation.admit(member)) || this.#ended !== null) return;
     const cancelled = (): boolean => member !== this.#member || this.ended !== null;
     const options = { session: this.#randomSeed() + 1, notifier: this.#events.notifier, cancelled };
     // Offer our state even if the start fails: the mechanism will be restarted, and no other member may have a state to
@@ -169,18 +161,17 @@ export class EpochManager {
 
   /** Connects to prospective members so that they can be asked about a migration. An empty list disconnects them. */
   invite(members: readonly ClusterMember[]): void {
-    this.#invited = members;
-    this.#connect();
+    this.#connections.invite(members);
   }
 
   /** Why the current mechanism is not running; null while it runs or the node is switching epochs. */
   get fault(): HyperSyncError | null {
-    return this.failures.fatal ?? (this.#entering ? null : this.member.driver.ended);
+    return this.failures.fatal ?? (this.#transitions.isEntering ? null : this.member.driver.ended);
   }
 
   /** Why this node no longer participates, because it was stopped or excluded; otherwise null. */
   get ended(): HyperSyncError | null {
-    return this.#ended ?? this.failures.refusal ?? this.#exclusion.reason;
+    return this.#ended ?? this.failures.refusal ?? this.participation.refusal;
   }
 
   /**
@@ -190,8 +181,8 @@ export class EpochManager {
    */
   get member(): EpochMember {
     if (this.#member !== null) return this.#member;
-    const what = this.#transport === null ? 'has not started' : 'is waiting to be added to the cluster';
-    throw new HyperSyncError(codes.nodeNotRunning, `Node "${this.#deps.self}" ${what}.`);
+    if (this.#transport !== null) throw this.participation.waitingError;
+    throw new HyperSyncError(codes.nodeNotRunning, `Node "${this.#deps.self}" has not started.`);
   }
 
   get isMember(): boolean {
@@ -208,8 +199,8 @@ export class EpochManager {
   }
 
   /** What the other members have announced about their epochs. */
-  get peerEpochs(): Pick<CatchUp, 'behind' | 'agreement' | 'absenceOf'> {
-    return this.#catchUp ?? { behind: [], agreement: {}, absenceOf: () => null };
+  get peerEpochs(): Pick<CatchUp, 'behind' | 'agreement'> {
+    return this.#catchUp ?? { behind: [], agreement: {} };
   }
 
   async restart(): Promise<void> {
@@ -225,21 +216,19 @@ export class EpochManager {
     this.#supervisor.resetRestarts();
   }
 
-  /** Stops serving until the process is restarted or the node enters another epoch. */
-  halt(reason: HyperSyncError): void {
-    this.#member?.retire(reason).catch(this.failures.report);
-    this.#exclusion.exclude(reason);
-    this.#announceToAll();
-  }
-
   /** Queues the transition to an epoch that has been decided without this member's mechanism. */
   enter(genesis: Genesis): void {
-    this.#enter(async () => ({ genesis, offer: null }));
+    this.#transitions.enter(async () => ({ genesis, offer: null }));
   }
 
   /** Checks that this node could enter the epoch and preloads its mechanism. Throws the reason if it could not. */
   preflight(epoch: Epoch): Promise<void> {
     return this.health.trackPreflight(epoch, preflight(epoch, this.#member, this.#deps, this.#preloader));
+  }
+
+  /** Loads the mechanism of an epoch that needs no preflight checks. */
+  preload(member: EpochMember, next: Epoch): Promise<void> {
+    return this.#preloader.preload(member.deps.plugin, next, { keepsLog: canContinueWith(member, next) });
   }
 
   send(to: NodeId, message: PeerMessage, lane: Lane = message.t === 'part' ? 'bulk' : 'control'): boolean {
@@ -250,12 +239,56 @@ export class EpochManager {
     if (this.#ended !== null) return;
     this.#ended = reason;
     this.health.stop();
-    await this.#supervisor.stop();
+    await Promise.all([this.#supervisor.stop(), this.participation.identity?.stop()]);
+    await this.participation.exclusion.close();
     await Promise.all([this.#member?.end(reason), this.#previous.member?.end(reason), this.#preloader.close(reason)]);
     await this.#transport?.close({ drainMs });
     await this.state.close();
     // The peers' log marks are only a safeguard, so a disk that cannot store them must not prevent the stop.
     await this.#deps.storage.storageIds.flush().catch(onLastFlushFailed);
+  }
+
+  #createParticipation(): Participation {
+    return new Participation(this.#deps, this.#events, {
+      member: () => this.#member,
+      peers: () => this.peers,
+      catchUp: () => this.#catchUp,
+      send: (to, report) => this.send(to, report),
+      report: (thrown) => this.failures.report(thrown),
+      enter: (genesis) => this.enter(genesis),
+      announce: () => this.#announceToAll(),
+      deliverEarly: () => this.#router.epochEntered(),
+    });
+  }
+
+  #createRouter(): PeerRouter {
+    return new PeerRouter({
+      identity: this.participation.identity,
+      transfer: (from, message) => this.state.receive(from, message),
+      health: this.health,
+      current: () => this.#member,
+      previous: () => this.#previous.member,
+      catchUp: () => this.#catchUp,
+      certifier: this.certifier,
+      reports: this.#reports,
+      migration: this.#events.peerMessage,
+      call: this.#events.peerCall,
+      epochAnnounced: () => this.#dropPreviousSoon(),
+    });
+  }
+
+  #createTransitions(): Transitions {
+    return new Transitions(this.#deps, {
+      supervisor: this.#supervisor,
+      preloader: this.#preloader,
+      reloader: this.#reloader,
+      participation: this.participation,
+      emit: this.#events.emit,
+      report: this.failures.report,
+      current: () => this.#member,
+      begin: (entry) => this.#begin(entry),
+      abandon: () => this.#catchUp?.adoptionFailed(),
+    });
   }
 
   #load(genesis: Genesis): Promise<EpochMember> {
@@ -266,12 +299,16 @@ export class EpochManager {
       preloader: this.#preloader,
       reports: this.#reports,
       send: (to, channel, bytes, lane) => {
+        if (this.participation.identity?.takesPart === false) return false;
         this.health.progress.introduce(to, lane);
         return this.#transport?.send(to, channel, bytes, lane) ?? false;
       },
       seed: this.#randomSeed,
       current: () => this.#member,
-      onLoaded: (member) => this.health.progress.recordStart(member),
+      onLoaded: async (member) => {
+        await this.participation.identity?.prepare(genesis.epoch);
+        await this.health.progress.recordStart(member);
+      },
       onSealed: (member, end) => this.#onSealed(member, end),
       onFailure: (member, error) => this.failures.onMemberFailed(member, error),
     });
@@ -302,7 +339,8 @@ export class EpochManager {
   #onPeer(peer: PeerState): void {
     this.#events.emit({ type: 'peer', node: this.#deps.self, peer });
     this.health.progress.peerChanged(peer.id, peer.connected);
-    this.#exclusion.peerChanged(peer);
+    this.participation.exclusion.peerChanged(peer);
+    this.participation.identity?.peerChanged(peer.id, peer.connected);
     if (peer.connected) {
       this.#catchUp?.announce(peer.id);
       this.certifier.sendSignature(peer.id);
@@ -310,16 +348,9 @@ export class EpochManager {
     this.#events.notifier.notify();
   }
 
-  /**
-   * Waits to join a first epoch. Until then, trusts the configured members within the configured mechanism's fault
-   * bounds.
-   */
-  #waitToJoin({ epoch: { members, mechanism, config } }: Genesis): void {
-    const { self, plugin } = this.#deps;
-    this.invite(members);
-    const peers = members.filter(({ id }) => id !== self);
-    const none = { epoch: 0, record: '', digest: '', bytes: new Uint8Array() };
-    this.#trackEpoch({ ...none, self, members: peers, config, faults: plugin(mechanism).descriptor.faults });
+  #waitToJoin(): void {
+    this.#connections.update();
+    this.#trackEpoch(this.participation.noEpoch);
   }
 
   #trackEpoch(own: OwnEpoch): void {
@@ -327,38 +358,33 @@ export class EpochManager {
       now: () => this.#deps.time.monotonic() / 1000,
       later: (callback, ms) => void setTimeout(callback, ms).unref(),
       send: (to, message) => this.send(to, message),
-      adopt: (from, bytes) => this.#adopt(from, bytes),
-      storageIds: this.#deps.storage.storageIds,
+      adopt: (from, bytes) => this.#transitions.adopt(from, bytes),
+      storageIds: this.participation.handshake,
       isRunning: () => this.health.isParticipating,
-      onStateLost: (epoch) => this.#onStateLost(epoch),
+      onStateLost: (epoch) => this.participation.loseState(epoch),
       onDiverged: () => this.#events.observer?.onGenesisDiffers(),
     });
     this.#catchUp.enter(own);
   }
 
-  async #adopt(from: NodeId, bytes: Uint8Array): Promise<boolean> {
-    const genesis = await validateGenesis(from, bytes, this.#deps, this.#preloader, this.#events.emit);
-    if (genesis === null) return false;
-    const isCurrent = (): boolean =>
-      genesis.epoch.number === this.#member?.genesis.epoch.number && genesis.epoch.number >= this.#storedEpoch;
-    const correct = async (): Promise<void> =>
-      isCurrent() ? this.#reloader.correctGenesis(this.member, genesis) : undefined;
-    const failed = (thrown: unknown): void => {
-      this.#catchUp?.adoptionFailed();
-      this.failures.report(thrown);
-    };
-    if (isCurrent()) this.#supervisor.enqueue(() => correct().catch(failed));
-    else this.enter(genesis);
-    return true;
+  async #begin({ genesis, offer }: EpochEntry): Promise<void> {
+    const previous = this.#member;
+    this.#offer = offer;
+    const entered = await this.#load(genesis);
+    this.#dropPrevious();
+    this.#previous.member = previous?.sealed === true ? previous : null;
+    this.#switchTo(entered);
+    await this.run().catch((thrown: unknown) => this.failures.onMemberFailed(entered, thrown));
   }
 
   #switchTo(member: EpochMember): void {
     const own = ownEpoch(member);
-    this.#invited = [];
-    this.#exclusion.lift();
+    const before = this.#member?.genesis.epoch ?? null;
     this.#reports.begin();
     this.#member = member;
-    this.#connect();
+    this.participation.exclusion.entered(own.epoch, !this.#transitions.isEntering);
+    this.participation.identity?.entered(member, before);
+    this.#connections.reset();
     this.#trackEpoch({ ...own, newcomers: configuredNewcomers(member, this.#deps) });
     this.health.progress.enter(member);
     this.#dropPreviousSoon();
@@ -379,67 +405,16 @@ export class EpochManager {
     for (const { id } of this.peers) this.#catchUp?.announce(id);
   }
 
-  /** Connects to the members of the current epoch, of the previous one while it runs, and to prospective members. */
-  #connect(): void {
-    const known = [this.#previous.member, this.#member].flatMap((one) => one?.genesis.epoch.members ?? []);
-    const peers = peerAddresses([...known, ...this.#invited], this.#deps, this.#member);
-    this.#transport?.connect(peers, this.#member?.genesis.epoch.number);
-  }
-
   #onSealed(member: EpochMember, end: Sealed): void {
     this.#reports.sealed(end);
     const deps = { node: this.#deps, preloader: this.#preloader, state: this.state, events: this.#events };
-    this.#enter(async () => (member === this.#member ? nextEpochEntry(member, end, deps) : null));
-  }
-
-  /**
-   * Queues a transition to the epoch that `find` returns. It stores the genesis, loads the new mechanism and then
-   * switches, so after a crash at any point the node resumes in either the old or the new epoch.
-   */
-  #enter(find: () => Promise<EpochEntry | null>): void {
-    const change = async (): Promise<void> => {
-      const entry = await find();
-      if (entry === null || entry.genesis.epoch.number < this.#storedEpoch) return;
-      const { genesis } = entry;
-      const { number, members } = genesis.epoch;
-      if (this.#supervisor.isStopped || number <= (this.#member?.genesis.epoch.number ?? 0)) return;
-      if (!members.some(({ id }) => id === this.#deps.self)) return this.#exclusion.excludeFrom(genesis);
-      this.#deps.checkPlugin?.(genesis.epoch);
-      await this.#deps.storage.begin(entry);
-      this.#storedEpoch = number;
-      this.#offer = entry.offer;
-      const previous = this.#member;
-      this.#entering = true;
-      if (previous?.sealed === false) await retireUnsealed(previous, genesis);
-      const entered = await this.#load(genesis);
-      this.#dropPrevious();
-      this.#previous.member = previous?.sealed === true ? previous : null;
-      this.#switchTo(entered);
-      await this.run().catch((thrown: unknown) => this.failures.onMemberFailed(entered, thrown));
-    };
-    const failed = (thrown: unknown): void => {
-      this.failures.report(thrown);
-      // The previous epoch has ended, so retrying is the only way forward. The cause, such as a full disk, may be
-      // temporary.
-      if (this.#deps.autoRestart) this.#supervisor.scheduleTransition(() => this.#enter(find));
-      else this.#catchUp?.adoptionFailed();
-    };
-    this.#supervisor.enqueue(() =>
-      change()
-        .catch(failed)
-        .finally(() => (this.#entering = false)),
-    );
-  }
-
-  #onStateLost(epoch: number): void {
-    this.#deps.storage.storageIds.markStateLost(epoch);
-    this.halt(stateLostError(this.#deps.self, epoch));
+    this.#transitions.enter(async () => (member === this.#member ? nextEpochEntry(member, end, deps) : null));
   }
 
   #dropPrevious(): void {
     const isConnected = this.#previous.member !== null;
     if (this.#member !== null) this.#previous.drop(this.#member).catch(this.failures.report);
-    if (isConnected) this.#connect();
+    if (isConnected) this.#connections.update();
   }
 
   readonly #randomSeed = (): number => new DataView(this.#deps.random.bytes(4).buffer).getUint32(0);

@@ -1,5 +1,7 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { isLogLost } from '../datadir/recovery-steps.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
+import { hasIdentity } from '../epoch/identity.ts';
 import type { EpochManagerEvents, NodeDeps } from './deps.ts';
 import type { Supervisor } from './supervisor.ts';
 
@@ -9,6 +11,7 @@ interface FailingNode {
   readonly previous: () => EpochMember | null;
   /** Tells the peers whether the mechanism is running. */
   readonly announce: () => void;
+  readonly loseState: (epoch: number) => void;
 }
 
 /**
@@ -69,7 +72,10 @@ export class Failures {
     if (member !== this.#node.current()) return;
     this.#emit(error);
     this.#node.announce();
-    if (this.#deps.autoRestart) this.#node.supervisor.scheduleRestart(member);
+    const { epoch } = member.genesis;
+    const rejoins = this.#deps.identity?.rejoins === true && hasIdentity(epoch) && epoch.members.length > 1;
+    if (rejoins && isLogLost(error)) this.#node.loseState(epoch.number);
+    else if (this.#deps.autoRestart) this.#node.supervisor.scheduleRestart(member);
   }
 
   #stop(failed: EpochMember | null, cause: HyperSyncError): void {

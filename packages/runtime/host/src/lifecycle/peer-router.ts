@@ -1,10 +1,11 @@
 import { SUSPECT_PHI, type Lane, type NodeId } from '@hypersync/interface';
-import { isCallMessage, type CallMessage } from '../epoch/call-messages.ts';
+import { isCallMessage, type CallMessage } from '../epoch/messages/calls.ts';
 import type { EpochCertifier } from '../epoch/certifier.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { decodePeerMessage, isProgressMessage, PEER_CHANNEL, type MigrationMessage } from '../epoch/peer-messages.ts';
 import { isTransferMessage, type TransferMessage } from '../epoch/transfer-messages.ts';
 import type { HealthMonitor } from '../health/health-monitor.ts';
+import type { Identity } from '../identity/identity.ts';
 import { GRACE_MS, type CatchUp } from './catch-up.ts';
 import type { EpochReports } from './epoch-reports.ts';
 
@@ -15,6 +16,7 @@ export interface PeerRoutes {
   /** Its member in the previous epoch, while that is still running for slower peers. */
   readonly previous: () => EpochMember | null;
   readonly catchUp: () => CatchUp | null;
+  readonly identity: Pick<Identity, 'screen' | 'takesPart' | 'acceptsVotesOf'> | null;
   readonly certifier: Pick<EpochCertifier, 'receive'>;
   readonly health: Pick<HealthMonitor, 'progress' | 'builds' | 'selfCheck'>;
   readonly reports: Pick<EpochReports, 'peerIgnored'>;
@@ -77,6 +79,9 @@ export class PeerRouter {
     const catchUp = this.#routes.catchUp();
     if (catchUp !== null && catchUp.reasonToIgnore(from) !== null) return;
     if (this.#routes.health.progress.isOutdated(from)) return;
+    const { identity } = this.#routes;
+    if (identity?.acceptsVotesOf(from) === false) return;
+    if (identity?.takesPart === false) return channel === 1 ? this.#early.keep(from, channel, bytes, lane) : undefined;
     const current = this.#routes.current();
     const previous = this.#routes.previous();
     const member = [current, previous].find((one) => one?.genesis.epoch.number === channel);
@@ -90,7 +95,7 @@ export class PeerRouter {
 
   #receiveControl(from: NodeId, bytes: Uint8Array): void {
     const message = decodePeerMessage(bytes);
-    if (message === null) return;
+    if (message === null || this.#routes.identity?.screen(from, message) === false || message.t === 'identity') return;
     this.#routes.health.builds.observe(from, message);
     if (message.t === 'supports') return;
     const { migration, certifier, health, reports, epochAnnounced } = this.#routes;

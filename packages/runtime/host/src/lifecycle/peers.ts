@@ -2,6 +2,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { WHOLE, type Stability } from '@hypersync/governance';
 import type { Lane, NodeId } from '@hypersync/interface';
 import { refusingEpoch, type PeerAddress, type PeerState, type Transport } from '@hypersync/network';
+import type { StoredExclusion } from '../datadir/exclusion-file.ts';
 import type { ClusterMember, Epoch, Genesis } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { periodsSince } from '../epoch/epoch-history.ts';
@@ -14,7 +15,7 @@ import type { NodeDeps } from './deps.ts';
  * epoch record.
  */
 export function peerAddresses(
-  members: readonly ClusterMember[],
+  members: readonly Pick<ClusterMember, 'id' | 'address'>[],
   deps: Pick<NodeDeps, 'self' | 'addressOf' | 'configuredPeers'>,
   current: EpochMember | null,
 ): readonly PeerAddress[] {
@@ -77,15 +78,32 @@ export function presumedRemovedError(self: NodeId): HyperSyncError {
   return notMemberError(self, 'the other members do not recognize it', false);
 }
 
+/** Returns the error for a node that has found an exclusion in its data directory, or is storing one. */
+export function exclusionError(self: NodeId, { kind }: StoredExclusion): HyperSyncError {
+  if (kind === 'removed') return notMemberError(self, 'it was removed', true);
+  return new HyperSyncError(
+    codes.nodeNotRunning,
+    `Node "${self}" has stopped serving, because its cluster was founded under the names of an older one. To join the older cluster, stop the node, copy its data directory if you need its writes, and run hypersync wipe --force --forget-cluster. To keep this cluster instead, do that on the members of the older one, delete the file "excluded" in this node's data directory, and restart it.`,
+    { hint: 'Use another member meanwhile.' },
+  );
+}
+
 function notMemberError(self: NodeId, reason: string, isPlanned: boolean): HyperSyncError {
   const message = `Node "${self}" is no longer a member of the cluster: ${reason}.`;
   return new HyperSyncError(codes.nodeNotInCluster, message, isPlanned ? { details: { planned: true } } : {});
 }
 
-/** Returns the error for a node that rejoined an epoch after losing its state. */
-export function stateLostError(self: NodeId, epoch: number): HyperSyncError {
-  const message = `Node "${self}" took part in epoch ${epoch} with a different data directory, or with a newer state of this one. Votes and log entries of that epoch are lost, so it cannot catch up safely and must be replaced.`;
-  return new HyperSyncError(codes.storageCorrupt, message, { details: { node: self, epoch } });
+const REJOINS = 'It keeps its files, and waits for the other members to readmit it.';
+const REPLACE =
+  'Stop it, and put its current data directory back if you have that. Otherwise copy the directory if you need writes that only it has, run hypersync wipe --force, and start the node.';
+
+/** Returns the error for a node that came back to an epoch after losing its state. */
+export function stateLostError(self: NodeId, epoch: number, rejoins = false): HyperSyncError {
+  const message = `Node "${self}" took part in epoch ${epoch} with a different data directory, or with a newer state of this one. Votes and log entries of that epoch are lost, so it cannot catch up safely.`;
+  return new HyperSyncError(codes.storageCorrupt, message, {
+    hint: rejoins ? REJOINS : REPLACE,
+    details: { node: self, epoch },
+  });
 }
 
 /** How long after a refusal to wait before presuming removal. A peer that is just starting briefly refuses everyone. */
@@ -110,11 +128,13 @@ export function isPresumedRemoved(
 }
 
 /**
- * Whether a member in a later epoch refuses this node, under a mechanism that needs no quorum. Nodes that were removed
- * together would otherwise stay connected to each other, and acknowledge writes that never reach the cluster.
+ * Whether enough members refuse this node from a later epoch that one must be honest. Nodes that were removed together
+ * would otherwise stay connected to each other, and go on serving.
  */
-export function isRefusedByLaterEpoch(member: EpochMember | null, peers: readonly PeerState[]): boolean {
-  if (member === null || !needsAllToSeal(member.descriptor)) return false;
-  const { number, members } = member.genesis.epoch;
-  return peers.some((peer) => members.some(({ id }) => id === peer.id) && (refusingEpoch(peer) ?? 0) > number);
+export function isRefusedByLaterEpoch(
+  { genesis: { epoch }, descriptor }: EpochMember,
+  peers: readonly PeerState[],
+): boolean {
+  const refusing = peers.filter((peer) => (refusingEpoch(peer) ?? 0) > epoch.number).map(({ id }) => id);
+  return includesHonestMember({ ...epoch, faults: descriptor.faults }, ({ id }) => refusing.includes(id));
 }

@@ -13,7 +13,8 @@ const DRAIN_MS = 5_000;
  * genesis includes, or write to the log that the next epoch continues.
  */
 export async function retireUnsealed(member: EpochMember, { epoch, transferred }: Genesis): Promise<void> {
-  if (transferred.kind === 'continued') await withDeadline(member.drain(), DRAIN_MS, () => undefined);
+  if (transferred.kind === 'continued' && !member.isRetired)
+    await withDeadline(member.drain(), DRAIN_MS, () => undefined);
   await member.retire(new HyperSyncError(codes.clusterStopped, `The cluster has moved on to epoch ${epoch.number}.`));
 }
 

@@ -6,6 +6,7 @@ import { clusterMetrics } from './cluster-metrics.ts';
 import { diskMetrics } from './disk-metrics.ts';
 import { single, type Family, type Sample } from './family.ts';
 import { governanceMetrics } from './governance-metrics.ts';
+import { identityMetrics } from './identity-metrics.ts';
 import { installationMetrics } from './installation-metrics.ts';
 import { integrityMetrics } from './integrity-metrics.ts';
 import { personalDataMetrics } from './personal-data-metrics.ts';
@@ -51,7 +52,8 @@ export class Metrics {
   async #families(node: Node | null): Promise<readonly Family[]> {
     const { host, certificates, audit = null } = this.#options;
     const installation = installationMetrics(host, certificates?.() ?? {}, audit);
-    if (node === null || !node.isMember) return installation;
+    if (node === null) return installation;
+    if (!node.isMember) return [...installation, ...identityMetrics(node)];
     const quarantined = single(
       'gauge',
       'hypersync_quarantined',
@@ -61,7 +63,15 @@ export class Metrics {
     const cluster = clusterMetrics(node, await reportOf(node));
     const data = [...(await integrityMetrics(node)), ...(await personalDataMetrics(node))];
     const services = [...upgradeMetrics(node), ...securityMetrics(node), ...this.#governance(node)];
-    return [...installation, quarantined, ...cluster, ...diskMetrics(node), ...data, ...services];
+    return [
+      ...installation,
+      quarantined,
+      ...cluster,
+      ...identityMetrics(node),
+      ...diskMetrics(node),
+      ...data,
+      ...services,
+    ];
   }
 
   /** Governance metrics exist only under the Byzantine fault model. */

@@ -4,6 +4,7 @@ import type { Continuation } from '../continuation/continuation.ts';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { needsAllToSeal } from '../epoch/fault-model.ts';
+import { hasIdentity } from '../epoch/identity.ts';
 import { isContinuable } from '../epoch/lineage.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import type { MigrationMessage } from '../epoch/peer-messages.ts';
@@ -56,6 +57,10 @@ export interface MigrationDeps extends PreflightDeps, Mechanisms {
   readonly continuation: Pick<Continuation, 'decide' | 'haveState'>;
   /** Whether a reachable peer does not take part in the epoch. */
   readonly isInactive: (peer: NodeId) => boolean;
+  /** Whether a member has lost its data, and waits to rejoin. */
+  readonly isWithoutData: (member: NodeId) => boolean;
+  /** Adds the cluster's ID and the new members' incarnations, which are known once they have answered. */
+  readonly identify: (current: Epoch, next: Epoch) => Epoch;
   /** Why this node no longer participates; otherwise null. */
   readonly ended: () => HyperSyncError | null;
   readonly behind: () => readonly NodeId[];
@@ -231,15 +236,19 @@ export class Migration {
 
   async #plan(
     member: EpochMember,
-    to: Epoch,
+    requested: Epoch,
     until: number,
     mayShow?: (key: string) => boolean,
   ): Promise<MigrationPlan> {
-    const results = new Map(await this.#exchange.askAll(to, member.genesis.epoch, until));
-    // A member whose mechanism is stopped or ignored cannot contribute its writes, even if its host answers.
-    if (needsAllToSeal(member.descriptor))
-      for (const { id } of member.genesis.epoch.members)
-        if (this.#deps.isInactive(id)) results.set(id, { kind: 'unreachable' });
+    const current = member.genesis.epoch;
+    const results = new Map(await this.#exchange.askAll(requested, current, until));
+    const to = this.#deps.identify(current, requested);
+    for (const { id } of current.members) {
+      // A member whose mechanism is stopped or ignored cannot contribute its writes, even if its host answers.
+      const lacksWrites = needsAllToSeal(member.descriptor) && this.#deps.isInactive(id);
+      const cannotVote = hasIdentity(current) && this.#deps.isWithoutData(id);
+      if (lacksWrites || cannotVote) results.set(id, { kind: 'unreachable' });
+    }
     const plan = buildPlan(member, to, this.#deps.descriptorOf(to.mechanism), results, this.#deps.connectionProblem);
     if (plan.problem !== null) return plan;
     const move = { ...this.#moveOf(plan), resets: resetsData(member, to, endsLineage(member, plan)) };

@@ -8,6 +8,7 @@ import type { Epoch, Genesis } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { includesHonestMember, needsAllToSeal } from '../epoch/fault-model.ts';
 import { featureVersionOf, nextFeatures, withSecurity, withUpgradePolicy } from '../epoch/features.ts';
+import { withIdentity } from '../epoch/identity.ts';
 import { canContinueWith, isContinuable, lineageOf } from '../epoch/lineage.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import type { SecuritySettings } from '../epoch/security-settings.ts';
@@ -82,7 +83,7 @@ export function requestEpoch(
   const base = mechanism === current.mechanism ? current.config : defaultsOf(mechanism);
   const config = { ...base, ...canonicalSettings(target.config ?? {}) };
   const plain = { number: current.number + 1, mechanism, config, members, ...nextFeatures(current, target) };
-  const governed = withGovernance(plain, descriptorOf(mechanism), genesis, target.governance);
+  const governed = withGovernance(withIdentity(plain, current), descriptorOf(mechanism), genesis, target.governance);
   return withSecurity(withUpgradePolicy(governed, current, target.unattended), current, target.security);
 }
 

@@ -6,6 +6,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId, StopSign } from '@hypersync/interface';
 import { describeConviction, type Convicted } from '../epoch/convictions.ts';
 import { encodeEpoch, type Epoch, type Genesis } from '../epoch/epoch.ts';
+import { replacedBetween, withoutIdentity } from '../epoch/identity.ts';
 import { accountsOf } from '../governance/ledger.ts';
 import { unchangedEpoch, withConfiguredWeights } from '../governance/requests.ts';
 import type { MigrationTarget } from './plan.ts';
@@ -87,9 +88,10 @@ export function requireNoSlashUndone(target: MigrationTarget, base: EpochStart, 
     );
 }
 
-/** Whether nothing but scheduled epochs lies between two epochs. */
+/** Whether nothing but scheduled epochs and readmissions lies between two epochs. */
 export function isOnlyRenewed(base: EpochStart, now: EpochStart): boolean {
-  if (base.epoch.governance === undefined || !hasSettings(unchangedEpoch(base, 0), base, now)) return false;
+  const isAutomatic = base.epoch.governance !== undefined || replacedBetween(base.epoch, now.epoch).length > 0;
+  if (!isAutomatic || !hasSettings(unchangedEpoch(base, 0), base, now)) return false;
   const convicted = convictedSince(base, now).map(({ member }) => member);
   const before = stakesIn(base);
   const after = stakesIn(now);
@@ -111,7 +113,10 @@ export function isFulfilled(requested: Epoch, base: EpochStart, now: EpochStart)
 /** Whether an epoch has this record with the configured weights, apart from the members convicted since `base`. */
 function hasSettings(record: Epoch, base: EpochStart, now: EpochStart): boolean {
   const members = without(convictedSince(base, now), record.members);
-  return isSame(encodeEpoch({ ...record, members }), encodeEpoch(unchangedEpoch(now, record.number)));
+  return isSame(
+    encodeEpoch(withoutIdentity({ ...record, members })),
+    encodeEpoch(withoutIdentity(unchangedEpoch(now, record.number))),
+  );
 }
 
 function convictedSince(base: EpochStart, { convictions = [] }: EpochStart): readonly Convicted[] {

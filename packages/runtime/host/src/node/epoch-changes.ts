@@ -1,6 +1,9 @@
 import type { NodeId } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
 import { Continuation } from '../continuation/continuation.ts';
+import { identifyEpoch } from '../identity/admission.ts';
+import { Readmitter } from '../identity/readmitter.ts';
+import { isWithoutData } from '../identity/view.ts';
 import type { NodeDeps } from '../lifecycle/deps.ts';
 import type { EpochManager } from '../lifecycle/epoch-manager.ts';
 import { Migration, type MigrationDeps, type Presence } from '../migration/coordinator.ts';
@@ -12,11 +15,12 @@ interface NodeParts extends Pick<MigrationDeps, 'notifier' | 'assess' | 'preflig
   readonly calls: PeerCalls;
 }
 
-/** Connects the two parts that end epochs to a node. */
+/** Connects the parts that end epochs to a node. */
 export function createEpochChanges(
   deps: NodeDeps,
   { epochs, ...parts }: NodeParts,
-): { readonly migration: Migration; readonly continuation: Continuation } {
+): { readonly migration: Migration; readonly continuation: Continuation; readonly readmitter: Readmitter } {
+  const { identity } = epochs.participation;
   const peerOf = (member: NodeId): PeerState | undefined => epochs.peers.find(({ id }) => id === member);
   const common = { ...parts, self: deps.self, isInactive: (peer: NodeId) => epochs.health.absenceOf(peer) !== null };
   const continuation = new Continuation({
@@ -30,6 +34,12 @@ export function createEpochChanges(
   const migration = new Migration({
     ...common,
     continuation,
+    preflight: async (epoch, coordinator) => {
+      await identity?.awaitFounding();
+      await parts.preflight(epoch, coordinator);
+    },
+    isWithoutData: (member) => isWithoutData(identity?.view.reports.of(member)?.standing),
+    identify: (current, next) => (identity === null ? next : identifyEpoch(identity.view, current, next)),
     member: () => epochs.member,
     ended: () => epochs.ended,
     behind: () => epochs.peerEpochs.behind,
@@ -42,7 +52,12 @@ export function createEpochChanges(
     connectionProblem: (member) => peerOf(member)?.problem ?? null,
     invite: (members) => epochs.invite(members),
   });
-  return { migration, continuation };
+  const readmitter = new Readmitter({
+    continuation,
+    isCoordinating: () => migration.isCoordinating,
+    preload: (member, next) => epochs.preload(member, next),
+  });
+  return { migration, continuation, readmitter };
 }
 
 /** A disconnected peer counts as unreachable only once the failure detector suspects it. */

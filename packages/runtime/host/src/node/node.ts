@@ -44,8 +44,10 @@ import type { MultiSignatureStatus } from '../telemetry/multisig-status.ts';
 import { NodeStats } from '../telemetry/node-stats.ts';
 import type { Traces } from '../telemetry/traces.ts';
 import type { Upgrades } from '../upgrade/api.ts';
+import { drain } from './drain.ts';
 import { createEpochChanges } from './epoch-changes.ts';
 import { Governor } from './governor.ts';
+import { identityStatusOf, type IdentityStatus } from './identity-status.ts';
 import { instrument } from './instrument.ts';
 import { NodeStore } from './node-store.ts';
 import { NodePersonalData } from './personal-data.ts';
@@ -152,9 +154,10 @@ export class Node {
       storeChanged: this.#housekeeping.wake,
       servedSecurity: () => this.security?.settings,
       peerMessage: (from, message) => this.migration.receive(from, message),
+      readmit: (member, readmission) => readmitter.request(member, readmission),
       peerCall: (from, message) => this.peerCalls.receive(from, message),
     });
-    const { migration, continuation } = createEpochChanges(deps, {
+    const { migration, continuation, readmitter } = createEpochChanges(deps, {
       epochs: this.#epochs,
       calls: this.peerCalls,
       notifier,
@@ -216,7 +219,12 @@ export class Node {
    * instead of `epoch.clusterId`, which the first epoch lacks. A forced recovery keeps the ID.
    */
   get clusterId(): string | null {
-    return this.isMember ? (this.epoch.clusterId ?? null) : null;
+    return this.#epochs.participation.identity?.view.clusterId ?? null;
+  }
+
+  /** Whether the node waits to rejoin, and which peers are not who they should be. */
+  get identity(): IdentityStatus {
+    return identityStatusOf(this.#epochs.participation.identity);
   }
 
   /** Members proved to have misbehaved in earlier epochs, oldest first. The epoch's `certificate` covers this list. */
@@ -439,7 +447,7 @@ export class Node {
    */
   async stop(options: { readonly drainMs?: number } = {}): Promise<void> {
     const drainMs = options.drainMs ?? 1000;
-    if (drainMs > 0) await this.#drain(drainMs);
+    if (drainMs > 0 && this.isMember) await drain(this, drainMs);
     this.#housekeeping.stop();
     this.#governor.stop();
     await this.integrity.stop();
@@ -477,19 +485,6 @@ export class Node {
       throw new HyperSyncError(codes.nodeNotRunning, fault.message, { hint: fault.hint });
     if (fault === null || this.#autoRestart) return member;
     throw new HyperSyncError(codes.nodeNotRunning, `Node "${this.id}" is not running: ${fault.message}`);
-  }
-
-  async #drain(drainMs: number): Promise<void> {
-    if (!this.isMember) return;
-    const { driver, descriptor } = this.member;
-    if (driver.ended !== null) return;
-    const { leader, transfer, resign } = descriptor.capabilities;
-    const shouldTransfer = !leader || this.leader === this.id;
-    if (shouldTransfer && this.epoch.members.length > 1 && (transfer === true || resign === true)) {
-      void driver.transfer(null);
-      await this.#notifier.until(() => this.leader !== this.id, drainMs);
-    }
-    await this.#notifier.until(() => driver.pendingRequests === 0, drainMs);
   }
 }
 

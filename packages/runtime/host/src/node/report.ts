@@ -7,6 +7,7 @@ import type { MigrationReadiness } from '../health/health-monitor.ts';
 import type { IntegrityReport } from '../integrity/integrity.ts';
 import { stateUsageOf, type StateUsage } from '../lifecycle/state-usage.ts';
 import type { MigrationPhase } from '../migration/coordinator.ts';
+import type { IdentityStatus } from './identity-status.ts';
 import type { Node } from './node.ts';
 
 /** One member, as the reporting node sees it. */
@@ -51,6 +52,7 @@ export interface NodeReport {
   readonly state?: StateUsage | null;
   /** What this node has found and repaired in its data. */
   readonly integrity?: IntegrityReport;
+  readonly identity?: IdentityStatus;
 }
 
 /** How long a question about health waits for a scheduled epoch to begin on all members. */
@@ -100,6 +102,7 @@ export async function reportOf(node: Node): Promise<Required<NodeReport>> {
     availableFeatureVersion: Math.max(featureVersionOf(epoch), supportedByAll(node, health)),
     state: state !== null && isFull(node, state) ? { ...state, isFull: true } : state,
     integrity: node.integrity.report,
+    identity: node.identity,
   };
 }
 

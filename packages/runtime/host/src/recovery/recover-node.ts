@@ -5,7 +5,6 @@ import { KeyValue, type StateMachine } from '@hypersync/state';
 import { nodeAuditPaths } from '../audit/files.ts';
 import { openAuditLog } from '../audit/open-audit-log.ts';
 import { keepEpochs, lockDataFolder, moveKeptEpochs } from '../datadir/durable-storage.ts';
-import { keepState } from '../datadir/keep-state.ts';
 import type { Epoch } from '../epoch/epoch.ts';
 import { admission, membersOf, type BootstrapOptions } from '../node/bootstrap.ts';
 import type { Host } from '../plugins/host.ts';
@@ -49,7 +48,6 @@ export async function recoverNode(
   opened.defer(() => audit.close());
   const facts = { from: salvaged.epoch.number, mechanism: bootstrap.mechanism, members: members.map(({ id }) => id) };
   await audit.record({ by: 'local', event: 'cluster.recovering', facts });
-  await keepState(dataDir, salvaged.epoch.number);
   const kept = await keepEpochs(dataDir);
   const epoch = await bootstrapRecovered(salvaged, { dataDir, bootstrap, self }, random);
   await moveKeptEpochs(dataDir, epoch.number);

@@ -1,4 +1,4 @@
-import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
+import { codes, HyperSyncError, systemRandom, toHex, type Random } from '@hypersync/base';
 import type { Descriptor, DurableImage, NodeId } from '@hypersync/interface';
 import { rebuiltRevision } from '@hypersync/kv-model';
 import { MemoryNetwork } from '@hypersync/network';
@@ -11,6 +11,7 @@ import type { NodeDriver } from '../driver/node-driver.ts';
 import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
 import type { Epoch, EpochEntry, Genesis, TransferredState } from '../epoch/epoch.ts';
 import { extendHistory } from '../epoch/epoch-history.ts';
+import { hasIdentity, withIdentity } from '../epoch/identity.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import { Node } from '../node/node.ts';
 import type { Host } from '../plugins/host.ts';
@@ -48,7 +49,12 @@ export async function bootstrapRecovered(
         hint: 'Use an empty data directory, or move the existing one away.',
       },
     );
-  const next = { ...bootstrap, number: epoch.number + EPOCH_JUMP + Buffer.from(random.bytes(2)).readUInt16BE() };
+  const number = epoch.number + EPOCH_JUMP + Buffer.from(random.bytes(2)).readUInt16BE();
+  const { own, clusterId: founded } = storage.storageIds;
+  const clusterId = epoch.clusterId ?? founded ?? toHex(random.bytes(16));
+  // The survivor cannot know the incarnations of the others, so the epoch takes them as the first epoch does.
+  const identity = hasIdentity(bootstrap) ? { clusterId, incarnations: { [self]: own }, recoveredIn: number } : {};
+  const next = withIdentity({ ...bootstrap, number }, identity);
   const history = extendHistory({ ...left, epoch }, next);
   await storage.begin({ genesis: { ...left, epoch: next, history }, offer: null });
   return next;
@@ -75,6 +81,11 @@ export async function salvage(
   if (entry === null)
     throw new HyperSyncError(codes.invalidEpoch, `The data directory ${dataDir} contains no epoch to recover.`);
   await claimForMachine(dataDir, machine, false);
+  const { clusterId, isRenewed } = storage.storageIds;
+  if (entry.genesis.epoch.number === 1 && isRenewed && clusterId === null)
+    throw new HyperSyncError(codes.invalidEpoch, `The data directory ${dataDir} has none of the cluster's data.`, {
+      hint: 'Run the recovery on a member that has its data.',
+    });
   const last = entry.genesis;
   const { descriptor } = host.plugin(last.epoch.mechanism);
   if (descriptor.guarantee !== 'total-order') throw notTotalOrder(descriptor.id);

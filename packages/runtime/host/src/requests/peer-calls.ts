@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import type { CallMessage } from '../epoch/call-messages.ts';
+import type { CallMessage } from '../epoch/messages/calls.ts';
 
 const TIMEOUT_MS = 5000;
 /** Calls of one member that are handled at the same time. */

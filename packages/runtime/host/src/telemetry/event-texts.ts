@@ -1,17 +1,10 @@
-import { codes, type JsonValue } from '@hypersync/base';
+import { codes } from '@hypersync/base';
 import { describeConviction } from '../epoch/convictions.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
+import type { EventDescription } from './event-description.ts';
+import { describeIdentityChange } from './identity-texts.ts';
 
-/**
- * An event in readable and structured form. It has the same ID in the log, the audit log, the API and the dashboard.
- */
-export interface EventDescription {
-  /** A stable identifier that programs can match on. */
-  readonly id: string;
-  readonly level: 'info' | 'warn' | 'error';
-  readonly text: string;
-  readonly facts: Readonly<Record<string, JsonValue>>;
-}
+export type { EventDescription } from './event-description.ts';
 
 type DescribableEvent = Exclude<NodeEvent, { type: 'decision' }>;
 
@@ -37,12 +30,14 @@ export function describeEvent(event: DescribableEvent): EventDescription {
       return describeCertificate(event);
     case 'peer':
       return describePeer(event.peer);
+    case 'identity':
+      return describeIdentityChange(event.change);
     case 'stranger': {
       const text = `Node "${event.peer}" has a different configuration for this epoch; its messages are ignored`;
       return { id: 'peer.stranger', level: 'error', text, facts: { peer: event.peer } };
     }
     case 'forgetful': {
-      const text = `Node "${event.peer}" rejoined without its data for this epoch, or with an old copy of it; its messages are ignored, and it must be replaced`;
+      const text = `Node "${event.peer}" rejoined without its data for this epoch, or with an old copy of it; its messages are ignored`;
       return { id: 'peer.forgetful', level: 'error', text, facts: { peer: event.peer } };
     }
     case 'evidence': {

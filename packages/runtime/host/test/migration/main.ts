@@ -1,16 +1,18 @@
 // The command behind `npm run migrations`; see README.md.
 import { parseArgs } from 'node:util';
+import { wipes } from '../identity/wipes.ts';
 import { crashAt, scenarios, SCENARIOS, type CrashScenario } from './crash-points.ts';
 import { allPairs, tryPair, type PairResult } from './pairs.ts';
 import { runRounds, type Rounds } from './rounds.ts';
 import { STATES, type StateConditions as Conditions, type StateKind } from './harness/states.ts';
 import { storm } from './storms.ts';
 
-const USAGE = `usage: npm run migrations -- [--pairs | --crashes | --storms N | --rounds N] [options]
+const USAGE = `usage: npm run migrations -- [--pairs | --crashes | --storms N | --wipes N | --rounds N] [options]
 
   --pairs        migrate between every ordered pair of mechanisms, each in a new cluster
   --crashes      crash a member at every step of a migration, each in a new cluster (takes minutes)
   --storms N     run N seeds, starting at --seed, of migrations under random crashes and partitions
+  --wipes N      run N seeds in which members lose their data during changes of epoch
   --rounds N     migrate back and forth N times under load (the default, with N = 200)
   --between A,B  use only these mechanisms (repeatable; storms accept more than two;
                  the default for rounds is raft,paxos and raft,pbft)
@@ -112,6 +114,24 @@ async function storms(conditions: Conditions, between: readonly string[] | undef
   }
 }
 
+async function wipeMembers(
+  conditions: Conditions,
+  between: readonly string[] | undefined,
+  count: number,
+): Promise<void> {
+  for (const among of between ?? ['any']) {
+    let passed = 0;
+    for (let seed = conditions.seed; seed < conditions.seed + count; seed++)
+      try {
+        await wipes({ ...conditions, seed }, among === 'any' ? undefined : among.split(','));
+        passed++;
+      } catch (thrown) {
+        failed((thrown as Error).message, `--wipes 1 --between ${among}`, seed);
+      }
+    say(`${among}: every wiped member returned, and no write was lost, in ${passed} of ${count} runs`);
+  }
+}
+
 async function rounds(conditions: Conditions, between: readonly string[], count: number): Promise<void> {
   const rows: string[] = [];
   for (const pair of between)
@@ -155,6 +175,7 @@ const { values } = parseArgs({
     pairs: { type: 'boolean', default: false },
     crashes: { type: 'boolean', default: false },
     rounds: { type: 'string', default: '200' },
+    wipes: { type: 'string' },
     storms: { type: 'string' },
     between: { type: 'string', multiple: true },
     at: { type: 'string' },
@@ -174,4 +195,5 @@ if (values.help) process.stdout.write(USAGE);
 else if (values.pairs) await pairs(conditions, values.between);
 else if (values.crashes) await crashes(conditions, values.between);
 else if (values.storms !== undefined) await storms(conditions, values.between, Number(values.storms));
+else if (values.wipes !== undefined) await wipeMembers(conditions, values.between, Number(values.wipes));
 else await rounds(conditions, values.between ?? ['raft,paxos', 'raft,pbft'], Number(values.rounds));

@@ -256,7 +256,8 @@ class MemberTransport implements GrpcTransport {
         'hypersync-to': id,
         'hypersync-cluster': this.#cluster,
         'hypersync-lane': purpose,
-        ...(purpose === 'knock' && peer.mayMove === true && { 'hypersync-address': this.address }),
+        'hypersync-address': this.address,
+        'hypersync-epoch': String(peer.listedIn ?? 0),
       },
       mismatch: (certificate) => {
         const { id: named, description } = this.#identities.identify(certificate);
@@ -285,10 +286,9 @@ class MemberTransport implements GrpcTransport {
     const certificate = socket instanceof TLSSocket ? socket.getPeerCertificate() : null;
     const named =
       certificate === null ? { id: from, description: describeNode(from) } : this.#identities.identify(certificate);
-    const link = this.#links.get(named.id ?? '');
     const refuse = (code: ErrorCode, message: string): false => {
       this.#refusals.add(code, message, socket.remoteAddress);
-      link?.refuse(`${code}: ${message}`);
+      this.#links.get(named.id ?? '')?.refuse(`${code}: ${message}`);
       call.emit('error', { code: status.PERMISSION_DENIED, details: `${code}: ${message}` });
       return false;
     };
@@ -303,11 +303,21 @@ class MemberTransport implements GrpcTransport {
       );
     if (header('cluster') !== this.#cluster)
       return refuse(codes.clusterMismatch, `nodes "${this.self}" and "${from}" belong to different clusters`);
+    const address = listenerOf(header('address'), socket.remoteAddress);
+    const isConnected = lane === 'knock' && this.#links.get(from)?.state.connected === true;
+    if (named.id === from && (isConnected || !this.#links.has(from)))
+      this.#context.handlers.unexpected?.({
+        id: from,
+        address: address ?? '',
+        listedIn: Number(header('epoch')) || 0,
+        isConnected,
+      });
+    const link = this.#links.get(named.id ?? '');
     if (link === undefined) return refuse(codes.peerNotAMember, describeNonMember(this.self, from, this.#epoch));
     if (lane === 'knock' && from > this.self) {
       call.end();
       this.#discovery?.miss();
-      link.onDialBack(listenerOf(header('address'), socket.remoteAddress));
+      link.onDialBack(address);
       return false;
     }
     if (from > this.self)

@@ -9,6 +9,18 @@ export interface PeerAddress {
   readonly address: string;
   /** If the member cannot be reached there, also try the address that it names when it asks to be dialed. */
   readonly mayMove?: boolean;
+  /** The epoch of which it is a member. It is named to the peer, which may have lost its own list. */
+  readonly listedIn?: number;
+}
+
+/** An authenticated call from a node that is not a peer, or a request to dial a peer that is already connected. */
+export interface UnexpectedCall {
+  readonly id: NodeId;
+  /** Where the caller listens; empty if it does not say. */
+  readonly address: string;
+  /** The epoch in which the caller lists this node as a member; 0 if it names none. */
+  readonly listedIn: number;
+  readonly isConnected: boolean;
 }
 
 /** Callbacks of a transport. They run on the transport's thread and, except for `greeting`, never inside `send`. */
@@ -27,6 +39,8 @@ export interface TransportHandlers {
   suspicion(peer: NodeId, phi: number): void;
   /** Called when a peer connects, disconnects or is rejected. */
   changed(peer: PeerState): void;
+  /** Called before an unknown node is refused, which it is not if the handler makes it a peer. */
+  unexpected?(call: UnexpectedCall): void;
   /**
    * Returns the handshake message, which a peer must receive before anything else. Called inside `send`. It is sent
    * before the first message on each lane of each connection, and again whenever a different object is returned. If it

@@ -1,5 +1,6 @@
 /** @file Connects the personal data of the compliance package to a running node. */
 import { codes, HyperSyncError, toUtf8, LIMITS } from '@hypersync/base';
+import { backgroundErrorHandler } from '@hypersync/base/background-errors';
 import { PersonalDataService, type RecordStore, type StoredRecord } from '@hypersync/compliance/personal-data';
 import type { AuditLog, Epoch, Log, Node } from '@hypersync/host';
 import { keyAfter, prefixRange, type KeyEntry } from '@hypersync/kv-model';
@@ -7,6 +8,8 @@ import { WatchFeed } from './change-feed.ts';
 
 /** How long a member that is asked about an epoch waits to enter the one before it. */
 const CATCH_UP_MS = 1000;
+
+const onDistrustFailed = backgroundErrorHandler('Marking the data keys as incomplete');
 
 export interface PersonalDataDeps {
   /** The directory of this node's key file. */
@@ -42,6 +45,13 @@ export async function openPersonalData(node: Node, deps: PersonalDataDeps): Prom
   });
   service.onClose(node.personalData.attach(service));
   service.onClose(node.epochChecks.add((next) => checkEpoch(node, service, next)));
+  // The key file of a member that rejoins may be as outdated as its log was.
+  const distrustKeys = async (): Promise<void> =>
+    node.identity.waiting === null ? undefined : service.prepareToJoin();
+  service.onClose(
+    node.onLifecycle(({ type }) => void (type === 'node-failed' && distrustKeys().catch(onDistrustFailed))),
+  );
+  await distrustKeys().catch(onDistrustFailed);
   service.start();
   return service;
 }

@@ -35,6 +35,9 @@ export function nodeOptions(
     ...(discovery === null ? {} : { discovery }),
     record: configuration.records,
     joins: configuration.joins,
+    ...configuration.identity,
+    // Without TLS, all members are on this host, as in a trial.
+    listensFirst: configuration.tls !== null,
     ...configuration.features,
     clockErrorMs: configuration.maxClockErrorMs,
     heartbeatIntervalMs: configuration.heartbeatIntervalMs,

@@ -1,10 +1,12 @@
 import type { Api, Selection } from '@hypersync/api';
 import { codes, HyperSyncError } from '@hypersync/base';
+import { backgroundErrorHandler } from '@hypersync/base/background-errors';
 import {
   createNode,
   featureVersionOf,
   lockDataFolder,
   logEvents,
+  openClusterFile,
   pluginsLimitedTo,
   type AuditLog,
   type Host,
@@ -30,6 +32,14 @@ import { openSecurity } from './own-settings.ts';
 import { pendingSelection, type PendingSelection } from './pending-selection.ts';
 import { logQuarantines } from './quarantine-log.ts';
 import { joinUpgrades, openUpdaterLink } from './upgrades.ts';
+
+/**
+ * A member that has lost its selection with its data takes the mechanism in its cluster file after this long. A script
+ * that has wiped all members can select another one until then.
+ */
+const RESELECT_MS = 5_000;
+
+const onSelectFailed = backgroundErrorHandler('Selecting the mechanism of the former cluster');
 
 /** What a standalone node takes from its installation and its process. */
 export interface StandaloneDeps {
@@ -95,7 +105,7 @@ export async function startStandaloneNode(
   const { api } = server;
   access.attach({ api });
 
-  const selection = initial ?? (await awaitSelection(pending, api, deps));
+  const selection = initial ?? (await awaitSelection(pending, api, deps, options.clusterFile));
   if (selection === null) return null;
   const named = await withPeerNames(configuration, { dataDir, log, signal });
   if (named === null) return null;
@@ -169,6 +179,7 @@ async function awaitSelection(
   pending: PendingSelection,
   api: Api | null,
   deps: StandaloneDeps,
+  clusterFile: string | undefined,
 ): Promise<Selection | null> {
   if (api === null)
     throw new HyperSyncError(
@@ -177,7 +188,12 @@ async function awaitSelection(
       { hint: 'Set protocol.type, or set api_address and then run hypersync select.' },
     );
   await deps.onAwaitingSelection(api.address);
-  return pending.wait(deps.signal);
+  const { found } = await openClusterFile(clusterFile, false);
+  if (found === null || found.members.length === 1) return pending.wait(deps.signal);
+
+  const rejoin = (): void => void pending.select({ mechanism: found.mechanism, config: {} }).catch(onSelectFailed);
+  using _ = setTimeout(rejoin, RESELECT_MS);
+  return await pending.wait(deps.signal);
 }
 
 /** Names the plugins, used or not, that have lowered the feature version of the cluster's first epoch. */

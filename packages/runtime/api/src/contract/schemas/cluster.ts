@@ -17,6 +17,7 @@ import {
   text,
 } from '../schema.ts';
 import { HEALTH_SCHEMAS } from './health.ts';
+import { IDENTITY_SCHEMAS } from './identity.ts';
 import { INTEGRITY_SCHEMAS } from './integrity.ts';
 
 const LEADER = orNull(
@@ -120,6 +121,7 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
       availableFeatureVersion: count('The highest feature version that every member is known to support.'),
       state: refOrNull('StateUsage', 'Null if the size of the state is not known.'),
       integrity: ref('Integrity'),
+      identity: ref('Identity'),
       upgrades: UPGRADES,
       multiSignatures: refOrNull('MultiSignatures', 'Null unless multi-signatures are on.'),
       security: refOrNull('SecurityReport', 'Null if an application opens the listeners itself.'),
@@ -131,6 +133,7 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
       'availableFeatureVersion',
       'state',
       'integrity',
+      'identity',
       'upgrades',
       'multiSignatures',
       'security',
@@ -146,6 +149,7 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
     ['isFull'],
   ),
   ...HEALTH_SCHEMAS,
+  ...IDENTITY_SCHEMAS,
   ...INTEGRITY_SCHEMAS,
   Fault: object(
     'Why the mechanism is not running.',

@@ -31,13 +31,14 @@ export class SimulatedDataDirectory {
   readonly dropped = new Map<number, readonly string[]>();
   readonly volume: SimulatedVolume;
   readonly #simulation: Simulation;
-  readonly #kept = memoryStorage();
+  readonly #kept: NodeStorage;
   readonly #open = new Set<Disk>();
   /** Logs that were put back from a copy, by epoch. */
   readonly #restored = new Map<number, Disk>();
 
-  constructor(simulation: Simulation) {
+  constructor(simulation: Simulation, storageId?: string) {
     this.#simulation = simulation;
+    this.#kept = memoryStorage(storageId);
     this.volume = new SimulatedVolume(simulation);
   }
 
@@ -69,6 +70,11 @@ export class SimulatedDataDirectory {
         await this.#reach(incarnation, 'before it stores its vote');
         await this.#kept.writeVote(epoch, vote);
         await this.#reach(incarnation, 'after it stored its vote');
+      },
+      readExclusion: () => this.#kept.readExclusion(),
+      writeExclusion: async (exclusion) => {
+        await this.#reach(incarnation, 'before it stores its exclusion');
+        await this.#kept.writeExclusion(exclusion);
       },
       saveDropped: async (epoch, lines) => {
         await this.#reach(incarnation, 'before it saves dropped data');

@@ -7,6 +7,9 @@ export class Oracle {
   readonly #mechanisms = new Map<number, string>();
   readonly #decisions = new Map<string, string>();
   readonly #sealed = new Map<NodeId, number>();
+  /** The last epoch in which each node has sent a mechanism's message, and the last of which it has lost its log. */
+  readonly #voted = new Map<NodeId, number>();
+  readonly #forgotten = new Map<NodeId, number>();
 
   /** No plugin is slow here, so a node may fail only because it was stopped or removed, or its disk is full. */
   readonly #allowedFailures = ['HS-2021', 'HS-2027', 'HS-2052'];
@@ -43,6 +46,21 @@ export class Oracle {
     const [place, write] = [`${position.epoch}/${position.index}`, `${session}/${sequence}`];
     if ((this.#decisions.get(place) ?? write) !== write) throw new Error(`members differ in decision ${place}`);
     this.#decisions.set(place, write);
+  }
+
+  voted(node: NodeId, epoch: number): void {
+    if (epoch <= (this.#forgotten.get(node) ?? 0))
+      throw new Error(`${node} votes in epoch ${epoch} as its former self`);
+    this.#voted.set(node, Math.max(epoch, this.#voted.get(node) ?? 0));
+  }
+
+  wiped(node: NodeId): void {
+    this.#forgotten.set(node, this.#voted.get(node) ?? 0);
+  }
+
+  /** Call before the same nodes found another cluster. */
+  forgetCluster(): void {
+    for (const known of [this.#signs, this.#mechanisms, this.#decisions, this.#voted, this.#forgotten]) known.clear();
   }
 
   mechanismOf(epoch: number): string | undefined {

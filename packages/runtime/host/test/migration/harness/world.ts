@@ -1,6 +1,8 @@
 import type { MechanismPlugin, NodeId } from '@hypersync/interface';
 import type { Transport } from '@hypersync/network';
 import { KeyValue, type BlobStore, type Geometry, type StateMachine } from '@hypersync/state';
+import { NO_CLUSTER_FILE, type RememberedCluster } from '../../../src/datadir/cluster-file.ts';
+import type { IdentitySettings } from '../../../src/identity/view.ts';
 import { EventStream } from '../../../src/primitives/event-stream.ts';
 import { ChangeNotifier } from '../../../src/primitives/notifier.ts';
 import type { ClusterMember, Epoch } from '../../../src/epoch/epoch.ts';
@@ -60,6 +62,10 @@ export interface WorldOptions extends Partial<Conditions> {
   readonly clockRates?: Readonly<Record<NodeId, number>>;
   /** Makes the nodes exchange progress reports, as networked nodes do. */
   readonly reporting?: true;
+  /** Makes the nodes found their cluster and rejoin it, as networked nodes do. By default, they have cluster files. */
+  readonly identity?: { readonly hasFiles?: boolean; readonly rejoins?: boolean; readonly refounds?: boolean };
+  /** The founders that are not running at first. `join` starts them. */
+  readonly late?: readonly NodeId[];
   /** Wraps the mechanism on the nodes that are Byzantine. */
   readonly faulty?: Readonly<Record<NodeId, (honest: MechanismPlugin) => MechanismPlugin>>;
 }
@@ -104,7 +110,9 @@ export class World {
   readonly #options: WorldOptions;
   readonly #network: SimulatedNetwork;
   readonly #nodes = new Map<NodeId, Node>();
-  readonly #folders: ReadonlyMap<NodeId, SimulatedDataDirectory>;
+  readonly #folders: Map<NodeId, SimulatedDataDirectory>;
+  readonly #clusterFiles = new Map<NodeId, RememberedCluster | null>();
+  #disks = 0;
   readonly #incarnations = new Map<NodeId, Incarnation>();
   readonly #transports = new Map<NodeId, Transport>();
   #sent = 0;
@@ -115,7 +123,7 @@ export class World {
     this.#options = options;
     this.#network = new SimulatedNetwork(simulation);
     const ids = [...options.nodes, ...(options.joiners ?? [])];
-    this.#folders = new Map(ids.map((id) => [id, new SimulatedDataDirectory(simulation)]));
+    this.#folders = new Map(ids.map((id) => [id, this.#newFolder()]));
   }
 
   /** Returns a node's latest incarnation. */
@@ -150,7 +158,9 @@ export class World {
   }
 
   async start(): Promise<void> {
-    const nodes = await Promise.all(this.#options.nodes.map((id) => this.#load(id)));
+    const nodes = await Promise.all(
+      this.#options.nodes.filter((id) => !this.#options.late?.includes(id)).map((id) => this.#load(id)),
+    );
     await Promise.all(nodes.map((node) => node.run()));
   }
 
@@ -165,6 +175,15 @@ export class World {
     this.#incarnations.get(id)!.isOver = true;
     void this.#transports.get(id)?.close();
     queueMicrotask(() => this.notifier.notify());
+  }
+
+  /** Crashes a node and replaces its disk with an empty one. A lost host takes the cluster file with it. */
+  wipe(id: NodeId, lost: 'disk' | 'host' = 'disk'): void {
+    this.kill(id);
+    this.simulation.note(`${id} loses its ${lost}`);
+    this.#folders.set(id, this.#newFolder());
+    if (lost === 'host') this.#clusterFiles.delete(id);
+    this.oracle.wiped(id);
   }
 
   /** Makes this incarnation's disk full until the returned function is called. */
@@ -221,6 +240,7 @@ export class World {
   async waitFor(condition: () => boolean, withinMs: number, broken: string): Promise<void> {
     if (await this.notifier.until(condition, withinMs)) return;
     const lines = [...this.#nodes].map(async ([id, node]) => {
+      if (!node.isMember) return `\n${id}: ${node.unreadiness?.message}`;
       const status = await node.status().catch((error: Error) => error.message);
       const where = this.isDead(id) ? 'dead' : `epoch ${node.epoch.number}, ${node.migration.phase}`;
       return `\n${id}: ${where}, ${JSON.stringify(status)}`;
@@ -255,6 +275,7 @@ export class World {
         self: id,
         bootstrap: { ...first, transferred: { kind: 'nothing' } },
         joins: !nodes.includes(id),
+        ...(this.#options.identity && { identity: this.#identityOf(id, incarnation) }),
         plugin: (wanted) => host.plugin(wanted),
         admit: () => {},
         openRealm: (plugin) => openRealm(simulation, plugins.get(plugin.id)!, faulty?.[id]),
@@ -279,6 +300,22 @@ export class World {
     return node;
   }
 
+  #newFolder(): SimulatedDataDirectory {
+    this.#disks++;
+    return new SimulatedDataDirectory(this.simulation, String(this.#disks).padStart(32, '0'));
+  }
+
+  #identityOf(id: NodeId, incarnation: Incarnation): IdentitySettings {
+    const { hasFiles = true, rejoins = true, refounds = true } = this.#options.identity!;
+    const write = async (cluster: RememberedCluster | null) => {
+      await this.simulation.take('disk');
+      incarnation.step('before it writes its cluster file');
+      if (!incarnation.isOver) this.#clusterFiles.set(id, cluster);
+    };
+    const file = { found: this.#clusterFiles.get(id) ?? null, isWritable: true, write };
+    return { clusterFile: hasFiles ? file : NO_CLUSTER_FILE, rejoins, refounds, listensFirst: false };
+  }
+
   #step(id: NodeId, incarnation: Incarnation, what: string, about?: string, sent?: SentMessage): void {
     if (incarnation.isOver) return;
     const more = sent && (() => this.#describe(sent));
@@ -297,11 +334,17 @@ export class World {
     const { simulation } = this;
     if (event.type !== 'decision') simulation.note(`${event.node}: ${describeEvent(event).text}`);
     else simulation.note(`${event.node} decides ${JSON.stringify(event.decision.position)}`, event.decision.value);
-    try {
+    this.#check(() => {
       if (this.#options.faulty?.[event.node] === undefined) this.oracle.saw(event);
       this.onEvent(event);
+    });
+  }
+
+  #check(invariant: () => void): void {
+    try {
+      invariant();
     } catch (thrown) {
-      simulation.fail(thrown);
+      this.simulation.fail(thrown);
     }
   }
 
@@ -317,6 +360,7 @@ export class World {
         else {
           this.#step(from, incarnation, `sends to ${to}`, `epoch ${channel}`, sent);
           this.#keep(sent);
+          if (!incarnation.isOver) this.#check(() => this.oracle.voted(from, channel));
           if (this.loses(sent)) return true;
         }
         return (

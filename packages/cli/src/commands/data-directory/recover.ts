@@ -1,13 +1,14 @@
-import { existsSync, statSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { nodeAuditPaths, recoverNode } from '@hypersync/host';
 import { bootstrapMembersOf, dataDirOf, hasEpochs, withStoredPeerNames } from '@hypersync/server/configuration';
-import { offerOf, readConfiguration, type ConfigurationFlags } from '../configuration.ts';
-import { usageError, type Context } from '../context.ts';
-import { withInstallation } from '../installation.ts';
-import { quotedList } from '../report.ts';
+import { offerOf, readConfiguration, type ConfigurationFlags } from '../../configuration.ts';
+import { usageError, type Context } from '../../context.ts';
+import { withInstallation } from '../../installation.ts';
+import { quotedList } from '../../report.ts';
+import { actAsOwnerOf } from './owner.ts';
 
 export interface RecoverFlags extends ConfigurationFlags {
   readonly forceNewCluster?: boolean;
@@ -78,28 +79,4 @@ async function wasRemoved(dataDir: string): Promise<boolean> {
     }
   }
   return false;
-}
-
-/**
- * When run as root, switches to the directory's owner, so that the service can use the files created there. Returns a
- * function that switches back.
- */
-function actAsOwnerOf(folder: string): () => void {
-  if (process.geteuid?.() !== 0) return () => {};
-  const [{ uid, gid }, ownGroup] = [statSync(folder), process.getegid!()];
-  process.setegid!(gid);
-  process.seteuid!(uid);
-  const back = (): void => {
-    process.seteuid!(0);
-    process.setegid!(ownGroup);
-  };
-  if (hasEpochs(folder)) return back;
-  back();
-  throw new HyperSyncError(
-    codes.storageFailed,
-    `${folder} belongs to user ${uid}, who cannot access it at this path.`,
-    {
-      hint: 'Run this command where the node runs. For a volume, run it in a container that mounts the volume.',
-    },
-  );
 }

@@ -1,0 +1,15 @@
+import type { Schema } from '../operation.ts';
+import { choice, list, object, orNull, ref, text } from '../schema.ts';
+
+export const IDENTITY_SCHEMAS: Readonly<Record<string, Schema>> = {
+  Identity: object('The identity of the cluster and its members.', {
+    clusterId: orNull(text('The random ID; null below feature version 4 and until the cluster is founded.')),
+    waiting: orNull(text('If this node has lost its data, why it has not rejoined yet and what to do.')),
+    alarms: list(ref('IdentityAlarm'), 'The peers that are not who they should be.'),
+  }),
+  IdentityAlarm: object('A peer belongs to another cluster, or two processes run under its name.', {
+    kind: choice(['foreign-cluster', 'duplicate-member'], 'The kind of alarm.'),
+    peer: text('The name of the peer.'),
+    message: text('What is wrong, and what to do.'),
+  }),
+};

@@ -1,0 +1,72 @@
+/** @file Moves a damaged consensus log out of the way, so that its member can rejoin with a new incarnation. */
+import { existsSync } from 'node:fs';
+import { rename } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { NodeId } from '@hypersync/interface';
+import { nodeLogFiles, storageError } from '@hypersync/storage';
+import { hasIdentity } from '../epoch/identity.ts';
+import type { RememberedCluster } from './cluster-file.ts';
+import { durableStorage, numbersIn, readStoredEpoch } from './durable-storage.ts';
+import { readExclusion } from './exclusion-file.ts';
+import { keepState } from './keep-state.ts';
+import { OwnerFile } from './owner-file.ts';
+
+const ARCHIVE = 'set-aside';
+/** The files are gathered under this name, so that a node that crashes meanwhile finishes the move. */
+const UNFINISHED = 'unfinished';
+/** The checkpoints stay, because they hold no votes and shorten the transfer. */
+const MOVED = ['epochs', 'checkpointed', 'lives', 'lives.copy'];
+
+/** Whether other members could readmit the owner of a damaged directory, as far as its files and the rest tell. */
+export async function canRejoin(
+  dataDir: string,
+  self: NodeId,
+  known: { readonly remembered: RememberedCluster | null; readonly hasPeers: boolean },
+): Promise<boolean> {
+  if ((await readExclusion(dataDir)) !== null) return false;
+  const [stored] = await Promise.allSettled([readStoredEpoch(dataDir, self)]);
+  const epoch = stored.status === 'fulfilled' ? stored.value : null;
+  if (epoch !== null) return hasIdentity(epoch) && epoch.members.length > 1;
+  if (known.remembered !== null) return known.remembered.clusterId !== null && known.remembered.members.length > 1;
+  return known.hasPeers && hasIdentity(await OwnerFile.open(join(dataDir, 'node'), self));
+}
+
+export function isBeingSetAside(dataDir: string): boolean {
+  return existsSync(join(dataDir, ARCHIVE, UNFINISHED));
+}
+
+/**
+ * Moves the epochs to a new directory, and returns its path. The node is left with a new incarnation and the knowledge
+ * that it has lost data, so it founds no cluster.
+ *
+ * @throws HS-2027 on an I/O error.
+ */
+export async function setAside(dataDir: string, self: NodeId): Promise<string> {
+  const archive = join(dataDir, ARCHIVE);
+  const unfinished = join(archive, UNFINISHED);
+  try {
+    await nodeLogFiles.makeFolder(unfinished);
+    for (const name of MOVED) {
+      const isPending = existsSync(join(dataDir, name)) && !existsSync(join(unfinished, name));
+      if (isPending) await rename(join(dataDir, name), join(unfinished, name));
+    }
+    await keepState(dataDir, unfinished);
+    await nodeLogFiles.syncFolder(unfinished);
+
+    const { storageIds } = await durableStorage(dataDir, self);
+    storageIds.markStateLost(await lastEpochIn(join(unfinished, 'epochs')));
+    await storageIds.flush();
+
+    const kept = join(archive, String(((await numbersIn(archive)).at(-1) ?? 0) + 1));
+    await rename(unfinished, kept);
+    await nodeLogFiles.syncFolder(archive);
+    return kept;
+  } catch (thrown) {
+    throw storageError(thrown, `Cannot move the damaged files to ${archive}`);
+  }
+}
+
+/** A folder without a genesis may belong to an epoch that was only prepared. */
+async function lastEpochIn(epochs: string): Promise<number> {
+  return (await numbersIn(epochs)).findLast((epoch) => existsSync(join(epochs, String(epoch), 'begin'))) ?? 1;
+}

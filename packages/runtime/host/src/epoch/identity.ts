@@ -1,0 +1,142 @@
+/**
+ * @file The fields of an epoch record that identify the cluster and the members' data directories, and the report in
+ * which a node tells its peers the same about itself. A directory's *incarnation* is its random storage ID.
+ */
+import { count, flag, isObject, list, nullable, oneOf, optional, record, textUpTo } from '@hypersync/base/shape';
+import type { NodeId } from '@hypersync/interface';
+import { hasFeature } from '@hypersync/kv-model';
+
+/** All fields require feature version 4. */
+export interface EpochIdentity {
+  /** The first epoch follows from the configuration and lacks the ID, so read `Node.clusterId` instead. */
+  readonly clusterId?: string;
+  /** The incarnation with which each member was admitted. A founder has no entry while it has its first one. */
+  readonly incarnations?: Readonly<Record<NodeId, string>>;
+  /** The epoch that the last forced recovery started. */
+  readonly recoveredIn?: number;
+}
+
+interface IdentifiedEpoch extends EpochIdentity {
+  readonly number: number;
+  readonly featureVersion?: number;
+  readonly members: readonly { readonly id: NodeId }[];
+}
+
+/** Cluster IDs and incarnations are 32 hex digits. */
+export const isRandomId = (value: unknown): value is string =>
+  typeof value === 'string' && /^[0-9a-f]{32}$/.test(value);
+
+export const isEpochIdentity = record<EpochIdentity>({
+  clusterId: optional(isRandomId),
+  incarnations: optional(
+    (value): value is Record<NodeId, string> => isObject(value) && Object.values(value).every(isRandomId),
+  ),
+  recoveredIn: optional(count),
+});
+
+export function hasIdentity({ featureVersion }: Pick<IdentifiedEpoch, 'featureVersion'>): boolean {
+  return hasFeature(featureVersion, 'clusterIdentity');
+}
+
+export function incarnationIn({ incarnations = {} }: EpochIdentity, member: NodeId): string | null {
+  return Object.hasOwn(incarnations, member) ? incarnations[member]! : null;
+}
+
+/** Returns the last epoch whose members were listed before their incarnations were known. */
+export function foundingEpochOf({ recoveredIn = 1 }: EpochIdentity): number {
+  return recoveredIn;
+}
+
+/** Returns `next` with the identity of an earlier epoch, in which the incarnations of `admitted` are replaced. */
+export function withIdentity<Next extends IdentifiedEpoch>(
+  next: Next,
+  { clusterId, incarnations, recoveredIn }: EpochIdentity,
+  admitted: ReadonlyMap<NodeId, string> = new Map(),
+): Next {
+  const all = [...Object.entries(incarnations ?? {}), ...admitted];
+  const ofMembers = all.filter(([member]) => next.members.some(({ id }) => id === member));
+  return {
+    ...withoutIdentity(next),
+    ...(clusterId !== undefined && { clusterId }),
+    ...(ofMembers.length > 0 && { incarnations: Object.fromEntries(ofMembers) }),
+    ...(recoveredIn !== undefined && { recoveredIn }),
+  };
+}
+
+export function withoutIdentity<Some extends EpochIdentity>(epoch: Some): Some {
+  const { clusterId: _clusterId, incarnations: _incarnations, recoveredIn: _recoveredIn, ...rest } = epoch;
+  return rest as Some;
+}
+
+/** Returns the members of both epochs whose incarnation has been replaced in between. */
+export function replacedBetween(before: IdentifiedEpoch, after: IdentifiedEpoch): readonly NodeId[] {
+  if (!hasIdentity(before)) return [];
+  const staying = after.members.map(({ id }) => id).filter((id) => before.members.some((one) => one.id === id));
+  return staying.filter((id) => incarnationIn(after, id) !== incarnationIn(before, id));
+}
+
+/**
+ * - `founding`: the node has the first epoch from its configuration, and no cluster ID yet.
+ * - `member`: it takes part in its epoch.
+ * - `blank`: it has no data, and waits to be admitted.
+ * - `lost`: likewise, but it has damaged or outdated files, which may be the last of the cluster's data.
+ */
+export type Standing = 'founding' | 'member' | 'blank' | 'lost';
+
+/** Why a member does not support a request to rejoin. */
+export type RejoinRefusal = 'wrong-key' | 'duplicate' | 'too-often';
+
+export interface IdentityReport {
+  readonly t: 'identity';
+  readonly standing: Standing;
+  /** The ID that the sender has or remembers. */
+  readonly clusterId: string | null;
+  readonly incarnation: string;
+  /** Distinguishes the sender's process from others with the same name. */
+  readonly process: string;
+  /** The last epoch in which the sender knows that it has taken part; 0 if none. */
+  readonly epoch: number;
+  /** The sender's vote on the cluster ID, in hex; null after the first epoch. */
+  readonly vote: string | null;
+  readonly asksToRejoin: boolean;
+  /** The sender's signature of its incarnation, in hex; empty unless it asks and has a key. */
+  readonly signature: string;
+  /** The requests to rejoin that the sender supports. */
+  readonly supported: readonly { readonly id: NodeId; readonly incarnation: string }[];
+  /** The incarnation with which the receiver votes, as far as the sender knows. */
+  readonly expected: string | null;
+  readonly refusal: RejoinRefusal | null;
+}
+
+export const isIdentityReport = record<IdentityReport>({
+  t: oneOf('identity'),
+  standing: oneOf('founding', 'member', 'blank', 'lost'),
+  clusterId: nullable(isRandomId),
+  incarnation: isRandomId,
+  process: isRandomId,
+  epoch: count,
+  vote: nullable(textUpTo(1024)),
+  asksToRejoin: flag,
+  signature: textUpTo(128),
+  supported: list(record<IdentityReport['supported'][number]>({ id: textUpTo(64), incarnation: isRandomId })),
+  expected: nullable(textUpTo(128)),
+  refusal: nullable(oneOf('wrong-key', 'duplicate', 'too-often')),
+});
+
+export const ALARM_KINDS = ['foreign-cluster', 'duplicate-member'] as const;
+
+/** A peer belongs to another cluster with the same names, or two processes run under its name. */
+export interface IdentityAlarm {
+  readonly kind: (typeof ALARM_KINDS)[number];
+  readonly peer: NodeId;
+}
+
+/** What happens to the identity of a node or its cluster. */
+export type IdentityChange =
+  | IdentityAlarm
+  | { readonly kind: 'founded'; readonly clusterId: string }
+  | { readonly kind: 'all-blank'; readonly formerId: string | null }
+  | { readonly kind: 'unrecorded'; readonly problem: string }
+  | { readonly kind: 'set-aside'; readonly problem: string; readonly directory: string }
+  | { readonly kind: 'waiting'; readonly message: string }
+  | { readonly kind: 'rejoined'; readonly member: NodeId; readonly epoch: number };

@@ -1,0 +1,69 @@
+/**
+ * @file The founders choose the cluster's ID by single-decree Paxos. There are no requests: each founder reports its
+ * durable vote, and reacts to the votes of the others.
+ */
+import { toHex } from '@hypersync/base';
+import type { NodeId } from '@hypersync/interface';
+import { compareBallots, decodeVote, type Ballot, type Vote } from '../continuation/votes.ts';
+import { isRandomId } from '../epoch/identity.ts';
+
+export interface Votes {
+  readonly self: NodeId;
+  /** The last known vote of each founder, including this one. */
+  readonly votes: ReadonlyMap<NodeId, Vote>;
+  readonly isQuorum: (founders: readonly NodeId[]) => boolean;
+}
+
+/** Returns null if the text is not a vote on a cluster ID. */
+export function parseVote(hex: string): Vote | null {
+  try {
+    const vote = decodeVote(Buffer.from(hex, 'hex'));
+    return vote.accepted === null || isRandomId(toHex(vote.accepted.ending)) ? vote : null;
+  } catch (thrown) {
+    if (thrown instanceof RangeError) return null;
+    throw thrown;
+  }
+}
+
+export function acceptedId({ accepted }: Vote): string | null {
+  return accepted === null ? null : toHex(accepted.ending);
+}
+
+/** Returns the ID that this founder has accepted, if a quorum has accepted it in the same ballot. */
+export function chosenId({ self, votes, isQuorum }: Votes): string | null {
+  const own = votes.get(self)!;
+  const agreeing = [...votes].filter(
+    ([, vote]) => isSame(vote.accepted?.ballot, own.accepted?.ballot) && acceptedId(vote) === acceptedId(own),
+  );
+  return isQuorum(agreeing.map(([id]) => id)) ? acceptedId(own) : null;
+}
+
+/** Returns this founder's vote after it has reacted to the others. It is the same object if there is nothing to do. */
+export function nextVote({ self, votes, isQuorum }: Votes, newId: () => Uint8Array): Vote {
+  const own = votes.get(self)!;
+  const promised = highestBallot(votes);
+  if (isSame(own.accepted?.ballot, promised)) return own;
+
+  const accepted = [...votes.values()].flatMap((vote) => vote.accepted ?? []);
+  const latest = accepted.sort((a, b) => compareBallots(a.ballot, b.ballot)).at(-1);
+  if (latest !== undefined && isSame(latest.ballot, promised)) return { ...own, promised, accepted: latest };
+  if (!isSame(own.promised, promised)) return { ...own, promised };
+
+  const promisers = [...votes].filter(([, vote]) => isSame(vote.promised, promised)).map(([id]) => id);
+  if (promised.proposer !== self || !isQuorum(promisers)) return own;
+  return { ...own, accepted: { ballot: promised, ending: latest?.ending ?? newId() } };
+}
+
+/** Returns the vote with which this founder starts a ballot. */
+export function newBallot({ self, votes }: Votes): Vote {
+  return { ...votes.get(self)!, promised: { round: highestBallot(votes).round + 1, proposer: self } };
+}
+
+function highestBallot(votes: Votes['votes']): Ballot {
+  const promises = [...votes.values()].map(({ promised }) => promised);
+  return promises.sort(compareBallots).at(-1)!;
+}
+
+function isSame(a: Ballot | undefined, b: Ballot | undefined): boolean {
+  return a !== undefined && b !== undefined && compareBallots(a, b) === 0;
+}

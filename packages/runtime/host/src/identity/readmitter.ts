@@ -1,0 +1,65 @@
+import { LIMITS } from '@hypersync/base';
+import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
+import type { NodeId } from '@hypersync/interface';
+import type { Continuation } from '../continuation/continuation.ts';
+import type { Epoch } from '../epoch/epoch.ts';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import { withIdentity } from '../epoch/identity.ts';
+import { isContinuable } from '../epoch/lineage.ts';
+import { unchangedEpoch } from '../governance/requests.ts';
+import { stopSignFor } from '../migration/data/consent.ts';
+import { retiredWriters } from '../migration/plan.ts';
+
+/** How often a request is repeated, because a change of leader may have dropped it or another may have replaced it. */
+const REPEAT_MS = 2_000;
+
+const onRequestFailed = bestEffortErrorHandler('Readmitting a member');
+
+export interface ReadmitterDeps {
+  readonly continuation: Pick<Continuation, 'decide'>;
+  /** Whether an administrator's request is in progress on this node. The log keeps one request per member. */
+  readonly isCoordinating: () => boolean;
+  readonly preload: (member: EpochMember, next: Epoch) => Promise<void>;
+}
+
+/** The new incarnations of members that have lost their data. */
+export interface Readmission {
+  readonly clusterId: string;
+  readonly incarnations: ReadonlyMap<NodeId, string>;
+}
+
+/**
+ * Asks for an epoch that differs only in the incarnations of some members. Every member does so by itself, and there
+ * are no preflight checks, so no single member can force or prevent it.
+ */
+export class Readmitter {
+  readonly #deps: ReadmitterDeps;
+  #last: { readonly member: EpochMember; readonly at: number } | null = null;
+
+  constructor(deps: ReadmitterDeps) {
+    this.#deps = deps;
+  }
+
+  /** Call it repeatedly until the epoch has ended. */
+  request(member: EpochMember, readmission: Readmission): void {
+    if (member.sealed || !member.state.complete || this.#deps.isCoordinating()) return;
+    if (this.#last?.member === member && performance.now() - this.#last.at < REPEAT_MS) return;
+    this.#last = { member, at: performance.now() };
+    this.#endEpoch(member, readmission).catch(onRequestFailed);
+  }
+
+  async #endEpoch(member: EpochMember, { clusterId, incarnations }: Readmission): Promise<void> {
+    const { genesis, descriptor } = member;
+    const unchanged = unchangedEpoch(genesis, genesis.epoch.number + 1);
+    const next = withIdentity(unchanged, { ...genesis.epoch, clusterId }, incarnations);
+    const lost = [...incarnations.keys()];
+    await this.#deps.preload(member, next);
+
+    if (isContinuable(member)) {
+      const hasRoom = retiredWriters(genesis) < LIMITS.retiredWriters;
+      const request = { next: hasRoom ? next : null, lost, until: performance.now() + REPEAT_MS };
+      if ((await this.#deps.continuation.decide(member, request)) !== 'seal') return;
+    }
+    await member.driver.seal(stopSignFor({ from: descriptor, to: descriptor }, next, []), lost);
+  }
+}

@@ -1,0 +1,39 @@
+import type { IdentityAlarm, IdentityChange } from '../epoch/identity.ts';
+import type { EventDescription } from './event-description.ts';
+
+export function describeAlarm({ kind, peer }: IdentityAlarm): string {
+  return kind === 'foreign-cluster'
+    ? `Node "${peer}" belongs to another cluster with the same names. Stop the members of the cluster that you do not want, and run hypersync wipe --force --forget-cluster on each`
+    : `Two processes run as node "${peer}". Stop the one that does not have the member's data`;
+}
+
+export function describeIdentityChange(change: IdentityChange): EventDescription {
+  const { kind: _kind, ...facts } = change;
+  switch (change.kind) {
+    case 'foreign-cluster':
+      return { id: 'peer.foreign', level: 'error', text: describeAlarm(change), facts };
+    case 'duplicate-member':
+      return { id: 'peer.duplicate', level: 'error', text: describeAlarm(change), facts };
+    case 'founded':
+      return { id: 'cluster.founded', level: 'info', text: `The cluster has the ID ${change.clusterId}`, facts };
+    case 'all-blank': {
+      const text =
+        'Every member of the former cluster has an empty data directory, so a new, empty cluster replaces it';
+      return { id: 'cluster.replaced', level: 'warn', text, facts };
+    }
+    case 'unrecorded': {
+      const text = `The node cannot remember its cluster outside its data directory; set cluster_file to a writable path. ${change.problem}`;
+      return { id: 'cluster.unrecorded', level: 'warn', text, facts };
+    }
+    case 'set-aside': {
+      const text = `${change.problem} The node has moved its files to ${change.directory}, and asks to rejoin. Check its disk`;
+      return { id: 'log.set-aside', level: 'error', text, facts };
+    }
+    case 'waiting':
+      return { id: 'node.waiting', level: 'warn', text: change.message, facts: {} };
+    case 'rejoined': {
+      const text = `Node "${change.member}" had lost its data, and votes again from epoch ${change.epoch}`;
+      return { id: 'member.rejoined', level: 'warn', text, facts };
+    }
+  }
+}

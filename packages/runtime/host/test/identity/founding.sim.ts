@@ -1,0 +1,146 @@
+// @module-tag slow
+import { expect, it } from 'vitest';
+import { SEED } from '../../../../../test/seed.ts';
+import { clusterIds, inCluster, put, ready, setMembers, startBlank, valuesAt } from './cluster.ts';
+
+const AN_ID = [expect.stringMatching(/^[0-9a-f]{32}$/)];
+const NO_FILES = { identity: { hasFiles: false } };
+
+it.for(['raft', 'pbft', 'crdt'])(
+  '%s: a quorum founds the cluster, and a late founder joins its first epoch',
+  (mechanism) =>
+    inCluster(mechanism, 'abcd', { late: ['a'] }, async (world) => {
+      await ready(world, 'bcd');
+      await put(world, 'b', 'blue');
+      await world.join('a');
+      await ready(world, 'abcd');
+      await world.simulation.pass(4000);
+      expect(clusterIds(world, 'abcd')).toEqual(AN_ID);
+      expect([world.node('a').epoch.number, await valuesAt(world, 'a')]).toEqual([1, ['blue']]);
+    }),
+);
+
+it('founders that crash and lose links while they vote choose one ID', async () => {
+  for (let seed = SEED; seed < SEED + 8; seed++)
+    await inCluster('raft', 'abcde', { seed }, async (world) => {
+      const { random } = world.simulation;
+      const ids = 'abcde'.split('');
+      for (let i = 0; i < 6; i++) {
+        const [one, other] = random.sample(ids, 2);
+        world.cut(one!, other!);
+        await world.simulation.pass(random.nextInt(random.pick([5, 5, 4000])));
+        await world.restart(random.pick(ids));
+      }
+      world.heal();
+      await ready(world, 'abcde');
+      expect(clusterIds(world, 'abcde')).toEqual(AN_ID);
+    });
+});
+
+it('a founder that starts after the first epoch is admitted in a new one', () =>
+  inCluster('raft', 'abc', { late: ['c'] }, async (world) => {
+    await ready(world, 'ab');
+    await world.node('a').migration.start({ mechanism: 'raft', store: { historyRevisions: 5000 } });
+    await world.join('c');
+    await ready(world, 'abc');
+    expect([world.node('c').epoch.number, clusterIds(world, 'abc')]).toEqual([3, AN_ID]);
+  }));
+
+it('a blank founder of a cluster that has grown founds no other while its peers are away', () =>
+  inCluster('raft', 'a', { joiners: ['b'] }, async (world) => {
+    await world.join('b');
+    await setMembers(world, 'a', 'ab');
+    world.kill('b');
+    await startBlank(world, 'a');
+    await world.simulation.pass(20_000);
+    expect(world.node('a').isMember).toBe(false);
+    expect(world.node('a').identity.waiting).toMatch(/Start b\. .*hypersync recover --force-new-cluster/);
+  }));
+
+it.for([
+  ['with cluster files, while the third is away', {}, true],
+  ['without cluster files, while the third answers', NO_FILES, false],
+] as const)('two blank members of three found no cluster %s', ([, options, isAway]) =>
+  inCluster('raft', 'abc', options, async (world) => {
+    await ready(world, 'abc');
+    if (isAway) world.kill('c');
+    await startBlank(world, 'ab');
+    await world.simulation.pass(20_000);
+    for (const id of 'ab') {
+      expect(world.node(id).unreadiness?.message).toContain('are no quorum without it');
+      await expect(world.node(id).read('color', { level: 'eventual' })).rejects.toMatchObject({ code: 'HS-2020' });
+    }
+  }),
+);
+
+it('without a cluster file, a blank founder does not trust a member that has never met it', () =>
+  inCluster('raft', 'abc', { ...NO_FILES, late: ['c'] }, async (world) => {
+    await ready(world, 'ab');
+    world.kill('b');
+    await world.join('c');
+    await world.simulation.pass(10_000);
+    expect(world.node('c').identity.waiting).toMatch(/may have voted before.* Start b\./);
+    await world.restart('b');
+    await ready(world, 'abc');
+  }));
+
+it('a second cluster stops serving for good when a member of the first returns, and both raise an alarm', () =>
+  inCluster('raft', 'abc', {}, async (world) => {
+    await ready(world, 'abc');
+    await put(world, 'c', 'blue');
+    world.kill('c');
+    await startBlank(world, 'ab', 'host');
+    world.oracle.forgetCluster();
+    world.oracle.allowDamage();
+    await ready(world, 'ab');
+    await put(world, 'a', 'red');
+    await put(world, 'b', 'red');
+    await world.restart('c');
+    await world.simulation.pass(2000);
+    expect(world.node('c').identity.alarms.map(({ peer }) => peer)).toEqual(['a', 'b']);
+    expect(world.node('a').identity.alarms).toMatchObject([{ kind: 'foreign-cluster', peer: 'c' }]);
+    expect(world.node('c').ended).toBeNull();
+    world.kill('c');
+    await world.restart('a');
+    for (const id of 'ab') await expect(put(world, id, 'green')).rejects.toThrow('names of an older one');
+  }));
+
+it.for([3, 4])('at feature version %i, members that are all blank found a new cluster', (featureVersion) =>
+  inCluster('raft', 'abc', { featureVersion }, async (world) => {
+    await ready(world, 'abc');
+    await put(world, 'a', 'blue');
+    const before = world.node('a').clusterId;
+    const warnings: unknown[] = [];
+    world.onEvent = (event) =>
+      void (event.type === 'identity' && event.change.kind === 'all-blank' && warnings.push(event.change.formerId));
+    for (const id of 'abc') world.wipe(id);
+    world.oracle.forgetCluster();
+    for (const id of 'abc') await world.restart(id);
+    await ready(world, 'abc');
+    expect([warnings, await valuesAt(world, 'c')]).toEqual([[before, before, before], []]);
+    expect(clusterIds(world, 'abc')).toEqual(before === null ? [null] : [expect.not.stringMatching(before)]);
+  }),
+);
+
+it('members that may not found again keep waiting when all are blank', () =>
+  inCluster('raft', 'abc', { identity: { refounds: false } }, async (world) => {
+    await ready(world, 'abc');
+    await startBlank(world, 'abc');
+    await world.simulation.pass(10_000);
+    expect(world.node('a').identity.waiting).toContain('No member has its data');
+  }));
+
+it.for(['raft', 'pbft'])(
+  '%s: raising the feature version gives the cluster an ID, and readmits a blank member',
+  (mechanism) =>
+    inCluster(mechanism, 'abcd', { featureVersion: 3 }, async (world) => {
+      await put(world, 'a', 'blue');
+      await startBlank(world, 'd');
+      await world.simulation.pass(10_000);
+      expect(clusterIds(world, 'abcd')).toEqual([null]);
+      expect(world.node('d').identity.waiting).toContain('hypersync feature-version raise');
+      await world.migrate({ mechanism, featureVersion: 4 }, {});
+      await ready(world, 'abcd');
+      expect([clusterIds(world, 'abcd'), await valuesAt(world, 'd')]).toEqual([AN_ID, ['blue']]);
+    }),
+);

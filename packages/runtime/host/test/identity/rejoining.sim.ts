@@ -1,0 +1,152 @@
+// @module-tag slow
+import { expect, it } from 'vitest';
+import { SEED } from '../../../../../test/seed.ts';
+import type { IdentityReport } from '../../src/epoch/identity.ts';
+import { decodePeerMessage, encodePeerMessage } from '../../src/epoch/peer-messages.ts';
+import { MECHANISMS, ORDERED } from '../migration/harness/mechanisms.ts';
+import type { World } from '../migration/harness/world.ts';
+import { clusterIds, inCluster, put, ready, setMembers, startBlank, valuesAt } from './cluster.ts';
+import { wipes } from './wipes.ts';
+
+function forgeReports(world: World, sender: string, change: () => Partial<IdentityReport>) {
+  world.forge = ({ from, bytes }) => {
+    const message = decodePeerMessage(bytes);
+    return from === sender && message?.t === 'identity' ? encodePeerMessage({ ...message, ...change() }) : bytes;
+  };
+}
+
+it.for(MECHANISMS)(
+  '%s: a member that lost its disk, and one that lost its host, come back by themselves',
+  (mechanism) =>
+    inCluster(mechanism, 'abcd', {}, async (world) => {
+      await ready(world, 'abcd');
+      const hasValues = world.node('a').descriptor.guarantee !== 'approximate';
+      if (hasValues) await put(world, 'a', 'blue');
+      await world.simulation.pass(1000);
+      const before = clusterIds(world, 'a');
+      await startBlank(world, 'a');
+      await ready(world, 'abcd');
+      await startBlank(world, 'b', 'host');
+      await ready(world, 'abcd');
+      expect([world.node('b').epoch.number, clusterIds(world, 'abcd')]).toEqual([3, before]);
+      for (const id of hasValues ? 'ab' : '') expect(await valuesAt(world, id)).toEqual(['blue']);
+    }),
+);
+
+it.for(ORDERED)(
+  '%s keeps every acknowledged write while members are wiped during changes of epoch',
+  async (mechanism) => {
+    expect((await wipes({ seed: SEED }, [mechanism])).value.epochs).toBeGreaterThan(4);
+  },
+);
+
+it.for(['raft', 'crdt'])('%s: two blank members of five come back together', (mechanism) =>
+  inCluster(mechanism, 'abcde', {}, async (world) => {
+    await put(world, 'a', 'blue');
+    await world.simulation.pass(1000);
+    await startBlank(world, 'ae');
+    await ready(world, 'abcde');
+    expect(await valuesAt(world, 'e')).toEqual(['blue']);
+  }),
+);
+
+it('a blank member does not complete a quorum with one that lacks the last write', () =>
+  inCluster('raft', 'abc', {}, async (world) => {
+    await ready(world, 'abc');
+    world.kill('c');
+    await put(world, 'a', 'blue');
+    world.kill('a');
+    await startBlank(world, 'b');
+    await world.restart('c');
+    await world.simulation.pass(20_000);
+    expect(world.node('c').health.mayStillFail).toBe(-1);
+    await world.restart('a');
+    await ready(world, 'abc');
+    expect(await valuesAt(world, 'b')).toEqual(['blue']);
+  }));
+
+it('a member that starts from an old copy of its log rejoins', () =>
+  inCluster('raft', 'abc', {}, async (world) => {
+    world.oracle.allowDamage();
+    await ready(world, 'abc');
+    const putBack = await world.copyLog('c');
+    await put(world, 'c', 'blue');
+    await world.simulation.pass(1000);
+    putBack();
+    await world.restart('c');
+    await world.simulation.pass(10_000);
+    expect([world.node('c').epoch.number, await valuesAt(world, 'c')]).toEqual([2, ['blue']]);
+  }));
+
+it.for([false, true])(
+  'crdt: a blank host that ran without its peers rejoins unless it has written (%s)',
+  (hasWritten) =>
+    inCluster('crdt', 'abc', {}, async (world) => {
+      world.oracle.allowDamage();
+      await put(world, 'c', 'blue');
+      await world.simulation.pass(1000);
+      world.separate(['c']);
+      world.wipe('c', 'host');
+      world.oracle.forgetCluster();
+      await world.restart('c');
+      if (hasWritten) await put(world, 'c', 'red');
+      world.heal();
+      await world.simulation.pass(10_000);
+      expect(world.node('c').ended?.code).toBe(hasWritten ? 'HS-2024' : undefined);
+      expect(await valuesAt(world, hasWritten ? 'a' : 'c')).toEqual(['blue']);
+    }),
+);
+
+it('a member rejoins three times in a row, and then once a minute', () =>
+  inCluster('raft', 'abc', {}, async (world) => {
+    for (let i = 0; i < 4; i++) {
+      await ready(world, 'abc');
+      await startBlank(world, 'c');
+    }
+    await world.simulation.pass(20_000);
+    expect(world.node('c').identity.waiting).toContain('once a minute');
+    await ready(world, 'abc', 60_000);
+  }));
+
+let turn = 0;
+it.for([
+  ['rejoining is turned off', { identity: { rejoins: false } }, () => ({}), '--rejoin true'],
+  ['it has another signing key', {}, () => ({ signature: '00' }), 'another signing key'],
+  ['two processes have its name', {}, () => ({ process: String(turn++ % 3).repeat(32) }), 'Another process'],
+] as const)('a blank member is not readmitted if %s', ([, options, change, advice]) =>
+  inCluster('raft', 'abc', options, async (world) => {
+    await ready(world, 'abc');
+    forgeReports(world, 'c', change);
+    await startBlank(world, 'c');
+    await world.simulation.pass(20_000);
+    expect(world.node('c').identity.waiting).toContain(advice);
+    expect([world.node('a').epoch.number, world.node('a').health.mayStillFail]).toEqual([1, 0]);
+  }),
+);
+
+it('one Byzantine member can neither replace the incarnation of another nor stop it', () =>
+  inCluster('pbft', 'abcd', {}, async (world) => {
+    await ready(world, 'abcd');
+    const incarnation = 'f'.repeat(32);
+    forgeReports(world, 'd', () => ({ epoch: 9, expected: incarnation, supported: [{ id: 'a', incarnation }] }));
+    await world.simulation.pass(10_000);
+    await put(world, 'a', 'blue');
+    expect(world.node('a').epoch.number).toBe(1);
+  }));
+
+it.for(['raft', 'crdt'])('%s: a removed member serves nothing after a restart, until it is added again', (mechanism) =>
+  inCluster(mechanism, 'abc', {}, async (world) => {
+    await put(world, 'c', 'blue');
+    await setMembers(world, 'c', 'ab');
+    world.separate(['c']);
+    await world.restart('c');
+    await expect(world.node('c').read('color', { level: 'eventual' })).rejects.toMatchObject({ code: 'HS-2052' });
+    await expect(world.node('c').entries()).rejects.toMatchObject({ code: 'HS-2052' });
+    await world.simulation.pass(3000);
+    world.heal();
+    await setMembers(world, 'a', 'abc');
+    await ready(world, 'abc');
+    await world.restart('c');
+    await ready(world, 'abc');
+  }),
+);

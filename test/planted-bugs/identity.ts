@@ -1,0 +1,44 @@
+// Plants one bug in the host's rules for blank members, and expects the simulation of wiped members to find it.
+import { readFileSync } from 'node:fs';
+import { registerHooks } from 'node:module';
+
+const SEEDS = 40;
+
+/** The file in packages/runtime/host/src, the correct text and its replacement. */
+const BUGS: Readonly<Record<string, readonly [string, string, string]>> = {
+  'enters-any-epoch': [
+    'identity/admission.ts',
+    "return hasUnusedPlace(view, epoch) ? 'allowed' : 'refused';",
+    "return 'allowed';",
+  ],
+  'ignores-the-incarnation': [
+    'identity/admission.ts',
+    "return named === view.incarnation ? 'allowed' : 'refused';",
+    "return 'allowed';",
+  ],
+  'votes-before-asking': [
+    'identity/identity.ts',
+    "this.#takesPart = this.view.standing === 'member';",
+    'this.#takesPart = true;',
+  ],
+};
+
+const bug = BUGS[process.argv[2] ?? ''];
+if (bug === undefined) throw new Error(`Name one of these bugs: ${Object.keys(BUGS).join(', ')}.`);
+const [file, correct, wrong] = bug;
+const target = new URL(`../../packages/runtime/host/src/${file}`, import.meta.url);
+const source = readFileSync(target, 'utf8');
+if (!source.includes(correct)) throw new Error(`${file} no longer contains "${correct}".`);
+registerHooks({
+  load: (url, context, next) =>
+    url === target.href ? { ...next(url, context), source: source.replace(correct, wrong) } : next(url, context),
+});
+
+const { wipes } = await import('../../packages/runtime/host/test/identity/wipes.ts');
+try {
+  for (let seed = 1; seed <= SEEDS; seed++) await wipes({ seed }, ['raft']);
+  console.log('The bug was not found.');
+  process.exitCode = 1;
+} catch (thrown) {
+  console.log(`The bug was found: ${(thrown as Error).message.split('\n')[0]}`);
+}
