@@ -1,5 +1,5 @@
 // @module-tag slow
-import { expect, it, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { inWorld } from '../../host/test/migration/harness/world.ts';
 import { ClusterIdentity } from '../src/cluster/identity.ts';
 
@@ -7,14 +7,15 @@ const nodes = ['a', 'b', 'c', 'd'];
 
 it('all members report one ID, and a term that grows with each leader and epoch but not with a rotation', async () => {
   const mechanisms = ['raft', 'paxos', 'pbft', 'hotstuff'];
-  await inWorld({ mechanisms, nodes, featureVersion: 4 }, async (world) => {
-    for (const id of nodes) vi.spyOn(world.node(id), 'clusterId', 'get').mockReturnValue('ab'.repeat(16));
+  await inWorld({ mechanisms, nodes, featureVersion: 4, identity: {} }, async (world) => {
+    await world.node('a').readBarrier();
+    const clusterId = BigInt(`0x${world.node('a').clusterId!.slice(0, 16)}`);
     const identities = nodes.map((id) => new ClusterIdentity(world.node(id), 1n));
     const sharedTerm = async (): Promise<bigint> => {
       await world.node('a').propose({ key: 'k', value: 'v' });
       await world.simulation.pass(500);
       const { raftTerm } = identities[0]!.current;
-      for (const { current } of identities) expect(current).toEqual({ clusterId: 0xabab_abab_abab_ababn, raftTerm });
+      for (const { current } of identities) expect(current).toEqual({ clusterId, raftTerm });
       return raftTerm;
     };
     for (const mechanism of mechanisms.slice(1)) {

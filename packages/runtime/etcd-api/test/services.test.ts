@@ -167,7 +167,9 @@ it('applies each write once and keeps a watch across a change of leader and a mi
   const { header } = await put('before');
   await writeDuring(node!.migration.start({ mechanism: 'pbft' }));
   expect(node!.descriptor.id).toBe('pbft');
-  expect((await put('after')).header!.raftTerm).toBeGreaterThan(header!.raftTerm);
+  const { header: after } = await put('after');
+  expect(after!.raftTerm).toBeGreaterThan(header!.raftTerm);
+  for (const { clusterId } of [header!, after!]) expect(clusterId).toBe(BigInt(`0x${node!.clusterId!.slice(0, 16)}`));
   await expect.poll(keys).toEqual(written);
 });
 
