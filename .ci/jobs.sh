@@ -72,6 +72,7 @@ job_planted-bugs() {
 job_migrations() {
   npm run -s migrations -- --pairs --seed "$HYPERSYNC_FIRST_SEED"
   npm run -s migrations -- --crashes --seed "$HYPERSYNC_FIRST_SEED"
+  npm run -s migrations -- --wipes 200 --seed "$HYPERSYNC_FIRST_SEED"
   npm run -s migrations -- --storms 200 --seed "$HYPERSYNC_FIRST_SEED"
   npm run -s migrations -- --rounds 200 --seed "$HYPERSYNC_FIRST_SEED"
 }

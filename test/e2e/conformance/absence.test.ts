@@ -136,4 +136,10 @@ it('an old copy is refused although its only peer crashed soon after the lost wr
   await a.start();
   await eventually(() => expect(b.rest('GET', '/v1/values/new/0')).rejects.toMatchObject({ code: 'HS-2024' }));
   expect(await keysAt(a)).not.toContain('new/19');
+
+  await a.kill();
+  await b.kill('SIGTERM');
+  rmSync(join(data, 'excluded'));
+  await b.start();
+  expect(await keysAt(b)).toContain('new/19');
 });

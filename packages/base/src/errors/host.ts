@@ -1,12 +1,5 @@
 import type { ErrorTable } from './entry.ts';
 
-/**
- * The remedy for a member that lost its durable state. Under its old name it could contradict its earlier votes, and
- * the cluster could lose writes.
- */
-export const REPLACE_NODE =
-  'add a node with a new name and an empty data directory (hypersync certs, hypersync members add), then remove this one (hypersync members remove)';
-
 /** HS-2001 to HS-2049: the host runtime, its plugins and its storage. */
 export const HOST_ERRORS = {
   'HS-2001': {
@@ -185,7 +178,7 @@ export const HOST_ERRORS = {
     title: 'Node storage is corrupt',
     cause:
       'A file of the node was changed or removed, by a failing disk or by hand, or its state differs from that of the other members. The node repairs its state by itself, but never its write-ahead log.',
-    hint: `Run hypersync status to see whether the node is repairing the damage. If not, do not repair or empty the data directory: a node that has lost acknowledged state endangers the cluster. Check the disk, ${REPLACE_NODE}.`,
+    hint: 'Run hypersync status to see whether the node is repairing the damage, and check its disk. If it is not, and the other members are a quorum, stop it, move its data directory away and start it, so that it rejoins. Never repair a log by hand.',
     exit: 65,
     http: 500,
   },

@@ -1,12 +1,11 @@
 import type { ErrorTable } from './entry.ts';
-import { REPLACE_NODE } from './host.ts';
 
 /** HS-205x and HS-206x: cluster nodes, epochs and migration. */
 export const NODE_ERRORS = {
   'HS-2050': {
     title: 'Invalid epoch record',
     cause: 'An epoch record in the data directory, or one received from a peer, cannot be decoded.',
-    hint: `Check that all members run compatible releases. If a file on this node is damaged, keep the node stopped, ${REPLACE_NODE}.`,
+    hint: 'Check that all members run compatible releases. If a file on this node is damaged and the other members are a quorum, move its data directory away and start it, so that it rejoins.',
     exit: 65,
     http: 500,
   },

@@ -6,14 +6,17 @@ import { writeDurably } from '@hypersync/storage';
 import { MISSING, readExpendable } from './guarded-file.ts';
 
 export interface StoredExclusion {
-  /** A node is `superseded` if it belongs to a cluster that was founded under the names of an older one. */
-  readonly kind: 'removed' | 'superseded';
+  /**
+   * A node is `superseded` if its cluster was founded under the names of an older one. It is `outdated` if it has lost
+   * data, and does not rejoin because it may have writes that no other member has.
+   */
+  readonly kind: 'removed' | 'superseded' | 'outdated';
   /** It ends when the node enters a later epoch than this. */
   readonly epoch: number;
 }
 
 const FILE = 'excluded';
-const isExclusion = record<StoredExclusion>({ kind: oneOf('removed', 'superseded'), epoch: count });
+const isExclusion = record<StoredExclusion>({ kind: oneOf('removed', 'superseded', 'outdated'), epoch: count });
 
 /** What a damaged file stands for. */
 const REMOVED_IN_UNKNOWN_EPOCH: StoredExclusion = { kind: 'removed', epoch: Number.MAX_SAFE_INTEGER };

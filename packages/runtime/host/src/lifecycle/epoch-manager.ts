@@ -120,8 +120,8 @@ export class EpochManager {
   async start(): Promise<void> {
     const { storage, bootstrap, joins, network } = this.#deps;
     const known = await storage.latest();
-    const { identity, exclusion } = this.participation;
-    await exclusion.load();
+    const { identity } = this.participation;
+    await this.participation.load(known?.genesis);
     const bootstraps = known === null && !joins && (await identity?.mayBootstrap()) !== false;
     const entry = bootstraps ? { genesis: bootstrap, offer: null } : known;
     if (known === null && entry !== null) await storage.begin(entry);

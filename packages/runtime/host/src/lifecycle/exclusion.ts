@@ -55,8 +55,9 @@ export class Exclusion {
   }
 
   /** Reads the exclusion of an earlier process. It takes effect with `entered`. */
-  async load(): Promise<void> {
+  async load(): Promise<StoredExclusion | null> {
     this.#stored = await this.#deps.storage.readExclusion();
+    return this.#stored;
   }
 
   /** Call when the node has resumed an epoch, or has entered a new one and so is a member again. */
@@ -77,9 +78,8 @@ export class Exclusion {
     this.#isPresumed = false;
   }
 
-  /** Stores that the node belongs to the younger of two clusters, and returns the error with which it must stop. */
-  supersede(epoch: number): HyperSyncError {
-    const exclusion = { kind: 'superseded', epoch } as const;
+  /** Stores an exclusion, and returns the error with which the node must stop. */
+  record(exclusion: StoredExclusion): HyperSyncError {
     void this.#store(exclusion);
     return exclusionError(this.#deps.self, exclusion);
   }

@@ -3,6 +3,7 @@ import type { NodeId } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
 import type { Epoch, Genesis } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
+import { hasIdentity } from '../epoch/identity.ts';
 import { logEpochOf } from '../epoch/lineage.ts';
 import type { SendReport } from '../identity/announcer.ts';
 import { Identity } from '../identity/identity.ts';
@@ -93,6 +94,17 @@ export class Participation {
     };
   }
 
+  /** Reads what earlier processes have stored. `stored` is the node's latest epoch, if it has one. */
+  async load(stored: Genesis | undefined): Promise<void> {
+    const {
+      self,
+      storage: { storageIds },
+    } = this.#deps;
+    if ((await this.exclusion.load()) !== null || stored === undefined || !hasIdentity(stored.epoch)) return;
+    // The operator has deleted the exclusion, in order to save the node's own writes. Its peers still refuse it.
+    if (storageIds.stateLostInEpoch >= logEpochOf(stored, self) && !storageIds.isRenewed) storageIds.markStateLost(0);
+  }
+
   /** Returns why a reachable member is not participating, or null if no reason is known. */
   absenceOf(peer: NodeId): string | null {
     const { identity } = this;
@@ -133,11 +145,12 @@ export class Participation {
   #withdraw(): void {
     const { self, storage } = this.#deps;
     const { member, catchUp, report, announce } = this.#node;
-    const rejoins = this.identity?.view.awaitsAdmission === true;
-    const reason = stateLostError(self, storage.storageIds.stateLostInEpoch, rejoins);
-    if (!rejoins) return this.halt(reason);
+    const { stateLostInEpoch: epoch } = storage.storageIds;
+    const view = this.identity?.view;
+    if (view?.awaitsAdmission !== true)
+      return this.halt(this.exclusion.reason ?? this.exclusion.record({ kind: 'outdated', epoch }));
 
-    if (this.identity?.view.standing === 'lost') report(reason);
+    if (view.standing === 'lost') report(stateLostError(self, epoch, true));
     member()?.retire(this.waitingError).catch(report);
     catchUp()?.enter(this.noEpoch);
     announce();
@@ -171,7 +184,7 @@ export class Participation {
       },
       startAfresh: () => (joins ? catchUp()?.enter(this.noEpoch) : enter(bootstrap)),
       withdraw: () => this.#withdraw(),
-      supersede: (epoch) => this.halt(this.exclusion.supersede(epoch)),
+      supersede: (epoch) => this.halt(this.exclusion.record({ kind: 'superseded', epoch })),
       readmit: (current, readmission) => events.readmit?.(current, readmission),
     });
   }

@@ -79,7 +79,8 @@ export function presumedRemovedError(self: NodeId): HyperSyncError {
 }
 
 /** Returns the error for a node that has found an exclusion in its data directory, or is storing one. */
-export function exclusionError(self: NodeId, { kind }: StoredExclusion): HyperSyncError {
+export function exclusionError(self: NodeId, { kind, epoch }: StoredExclusion): HyperSyncError {
+  if (kind === 'outdated') return stateLostError(self, epoch);
   if (kind === 'removed') return notMemberError(self, 'it was removed', true);
   return new HyperSyncError(
     codes.nodeNotRunning,
