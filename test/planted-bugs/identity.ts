@@ -23,16 +23,20 @@ const BUGS: Readonly<Record<string, readonly [string, string, string]>> = {
   ],
 };
 
+/** Peers that have met the former incarnation would stop the node before it votes, and so hide a gap in the check. */
+const IGNORES_OBJECTIONS = ['lifecycle/participation.ts', 'return this.identity.loseState();', 'return;'] as const;
+
 const bug = BUGS[process.argv[2] ?? ''];
 if (bug === undefined) throw new Error(`Name one of these bugs: ${Object.keys(BUGS).join(', ')}.`);
-const [file, correct, wrong] = bug;
-const target = new URL(`../../packages/runtime/host/src/${file}`, import.meta.url);
-const source = readFileSync(target, 'utf8');
-if (!source.includes(correct)) throw new Error(`${file} no longer contains "${correct}".`);
-registerHooks({
-  load: (url, context, next) =>
-    url === target.href ? { ...next(url, context), source: source.replace(correct, wrong) } : next(url, context),
-});
+for (const [file, correct, wrong] of [bug, IGNORES_OBJECTIONS]) {
+  const target = new URL(`../../packages/runtime/host/src/${file}`, import.meta.url);
+  const source = readFileSync(target, 'utf8');
+  if (!source.includes(correct)) throw new Error(`${file} no longer contains "${correct}".`);
+  registerHooks({
+    load: (url, context, next) =>
+      url === target.href ? { ...next(url, context), source: source.replace(correct, wrong) } : next(url, context),
+  });
+}
 
 const { wipes } = await import('../../packages/runtime/host/test/identity/wipes.ts');
 try {

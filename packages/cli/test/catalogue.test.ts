@@ -58,12 +58,12 @@ describe('choosing a mechanism needs no installation', () => {
       expect((await program(null, 'explain', code)).out).toMatch(/^HS-1301: /);
   });
 
-  it('explain never advises rejoining under the same name with an empty data directory', async () => {
+  it('explain advises giving up a data directory only if the other members are a quorum', async () => {
     const codes = Object.keys(ERRORS).filter((code) => code.startsWith('HS-20'));
     const pages = await Promise.all(codes.map(async (code) => (await program(null, 'explain', code)).out));
-    const emptied = pages.filter((text) => text.includes('empty'));
+    const emptied = pages.filter((text) => /empty|data directory away/.test(text));
     expect(emptied).toContainEqual(expect.stringMatching(/^HS-2050: /));
-    expect(emptied.filter((text) => !/with a new name and an empty data directory/.test(text))).toEqual([]);
+    expect(emptied.filter((text) => !text.includes('the other members are a quorum'))).toEqual([]);
   });
 
   it('explain says what to do for each reason of a rejection', async () => {

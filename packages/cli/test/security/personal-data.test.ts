@@ -161,7 +161,7 @@ it('refuses the changes that would lose the data keys, also if the members that 
   await nodes[2]!.stop({ drainMs: 0 });
   await expect.poll(() => nodes[0]!.peers.find(({ id }) => id === 'n3')?.suspected, { timeout: 20_000 }).toBe(true);
   expect((await run('members remove n3')).err).toMatch(/HS-2055.*data keys of personal data/s);
-  expect((await run('members remove n3 --allow-weaker')).err).toMatch(/"n3".*destroy its key directory/);
+  expect((await run('members remove n3 --allow-weaker')).err).toMatch(/"n3".*run hypersync wipe/);
   await json('members remove n1');
   const removed = /HS-2\d+.*no longer a member.*still holds 1 data key.*Destroy its key directory/s;
   await expect.poll(async () => (await run('personal-data status')).err, { timeout: 20_000 }).toMatch(removed);

@@ -1,5 +1,5 @@
 // @module-tag slow
-import { cpSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createNode, type CreateNodeOptions, type Node } from '@hypersync/host';
@@ -18,9 +18,9 @@ it('the probe, the report and the metrics agree about a data directory that was 
   const peers = await Promise.all(
     ['a', 'b', 'c'].map(async (id) => ({ id, address: `127.0.0.1:${await freePort()}` })),
   );
-  const start = async (i: number): Promise<{ node: Node; api: Api }> => {
+  const start = async (i: number, rejoins = true): Promise<{ node: Node; api: Api }> => {
     const { id: nodeId, address: bindAddress } = peers[i]!;
-    const own = { nodeId, bindAddress, dataDir: join(folder, nodeId) };
+    const own = { nodeId, bindAddress, rejoins, dataDir: join(folder, nodeId) };
     const options: CreateNodeOptions = { ...own, host, peers, mechanism: 'raft', credentials: null };
     const node = await createNode(options).start();
     cleanUp.defer(() => node.stop({ drainMs: 0 }));
@@ -40,9 +40,8 @@ it('the probe, the report and the metrics agree about a data directory that was 
   rmSync(join(folder, 'c'), { recursive: true });
   renameSync(join(folder, 'copy'), join(folder, 'c'));
 
-  // If the peers object while the node is still starting, the start fails. The next one then remembers why.
-  const restored = await start(2).catch(() => start(2));
-  await expect.poll(async () => (await ask(restored.api, '/readyz')).text, EVENTUALLY).toContain('HS-2024');
+  const restored = await start(2, false);
+  await expect.poll(async () => (await ask(restored.api, '/readyz')).text, EVENTUALLY).toContain('--rejoin true');
   await expect
     .poll(async () => (await ask(a.api, '/v1/cluster')).body, EVENTUALLY)
     .toMatchObject({ mayStillFail: 0, health: { ready: true, members: [{}, {}, { id: 'c', state: 'failed' }] } });
@@ -50,4 +49,10 @@ it('the probe, the report and the metrics agree about a data directory that was 
   expect(text).toMatch(/^hypersync_quorum_failure_tolerance 0$/m);
   expect(text).toMatch(/^hypersync_member_up\{member="c"\} 0$/m);
   expect((await ask(a.api, '/readyz')).status).toBe(200);
+  expect((await ask(restored.api, '/metrics')).text).toMatch(/^hypersync_rejoining 1$/m);
+
+  await restored.node.stop();
+  await start(2);
+  await expect.poll(() => a.node.health, EVENTUALLY).toMatchObject({ ready: true, mayStillFail: 1 });
+  await expect.poll(() => existsSync(join(folder, 'c/before-recovery/1/log')), EVENTUALLY).toBe(true);
 });

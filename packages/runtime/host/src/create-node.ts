@@ -185,7 +185,7 @@ async function startOrRejoin(options: CreateNodeOptions, machine: StateMachine, 
 
     const directory = await setAside(dataDir, self);
     const node = await start(options, machine, hooks);
-    node.emit({ type: 'identity', node: self, change: { kind: 'set-aside', problem: thrown.message, directory } });
+    node.emit({ type: 'identity', node: self, identity: { kind: 'set-aside', problem: thrown.message, directory } });
     return node;
   }
 }

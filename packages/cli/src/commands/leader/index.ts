@@ -16,7 +16,8 @@ export async function leader(
     throw usageError('The command must be one of: leader, leader move, leader move MEMBER.');
   const remote = remotesOf(context, flags)[0]!;
   const status = await remote.request<LeaderStatus>('GET', PATH);
-  const { mode } = status;
+  // A node of an earlier release names no mode, and cannot move its leader.
+  const { mode = 'fixed' }: Partial<LeaderStatus> = status;
   const print = (current: string | null, text: string): number => {
     const facts = { mode, leader: current, previous: status.leader, changed: current !== status.leader };
     context.report.result({ schemaVersion: 1, kind: 'leader', ...facts }, plain(text));

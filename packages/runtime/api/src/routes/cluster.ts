@@ -69,11 +69,6 @@ export const listMembers: Handler = async (_call, { node }) => {
   return { epoch, members: members.map(memberAsJson), mayStillFail, haveKeys, upgrades };
 };
 
-export const getLeader: Handler = async (_call, { node }) => {
-  const { id, leader, member } = node();
-  return { leader, term: member.driver.lastStatus?.term ?? 0, self: leader === id };
-};
-
 export const getActivity: Handler = async (_call, { node }) => ({
   seconds: node()
     .record.seconds()

@@ -1,7 +1,10 @@
 import { moveLeaderFor } from '@hypersync/host';
 import type { Handler } from '../call.ts';
 
-export const getLeader: Handler = async (_call, { node }) => node().leadership.status;
+export const getLeader: Handler = async (_call, { node }) => {
+  const { id, leader, member, leadership } = node();
+  return { ...leadership.status, leader, term: member.driver.lastStatus?.term ?? 0, self: leader === id };
+};
 
 export const moveLeader: Handler = async ({ body, caller }, { node, audit }) =>
   moveLeaderFor({ by: caller.name, audit }, node(), (body as { readonly to?: string }).to);

@@ -98,6 +98,8 @@ export interface IdentityReport {
   readonly epoch: number;
   /** The sender's vote on the cluster ID, in hex; null after the first epoch. */
   readonly vote: string | null;
+  /** Whether the sender has been running since it helped to found the cluster. */
+  readonly isWitness: boolean;
   readonly asksToRejoin: boolean;
   /** The sender's signature of its incarnation, in hex; empty unless it asks and has a key. */
   readonly signature: string;
@@ -116,6 +118,7 @@ export const isIdentityReport = record<IdentityReport>({
   process: isRandomId,
   epoch: count,
   vote: nullable(textUpTo(1024)),
+  isWitness: flag,
   asksToRejoin: flag,
   signature: textUpTo(128),
   supported: list(record<IdentityReport['supported'][number]>({ id: textUpTo(64), incarnation: isRandomId })),

@@ -35,7 +35,7 @@ export type NodeEvent =
   /** A member rejoined after losing its state for this epoch. Its messages are ignored. */
   | { readonly type: 'forgetful'; readonly node: NodeId; readonly peer: NodeId }
   /** The cluster was founded, a member has lost its data or rejoined, or a peer is not who it should be. */
-  | { readonly type: 'identity'; readonly node: NodeId; readonly change: IdentityChange }
+  | { readonly type: 'identity'; readonly node: NodeId; readonly identity: IdentityChange }
   /** Address discovery failed (HS-2209). The event is repeated only when the reason changes. */
   | { readonly type: 'lookup-failed'; readonly node: NodeId; readonly error: HyperSyncError }
   /** A write torn by a crash was truncated from the log. It had never been acknowledged. */

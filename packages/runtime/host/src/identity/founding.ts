@@ -31,6 +31,7 @@ export class Founding {
   #beganAt: number | null = null;
   #votedAt = 0;
   #hasAsked = false;
+  #isWitness = false;
 
   constructor(view: IdentityView) {
     const { foundingVote } = view.node.storage.storageIds;
@@ -46,6 +47,11 @@ export class Founding {
   /** Whether every peer has answered, is not running, or has had its time. */
   get hasAsked(): boolean {
     return this.#hasAsked;
+  }
+
+  /** Whether this process has voted before it heard of a founded cluster. */
+  get isWitness(): boolean {
+    return this.#isWitness;
   }
 
   /** Mechanisms that need no quorum choose the ID by a majority. */
@@ -103,6 +109,7 @@ export class Founding {
     storage.storageIds.setFoundingVote(toHex(encodeVote(vote)));
     await storage.storageIds.flush();
     this.#vote = vote;
+    this.#isWitness ||= mayPropose;
     this.#votedAt = now();
   }
 
@@ -134,15 +141,18 @@ export class Founding {
     return PENDING;
   }
 
-  /** Without the evidence of a missing cluster file, one of `founded` must be in any quorum that this node was in. */
+  /**
+   * It is certain if one of `founded` must be in any quorum that this node was in. A late founder may be needed for the
+   * quorum, so it also goes by a missing cluster file, or by a member that has always been running and has not met it.
+   */
   #isFirstStart(founded: readonly NodeId[]): boolean {
     const view = this.#view;
     const { node, others, reports, cluster } = view;
     const denying = founded.filter((id) => !view.isObjection(reports.of(id)!));
     const unsure = others.filter((id) => !denying.includes(id));
     if (unsure.length === 0 || !this.isQuorum([node.self, ...unsure])) return true;
-    return (
-      denying.length === founded.length && (node.settings.clusterFile.isWritable || needsAllToSeal(cluster.descriptor))
-    );
+    if (denying.length < founded.length) return false;
+    const hasWitness = view.isCredible(denying.filter((id) => reports.of(id)!.isWitness));
+    return hasWitness || node.settings.clusterFile.isWritable || needsAllToSeal(cluster.descriptor);
   }
 }

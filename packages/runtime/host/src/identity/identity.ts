@@ -58,6 +58,7 @@ export class Identity {
   /** Whether the node exchanges mechanism messages. It is set only once its identity is durable. */
   #takesPart = false;
   #isNewCluster = false;
+  #connectedAt = Number.NEGATIVE_INFINITY;
   /** The member whose loss of data the next step must handle. */
   #losing: EpochMember | null = null;
   #steps: Promise<void> = Promise.resolve();
@@ -83,6 +84,16 @@ export class Identity {
   /** Whether the node must serve nothing, because it has lost its data. */
   get isWaiting(): boolean {
     return !this.#takesPart && (this.#losing !== null || this.view.awaitsAdmission);
+  }
+
+  /** Whether this node or a peer has just connected as a founder, and is about to take part. */
+  get isSettling(): boolean {
+    if (this.#node.now() - this.#connectedAt > FOUNDING_MS || this.view.lastEpoch !== 1) return false;
+    const { connected, reports, standing } = this.view;
+    if (isWithoutData(standing) || !this.#founding.isQuorum([this.#node.self, ...connected])) return false;
+    const isJoining = (id: NodeId): boolean =>
+      reports.introductions.get(id)?.incarnation === '' && !isWithoutData(reports.of(id)?.standing);
+    return !this.#takesPart || connected.some(isJoining);
   }
 
   /** The text of the node's handshake. */
@@ -142,6 +153,7 @@ export class Identity {
 
   peerChanged(peer: NodeId, isConnected: boolean): void {
     this.view.reports.connectionChanged(peer);
+    if (isConnected) this.#connectedAt = this.#node.now();
     if (isConnected) this.#announcer.sendTo(peer, this.#reportFor(peer));
     this.#schedule();
   }
@@ -150,7 +162,10 @@ export class Identity {
   screen(from: NodeId, message: PeerMessage): boolean {
     const { view } = this;
     if (message.t === 'identity') this.#receive(from, message);
-    if (message.t === 'life') view.reports.introductions.set(from, parseIntroduction(message.life));
+    if (message.t === 'life') {
+      view.reports.introductions.set(from, parseIntroduction(message.life));
+      this.#actions.notifier.notify();
+    }
     // An operator may add a blank node to another cluster than the one that it remembers.
     return !view.isForeign(from) || view.standing === 'blank';
   }
@@ -348,6 +363,7 @@ export class Identity {
       process: this.#process,
       epoch: lastEpoch,
       vote: lastEpoch === 1 && !isWithoutData(standing) ? this.#founding.vote : null,
+      isWitness: this.#founding.isWitness,
       asksToRejoin,
       signature: asksToRejoin ? this.#proof.signature : '',
       supported: this.#requests.supported,

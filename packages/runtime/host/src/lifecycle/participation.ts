@@ -171,7 +171,7 @@ export class Participation {
       now: () => time.monotonic() / 1000,
       descriptorOf: (mechanism) => plugin(mechanism).descriptor,
       isMisconfigured: (peer) => catchUp()?.reasonToIgnore(peer) === 'stranger',
-      emit: (change) => events.emit({ type: 'identity', node: self, change }),
+      emit: (change) => events.emit({ type: 'identity', node: self, identity: change }),
     };
     return new Identity(node, {
       send,

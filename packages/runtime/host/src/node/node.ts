@@ -227,6 +227,11 @@ export class Node {
     return identityStatusOf(this.#epochs.participation.identity);
   }
 
+  /** @internal Whether founders that have just met are about to take part. */
+  get isFounding(): boolean {
+    return this.#epochs.participation.identity?.isSettling === true;
+  }
+
   /** Members proved to have misbehaved in earlier epochs, oldest first. The epoch's `certificate` covers this list. */
   get convictions(): readonly Convicted[] {
     return this.member.genesis.convictions ?? [];

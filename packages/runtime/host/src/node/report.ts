@@ -59,11 +59,12 @@ export interface NodeReport {
 const RENEWAL_WAIT_MS = 2000;
 
 /**
- * Waits briefly while members are on their way into a scheduled epoch. That recurs by itself and needs no operator, so
+ * Waits briefly while members are on their way into the first epoch or a scheduled one. That needs no operator, so
  * it should not be reported as a loss of the quorum.
  */
 export async function awaitScheduledEpoch(node: Node): Promise<void> {
   const isSettled = (): boolean => {
+    if (node.isFounding) return false;
     if (!node.isMember || node.epoch.governance === undefined) return true;
     const { reason, members } = node.health;
     if (!node.migration.isRenewing) return reason?.kind !== 'behind';

@@ -31,7 +31,7 @@ export function describeEvent(event: DescribableEvent): EventDescription {
     case 'peer':
       return describePeer(event.peer);
     case 'identity':
-      return describeIdentityChange(event.change);
+      return describeIdentityChange(event.identity);
     case 'stranger': {
       const text = `Node "${event.peer}" has a different configuration for this epoch; its messages are ignored`;
       return { id: 'peer.stranger', level: 'error', text, facts: { peer: event.peer } };

@@ -73,15 +73,25 @@ it.for([
   }),
 );
 
-it('without a cluster file, a blank founder does not trust a member that has never met it', () =>
+it('without a cluster file, a blank founder does not trust a member that may have missed it', () =>
   inCluster('raft', 'abc', { ...NO_FILES, late: ['c'] }, async (world) => {
     await ready(world, 'ab');
     world.kill('b');
+    await world.restart('a');
     await world.join('c');
     await world.simulation.pass(10_000);
     expect(world.node('c').identity.waiting).toMatch(/may have voted before.* Start b\./);
     await world.restart('b');
     await ready(world, 'abc');
+  }));
+
+it('without a cluster file, a late founder completes the quorum of a member that has run since the founding', () =>
+  inCluster('raft', 'abc', { ...NO_FILES, late: ['c'] }, async (world) => {
+    await put(world, 'a', 'blue');
+    world.kill('a');
+    await world.join('c');
+    await ready(world, 'bc');
+    expect(await valuesAt(world, 'c')).toEqual(['blue']);
   }));
 
 it('a second cluster stops serving for good when a member of the first returns, and both raise an alarm', () =>
@@ -112,7 +122,7 @@ it.for([3, 4])('at feature version %i, members that are all blank found a new cl
     const before = world.node('a').clusterId;
     const warnings: unknown[] = [];
     world.onEvent = (event) =>
-      void (event.type === 'identity' && event.change.kind === 'all-blank' && warnings.push(event.change.formerId));
+      void (event.type === 'identity' && event.identity.kind === 'all-blank' && warnings.push(event.identity.formerId));
     for (const id of 'abc') world.wipe(id);
     world.oracle.forgetCluster();
     for (const id of 'abc') await world.restart(id);

@@ -26,8 +26,6 @@ export function wipes(
   return inWorld(
     { ...conditions, ...STATES.store, ...NETWORKED, identity, mechanisms, nodes: NODES },
     async (world) => {
-      // Peers that stop a blank member are only the second safeguard, so the run goes on to see whether it votes.
-      world.oracle.allowDamage();
       await ready(world, 'abcd');
       const { clusterId } = world.node('a');
       const load = new Load(world, NODES, { pauseMs: 400, reads: true });

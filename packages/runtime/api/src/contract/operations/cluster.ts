@@ -65,16 +65,6 @@ export const CLUSTER = {
     },
     errors: [codes.nodeNotReady, codes.nodeNotRunning],
   },
-  getLeader: {
-    method: 'GET',
-    path: '/v1/cluster/leader',
-    tag: 'cluster',
-    summary: 'Get the current leader',
-    role: 'read',
-    action: 'cluster:read',
-    answers: { 200: { description: 'The leader, according to the mechanism on this node.', schema: 'Leader' } },
-    errors: [codes.nodeNotReady, codes.nodeNotRunning],
-  },
   getActivity: {
     method: 'GET',
     path: '/v1/cluster/activity',

@@ -12,7 +12,7 @@ export const LEADER = {
     summary: 'Get the leader, and whether it can be moved',
     role: 'read',
     action: 'cluster:read',
-    answers: { 200: { description: 'The leader, as seen by this node.', schema: 'LeaderStatus' } },
+    answers: { 200: { description: 'The leader, as seen by this node.', schema: 'Leader' } },
     errors: UNAVAILABLE,
   },
   moveLeader: {

@@ -191,11 +191,6 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
     },
     ['upgrades'],
   ),
-  Leader: object('The current leader.', {
-    leader: LEADER,
-    term: count('Current term.'),
-    self: flag('Whether the responding node is the leader.'),
-  }),
   Migration: object('Progress of a migration, as seen by this node.', {
     phase: PHASE,
     epoch: count('Current epoch.'),

@@ -1,11 +1,13 @@
 import type { Schema } from '../operation.ts';
-import { object, orNull, text } from '../schema.ts';
+import { count, flag, object, orNull, text } from '../schema.ts';
 
 /** Schemas for the leader of the cluster. */
 export const LEADER_SCHEMAS: Readonly<Record<string, Schema>> = {
-  LeaderStatus: object('The leader, as seen by the responding node.', {
+  Leader: object('The leader, as seen by the responding node.', {
     mode: text('`movable`, `fixed` if the leader cannot hand over, `rotating` if the members take turns, or `none`.'),
     leader: orNull(text('Node ID of the leader; null if there is none.')),
+    term: count('Current term.'),
+    self: flag('Whether the responding node is the leader.'),
     successor: orNull(text('The member that a move without a target chooses; null if there is none.')),
   }),
   LeaderTarget: object(
