@@ -27,7 +27,7 @@ job_kubernetes() {
 }
 
 job_e2e() {
-  install_debian e2fsprogs iproute2
+  install_debian e2fsprogs g++ iproute2
   npm test -s -- e2e crash chaos
 }
 
@@ -51,7 +51,7 @@ job_samples() {
   install_programs
   npm run -s setup
   build_pkcs11_binding
-  install_debian e2fsprogs iproute2
+  install_debian e2fsprogs g++ iproute2
   HYPERSYNC_LONG=1 npm test -s -- unit attacks sim e2e crash chaos compat integration
   HYPERSYNC_LONG=1 job_quickstart
   HYPERSYNC_LONG=1 job_kubernetes
@@ -78,7 +78,7 @@ job_migrations() {
 }
 
 job_chaos() {
-  install_debian e2fsprogs iproute2 vde-switch vde-wirefilter
+  install_debian e2fsprogs g++ iproute2 vde-switch vde-wirefilter
   npm run -s chaos -- --minutes 30 --seed "$HYPERSYNC_FIRST_SEED"
 }
 

@@ -70,7 +70,7 @@ tests:
           - exp_labels: { severity: warning, job: hypersync, instance: n1 }
             exp_annotations:
               summary: "n1 cannot make progress"
-              description: "The node has no leader or no quorum; GET /readyz gives the reason. Load balancers that check readiness send it no traffic."
+              description: "The node is stalled or behind, or has no leader or no quorum; GET /readyz gives the reason. Load balancers that check readiness send it no traffic."
 
   - name: HyperSyncLeaderChangesOften
     interval: 1m
@@ -412,6 +412,51 @@ tests:
             exp_annotations:
               summary: "n3 reports that the latest upgrade ended in the state stopped"
               description: "Run hypersync upgrade status for the reason and the release of each member. After the state stopped, their releases may differ."
+
+  - name: HyperSyncMemberStalled
+    interval: 15s
+    input_series:
+      - { series: 'hypersync_stalled{job="hypersync",instance="n1"}', values: "1x4" }
+      - { series: 'hypersync_stalled{job="hypersync",instance="near"}', values: "0x4" }
+    alert_rule_test:
+      - { eval_time: 15s, alertname: HyperSyncMemberStalled, exp_alerts: [] }
+      - eval_time: 30s
+        alertname: HyperSyncMemberStalled
+        exp_alerts:
+          - exp_labels: { severity: critical, job: hypersync, instance: n1 }
+            exp_annotations:
+              summary: "n1 is stalled"
+              description: "Its disk hangs or its writes do not commit, so it does not count toward the quorum. Run hypersync status on it, and check its disk and network."
+
+  - name: HyperSyncSlowSyncs
+    interval: 15s
+    input_series:
+      - { series: 'hypersync_storage_slow_syncs_total{job="hypersync",instance="n1"}', values: "0x40 1 2 3" }
+      - { series: 'hypersync_storage_slow_syncs_total{job="hypersync",instance="near"}', values: "0x40 1 2 2" }
+    alert_rule_test:
+      - { eval_time: 10m30s, alertname: HyperSyncSlowSyncs, exp_alerts: [] }
+      - eval_time: 10m45s
+        alertname: HyperSyncSlowSyncs
+        exp_alerts:
+          - exp_labels: { severity: warning, job: hypersync, instance: n1 }
+            exp_annotations:
+              summary: "Syncs on n1 repeatedly take more than a second"
+              description: "Writes pause, and the member may lose its leadership. Look for other users of its disk and for a throttled volume."
+
+  - name: HyperSyncDiskSpaceLow
+    interval: 15s
+    input_series:
+      - { series: 'hypersync_storage_space_low{job="hypersync",instance="n1"}', values: "1x20" }
+      - { series: 'hypersync_storage_space_low{job="hypersync",instance="near"}', values: "0x20" }
+    alert_rule_test:
+      - { eval_time: 4m45s, alertname: HyperSyncDiskSpaceLow, exp_alerts: [] }
+      - eval_time: 5m
+        alertname: HyperSyncDiskSpaceLow
+        exp_alerts:
+          - exp_labels: { severity: warning, job: hypersync, instance: n1 }
+            exp_annotations:
+              summary: "The disk of n1 is nearly full"
+              description: "The member stops taking part once the disk is full. Enlarge the volume or free space; hypersync_storage_free_bytes shows what is left."
 
   - name: HyperSyncDataKeysMissing
     interval: 15s

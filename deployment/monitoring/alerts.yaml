@@ -34,7 +34,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} cannot make progress"
-          description: "The node has no leader or no quorum; GET /readyz gives the reason. Load balancers that check readiness send it no traffic."
+          description: "The node is stalled or behind, or has no leader or no quorum; GET /readyz gives the reason. Load balancers that check readiness send it no traffic."
 
       # Excludes mechanisms that rotate the leader by design, also just after a migration away from one.
       - alert: HyperSyncLeaderChangesOften
@@ -111,6 +111,29 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} completes no multi-signature certificates"
           description: "Writes are not affected, but epochs that end meanwhile stay uncertified. hypersync status gives the reason and the next step."
+
+      - alert: HyperSyncMemberStalled
+        expr: hypersync_stalled == 1
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} is stalled"
+          description: "Its disk hangs or its writes do not commit, so it does not count toward the quorum. Run hypersync status on it, and check its disk and network."
+
+      - alert: HyperSyncSlowSyncs
+        expr: increase(hypersync_storage_slow_syncs_total[10m]) > 2.5
+        labels: { severity: warning }
+        annotations:
+          summary: "Syncs on {{ $labels.instance }} repeatedly take more than a second"
+          description: "Writes pause, and the member may lose its leadership. Look for other users of its disk and for a throttled volume."
+
+      - alert: HyperSyncDiskSpaceLow
+        expr: hypersync_storage_space_low == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is nearly full"
+          description: "The member stops taking part once the disk is full. Enlarge the volume or free space; hypersync_storage_free_bytes shows what is left."
 
       - alert: HyperSyncStateNearlyFull
         expr: hypersync_state_size_bytes / hypersync_state_quota_bytes > 0.8

@@ -3,8 +3,10 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { JsonValue } from '@hypersync/base';
 import { connect, type Client } from '@hypersync/client';
+import type { Health } from '@hypersync/host';
 import { copyInstallation } from '../e2e/harness/installation.ts';
 import { run, type Run, type Vendor } from '../e2e/harness/vendor.ts';
+import { HangingDisks } from '../harness/hanging-disk.ts';
 import { BackgroundProcess } from '../harness/process.ts';
 import type { Lan } from './network/lan.ts';
 
@@ -17,6 +19,7 @@ export const hasSmallDisk = (_: string, i: number, all: readonly string[]): bool
 /** The fields of a node's status that these tests use. */
 interface Report {
   readonly epoch: number;
+  readonly health: Health;
   readonly leader: string | null;
   readonly mechanism: { readonly id: string; readonly version: string };
   /** The error that stopped the node from participating, or null. */
@@ -33,6 +36,7 @@ export class HostCluster {
   readonly #outputs = new Map<string, () => string>();
   /** Installer flags that select the registry. */
   #registry: Promise<readonly string[]> | null = null;
+  #disks: HangingDisks | null = null;
   #mounted: string | null = null;
 
   constructor(vendor: Vendor, lan: Lan) {
@@ -84,6 +88,16 @@ export class HostCluster {
     this.#mounted = folder;
   }
 
+  /** Makes `hangDisk` possible. Call it before the nodes start. */
+  useHangingDisks(): void {
+    this.#disks = new HangingDisks();
+  }
+
+  /** Blocks the durable writes of a host's node until the returned function is called. */
+  hangDisk(host: string): () => void {
+    return this.#disks!.hang(host);
+  }
+
   peerAddressOf(host: string): string {
     return this.lan.addressOf(host, 'peers');
   }
@@ -116,7 +130,7 @@ export class HostCluster {
   async serve(host: string, flags: readonly string[] = [], within: readonly string[] = []): Promise<void> {
     const [command, ...space] = [...this.lan.on(host), ...within, process.execPath, '--import', CLOCK_OFFSET];
     const args = [...space, this.#programOf(host), 'serve', '--output', 'json', ...flags];
-    const env = { ...process.env, ...this.#settingsOf(host) };
+    const env = { ...process.env, ...this.#settingsOf(host), ...this.#disks?.environmentOf(host) };
     const node = new BackgroundProcess(command, args, { env, maxOutputLength: 16_000 });
     this.#processes.set(host, node);
     this.#outputs.set(host, () => node.output());
@@ -195,6 +209,7 @@ export class HostCluster {
     for (const host of this.#processes.keys()) this.signal(host, 'SIGCONT');
     await Promise.all(this.hosts.map((host) => this.end(host, 'SIGKILL')));
     if (this.#mounted !== null) execFileSync('umount', [this.#mounted]);
+    this.#disks?.[Symbol.dispose]();
     await this.lan.remove();
   }
 

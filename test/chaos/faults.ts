@@ -4,6 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { issueCertificates } from '@hypersync/network';
 import { hasSmallDisk, type HostCluster } from './cluster.ts';
 import type { Blow, Fault } from './fault.ts';
+import { HALF_WORKING } from './half-working.ts';
 import { Attacker, type Target } from './hostile.ts';
 import type { Lan } from './network/lan.ts';
 import { damageLog, tearLog } from './log-end.ts';
@@ -329,6 +330,7 @@ export const FAULTS: readonly Fault[] = [
   torn,
   damaged,
   ...STATE_DAMAGE,
+  ...HALF_WORKING,
   expired,
   hostileMember,
   unauthenticatedFlood,

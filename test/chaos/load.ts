@@ -44,6 +44,8 @@ export class Load {
   readonly #beatMs: number;
   readonly #keys: readonly string[];
   readonly #running: Promise<void>;
+  /** For each caller, when it began its latest acknowledged write. */
+  readonly #wroteAt: number[];
   #over = false;
   #next = 0;
 
@@ -53,6 +55,7 @@ export class Load {
     this.#name = name;
     this.#keys = KEYS.map((key) => `${name}${key}`);
     const all = clients.flatMap((client) => Array.from({ length: callers }, () => client));
+    this.#wroteAt = all.map(() => 0);
     this.#running = Promise.all(all.map((client, i) => this.#run(client, i))).then(() => {});
   }
 
@@ -68,6 +71,17 @@ export class Load {
     while (this.acknowledged.length < wanted) {
       if (performance.now() > deadline)
         throw new Error(`${this.acknowledged.length} of ${wanted} writes within ${withinMs} ms`);
+      await this.#beat();
+    }
+  }
+
+  /** Waits until every caller has completed a new write, for which it may have to move to another member. */
+  async progressOfEach(withinMs: number): Promise<void> {
+    const start = performance.now();
+    const stuck = (): number[] => this.#wroteAt.flatMap((at, caller) => (at < start ? [caller] : []));
+    while (stuck().length > 0) {
+      if (performance.now() > start + withinMs)
+        throw new Error(`these callers completed no write within ${withinMs} ms: ${stuck().join(', ')}`);
       await this.#beat();
     }
   }
@@ -110,6 +124,7 @@ export class Load {
     const call = performance.now();
     try {
       await client.propose(key, value, { timeoutMs: TIMEOUT_MS });
+      this.#wroteAt[number] = call;
       this.acknowledged.push(performance.now());
       this.lines.push({ client: number, op: 'write', key, value, call, return: performance.now() });
     } catch (thrown) {

@@ -16,7 +16,7 @@ const USAGE = `usage: npm run chaos -- [options]
   --seed N     seed for the fault order, target hosts and other random choices (default: 1)
   --only NAME  inject only this kind of fault; repeatable (default: all)
 
-Running every kind needs root and the Debian packages iproute2, vde-switch and vde-wirefilter. Without network namespaces, or with
+Running every kind needs root and the Debian packages g++, iproute2, vde-switch and vde-wirefilter. Without network namespaces, or with
 HYPERSYNC_LAN=loopback, proxies on loopback are used instead. Unsupported faults are skipped and reported.
 Kinds: ${FAULTS.map(({ name }) => name).join('; ')}.
 `;

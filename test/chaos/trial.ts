@@ -6,6 +6,7 @@ import type { Fault } from './fault.ts';
 import { checkHistory, assertStoreHistory } from './check-history.ts';
 import type { Lan } from './network/lan.ts';
 import { Load, type Pace } from './load.ts';
+import { checkPause, untilAllReady } from './progress.ts';
 import { StoreLoad } from './store-load.ts';
 
 const HOSTS = ['a', 'b', 'c', 'd'];
@@ -110,13 +111,15 @@ export class Trial {
     try {
       const start = performance.now();
       const heal = await fault.strike({ cluster, host, random, note });
-      await load.progress(random.between(FEW, this.#plan.mostWrites), PATIENCE_MS);
+      const writes = random.between(FEW, this.#plan.mostWrites);
+      await Promise.all([load.progress(writes, PATIENCE_MS), load.progressOfEach(PATIENCE_MS)]);
       const healed = performance.now();
       await heal();
       await cluster.back(host);
       const back = performance.now() - healed;
+      await untilAllReady(cluster);
       await load.progress(FEW, PATIENCE_MS);
-      const gap = load.gapSince(start);
+      const gap = checkPause(load, start);
       await load.stop();
       await storeLoad.settle();
       await this.#checkHistory(load);

@@ -2,7 +2,10 @@
 export type Service = 'peers' | 'clients' | 'api';
 
 /** Capabilities that only some networks or machines have. */
-export type Ability = 'move' | 'disturb' | 'hangUp' | 'privileges';
+export type Ability = 'move' | 'disturb' | 'shape' | 'hangUp' | 'privileges';
+
+/** A link that carries 2 Mbit/s each way, or one that silently drops the host's packets above 1,400 bytes. */
+export type Shape = 'slow' | 'small-packets';
 
 /** A simulated network between hosts on this machine, with fault injection. */
 export interface Lan {
@@ -36,6 +39,8 @@ export interface Lan {
   hangUp(host: string): void;
   /** Adds 20 to 60 ms of delay and 2 % loss to a host's traffic, until the result is closed. */
   disturb(host: string): Promise<{ close(): Promise<void> }>;
+  /** Restricts a host's link until the returned function is called. */
+  shape(host: string, shape: Shape): () => void;
 
   remove(): Promise<void>;
 }

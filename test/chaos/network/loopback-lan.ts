@@ -11,6 +11,7 @@ const RESENT_MS = 200;
 const LACKS = {
   move: 'proxies have no names to look up',
   disturb: null,
+  shape: 'proxies see no packets',
   hangUp: null,
   privileges: 'it needs root and namespaces',
 } as const;
@@ -95,6 +96,10 @@ export class LoopbackLan implements Lan {
   async disturb(host: string): Promise<{ close(): Promise<void> }> {
     this.#disturbed.add(host);
     return { close: async () => void this.#disturbed.delete(host) };
+  }
+
+  shape(host: string): never {
+    throw new Error(`the link of ${host} cannot be shaped: ${LACKS.shape}`);
   }
 
   async remove(): Promise<void> {

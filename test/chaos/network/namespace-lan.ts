@@ -1,7 +1,8 @@
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { DegradedLink } from './degraded-link.ts';
 import { ip } from './ip.ts';
-import type { Ability, Lan, Service } from './lan.ts';
+import type { Ability, Lan, Service, Shape } from './lan.ts';
 import { missingPrograms } from '../programs.ts';
 
 /** Returns why this machine cannot create network namespaces, or null if it can. */
@@ -18,7 +19,14 @@ export function withoutNamespaces(): string | null {
 /** A name that resolves to all hosts, through each host's /etc/hosts. */
 const EVERYBODY = 'members.lan';
 const PORTS = { peers: 7000, clients: 7100, api: 8000 } as const;
-const PROGRAMS = { move: [], disturb: ['vde_switch', 'wirefilter'], hangUp: ['ss'], privileges: [] } as const;
+const SLOW_LINK = ['tbf', 'rate', '2mbit', 'burst', '16k', 'latency', '200ms'];
+const PROGRAMS = {
+  move: [],
+  disturb: ['vde_switch', 'wirefilter'],
+  shape: ['tc'],
+  hangUp: ['ss'],
+  privileges: [],
+} as const;
 
 /** Hosts in separate network namespaces, connected to each other and to this process by a bridge. */
 export class NamespaceLan implements Lan {
@@ -94,12 +102,35 @@ export class NamespaceLan implements Lan {
     return DegradedLink.open(this.#bridge, this.#linkOf(host));
   }
 
+  shape(host: string, shape: Shape): () => void {
+    return shape === 'slow' ? this.#throttle(host) : this.#dropLargePackets(host);
+  }
+
   async remove(): Promise<void> {
     for (const host of this.#addresses.keys()) {
       ip('netns', 'del', this.#spaceOf(host));
       rmSync(`/etc/netns/${this.#spaceOf(host)}`, { recursive: true });
     }
     ip('link', 'del', this.#bridge);
+  }
+
+  #throttle(host: string): () => void {
+    const change = (verb: string, ...discipline: string[]): void => {
+      execFileSync('tc', ['qdisc', verb, 'dev', this.#linkOf(host), 'root', ...discipline]);
+      execFileSync('tc', ['-n', this.#spaceOf(host), 'qdisc', verb, 'dev', 'eth0', 'root', ...discipline]);
+    };
+    change('add', ...SLOW_LINK);
+    return () => change('del');
+  }
+
+  /** Lowers the MTU of the bridge's port, which the host cannot see. Segmentation offload would bypass that limit. */
+  #dropLargePackets(host: string): () => void {
+    const set = (mtu: number, segments: number): void => {
+      ip('-n', this.#spaceOf(host), 'link', 'set', 'eth0', 'gso_max_segs', String(segments));
+      ip('link', 'set', this.#linkOf(host), 'mtu', String(mtu));
+    };
+    set(1400, 1);
+    return () => set(1500, 65_535);
   }
 
   #number(host: string): void {

@@ -52,8 +52,12 @@ export class Member {
     writeFileSync(this.configuration, String(file));
   }
 
-  async start(): Promise<void> {
-    this.#node = await this.#host.serve(this.configuration, { CONSENSUS_PROTOCOL_TIMEOUT: '30s' });
+  get served(): Served {
+    return this.#node!;
+  }
+
+  async start(env: Readonly<Record<string, string>> = {}): Promise<void> {
+    this.#node = await this.#host.serve(this.configuration, { CONSENSUS_PROTOCOL_TIMEOUT: '30s', ...env });
   }
 
   signal(signal: NodeJS.Signals): void {

@@ -72,7 +72,7 @@ export const NODE_ERRORS = {
   'HS-2059': {
     title: 'Node cannot reach a quorum',
     cause:
-      'The node can reach too few members to commit anything. It may be partitioned from the rest of the cluster, or it may have been removed. Requests that it accepted may still take effect.',
+      'The node cannot commit anything. It may be partitioned from the rest of the cluster, stalled, far behind or removed. Requests that it accepted may still take effect.',
     hint: 'Use another node; clients with several addresses fail over automatically. If every node reports this, restart the members that hypersync status shows as unreachable.',
     exit: 83,
     http: 503,

@@ -1,8 +1,9 @@
 /** @file What a node knows about the etcd listener of each member, and the file that keeps it across restarts. */
-import { readFileSync } from 'node:fs';
+import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { sha256Hex } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
-import { replaceFileSync } from '@hypersync/base/durable-write';
+import { flush } from '@hypersync/base/durable-write';
 import * as shape from '@hypersync/base/shape';
 
 export interface MemberRecord {
@@ -63,7 +64,10 @@ export class MemberRecords {
     if (this.#isSaved || this.#file === undefined) return;
     const content = shape.encode([...this.#records.values()]);
     try {
-      replaceFileSync(this.#file, Buffer.concat([Buffer.from(sha256Hex(content)), content]));
+      writeFileSync(`${this.#file}.new`, Buffer.concat([Buffer.from(sha256Hex(content)), content]));
+      renameSync(`${this.#file}.new`, this.#file);
+      // Waiting here would stop the node for as long as its disk hangs.
+      Promise.all([flush(this.#file), flush(dirname(this.#file))]).catch(this.#onFileError);
       this.#isSaved = true;
     } catch (thrown) {
       this.#onFileError(thrown);
