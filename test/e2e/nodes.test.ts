@@ -193,18 +193,18 @@ it.concurrent('tells systemd when it is ready, and when it stops', async () => {
   expect(readFileSync(told, 'utf8')).toMatch(/^READY=1 STATUS=Node "n1" is running raft .*\nSTOPPING=1 /);
 });
 
-it.concurrent('exits with an explanation if its consensus log is missing', async () => {
+it.concurrent('exits with an explanation if its consensus log is missing and it may not rejoin', async () => {
   const [configuration = ''] = await host.configure('forgetful');
   await (await host.serve(configuration)).end('SIGKILL');
   rmSync(join(configuration, '../data/epochs/1/log'), { recursive: true });
-  const { code, json } = await host.hypersync('serve', '--config', configuration, ...ANY_PORT);
+  const { code, json } = await host.hypersync('serve', '--config', configuration, '--rejoin', 'false', ...ANY_PORT);
   expect({ code, error: json.error.code }).toEqual({ code: 65, error: 'HS-2024' });
 });
 
 describe.concurrent('members that lost their data', () => {
   let configurations: readonly string[];
 
-  it('are refused, because they could undo committed decisions', IN_TURN, async () => {
+  it('vote only in a new epoch, because they could undo committed decisions', IN_TURN, async () => {
     configurations = await host.configure('amnesiac');
     const [first = '', second = '', third = ''] = configurations;
     const nodes = await Promise.all(configurations.map((path) => host.serve(path)));
@@ -212,13 +212,11 @@ describe.concurrent('members that lost their data', () => {
     expect(await ask(nodes[2]!, '/v1/values/color?timeoutMs=30000')).toMatchObject({ values: ['blue'] });
     await Promise.all(nodes.map((node) => node.end('SIGKILL')));
     rmSync(join(third, '../data'), { recursive: true });
-    // The others remember also what they saw before they were started anew.
     const others = await Promise.all([first, second].map((path) => host.serve(path)));
-    const forgetful = host.start(['serve', '--config', third, ...ANY_PORT]);
-    // It is told so at once, when it may not have started as a whole yet.
-    await vi.waitFor(() => expect(forgetful.output()).toContain('HS-2024'), { timeout: 60_000 });
-    forgetful.child.kill('SIGKILL');
-    await forgetful.exited;
+    const blank = await host.serve(third);
+    await blank.until('member.rejoined');
+    expect(await ask(blank, '/v1/cluster')).toMatchObject({ epoch: 2 });
+    await blank.end('SIGKILL');
     expect(await write(others[0]!, 'color', 'red')).toMatchObject({ success: true });
     await Promise.all(others.map((node) => node.end('SIGKILL')));
   });

@@ -17,7 +17,7 @@ export async function leader(
   const remote = remotesOf(context, flags)[0]!;
   const status = await remote.request<LeaderStatus>('GET', PATH);
   // A node of an earlier release names no mode, and cannot move its leader.
-  const { mode = 'fixed' }: Partial<LeaderStatus> = status;
+  const mode = Object.hasOwn(status, 'mode') ? status.mode : 'fixed';
   const print = (current: string | null, text: string): number => {
     const facts = { mode, leader: current, previous: status.leader, changed: current !== status.leader };
     context.report.result({ schemaVersion: 1, kind: 'leader', ...facts }, plain(text));

@@ -14,7 +14,7 @@ import {
   type OnFinding,
   type Scrub,
 } from '@hypersync/storage';
-import type { Epoch, EpochEntry } from '../epoch/epoch.ts';
+import type { Epoch, EpochEntry, Genesis } from '../epoch/epoch.ts';
 import { featureVersionOf } from '../epoch/features.ts';
 import { CheckpointMark, MarkedBlobs } from './checkpoint-mark.ts';
 import { saveDroppedData } from './dropped-data.ts';
@@ -96,6 +96,7 @@ export async function durableStorage(
     blobs: storage.blobs,
     volume: new DirectoryVolume(directory),
     latest: () => storage.latest(),
+    readGenesis: (epoch) => storage.readGenesis(epoch),
     begin: (entry) => storage.begin(entry),
     openDisk: (epoch) => storage.openDisk(epoch),
     readVote: (epoch) => storage.readVote(epoch),
@@ -164,6 +165,10 @@ class DirectoryStorage implements Omit<NodeStorage, 'readExclusion' | 'writeExcl
     if (await owner.raiseTo(featureVersionOf(entry?.genesis.epoch ?? {})))
       repairs.push({ file: owner.file.path, problem: owner.problem ?? 'it is outdated', isRepaired: true });
     return entry;
+  }
+
+  async readGenesis(epoch: number): Promise<Genesis | null> {
+    return (await this.#folderOf(epoch).readEntry())?.genesis ?? null;
   }
 
   async begin(entry: EpochEntry): Promise<void> {
@@ -332,6 +337,8 @@ export async function moveKeptEpochs(directory: string, current: number): Promis
  */
 async function removeEpoch(folder: string, isLast: boolean): Promise<void> {
   const keepsRecord = isLast && existsSync(join(folder, 'record'));
+  // The genesis goes first, so that a log that is half deleted is never resumed.
+  await rm(join(folder, 'begin'), { force: true });
   const names = keepsRecord ? (await readdir(folder)).filter((name) => name !== 'record') : ['.'];
   for (const name of names) await rm(join(folder, name), { recursive: true, force: true });
 }

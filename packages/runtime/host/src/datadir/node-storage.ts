@@ -1,6 +1,6 @@
 import { memoryBlobs, type BlobStore } from '@hypersync/state';
 import { MemoryDisk, type Disk, type OnFinding } from '@hypersync/storage';
-import type { EpochEntry } from '../epoch/epoch.ts';
+import type { EpochEntry, Genesis } from '../epoch/epoch.ts';
 import type { StoredExclusion } from './exclusion-file.ts';
 import { memoryStorageIds, type StorageIds } from './storage-ids.ts';
 import type { Volume } from './volume.ts';
@@ -13,6 +13,8 @@ export interface NodeStorage {
   readonly volume?: Volume;
   /** Returns the newest epoch that this node has entered, or null if it has never run. */
   latest(): Promise<EpochEntry | null>;
+  /** Returns the genesis of an epoch that this node has entered and not yet retired, or null. */
+  readGenesis(epoch: number): Promise<Genesis | null>;
   /** Durably records the entry into an epoch. Once this resolves, the node never returns to an earlier epoch. */
   begin(entry: EpochEntry): Promise<void>;
   /** Opens an epoch's disk, with the contents that the last incarnation left. */
@@ -44,13 +46,18 @@ export interface NodeStorage {
 export function memoryStorage(storageId?: string): NodeStorage {
   const disks = new Map<number, Disk>();
   const votes = new Map<number, Uint8Array>();
+  const geneses = new Map<number, Genesis>();
   let latest: EpochEntry | null = null;
   let exclusion: StoredExclusion | null = null;
   return {
     storageIds: memoryStorageIds(storageId),
     blobs: memoryBlobs(),
     latest: async () => latest,
-    begin: async (entry) => void (latest = entry),
+    readGenesis: async (epoch) => geneses.get(epoch) ?? null,
+    async begin(entry) {
+      latest = entry;
+      geneses.set(entry.genesis.epoch.number, entry.genesis);
+    },
     async openDisk(epoch) {
       const disk = disks.get(epoch) ?? new MemoryDisk();
       disks.set(epoch, disk);
@@ -62,6 +69,7 @@ export function memoryStorage(storageId?: string): NodeStorage {
     writeExclusion: async (stored) => void (exclusion = stored),
     async retire(before, logEpoch) {
       for (const epoch of disks.keys()) if (epoch < before && epoch !== logEpoch) disks.delete(epoch);
+      for (const epoch of geneses.keys()) if (epoch < before) geneses.delete(epoch);
       for (const epoch of votes.keys()) if (epoch < before) votes.delete(epoch);
     },
     async *scrub() {},

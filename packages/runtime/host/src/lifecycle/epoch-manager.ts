@@ -14,7 +14,7 @@ import { Connections } from './connections.ts';
 import type { EpochManagerEvents, NodeDeps } from './deps.ts';
 import { EpochReports } from './epoch-reports.ts';
 import { Failures } from './failures.ts';
-import { loadMember } from './load-member.ts';
+import { createFormerMember, loadMember, type MemberSurroundings } from './load-member.ts';
 import { NodeState } from './node-state.ts';
 import { Participation } from './participation.ts';
 import { PreviousEpoch } from './previous-epoch.ts';
@@ -63,7 +63,7 @@ export class EpochManager {
     this.#reports = new EpochReports(deps.self, events.emit);
     const { openRealm, storage } = deps;
     this.#preloader = new Preloader({ openRealm, openDisk: (epoch) => storage.openDisk(epoch) });
-    this.#previous = new PreviousEpoch(storage);
+    this.#previous = new PreviousEpoch(deps);
     this.certifier = new EpochCertifier({
       self: deps.self,
       now: () => deps.time.monotonic(),
@@ -92,7 +92,11 @@ export class EpochManager {
         observer: events.observer,
       },
     );
-    this.#reloader = new Reloader({ state: this.state, storage, load: (genesis) => this.#load(genesis) });
+    this.#reloader = new Reloader({
+      state: this.state,
+      storage,
+      load: (genesis) => loadMember(genesis, this.#surroundings),
+    });
     this.participation = this.#createParticipation();
     this.#connections = new Connections(deps, {
       current: () => this.#member,
@@ -126,7 +130,7 @@ export class EpochManager {
     const entry = bootstraps ? { genesis: bootstrap, offer: null } : known;
     if (known === null && entry !== null) await storage.begin(entry);
     this.#offer = entry?.offer ?? null;
-    const member = entry === null ? null : await this.#load(entry.genesis);
+    const member = entry === null ? null : await loadMember(entry.genesis, this.#surroundings);
     const handlers: TransportHandlers = {
       message: (from, channel, bytes, lane) => this.#router.receive(from, channel, bytes, lane),
       suspicion: (peer, phi) => {
@@ -269,6 +273,10 @@ export class EpochManager {
       current: () => this.#member,
       previous: () => this.#previous.member,
       catchUp: () => this.#catchUp,
+      resume: (epoch) =>
+        this.#supervisor.enqueue(() =>
+          this.#previous.resume(epoch, (genesis) => createFormerMember(genesis, this.#surroundings)),
+        ),
       certifier: this.certifier,
       reports: this.#reports,
       migration: this.#events.peerMessage,
@@ -291,8 +299,8 @@ export class EpochManager {
     });
   }
 
-  #load(genesis: Genesis): Promise<EpochMember> {
-    return loadMember(genesis, {
+  get #surroundings(): MemberSurroundings {
+    return {
       deps: this.#deps,
       events: this.#events,
       state: this.state,
@@ -306,12 +314,12 @@ export class EpochManager {
       seed: this.#randomSeed,
       current: () => this.#member,
       onLoaded: async (member) => {
-        await this.participation.identity?.prepare(genesis.epoch);
+        await this.participation.identity?.prepare(member.genesis.epoch);
         await this.health.progress.recordStart(member);
       },
       onSealed: (member, end) => this.#onSealed(member, end),
       onFailure: (member, error) => this.failures.onMemberFailed(member, error),
-    });
+    };
   }
 
   async #reload(old: EpochMember): Promise<void> {
@@ -370,7 +378,7 @@ export class EpochManager {
   async #begin({ genesis, offer }: EpochEntry): Promise<void> {
     const previous = this.#member;
     this.#offer = offer;
-    const entered = await this.#load(genesis);
+    const entered = await loadMember(genesis, this.#surroundings);
     this.#dropPrevious();
     this.#previous.member = previous?.sealed === true ? previous : null;
     this.#switchTo(entered);

@@ -1,9 +1,11 @@
 import type { HyperSyncError } from '@hypersync/base';
 import type { Sealed } from '@hypersync/interface';
 import type { Transport } from '@hypersync/network';
+import { KeyValue, ReplicatedState } from '@hypersync/state';
 import type { Genesis } from '../epoch/epoch.ts';
 import { EpochMember, type MemberEvents } from '../epoch/epoch-member.ts';
 import { formerSignersOf, logEpochOf } from '../epoch/lineage.ts';
+import type { Snapshots } from '../epoch/snapshots.ts';
 import { cleanUpOnError } from '../primitives/clean-up-on-error.ts';
 import type { EpochManagerEvents, NodeDeps } from './deps.ts';
 import type { EpochReports } from './epoch-reports.ts';
@@ -53,6 +55,36 @@ export async function loadMember(genesis: Genesis, node: MemberSurroundings): Pr
   // On failure, close what was opened so far, which would block the next attempt.
   const loaded = member.load().then(() => node.onLoaded(member));
   await cleanUpOnError(loaded, (error) => member.end(error));
+  return member;
+}
+
+const ignore = (): void => {};
+
+/** The application state has moved on, so it counts as including every entry. */
+const WITHOUT_STATE: Snapshots = {
+  prepare: () => null,
+  install: ignore,
+  includes: () => true,
+  isCheckpointDue: () => false,
+  applied: ignore,
+};
+
+/** Creates a member of an epoch that this node has left. Its mechanism answers peers, and its decisions are dropped. */
+export function createFormerMember(genesis: Genesis, node: MemberSurroundings): EpochMember {
+  const { self, plugin, keys, time, openRealm, storage } = node.deps;
+  const { epoch } = genesis;
+  const member: EpochMember = new EpochMember(self, genesis, new ReplicatedState(new KeyValue()), {
+    snapshots: () => WITHOUT_STATE,
+    exportState,
+    plugin: plugin(epoch.mechanism),
+    keys: keys(epoch.members),
+    time,
+    seed: node.seed,
+    openRealm,
+    openDisk: (number) => storage.openDisk(number),
+    send: (to, bytes, lane) => sendToMembers({ self, send: node.send }, epoch, to, bytes, lane),
+    events: { ...eventsOf(() => member, node), decided: ignore, evidence: ignore, membership: ignore, sealed: ignore },
+  });
   return member;
 }
 

@@ -15,6 +15,8 @@ export interface PeerRoutes {
   readonly current: () => EpochMember | null;
   /** Its member in the previous epoch, while that is still running for slower peers. */
   readonly previous: () => EpochMember | null;
+  /** Called when a peer is still in the previous epoch, and this node has no member there. */
+  readonly resume: (epoch: number) => void;
   readonly catchUp: () => CatchUp | null;
   readonly identity: Pick<Identity, 'screen' | 'takesPart' | 'acceptsVotesOf'> | null;
   readonly certifier: Pick<EpochCertifier, 'receive'>;
@@ -90,6 +92,8 @@ export class PeerRouter {
     // Announce our epoch to a peer that is in another one. A peer in the previous epoch first gets a grace period, in
     // which it may finish that epoch by itself.
     const graceExpired = performance.now() - this.#enteredAt > GRACE_MS;
+    if (previous === null && graceExpired && channel + 1 === current?.genesis.epoch.number)
+      this.#routes.resume(channel);
     if (member == null || (member === previous && graceExpired)) catchUp?.announceThrottled(from);
   }
 

@@ -1,12 +1,16 @@
 import { codes, HyperSyncError } from '@hypersync/base';
+import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import { withDeadline } from '@hypersync/network';
-import type { NodeStorage } from '../datadir/node-storage.ts';
 import type { Genesis } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
+import { faultyStores } from '../epoch/fault-model.ts';
 import { logEpochOf } from '../epoch/lineage.ts';
+import type { NodeDeps } from './deps.ts';
 
 /** How long writes in flight may delay a continued epoch. Later ones fail with an unknown outcome. */
 const DRAIN_MS = 5_000;
+
+const onResumeFailed = bestEffortErrorHandler('Resuming the previous epoch');
 
 /**
  * Stops a member whose epoch has ended without a seal on this node. It could still deliver decisions that the next
@@ -22,16 +26,25 @@ export async function retireUnsealed(member: EpochMember, { epoch, transferred }
  * Holds what remains of earlier epochs: their directories, and the previous epoch's mechanism while a peer may need it.
  */
 export class PreviousEpoch {
-  /**
-   * The previous epoch's member. It is null after a restart or if this node missed that epoch's end, although the
-   * directory still exists.
-   */
+  /** The previous epoch's member. After a restart, or if this node missed that epoch's end, `resume` creates it. */
   member: EpochMember | null = null;
-  readonly #storage: Pick<NodeStorage, 'retire'>;
+  readonly #deps: NodeDeps;
   #droppedBefore = 1;
+  #resumed = { epoch: 0, done: Promise.resolve() };
 
-  constructor(storage: Pick<NodeStorage, 'retire'>) {
-    this.#storage = storage;
+  constructor(deps: NodeDeps) {
+    this.#deps = deps;
+  }
+
+  /**
+   * Runs the previous epoch's mechanism again for a peer that is still in it. Under the Byzantine fault model, that
+   * peer does not take this node's word for the next epoch, and may have no quorum without it. It tries once.
+   */
+  resume(epoch: number, create: (genesis: Genesis) => EpochMember): Promise<void> {
+    const hasLog = epoch >= this.#droppedBefore && epoch > this.#deps.storage.storageIds.stateLostInEpoch;
+    if (hasLog && this.member === null && epoch > this.#resumed.epoch)
+      this.#resumed = { epoch, done: this.#run(epoch, create).catch(onResumeFailed) };
+    return this.#resumed.done;
   }
 
   /** Discards all epochs before that of a member. `member` is cleared synchronously. Rejects if the storage fails. */
@@ -41,7 +54,18 @@ export class PreviousEpoch {
     this.#droppedBefore = current;
     const { member } = this;
     this.member = null;
+    await this.#resumed.done;
     await member?.end(new HyperSyncError(codes.clusterStopped, `Epoch ${member.genesis.epoch.number} has ended.`));
-    await this.#storage.retire(current, logEpochOf(genesis, self));
+    await this.#deps.storage.retire(current, logEpochOf(genesis, self));
+  }
+
+  async #run(epoch: number, create: (genesis: Genesis) => EpochMember): Promise<void> {
+    const genesis = await this.#deps.storage.readGenesis(epoch);
+    if (genesis === null || epoch < this.#droppedBefore) return;
+    const member = create(genesis);
+    if (member.descriptor.faults.model === 'crash' && faultyStores(genesis.epoch.config) === 0) return;
+    this.member = member;
+    await member.load();
+    await member.run();
   }
 }

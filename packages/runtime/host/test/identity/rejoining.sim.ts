@@ -50,6 +50,24 @@ it.for(['raft', 'crdt'])('%s: two blank members of five come back together', (me
   }),
 );
 
+it.for(ORDERED)('%s: a member that restarts alone in the next epoch helps the others to end theirs', (mechanism) =>
+  inCluster(mechanism, 'abcd', {}, async (world) => {
+    await put(world, 'a', 'blue');
+    world.onEvent = ({ type, node }) => {
+      if (type !== 'sealed') return;
+      world.onEvent = () => {};
+      for (const id of 'abc'.replace(node, '')) world.kill(id);
+    };
+    await startBlank(world, 'd');
+    const isAhead = (id: string) => world.node(id).epoch.number === 2;
+    await world.waitFor(() => ['a', 'b', 'c'].some(isAhead), 20_000, 'no epoch has ended');
+    for (const id of 'abc') world.kill(id);
+    for (const id of 'abc') await world.restart(id);
+    await ready(world, 'abcd', 30_000);
+    expect(await valuesAt(world, 'd')).toEqual(['blue']);
+  }),
+);
+
 it('a blank member does not complete a quorum with one that lacks the last write', () =>
   inCluster('raft', 'abc', {}, async (world) => {
     await ready(world, 'abc');

@@ -56,6 +56,7 @@ export class SimulatedDataDirectory {
       blobs: this.#openBlobs(incarnation),
       volume: this.volume,
       latest: () => this.#kept.latest(),
+      readGenesis: (epoch) => this.#kept.readGenesis(epoch),
       scrub: (onFinding) => this.#kept.scrub(onFinding),
       begin: async (entry) => {
         const { number } = entry.genesis.epoch;
