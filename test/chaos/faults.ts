@@ -176,23 +176,15 @@ const torn: Fault = {
 };
 
 const damaged: Fault = {
-  name: 'killed, log corrupted, member replaced',
-  async strike(blow) {
-    const { cluster, host } = blow;
-    const [first = ''] = others(blow);
+  name: 'killed, log corrupted',
+  async strike({ cluster, host }) {
+    const { epoch } = await cluster.report(host);
     await cluster.end(host, 'SIGKILL');
     damageLog(cluster.dataOf(host));
-    const refused = await cluster.serve(host).then(
-      () => 'nothing',
-      (thrown: Error) => thrown.message,
-    );
-    if (!refused.includes('HS-2024')) throw new Error(`${host} starts with a damaged log: it reported ${refused}`);
     return async () => {
-      await cluster.command(first, 'members', 'remove', host);
-      for (const name of readdirSync(cluster.dataOf(host)))
-        rmSync(join(cluster.dataOf(host), name), { recursive: true });
-      await cluster.serve(host, ['--join', 'true']);
-      await cluster.letIn(host, first);
+      await cluster.serve(host);
+      await cluster.back(host);
+      if ((await cluster.report(host)).epoch === epoch) throw new Error(`${host} goes on with a damaged log`);
     };
   },
 };

@@ -18,8 +18,16 @@ function describedEvents(): readonly string[] {
 
 it('lists every emitted event in the catalogue', () => {
   const unlisted = describedEvents().filter((id) => !Object.hasOwn(AUDIT_EVENTS, id));
-  // Connects and disconnects are logged, but not audited.
-  expect(unlisted.toSorted()).toEqual(['peer.connected', 'peer.lost']);
+  // Changes of connections and of health are logged, but not audited.
+  expect(unlisted.toSorted()).toEqual([
+    'disk.slow',
+    'disk.space-low',
+    'disk.space-recovered',
+    'node.recovered',
+    'node.unready',
+    'peer.connected',
+    'peer.lost',
+  ]);
 });
 
 it('lists every event that is named in a call to the audit log', () => {

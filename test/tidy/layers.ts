@@ -141,6 +141,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     'primitives',
     'plugins',
     'driver',
+    'epoch/messages',
     'epoch',
     'governance',
     'datadir',
