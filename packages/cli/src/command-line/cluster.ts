@@ -40,7 +40,7 @@ function addAdministration(add: Add): void {
   viaApi(
     add<MembersFlags>(
       'members [action] [members...]',
-      'list the members, or change one or several: add name=host:port, remove name',
+      'list the members, or change one or several: add name=host:port, update name=host:port, remove name',
       async (context, flags, args) => (await online()).members(context, flags, args),
     )
       .option(

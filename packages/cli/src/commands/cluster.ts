@@ -19,6 +19,8 @@ const MAX_WEIGHT = 2 ** 32;
 interface Member {
   readonly id: string;
   readonly weight: number;
+  /** Nodes of earlier releases do not report it. */
+  readonly address?: string;
   readonly peer: {
     readonly connected: boolean;
     readonly phi: number | null;
@@ -47,7 +49,7 @@ export interface MembersFlags extends AuthorizerFlags {
   readonly allowWeaker?: boolean;
 }
 
-/** Lists the members. `add name=host:port` and `remove name` change any number of them in one new epoch. */
+/** Lists the members. `add`, `update` and `remove` change any number of them in one new epoch. */
 export async function members(context: Context, flags: MembersFlags, args: readonly string[]): Promise<number> {
   const remote = remoteOf(context, flags);
   const present = await remote.request<Members>('GET', '/v1/cluster/members');
@@ -60,8 +62,11 @@ export async function members(context: Context, flags: MembersFlags, args: reado
     context.report.result(body, membersText(present, context.report.style));
     return 0;
   }
+  if (action === 'update' && named.length > 0) return updateAddresses(context, flags, named, present);
   if (named.length === 0 || (action !== 'add' && action !== 'remove'))
-    throw usageError('The command must be one of: members, members add name=host:port..., members remove name...');
+    throw usageError(
+      'The command must be one of: members, members add name=host:port..., members update name=host:port..., members remove name...',
+    );
   const added = action === 'add' ? newMembers(named, flags, present) : [];
   const removes = action === 'remove' ? named : [];
   const stranger = removes.find((name) => !present.members.some(({ id }) => id === name));
@@ -82,6 +87,30 @@ export async function members(context: Context, flags: MembersFlags, args: reado
   for (const who of leavesKeys ? removes : [])
     context.report.note(
       `Node "${who}" keeps its data keys of personal data, and no later erasure reaches them. Stop it, and run hypersync wipe on its host to destroy them.`,
+    );
+  return exitCode;
+}
+
+async function updateAddresses(
+  context: Context,
+  flags: MembersFlags,
+  named: readonly string[],
+  present: Members,
+): Promise<number> {
+  if (flags.publicKey !== undefined || flags.weight !== undefined)
+    throw usageError('members update changes only addresses, so it takes neither --public-key nor --weight.');
+  const moved = named.map(parseMember);
+  requireDistinct(moved);
+  const { mechanism } = await remoteOf(context, flags).request<{ readonly mechanism: string }>(
+    'GET',
+    '/v1/cluster/mechanism',
+  );
+  const addresses = Object.fromEntries(moved.map(({ id, address }) => [id, address]));
+  const change = { words: ['members', 'update', ...named], flags: { allowWeaker: flags.allowWeaker } };
+  const exitCode = await migrateTo(context, flags, change, { mechanism, addresses, fromEpoch: present.epoch });
+  for (const { id, address } of moved)
+    context.report.note(
+      `If node "${id}" does not listen at ${address} yet, change bind_address and any advertised_address in its configuration, and restart it. The other members' files need no change.`,
     );
   return exitCode;
 }
@@ -130,9 +159,20 @@ function newMembers(
   if (keys !== undefined && keys.length !== named.length)
     throw usageError('--public-key needs one key for each new member, in the same order and separated by commas.');
   const added = named.map((text, i) => newMember(text, keys?.[i], weight, present));
-  const repeated = added.find(({ id }, i) => added.findIndex((other) => other.id === id) < i);
-  if (repeated !== undefined) throw usageError(`Node "${repeated.id}" is named twice.`);
+  requireDistinct(added);
   return added;
+}
+
+function requireDistinct(named: readonly NewMember[]): void {
+  const repeated = named.find(({ id }, i) => named.findIndex((other) => other.id === id) < i);
+  if (repeated !== undefined) throw usageError(`Node "${repeated.id}" is named twice.`);
+}
+
+function parseMember(text: string): NewMember {
+  const [, id, address] = /^([a-z0-9._-]{1,64})=(\S+:\d{1,5})$/.exec(text) ?? [];
+  if (id === undefined || address === undefined)
+    throw usageError(`${JSON.stringify(text)} is not of the form name=host:port.`);
+  return { id, address };
 }
 
 function newMember(
@@ -141,9 +181,7 @@ function newMember(
   weight: string | undefined,
   { members: all, haveKeys }: Members,
 ): NewMember {
-  const [, id, address] = /^([a-z0-9._-]{1,64})=(\S+:\d{1,5})$/.exec(text) ?? [];
-  if (id === undefined || address === undefined)
-    throw usageError(`${JSON.stringify(text)} is not of the form name=host:port.`);
+  const { id, address } = parseMember(text);
   if (all.some((member) => member.id === id)) throw usageError(`Node "${id}" is already a member.`);
   // A member without a key would disable epoch certificates and block migration to mechanisms that sign.
   if (haveKeys && publicKey === undefined)
@@ -169,15 +207,16 @@ function membersText(present: Members, style: Style): string {
     const step = isInProgress(upgrade) && upgradeStep !== null ? ` (${upgradeStep})` : '';
     return `${release ?? '-'}${step}`;
   };
-  const rows = all.map(({ id, weight, peer }) => [
+  const rows = all.map(({ id, weight, peer, address }) => [
     id,
     String(weight),
     peer === null ? 'this node' : peer.connected ? 'connected' : `unreachable: ${peer.problem ?? 'never connected'}`,
     peer?.roundTripMicros == null ? '' : `${(peer.roundTripMicros / 1000).toFixed(1)} ms`,
     peer?.phi == null ? '' : peer.phi.toFixed(1),
     releaseCell(id),
+    address || '-',
   ]);
-  const head = ['member', 'weight', 'state', 'round trip', 'suspicion', 'release'];
+  const head = ['member', 'weight', 'state', 'round trip', 'suspicion', 'release', 'address'];
   const spare =
     mayStillFail < 0
       ? 'The cluster has lost its quorum and makes no decisions.'

@@ -53,6 +53,8 @@ export const FEATURES = {
   attestedDecisions: 4,
   /** The epoch record names the cluster's ID and the data directory with which each member votes. */
   clusterIdentity: 4,
+  /** The epoch record can give a member an address that precedes the configured ones. */
+  movedMembers: 4,
 
   // Plugins cannot import this package, so the interface defines their rows.
   ...MECHANISM_FEATURES,

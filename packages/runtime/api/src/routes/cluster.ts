@@ -64,9 +64,10 @@ function featuresAsJson(epoch: Epoch): object {
 
 export const listMembers: Handler = async (_call, { node }) => {
   const haveKeys = node().epoch.members.every(({ publicKey }) => publicKey !== '');
-  const { epoch, members, mayStillFail } = await reportOf(node());
+  const { epoch, members, mayStillFail, health } = await reportOf(node());
+  const listed = members.map((member, i) => ({ ...memberAsJson(member), address: health.members[i]!.address }));
   const upgrades = node().upgrades?.status ?? null;
-  return { epoch, members: members.map(memberAsJson), mayStillFail, haveKeys, upgrades };
+  return { epoch, members: listed, mayStillFail, haveKeys, upgrades };
 };
 
 export const getActivity: Handler = async (_call, { node }) => ({

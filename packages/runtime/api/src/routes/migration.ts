@@ -16,6 +16,7 @@ interface TargetBody {
   readonly mechanism: string;
   readonly config?: Epoch['config'];
   readonly members?: readonly { id: string; address: string; weight?: number; publicKey?: string }[];
+  readonly addresses?: MigrationTarget['addresses'];
   readonly featureVersion?: number;
   readonly store?: Epoch['store'];
   readonly fromEpoch?: number;
@@ -93,9 +94,11 @@ export const startMigration: Handler = async ({ body, caller }, context) => {
   return { epoch: plan.to.number, mechanism: plan.to.mechanism, effect: 'migrated', savedTo: plan.savedTo };
 };
 
-function targetOf(node: Node, { mechanism, config, members, featureVersion, store }: TargetBody): MigrationTarget {
+function targetOf(node: Node, body: TargetBody): MigrationTarget {
+  const { mechanism, config, members, addresses, featureVersion, store } = body;
   const known = new Map(node.epoch.members.map((member) => [member.id, member]));
   const next = members?.map(({ id, address, weight, publicKey }) => ({
+    ...known.get(id),
     id,
     address: address === '' ? (known.get(id)?.address ?? '') : address,
     weight: weight ?? known.get(id)?.weight ?? 1,
@@ -105,6 +108,7 @@ function targetOf(node: Node, { mechanism, config, members, featureVersion, stor
     mechanism,
     ...(config === undefined ? {} : { config: canonicalSettings(config) }),
     ...(featureVersion === undefined ? {} : { featureVersion }),
+    ...(addresses === undefined ? {} : { addresses }),
     ...(store === undefined ? {} : { store }),
     ...(next === undefined ? {} : { members: next.sort((a, b) => (a.id < b.id ? -1 : 1)) }),
   };
@@ -114,10 +118,13 @@ function targetOf(node: Node, { mechanism, config, members, featureVersion, stor
 function matchesTarget({ epoch }: Node, target: MigrationTarget): boolean {
   const { mechanism, config = {}, members, featureVersion = featureVersionOf(epoch), store } = target;
   const sameMembers = members === undefined || isDeepStrictEqual(members, epoch.members);
+  const sameAddresses = Object.entries(target.addresses ?? {}).every(([id, address]) =>
+    epoch.members.some((member) => member.id === id && member.hasMoved === true && member.address === address),
+  );
   const sameConfig = Object.entries(config).every(([key, value]) => epoch.config[key] === value);
   const sameStore = isDeepStrictEqual({ ...epoch.store, ...store }, { ...epoch.store });
   const sameFeatures = featureVersion === featureVersionOf(epoch) && sameStore;
-  return epoch.mechanism === mechanism && sameConfig && sameMembers && sameFeatures;
+  return epoch.mechanism === mechanism && sameConfig && sameMembers && sameAddresses && sameFeatures;
 }
 
 function planAsJson({ from, to, move, askers, members, problem, data, stoppedOperations }: MigrationPlan): object {

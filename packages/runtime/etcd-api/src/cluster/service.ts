@@ -37,10 +37,11 @@ async function memberList(
   if (linearizable && node.store.isAvailable) await node.readBarrier();
   await directory.refresh();
   const urlsOf = (address: string | null): string[] => (address ? [`${hasTls ? 'https' : 'http'}://${address}`] : []);
+  const hasMoved = node.epoch.members.find(({ id }) => id === node.id)?.hasMoved === true;
   const members = node.health.members.map(({ id, address }) => ({
     id: idOf(id),
     name: id,
-    peerUrls: urlsOf(id === node.id ? (peerAddress ?? address) : address),
+    peerUrls: urlsOf(id === node.id && !hasMoved ? (peerAddress ?? address) : address),
     clientUrls: urlsOf(directory.addressOf(id)),
   }));
   return { header: backend.header(0), members };

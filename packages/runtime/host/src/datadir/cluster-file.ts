@@ -6,7 +6,7 @@ import { access, constants, readFile, rename, rm, writeFile } from 'node:fs/prom
 import { dirname } from 'node:path';
 import { cannotWrite, codes, HyperSyncError } from '@hypersync/base';
 import { flush } from '@hypersync/base/durable-write';
-import { anyText, count, decode, list, nullable, record } from '@hypersync/base/shape';
+import { anyText, count, decode, list, nullable, optional, record } from '@hypersync/base/shape';
 import { storageError } from '@hypersync/storage';
 import type { ClusterMember } from '../epoch/epoch.ts';
 import { isRandomId } from '../epoch/identity.ts';
@@ -37,7 +37,15 @@ const isRememberedCluster = record<RememberedCluster>({
   incarnation: anyText,
   epoch: count,
   mechanism: anyText,
-  members: list(record<ClusterMember>({ id: anyText, address: anyText, weight: count, publicKey: anyText })),
+  members: list(
+    record<ClusterMember>({
+      id: anyText,
+      address: anyText,
+      hasMoved: optional((value): value is true => value === true),
+      weight: count,
+      publicKey: anyText,
+    }),
+  ),
 });
 
 /**

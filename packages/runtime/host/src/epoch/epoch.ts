@@ -45,6 +45,8 @@ export interface ClusterMember {
   readonly id: NodeId;
   /** The `host:port` used by nodes that have no address configured for this member. Empty in the bootstrap epoch. */
   readonly address: string;
+  /** Present once an operator has changed `address`, which then precedes the configured ones. */
+  readonly hasMoved?: true;
   readonly weight: number;
   /**
    * The raw Ed25519 key that verifies its signed messages, as 64 hex digits. It may be empty unless the mechanism
@@ -210,6 +212,7 @@ export function isStoreSettings(value: unknown): value is Partial<StoreSettings>
 
 function isClusterMember(value: unknown): value is ClusterMember {
   if (!isObject(value) || !isCount(value['weight'])) return false;
+  if (value['hasMoved'] !== undefined && value['hasMoved'] !== true) return false;
   return [value['id'], value['address'], value['publicKey']].every((text) => typeof text === 'string');
 }
 

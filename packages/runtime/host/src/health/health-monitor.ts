@@ -106,12 +106,13 @@ export class HealthMonitor {
       behind.includes(id) && (this.progress.lastReportOf(id)?.epoch ?? Infinity) < genesis.epoch.number;
     const lags =
       descriptor.guarantee === 'total-order' || this.progress.frontiers !== null ? this.progress.lags() : null;
-    const members = genesis.epoch.members.map(({ id, address }): MemberFacts => {
+    const members = genesis.epoch.members.map(({ id, address, hasMoved }): MemberFacts => {
       const peer = peers.get(id);
       const stall = id === self ? stalls.own : stalls.stallOf(id);
       return {
         id,
-        address: peer?.address || address || (id === self ? (reporting?.address ?? '') : ''),
+        address:
+          hasMoved === true ? address : peer?.address || address || (id === self ? (reporting?.address ?? '') : ''),
         versions: this.#versionsOf(id),
         peer,
         absence: id === self && state.isLoading ? 'it is fetching the state from its peers' : this.absenceOf(id),

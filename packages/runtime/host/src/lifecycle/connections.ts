@@ -1,6 +1,6 @@
 import type { NodeId } from '@hypersync/interface';
 import type { PeerAddress, UnexpectedCall } from '@hypersync/network';
-import type { ClusterMember } from '../epoch/epoch.ts';
+import type { ClusterMember, Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import type { IdentityView } from '../identity/view.ts';
 import type { NodeDeps } from './deps.ts';
@@ -22,21 +22,31 @@ export class Connections {
   /** Nodes that list this one as a member of an epoch which it does not know. */
   readonly #callers = new Map<NodeId, PeerAddress>();
   #invited: readonly ClusterMember[] = [];
+  /** Whether an epoch has been proposed in which this node has moved. */
+  #isMoving = false;
 
   constructor(deps: NodeDeps, node: ConnectedNode) {
     this.#deps = deps;
     this.#node = node;
   }
 
-  /** Connects to prospective members. An empty list disconnects them. */
+  /** Connects to prospective members, and to members at their prospective addresses. An empty list undoes that. */
   invite(members: readonly ClusterMember[]): void {
     this.#invited = members;
+    this.update();
+  }
+
+  /** Call when an epoch is proposed. If it moves this node, deciding on it may need peers that cannot find the node. */
+  onProposal({ members }: Epoch): void {
+    if (this.#isMoving || !this.#hasMovedIn(members)) return;
+    this.#isMoving = true;
     this.update();
   }
 
   /** Call when the node has entered an epoch. */
   reset(): void {
     this.#callers.clear();
+    this.#isMoving = false;
     this.invite([]);
   }
 
@@ -57,10 +67,17 @@ export class Connections {
     const epoch = current?.genesis.epoch;
     const members = epoch?.members ?? [...this.#deps.bootstrap.epoch.members, ...(identity?.remembered?.members ?? [])];
     const all = [...this.#callers.values(), ...(previous()?.genesis.epoch.members ?? []), ...members, ...this.#invited];
-    const peers = peerAddresses(all, this.#deps, current).map((peer) =>
-      epoch?.members.some(({ id }) => id === peer.id) === true ? { ...peer, listedIn: epoch.number } : peer,
-    );
+    const announcesMove = this.#isMoving || this.#hasMovedIn([...members, ...this.#invited]);
+    const peers = peerAddresses(all, this.#deps, current).map((peer) => ({
+      ...peer,
+      ...(epoch?.members.some(({ id }) => id === peer.id) === true && { listedIn: epoch.number }),
+      ...(announcesMove && { announcesMove }),
+    }));
     identity?.reports.retain(peers.map(({ id }) => id));
     connect(peers, epoch?.number);
+  }
+
+  #hasMovedIn(members: readonly ClusterMember[]): boolean {
+    return members.some(({ id, hasMoved }) => id === this.#deps.self && hasMoved === true);
   }
 }

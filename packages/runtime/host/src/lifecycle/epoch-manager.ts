@@ -227,6 +227,7 @@ export class EpochManager {
 
   /** Checks that this node could enter the epoch and preloads its mechanism. Throws the reason if it could not. */
   preflight(epoch: Epoch): Promise<void> {
+    this.#connections.onProposal(epoch);
     return this.health.trackPreflight(epoch, preflight(epoch, this.#member, this.#deps, this.#preloader));
   }
 

@@ -10,22 +10,30 @@ import { includesHonestMember, needsAllToSeal } from '../epoch/fault-model.ts';
 import { isContinuable } from '../epoch/lineage.ts';
 import type { NodeDeps } from './deps.ts';
 
+type Located = Pick<ClusterMember, 'id' | 'address' | 'hasMoved'>;
+
 /**
  * Returns the address of each other member, without duplicates. A locally configured address overrides the one in the
- * epoch record.
+ * epoch record, unless the member has moved. It is then the fallback, because it may lead through a NAT or a proxy.
  */
 export function peerAddresses(
-  members: readonly Pick<ClusterMember, 'id' | 'address'>[],
+  members: readonly Located[],
   deps: Pick<NodeDeps, 'self' | 'addressOf' | 'configuredPeers'>,
   current: EpochMember | null,
 ): readonly PeerAddress[] {
   const newcomers = current === null ? [] : configuredNewcomers(current, deps);
   const roaming = current !== null && needsAllToSeal(current.descriptor) && { mayMove: true };
   const peers = new Map<NodeId, PeerAddress>();
-  for (const { id, address } of [...newcomers.map((name) => ({ id: name, address: '' })), ...members])
-    peers.set(id, { id, address: deps.addressOf(id) ?? address, ...roaming });
+  for (const member of [...newcomers.map((name) => ({ id: name, address: '' })), ...members])
+    peers.set(member.id, { ...locate(member, deps.addressOf(member.id)), ...roaming });
   peers.delete(deps.self);
   return [...peers.values()];
+}
+
+function locate({ id, address, hasMoved }: Located, configured: string | null): PeerAddress {
+  if (hasMoved !== true) return { id, address: configured ?? address };
+  const hasFallback = configured !== null && configured !== '' && configured !== address;
+  return { id, address, ...(hasFallback && { fallbackAddress: configured }) };
 }
 
 /**

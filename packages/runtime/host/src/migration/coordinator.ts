@@ -8,6 +8,7 @@ import { hasIdentity } from '../epoch/identity.ts';
 import { isContinuable } from '../epoch/lineage.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import type { MigrationMessage } from '../epoch/peer-messages.ts';
+import { checkAddresses } from './addresses.ts';
 import { requiredAuthorizers, type MigrationAssessment } from './compatibility.ts';
 import { checksConsent, stopSignFor } from './data/consent.ts';
 import { inspectData, resetsData } from './data/inspect.ts';
@@ -54,6 +55,8 @@ export interface MigrationDeps extends PreflightDeps, Mechanisms {
   /** Judges a plan for the optional services. Unlike a preflight check, it counts even if this node departs. */
   readonly assess: (plan: MigrationPlan) => Promise<MigrationAssessment>;
   readonly member: () => EpochMember;
+  /** Returns the address at which this node knows a member. */
+  readonly addressOf: (member: NodeId) => string | undefined;
   readonly continuation: Pick<Continuation, 'decide' | 'haveState'>;
   /** Whether a reachable peer does not take part in the epoch. */
   readonly isInactive: (peer: NodeId) => boolean;
@@ -231,6 +234,7 @@ export class Migration {
 
   /** Returns the record to request after `genesis`, for a target that the caller based on `base`. */
   #request(genesis: EpochStart, target: MigrationTarget, base: EpochStart): Epoch {
+    checkAddresses(target.addresses ?? {}, genesis.epoch, this.#deps.addressOf);
     return requestEpoch(genesis, this.#recent.rebase(target, base, genesis), this.#deps);
   }
 

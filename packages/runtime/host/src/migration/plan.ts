@@ -14,6 +14,7 @@ import { quorumOf } from '../epoch/quorum.ts';
 import type { SecuritySettings } from '../epoch/security-settings.ts';
 import { governEpoch } from '../governance/ledger.ts';
 import { withConfiguredWeights, withGovernance, type GovernanceChange } from '../governance/requests.ts';
+import { movedBetween, withAddresses } from './addresses.ts';
 import { assessMigration, requiredAuthorizers, type MigrationAssessment } from './compatibility.ts';
 import type { DataLoss } from './data/losses.ts';
 import { lostData, lostInTransfer, lostOperations, lostWithMembers, stoppedOperations, withLosses } from './losses.ts';
@@ -29,6 +30,8 @@ export interface MigrationTarget {
   readonly config?: Epoch['config'];
   /** The members of the next epoch. The default is the current members. */
   readonly members?: Epoch['members'];
+  /** New `host:port` addresses of members, which precede the configured ones. They require feature version 4. */
+  readonly addresses?: Readonly<Record<NodeId, string>>;
   /** Raises the cluster feature version, which cannot be undone. Every member must be ready for it. */
   readonly featureVersion?: number;
   /** Settings of the built-in store that override the current ones. They require feature version 2. */
@@ -79,7 +82,7 @@ export function requestEpoch(
 ): Epoch {
   const current = genesis.epoch;
   const { mechanism } = target;
-  const members = withConfiguredWeights(genesis, target.members);
+  const members = withAddresses(withConfiguredWeights(genesis, target.members), current, target.addresses);
   const base = mechanism === current.mechanism ? current.config : defaultsOf(mechanism);
   const config = { ...base, ...canonicalSettings(target.config ?? {}) };
   const plain = { number: current.number + 1, mechanism, config, members, ...nextFeatures(current, target) };
@@ -164,7 +167,8 @@ function findObstacle(
     );
   const absent = notReady.map(([id]) => id);
   const absence = needsAllToSeal(descriptor) && absent.length > 0 ? absenceProblem(running, to, absent, lost) : null;
-  if (absence !== null) return `${reasons}. ${absence}`;
+  const remedy = remedyForMoved(current, to, absent);
+  if (absence !== null) return `${reasons}. ${remedy ?? absence}`;
   const unavailable = new Set([...lost, ...absent]);
   const available = ({ members }: Epoch): NodeId[] => members.map(({ id }) => id).filter((id) => !unavailable.has(id));
   const stays = ({ id }: Member): boolean => !unavailable.has(id) && nextIds.has(id);
@@ -174,7 +178,15 @@ function findObstacle(
   const enough =
     quorumOf(descriptor, current, driver.lastStatus?.detail).isMetBy(available(current)) &&
     quorumOf(next, to).isMetBy(available(to));
-  return enough ? null : `${reasons}. The remaining members do not form a quorum`;
+  return enough ? null : `${reasons}. ${remedy ?? 'The remaining members do not form a quorum'}`;
+}
+
+/** Says how to reach a quorum if members are absent whose address is being changed; otherwise null. */
+function remedyForMoved(current: Epoch, to: Epoch, absent: readonly NodeId[]): string | null {
+  const moved = movedBetween(current, to).filter(({ id }) => absent.includes(id));
+  if (moved.length === 0) return null;
+  const places = moved.map(({ id, address }) => `"${id}" at ${address}`).join(' and ');
+  return `The remaining members do not form a quorum. Start ${places}, and repeat the request`;
 }
 
 /** Returns why the epoch cannot end while these members, which stay in the cluster, are away; null if it can. */

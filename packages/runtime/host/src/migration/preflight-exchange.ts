@@ -4,6 +4,7 @@ import { decodeEpoch, encodeEpoch, type Epoch } from '../epoch/epoch.ts';
 import { featureVersionOf } from '../epoch/features.ts';
 import type { MigrationMessage, PeerMessage } from '../epoch/peer-messages.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
+import { movedBetween } from './addresses.ts';
 import { describeReadiness, readinessOfPeer, type Readiness } from './readiness.ts';
 
 /**
@@ -111,12 +112,14 @@ export class PreflightExchange {
     const known = new Set(current.members.map((member) => member.id));
     const newcomers = to.members.filter((member) => !known.has(member.id));
     const all = [...known, ...newcomers.map((member) => member.id)].sort();
-    if (newcomers.length > 0) this.#deps.invite(newcomers);
+    const invited = [...newcomers, ...movedBetween(current, to)];
+    if (invited.length > 0) this.#deps.invite(invited);
     const others = all.filter((member) => member !== self);
     // Always wait for a new member to connect. It may reuse the name of a removed member that still counts as
-    // unreachable.
+    // unreachable. A new address at either end may bring an unreachable member back too.
+    const isNewLink = (peer: NodeId): boolean => invited.some(({ id }) => id === peer || id === self);
     const isAwaited = (id: NodeId): boolean =>
-      known.has(id) ? presence(id) === 'pending' : presence(id) !== 'connected';
+      isNewLink(id) ? presence(id) !== 'connected' : presence(id) === 'pending';
     const awaited = (): NodeId[] => (this.#deps.epochNumber() === current.number ? others.filter(isAwaited) : []);
     await this.#waitFor(awaited, CONNECT_MS, until);
     const id = ++this.#lastId;

@@ -41,6 +41,7 @@ export function createEpochChanges(
     isWithoutData: (member) => isWithoutData(identity?.view.reports.of(member)?.standing),
     identify: (current, next) => (identity === null ? next : identifyEpoch(identity.view, current, next)),
     member: () => epochs.member,
+    addressOf: (member) => (member === deps.self ? deps.reporting?.address : peerOf(member)?.address),
     ended: () => epochs.ended,
     behind: () => epochs.peerEpochs.behind,
     agreement: () => epochs.peerEpochs.agreement,

@@ -41,7 +41,11 @@ export async function recoverNode(
   // Put the addresses into the epoch record: old members that follow into this epoch have none configured for the new
   // ones.
   const addresses = new Map(peers.map(({ id, address }) => [id, address]));
-  const members = membersOf(options).map((member) => ({ ...member, address: addresses.get(member.id) ?? '' }));
+  const members = membersOf(options).map((member) => {
+    const moved = salvaged.epoch.members.find(({ id, hasMoved }) => id === member.id && hasMoved === true);
+    if (moved !== undefined) return { ...member, address: moved.address, hasMoved: true as const };
+    return { ...member, address: addresses.get(member.id) ?? '' };
+  });
   const bootstrap = { ...salvaged.epoch, members };
   admission(host)(bootstrap, members.length);
   const audit = await openAuditLog({ ...nodeAuditPaths(dataDir), node: self });

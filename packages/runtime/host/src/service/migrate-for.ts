@@ -22,7 +22,8 @@ export async function migrateFor(
   const governance = target.governance === undefined ? {} : { governance: JSON.stringify(target.governance) };
   const unattended = target.unattended === undefined ? {} : { unattended: JSON.stringify(target.unattended) };
   const security = target.security === undefined ? {} : { security: securityDigest(target.security) };
-  const changes = { ...members, ...governance, ...unattended, ...security };
+  const addresses = target.addresses === undefined ? {} : { addresses: JSON.stringify(target.addresses) };
+  const changes = { ...members, ...addresses, ...governance, ...unattended, ...security };
   const facts = { from, to: target.mechanism, epoch: number + 1, ...changes };
   await audit?.record({ by, event: 'migration.asked', facts });
   let plan: MigrationPlan;

@@ -199,7 +199,7 @@ class MemberTransport implements GrpcTransport {
       this.#links.get(id)?.hangUp(`${codes.peerIdentityMismatch}: the certificate no longer identifies node "${id}"`);
     for (const [id, peer] of wanted) {
       const link = this.#links.get(id);
-      if (link !== undefined) link.peer = peer;
+      if (link !== undefined) link.update(peer);
       else this.#links.set(id, new PeerLink(peer, this.#context, this.self < id, this.#dial));
     }
   }
@@ -258,6 +258,7 @@ class MemberTransport implements GrpcTransport {
         'hypersync-lane': purpose,
         'hypersync-address': this.address,
         'hypersync-epoch': String(peer.listedIn ?? 0),
+        ...(peer.announcesMove === true && { 'hypersync-moved': 'true' }),
       },
       mismatch: (certificate) => {
         const { id: named, description } = this.#identities.identify(certificate);
@@ -317,7 +318,7 @@ class MemberTransport implements GrpcTransport {
     if (lane === 'knock' && from > this.self) {
       call.end();
       this.#discovery?.miss();
-      link.onDialBack(address);
+      link.onDialBack(address, header('moved') === 'true');
       return false;
     }
     if (from > this.self)

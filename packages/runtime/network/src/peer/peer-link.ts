@@ -52,8 +52,9 @@ export class PeerLink {
   readonly #detector: PhiAccrual;
   /** Null if this side dials. */
   readonly #dialBack: DialBack | null;
-  /** A changed address takes effect at the next connection attempt. */
   peer: PeerAddress;
+  /** The purposes whose next attempt uses the fallback address. */
+  readonly #fallsBack = new Set<Purpose>();
   /** The address that the peer has named, while it is used in place of the known one. */
   #movedTo: string | null = null;
   #unansweredRequests = 0;
@@ -92,9 +93,13 @@ export class PeerLink {
     this.#context = context;
     this.#detector = new PhiAccrual(context.interval, context.time.monotonic());
     const link = (lane: Lane): LaneLink =>
-      new LaneLink(context, this.#ownerOf(lane), dials ? () => dial(this.peer, lane, this.#movedTo) : null);
+      new LaneLink(
+        context,
+        this.#ownerOf(lane),
+        dials ? () => dial(this.#nextTarget(lane), lane, this.#movedTo) : null,
+      );
     this.#lanes = { control: link('control'), bulk: link('bulk') };
-    const requestDial = (): Dialled => dial(this.peer, 'knock');
+    const requestDial = (): Dialled => dial(this.#nextTarget('knock'), 'knock');
     this.#dialBack = dials ? null : new DialBack(context, requestDial, (problem) => this.refuse(problem));
     this.#dialBack?.begin();
     this.#lanes.control.start();
@@ -173,10 +178,22 @@ export class PeerLink {
   }
 
   /** Handles a dial-back request by dialing both lanes immediately. `named` is where the peer says that it listens. */
-  onDialBack(named: string | null = null): void {
-    if (this.peer.mayMove === true && !this.#connected) this.#chooseAddress(named === this.peer.address ? null : named);
+  onDialBack(named: string | null = null, hasMoved = false): void {
+    const { address, fallbackAddress, mayMove = false } = this.peer;
+    const isOnlyAddress = named === address && fallbackAddress === undefined;
+    if ((mayMove || hasMoved) && !this.#connected) this.#chooseAddress(isOnlyAddress ? null : named);
     this.#lanes.control.dialNow();
     this.#lanes.bulk.dialNow();
+  }
+
+  /** Replaces what is known of the peer. Working connections are kept. */
+  update(peer: PeerAddress): void {
+    const before = this.peer;
+    this.peer = peer;
+    if (peer.address === before.address && peer.announcesMove === before.announcesMove) return;
+    this.#movedTo = null;
+    this.#fallsBack.clear();
+    this.redirect((address) => peer.address !== before.address && address !== peer.address);
   }
 
   /** Restarts pending connection attempts after addresses have changed. Working connections are kept. */
@@ -257,6 +274,14 @@ export class PeerLink {
     else if (this.#path === 'sound' && problem === TIMED_OUT) this.#path = 'silent';
   }
 
+  #nextTarget(purpose: Purpose): PeerAddress {
+    const { fallbackAddress } = this.peer;
+    if (fallbackAddress === undefined || this.#movedTo !== null) return this.peer;
+    if (this.#fallsBack.delete(purpose)) return { ...this.peer, address: fallbackAddress };
+    this.#fallsBack.add(purpose);
+    return this.peer;
+  }
+
   /** The two addresses take turns, because the named one is useless behind a NAT or a proxy. */
   #chooseAddress(named: string | null): void {
     const isItsTurn = Math.floor(this.#unansweredRequests / REQUESTS_PER_ADDRESS) % 2 === 1;
@@ -311,6 +336,7 @@ export class PeerLink {
     if (connected) this.#dialBack?.end();
     else if (!this.#isOver) this.#dialBack?.begin();
     if (connected === this.#connected && (connected || problem === null || problem === this.#problem)) return;
+    if (connected) this.#fallsBack.clear();
     if (connected) this.#unansweredRequests = 0;
     else if (this.#connected) this.#movedTo = null;
     this.#connected = connected;

@@ -9,6 +9,10 @@ export interface PeerAddress {
   readonly address: string;
   /** If the member cannot be reached there, also try the address that it names when it asks to be dialed. */
   readonly mayMove?: boolean;
+  /** Takes turns with `address` while the member cannot be reached. */
+  readonly fallbackAddress?: string;
+  /** Tells the member that its address for this node may be out of date, so that it acts as with `mayMove`. */
+  readonly announcesMove?: boolean;
   /** The epoch of which it is a member. It is named to the peer, which may have lost its own list. */
   readonly listedIn?: number;
 }

@@ -73,11 +73,16 @@ const STATUS = object('Status reported by the mechanism.', {
 
 /** Schemas for cluster status, migration and events. */
 export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
-  Member: object('A member of the cluster.', {
-    id: text('Node ID.'),
-    weight: count('Voting weight.'),
-    peer: refOrNull('Peer', 'Connection state; null for the responding node.'),
-  }),
+  Member: object(
+    'A member of the cluster.',
+    {
+      id: text('Node ID.'),
+      weight: count('Voting weight.'),
+      peer: refOrNull('Peer', 'Connection state; null for the responding node.'),
+      address: text('Its `host:port` for peers, or empty if that is unknown. Only the list of members has it.'),
+    },
+    ['address'],
+  ),
   Peer: object('State of the connection from this node to a peer.', {
     connected: flag('Whether the peer is connected.'),
     phi: orNull(
@@ -235,6 +240,10 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
       mechanism: text('Mechanism ID. Give the current one to change only the members or the configuration.'),
       config: CONFIG,
       members: list(NEW_MEMBER, 'All members of the next epoch. Defaults to the current members.'),
+      addresses: table(
+        { ...text('The `host:port` at which the other members reach it.'), maxLength: 260 },
+        'New addresses by node ID, which precede those in the configuration files. They need feature version 4.',
+      ),
       featureVersion: {
         type: 'integer',
         minimum: 1,
@@ -263,7 +272,7 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
         'Accept a migration that weakens guarantees or loses data, as listed in the `losses` of the plan.',
       ),
     },
-    ['config', 'members', 'featureVersion', 'store', 'fromEpoch', 'allowWeaker'],
+    ['config', 'members', 'addresses', 'featureVersion', 'store', 'fromEpoch', 'allowWeaker'],
   ),
   MigrationPlan: object(
     'What a migration would do. Planning changes nothing.',

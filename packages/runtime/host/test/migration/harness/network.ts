@@ -17,6 +17,8 @@ export class SimulatedNetwork {
   readonly #simulation: Simulation;
   readonly #network = new MemoryNetwork();
   readonly #ends = new Map<NodeId, End>();
+  /** For a receiver with a slow link, the bytes per ms. */
+  readonly bulkRates = new Map<NodeId, number>();
 
   constructor(simulation: Simulation) {
     this.#simulation = simulation;
@@ -27,7 +29,9 @@ export class SimulatedNetwork {
     const { clock } = this.#simulation;
     const arrivals = new Map<string, number>();
     const message = (from: NodeId, channel: number, bytes: Uint8Array, lane: Lane): void => {
-      const at = Math.max(arrivals.get(`${lane} ${from}`) ?? 0, clock.now + this.#simulation.delay('message'));
+      const rate = lane === 'bulk' ? this.bulkRates.get(self) : undefined;
+      const start = Math.max(arrivals.get(`${lane} ${from}`) ?? 0, clock.now + this.#simulation.delay('message'));
+      const at = start + Math.ceil((1000 * bytes.length) / (rate ?? Infinity));
       arrivals.set(`${lane} ${from}`, at);
       clock.after(at - clock.now, () => isOpen() && handlers.message(from, channel, bytes, lane));
     };

@@ -47,6 +47,8 @@ export interface WorldOptions extends Partial<Conditions> {
   readonly machine?: () => StateMachine;
   /** The default is weight 1 and no public key, so that the member signs no epoch certificate. */
   readonly member?: (id: NodeId) => Partial<ClusterMember>;
+  /** The addresses in every node's configuration. The simulated network ignores them. */
+  readonly addressOf?: (id: NodeId) => string;
   /** Overrides settings of the first mechanism. */
   readonly config?: Epoch['config'];
   /** The default is 1. */
@@ -218,6 +220,11 @@ export class World {
     this.#network.cut(one, other);
   }
 
+  /** Limits the rate of each bulk lane to a node. */
+  throttle(id: NodeId, bytesPerMs: number): void {
+    this.#network.bulkRates.set(id, bytesPerMs);
+  }
+
   heal(): void {
     this.simulation.note('the network heals');
     this.#network.heal();
@@ -280,7 +287,7 @@ export class World {
         admit: () => {},
         openRealm: (plugin) => openRealm(simulation, plugins.get(plugin.id)!, faulty?.[id]),
         storage: await this.#folders.get(id)!.open(incarnation),
-        addressOf: () => '',
+        addressOf: this.#options.addressOf ?? (() => ''),
         network: async (handlers) => this.#noticed(incarnation, this.#network.open(id, handlers)),
         keys: () => simulatedKeys(simulation),
         machine: machine(),

@@ -1,0 +1,71 @@
+/** @file Changes the addresses of members in the epoch record. */
+import { isIP } from 'node:net';
+import { codes, HyperSyncError } from '@hypersync/base';
+import type { NodeId } from '@hypersync/interface';
+import { hasFeature } from '@hypersync/kv-model';
+import { splitAddress } from '@hypersync/network';
+import type { ClusterMember, Epoch } from '../epoch/epoch.ts';
+
+type Addresses = Readonly<Record<NodeId, string>>;
+
+const HOST_NAME = /^(?=.{1,253}$)(?![\d.]+$)\w[\w-]{0,62}(\.\w[\w-]{0,62})*\.?$/;
+const WILDCARD = /^[0.:]+$/;
+
+/** Returns the members of the next epoch with the given addresses. Those that have moved earlier stay moved. */
+export function withAddresses(members: Epoch['members'], current: Epoch, addresses: Addresses = {}): Epoch['members'] {
+  return members.map(({ hasMoved: _hasMoved, ...member }): ClusterMember => {
+    if (Object.hasOwn(addresses, member.id)) return { ...member, address: addresses[member.id]!, hasMoved: true };
+    const before = current.members.find(({ id }) => id === member.id);
+    if (before?.hasMoved !== true) return member;
+    return { ...member, address: member.address || before.address, hasMoved: true };
+  });
+}
+
+/** Returns the members to which `next` gives a new address. */
+export function movedBetween(current: Epoch, next: Epoch): Epoch['members'] {
+  const isUnchanged = ({ id, address }: ClusterMember): boolean =>
+    current.members.some((before) => before.id === id && before.hasMoved === true && before.address === address);
+  return next.members.filter((member) => member.hasMoved === true && !isUnchanged(member));
+}
+
+/**
+ * @param addressOf Returns the address at which this node knows a member.
+ * @throws HS-1007 if a name is not a member's, or an address is invalid or taken.
+ * @throws HS-2053 if the feature version is too low.
+ */
+export function checkAddresses(
+  addresses: Addresses,
+  { members, featureVersion }: Epoch,
+  addressOf: (member: NodeId) => string | undefined,
+): void {
+  const wanted = new Map(Object.entries(addresses));
+  if (wanted.size > 0 && !hasFeature(featureVersion, 'movedMembers'))
+    throw new HyperSyncError(
+      codes.migrationNotPossible,
+      "The feature version is too low to change a member's address.",
+      {
+        hint: 'Run hypersync feature-version raise. If the member has moved already, first change its address under "peers" on the other members, and restart them.',
+      },
+    );
+
+  for (const [member, address] of wanted) {
+    if (!members.some(({ id }) => id === member)) throw invalid(`Node ${JSON.stringify(member)} is not a member.`);
+    const problem = addressProblem(address);
+    if (problem !== null) throw invalid(`The address ${JSON.stringify(address)} of node "${member}" ${problem}.`);
+    const owner = members.find(({ id }) => id !== member && (wanted.get(id) ?? addressOf(id)) === address);
+    if (owner !== undefined) throw invalid(`Nodes "${member}" and "${owner.id}" cannot share the address ${address}.`);
+  }
+}
+
+function addressProblem(address: string): string | null {
+  const { host, port } = splitAddress(address) ?? { host: '', port: 0 };
+  if (port === 0) return 'is not of the form host:port, with a port from 1 to 65535';
+  if (isIP(host) === 0) return HOST_NAME.test(host) ? null : 'has neither an IP address nor a host name';
+  return WILDCARD.test(host) ? 'is a wildcard, which other hosts cannot dial' : null;
+}
+
+function invalid(message: string): HyperSyncError {
+  return new HyperSyncError(codes.invalidConfiguration, message, {
+    hint: 'Name a member and the address at which the others reach it, such as b=10.0.0.9:7000. Nothing has changed.',
+  });
+}
