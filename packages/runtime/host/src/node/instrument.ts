@@ -36,6 +36,7 @@ function instrumentTransport(transport: Transport, stats: NodeStats): Transport 
     self: transport.self,
     connect: (peers, epoch) => transport.connect(peers, epoch),
     peers: () => transport.peers(),
+    bulkProgress: (from) => transport.bulkProgress?.(from) ?? 0,
     close: (options) => transport.close(options),
     send(to: NodeId, channel, bytes, lane) {
       const sent = transport.send(to, channel, bytes, lane);
