@@ -36,7 +36,7 @@ export class Connections {
     this.update();
   }
 
-  /** Call when an epoch is proposed. If it moves this node, deciding on it may need peers that cannot find the node. */
+  /** Call when an epoch is proposed. If it moves this node, it may need peers that cannot find the node. */
   onProposal({ members }: Epoch): void {
     if (this.#isMoving || !this.#hasMovedIn(members)) return;
     this.#isMoving = true;
