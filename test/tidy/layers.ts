@@ -149,6 +149,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     'telemetry',
     'audit',
     'replay',
+    'transfer',
     'requests',
     'continuation',
     'mechanism-state',

@@ -173,7 +173,7 @@ Examples:
 `;
 
 function withTimeout(command: Command): Command {
-  return viaClients(command.option('--timeout <seconds>', 'timeout including retries', '30'));
+  return viaClients(command.option('--timeout <seconds>', 'deadline including retries (default: 30 without progress)'));
 }
 
 /** Adds `--clients` and the credential flags, for commands that read or write over gRPC, which deduplicates retries. */

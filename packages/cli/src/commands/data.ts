@@ -38,7 +38,7 @@ export async function propose(context: Context, flags: ProposeFlags, [key, value
 interface Write {
   readonly key: string;
   readonly value: string | Uint8Array;
-  readonly options: { readonly timeoutMs: number; readonly expected?: string | null };
+  readonly options: { readonly timeoutMs?: number; readonly expected?: string | null };
 }
 
 async function writePlain(client: Client, { key, value, options }: Write): Promise<Result> {

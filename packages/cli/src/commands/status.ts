@@ -10,6 +10,7 @@ import {
   type Quarantine,
   type SecurityReport,
   type StateUsage,
+  type TransferProgress,
   type Unreadiness,
   type UpgradeProgress,
 } from '@hypersync/host';
@@ -20,7 +21,7 @@ import { withInstallation } from '../installation.ts';
 import type { Remote } from '../remote/remote.ts';
 import { moreFailures, plain, quotedList, table, type Style } from '../report.ts';
 import { multiSignatureLines } from './multisig/status-text.ts';
-import { usageText } from '../state-text.ts';
+import { damageLines, transferLines, usageText } from '../state-text.ts';
 import { askMissingValues, missingValuesText } from './personal-data/missing-values.ts';
 import { isInProgress, releasesText } from './upgrade/format.ts';
 import { memberRelease, upgradeLines, type MemberRelease, type ReportedUpgrades } from './upgrade/summary.ts';
@@ -72,6 +73,8 @@ interface Running {
   readonly featureVersion: number;
   readonly availableFeatureVersion: number;
   readonly state: StateUsage | null;
+  /** Null unless the node is fetching the state from its peers. */
+  readonly transfer: TransferProgress | null;
   /** The damage that the node has found and not repaired yet. */
   readonly damage: readonly Finding[];
   /** The number of findings that it has repaired since it started. */
@@ -193,6 +196,7 @@ interface ClusterAnswer extends ReportedUpgrades {
   readonly state?: StateUsage | null;
   /** Nodes of release 0.2.0 do not report this either. */
   readonly integrity?: Pick<IntegrityReport, 'damage' | 'repaired'>;
+  readonly transfer?: TransferProgress | null;
   readonly security?: SecurityReport | null;
   readonly identity?: IdentityStatus;
   readonly multiSignatures?: MultiSignatureStatus | null;
@@ -230,6 +234,7 @@ async function runningOf(remote: Remote): Promise<Running> {
     featureVersion: cluster.featureVersion ?? 1,
     availableFeatureVersion: cluster.availableFeatureVersion ?? 1,
     state: cluster.state ?? null,
+    transfer: cluster.transfer ?? null,
     damage: cluster.integrity?.damage ?? [],
     repairs: Object.values(cluster.integrity?.repaired ?? {}).reduce((sum, count) => sum + count, 0),
     missingPersonalValues: reason === null ? await askMissingValues(remote) : null,
@@ -320,7 +325,7 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
     return [
       '',
       style.red(reason.message),
-      ...damageLines(running, style),
+      ...damageLines(running.damage, running.repairs, style),
       ...releaseLines(running, style),
       ...quarantineLines(running, style),
     ];
@@ -340,8 +345,9 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
     mayStillFail < 0
       ? style.red('The cluster has lost its quorum and makes no decisions.')
       : `The cluster tolerates ${moreFailures(mayStillFail)}.`,
+    ...transferLines(running.transfer),
     ...stateLines(running, style),
-    ...damageLines(running, style),
+    ...damageLines(running.damage, running.repairs, style),
     ...(running.security === null ? [] : findingLines(running.security).map(style.yellow)),
     ...(running.missingPersonalValues ? [style.red(missingValuesText(running.missingPersonalValues))] : []),
     ...multiSignatureLines(running.multiSignatures).map(style.yellow),
@@ -366,17 +372,6 @@ function stateLines({ state, featureVersion, availableFeatureVersion }: Running,
     isNearlyFull ? style.yellow(`${usageText(state)} Delete keys, or see hypersync quota.`) : usageText(state),
     version,
   ];
-}
-
-function damageLines({ damage, repairs }: Running, style: Style): readonly string[] {
-  const lines = damage.map(({ problem }) => style.red(`Not repaired yet: ${plain(problem)}`));
-  if (damage.some(({ kind }) => kind === 'segment'))
-    lines.push(
-      'If no member has a good copy of the file, put one back from a copy of a data directory, or restore a backup.',
-    );
-  if (repairs === 0) return lines;
-  const times = repairs === 1 ? 'once' : `${repairs} times`;
-  return [...lines, style.yellow(`The node has repaired its data ${times} since it started. Check its disk.`)];
 }
 
 function releaseLines({ members, upgrade }: Running, style: Style): readonly string[] {

@@ -48,7 +48,10 @@ import { ResumableWatch, type WatchEvent } from './resumable-watch.ts';
 import { bytesOf, Value, type Writable } from './value.ts';
 
 export type ConnectOptions = ClientOptions & {
-  /** Timeout for a call, including retries, in ms. @default 30000 */
+  /**
+   * Deadline for a call, including retries, in ms. Without one, a call times out after 30 s in which no large request
+   * or reply has made progress.
+   */
   readonly timeoutMs?: number;
   /**
    * Number of Byzantine nodes to tolerate (f); requires a mechanism that tolerates them and at least 2f + 1 addresses.
@@ -99,7 +102,11 @@ export class Client {
   readonly #dispatcher: Dispatcher;
 
   constructor(options: ConnectOptions) {
-    this.#connection = connectionFor(options);
+    const onProgress = (): void => {
+      if (options.timeoutMs === undefined) this.#retrier.noteProgress();
+      options.onProgress?.();
+    };
+    this.#connection = connectionFor({ ...options, onProgress });
     const leave = options.addresses.length > 1 ? () => this.#connection.leave() : null;
     this.#retrier = new Retrier(options.timeoutMs ?? DEFAULT_TIMEOUT_MS, leave);
     const random = options.random ?? systemRandom;

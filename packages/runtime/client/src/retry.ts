@@ -4,6 +4,8 @@ import { isStoreRefusal, withDeadline } from '@hypersync/network';
 
 /** Delay before retrying after a transient error. */
 export const RETRY_MS = 50;
+/** The most that the progress of large messages adds to a call's default timeout. */
+const MAX_EXTENSION_MS = 600_000;
 /**
  * Errors from a node that accepted the operation but has no result. As after a lost connection, the write may have
  * taken effect.
@@ -50,11 +52,15 @@ export function asIndeterminate(error: HyperSyncError): HyperSyncError {
   return new HyperSyncError(codes.requestTimeout, message, { cause: error });
 }
 
+const LATE = Symbol('late');
+const late = (): typeof LATE => LATE;
+
 /** Retries the calls of one client, and fails over when a node cannot serve them. */
 export class Retrier {
   /** The default timeout of a call. */
   readonly timeoutMs: number;
   readonly #leave: (() => void) | null;
+  #progressAt = Number.NEGATIVE_INFINITY;
 
   /** @param leave Moves on to another node. Null if there is none. */
   constructor(timeoutMs: number, leave: (() => void) | null) {
@@ -65,6 +71,11 @@ export class Retrier {
   /** Moves on to another node, if there is one. */
   leave(): void {
     this.#leave?.();
+  }
+
+  /** Restarts the timeouts of the calls that have none of their own, because a large message is on its way. */
+  noteProgress(): void {
+    this.#progressAt = performance.now();
   }
 
   /** Returns whether a call that failed with `error` is worth repeating. If its node is to blame, leaves that node. */
@@ -78,24 +89,34 @@ export class Retrier {
    * Retries `call` until it succeeds or the timeout expires. `call` receives the retry age: the ms since the first
    * attempt that may have taken effect, or 0 if there was none.
    */
-  async run<T>(timeoutMs: number = this.timeoutMs, call: (repeats: number) => Promise<T>): Promise<T> {
-    const deadline = performance.now() + timeoutMs;
+  async run<T>(timeoutMs: number | undefined, call: (repeats: number) => Promise<T>): Promise<T> {
+    const began = performance.now();
     let since: number | null = null;
     let reason: HyperSyncError | null = null;
     // Created lazily, because capturing a stack trace costs more than a request.
-    const late = (): Promise<never> =>
+    const timedOut = (): Promise<never> =>
       Promise.reject(reason ?? new HyperSyncError(codes.requestTimeout, 'The cluster did not answer in time.'));
     for (;;) {
       const now = performance.now();
-      const left = deadline - now;
       try {
-        return await withDeadline(call(since === null ? 0 : Math.ceil(now - since)), left, late);
+        const answer = call(since === null ? 0 : Math.ceil(now - since));
+        for (let left = this.#deadline(began, timeoutMs) - now; ;) {
+          const result = await withDeadline<T | typeof LATE>(answer, left, late);
+          if (result !== LATE) return result;
+          left = this.#deadline(began, timeoutMs) - performance.now();
+          if (left <= RETRY_MS) return await timedOut();
+        }
       } catch (error) {
-        if (deadline - performance.now() <= RETRY_MS || !this.recovers(error)) throw error;
+        if (this.#deadline(began, timeoutMs) - performance.now() <= RETRY_MS || !this.recovers(error)) throw error;
         reason = asIndeterminate(error);
         if (mayHaveTakenEffect(error)) since ??= now;
       }
       await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
     }
+  }
+
+  #deadline(began: number, timeoutMs: number | undefined): number {
+    if (timeoutMs !== undefined) return began + timeoutMs;
+    return Math.min(Math.max(began, this.#progressAt), began + MAX_EXTENSION_MS) + this.timeoutMs;
   }
 }

@@ -138,3 +138,4 @@ export { LOSS_KINDS, type DataLoss } from './migration/data/losses.ts';
 export { wipeNode, type WipeOptions } from './recovery/wipe-node.ts';
 export { openClusterFile } from './datadir/cluster-file.ts';
 export type { IdentityStatus } from './node/identity-status.ts';
+export type { TransferProgress } from './transfer/progress.ts';

@@ -5,11 +5,11 @@ import { integerFlag, usageError } from '../../context.ts';
 import type { NodeFlags } from '../../remote/endpoints.ts';
 
 export interface TimedFlags extends NodeFlags {
-  readonly timeout: string;
+  readonly timeout?: string;
 }
 
-export function timeoutOf(flags: TimedFlags): { readonly timeoutMs: number } {
-  return { timeoutMs: 1000 * integerFlag(flags.timeout, '--timeout') };
+export function timeoutOf(flags: TimedFlags): { readonly timeoutMs?: number } {
+  return flags.timeout === undefined ? {} : { timeoutMs: 1000 * integerFlag(flags.timeout, '--timeout') };
 }
 
 /** Parses a revision, a lease ID or a limit. */

@@ -105,7 +105,7 @@ export async function deleteKeys(context: Context, flags: DeleteFlags, key: stri
 async function deleteOne(
   client: Client,
   key: string,
-  options: { readonly timeoutMs: number },
+  options: { readonly timeoutMs?: number },
 ): Promise<{ readonly deleted: number | null; readonly revision: number }> {
   try {
     return await client.kv.delete(key, options);

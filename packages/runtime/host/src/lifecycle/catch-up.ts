@@ -7,6 +7,8 @@ import type { EpochMember } from '../epoch/epoch-member.ts';
 import { includesHonestMember, majorityClaim, type FaultModel } from '../epoch/fault-model.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import { encodePeerMessage, PEER_CHANNEL, type PeerMessage } from '../epoch/peer-messages.ts';
+import type { TransferProgress } from '../transfer/progress.ts';
+import { Silence } from '../transfer/silence.ts';
 import type { NodeDeps } from './deps.ts';
 import type { Preloader } from './preload.ts';
 
@@ -16,7 +18,7 @@ type Handshake = Extract<PeerMessage, { t: 'life' }>;
 const PART_BYTES = 256 * 1024;
 const ANNOUNCE_INTERVAL_MS = 100;
 const POLL_MS = 1_000;
-/** After this long without a chunk, the request is repeated. After `GIVE_UP_MS`, another peer is asked. */
+/** After this long without a byte, the request is repeated. After `GIVE_UP_MS`, another peer is asked. */
 const RESEND_MS = 3_000;
 const GIVE_UP_MS = 10_000;
 /** Delay before fetching again a genesis that this node could not use. It doubles with each attempt. */
@@ -31,6 +33,8 @@ export interface CatchUpOptions {
   /** Calls `callback` once after a delay. */
   readonly later: (callback: () => void, ms: number) => void;
   readonly send: (to: NodeId, message: PeerMessage) => void;
+  /** Returns a number that changes while a large message from the peer is arriving. */
+  readonly progress?: (from: NodeId) => number;
   /**
    * Called with the encoded genesis of a later epoch that enough peers have announced, or with the majority's genesis
    * of this epoch. Resolves to false if it is malformed or this node cannot run it.
@@ -73,17 +77,16 @@ export function ownEpoch({
   return { self, epoch, record, digest, bytes, hasCheckpoint, members, config, faults: descriptor.faults };
 }
 
-/** A download of a later epoch's genesis, all from one peer. */
+/** A download of a later epoch's genesis from one peer. */
 interface Fetch {
   readonly digest: string;
   readonly source: NodeId;
   readonly parts: Uint8Array[];
   length: number;
-  /**
-   * Time since the last chunk, in ms. It counts polls instead of reading a clock, so a pause of this process is not
-   * held against the peer.
-   */
-  silentMs: number;
+  total: number;
+  /** The bytes that came from other peers, which may be to blame for a wrong digest. */
+  readonly inherited: number;
+  silence: Silence;
 }
 
 /**
@@ -153,6 +156,12 @@ export class CatchUp {
     return this.#handshake;
   }
 
+  /** Null unless a genesis is being fetched. */
+  get progress(): TransferProgress | null {
+    const { length = 0, total = 0 } = this.#fetch ?? {};
+    return total === 0 ? null : { bytes: length, totalBytes: total };
+  }
+
   /** Announces our epoch to a peer. */
   announce(to: NodeId): void {
     if (this.#own === null) return;
@@ -215,6 +224,7 @@ export class CatchUp {
         if (message.epoch < own.epoch) this.announceThrottled(from);
         // Repeat the notice: the lane for it may not have been connected when the peer's handshake arrived.
         if (this.#lostState.has(from)) this.#options.send(from, { t: 'forgot', epoch: own.epoch });
+        this.#restartIfOverrun(from, message.digest);
         if (message.epoch > own.epoch) this.#onLaterEpoch(own, from);
         if (message.epoch === own.epoch) this.#compareGenesis(own);
         return;
@@ -291,10 +301,11 @@ export class CatchUp {
       this.#startFetch(digest);
   }
 
-  #startFetch(digest: string): void {
-    const source = this.#chooseSource(digest);
+  #startFetch(digest: string, source = this.#chooseSource(digest), earlier?: Fetch): void {
     if (source === null) return void (this.#fetch = null);
-    const fetch: Fetch = { digest, source, parts: [], length: 0, silentMs: 0 };
+    const { parts = [], length = 0, total = 0 } = earlier ?? {};
+    const silence = this.#silenceOf(source);
+    const fetch: Fetch = { digest, source, parts, length, total, inherited: length, silence };
     this.#fetch = fetch;
     this.#requestChunk(fetch);
     this.#options.later(() => this.#poll(fetch), POLL_MS);
@@ -311,20 +322,33 @@ export class CatchUp {
     return answering ?? sources[0] ?? null;
   }
 
+  #silenceOf(source: NodeId): Silence {
+    return new Silence(() => this.#options.progress?.(source) ?? 0);
+  }
+
   #requestChunk({ source, digest, length }: Fetch): void {
     this.#options.send(source, { t: 'want', digest, offset: length });
   }
 
   #poll(fetch: Fetch): void {
     if (this.#fetch !== fetch) return;
-    fetch.silentMs += POLL_MS;
-    if (fetch.silentMs >= GIVE_UP_MS) {
+    fetch.silence.poll(POLL_MS);
+    if (fetch.silence.ms >= GIVE_UP_MS) {
       this.#unresponsive.add(fetch.source);
-      if (this.#chooseSource(fetch.digest) !== fetch.source) return this.#startFetch(fetch.digest);
-      fetch.silentMs = 0;
+      const source = this.#chooseSource(fetch.digest);
+      if (source !== fetch.source) return this.#startFetch(fetch.digest, source, fetch);
+      fetch.silence.ms = 0;
+      this.#requestChunk(fetch);
     }
-    if (fetch.silentMs % RESEND_MS === 0) this.#requestChunk(fetch);
+    if (fetch.silence.hasCompleted(RESEND_MS)) this.#requestChunk(fetch);
     this.#options.later(() => this.#poll(fetch), POLL_MS);
+  }
+
+  /** A faulty peer may have sent more than the genesis holds. The next source then only announces itself. */
+  #restartIfOverrun(from: NodeId, digest: string): void {
+    const fetch = this.#fetch;
+    if (fetch?.source !== from || fetch.digest !== digest || fetch.silence.ms < RESEND_MS) return;
+    if (fetch.inherited > 0 && fetch.inherited === fetch.length) this.#startFetch(digest, from);
   }
 
   #serve({ bytes, digest: ours }: OwnEpoch, to: NodeId, digest: string, offset: number): void {
@@ -341,10 +365,12 @@ export class CatchUp {
     if (!isWhole || total > LIMITS.beginningBytes) return this.#rejectSource(fetch);
     fetch.parts.push(bytes);
     fetch.length += bytes.length;
-    fetch.silentMs = 0;
+    fetch.total = total;
+    fetch.silence = this.#silenceOf(from);
     if (fetch.length < total) return this.#requestChunk(fetch);
     const whole = concatBytes(fetch.parts);
-    if (sha512Hex(whole) !== digest) return this.#rejectSource(fetch);
+    if (sha512Hex(whole) !== digest)
+      return fetch.inherited > 0 ? this.#startFetch(digest, from) : this.#rejectSource(fetch);
     this.#fetch = null;
     this.#adopted = digest;
     void this.#options.adopt(from, whole).then((usable) => {

@@ -1,36 +1,22 @@
 import type { NodeId } from '@hypersync/interface';
-import { isSameCheckpoint, refOf, type BlobRef, type Checkpoint, type CheckpointLog } from '@hypersync/state';
+import { isSameCheckpoint, type BlobRef, type Checkpoint, type CheckpointLog } from '@hypersync/state';
 import { includesHonestMember, type FaultModel } from '../epoch/fault-model.ts';
 import type { TransferMessage } from '../epoch/transfer-messages.ts';
 import { ChangeNotifier } from '../primitives/notifier.ts';
+import { BlobFetcher, type Attempt, type TransferPeers } from '../transfer/blob-fetcher.ts';
+import { CHUNK_BYTES } from '../transfer/partial-blob.ts';
+import type { TransferProgress } from '../transfer/progress.ts';
 
-const CHUNK_BYTES = 512 * 1024;
-/** Number of blobs fetched at once, each from one peer. */
+/** Number of blobs fetched at once over a fast link, each from one peer. */
 const PARALLEL_BLOBS = 4;
-const CHUNK_TIMEOUT_MS = 15_000;
 const POLL_MS = 250;
 const LIST_INTERVAL_MS = 25;
-
-export interface TransferPeers {
-  readonly send: (to: NodeId, message: TransferMessage) => boolean;
-  readonly connected: () => readonly NodeId[];
-}
 
 /** The epoch for which a checkpoint is fetched. */
 export interface TransferEpoch extends FaultModel {
   readonly number: number;
   /** Called each time that no peer has provided some blob of this checkpoint. It may throw to give up. */
   readonly onUnavailable: (checkpoint: Checkpoint) => void;
-}
-
-/** One attempt to fetch one checkpoint. */
-interface Attempt {
-  readonly head: string;
-  readonly signal: AbortSignal;
-  /** The number of blobs being fetched from each peer. */
-  readonly busy: Map<NodeId, number>;
-  /** Peers that timed out or sent wrong data. */
-  readonly unreliable: Set<NodeId>;
 }
 
 /**
@@ -41,13 +27,25 @@ export class CheckpointTransfer {
   readonly #log: CheckpointLog;
   readonly #peers: TransferPeers;
   readonly #notifier = new ChangeNotifier();
-  /** The requested chunks by peer, blob and offset. The value is null until the chunk has arrived. */
-  readonly #requested = new Map<string, Uint8Array | null>();
+  readonly #fetcher: BlobFetcher;
+  /** The blobs that each running `fetch` needs, once it has read a head. */
+  readonly #needed = new Map<AbortSignal, readonly BlobRef[]>();
   readonly #listed = new Map<NodeId, readonly Checkpoint[]>();
 
   constructor(log: CheckpointLog, peers: TransferPeers) {
     this.#log = log;
     this.#peers = peers;
+    this.#fetcher = new BlobFetcher(log, peers);
+  }
+
+  /** Null unless a checkpoint is being fetched. */
+  get progress(): TransferProgress | null {
+    const blobs = [...this.#needed.values()].at(-1);
+    if (blobs === undefined) return null;
+    return {
+      bytes: blobs.reduce((sum, ref) => sum + this.#fetcher.bytesOf(ref), 0),
+      totalBytes: blobs.reduce((sum, { size }) => sum + size, 0),
+    };
   }
 
   /** The checkpoints that each peer has last listed. */
@@ -59,11 +57,8 @@ export class CheckpointTransfer {
     switch (message.t) {
       case 'want-blob':
         return void this.#peers.send(from, { ...message, t: 'blob', bytes: this.#chunkFor(message) });
-      case 'blob': {
-        const key = chunkKey(from, message.blob, message.offset);
-        if (this.#requested.has(key)) this.#requested.set(key, message.bytes);
-        return this.#notifier.notify();
-      }
+      case 'blob':
+        return this.#fetcher.receive(from, message);
       case 'want-checkpoints':
         return void this.#peers.send(from, { t: 'checkpoints', checkpoints: this.#log.recent });
       case 'checkpoints':
@@ -86,13 +81,14 @@ export class CheckpointTransfer {
         target = this.#laterThan(target, epoch) ?? target;
       }
     } finally {
+      this.#needed.delete(signal);
       signal.removeEventListener('abort', abort);
     }
   }
 
   /** Replaces one damaged blob. Returns false if no peer provides it. */
   repair(ref: BlobRef, signal: AbortSignal): Promise<boolean> {
-    return this.#fetchBlob(ref, { head: '', signal, busy: new Map(), unreliable: new Set() });
+    return this.#fetcher.fetch(ref, { head: '', signal, unreliable: new Set() });
   }
 
   /**
@@ -132,67 +128,20 @@ export class CheckpointTransfer {
 
   /** Returns false if some blob is not available from any peer. */
   async #fetchAll(checkpoint: Checkpoint, signal: AbortSignal): Promise<boolean> {
-    const attempt: Attempt = { head: checkpoint.head.hash, signal, busy: new Map(), unreliable: new Set() };
+    const attempt: Attempt = { head: checkpoint.head.hash, signal, unreliable: new Set() };
     if (this.#log.has(checkpoint.head)) this.#log.verify(checkpoint.head);
-    if (!(await this.#fetchBlob(checkpoint.head, attempt))) return false;
+    if (!(await this.#fetcher.fetch(checkpoint.head, attempt))) return false;
     const waiting = [...new Map(this.#log.headOf(checkpoint).blobs.map((ref) => [ref.hash, ref])).values()];
+    this.#needed.set(signal, [...waiting]);
     let isAvailable = true;
     const work = async (): Promise<void> => {
       // Newest first: the oldest segments are the likeliest to be gone from the next checkpoint.
       for (let ref = waiting.pop(); ref !== undefined; ref = isAvailable ? waiting.pop() : undefined)
-        if (!(await this.#fetchBlob(ref, attempt))) isAvailable = false;
+        if (!(await this.#fetcher.fetch(ref, attempt))) isAvailable = false;
     };
     for (const result of await Promise.allSettled(Array.from({ length: PARALLEL_BLOBS }, work)))
       if (result.status === 'rejected') throw result.reason;
     return isAvailable;
-  }
-
-  async #fetchBlob(ref: BlobRef, attempt: Attempt): Promise<boolean> {
-    const { busy, unreliable, signal } = attempt;
-    const load = (peer: NodeId): number => busy.get(peer) ?? 0;
-    if (this.#log.damaged.has(ref.hash)) await this.#log.repairLocally(ref);
-    for (const tried = new Set<NodeId>(); !this.#log.has(ref);) {
-      signal.throwIfAborted();
-      const candidates = this.#peers.connected().filter((peer) => !tried.has(peer) && !unreliable.has(peer));
-      const [peer] = candidates.sort((a, b) => load(a) - load(b));
-      if (peer === undefined) return false;
-      tried.add(peer);
-      busy.set(peer, load(peer) + 1);
-      const bytes = await this.#download(peer, ref, attempt);
-      busy.set(peer, load(peer) - 1);
-      if (bytes !== null) await this.#log.add(ref, bytes);
-    }
-    return true;
-  }
-
-  /** Returns the verified content of a blob, or null if this peer does not provide it. */
-  async #download(peer: NodeId, { hash: blob, size }: BlobRef, attempt: Attempt): Promise<Uint8Array | null> {
-    const content = Buffer.allocUnsafe(size);
-    for (let offset = 0; offset < size; offset += CHUNK_BYTES) {
-      const chunk = await this.#request(peer, { t: 'want-blob', head: attempt.head, blob, offset }, attempt.signal);
-      if (chunk?.length === 0) return null;
-      if (chunk?.length !== Math.min(CHUNK_BYTES, size - offset)) return (attempt.unreliable.add(peer), null);
-      content.set(chunk, offset);
-    }
-    return refOf(content).hash === blob ? content : (attempt.unreliable.add(peer), null);
-  }
-
-  async #request(
-    peer: NodeId,
-    request: Extract<TransferMessage, { t: 'want-blob' }>,
-    signal: AbortSignal,
-  ): Promise<Uint8Array | null> {
-    const key = chunkKey(peer, request.blob, request.offset);
-    const isOver = (): boolean => this.#requested.get(key) !== null || signal.aborted;
-    this.#requested.set(key, null);
-    for (let waitedMs = 0; waitedMs < CHUNK_TIMEOUT_MS && this.#peers.connected().includes(peer); waitedMs += POLL_MS) {
-      // The transport may drop either message, for example while a lane reconnects.
-      if (waitedMs % (8 * POLL_MS) === 0) this.#peers.send(peer, request);
-      if (await this.#notifier.until(isOver, POLL_MS)) break;
-    }
-    const chunk = this.#requested.get(key) ?? null;
-    this.#requested.delete(key);
-    return chunk;
   }
 
   /** An empty chunk says that this node does not have the blob. */
@@ -206,5 +155,3 @@ export class CheckpointTransfer {
     return new Uint8Array();
   }
 }
-
-const chunkKey = (peer: NodeId, blob: string, offset: number): string => `${blob} ${offset} ${peer}`;

@@ -6,9 +6,10 @@ import { EpochCertifier } from '../epoch/certifier.ts';
 import type { ClusterMember, Epoch, EpochEntry, Genesis } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { canContinueWith } from '../epoch/lineage.ts';
-import { encodePeerMessage, PEER_CHANNEL, type PeerMessage } from '../epoch/peer-messages.ts';
+import type { PeerMessage } from '../epoch/peer-messages.ts';
 import { HealthMonitor } from '../health/health-monitor.ts';
 import { cleanUpOnError } from '../primitives/clean-up-on-error.ts';
+import { Links } from '../transfer/links.ts';
 import { CatchUp, GRACE_MS, ownEpoch, type OwnEpoch } from './catch-up.ts';
 import { Connections } from './connections.ts';
 import type { EpochManagerEvents, NodeDeps } from './deps.ts';
@@ -46,6 +47,7 @@ export class EpochManager {
   readonly #connections: Connections;
   readonly #transitions: Transitions;
   readonly participation: Participation;
+  readonly links: Links;
   readonly state: NodeState;
   /** Collects the members' signatures on each epoch's genesis. */
   readonly certifier: EpochCertifier;
@@ -60,6 +62,7 @@ export class EpochManager {
   constructor(deps: NodeDeps, events: EpochManagerEvents) {
     this.#deps = deps;
     this.#events = events;
+    this.links = new Links(deps.self, deps.time, () => this.#transport);
     this.#reports = new EpochReports(deps.self, events.emit);
     const { openRealm, storage } = deps;
     this.#preloader = new Preloader({ openRealm, openDisk: (epoch) => storage.openDisk(epoch) });
@@ -82,16 +85,11 @@ export class EpochManager {
       onPeerOutdated: (peer) => this.#reports.peerIgnored('forgetful', peer),
       onOutdated: (epoch) => this.participation.loseState(epoch),
     });
-    const connected = (): NodeId[] => this.peers.flatMap((peer) => (peer.connected && !peer.suspected ? peer.id : []));
-    this.state = new NodeState(
-      deps,
-      { connected, send: (to, message) => this.send(to, message, message.t === 'blob' ? 'bulk' : 'control') },
-      {
-        loading: (isLoading) => this.#onLoading(isLoading),
-        storeChanged: () => events.storeChanged?.(),
-        observer: events.observer,
-      },
-    );
+    this.state = new NodeState(deps, this.links, {
+      loading: (isLoading) => this.#onLoading(isLoading),
+      storeChanged: () => events.storeChanged?.(),
+      observer: events.observer,
+    });
     this.#reloader = new Reloader({
       state: this.state,
       storage,
@@ -139,6 +137,7 @@ export class EpochManager {
       },
       changed: (peer) => this.#onPeer(peer),
       unexpected: (call) => this.#connections.onUnexpectedCall(call),
+      congestion: (members) => this.links.onCongestion(members, this.#member?.genesis.epoch.members ?? []),
       greeting: () => this.#catchUp?.handshake ?? null,
     };
     this.#transport = await cleanUpOnError(network(handlers), async (error) => member?.end(error));
@@ -203,8 +202,8 @@ export class EpochManager {
   }
 
   /** What the other members have announced about their epochs. */
-  get peerEpochs(): Pick<CatchUp, 'behind' | 'agreement'> {
-    return this.#catchUp ?? { behind: [], agreement: {} };
+  get peerEpochs(): Pick<CatchUp, 'behind' | 'agreement' | 'progress'> {
+    return this.#catchUp ?? { behind: [], agreement: {}, progress: null };
   }
 
   async restart(): Promise<void> {
@@ -236,8 +235,8 @@ export class EpochManager {
     return this.#preloader.preload(member.deps.plugin, next, { keepsLog: canContinueWith(member, next) });
   }
 
-  send(to: NodeId, message: PeerMessage, lane: Lane = message.t === 'part' ? 'bulk' : 'control'): boolean {
-    return this.#transport?.send(to, PEER_CHANNEL, encodePeerMessage(message), lane) ?? false;
+  send(to: NodeId, message: PeerMessage, lane?: Lane): boolean {
+    return this.links.send(to, message, lane);
   }
 
   async end(reason: HyperSyncError, drainMs: number): Promise<void> {
@@ -312,6 +311,7 @@ export class EpochManager {
         this.health.progress.introduce(to, lane);
         return this.#transport?.send(to, channel, bytes, lane) ?? false;
       },
+      clock: this.links.clock,
       seed: this.#randomSeed,
       current: () => this.#member,
       onLoaded: async (member) => {
@@ -369,6 +369,7 @@ export class EpochManager {
       send: (to, message) => this.send(to, message),
       adopt: (from, bytes) => this.#transitions.adopt(from, bytes),
       storageIds: this.participation.handshake,
+      progress: (from) => this.links.progress(from),
       isRunning: () => this.health.isParticipating,
       onStateLost: (epoch) => this.participation.loseState(epoch),
       onDiverged: () => this.#events.observer?.onGenesisDiffers(),

@@ -2,6 +2,7 @@ import type { HyperSyncError } from '@hypersync/base';
 import type { Sealed } from '@hypersync/interface';
 import type { Transport } from '@hypersync/network';
 import { KeyValue, ReplicatedState } from '@hypersync/state';
+import type { MechanismClock } from '../driver/mechanism-clock.ts';
 import type { Genesis } from '../epoch/epoch.ts';
 import { EpochMember, type MemberEvents } from '../epoch/epoch-member.ts';
 import { formerSignersOf, logEpochOf } from '../epoch/lineage.ts';
@@ -22,6 +23,7 @@ export interface MemberSurroundings {
   readonly preloader: Preloader;
   readonly reports: EpochReports;
   readonly send: Transport['send'];
+  readonly clock: MechanismClock;
   readonly seed: () => number;
   /** Returns the node's member in the current epoch, if it has one. */
   readonly current: () => EpochMember | null;
@@ -33,7 +35,7 @@ export interface MemberSurroundings {
 
 /** Creates a member with the stored state of an epoch, and loads its mechanism without running it. */
 export async function loadMember(genesis: Genesis, node: MemberSurroundings): Promise<EpochMember> {
-  const { self, plugin, keys, time, record } = node.deps;
+  const { self, plugin, keys, record } = node.deps;
   const { epoch } = genesis;
   const sender = { self, send: node.send };
   const { state, ...snapshots } = await node.state.enter(genesis, plugin(epoch.mechanism).descriptor);
@@ -43,7 +45,7 @@ export async function loadMember(genesis: Genesis, node: MemberSurroundings): Pr
     plugin: plugin(epoch.mechanism),
     keys: keys(epoch.members),
     formerKeys: formerSignersOf(genesis).map((former) => [former.id, keys([former])]),
-    time,
+    time: node.clock.enter(plugin(epoch.mechanism).descriptor),
     seed: node.seed,
     dedupSince: node.current()?.dedupSince,
     openRealm: (wanted, stateBytes) => node.preloader.openRealm(wanted, stateBytes),

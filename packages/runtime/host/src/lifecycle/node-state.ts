@@ -23,7 +23,8 @@ import { InlineSnapshots } from '../epoch/inline-snapshots.ts';
 import { storeRulesOf } from '../epoch/store-rules.ts';
 import type { TransferMessage } from '../epoch/transfer-messages.ts';
 import { cleanUpOnError } from '../primitives/clean-up-on-error.ts';
-import { CheckpointTransfer, type TransferPeers } from './checkpoint-transfer.ts';
+import type { TransferPeers } from '../transfer/blob-fetcher.ts';
+import { CheckpointTransfer } from './checkpoint-transfer.ts';
 import type { NodeDeps, StateObserver } from './deps.ts';
 
 export interface NodeStateEvents {

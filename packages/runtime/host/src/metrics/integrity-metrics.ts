@@ -9,14 +9,27 @@ const DISK_WAIT_MS = 2000;
 const secondsOf = (ms: number | null): number | null => (ms === null ? null : ms / 1000);
 
 /** Returns a node's metrics about its files, and about the damage that it has found and repaired. */
-export async function integrityMetrics({ integrity }: Node): Promise<readonly Family[]> {
+export async function integrityMetrics({ integrity, stateTransfer }: Node): Promise<readonly Family[]> {
   const { found, repaired, agreedAt, scrubbedAt, scrubbedBytes } = integrity.report;
+  const { bytes = 0, totalBytes = 0 } = stateTransfer ?? {};
   return [
     single(
       'gauge',
       'hypersync_state_disk_bytes',
       'Size of the files that hold the state, including history, garbage and the index.',
       await withDeadline<number | null>(integrity.diskBytes(), DISK_WAIT_MS, () => null),
+    ),
+    single(
+      'gauge',
+      'hypersync_state_transfer_size_bytes',
+      'Size of the state that this node is fetching, or 0.',
+      totalBytes,
+    ),
+    single(
+      'gauge',
+      'hypersync_state_transfer_remaining_bytes',
+      'Bytes of that state that this node still lacks.',
+      totalBytes - bytes,
     ),
     each(
       ['counter', 'hypersync_state_damage_total', 'Number of damaged files and differences from other members found.'],

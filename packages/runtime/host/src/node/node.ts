@@ -20,6 +20,7 @@ import { Leadership } from '../leadership/leadership.ts';
 import type { NodeDeps } from '../lifecycle/deps.ts';
 import { EpochManager } from '../lifecycle/epoch-manager.ts';
 import { stateUsageOf, type StateUsage } from '../lifecycle/state-usage.ts';
+import type { TransferProgress } from '../transfer/progress.ts';
 import { MechanismState } from '../mechanism-state/mechanism-state.ts';
 import type { Migration } from '../migration/coordinator.ts';
 import { EpochChecks } from '../migration/epoch-checks.ts';
@@ -37,7 +38,7 @@ import {
   type ReadOptions,
 } from '../requests/calls.ts';
 import { DecisionCertifier } from '../requests/decision-certifier.ts';
-import { PeerCalls } from '../requests/peer-calls.ts';
+import { peerCallsOf, type PeerCalls } from '../requests/peer-calls.ts';
 import { DEFAULT_RETRY_POLICY, submitWithRetries } from '../requests/retry.ts';
 import type { NodeSecurity } from '../security/api.ts';
 import type { MultiSignatureStatus } from '../telemetry/multisig-status.ts';
@@ -74,11 +75,7 @@ export class Node {
   /** The operations and restores of a mechanism without total order. */
   readonly mechanism: MechanismState;
   /** @internal Calls between members, for optional services. */
-  readonly peerCalls = new PeerCalls({
-    isMember: (id) => this.isMember && this.epoch.members.some((member) => member.id === id),
-    isConnected: (id) => this.peers.some((peer) => peer.id === id && peer.connected),
-    send: (to, message) => this.#epochs.send(to, message, 'bulk'),
-  });
+  readonly peerCalls: PeerCalls = peerCallsOf(this, () => this.#epochs.links);
   /** Reports and moves the leader. */
   readonly leadership: Leadership = new Leadership(this);
   /** @internal The preflight checks of optional services. */
@@ -120,6 +117,7 @@ export class Node {
       certifier: new DecisionCertifier(this),
       member: () => this.#runningMember(),
       admitWrite: () => this.#epochs.health.requireWorkingDisk(),
+      congestion: () => this.#epochs.links.congestion,
       hasEnded: () => this.ended !== null,
     };
     this.#onEvent = deps.onEvent ?? (() => undefined);
@@ -255,6 +253,11 @@ export class Node {
   /** The descriptor of the current mechanism. */
   get descriptor(): Descriptor {
     return this.member.descriptor;
+  }
+
+  /** Null unless this node is fetching the state from its peers. */
+  get stateTransfer(): TransferProgress | null {
+    return this.#epochs.peerEpochs.progress ?? this.#epochs.state.checkpointed?.transfer.progress ?? null;
   }
 
   /** The state of the connection to each peer. */

@@ -8,6 +8,7 @@ import type { IntegrityReport } from '../integrity/integrity.ts';
 import { stateUsageOf, type StateUsage } from '../lifecycle/state-usage.ts';
 import type { MigrationPhase } from '../migration/coordinator.ts';
 import type { IdentityStatus } from './identity-status.ts';
+import type { TransferProgress } from '../transfer/progress.ts';
 import type { Node } from './node.ts';
 
 /** One member, as the reporting node sees it. */
@@ -50,6 +51,8 @@ export interface NodeReport {
   readonly availableFeatureVersion?: number;
   /** The size of the state and its quota; null if they are not known. */
   readonly state?: StateUsage | null;
+  /** Null unless this node is fetching the state from its peers. */
+  readonly transfer?: TransferProgress | null;
   /** What this node has found and repaired in its data. */
   readonly integrity?: IntegrityReport;
   readonly identity?: IdentityStatus;
@@ -102,6 +105,7 @@ export async function reportOf(node: Node): Promise<Required<NodeReport>> {
     featureVersion: featureVersionOf(epoch),
     availableFeatureVersion: Math.max(featureVersionOf(epoch), supportedByAll(node, health)),
     state: state !== null && isFull(node, state) ? { ...state, isFull: true } : state,
+    transfer: node.stateTransfer,
     integrity: node.integrity.report,
     identity: node.identity,
   };

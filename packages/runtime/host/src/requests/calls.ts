@@ -43,7 +43,7 @@ import type { RequestTarget, RetryableRequest, Success } from './retry.ts';
 export interface CallOptions {
   /**
    * Timeout for the call, including retries, in ms. The default follows from the node's retry policy, and is 10,000
-   * without one.
+   * without one. The default does not count the time in which messages are crossing a slow link.
    */
   readonly timeoutMs?: number;
   /**
@@ -127,6 +127,7 @@ export interface CallContext extends RequestTarget {
 /** The outcome when the client has seen a later epoch. It is retryable because this node will catch up. */
 export const BEHIND: Outcome = { kind: 'rejected', reason: 'superseded', retryable: true, hint: null };
 
+const LARGE_WRITE_BYTES = 4096;
 const NO_CERTIFICATE = new Uint8Array();
 
 /** A command for the built-in store. Only a node makes one, so a client cannot pass off a value as a command. */
@@ -146,6 +147,7 @@ export class ProposeCall implements RetryableRequest {
   readonly repeats: number | undefined;
   readonly timeoutMs: number;
   readonly until: number;
+  readonly isExtensible: boolean;
   readonly #context: CallContext;
   readonly #caller: Caller<Committed>;
   readonly #proposal: Proposal;
@@ -158,6 +160,7 @@ export class ProposeCall implements RetryableRequest {
   #wasSubmitted = false;
   /** The proposed bytes, if the result must have a certificate for them. */
   #toCertify: Uint8Array | null = null;
+  isCostlyToRepeat = false;
 
   constructor(
     context: CallContext,
@@ -170,6 +173,7 @@ export class ProposeCall implements RetryableRequest {
     this.repeats = options.repeats;
     this.timeoutMs = options.timeoutMs ?? context.timeoutMs;
     this.until = performance.now() + this.timeoutMs;
+    this.isExtensible = options.timeoutMs === undefined;
     this.#context = context;
     this.#caller = caller;
     this.#proposal = proposal;
@@ -212,6 +216,10 @@ export class ProposeCall implements RetryableRequest {
     this.#wasSubmitted = true;
     const needsCertificate = promisesCertificates(member) && !(this.#proposal instanceof CommandOp);
     this.#toCertify = needsCertificate && op.kind === 'append' ? op.value : null;
+    // A Byzantine mechanism recognizes the retry of a pending operation itself.
+    const isLarge = op.kind === 'append' && op.value.length >= LARGE_WRITE_BYTES;
+    this.isCostlyToRepeat =
+      isLarge && member.descriptor.faults.model === 'crash' && !wasDecided(member.state, this.session);
     const { id, sequence } = this.session;
     if (op.kind === 'append' && isPackable(member, op, this.session))
       member.driver.proposePacked(listener, { session: id, sequence, value: op.value });
@@ -256,6 +264,7 @@ export class ReadCall implements RetryableRequest {
   readonly what = 'read';
   readonly timeoutMs: number;
   readonly until: number;
+  readonly isExtensible: boolean;
   readonly #context: CallContext;
   readonly #caller: Caller<ReadAnswer>;
   readonly #key: string;
@@ -265,6 +274,7 @@ export class ReadCall implements RetryableRequest {
   constructor(context: CallContext, caller: Caller<ReadAnswer>, key: string, options: ReadOptions) {
     this.timeoutMs = options.timeoutMs ?? context.timeoutMs;
     this.until = performance.now() + this.timeoutMs;
+    this.isExtensible = options.timeoutMs === undefined;
     this.#context = context;
     this.#caller = caller;
     this.#key = key;

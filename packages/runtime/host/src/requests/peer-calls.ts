@@ -1,7 +1,11 @@
 import { randomInt } from 'node:crypto';
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
+import type { PeerState } from '@hypersync/network';
+import type { Epoch } from '../epoch/epoch.ts';
 import type { CallMessage } from '../epoch/messages/calls.ts';
+import type { Congestion } from '../primitives/congestion.ts';
+import type { Links } from '../transfer/links.ts';
 
 const TIMEOUT_MS = 5000;
 /** Calls of one member that are handled at the same time. */
@@ -15,6 +19,7 @@ export interface PeerCallDeps {
   readonly isMember: (id: NodeId) => boolean;
   readonly isConnected: (id: NodeId) => boolean;
   readonly send: (to: NodeId, message: CallMessage) => boolean;
+  readonly congestion?: () => Congestion;
 }
 
 type Reply = Extract<CallMessage, { t: 'reply' }>;
@@ -49,8 +54,14 @@ export class PeerCalls {
   async call(to: NodeId, topic: string, bytes: Uint8Array): Promise<Uint8Array> {
     const id = this.#nextId++;
     const { promise, resolve, reject } = Promise.withResolvers<Reply>();
-    const timer = setTimeout(() => reject(failure(`It did not answer within ${TIMEOUT_MS / 1000} s.`)), TIMEOUT_MS);
-    timer.unref();
+    const congestion = this.#deps.congestion?.();
+    const [began, congestedMs] = [performance.now(), congestion?.totalMs ?? 0];
+    const expire = (): void => {
+      const extension = this.#deps.isConnected(to) ? (congestion?.extensionSince(congestedMs) ?? 0) : 0;
+      if (extension > 0 && performance.now() - began < TIMEOUT_MS + extension) timer.refresh();
+      else reject(failure(`It did not answer within ${TIMEOUT_MS / 1000} s.`));
+    };
+    const timer = setTimeout(expire, TIMEOUT_MS).unref();
     this.#pending.set(`${id} ${to}`, resolve);
     try {
       if (!this.#deps.isConnected(to) || !this.#deps.send(to, { t: 'call', id, topic, bytes }))
@@ -87,6 +98,19 @@ export class PeerCalls {
       this.#active.set(from, this.#active.get(from)! - 1);
     }
   }
+}
+
+/** Creates the calls of a node, which use the bulk lane. */
+export function peerCallsOf(
+  node: { readonly isMember: boolean; readonly epoch: Epoch; readonly peers: readonly PeerState[] },
+  links: () => Links,
+): PeerCalls {
+  return new PeerCalls({
+    isMember: (id) => node.isMember && node.epoch.members.some((member) => member.id === id),
+    isConnected: (id) => node.peers.some((peer) => peer.id === id && peer.connected),
+    send: (to, message) => links().send(to, message, 'bulk'),
+    congestion: () => links().congestion,
+  });
 }
 
 const failure = (message: string): HyperSyncError => new HyperSyncError(codes.connectionLost, message);

@@ -3,6 +3,7 @@ import type { Outcome } from '@hypersync/interface';
 import { Deadline, type Waiter } from '@hypersync/network';
 import type { OutcomeListener } from '../driver/outcome-listener.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { Congestion } from '../primitives/congestion.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
 import { detailOf, rejectionError, type Rejection } from './rejection.ts';
 
@@ -38,6 +39,10 @@ export interface RetryableRequest {
   readonly session?: { readonly id: number; readonly sequence: number } | undefined;
   /** The deadline for all attempts, in `performance.now()` time. */
   readonly until: number;
+  /** Whether `until` moves while messages are crossing a slow link. A caller's own deadline does not. */
+  readonly isExtensible?: boolean;
+  /** Whether another attempt would send a large, undecided write across the network again. */
+  readonly isCostlyToRepeat?: boolean;
   /** The original timeout, in ms. */
   readonly timeoutMs: number;
   /** Called before each attempt, once the member has its state. It may change `session`. */
@@ -63,6 +68,7 @@ export interface RequestTarget {
   /** Throws if the node takes no new write. */
   readonly admitWrite?: () => void;
   readonly notifier: ChangeNotifier;
+  readonly congestion?: () => Congestion;
 }
 
 /**
@@ -93,11 +99,20 @@ class RetryLoop {
   #isSettled = false;
   /** When the first attempt that may have taken effect was made; null if there is none. */
   #since: number | null;
+  readonly #congestion: Congestion | undefined;
+  readonly #congestedMs: number;
 
   constructor(request: RetryableRequest, target: RequestTarget) {
     this.#request = request;
     this.#target = target;
     this.#since = request.repeats === undefined ? null : performance.now() - request.repeats - TRANSIT_MS;
+    this.#congestion = target.congestion?.();
+    this.#congestedMs = this.#congestion?.totalMs ?? 0;
+  }
+
+  get #until(): number {
+    const { until, isExtensible } = this.#request;
+    return isExtensible === true ? until + (this.#congestion?.extensionSince(this.#congestedMs) ?? 0) : until;
   }
 
   attempt(): void {
@@ -106,7 +121,7 @@ class RetryLoop {
     try {
       const request = this.#request;
       const began = performance.now();
-      const left = request.until - began;
+      const left = this.#until - began;
       if (left <= 0) throw this.#timeoutError();
       this.#attempts++;
       const member = this.#member(this.#since !== null);
@@ -121,6 +136,7 @@ class RetryLoop {
       this.#admittedBy = member;
       attempt = new Attempt(this, member, began, isRepeatable ? Math.min(this.#target.attemptMs, left) : left);
       request.submit(member, attempt);
+      if (request.isCostlyToRepeat === true) attempt.term = member.driver.lastStatus?.term;
     } catch (thrown) {
       attempt?.end();
       this.#fail(thrown);
@@ -128,7 +144,8 @@ class RetryLoop {
   }
 
   /** Handles an attempt's outcome, which is null if the attempt timed out. */
-  onOutcome({ member, began }: Attempt, outcome: Outcome | null): void {
+  onOutcome(attempt: Attempt, outcome: Outcome | null): void {
+    const { member, began } = attempt;
     if (this.#isSettled) return;
     try {
       this.#last = outcome;
@@ -138,10 +155,11 @@ class RetryLoop {
       } else {
         if (!this.#isRepeatable(member)) throw outcome === null ? this.#timeoutError() : outcomeUnknown(member);
         this.#since ??= began;
+        if (this.#mayBeInTransit(attempt)) return this.#awaitTransit(attempt);
       }
       if (outcome === null) return this.attempt();
       // Start waiting after the current step, so that the step's own notification does not trigger the retry.
-      queueMicrotask(() => this.#attemptAfterChange(Math.min(RETRY_MS, this.#request.until - performance.now())));
+      queueMicrotask(() => this.#attemptAfterChange(Math.min(RETRY_MS, this.#until - performance.now())));
     } catch (thrown) {
       this.#fail(thrown);
     }
@@ -154,6 +172,29 @@ class RetryLoop {
    */
   onLateOutcome(attempt: Attempt, outcome: Outcome): void {
     if (isSuccess(outcome)) this.onOutcome(attempt, outcome);
+  }
+
+  /** Returns for how much longer an attempt that has timed out must wait, because it cannot be repeated. */
+  overtimeOf({ member }: Attempt): number {
+    const until = this.#until;
+    return until > this.#request.until && !this.#isRepeatable(member) ? until - performance.now() : 0;
+  }
+
+  #mayBeInTransit({ member, term }: Attempt): boolean {
+    if (this.#request.isCostlyToRepeat !== true || this.#congestion?.isActive !== true) return false;
+    const { driver, sealed } = member;
+    return !sealed && driver.ended === null && driver.lastStatus?.term === term && performance.now() < this.#until;
+  }
+
+  /** Postpones the retry of a write. The mechanism may have given up on it, so its decision is looked up. */
+  #awaitTransit(attempt: Attempt): void {
+    if (this.#isSettled) return;
+    const { state, genesis } = attempt.member;
+    const { id = 0, sequence = 0 } = this.#request.session ?? {};
+    const position = { class: 'total-order', epoch: genesis.epoch.number, index: state.logIndex } as const;
+    if (state.indexOf(id, sequence) > 0) this.onOutcome(attempt, { kind: 'committed', position });
+    else if (this.#mayBeInTransit(attempt)) setTimeout(() => this.#awaitTransit(attempt), RETRY_MS);
+    else this.attempt();
   }
 
   #fail(error: unknown): void {
@@ -174,10 +215,10 @@ class RetryLoop {
   }
 
   async #answerAfter(index: number, member: EpochMember, answer: Success): Promise<void> {
-    const left = this.#request.until - performance.now();
     const { notifier, hasEnded } = this.#target;
     const isApplied = (): boolean => member.state.logIndex >= index;
-    await notifier.until(() => isApplied() || hasEnded(), left);
+    while (!isApplied() && !hasEnded() && performance.now() < this.#until)
+      await notifier.next(this.#until - performance.now());
     if (isApplied()) return this.#request.answered(member, answer, this.#attempts);
 
     const { self } = this.#member(true);
@@ -222,8 +263,10 @@ class RetryLoop {
 class Attempt implements OutcomeListener, Waiter {
   readonly member: EpochMember;
   readonly began: number;
-  readonly #deadline: Deadline;
-  readonly #slot: number;
+  /** The term in which a large write was submitted. */
+  term: number | null | undefined;
+  #deadline: Deadline;
+  #slot: number;
   readonly #loop: RetryLoop;
   #isOver = false;
 
@@ -241,7 +284,11 @@ class Attempt implements OutcomeListener, Waiter {
   }
 
   late(): void {
-    if (this.end()) this.#loop.onOutcome(this, null);
+    const overtime = this.#loop.overtimeOf(this);
+    if (overtime > 0) {
+      this.#deadline = Deadline.after(overtime);
+      this.#slot = this.#deadline.enter(this);
+    } else if (this.end()) this.#loop.onOutcome(this, null);
   }
 
   /** Ends the attempt. Returns false if it had already ended. */

@@ -34,6 +34,7 @@ export class StateCall implements RetryableRequest {
   readonly repeats: number | undefined;
   readonly timeoutMs: number;
   readonly until: number;
+  readonly isExtensible: boolean;
   readonly #context: CallContext;
   readonly #caller: Caller<StateAnswer>;
   readonly #request: StateRequest;
@@ -53,6 +54,7 @@ export class StateCall implements RetryableRequest {
     this.repeats = options.repeats;
     this.timeoutMs = (options.timeoutMs ?? context.timeoutMs) + (options.waitMs ?? 0);
     this.until = performance.now() + this.timeoutMs;
+    this.isExtensible = options.timeoutMs === undefined;
     this.#context = context;
     this.#caller = caller;
     this.#request = request;

@@ -1,11 +1,15 @@
+import type { Socket } from 'node:net';
 import { createSecureContext, type PeerCertificate, type SecureContextOptions } from 'node:tls';
 import { ChannelCredentials, Client, connectivityState, Metadata, type ClientDuplexStream } from '@grpc/grpc-js';
+import { MAX_TIMER_MS } from '@hypersync/base/duration';
 import { assertLoopback, dnsNameOf, formatAddress, parseAddress } from '../primitives/address.ts';
 
 export interface Dialled {
   /** The dialed `host:port`. */
   readonly address: string;
   readonly stream: ClientDuplexStream<Buffer, Buffer>;
+  /** Returns the connection's socket, or null before it is established. */
+  readonly socket: () => Socket | null;
   /** Closes the connection immediately. */
   readonly close: () => void;
 }
@@ -13,7 +17,7 @@ export interface Dialled {
 /** HTTP/2 flow-control window in bytes, large enough for full throughput on high-latency links. */
 export const WINDOW = 4 * 1024 * 1024;
 
-const KEEPALIVE = { 'grpc.keepalive_time_ms': 2000, 'grpc.keepalive_timeout_ms': 3000 };
+const KEEPALIVE = { 'grpc.keepalive_time_ms': 2000, 'grpc.keepalive_timeout_ms': MAX_TIMER_MS };
 
 /**
  * Opens a dedicated connection with one stream. Nothing is shared, retried or cached, so each dial uses the current
@@ -30,9 +34,7 @@ export function dial(options: {
   readonly metadata: Readonly<Record<string, string>>;
   /** Maximum size of a gRPC message, in bytes. */
   readonly frameBytes: number;
-  /**
-   * Enables keepalive pings, which detect a hung server within five seconds. For services without their own heartbeats.
-   */
+  /** Sends a ping every two seconds, so that a live server is never silent. The caller watches `socket` for that. */
   readonly keepalive?: true;
 }): Dialled {
   const address = parseAddress(options.address);
@@ -43,6 +45,8 @@ export function dial(options: {
       : ChannelCredentials.createFromSecureContext(createSecureContext(options.tls), {
           checkServerIdentity: (_host, certificate) => options.mismatch(certificate),
         });
+  let socket: Socket | null = null;
+  watchSocket(credentials, (opened) => (socket = opened));
   const client = new Client(`dns:${formatAddress(address)}`, credentials, {
     'grpc.use_local_subchannel_pool': 1,
     'grpc.service_config_disable_resolution': 1,
@@ -65,12 +69,28 @@ export function dial(options: {
   return {
     address: options.address,
     stream,
+    socket: () => socket,
     close() {
       const state = client.getChannel().getConnectivityState(false);
       stream.cancel();
       client.close();
       if (state !== connectivityState.READY && state !== connectivityState.SHUTDOWN) connecting.abort();
     },
+  };
+}
+
+/** Reports the sockets that are opened with these credentials. grpc-js exposes them only to their connector. */
+function watchSocket(credentials: ChannelCredentials, onOpened: (socket: Socket) => void): void {
+  const create = credentials._createSecureConnector.bind(credentials);
+  credentials._createSecureConnector = (...args) => {
+    const connector = create(...args);
+    const connect = connector.connect.bind(connector);
+    connector.connect = async (tcp) => {
+      const result = await connect(tcp);
+      onOpened(result.socket);
+      return result;
+    };
+    return connector;
   };
 }
 

@@ -8,7 +8,8 @@ import { openSocketServer } from './socket-server.ts';
 
 export type Call = ServerDuplexStream<Buffer, Buffer>;
 
-const KEEPALIVE = { 'grpc.keepalive_time_ms': 10_000, 'grpc.keepalive_timeout_ms': 10_000 };
+/** A ping can wait behind a whole flow-control window of replies, which takes 17 s at 2 Mbit/s. */
+const KEEPALIVE = { 'grpc.keepalive_time_ms': 10_000, 'grpc.keepalive_timeout_ms': 60_000 };
 
 /** A gRPC method. Each is served as a bidirectional stream, which the other kinds of method equal on the wire. */
 export interface Method {

@@ -45,6 +45,8 @@ export interface ClientOptions {
   readonly token?: string;
   readonly time?: TransportTime;
   readonly random?: Random;
+  /** Called about twice a second while a large request or reply is crossing a slow link. */
+  readonly onProgress?: () => void;
 }
 
 /**
@@ -187,11 +189,14 @@ class Connection implements NodeConnection, StoreConnection {
   constructor(options: ClientOptions, tls: SecureContextOptions | null) {
     this.#link = new ClientLink(options, tls, {
       opened: () => {
-        for (const request of this.#unsent.values()) this.#link.writer?.add(request);
+        for (const [id, request] of this.#unsent) this.#write(id, request);
         this.#unsent.clear();
       },
       received: (frame) => {
-        for (const answer of codec.decodeAnswers(frame)) this.#pending.get(answer.id)?.(answer);
+        for (const answer of codec.decodeAnswers(frame)) {
+          this.#link.liveness.answered(answer.id);
+          this.#pending.get(answer.id)?.(answer);
+        }
       },
       lost: ({ code, message }) => {
         const error = new HyperSyncError(code, message, { details: { sent: true } });
@@ -330,8 +335,13 @@ class Connection implements NodeConnection, StoreConnection {
     const request = encode(id);
     this.#pending.set(id, handler);
     if (this.#link.writer === null) this.#unsent.set(id, request.slice());
-    else this.#link.writer.add(request);
+    else this.#write(id, request);
     return id;
+  }
+
+  #write(id: number, request: Uint8Array): void {
+    this.#link.writer?.add(request);
+    this.#link.liveness.sent(id, request.length);
   }
 
   #fail(which: (id: number) => boolean, error: HyperSyncError): void {

@@ -1,3 +1,4 @@
+import type { Socket } from 'node:net';
 import type { SecureContextOptions } from 'node:tls';
 import { codes, describeError, errorFrom, HyperSyncError, LIMITS, systemRandom } from '@hypersync/base';
 import type { ErrorCode, Random } from '@hypersync/base';
@@ -9,12 +10,14 @@ import { plainView } from '../grpc/frame-writer.ts';
 import { dial, plainReason, type Dialled } from '../grpc/dialer.ts';
 import { checkNodeIdentity, serverIdOf } from '../tls/member-identity.ts';
 import { systemTime, type TransportTime } from '../primitives/time.ts';
+import { Liveness, LIVENESS_CHECK_MS } from './liveness.ts';
 
 export interface LinkOptions {
   readonly addresses: readonly string[];
   readonly token?: string;
   readonly time?: TransportTime;
   readonly random?: Random;
+  readonly onProgress?: () => void;
 }
 
 export interface LinkOwner {
@@ -38,6 +41,8 @@ export class ClientLink {
   readonly #owner: LinkOwner;
   readonly #time: TransportTime;
   writer: BatchWriter | null = null;
+  /** Must be told of the requests and replies on the current connection. */
+  liveness = new Liveness();
   address: string | null = null;
   /** Identifies the node of the latest connection; see `serverIdOf`. */
   node: string | null = null;
@@ -93,16 +98,20 @@ export class ClientLink {
     });
   }
 
-  #follow(address: string, { stream, close }: Dialled): void {
+  #follow(address: string, { stream, socket, close }: Dialled): void {
     const writer = new BatchWriter(stream);
     const cancelLimit = this.#time.wake(this.#time.monotonic() + this.#dialMs * 1000, close);
+    let checks: NodeJS.Timeout | undefined;
     this.#cancel = () => {
       cancelLimit();
+      clearInterval(checks);
       close();
     };
     stream.once('metadata', () => {
       cancelLimit();
       [this.writer, this.address, this.#failures] = [writer, address, 0];
+      this.liveness = new Liveness();
+      checks = setInterval(() => this.#check(socket()), LIVENESS_CHECK_MS).unref();
       this.#owner.opened();
     });
     stream.on('data', (frame: Buffer) => {
@@ -123,6 +132,12 @@ export class ClientLink {
       this.#owner.lost(error);
       this.#dialLater(0);
     });
+  }
+
+  #check(socket: Socket | null): void {
+    const verdict = this.liveness.check(socket?.bytesRead ?? 0);
+    if (verdict === 'transferring') this.#options.onProgress?.();
+    if (verdict === 'dead') socket?.destroy();
   }
 
   get #dialMs(): number {

@@ -169,6 +169,11 @@ export class CheckpointLog {
     this.#lastUse.set(hash, this.#sequence);
   }
 
+  /** Deletes a blob that no checkpoint names. */
+  async removeUnused({ hash }: BlobRef): Promise<void> {
+    if (!this.#inUse.has(hash)) await this.#remove(hash);
+  }
+
   markDamaged(hash: string): void {
     this.#damaged.add(hash);
   }

@@ -125,6 +125,7 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
       featureVersion: FEATURES.featureVersion,
       availableFeatureVersion: count('The highest feature version that every member is known to support.'),
       state: refOrNull('StateUsage', 'Null if the size of the state is not known.'),
+      transfer: refOrNull('TransferProgress', 'Null unless the node is fetching the state from its peers.'),
       integrity: ref('Integrity'),
       identity: ref('Identity'),
       upgrades: UPGRADES,
@@ -137,6 +138,7 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
       'featureVersion',
       'availableFeatureVersion',
       'state',
+      'transfer',
       'integrity',
       'identity',
       'upgrades',
@@ -144,6 +146,10 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
       'security',
     ],
   ),
+  TransferProgress: object('How far the node has come in fetching the state.', {
+    bytes: count('The bytes that it has, including those that it had before.'),
+    totalBytes: count('The size of the state that it fetches.'),
+  }),
   StateUsage: object(
     'The size and the quota of the replicated state.',
     {

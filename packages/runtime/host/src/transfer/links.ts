@@ -1,0 +1,41 @@
+import type { Lane, NodeId } from '@hypersync/interface';
+import type { Transport } from '@hypersync/network';
+import { MechanismClock } from '../driver/mechanism-clock.ts';
+import { encodePeerMessage, PEER_CHANNEL, type PeerMessage } from '../epoch/peer-messages.ts';
+import { Congestion } from '../primitives/congestion.ts';
+import type { Time } from '../primitives/time.ts';
+import type { TransferPeers } from './blob-fetcher.ts';
+
+/** Sends the host's own messages to peers, and tracks how large messages progress. */
+export class Links implements TransferPeers {
+  readonly #transport: () => Transport | null;
+  readonly congestion = new Congestion();
+  readonly clock: MechanismClock;
+
+  constructor(self: NodeId, time: Time, transport: () => Transport | null) {
+    this.#transport = transport;
+    this.clock = new MechanismClock(self, time);
+  }
+
+  send(to: NodeId, message: PeerMessage, lane: Lane = laneOf(message)): boolean {
+    return this.#transport()?.send(to, PEER_CHANNEL, encodePeerMessage(message), lane) ?? false;
+  }
+
+  connected(): NodeId[] {
+    const peers = this.#transport()?.peers() ?? [];
+    return peers.flatMap((peer) => (peer.connected && !peer.suspected ? peer.id : []));
+  }
+
+  progress(from: NodeId): number {
+    return this.#transport()?.bulkProgress?.(from) ?? 0;
+  }
+
+  onCongestion(congested: readonly NodeId[], members: readonly { readonly id: NodeId }[]): void {
+    this.congestion.update(congested);
+    this.clock.update(congested, members);
+  }
+}
+
+function laneOf({ t }: PeerMessage): Lane {
+  return t === 'part' || t === 'blob' ? 'bulk' : 'control';
+}
