@@ -1,11 +1,12 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import type { DataLoss } from '@hypersync/host';
+import type { DataLoss, JoinProgress } from '@hypersync/host';
 import { survives } from '@hypersync/manifest';
 import { activeCatalog } from '../catalog.ts';
 import type { AuthorizerFlags, EpochChange } from '../remote/authorizers.ts';
 import { integerFlag, jsonObjectFlag, usageError, type Context } from '../context.ts';
 import { remoteOf } from '../remote/endpoints.ts';
 import { changeEpoch } from '../remote/epoch-change.ts';
+import { describeJoining } from '../remote/join-progress.ts';
 import type { Remote } from '../remote/remote.ts';
 import { moreFailures, plain, quotedList, table, type Style } from '../report.ts';
 import { shellCommand } from '../shell-command.ts';
@@ -78,7 +79,12 @@ export async function members(context: Context, flags: MembersFlags, args: reado
   const { mechanism } = await remote.request<{ readonly mechanism: string }>('GET', '/v1/cluster/mechanism');
   const target = { mechanism, members: next, fromEpoch: present.epoch };
   const { publicKey, weight, allowWeaker } = flags;
-  const change = { words: ['members', action, ...named], flags: { publicKey, weight, allowWeaker }, removes };
+  const change = {
+    words: ['members', action, ...named],
+    flags: { publicKey, weight, allowWeaker },
+    removes,
+    addsMembers: added.length > 0,
+  };
   warnIfFragile(context, mechanism, next.length);
   // The node that is asked may be the one that leaves, so it is asked first.
   const leavesKeys = action === 'remove' && (await hasPersonalData(remote));
@@ -289,6 +295,7 @@ interface Progress {
   readonly epoch: number;
   readonly mechanism: string;
   readonly behind: readonly string[];
+  readonly joining?: readonly JoinProgress[];
   readonly agreement: Readonly<Record<string, boolean | null>>;
   readonly certificate: {
     readonly confidence: string;
@@ -331,7 +338,7 @@ async function cancelMigration({ report }: Context, remote: Remote): Promise<num
 
 async function migrationStatus({ report }: Context, remote: Remote): Promise<number> {
   const found = await remote.request<Progress>('GET', '/v1/cluster/migration');
-  const { phase, epoch, mechanism, behind } = found;
+  const { phase, epoch, mechanism, behind, joining = [] } = found;
   const late = behind.length === 0 ? '' : `; members still entering it: ${quotedList(behind)}`;
   // `draining` also occurs just after a cluster forms or a node starts.
   const summary =
@@ -339,7 +346,7 @@ async function migrationStatus({ report }: Context, remote: Remote): Promise<num
     `The migration is in the ${phase} phase`;
   report.result(
     { schemaVersion: 1, kind: 'migration', ...found },
-    `${summary}. Epoch ${epoch} runs ${mechanism}${late}.`,
+    [`${summary}. Epoch ${epoch} runs ${mechanism}${late}.`, ...joining.map(describeJoining)].join('\n'),
   );
   return 0;
 }

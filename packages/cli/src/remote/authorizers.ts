@@ -22,6 +22,7 @@ export interface EpochChange {
   readonly flags: Flags;
   /** The members that it removes, which are asked only as a last resort. */
   readonly removes?: readonly string[];
+  readonly addsMembers?: boolean;
 }
 
 interface MechanismInUse {

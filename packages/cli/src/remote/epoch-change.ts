@@ -1,5 +1,7 @@
+import { codes, errorFrom } from '@hypersync/base';
 import { authorizersOf, type AuthorizerFlags, type EpochChange } from './authorizers.ts';
 import type { Context } from '../context.ts';
+import { JoinMonitor } from './join-progress.ts';
 
 export interface Migrated {
   readonly epoch: number;
@@ -18,6 +20,16 @@ export async function changeEpoch<Result extends Migrated = Migrated>(
 ): Promise<Result> {
   const remotes = await authorizersOf(context, flags, change);
   context.report.note('Checking that every member is ready, then switching to the next epoch.');
-  const asked = remotes.map((remote) => remote.request<Result>('POST', path, target));
-  return (await Promise.all(asked))[0]!;
+  using monitor =
+    change.addsMembers === true ? new JoinMonitor(remotes[0]!, (text) => context.report.note(text)) : null;
+  const isWorking = (): boolean => monitor?.isWorking === true;
+  const asked = remotes.map((remote) => remote.waitingWhile(isWorking).request<Result>('POST', path, target));
+  try {
+    return (await Promise.all(asked))[0]!;
+  } catch (thrown) {
+    // The operator has cancelled at one member, and the others would go on.
+    if (remotes.length > 1 && errorFrom(thrown).code === codes.migrationCancelled)
+      await Promise.allSettled(remotes.map((remote) => remote.request('POST', '/v1/cluster/migration/cancel')));
+    throw thrown;
+  }
 }

@@ -32,6 +32,8 @@ export interface RemoteOptions {
   readonly interrupted: AbortSignal;
   /** Lowers the idle timeout to this many ms. */
   readonly timeoutMs?: number;
+  /** Asked when the idle timeout expires. If the node is known to be working on the request, it starts anew. */
+  readonly isWorking?: () => boolean;
 }
 
 /** Idle timeout for requests that a node answers locally. */
@@ -60,6 +62,11 @@ export class Remote {
   /** Returns a client for the same node with a shorter idle timeout. */
   withTimeout(timeoutMs: number): Remote {
     return new Remote({ ...this.#options, timeoutMs });
+  }
+
+  /** Returns a client for the same node whose requests do not time out while `isWorking` holds. */
+  waitingWhile(isWorking: () => boolean): Remote {
+    return new Remote({ ...this.#options, isWorking });
   }
 
   /**
@@ -94,8 +101,8 @@ export class Remote {
   }
 
   #timeout(defaultMs: number): IdleTimeout {
-    const { api, timeoutMs = defaultMs } = this.#options;
-    return new IdleTimeout(api, Math.ceil(Math.min(defaultMs, timeoutMs)));
+    const { api, timeoutMs = defaultMs, isWorking = () => false } = this.#options;
+    return new IdleTimeout(api, Math.ceil(Math.min(defaultMs, timeoutMs)), isWorking);
   }
 
   async #json(answer: IncomingMessage, path: string, timeout: IdleTimeout): Promise<JsonValue> {
@@ -158,10 +165,12 @@ export class Remote {
 class IdleTimeout {
   readonly #api: string;
   readonly #ms: number;
+  readonly #isWorking: () => boolean;
 
-  constructor(api: string, ms: number) {
+  constructor(api: string, ms: number, isWorking: () => boolean) {
     this.#api = api;
     this.#ms = ms;
+    this.#isWorking = isWorking;
   }
 
   /**
@@ -169,7 +178,10 @@ class IdleTimeout {
    * @throws HS-2213 on failure or timeout.
    */
   async with<T>(next: Promise<T>, source: { destroy(error: Error): unknown }): Promise<T> {
-    const timer = setTimeout(() => source.destroy(timedOut(this.#api, this.#ms)), this.#ms);
+    const timer = setTimeout(() => {
+      if (this.#isWorking()) timer.refresh();
+      else source.destroy(timedOut(this.#api, this.#ms));
+    }, this.#ms);
     try {
       return await next;
     } catch (thrown) {

@@ -17,6 +17,7 @@ export type {
   MigrationTarget,
 } from './migration/coordinator.ts';
 export { assessMigration, type MigrationAssessment } from './migration/compatibility.ts';
+export type { JoinProgress } from './migration/joiners.ts';
 export type { Cluster, ClusterCallOptions, ClusterReport } from './embedded/cluster.ts';
 export { clientHandler } from './service/client-handler.ts';
 export { lockDataFolder } from './datadir/durable-storage.ts';

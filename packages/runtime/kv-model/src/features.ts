@@ -55,6 +55,8 @@ export const FEATURES = {
   clusterIdentity: 4,
   /** The epoch record can give a member an address that precedes the configured ones. */
   movedMembers: 4,
+  /** A node fetches checkpoints before it joins, and a command makes the members take one. */
+  prefetch: 4,
 
   // Plugins cannot import this package, so the interface defines their rows.
   ...MECHANISM_FEATURES,

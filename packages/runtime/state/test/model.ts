@@ -109,6 +109,7 @@ export class Model {
       case 'lease-ages':
       case 'part':
       case 'join':
+      case 'checkpoint':
       case 'maintain':
         return null;
       case 'restore-begin':

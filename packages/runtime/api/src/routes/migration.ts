@@ -62,8 +62,16 @@ export const selectMechanism: Handler = async ({ body, caller }, context) => {
 
 export const getMigration: Handler = async (_call, { node }) => {
   const { migration, epoch, certificate } = node();
-  const { phase, behind, agreement } = migration;
-  return { phase, epoch: epoch.number, mechanism: epoch.mechanism, behind, agreement, certificate };
+  const { phase, behind, agreement, joining } = migration;
+  return {
+    phase,
+    epoch: epoch.number,
+    mechanism: epoch.mechanism,
+    behind,
+    agreement,
+    certificate,
+    ...(joining.length > 0 && { joining }),
+  };
 };
 
 export const cancelMigration: Handler = async ({ caller }, { node, audit }) => {

@@ -86,6 +86,16 @@ export class CheckpointTransfer {
     }
   }
 
+  /** Stores all blobs of exactly this checkpoint, and returns their size. Returns null if no peer provides one. */
+  async fetchOnce(checkpoint: Checkpoint, signal: AbortSignal): Promise<number | null> {
+    try {
+      if (!(await this.#fetchAll(checkpoint, signal))) return null;
+      return this.#needed.get(signal)!.reduce((sum, { size }) => sum + size, 0);
+    } finally {
+      this.#needed.delete(signal);
+    }
+  }
+
   /** Replaces one damaged blob. Returns false if no peer provides it. */
   repair(ref: BlobRef, signal: AbortSignal): Promise<boolean> {
     return this.#fetcher.fetch(ref, { head: '', signal, unreliable: new Set() });

@@ -24,6 +24,7 @@ import { storeRulesOf } from '../epoch/store-rules.ts';
 import type { TransferMessage } from '../epoch/transfer-messages.ts';
 import { cleanUpOnError } from '../primitives/clean-up-on-error.ts';
 import type { TransferPeers } from '../transfer/blob-fetcher.ts';
+import { Prefetcher } from '../transfer/prefetcher.ts';
 import { CheckpointTransfer } from './checkpoint-transfer.ts';
 import type { NodeDeps, StateObserver } from './deps.ts';
 
@@ -59,6 +60,13 @@ export class NodeState {
   /** Whether the checkpoints are diverged and have not been discarded yet. */
   #isDiverged = false;
   #isEntering = false;
+  #isUnused = true;
+  #opening: Promise<Checkpointed> | null = null;
+  readonly prefetcher = new Prefetcher({
+    fetch: async (checkpoint, signal) => (await this.#open()).transfer.fetchOnce(checkpoint, signal),
+    progress: () => this.#checkpointed?.transfer.progress ?? null,
+    index: (checkpoint) => this.#buildIndex(checkpoint),
+  });
 
   constructor(deps: NodeDeps, peers: TransferPeers, events: NodeStateEvents) {
     this.#deps = deps;
@@ -84,6 +92,11 @@ export class NodeState {
   /** Whether `enter` is bringing the state to the start of a member. */
   get isEntering(): boolean {
     return this.#isEntering;
+  }
+
+  /** Whether the state has been neither entered nor closed. */
+  get isUnused(): boolean {
+    return this.#isUnused;
   }
 
   /** Takes the state out of use until the next `enter`. The caller must stop the member that uses it. */
@@ -112,6 +125,7 @@ export class NodeState {
     const { epoch } = genesis;
     const { loading, observer } = this.#events;
     const applied = (): void => observer?.onEntryApplied();
+    await this.#endPrefetch();
     if (this.#isDiverged) await this.discard();
     if (this.needsReload) {
       this.invalidate();
@@ -168,6 +182,7 @@ export class NodeState {
 
   /** Call after all members have ended. */
   async close(): Promise<void> {
+    await this.#endPrefetch();
     if (this.#checkpointed === null) return;
     const { machine, log } = this.#checkpointed;
     await log.idle();
@@ -182,8 +197,31 @@ export class NodeState {
     );
   }
 
-  async #open(): Promise<Checkpointed> {
-    if (this.#checkpointed !== null) return this.#checkpointed;
+  #endPrefetch(): Promise<void> {
+    this.#isUnused = false;
+    return this.prefetcher.stop();
+  }
+
+  /** Writes the index file of a checkpoint. The store later adds only the segments that have followed. */
+  async #buildIndex(checkpoint: Checkpoint): Promise<void> {
+    const { machine, log } = await this.#open();
+    if (!this.#isUnused || !(machine instanceof Store)) return;
+    const { meta, blobs } = log.headOf(checkpoint);
+    const store = new Store({ blobs: log.blobs, geometry: this.#deps.geometry ?? GEOMETRY, now: () => 0 });
+    try {
+      await store.open(meta, blobs);
+      await store.state.keyspace.index.idle();
+    } finally {
+      await store.close();
+    }
+  }
+
+  #open(): Promise<Checkpointed> {
+    this.#opening ??= cleanUpOnError(this.#create(), async () => void (this.#opening = null));
+    return this.#opening;
+  }
+
+  async #create(): Promise<Checkpointed> {
     const { machine: own, storage, time, geometry = GEOMETRY, keepsRecentValues } = this.#deps;
     const { blobs } = storage;
     blobs.onDamage = this.#onDamage;

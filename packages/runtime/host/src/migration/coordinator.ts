@@ -14,6 +14,7 @@ import { checksConsent, stopSignFor } from './data/consent.ts';
 import { inspectData, resetsData } from './data/inspect.ts';
 import { describeLoss, type Move } from './data/losses.ts';
 import { decideEnding, endsLineage, MAY_STILL_FINISH } from './ending.ts';
+import { Joiners, type JoinerDeps, type JoinProgress } from './joiners.ts';
 import {
   buildPlan,
   requestEpoch,
@@ -33,7 +34,7 @@ export type { Presence } from './preflight-exchange.ts';
  * The phase of a migration.
  *
  * - `idle`: none is in progress.
- * - `preparing`: members are running their preflight checks.
+ * - `preparing`: members are running their preflight checks, or new members are fetching the state.
  * - `sealing`: the stop sign has been proposed.
  * - `draining`: some members have not entered the new epoch yet.
  */
@@ -42,7 +43,7 @@ export type MigrationPhase = 'idle' | 'preparing' | 'sealing' | 'draining';
 export interface MigrationOptions {
   /** Accepts the losses listed in the plan. @default false */
   readonly allowWeaker?: boolean;
-  /** Timeout for the whole migration, in ms. @default 30000 */
+  /** Timeout for the whole migration, in ms. The default is 30,000, plus the time in which new members catch up. */
   readonly timeoutMs?: number;
   /**
    * The epoch on which the caller based the target; by default, the current one. The request fails if anything but
@@ -51,7 +52,7 @@ export interface MigrationOptions {
   readonly fromEpoch?: number | undefined;
 }
 
-export interface MigrationDeps extends PreflightDeps, Mechanisms {
+export interface MigrationDeps extends PreflightDeps, Mechanisms, JoinerDeps {
   /** Judges a plan for the optional services. Unlike a preflight check, it counts even if this node departs. */
   readonly assess: (plan: MigrationPlan) => Promise<MigrationAssessment>;
   readonly member: () => EpochMember;
@@ -70,6 +71,13 @@ export interface MigrationDeps extends PreflightDeps, Mechanisms {
   readonly agreement: () => Readonly<Record<NodeId, boolean | null>>;
 }
 
+interface Deadline {
+  at: number;
+  /** Whether the caller has set it. Otherwise it starts anew once the new members have caught up. */
+  readonly isFixed: boolean;
+}
+
+const TIMEOUT_MS = 30_000;
 const RETRY_MS = 100;
 /** How long to wait for a scheduled epoch that has begun elsewhere to begin on this node. */
 const RENEWAL_MS = 5_000;
@@ -86,6 +94,7 @@ const NEWCOMER_MS = 10_000;
 export class Migration {
   readonly #deps: MigrationDeps;
   readonly #exchange: PreflightExchange;
+  readonly #joiners: Joiners;
   readonly #recent = new RecentEpochs();
   #phase: 'idle' | 'preparing' | 'sealing' = 'idle';
   #isCancelled = false;
@@ -93,6 +102,7 @@ export class Migration {
 
   constructor(deps: MigrationDeps) {
     this.#deps = deps;
+    this.#joiners = new Joiners(deps);
     this.#exchange = new PreflightExchange({
       ...deps,
       epochNumber: () => this.#epoch.number,
@@ -130,9 +140,14 @@ export class Migration {
     return this.#isCancelled;
   }
 
-  /** @internal Whether this node itself is running a migration. Unlike `phase`, no peer can influence it. */
+  /** @internal Whether this node itself is about to end the epoch. Unlike `phase`, no peer can influence it. */
   get isCoordinating(): boolean {
-    return this.#phase !== 'idle';
+    return this.#phase !== 'idle' && this.joining.length === 0;
+  }
+
+  /** The nodes that are fetching the state before the migration that this node coordinates adds them. */
+  get joining(): readonly JoinProgress[] {
+    return this.#joiners.progress;
   }
 
   /** The members that have not entered the current epoch yet, as far as this node knows. */
@@ -172,12 +187,13 @@ export class Migration {
    * @throws HS-2054 if another migration took precedence.
    * @throws HS-2315 if the cluster has changed since `options.fromEpoch`.
    * @throws HS-2057 if it was cancelled.
-   * @throws HS-2017 if members do not answer or the epoch does not end in time.
+   * @throws HS-2017 if members do not answer, new members do not catch up, or the epoch does not end in time.
    * @throws HS-2021 if this node is stopped meanwhile. The other members may still complete the migration.
    */
   async start(target: MigrationTarget, options: MigrationOptions = {}): Promise<MigrationPlan> {
     this.#requireIdle();
-    const until = performance.now() + (options.timeoutMs ?? 30_000);
+    const until = performance.now() + (options.timeoutMs ?? TIMEOUT_MS);
+    const deadline = { at: until, isFixed: options.timeoutMs !== undefined };
     const { fromEpoch = this.#epoch.number } = options;
     // The string "false" from a caller without types is not consent.
     const allowWeaker = options.allowWeaker === true;
@@ -190,8 +206,8 @@ export class Migration {
       const base = fromEpoch > this.#epoch.number ? undefined : this.#recent.at(fromEpoch);
       if (base === undefined) throw staleEpochError(this.#epoch, fromEpoch);
       const plan =
-        this.#checkLateRequest(target, base, fromEpoch) ?? (await this.#migrate(target, base, allowWeaker, until));
-      await this.#awaitInitialState(until, 'The migration may still finish.');
+        this.#checkLateRequest(target, base, fromEpoch) ?? (await this.#migrate(target, base, allowWeaker, deadline));
+      await this.#awaitInitialState(deadline.at, 'The migration may still finish.');
       return this.#saved?.epoch === plan.from.epoch ? { ...plan, savedTo: this.#saved.file } : plan;
     } finally {
       this.#exchange.end();
@@ -308,20 +324,28 @@ export class Migration {
     target: MigrationTarget,
     base: EpochStart,
     allowWeaker: boolean,
-    until: number,
+    deadline: Deadline,
   ): Promise<MigrationPlan> {
-    for (;;) {
+    for (let hasFetched = false; ;) {
       this.#phase = 'preparing';
       const member = this.#deps.member();
-      const plan = await this.#plan(member, this.#request(member.genesis, target, base), until);
+      const plan = await this.#plan(member, this.#request(member.genesis, target, base), deadline.at);
       try {
         this.#requireApproval(plan, allowWeaker);
-        this.#phase = 'sealing';
-        await this.#endEpoch(member, plan, until);
+        if (!hasFetched && (await this.#awaitJoiners(plan, base, deadline))) {
+          hasFetched = true;
+          // The preflight checks are out of date.
+          if (this.#epoch.number === plan.from.epoch) continue;
+        } else {
+          this.#requireNotCancelled();
+          this.#phase = 'sealing';
+          await this.#endEpoch(member, plan, deadline.at);
+        }
       } catch (thrown) {
         // The end of the epoch interrupts preflight checks and requests, whose failure then proves nothing.
         const isInterruption = isHyperSyncError(thrown) && INTERRUPTIONS.has(thrown.code);
-        if (!isInterruption || !(await this.#hasEnded(member))) throw thrown;
+        const isOvertaken = hasFetched && this.#epoch.number > plan.from.epoch;
+        if (!isInterruption || !(isOvertaken || (await this.#hasEnded(member)))) throw thrown;
       }
       const { genesis } = this.#deps.member();
       // This node is still in the old epoch only if the request has removed it.
@@ -336,6 +360,25 @@ export class Migration {
     }
   }
 
+  /** Waits until the new members lack little of the state. Resolves to whether they had anything to fetch. */
+  async #awaitJoiners({ from, to }: MigrationPlan, base: EpochStart, deadline: Deadline): Promise<boolean> {
+    let invitedIn = from.epoch;
+    const hasFetched = await this.#joiners.catchUp(to, async (ms) => {
+      const { genesis } = this.#deps.member();
+      if (genesis.epoch.number > invitedIn) {
+        if (!isOnlyRenewed(base, genesis)) return false;
+        this.#deps.invite(to.members);
+        invitedIn = genesis.epoch.number;
+      }
+      await this.#until(() => this.#isCancelled, ms);
+      this.#requireNotCancelled();
+      if (!deadline.isFixed || performance.now() < deadline.at) return true;
+      throw new HyperSyncError(codes.requestTimeout, 'The new members did not catch up in time. Nothing has changed.');
+    });
+    if (hasFetched && !deadline.isFixed) deadline.at = performance.now() + TIMEOUT_MS;
+    return hasFetched;
+  }
+
   #requireApproval(plan: MigrationPlan, allowWeaker: boolean): void {
     if (plan.problem !== null)
       throw new HyperSyncError(codes.migrationNotPossible, `${plan.problem}.`, { details: { plan } });
@@ -343,6 +386,10 @@ export class Migration {
       const what = `Migrating from "${plan.from.mechanism}" to "${plan.to.mechanism}" loses: ${plan.move.losses.join('; ')}.`;
       throw new HyperSyncError(codes.migrationNeedsConsent, what, { details: { losses: plan.move.losses } });
     }
+    this.#requireNotCancelled();
+  }
+
+  #requireNotCancelled(): void {
     if (this.#isCancelled)
       throw new HyperSyncError(codes.migrationCancelled, 'The migration was cancelled before the epoch ended.');
   }

@@ -5,21 +5,18 @@ import { identifyEpoch } from '../identity/admission.ts';
 import { Readmitter } from '../identity/readmitter.ts';
 import { isWithoutData } from '../identity/view.ts';
 import type { NodeDeps } from '../lifecycle/deps.ts';
-import type { EpochManager } from '../lifecycle/epoch-manager.ts';
 import { Migration, type MigrationDeps, type Presence } from '../migration/coordinator.ts';
 import { plainConfig } from '../plugins/config.ts';
-import type { PeerCalls } from '../requests/peer-calls.ts';
+import { joinerDeps, servePrefetch, type JoiningParts } from './joining.ts';
 
-interface NodeParts extends Pick<MigrationDeps, 'notifier' | 'assess' | 'preflight'> {
-  readonly epochs: EpochManager;
-  readonly calls: PeerCalls;
-}
+type NodeParts = JoiningParts & Pick<MigrationDeps, 'notifier' | 'assess' | 'preflight'>;
 
 /** Connects the parts that end epochs to a node. */
 export function createEpochChanges(
   deps: NodeDeps,
-  { epochs, ...parts }: NodeParts,
+  parts: NodeParts,
 ): { readonly migration: Migration; readonly continuation: Continuation; readonly readmitter: Readmitter } {
+  const { epochs } = parts;
   const { identity } = epochs.participation;
   const peerOf = (member: NodeId): PeerState | undefined => epochs.peers.find(({ id }) => id === member);
   const common = { ...parts, self: deps.self, isInactive: (peer: NodeId) => epochs.health.absenceOf(peer) !== null };
@@ -31,8 +28,10 @@ export function createEpochChanges(
     marks: () => epochs.health.progress.marks,
     enter: (genesis) => epochs.enter(genesis),
   });
+  servePrefetch(parts);
   const migration = new Migration({
     ...common,
+    ...joinerDeps(deps, parts),
     continuation,
     preflight: async (epoch, coordinator) => {
       await identity?.awaitFounding();

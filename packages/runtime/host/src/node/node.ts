@@ -158,6 +158,7 @@ export class Node {
     const { migration, continuation, readmitter } = createEpochChanges(deps, {
       epochs: this.#epochs,
       calls: this.peerCalls,
+      propose: (command, options) => this.propose(command, options),
       notifier,
       assess: ({ to, lost }) => this.personalData.assess(to, deps.plugin(to.mechanism).descriptor, lost),
       preflight: async (epoch, coordinator) => {

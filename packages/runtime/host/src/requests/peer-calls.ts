@@ -1,6 +1,6 @@
 import { randomInt } from 'node:crypto';
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
-import type { NodeId } from '@hypersync/interface';
+import type { Lane, NodeId } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { CallMessage } from '../epoch/messages/calls.ts';
@@ -18,7 +18,7 @@ export type PeerCallHandler = (request: Uint8Array, from: NodeId) => Promise<Uin
 export interface PeerCallDeps {
   readonly isMember: (id: NodeId) => boolean;
   readonly isConnected: (id: NodeId) => boolean;
-  readonly send: (to: NodeId, message: CallMessage) => boolean;
+  readonly send: (to: NodeId, message: CallMessage, lane: Lane) => boolean;
   readonly congestion?: () => Congestion;
 }
 
@@ -51,7 +51,7 @@ export class PeerCalls {
   }
 
   /** @throws HS-2213 if the member cannot be reached, does not answer in time or reports a problem. */
-  async call(to: NodeId, topic: string, bytes: Uint8Array): Promise<Uint8Array> {
+  async call(to: NodeId, topic: string, bytes: Uint8Array, lane: Lane = 'bulk'): Promise<Uint8Array> {
     const id = this.#nextId++;
     const { promise, resolve, reject } = Promise.withResolvers<Reply>();
     const congestion = this.#deps.congestion?.();
@@ -64,7 +64,7 @@ export class PeerCalls {
     const timer = setTimeout(expire, TIMEOUT_MS).unref();
     this.#pending.set(`${id} ${to}`, resolve);
     try {
-      if (!this.#deps.isConnected(to) || !this.#deps.send(to, { t: 'call', id, topic, bytes }))
+      if (!this.#deps.isConnected(to) || !this.#deps.send(to, { t: 'call', id, topic, bytes }, lane))
         throw failure('It is not connected.');
       const reply = await promise;
       if (reply.problem !== '') throw failure(reply.problem.slice(0, MAX_PROBLEM_LENGTH));
@@ -78,7 +78,7 @@ export class PeerCalls {
   receive(from: NodeId, message: CallMessage): void {
     if (message.t === 'reply') return this.#pending.get(`${message.id} ${from}`)?.(message);
     const reply = (problem: string, bytes: Uint8Array): void =>
-      void this.#deps.send(from, { t: 'reply', id: message.id, problem, bytes });
+      void this.#deps.send(from, { t: 'reply', id: message.id, problem, bytes }, 'bulk');
     this.#handle(from, message.topic, message.bytes).then(
       (bytes) => reply('', bytes),
       (thrown: unknown) => reply(errorFrom(thrown).message, EMPTY),
@@ -108,7 +108,7 @@ export function peerCallsOf(
   return new PeerCalls({
     isMember: (id) => node.isMember && node.epoch.members.some((member) => member.id === id),
     isConnected: (id) => node.peers.some((peer) => peer.id === id && peer.connected),
-    send: (to, message) => links().send(to, message, 'bulk'),
+    send: (to, message, lane) => links().send(to, message, lane),
     congestion: () => links().congestion,
   });
 }

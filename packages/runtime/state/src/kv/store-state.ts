@@ -286,6 +286,10 @@ export class StoreState {
         return { type: 'part', locator: this.#parts.add(keyspace, proposer, command.bytes, rules.isMember) };
       case 'join':
         return yield* this.#execute(this.#join(command, proposer, rules), proposer, rules);
+      case 'checkpoint':
+        // Every cleaning ends with a checkpoint.
+        this.#wantsCleaning = true;
+        return null;
       case 'maintain':
         if (this.isMerging) yield* continueMerge(keyspace, this.#geometry);
         else this.#wantsCleaning = this.needsCleaning;

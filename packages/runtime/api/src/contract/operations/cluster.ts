@@ -172,7 +172,7 @@ export const CLUSTER = {
     tag: 'cluster',
     summary: 'Migrate the running cluster to another mechanism, configuration or membership',
     description:
-      'Responds when this node has entered the next epoch. A retry at any node changes nothing if the cluster already matches the target.',
+      'Responds when this node has entered the next epoch. New members first fetch the state, for as long as they make progress. A retry at any node changes nothing if the cluster already matches the target.',
     role: 'admin',
     action: 'cluster:admin',
     body: { schema: 'MigrationTarget', example: { mechanism: 'paxos', fromEpoch: 1 } },

@@ -202,20 +202,32 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
     },
     ['upgrades'],
   ),
-  Migration: object('Progress of a migration, as seen by this node.', {
-    phase: PHASE,
-    epoch: count('Current epoch.'),
-    mechanism: text('Current mechanism.'),
-    behind: list(text('Node ID.'), 'Members that have not yet entered the current epoch.'),
-    agreement: table(
-      orNull(flag('True if the states match; null if the member has not reported.')),
-      'For each other member, whether it started the epoch with the same state as this node.',
-    ),
-    certificate: refOrNull(
-      'EpochCertificate',
-      'Null until enough members have signed, or if the members have no keys.',
-    ),
-  }),
+  Migration: object(
+    'Progress of a migration, as seen by this node.',
+    {
+      phase: PHASE,
+      epoch: count('Current epoch.'),
+      mechanism: text('Current mechanism.'),
+      behind: list(text('Node ID.'), 'Members that have not yet entered the current epoch.'),
+      agreement: table(
+        orNull(flag('True if the states match; null if the member has not reported.')),
+        'For each other member, whether it started the epoch with the same state as this node.',
+      ),
+      certificate: refOrNull(
+        'EpochCertificate',
+        'Null until enough members have signed, or if the members have no keys.',
+      ),
+      joining: list(
+        object('A node that is about to be added.', {
+          id: text('Node ID.'),
+          bytes: count('How much of the state it has.'),
+          totalBytes: count('The size of the state; 0 until the node knows it.'),
+        }),
+        'Present while new members fetch the state for a migration that was requested at this node.',
+      ),
+    },
+    ['joining'],
+  ),
   EpochCertificate: object(
     'Certificate of the initial record and state of the current epoch, signed by members with more than two thirds of the voting weight.',
     {

@@ -41,6 +41,7 @@ export class SimulatedNetwork {
       self,
       send: (...sent) => transport.send(...sent),
       peers: () => transport.peers(),
+      bulkProgress: (from) => (this.bulkRates.has(self) ? Math.min(clock.now, arrivals.get(`bulk ${from}`) ?? 0) : 0),
       connect: (peers) => {
         transport.connect(peers);
         this.#changed();

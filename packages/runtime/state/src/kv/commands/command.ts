@@ -29,6 +29,8 @@ export type InternalCommand =
   | { readonly type: 'expire'; readonly leases: readonly { readonly id: number; readonly renewals: number }[] }
   /** Advances a merge or the cleaning of the log. */
   | { readonly type: 'maintain' }
+  /** Makes every member take a checkpoint. It needs feature version 4. */
+  | { readonly type: 'checkpoint' }
   /** The proposer's observation of the members' uptime, for governance. */
   | ({ readonly type: 'uptime' } & UptimeReport)
   /** The proposer's measurement of the leases' ages. It needs feature version 3. */
@@ -67,9 +69,18 @@ const TYPES = [
   'claim',
   // A revocation with `holderStopped`.
   'release',
+  'checkpoint',
 ] as const;
 
-const INTERNAL_TYPES: ReadonlySet<string> = new Set(['expire', 'maintain', 'uptime', 'lease-ages', 'part', 'join']);
+const INTERNAL_TYPES: ReadonlySet<string> = new Set([
+  'expire',
+  'maintain',
+  'uptime',
+  'lease-ages',
+  'part',
+  'join',
+  'checkpoint',
+]);
 const REQUIRED_FEATURES: Readonly<Partial<Record<(typeof TYPES)[number], Feature>>> = {
   'lease-ages': 'durableLeaseTime',
   part: 'etcdLimits',
@@ -77,6 +88,7 @@ const REQUIRED_FEATURES: Readonly<Partial<Record<(typeof TYPES)[number], Feature
   'wide-grant': 'wideLeases',
   claim: 'lockClaims',
   release: 'lockClaims',
+  checkpoint: 'prefetch',
 };
 
 /** Takes the place of the target of a comparison that has a wide operand. */
@@ -199,6 +211,7 @@ function write(writer: AbiWriter, command: Command | RangeRequest): void {
     case 'join':
       writer.list(command.parts, (locator) => writer.uint(locator));
       return writer.bytes(command.digest);
+    case 'checkpoint':
     case 'maintain':
   }
 }
@@ -261,6 +274,7 @@ function read(reader: AbiReader, depth: number): Command | RangeRequest {
       if (parts.length > MAX_PARTS) throw new RangeError('too many parts');
       return { type, parts, digest: reader.bytes() };
     }
+    case 'checkpoint':
     case 'maintain':
       return { type };
   }
