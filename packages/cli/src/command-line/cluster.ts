@@ -4,7 +4,7 @@ import type { MembersFlags, MigrateFlags } from '../commands/cluster.ts';
 import type { FeatureVersionFlags } from '../commands/feature-version.ts';
 import type { QuotaFlags } from '../commands/quota.ts';
 import type { SelectFlags } from '../commands/select.ts';
-import type { StatusFlags } from '../commands/status.ts';
+import type { StatusFlags } from '../commands/status/index.ts';
 import type { AuthorizerFlags } from '../remote/authorizers.ts';
 import type { Add } from './add.ts';
 import { withCredentials } from './credentials.ts';

@@ -11,7 +11,7 @@ export { recover } from './data-directory/recover.ts';
 export { wipe } from './data-directory/wipe.ts';
 export { replay } from './replay.ts';
 export { snapshot } from './snapshot.ts';
-export { status } from './status.ts';
+export { status } from './status/index.ts';
 export { supportBundle } from './support-bundle.ts';
 export { abortUpgrade, upgrade, upgradeStatus, watchUpgrade } from './upgrade/index.ts';
 export { validate } from './validate.ts';

@@ -1,0 +1,122 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import type { Unreadiness } from '@hypersync/host';
+import { integerFlag, type Context } from '../../context.ts';
+import { ownNode, remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
+import { withInstallation } from '../../installation.ts';
+import type { Remote } from '../../remote/remote.ts';
+import { quotedList } from '../../report.ts';
+import { isInProgress } from '../upgrade/format.ts';
+import { runningOf, type Running } from './running.ts';
+import { statusText, type Desired, type Installed } from './text.ts';
+
+export interface StatusFlags extends NodeFlags {
+  readonly wait?: string;
+}
+
+/** Shows the desired, installed and running state side by side. Exits with an error if the node is not ready. */
+export async function status(context: Context, flags: StatusFlags): Promise<number> {
+  const remote = remoteOf(context, flags);
+  const seconds = flags.wait === undefined ? 0 : integerFlag(flags.wait, '--wait');
+  const { running, problem } = await poll(remote, seconds * 1000, context.environment.interrupted);
+  const isHere = flags.api === undefined;
+  const desired = isHere ? desiredOf(context, flags) : null;
+  const installed = isHere ? await installedOf(context) : null;
+  const body = { schemaVersion: 1, kind: 'status', desired, installed, running, problem: problem?.message ?? null };
+  context.report.result(
+    { ...body, schemaVersion: 1, kind: 'status' },
+    statusText({ desired, installed, running }, problem, context.report.style),
+  );
+  if (problem === null) return 0;
+  context.report.note(`${problem.code}: ${problem.message}\nWhat to do: ${problem.hint}`);
+  return problem.exitCode;
+}
+
+/** Minimum timeout for the last request of `--wait`. */
+const LAST_POLL_MS = 1000;
+
+/** Polls the node until it is ready or `waitMs` has elapsed. */
+async function poll(
+  remote: Remote,
+  waitMs: number,
+  interrupted: AbortSignal,
+): Promise<{ readonly running: Running | null; readonly problem: HyperSyncError | null }> {
+  const deadline = performance.now() + waitMs;
+  for (;;) {
+    let running: Running | null = null;
+    let problem: HyperSyncError | null = null;
+    try {
+      const left = Math.max(LAST_POLL_MS, deadline - performance.now());
+      running = await runningOf(waitMs === 0 ? remote : remote.withTimeout(left));
+      problem = problemOf(running);
+    } catch (thrown) {
+      if (interrupted.aborted) throw thrown;
+      problem = withJoinHint(errorFrom(thrown));
+    }
+    if (problem === null || performance.now() >= deadline) return { running, problem };
+    await delay(Math.min(500, Math.max(1, deadline - performance.now())), undefined, { signal: interrupted });
+  }
+}
+
+function problemOf(running: Running): HyperSyncError | null {
+  const { node, reason, fault } = running;
+  if (reason === null) return null;
+  if (reason.kind === 'removed')
+    return new HyperSyncError(codes.nodeNotRunning, reason.message, {
+      hint: 'Stop this node and point its clients at a current member. Then run hypersync wipe to destroy its data, unless the node took writes while it was away.',
+    });
+  if (running.identity?.waiting != null)
+    return new HyperSyncError(codes.nodeNotReady, running.identity.waiting, { hint: 'Use another member meanwhile.' });
+  if (fault !== null)
+    return new HyperSyncError(codes.nodeNotRunning, `The mechanism on node "${node}" is not running: ${fault}`, {
+      hint:
+        running.remedy ??
+        `Run hypersync explain ${fault.split(':', 1)[0]} for the remedy, and check the log of node "${node}" for the cause.`,
+    });
+  if (running.state?.isFull === true) return new HyperSyncError(codes.stateFull, reason.message);
+  return new HyperSyncError(codes.requestTimeout, reason.message, { hint: remedyFor(reason, running) });
+}
+
+function remedyFor({ kind }: Unreadiness, running: Running): string {
+  if (kind === 'stalled')
+    return 'Use another member meanwhile, and check the disk and the network of this one. It recovers without a restart when they do.';
+  if (isInProgress(running.upgrade) && running.upgrade?.isStuck === false)
+    return 'An upgrade is restarting members, so leave them to it. Follow it with hypersync upgrade watch.';
+  const down = downMembers(running);
+  if (kind === 'behind')
+    return 'Wait for it to catch up. If the lag does not shrink, check its log, its disk and its network, or replace it.';
+  if (down.length === 0) return 'All members are reachable. Wait a moment for them to elect a leader or to catch up.';
+  return `Start the members that are down (${quotedList(down)}) or repair the network to them. hypersync members shows the problem with each.`;
+}
+
+/** Adds the remedy for a node that is waiting to join, the only case in which a running node has no epoch to report. */
+function withJoinHint(problem: HyperSyncError): HyperSyncError {
+  if (problem.code !== codes.nodeNotRunning || problem.details['isRejoining'] === true) return problem;
+  return new HyperSyncError(codes.nodeNotReady, problem.message, {
+    hint: 'On the host of a member, run the command that hypersync certs printed: hypersync members add NAME=HOST:PORT --public-key KEY. A node that is already a member rejoins automatically.',
+  });
+}
+
+const downMembers = ({ members }: Running): readonly string[] =>
+  members.filter(({ connected }) => !connected).map(({ id }) => id);
+
+function desiredOf(context: Context, flags: NodeFlags): Desired | null {
+  const configuration = ownNode(context, flags);
+  return configuration === null ? null : { node: configuration.nodeId, mechanism: configuration.protocol.type };
+}
+
+/** Returns null if there is no installation or it fails verification. The node may be running regardless. */
+async function installedOf(context: Context): Promise<Installed | null> {
+  try {
+    return await withInstallation(context, undefined, async ({ generation, tier, runtimeVersion, mechanisms }) => ({
+      generation,
+      tier,
+      runtime: runtimeVersion,
+      mechanisms: Object.fromEntries(mechanisms.map(({ id, version }) => [id, version])),
+    }));
+  } catch (thrown) {
+    if (!isHyperSyncError(thrown)) throw thrown;
+    context.report.note(`The installation cannot be read: ${thrown.code} ${thrown.message}`);
+    return null;
+  }
+}

@@ -1,0 +1,174 @@
+import type { HyperSyncError } from '@hypersync/base';
+import { describeQuarantine, type IdentityStatus } from '@hypersync/host';
+import { findingLines } from '../access/settings-text.ts';
+import { moreFailures, plain, table, type Style } from '../../report.ts';
+import { multiSignatureLines } from '../multisig/status-text.ts';
+import { damageLines, transferLines, usageText } from '../../state-text.ts';
+import { missingValuesText } from '../personal-data/missing-values.ts';
+import { isInProgress, releasesText } from '../upgrade/format.ts';
+import { upgradeLines } from '../upgrade/summary.ts';
+import type { Running } from './running.ts';
+
+/** What this host's configuration specifies. */
+export interface Desired {
+  readonly node: string;
+  readonly mechanism: string | null;
+}
+
+/** What is installed on this host. */
+export interface Installed {
+  readonly generation: number;
+  readonly tier: string;
+  readonly runtime: string;
+  readonly mechanisms: Readonly<Record<string, string>>;
+}
+
+interface States {
+  readonly desired: Desired | null;
+  readonly installed: Installed | null;
+  readonly running: Running | null;
+}
+
+export function statusText(
+  { desired, installed, running }: States,
+  problem: HyperSyncError | null,
+  style: Style,
+): string {
+  // What a removed node last knew about the cluster is out of date, so the removal is all that is shown.
+  if (running?.reason?.kind === 'removed') return style.red(running.reason.message);
+  const id = running?.mechanism.id ?? desired?.mechanism ?? null;
+  const version = id === null ? undefined : installed?.mechanisms[id];
+  const rows = [
+    ['', 'desired', 'installed', 'running'],
+    ['mechanism', desired?.mechanism ?? '-', version === undefined ? '-' : `${id} ${version}`, mechanismText(running)],
+    [
+      'generation',
+      '-',
+      installed === null ? '-' : `${installed.generation} (${installed.tier})`,
+      String(running?.generation ?? '-'),
+    ],
+  ];
+  const text = table(rows.map((row, i) => (i === 0 ? row.map(style.bold) : row.map(plain))));
+  return [
+    text,
+    ...clusterLines(running, problem, style),
+    ...identityLines(running?.identity ?? null, style),
+    ...advice({ desired, installed, running }, style),
+  ].join('\n');
+}
+
+function identityLines(identity: IdentityStatus | null, style: Style): readonly string[] {
+  if (identity === null) return [];
+  const alarms = identity.alarms.map(({ message }) => style.red(`${plain(message)}.`));
+  return identity.clusterId === null ? alarms : [`The cluster's ID is ${plain(identity.clusterId)}.`, ...alarms];
+}
+
+const mechanismText = (running: Running | null): string =>
+  running === null ? '-' : `${running.mechanism.id} ${running.mechanism.version}, epoch ${running.epoch}`;
+
+function clusterLines(running: Running | null, problem: HyperSyncError | null, style: Style): readonly string[] {
+  if (running === null) return ['', style.red(problem?.message ?? 'The node is not responding.')];
+  const { node, leader, members, mayStillFail, ready, reason } = running;
+  if (reason?.kind === 'not-running')
+    return [
+      '',
+      style.red(reason.message),
+      ...damageLines(running.damage, running.repairs, style),
+      ...releaseLines(running, style),
+      ...quarantineLines(running, style),
+    ];
+  const health = ready ? style.green('is ready') : style.red('is not ready');
+  return [
+    '',
+    `Node "${node}" ${health}. The cluster has ${members.length === 1 ? '1 member' : `${members.length} members`} and ${leader === null ? 'no leader' : `is led by node "${leader}"`}.`,
+    ...(reason?.kind === 'behind' || reason?.kind === 'stalled' ? [style.yellow(reason.message)] : []),
+    ...members
+      .filter(({ connected }) => !connected)
+      .map(({ id, problem: why }) =>
+        style.yellow(`Node "${id}" is down: ${plain(why ?? 'it is unreachable').replace(/\.$/, '')}.`),
+      ),
+    ...members
+      .filter(({ lag, connected }) => lag !== null && lag > 0 && (!connected || leader === null))
+      .map(({ id, lag }) => `Node "${id}" is ${lag === 1 ? '1 update' : `${lag} updates`} behind.`),
+    mayStillFail < 0
+      ? style.red('The cluster has lost its quorum and makes no decisions.')
+      : `The cluster tolerates ${moreFailures(mayStillFail)}.`,
+    ...transferLines(running.transfer),
+    ...stateLines(running, style),
+    ...damageLines(running.damage, running.repairs, style),
+    ...(running.security === null ? [] : findingLines(running.security).map(style.yellow)),
+    ...(running.missingPersonalValues ? [style.red(missingValuesText(running.missingPersonalValues))] : []),
+    ...multiSignatureLines(running.multiSignatures).map(style.yellow),
+    ...migrationLines(running),
+    ...releaseLines(running, style),
+    ...quarantineLines(running, style),
+  ];
+}
+
+/** The share of the quota from which the size is highlighted. The alert rules use the same. */
+const NEARLY_FULL = 0.8;
+
+function stateLines({ state, featureVersion, availableFeatureVersion }: Running, style: Style): readonly string[] {
+  const current = `The cluster is at feature version ${featureVersion}.`;
+  const version =
+    availableFeatureVersion > featureVersion
+      ? `${current} Every member supports version ${availableFeatureVersion}; see hypersync feature-version.`
+      : current;
+  if (state === null) return [version];
+  const isNearlyFull = state.bytes > NEARLY_FULL * state.quotaBytes;
+  return [
+    isNearlyFull ? style.yellow(`${usageText(state)} Delete keys, or see hypersync quota.`) : usageText(state),
+    version,
+  ];
+}
+
+function releaseLines({ members, upgrade }: Running, style: Style): readonly string[] {
+  const releases = members.map(({ id, release, connected }) => ({ id, release, isReachable: connected }));
+  const isKnown = members.some(({ release }) => release !== null);
+  return [...(isKnown ? [releasesText(releases)] : []), ...upgradeLines(upgrade, style)];
+}
+
+const hasUpdaters = ({ members }: Running): boolean => members.some(({ hasUpdater }) => hasUpdater === true);
+
+function quarantineLines(running: Running, style: Style): readonly string[] {
+  const command = hasUpdaters(running) ? 'hypersync upgrade' : 'hyper-install upgrade';
+  return running.quarantined.map((one) =>
+    style.red(
+      `${describeQuarantine(one)} The node will not start with it again. Run ${command}, or migrate to another mechanism.`,
+    ),
+  );
+}
+
+/** `draining` also occurs just after a cluster forms or a node starts. */
+function migrationLines({ migration, epoch }: Running): readonly string[] {
+  if (migration === 'idle') return [];
+  if (migration !== 'draining') return [`A migration is in the ${migration} phase.`];
+  return [`Not every member has confirmed epoch ${epoch} yet.`];
+}
+
+/** Describes any drift between the desired, installed and running state, and how to fix it. */
+function advice({ desired, installed, running }: States, style: Style): readonly string[] {
+  const lines: string[] = [];
+  if (installed !== null && running !== null && installed.generation !== running.generation)
+    lines.push(`The node runs generation ${running.generation}. ${restartAdvice(installed, running)}`);
+  if (desired?.mechanism != null && running !== null && desired.mechanism !== running.mechanism.id)
+    lines.push(mechanismAdvice(desired.mechanism, running));
+  return lines.length === 0 ? [] : ['', ...lines.map(style.yellow)];
+}
+
+function restartAdvice({ generation, mechanisms }: Installed, running: Running): string {
+  const { id } = running.mechanism;
+  if (!Object.hasOwn(mechanisms, id))
+    return `Do not restart it: generation ${generation} has no ${id}, so it could not start again. First run hyper-install rollback --to ${running.generation}, or install a release with ${id}.`;
+  if (isInProgress(running.upgrade)) return `Leave generation ${generation} to the upgrade in progress.`;
+  if (!hasUpdaters(running)) return `Restart it to run generation ${generation}.`;
+  return `Generation ${generation} is installed. Run hypersync upgrade, which restarts members one at a time and rolls back a failure.`;
+}
+
+/** After the first epoch, an operator has chosen what the cluster runs, so it is the file that is out of date. */
+function mechanismAdvice(configured: string, { epoch, mechanism }: Running): string {
+  const difference = `The configuration names ${configured}, but that setting applies only when a cluster first forms.`;
+  return epoch > 1
+    ? `${difference} The cluster now runs ${mechanism.id}, so you can change the file to match.`
+    : `${difference} Run hypersync migrate start --to ${configured}, or correct the file.`;
+}
