@@ -57,7 +57,7 @@ export interface CreateNodeOptions extends BootstrapOptions {
   readonly rejoins?: boolean;
   /** Whether it founds a new cluster once all members in its cluster file have lost their data. @default true */
   readonly refounds?: boolean;
-  /** Without a writable cluster file, listens for 6 s for unknown members before it founds a cluster. @default false */
+  /** Listens for up to 6 s for members that `peers` lacks, before it founds a cluster. @default false */
   readonly listensFirst?: boolean;
   /** The mechanism with which to bootstrap the cluster. A running cluster changes its mechanism by migration. */
   readonly mechanism: string;
@@ -193,7 +193,7 @@ async function startOrRejoin(options: CreateNodeOptions, machine: StateMachine, 
 async function identitySettingsOf(options: CreateNodeOptions, isBlank: boolean): Promise<IdentitySettings> {
   const { rejoins = true, refounds = true, listensFirst = false } = options;
   const clusterFile = await openClusterFile(options.clusterFile, isBlank);
-  return { clusterFile, rejoins, refounds, listensFirst: listensFirst && !clusterFile.isWritable };
+  return { clusterFile, rejoins, refounds, listensFirst };
 }
 
 async function start(

@@ -10,6 +10,8 @@ import type { IdentityView } from './view.ts';
 const ASK_MS = 3_000;
 /** Slightly longer than the longest delay between a member's attempts to connect. */
 const LISTEN_MS = 6_000;
+/** Likewise for a member of this release that was added later. It must do where this is most likely a first start. */
+const BRIEF_LISTEN_MS = 1_500;
 /** A founder starts a ballot after this long without progress, times its place among those that are connected. */
 const BALLOT_MS = 1_000;
 
@@ -80,11 +82,19 @@ export class Founding {
     this.#beganAt ??= node.now();
     this.#votedAt = node.now();
     const waitedMs = node.now() - this.#beganAt;
-    if (node.settings.listensFirst) return waitedMs >= LISTEN_MS;
+    if (waitedMs < this.#listenMs()) return false;
     const silent = node
       .peers()
       .filter(({ id, problem }) => reports.of(id) === undefined && problem?.includes('ECONNREFUSED') !== true);
     return silent.length === 0 || waitedMs >= ASK_MS;
+  }
+
+  #listenMs(): number {
+    const { node, reports, others } = this.#view;
+    if (!node.settings.listensFirst) return 0;
+    if (!node.settings.clusterFile.isWritable) return LISTEN_MS;
+    const haveAllAnswered = others.length > 0 && others.every((id) => reports.of(id) !== undefined);
+    return haveAllAnswered ? 0 : BRIEF_LISTEN_MS;
   }
 
   #votes(own = this.#vote): Votes {

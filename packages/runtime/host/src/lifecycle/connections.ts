@@ -1,5 +1,6 @@
 import type { NodeId } from '@hypersync/interface';
 import type { PeerAddress, UnexpectedCall } from '@hypersync/network';
+import { periodsSince } from '../epoch/epoch-history.ts';
 import type { ClusterMember, Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import type { IdentityView } from '../identity/view.ts';
@@ -68,9 +69,11 @@ export class Connections {
     const members = epoch?.members ?? [...this.#deps.bootstrap.epoch.members, ...(identity?.remembered?.members ?? [])];
     const all = [...this.#callers.values(), ...(previous()?.genesis.epoch.members ?? []), ...members, ...this.#invited];
     const announcesMove = this.#isMoving || this.#hasMovedIn([...members, ...this.#invited]);
+    const unaware = current === null ? [] : foundersWithout(current);
     const peers = peerAddresses(all, this.#deps, current).map((peer) => ({
       ...peer,
       ...(epoch?.members.some(({ id }) => id === peer.id) === true && { listedIn: epoch.number }),
+      ...(unaware.includes(peer.id) && { isEager: true }),
       ...(announcesMove && { announcesMove }),
     }));
     identity?.reports.retain(peers.map(({ id }) => id));
@@ -80,4 +83,11 @@ export class Connections {
   #hasMovedIn(members: readonly ClusterMember[]): boolean {
     return members.some(({ id, hasMoved }) => id === this.#deps.self && hasMoved === true);
   }
+}
+
+/** Returns the founders if this node came later. One that is rebuilt from its configuration listens only briefly. */
+function foundersWithout({ self, genesis }: EpochMember): readonly NodeId[] {
+  const [first] = periodsSince(genesis, 1);
+  const founders = first?.members.map(({ id }) => id) ?? [];
+  return founders.includes(self) ? [] : founders;
 }

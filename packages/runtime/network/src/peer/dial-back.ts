@@ -14,14 +14,18 @@ const MIN_DELAY_MS = 250;
  * once instead of waiting out its backoff. A node that was removed while offline learns so from the rejection.
  */
 export class DialBack {
-  readonly #context: Pick<LaneContext, 'time' | 'random'>;
+  readonly #context: Pick<LaneContext, 'time' | 'random' | 'isEager'>;
   readonly #dial: () => Dialled;
   readonly #refused: (problem: string) => void;
   #cancel: (() => void) | null = null;
   #attempt = 0;
 
   /** @param refused Receives the reason why the peer rejected the request or is unreachable. */
-  constructor(context: Pick<LaneContext, 'time' | 'random'>, dial: () => Dialled, refused: (problem: string) => void) {
+  constructor(
+    context: Pick<LaneContext, 'time' | 'random' | 'isEager'>,
+    dial: () => Dialled,
+    refused: (problem: string) => void,
+  ) {
     this.#context = context;
     this.#dial = dial;
     this.#refused = refused;
@@ -38,7 +42,7 @@ export class DialBack {
   }
 
   #wait(): void {
-    const delay = MIN_DELAY_MS + retryDelay(this.#attempt++, this.#context.random);
+    const delay = MIN_DELAY_MS + retryDelay(this.#attempt++, this.#context.random, this.#context.isEager?.());
     this.#cancel = this.#after(delay, () => this.#request());
   }
 

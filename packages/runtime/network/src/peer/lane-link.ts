@@ -12,6 +12,8 @@ import type { HandshakeMessage } from './transport.ts';
 export interface LaneContext {
   readonly time: TransportTime;
   readonly random: Random;
+  /** See `PeerAddress.isEager`. */
+  readonly isEager?: () => boolean;
   readonly limits: { readonly queueBytes: number; readonly messageBytes: number };
 }
 
@@ -205,7 +207,7 @@ export class LaneLink {
     const dial = this.#dial;
     if (this.#ended !== null) this.#ended();
     else if (dial !== null) {
-      const at = time.monotonic() + retryDelay(this.#attempt++, random) * 1000;
+      const at = time.monotonic() + retryDelay(this.#attempt++, random, this.#context.isEager?.()) * 1000;
       this.#cancelRetry = time.wake(at, () => this.#open(dial));
     }
     this.#owner.changed(problem);

@@ -92,15 +92,16 @@ export class PeerLink {
     this.peer = peer;
     this.#context = context;
     this.#detector = new PhiAccrual(context.interval, context.time.monotonic());
+    const laneContext = { ...context, isEager: () => this.peer.isEager === true };
     const link = (lane: Lane): LaneLink =>
       new LaneLink(
-        context,
+        laneContext,
         this.#ownerOf(lane),
         dials ? () => dial(this.#nextTarget(lane), lane, this.#movedTo) : null,
       );
     this.#lanes = { control: link('control'), bulk: link('bulk') };
     const requestDial = (): Dialled => dial(this.#nextTarget('knock'), 'knock');
-    this.#dialBack = dials ? null : new DialBack(context, requestDial, (problem) => this.refuse(problem));
+    this.#dialBack = dials ? null : new DialBack(laneContext, requestDial, (problem) => this.refuse(problem));
     this.#dialBack?.begin();
     this.#lanes.control.start();
     this.#lanes.bulk.start();

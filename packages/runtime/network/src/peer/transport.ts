@@ -15,6 +15,8 @@ export interface PeerAddress {
   readonly announcesMove?: boolean;
   /** The epoch of which it is a member. It is named to the peer, which may have lost its own list. */
   readonly listedIn?: number;
+  /** Retries about once a second, because the peer might not know that it has to dial back. */
+  readonly isEager?: boolean;
 }
 
 /** An authenticated call from a node that is not a peer, or a request to dial a peer that is already connected. */

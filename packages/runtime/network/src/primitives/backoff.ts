@@ -12,13 +12,15 @@ const EAGER_BACKOFF: Backoff = { firstMs: 100, maxMs: 800 };
  * and a long delay would outlast their leases.
  */
 export function clientRetryDelay(attempt: number, random: Random): number {
-  return fullJitter(backoffDelay(attempt < EAGER_ATTEMPTS ? EAGER_BACKOFF : RECONNECT_BACKOFF, attempt), random);
+  return retryDelay(attempt, random, attempt < EAGER_ATTEMPTS);
 }
 
 /**
  * Returns the delay before the next attempt, in ms. Uses exponential backoff with full jitter, so that nodes that lost
  * the same peer do not reconnect together.
+ *
+ * @param isEager Keeps the delay below a second.
  */
-export function retryDelay(attempt: number, random: Random): number {
-  return fullJitter(backoffDelay(RECONNECT_BACKOFF, attempt), random);
+export function retryDelay(attempt: number, random: Random, isEager = false): number {
+  return fullJitter(backoffDelay(isEager ? EAGER_BACKOFF : RECONNECT_BACKOFF, attempt), random);
 }
