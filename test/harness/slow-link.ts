@@ -10,7 +10,9 @@ export class SlowLink {
   readonly #sockets = new Set<Socket>();
   readonly #queue: { readonly to: Socket; readonly bytes: Buffer | null; readonly at: number }[] = [];
   readonly #timer = setInterval(() => this.#deliver(), TICK_MS);
-  #freeAt = 0;
+  readonly #freeAt = new Map<Socket | null, number>();
+  /** If false, each direction of each connection has the rate and a queue to itself. */
+  isShared = true;
   bytesPerSecond = Infinity;
   /** A connection delivers nothing more in a direction once it has sent more than this at once, as with a wrong MTU. */
   largestBurst = { toServer: Infinity, toClient: Infinity };
@@ -51,8 +53,10 @@ export class SlowLink {
   #enqueue(to: Socket, bytes: Buffer | null): void {
     const length = bytes?.length ?? 0;
     this.carried += length;
-    this.#freeAt = Math.max(this.#freeAt, performance.now()) + (1000 * length) / this.bytesPerSecond;
-    this.#queue.push({ to, bytes, at: this.#freeAt });
+    const lane = this.isShared ? null : to;
+    const at = Math.max(this.#freeAt.get(lane) ?? 0, performance.now()) + (1000 * length) / this.bytesPerSecond;
+    this.#freeAt.set(lane, at);
+    this.#queue.splice(this.#queue.findLastIndex((packet) => packet.at <= at) + 1, 0, { to, bytes, at });
   }
 
   #deliver(): void {

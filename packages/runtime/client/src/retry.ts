@@ -92,6 +92,7 @@ export class Retrier {
   async run<T>(timeoutMs: number | undefined, call: (repeats: number) => Promise<T>): Promise<T> {
     const began = performance.now();
     let since: number | null = null;
+    let failedAt: number | null = null;
     let reason: HyperSyncError | null = null;
     // Created lazily, because capturing a stack trace costs more than a request.
     const timedOut = (): Promise<never> =>
@@ -107,7 +108,10 @@ export class Retrier {
           if (left <= RETRY_MS) return await timedOut();
         }
       } catch (error) {
-        if (this.#deadline(began, timeoutMs) - performance.now() <= RETRY_MS || !this.recovers(error)) throw error;
+        failedAt ??= performance.now();
+        // The progress of other calls is no reason to repeat a failing one for longer.
+        const retryUntil = Math.min(this.#deadline(began, timeoutMs), failedAt + (timeoutMs ?? this.timeoutMs));
+        if (retryUntil - performance.now() <= RETRY_MS || !this.recovers(error)) throw error;
         reason = asIndeterminate(error);
         if (mayHaveTakenEffect(error)) since ??= now;
       }

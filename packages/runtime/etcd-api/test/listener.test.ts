@@ -1,11 +1,12 @@
 import { once } from 'node:events';
 import { get as getPlain, type IncomingMessage } from 'node:http';
-import { connect } from 'node:http2';
+import { connect, type ServerHttp2Session } from 'node:http2';
 import { get as getSecure } from 'node:https';
-import { connect as connectTcp } from 'node:net';
+import { connect as connectTcp, Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { issueCertificates, parseAddress, tlsOptions } from '@hypersync/network';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { ClientConnection } from '../src/transport/client-connection.ts';
 import { listen, type Listener, type ListenerOptions } from '../src/transport/listener.ts';
 
 async function open(options: Partial<ListenerOptions> = {}): Promise<Listener> {
@@ -51,6 +52,37 @@ describe('a connection', () => {
   it('is closed if it does not authenticate in time', async () => {
     const { address } = await open({ handshakeMs: 20 });
     await once(connectTcp(parseAddress(address)).resume(), 'close');
+  });
+
+  it('is pinged while a large request arrives', async () => {
+    const keepalive = { intervalMs: 600_000, timeoutMs: 600_000 };
+    const { address } = await open({ keepalive, serveCall: (_, call) => void call.receive(1_000_000) });
+    const session = connect(`http://${address}`);
+    const start = Buffer.alloc(16_384);
+    start.writeUInt32BE(1_000_000, 1);
+    session.request({ ':method': 'POST', 'content-type': 'application/grpc' }).write(start);
+    await once(session, 'ping');
+    session.destroy();
+  });
+
+  it('stays open without an answer to its ping only while a long response makes progress', () => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    let written = 0;
+    const socket = Object.defineProperty(new Socket(), 'bytesWritten', { get: () => written });
+    const keepalive = { intervalMs: 10_000, timeoutMs: 20_000 };
+    const deps = { handshakeMs: 600_000, keepalive, identifiesClient: () => true, admit: () => {} };
+    new ClientConnection(socket, deps).attach({ ping: () => true } as unknown as ServerHttp2Session);
+    const sendForOneMinute = (bytesPerSecond: number): void => {
+      for (let second = 0; second < 60; second++) {
+        written += bytesPerSecond;
+        vi.advanceTimersByTime(1000);
+      }
+    };
+    sendForOneMinute(250_000);
+    expect(socket.destroyed).toBe(false);
+    sendForOneMinute(100);
+    expect(socket.destroyed).toBe(true);
   });
 
   it('is closed if its client does not answer a ping', async () => {

@@ -3,6 +3,12 @@ import type { Socket } from 'node:net';
 import { WINDOW } from '@hypersync/network/server';
 import type { Connection } from '../call.ts';
 
+/** A smaller piece of input does not hold up a client's ping. */
+const LARGE_INPUT_BYTES = 1024;
+const RECEIPT_INTERVAL_MS = 1000;
+/** Output at this rate soon fills the buffers toward a client that is gone, so it cannot hide that for long. */
+const LARGE_OUTPUT_BYTES = 256 * 1024;
+
 export interface Keepalive {
   /** How long a connection may be silent before it is pinged. */
   readonly intervalMs: number;
@@ -27,6 +33,7 @@ export class ClientConnection implements Connection {
   #session: ServerHttp2Session | null = null;
   #isAuthenticated = false;
   #anonymousCalls = 0;
+  #nextReceiptAt = 0;
   #idleTimer: NodeJS.Timeout | undefined;
   #keepaliveTimer: NodeJS.Timeout | undefined;
 
@@ -64,6 +71,15 @@ export class ClientConnection implements Connection {
     };
   }
 
+  /** Pings a client while it uploads. Its own ping waits behind the request, and Go's client gives up on silence. */
+  noteInput(bytes: number): void {
+    if (bytes < LARGE_INPUT_BYTES || this.#session === null || this.#session.destroyed) return;
+    const now = performance.now();
+    if (now < this.#nextReceiptAt) return;
+    this.#nextReceiptAt = now + RECEIPT_INTERVAL_MS;
+    this.#session.ping(() => {});
+  }
+
   /** Lets the calls in progress finish, and then closes an HTTP/2 connection. */
   goAway(): void {
     this.#session?.close();
@@ -89,15 +105,16 @@ export class ClientConnection implements Connection {
     this.#session.setLocalWindowSize(WINDOW);
   }
 
-  /** Any input counts as an answer, because the ping may be queued behind a long response. */
+  /** The ping may be queued behind a long response, so the progress of that counts as an answer, as does any input. */
   #watchSilence(session: ServerHttp2Session): void {
     const { socket } = this;
     const { intervalMs, timeoutMs } = this.#deps.keepalive;
-    const { bytesRead } = socket;
+    const { bytesRead, bytesWritten } = socket;
     const afterSilence = (ms: number, act: () => void): void => {
       const check = (): void => {
         if (session.destroyed) return;
-        if (socket.bytesRead === bytesRead) act();
+        const isDownloading = socket.bytesWritten - bytesWritten >= LARGE_OUTPUT_BYTES;
+        if (socket.bytesRead === bytesRead && !isDownloading) act();
         else this.#watchSilence(session);
       };
       // Timers run before input is read, so after a busy spell the answer may be waiting.

@@ -1,7 +1,8 @@
 import { constants, type IncomingHttpHeaders, type OutgoingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
 import { MAX_TIMER_MS } from '@hypersync/base/duration';
 import { status } from '@grpc/grpc-js';
-import type { Call, Connection } from '../call.ts';
+import type { Call } from '../call.ts';
+import type { ClientConnection } from './client-connection.ts';
 import { MessageReader, PREFIX_BYTES } from './message-reader.ts';
 
 const RESPONSE_HEADERS = {
@@ -35,7 +36,7 @@ type StreamListener = (this: CallStream, chunk: Buffer) => void;
 
 /** A call in gRPC's protocol over one HTTP/2 stream. */
 export class GrpcCall implements Call {
-  readonly connection: Connection;
+  readonly connection: ClientConnection;
   readonly splitsFields = true;
   readonly #stream: ServerHttp2Stream;
   readonly #headers: IncomingHttpHeaders;
@@ -50,7 +51,9 @@ export class GrpcCall implements Call {
   static readonly #listeners: Record<'data' | 'end' | 'wantTrailers' | 'close', StreamListener> = {
     data(this: CallStream, chunk: Buffer): void {
       const call = this[CALL];
-      if (call !== undefined) call.#reader.add(chunk);
+      if (call === undefined) return;
+      call.connection.noteInput(chunk.length);
+      call.#reader.add(chunk);
     },
     end(this: CallStream): void {
       const call = this[CALL];
@@ -67,7 +70,7 @@ export class GrpcCall implements Call {
     },
   };
 
-  constructor(stream: CallStream, headers: IncomingHttpHeaders, connection: Connection) {
+  constructor(stream: CallStream, headers: IncomingHttpHeaders, connection: ClientConnection) {
     this.connection = connection;
     this.#stream = stream;
     this.#headers = headers;

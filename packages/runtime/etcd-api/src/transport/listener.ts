@@ -51,6 +51,9 @@ const PREFACE = Buffer.from('PRI ');
  */
 const STREAM_RESETS = 1_000_000;
 
+/** A client is pinged every second during an upload, and its answers wait behind that. */
+const OUTSTANDING_PINGS = 300;
+
 /** @throws HS-2201 if it cannot listen, HS-2203 for plaintext on a non-loopback address. */
 export async function listen(options: ListenerOptions): Promise<Listener> {
   const { handshakeMs = LIMITS.handshakeMs } = options;
@@ -115,6 +118,7 @@ function detectProtocol(socket: Socket, detected: (isHttp2: boolean) => void): v
 function serveHttp2(connection: ClientConnection, { streams, serveCall, serveHttp }: ListenerOptions): void {
   const limits: ServerOptions = {
     settings: { maxConcurrentStreams: streams },
+    maxOutstandingPings: OUTSTANDING_PINGS,
     streamResetBurst: STREAM_RESETS,
     streamResetRate: STREAM_RESETS,
     // Node.js refuses new calls while the unread responses exceed this. They are bounded per client instead.

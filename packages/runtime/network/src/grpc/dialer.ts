@@ -4,12 +4,20 @@ import { ChannelCredentials, Client, connectivityState, Metadata, type ClientDup
 import { MAX_TIMER_MS } from '@hypersync/base/duration';
 import { assertLoopback, dnsNameOf, formatAddress, parseAddress } from '../primitives/address.ts';
 
+/** The counters of a TCP connection. */
+export interface Traffic {
+  readonly bytesRead: number;
+  /** The bytes that were written, and for which the kernel has no room yet. */
+  readonly bytesUnsent: number;
+}
+
 export interface Dialled {
   /** The dialed `host:port`. */
   readonly address: string;
   readonly stream: ClientDuplexStream<Buffer, Buffer>;
-  /** Returns the connection's socket, or null before it is established. */
+  /** Returns the connection's TCP socket, or null before it is established. */
   readonly socket: () => Socket | null;
+  readonly traffic: Traffic;
   /** Closes the connection immediately. */
   readonly close: () => void;
 }
@@ -34,7 +42,7 @@ export function dial(options: {
   readonly metadata: Readonly<Record<string, string>>;
   /** Maximum size of a gRPC message, in bytes. */
   readonly frameBytes: number;
-  /** Sends a ping every two seconds, so that a live server is never silent. The caller watches `socket` for that. */
+  /** Sends a ping every two seconds, so that a live server is never silent. The caller watches `traffic` for that. */
   readonly keepalive?: true;
 }): Dialled {
   const address = parseAddress(options.address);
@@ -70,11 +78,26 @@ export function dial(options: {
     address: options.address,
     stream,
     socket: () => socket,
+    traffic: trafficOf(() => socket),
     close() {
       const state = client.getChannel().getConnectivityState(false);
       stream.cancel();
       client.close();
       if (state !== connectivityState.READY && state !== connectivityState.SHUTDOWN) connecting.abort();
+    },
+  };
+}
+
+/** HTTP/2 writes past a socket's stream, so only its handle knows the queue. */
+type QueuedSocket = Socket & { readonly _handle?: { readonly writeQueueSize?: number } | null };
+
+function trafficOf(socket: () => QueuedSocket | null): Traffic {
+  return {
+    get bytesRead() {
+      return socket()?.bytesRead ?? 0;
+    },
+    get bytesUnsent() {
+      return socket()?._handle?.writeQueueSize ?? 0;
     },
   };
 }
@@ -87,7 +110,7 @@ function watchSocket(credentials: ChannelCredentials, onOpened: (socket: Socket)
     const connect = connector.connect.bind(connector);
     connector.connect = async (tcp) => {
       const result = await connect(tcp);
-      onOpened(result.socket);
+      onOpened(tcp);
       return result;
     };
     return connector;

@@ -1,5 +1,5 @@
 import type { SecureContextOptions } from 'node:tls';
-import { codes, HyperSyncError, LIMITS, type JsonValue, type Random } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, LIMITS, type JsonValue, type Random } from '@hypersync/base';
 import * as codec from '../rpc/codec.ts';
 import { ClientLink } from './link.ts';
 import { MAX_REQUEST_BYTES } from '../rpc/messages.ts';
@@ -183,24 +183,26 @@ class Connection implements NodeConnection, StoreConnection {
   readonly #pending = new PendingCalls<ReplyHandler>();
   /** Encoded requests that are waiting for a connection. */
   readonly #unsent = new Map<number, Uint8Array>();
+  readonly #connectTo: (address: string) => Connection;
+  /** A second connection to the same node, on which leases pass large messages. It ends with the first. */
+  #leaseLane: Connection | null = null;
   #lastId = 0;
   #closed = false;
 
   constructor(options: ClientOptions, tls: SecureContextOptions | null) {
+    this.#connectTo = (address) => new Connection({ ...options, addresses: [address] }, tls);
     this.#link = new ClientLink(options, tls, {
       opened: () => {
-        for (const [id, request] of this.#unsent) this.#write(id, request);
+        for (const request of this.#unsent.values()) this.#link.writer?.add(request);
         this.#unsent.clear();
       },
       received: (frame) => {
-        for (const answer of codec.decodeAnswers(frame)) {
-          this.#link.liveness.answered(answer.id);
-          this.#pending.get(answer.id)?.(answer);
-        }
+        for (const answer of codec.decodeAnswers(frame)) this.#pending.get(answer.id)?.(answer);
       },
       lost: ({ code, message }) => {
         const error = new HyperSyncError(code, message, { details: { sent: true } });
         this.#fail((id) => !this.#unsent.has(id), error);
+        this.#closeLeaseLane(error);
       },
       unreachable: (error) => this.#fail(() => true, error),
     });
@@ -242,6 +244,17 @@ class Connection implements NodeConnection, StoreConnection {
   }
 
   execute(request: StoreRequest, options: ExecuteOptions = {}): Promise<StoreResponse> {
+    const lane = request.type === 'keep-alive' || request.type === 'grant' ? this.#openLeaseLane() : null;
+    if (lane === null) return this.#execute(request, options);
+    return lane.#execute(request, options).catch((error: unknown) => {
+      const { code, details } = errorFrom(error);
+      if (code !== codes.connectionLost || details['sent'] === true) throw error;
+      // The node may have no room for another connection.
+      return this.#execute(request, options);
+    });
+  }
+
+  #execute(request: StoreRequest, options: ExecuteOptions): Promise<StoreResponse> {
     return this.#request(
       (id) => withinLimit(encodeExecute(id, request, options) ?? codec.encodeRequest(id, executeAsk(request, options))),
       (answer) => {
@@ -280,6 +293,21 @@ class Connection implements NodeConnection, StoreConnection {
     this.#closed = true;
     this.#link.close();
     this.#fail(() => true, closedError());
+    this.#closeLeaseLane(closedError());
+  }
+
+  /** Returns null until this connection has been congested. */
+  #openLeaseLane(): Connection | null {
+    const { address, isCongested } = this.#link;
+    if (address !== null && isCongested && !this.#closed) this.#leaseLane ??= this.#connectTo(address);
+    return this.#leaseLane;
+  }
+
+  #closeLeaseLane(error: HyperSyncError): void {
+    if (this.#leaseLane === null) return;
+    this.#leaseLane.#fail(() => true, error);
+    this.#leaseLane.close();
+    this.#leaseLane = null;
   }
 
   #askMechanism<T>(ask: codec.Ask): Promise<T> {
@@ -335,13 +363,8 @@ class Connection implements NodeConnection, StoreConnection {
     const request = encode(id);
     this.#pending.set(id, handler);
     if (this.#link.writer === null) this.#unsent.set(id, request.slice());
-    else this.#write(id, request);
+    else this.#link.writer.add(request);
     return id;
-  }
-
-  #write(id: number, request: Uint8Array): void {
-    this.#link.writer?.add(request);
-    this.#link.liveness.sent(id, request.length);
   }
 
   #fail(which: (id: number) => boolean, error: HyperSyncError): void {

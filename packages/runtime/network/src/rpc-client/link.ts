@@ -10,7 +10,8 @@ import { plainView } from '../grpc/frame-writer.ts';
 import { dial, plainReason, type Dialled } from '../grpc/dialer.ts';
 import { checkNodeIdentity, serverIdOf } from '../tls/member-identity.ts';
 import { systemTime, type TransportTime } from '../primitives/time.ts';
-import { Liveness, LIVENESS_CHECK_MS } from './liveness.ts';
+import { RECEIPTS_HEADER, SAMPLE_MS } from '../rpc/progress.ts';
+import { Liveness } from './liveness.ts';
 
 export interface LinkOptions {
   readonly addresses: readonly string[];
@@ -41,11 +42,10 @@ export class ClientLink {
   readonly #owner: LinkOwner;
   readonly #time: TransportTime;
   writer: BatchWriter | null = null;
-  /** Must be told of the requests and replies on the current connection. */
-  liveness = new Liveness();
   address: string | null = null;
   /** Identifies the node of the latest connection; see `serverIdOf`. */
   node: string | null = null;
+  #liveness: Liveness | null = null;
   #next = 0;
   /** Number of consecutive failed dials. */
   #failures = 0;
@@ -59,6 +59,10 @@ export class ClientLink {
     this.#time = options.time ?? systemTime;
     // Deferred, because the owner is still being constructed.
     this.#cancel = this.#time.wake(this.#time.monotonic(), () => this.#dial());
+  }
+
+  get isCongested(): boolean {
+    return this.#liveness?.isCongested === true;
   }
 
   /** Moves on to the next address, as if the connection had been lost. */
@@ -92,13 +96,13 @@ export class ClientLink {
         return checkNodeIdentity(host, shown, this.#tls?.cert as string | undefined);
       },
       path: CLIENT_METHOD,
-      metadata: token === undefined ? {} : { authorization: `Bearer ${token}` },
+      metadata: { [RECEIPTS_HEADER]: '1', ...(token !== undefined && { authorization: `Bearer ${token}` }) },
       frameBytes: MAX_REPLY_BYTES,
       keepalive: true,
     });
   }
 
-  #follow(address: string, { stream, socket, close }: Dialled): void {
+  #follow(address: string, { stream, socket, traffic, close }: Dialled): void {
     const writer = new BatchWriter(stream);
     const cancelLimit = this.#time.wake(this.#time.monotonic() + this.#dialMs * 1000, close);
     let checks: NodeJS.Timeout | undefined;
@@ -110,11 +114,12 @@ export class ClientLink {
     stream.once('metadata', () => {
       cancelLimit();
       [this.writer, this.address, this.#failures] = [writer, address, 0];
-      this.liveness = new Liveness();
-      checks = setInterval(() => this.#check(socket()), LIVENESS_CHECK_MS).unref();
+      this.#liveness = new Liveness(traffic);
+      checks = setInterval(() => this.#check(socket()), SAMPLE_MS).unref();
       this.#owner.opened();
     });
     stream.on('data', (frame: Buffer) => {
+      this.#liveness?.received(frame);
       try {
         this.#owner.received(plainView(frame));
       } catch {
@@ -135,7 +140,7 @@ export class ClientLink {
   }
 
   #check(socket: Socket | null): void {
-    const verdict = this.liveness.check(socket?.bytesRead ?? 0);
+    const verdict = this.#liveness?.check();
     if (verdict === 'transferring') this.#options.onProgress?.();
     if (verdict === 'dead') socket?.destroy();
   }

@@ -6,6 +6,7 @@ import { ClientAuthenticator, type ClientToken } from './auth.ts';
 import { Accounts } from './accounts.ts';
 import type { ClientHandler } from './handler.ts';
 import { HealthService } from './health.ts';
+import { sendReceipts } from './receipts.ts';
 import { REFLECTION_METHODS, serveReflection } from './reflection.ts';
 import { ClientSession, type ClientLimits, type SessionDeps } from './session.ts';
 import { tlsOptions, type Credentials } from '../tls/credentials.ts';
@@ -131,6 +132,7 @@ export async function openClientService(options: ClientServiceOptions): Promise<
       sessions.set(session, () => isStillValid() || hangUp());
       call.once('close', () => sessions.delete(session));
       call.sendMetadata(new Metadata());
+      sendReceipts(call, socket);
     }),
     otherMethods: [
       ...health.methods,
