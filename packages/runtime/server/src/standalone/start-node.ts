@@ -213,7 +213,7 @@ function warnOfLimitingPlugins(host: Host, node: Node, log: Log): void {
 }
 
 function warnIfSmall(node: Node, log: Log): void {
-  if (!node.isMember || node.epoch.members.length >= node.descriptor.faults.minNodes) return;
+  if (!node.isMember || node.ended !== null || node.epoch.members.length >= node.descriptor.faults.minNodes) return;
   const advice = 'Add members with hypersync members add before using it in production.';
   log.warn({ event: 'cluster.small' }, `The cluster is too small to tolerate a failure. ${advice}`);
 }
