@@ -48,6 +48,7 @@ it('blank members without a quorum print steps that bring the cluster back', asy
       expect(member.rest('GET', '/readyz')).rejects.toThrow('hypersync recover --force-new-cluster'),
     );
 
+  expect((await survivor.run('status')).stderr).toContain('Members have lost their data');
   await survivor.kill('SIGTERM');
   await survivor.cli('recover', '--force-new-cluster');
   await survivor.start();
@@ -88,10 +89,13 @@ it('a second process with the key of a running member raises an alarm and replac
 it('a removed member serves nothing after a restart, and one command wipes it with its data keys', async () => {
   const [first, second, removed] = await startCluster(host, 'removed', 'raft', 3);
   await put(removed, 'blue');
+  await first.rest('POST', '/v1/cluster/leader', { to: 'n3' });
   await first.cli('members', 'remove', 'n3');
   const expectRefusal = () =>
     expect(removed.rest('GET', '/v1/values/color?level=eventual')).rejects.toMatchObject({ code: 'HS-2052' });
   await eventually(expectRefusal);
+  await expect(removed.rest('GET', '/v1/decisions?after=1-0')).rejects.toMatchObject({ code: 'HS-2052' });
+  await expect(removed.rest('GET', '/leaderz')).rejects.toThrow('not the leader');
   for (const member of [first, second, removed]) await member.kill();
   await removed.start();
   await expectRefusal();

@@ -87,7 +87,7 @@ export function namedApis({ environment }: Context, flags: NodeFlags): readonly 
 export function clientOf(context: Context, flags: NodeFlags): Client {
   const { clients } = flags;
   const token = tokenOf(context, flags);
-  const configuration = clients === undefined ? ownNode(context, flags) : null;
+  const configuration = clients === undefined || flags.config !== undefined ? ownNode(context, flags) : null;
   const address = configuration?.clientAddress;
   const addresses = clients?.split(',') ?? (address == null ? [] : [reachable(address)]);
   if (addresses.length === 0)

@@ -182,6 +182,9 @@ async function mayExceedQuota(client: Client, { survey, entries }: Restorable): 
   }
 }
 
+const RESTORE_RIGHTS =
+  'An atomic restore needs the admin role, and the right to write and delete every key. If a rule of the policy denies that, apply the policy without it (hypersync access apply), restore with --security keep, and put the rule back.';
+
 /** How a restore proceeds: as one upload from `offset`, or key by key if a merge cannot be atomic. */
 type RestoreStart =
   | { readonly kind: 'atomic'; readonly offset: number }
@@ -192,8 +195,11 @@ async function begin(context: Context, client: Client, request: RestoreBeginRequ
     return { kind: 'atomic', offset: await beginRestore(context, client, request) };
   } catch (thrown) {
     const { code, message, hint } = errorFrom(thrown);
-    if (code === codes.clientForbidden && !request.exact)
-      return { kind: 'key-by-key', reason: 'without the admin role' };
+    if (code === codes.clientForbidden) {
+      if (request.exact) throw new HyperSyncError(code, message, { hint: RESTORE_RIGHTS });
+      context.report.note(`${plain(message)} ${RESTORE_RIGHTS}`);
+      return { kind: 'key-by-key', reason: 'without those rights' };
+    }
     if (code !== codes.unsupportedOperation) throw thrown;
     if (!request.exact) return { kind: 'key-by-key', reason: 'on this cluster' };
     throw new HyperSyncError(code, `This cluster cannot restore with --exact. ${message}`, {

@@ -114,7 +114,7 @@ describe('with the built-in store', () => {
     const argv = ['snapshot', 'restore', unversionedFile({ k599: 'merged' }), '--token-file', token];
     const restore = (...flags: string[]) => program(null, ...argv, '--clients', services.clientAddress!, ...flags);
     expect((await restore('--exact')).err).toContain('HS-2211');
-    expect(await restore()).toMatchObject({ code: 0, err: expect.stringContaining('not atomic without the admin') });
+    expect(await restore()).toMatchObject({ code: 0, err: expect.stringMatching(/needs the admin role.*not atomic/s) });
     expect(await valueOf(served.node, 'k599')).toBe('merged');
     await services.close();
   });

@@ -47,7 +47,8 @@ export class OpenCalls {
   add(call: OpenCall): void {
     const { exchange } = call;
     if (this.#isClosing) throw etcdError('stopped');
-    if (this.#hasNoLeader && requiresLeader(exchange)) throw etcdError('noLeader');
+    if (this.#hasNoLeader && requiresLeader(exchange) && !(call.isLasting && this.#isStalled))
+      throw etcdError('noLeader');
     const id = ++this.#lastId;
     this.#calls.set(id, call);
     exchange.call.onClose(() => this.#calls.take(id));
@@ -71,9 +72,14 @@ export class OpenCalls {
     return this.#outage.reasonBeyond(NO_LEADER) !== null;
   }
 
+  /** The others then have a leader, so a stream that requires one should move to them. */
+  get #isStalled(): boolean {
+    return this.#outage.reasonBeyond(NO_LEADER)?.kind === 'stalled';
+  }
+
   /** etcd's clients give up a watch after "no leader", but resume it at another member after "server stopped". */
   #endIfOverdue({ exchange, isLasting, patience }: OpenCall): void {
-    if (isLasting && requiresLeader(exchange)) exchange.fail(etcdError('noLeader'));
+    if (isLasting && requiresLeader(exchange) && !this.#isStalled) exchange.fail(etcdError('noLeader'));
     else if (this.#outage.reasonBeyond(patience) !== null) exchange.fail(etcdError(isLasting ? 'stopped' : 'timeout'));
   }
 

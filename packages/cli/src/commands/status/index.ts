@@ -86,6 +86,9 @@ function remedyFor({ kind }: Unreadiness, running: Running): string {
   if (kind === 'behind')
     return 'Wait for it to catch up. If the lag does not shrink, check its log, its disk and its network, or replace it.';
   if (down.length === 0) return 'All members are reachable. Wait a moment for them to elect a leader or to catch up.';
+  const blank = running.identity?.withoutData ?? [];
+  if (blank.length > 0)
+    return `Members have lost their data (${quotedList(blank)}). Run hypersync status on one of them for the steps.`;
   return `Start the members that are down (${quotedList(down)}) or repair the network to them. hypersync members shows the problem with each.`;
 }
 

@@ -107,6 +107,7 @@ export const read: Handler = async (call, context) => {
  */
 export const watchDecisions: Handler = async ({ guard, parameters, lastEventId }, { node, streams }) => {
   const asked = node();
+  if (asked.ended !== null) throw asked.ended;
   const from = positionAfter(lastEventId ?? String(parameters['after'] ?? ''));
   const withChecksums = parameters['ids'] === 'checksum';
   const idBefore = (next: ResumePosition, checksum: string | undefined): string =>

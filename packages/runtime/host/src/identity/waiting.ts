@@ -14,7 +14,7 @@ const REFUSALS: Readonly<Record<RejoinRefusal, string>> = {
 };
 
 const REBUILD =
-  'stop every member, run hypersync wipe --force --forget-cluster on each, start them, and run hypersync snapshot restore with the latest backup';
+  'stop every member, run hypersync wipe --force --forget-cluster on each, start them, and run hypersync snapshot restore FILE --exact with the latest backup';
 
 /** Returns null for a node that takes part, and for a new one that waits to be added. */
 export function explainWaiting(view: IdentityView): string | null {
@@ -42,7 +42,7 @@ function nextStep(view: IdentityView): string {
 
   const intact = intactPeers(view);
   if (intact.length === 0 && connected.some((id) => view.isForeign(id)))
-    return 'Its peers belong to another cluster. To join that one, stop it and run hypersync wipe --force --forget-cluster.';
+    return 'Its peers belong to another cluster. To join that one, stop it, run hypersync wipe --force --forget-cluster, and start it with --join true.';
   if (connected.length === 0 && node.peers().some(({ problem }) => problem?.startsWith(codes.peerNotAMember) === true))
     return 'The members do not list it. Run hypersync members add on one of them, or stop it and run hypersync wipe --force --forget-cluster.';
   if (intact.length > 0 && intact.every((id) => reports.of(id)?.clusterId == null) && hasQuorum(view))
@@ -66,13 +66,16 @@ function hasQuorum(view: IdentityView): boolean {
 }
 
 function quorumStep(view: IdentityView): string {
-  if (hasQuorum(view)) return 'The other members are admitting it.';
+  if (hasQuorum(view))
+    return 'The other members are a quorum. If they do not admit it soon, run hypersync status on one of them.';
   const { others, connected, reports, cluster } = view;
   if (others.every((id) => connected.includes(id) && isWithoutData(reports.of(id)?.standing)))
     return `No member has its data. Put the data directories back, or ${REBUILD}.`;
   const away = others.filter((id) => !connected.includes(id));
   const first =
     away.length === 0 ? 'If no data directory can be put back' : `Start ${away.join(', ')}. If that gives no quorum`;
+  if (connected.length === 0)
+    return `No member has connected to it. If they run, check hypersync status on one of them: they may not reach its address, or another process may have its name. ${first}, ${lastResort(cluster.descriptor, away)}.`;
   return `The members that have their data are no quorum without it. ${first}, ${lastResort(cluster.descriptor, away)}.`;
 }
 
@@ -87,7 +90,6 @@ function lastResort(descriptor: Descriptor, away: readonly NodeId[]): string {
 export function identityProblem(view: IdentityView, peer: NodeId, takesPart: boolean): string | null {
   if (peer === view.node.self) return null;
   if (view.isForeign(peer)) return 'it belongs to another cluster';
-  if (view.reports.isDuplicated(peer)) return 'two processes run under its name';
   const report = view.reports.of(peer);
   const isAdmitted = report?.incarnation === view.expectedOf(peer) && report.standing === 'blank';
   if (isWithoutData(report?.standing) && !isAdmitted) return 'it has lost its data, or has an old copy of it';

@@ -196,9 +196,9 @@ export class EpochManager {
     return this.#transport?.peers() ?? [];
   }
 
-  /** The leader that the mechanism last reported. */
+  /** The leader that the mechanism last reported. A node that no longer hears from the others knows none. */
   get leader(): NodeId | null {
-    return this.#reports.leader;
+    return this.participation.refusal === null && this.#member?.isWithdrawn !== true ? this.#reports.leader : null;
   }
 
   /** What the other members have announced about their epochs. */

@@ -5,6 +5,7 @@ import type { StoredExclusion } from '../datadir/exclusion-file.ts';
 import type { NodeStorage } from '../datadir/node-storage.ts';
 import type { Genesis } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
+import { needsAllToSeal } from '../epoch/fault-model.ts';
 import {
   exclusionError,
   isPresumedRemoved,
@@ -93,7 +94,12 @@ export class Exclusion {
   peerChanged(peer: PeerState): void {
     // A peer that accepts this node shows that it has not been removed after all.
     if (peer.connected && this.#isPresumed) this.#reason = null;
-    if (!peer.connected && isRefusal(peer)) setTimeout(() => this.#checkRemoval(), PRESUMED_REMOVED_MS).unref();
+    if (peer.connected || !isRefusal(peer)) return;
+    const member = this.#deps.member();
+    // A node that needs no quorum would go on acknowledging writes that never reach the cluster.
+    const takesWrites = member !== null && needsAllToSeal(member.descriptor) && !member.isLeaving && !member.sealed;
+    if (takesWrites && isRefusedByLaterEpoch(member, [peer])) this.#checkRemoval();
+    else setTimeout(() => this.#checkRemoval(), PRESUMED_REMOVED_MS).unref();
   }
 
   #checkRemoval(): void {
@@ -101,7 +107,7 @@ export class Exclusion {
     const member = this.#deps.member();
     if (this.#reason !== null || this.#isClosed || member === null) return;
     const isCertain = isRefusedByLaterEpoch(member, peers());
-    if (isCertain) void this.#store({ kind: 'removed', epoch: member.genesis.epoch.number });
+    if (isCertain) void this.#store({ kind: 'refused', epoch: member.genesis.epoch.number });
     if (isCertain || isPresumedRemoved(member, peers())) this.exclude(presumedRemovedError(self), !isCertain);
   }
 

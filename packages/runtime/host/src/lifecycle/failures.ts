@@ -54,7 +54,7 @@ export class Failures {
     } catch (thrown) {
       const error = errorFrom(thrown);
       if (error.code === codes.invariantBroken) this.#stop(member, error);
-      // The peers may object to the node's data while it starts. It then stays up, in order to rejoin or to say why not.
+      // The peers may object to the node's data while it starts. It stays up, to rejoin or to say why not.
       if (this.#fatal === null && member.isRetired) return;
       throw this.#fatal ?? thrown;
     }

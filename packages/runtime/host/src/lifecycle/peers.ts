@@ -89,10 +89,11 @@ export function presumedRemovedError(self: NodeId): HyperSyncError {
 /** Returns the error for a node that has found an exclusion in its data directory, or is storing one. */
 export function exclusionError(self: NodeId, { kind, epoch }: StoredExclusion): HyperSyncError {
   if (kind === 'outdated') return stateLostError(self, epoch);
+  if (kind === 'refused') return presumedRemovedError(self);
   if (kind === 'removed') return notMemberError(self, 'it was removed', true);
   return new HyperSyncError(
     codes.nodeNotRunning,
-    `Node "${self}" has stopped serving, because its cluster was founded under the names of an older one. To join the older cluster, stop the node, copy its data directory if you need its writes, and run hypersync wipe --force --forget-cluster. To keep this cluster instead, do that on the members of the older one, delete the file "excluded" in this node's data directory, and restart it.`,
+    `Node "${self}" has stopped serving, because its cluster was founded under the names of an older one. To join the older cluster, stop the node, copy its data directory if you need its writes, run hypersync wipe --force --forget-cluster, and start it with --join true. To keep this cluster instead, do that on the members of the older one, delete the file "excluded" in this node's data directory, and restart it.`,
     { hint: 'Use another member meanwhile.' },
   );
 }

@@ -47,9 +47,9 @@ export async function wipeNode({
   if (hasData && !wasRemoved && !force)
     throw new HyperSyncError(
       codes.invalidUsage,
-      `Node "${nodeId}" does not know of its removal, so nothing was wiped.`,
+      `Node "${nodeId}" is a member or has missed its removal, so nothing was wiped.`,
       {
-        hint: 'If it was removed while it was down, or you want to discard the data of a member, add --force.',
+        hint: 'It may have writes that no other member has. To discard them, add --force.',
       },
     );
   if (!hasData && !force) return { hadKeys };

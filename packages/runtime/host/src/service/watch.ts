@@ -1,3 +1,4 @@
+import { codes } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import type { ResumePosition } from '@hypersync/network';
 import type { Node } from '../node/node.ts';
@@ -19,6 +20,7 @@ const RETRY_MS = 500;
  * @throws HS-2020 if the node is not a member yet.
  */
 export function watchNode(node: Node, from: ResumePosition | null): NodeWatch {
+  if (node.ended !== null && node.ended.code !== codes.clusterStopped) throw node.ended;
   return from !== null && isAhead(node, from) ? new DeferredWatch(node, from) : openReader(node, from);
 }
 

@@ -3,7 +3,7 @@ import type { EventDescription } from './event-description.ts';
 
 export function describeAlarm({ kind, peer }: IdentityAlarm): string {
   return kind === 'foreign-cluster'
-    ? `Node "${peer}" belongs to another cluster with the same names. Stop the members of the cluster that you do not want, and run hypersync wipe --force --forget-cluster on each`
+    ? `Node "${peer}" belongs to another cluster with the same names. Stop the members of the cluster that you do not want, run hypersync wipe --force --forget-cluster on each, and start them with --join true`
     : `Two processes run as node "${peer}". Stop the one that does not have the member's data`;
 }
 
@@ -18,7 +18,7 @@ export function describeIdentityChange(change: IdentityChange): EventDescription
       return { id: 'cluster.founded', level: 'info', text: `The cluster has the ID ${change.clusterId}`, facts };
     case 'all-blank': {
       const text =
-        'Every member of the former cluster has an empty data directory, so a new, empty cluster replaces it';
+        'Every member of the former cluster has an empty data directory, so a new, empty cluster replaces it. It has no access policy and repeats fencing tokens until a backup is restored';
       return { id: 'cluster.replaced', level: 'warn', text, facts };
     }
     case 'unrecorded': {

@@ -91,6 +91,6 @@ export const DATA = {
         stream: 'Decision',
       },
     },
-    errors: [codes.nodeNotReady, codes.rateLimited, codes.nodeNotRunning],
+    errors: [codes.nodeNotReady, codes.rateLimited, codes.nodeNotRunning, codes.nodeNotInCluster],
   },
 } as const satisfies Readonly<Record<string, Operation>>;

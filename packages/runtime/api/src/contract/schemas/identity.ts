@@ -5,6 +5,7 @@ export const IDENTITY_SCHEMAS: Readonly<Record<string, Schema>> = {
   Identity: object('The identity of the cluster and its members.', {
     clusterId: orNull(text('The random ID; null below feature version 4 and until the cluster is founded.')),
     waiting: orNull(text('If this node has lost its data, why it has not rejoined yet and what to do.')),
+    withoutData: list(text('Node ID.'), 'The connected members that have lost their data.'),
     alarms: list(ref('IdentityAlarm'), 'The peers that are not who they should be.'),
   }),
   IdentityAlarm: object('A peer belongs to another cluster, or two processes run under its name.', {
