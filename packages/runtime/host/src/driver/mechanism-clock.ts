@@ -3,24 +3,41 @@ import type { Time } from '../primitives/time.ts';
 
 /** A timer this short batches work instead of waiting for a peer, so it always runs. */
 const SHORT_TIMER: Micros = 10_000;
-/** For how long the clock can stand. A Byzantine member can feign a slow link, so it gets less. */
-const ALLOWANCE = { crash: 600_000_000, byzantine: 120_000_000 };
+/** After congestion, the receivers get this share of its duration to answer, but no more than the limit. */
+const ANSWER = { share: 1 / 8, limit: 1_500_000 };
 /** The share of the time without congestion by which the allowance recovers. */
 const RECOVERY = 1 / 2;
 
-type Traits = Pick<Descriptor, 'guarantee' | 'timing' | 'faults'>;
+interface Policy {
+  /** The speed of the clock during a pause. */
+  readonly rate: number;
+  /** Congestion toward more than this share of the members pauses the clock. */
+  readonly tolerated: number;
+  /** How much time the clock can lose at a stretch. */
+  readonly allowance: Micros;
+}
+
+const POLICIES = {
+  /** Any congested link can delay the heartbeats of an election. The clock still runs, to replace a failed leader. */
+  elected: { rate: 1 / 4, tolerated: 0, allowance: Number.POSITIVE_INFINITY },
+  leaderless: { rate: 0, tolerated: 1 / 3, allowance: 600_000_000 },
+  /** A faulty member can feign a slow link. */
+  byzantine: { rate: 0, tolerated: 1 / 3, allowance: 120_000_000 },
+} satisfies Record<string, Policy>;
+
+type Traits = Pick<Descriptor, 'capabilities' | 'timing' | 'faults'>;
 
 /**
  * The time that mechanisms see. A mechanism cannot tell a message that is crossing a slow link from a lost one, and
- * would retransmit it or replace the leader. So the clock stands while such messages are moving toward this node, or
- * toward more than a third of the members. The others do not wait for fewer, because they are a quorum without them.
+ * would retransmit it or replace the leader. So the clock pauses while such messages are moving toward this node, or
+ * toward more members than the mechanism can do without.
  *
  * No mechanism's safety depends on the rate of this clock.
  */
 export class MechanismClock {
   readonly #self: NodeId;
   readonly #time: Time;
-  #allowance: Micros = ALLOWANCE.byzantine;
+  #policy: Policy = POLICIES.byzantine;
   #spent: Micros = 0;
   /** How far this clock is behind the real one. */
   #lag: Micros = 0;
@@ -34,10 +51,13 @@ export class MechanismClock {
   }
 
   /** Returns the time for the mechanism of the epoch that the node is entering. */
-  enter({ guarantee, timing, faults }: Traits): Time {
-    // Such a leader holds its office by timed heartbeats, which pass a slow link, and repeats only what was rejected.
-    if (guarantee === 'total-order' && faults.model === 'crash') return this.#time;
-    this.#allowance = faults.model === 'crash' ? ALLOWANCE.crash : ALLOWANCE.byzantine;
+  enter({ capabilities, timing, faults }: Traits): Time {
+    // A lease is safe only on a clock that keeps its rate.
+    if (capabilities.leases) return this.#time;
+    if (faults.model !== 'crash') this.#policy = POLICIES.byzantine;
+    else this.#policy = capabilities.leader ? POLICIES.elected : POLICIES.leaderless;
+    this.#advance();
+    this.#spent = 0;
     return {
       monotonic: () => this.#now(),
       wall: () => (timing === 'synchronous-slots' ? this.#slotTime() : this.#time.wall()),
@@ -50,9 +70,10 @@ export class MechanismClock {
     const now = this.#advance();
     const { since, until } = this.#pause;
     const count = members.filter(({ id }) => congested.includes(id)).length;
-    if (congested.includes(this.#self) || 3 * count > members.length)
+    const answeredAt = now + Math.min(ANSWER.limit, Math.floor(ANSWER.share * (now - since)));
+    if (congested.includes(this.#self) || count / members.length > this.#policy.tolerated)
       this.#pause = { since: now < until ? since : now, until: Number.POSITIVE_INFINITY };
-    else if (count === 0) this.#pause = { since, until: now };
+    else if (count === 0) this.#pause = { since, until: Math.min(until, answeredAt) };
     // The copies of a broadcast do not all arrive together. The last ones get as long again.
     else if (until === Number.POSITIVE_INFINITY) this.#pause = { since, until: 2 * now - since };
   }
@@ -66,7 +87,8 @@ export class MechanismClock {
   #advance(): Micros {
     const now = this.#time.monotonic();
     const paused = Math.max(0, Math.min(now, this.#pause.until) - this.#updatedAt);
-    const granted = Math.max(0, Math.min(paused, Math.ceil(this.#allowance - this.#spent)));
+    const { rate, allowance } = this.#policy;
+    const granted = Math.max(0, Math.ceil(Math.min((1 - rate) * paused, allowance - this.#spent)));
     const recovered = RECOVERY * (now - this.#updatedAt - paused);
     this.#lag += granted;
     this.#spent = Math.max(0, this.#spent + granted - recovered);
@@ -78,7 +100,7 @@ export class MechanismClock {
   #slotTime(): ReturnType<Time['wall']> {
     const now = this.#advance();
     const wall = this.#time.wall();
-    const isPaused = now < this.#pause.until && this.#spent < this.#allowance;
+    const isPaused = now < this.#pause.until && this.#spent < this.#policy.allowance;
     return isPaused ? { ...wall, at: wall.at - (now - this.#pause.since) } : wall;
   }
 

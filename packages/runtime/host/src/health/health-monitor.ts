@@ -27,7 +27,7 @@ export interface MonitoredNode {
 export interface MonitorDeps
   extends
     Omit<ProgressDeps, 'own' | 'support' | 'run' | 'applied' | 'connectedPeers' | 'storageIds'>,
-    Pick<SelfCheckDeps, 'emit' | 'onAbsenceChanged'> {
+    Pick<SelfCheckDeps, 'emit' | 'isCongested' | 'onAbsenceChanged'> {
   readonly node: MonitoredNode;
   readonly storage: Pick<NodeStorage, 'storageIds' | 'volume'>;
   /** Without it, the node sends no progress reports. */

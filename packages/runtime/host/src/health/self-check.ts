@@ -21,6 +21,7 @@ export interface SelfCheckDeps {
   readonly volume: Volume | undefined;
   /** Returns monotonic time, in ms. */
   readonly now: () => number;
+  readonly isCongested: () => boolean;
   readonly send: (to: NodeId, vitals: Vitals, lane: 'control') => void;
   readonly judge: (ignored?: Stall) => Health;
   readonly emit: (event: NodeEvent) => void;
@@ -45,6 +46,7 @@ export class SelfCheck {
     this.stalls = new StallDetector({
       now: () => this.#clock.now(),
       peers: () => deps.node.peers,
+      isCongested: deps.isCongested,
       send: (to, vitals) => deps.send(to, vitals, 'control'),
       judge: () => deps.judge('commit'),
     });

@@ -22,6 +22,8 @@ interface StallDeps {
   /** Returns the time of a `RunningClock`. */
   readonly now: () => number;
   readonly peers: () => readonly PeerState[];
+  /** Whether messages are moving over a slow link, between any members. */
+  readonly isCongested: () => boolean;
   readonly send: (to: NodeId, vitals: Vitals) => void;
   /** Returns the judgement as it would be if no member had found that it cannot commit. */
   readonly judge: () => Health;
@@ -71,7 +73,7 @@ export class StallDetector {
     const isSending = peers.some(({ queued, suspected }) => queued > 0 && !suspected);
     const delayMs = Math.round(Math.max(disk.pendingMs, disk.recentMs));
     const syncMs = delayMs >= NOTABLE_SYNC_MS ? delayMs : 0;
-    this.#trackCommits(member, isSending || syncMs > 0);
+    this.#trackCommits(member, isSending || syncMs > 0 || this.#deps.isCongested());
     this.#own = this.#findStall(member, disk);
     this.#setWithdrawn(this.#shouldWithdraw(member) ? member : null);
 

@@ -81,6 +81,7 @@ export class EpochManager {
       now: () => deps.time.monotonic() / 1000,
       send: (to, message, lane) => this.send(to, message, lane),
       emit: events.emit,
+      isCongested: () => this.links.congestion.isActive,
       onAbsenceChanged: () => this.#announceToAll(),
       onPeerOutdated: (peer) => this.#reports.peerIgnored('forgetful', peer),
       onOutdated: (epoch) => this.participation.loseState(epoch),

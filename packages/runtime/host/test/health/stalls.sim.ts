@@ -116,6 +116,30 @@ describe.each(['raft', 'paxos'])('%s', (mechanism) => {
       expect(tolerances(world)).toEqual([1, 1, 1, 1]);
     });
   });
+
+  it('counts no member as stalled while a write is crossing a slow link', async () => {
+    await inCluster(mechanism, async (world, { leader, other }) => {
+      world.loses = ({ from, bytes }) => from === leader && bytes.length > 1450;
+      world.network.reportCongestion(NODES.filter((id) => id !== leader));
+      const written = world.node(other).propose({ key: 'large', value: 'x'.repeat(3000) }, { timeoutMs: 60_000 });
+      await world.simulation.pass(25_000);
+      world.loses = () => false;
+      world.network.reportCongestion([]);
+      await written;
+      expect(NODES.flatMap((id) => logOf(world, id))).toEqual([]);
+      expect(world.node(other).leader).toBe(leader);
+    });
+  });
+});
+
+it('paxos keeps a leader whose heartbeats a congested link holds up, and replaces one that stays silent', async () => {
+  await inCluster('paxos', async (world, { leader, other }) => {
+    world.network.reportCongestion([other]);
+    world.loses = ({ from }) => from === leader;
+    await world.simulation.pass(1500);
+    expect(world.node(other).leader).toBe(leader);
+    expect(await commits(world.node(other), 10_000)).toBe(true);
+  });
 });
 
 it('a member that cannot commit is not ready, and becomes ready again without a write', async () => {

@@ -53,21 +53,35 @@ describe('a blob on a slow link', () => {
   });
 });
 
-describe('the clock of a Byzantine mechanism', () => {
-  it.each([
-    ['stands for at most two minutes while this node is congested', ['n1'], 30],
-    ['does so while more than a third of the members are', ['n2', 'n3'], 30],
-    ['does not wait for one other member of four', ['n2'], 150],
-  ])('%s', (_rule, congested, seconds) => {
+describe('the clock of a mechanism', () => {
+  const members = ['n1', 'n2', 'n3', 'n4'].map((id) => ({ id }));
+  const byzantine = { capabilities: { leader: true }, faults: { model: 'byzantine' } };
+  const elected = { capabilities: { leader: true }, faults: { model: 'crash' } };
+  const leased = { ...elected, capabilities: { leader: true, leases: true } };
+
+  /** Returns the seconds that pass for n1's mechanism during phases of the given congestion and length. */
+  function secondsSeen(traits: object, ...phases: [congested: string[], seconds: number][]): number {
     const clock = new MechanismClock('n1', systemTime);
-    const traits = { guarantee: 'total-order', faults: { model: 'byzantine' } };
     const time = clock.enter(traits as Parameters<MechanismClock['enter']>[0]);
     const began = time.monotonic();
-    clock.update(
-      congested,
-      ['n1', 'n2', 'n3', 'n4'].map((id) => ({ id })),
-    );
-    vi.advanceTimersByTime(150_000);
-    expect(time.monotonic() - began).toBe(seconds * 1e6);
+    for (const [congested, seconds] of phases) {
+      clock.update(congested, members);
+      vi.advanceTimersByTime(seconds * 1000);
+    }
+    return (time.monotonic() - began) / 1e6;
+  }
+
+  it.each([
+    ['stands for at most two minutes while this Byzantine node is congested', byzantine, ['n1'], 40],
+    ['does so while more than a third of the members are', byzantine, ['n2', 'n3'], 40],
+    ['does not wait for one other Byzantine member of four', byzantine, ['n2'], 160],
+    ['slows down under an elected leader while any member is congested', elected, ['n2'], 40],
+    ['keeps its rate if leases depend on it', leased, ['n1'], 160],
+  ])('%s', (_rule, traits, congested, seconds) => {
+    expect(secondsSeen(traits, [congested, 160])).toBe(seconds);
+  });
+
+  it('leaves the receivers of a slow message time to answer', () => {
+    expect(secondsSeen(byzantine, [['n1'], 8], [[], 5], [[], 5])).toBe(9);
   });
 });

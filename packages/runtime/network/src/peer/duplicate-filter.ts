@@ -4,8 +4,8 @@ import { crc32 } from 'node:zlib';
 const MIN_BYTES = 1024;
 /** A copy that follows sooner than this is not the result of a timeout. */
 const MIN_AGE_MICROS = 30_000;
-/** The receiver gets half of a message's transit time to answer it, but no more than this. */
-const MAX_ANSWER_MICROS = 2_000_000;
+/** The receiver gets a message's transit time again to answer it, but no more than this. */
+const MAX_ANSWER_MICROS = 20_000_000;
 const SAMPLE_BYTES = 128;
 
 interface Original {
@@ -44,7 +44,7 @@ export class DuplicateFilter {
   acknowledge(offset: number, now: number): void {
     for (const [key, original] of this.#originals) {
       if (original.end > offset) return;
-      original.expiresAt ??= now + Math.min(MAX_ANSWER_MICROS, (now - original.queuedAt) / 2);
+      original.expiresAt ??= now + Math.min(MAX_ANSWER_MICROS, now - original.queuedAt);
       if (original.expiresAt <= now) this.#originals.delete(key);
     }
   }

@@ -2,6 +2,9 @@ import type { NodeId } from '@hypersync/interface';
 import type { PeerContext, PeerLink } from './peer-link.ts';
 import { PROGRESS_CHECK_MS } from './stall-detector.ts';
 
+/** Congestion that is reported for this long is real. A backlog that is stuck stops being reported sooner. */
+const LASTING_CHECKS = 3000 / PROGRESS_CHECK_MS;
+
 /** Checks the links of a transport for stalls, and tells the peers and the handlers where they are congested. */
 export class ProgressMonitor {
   readonly #self: NodeId;
@@ -10,6 +13,7 @@ export class ProgressMonitor {
   #congested: readonly NodeId[] = [];
   /** Whether all peers are told that this node is congested. That waits for a check, which a fast link rarely meets. */
   #isAnnounced = false;
+  #congestedChecks = 0;
   #cancel = (): void => {};
 
   constructor(self: NodeId, links: ReadonlyMap<NodeId, PeerLink>, context: Pick<PeerContext, 'time' | 'handlers'>) {
@@ -44,7 +48,10 @@ export class ProgressMonitor {
 
   #check(): void {
     const links = [...this.#links.values()];
-    const isCongested = links.some(({ congestion }) => congestion.isSustained);
+    this.#congestedChecks = this.#congested.length > 0 ? this.#congestedChecks + 1 : 0;
+    // The backlogs of other members can fill a queue that this node's lanes share.
+    const isLasting = this.#congestedChecks >= LASTING_CHECKS;
+    const isCongested = isLasting || links.some(({ congestion }) => congestion.isSustained);
     for (const link of links) link.checkProgress(isCongested);
     this.#isAnnounced = this.#congested.includes(this.#self);
     this.reportCongestion();

@@ -1,12 +1,15 @@
 import { FRAME_PAYLOAD } from '../grpc/frame-writer.ts';
 
-const MIN_FRAME = 4 * 1024;
+/** Fills two Ethernet packets, with the headers of gRPC, HTTP/2 and TLS. */
+const MIN_FRAME = 2800;
 const MIN_WINDOW = 2 * MIN_FRAME;
 /** The window of a lane that has not been limited by it lately. */
 const INITIAL_WINDOW = 16 * 1024;
 const FRAMES_PER_WINDOW = 8;
 /** Added to the shortest round trip. A saturated lane keeps about twice this much queued in the network. */
 const SLACK_MICROS = 20_000;
+/** Up to this window the slack is halved, because several lanes may share the short queue of a slow link. */
+const SMALL_WINDOW = 64 * 1024;
 /** A peak of the delivery rate is remembered for one to two times this many sampling intervals. */
 const PEAK_INTERVALS = 8;
 
@@ -86,7 +89,8 @@ export class SendWindow {
   }
 
   #record(bytes: number, now: number): void {
-    if (now - this.#sample.since > this.#minRoundTrip + SLACK_MICROS) {
+    const slack = this.#size <= SMALL_WINDOW ? SLACK_MICROS / 2 : SLACK_MICROS;
+    if (now - this.#sample.since > this.#minRoundTrip + slack) {
       this.#sample = { since: now, bytes: 0 };
       this.#peak.samples++;
     }

@@ -67,6 +67,11 @@ export class SimulatedNetwork {
     this.#changed();
   }
 
+  /** Tells every node that messages to these members are waiting on a slow link. */
+  reportCongestion(members: readonly NodeId[]): void {
+    for (const { handlers } of this.#ends.values()) handlers.congestion?.(members);
+  }
+
   #changed(): void {
     for (const { transport, known } of this.#ends.values()) {
       const connected = transport.peers().filter((peer) => peer.connected);
