@@ -9,20 +9,24 @@ const ANSWER = { share: 1 / 8, limit: 1_500_000 };
 const RECOVERY = 1 / 2;
 
 interface Policy {
-  /** The speed of the clock during a pause. */
-  readonly rate: number;
+  /** The speed of the clock during a pause, by whether this node is one of the congested. */
+  readonly rate: { readonly receiver: number; readonly other: number };
   /** Congestion toward more than this share of the members pauses the clock. */
   readonly tolerated: number;
   /** How much time the clock can lose at a stretch. */
   readonly allowance: Micros;
 }
 
+const STANDS = { receiver: 0, other: 0 };
 const POLICIES = {
-  /** Any congested link can delay the heartbeats of an election. The clock still runs, to replace a failed leader. */
-  elected: { rate: 1 / 4, tolerated: 0, allowance: Number.POSITIVE_INFINITY },
-  leaderless: { rate: 0, tolerated: 1 / 3, allowance: 600_000_000 },
+  /**
+   * Any congested link can delay the heartbeats of an election, and a new leader may have to fetch the largest entry
+   * within a timeout. The clock still runs, so that a failed leader is replaced.
+   */
+  elected: { rate: { receiver: 1 / 16, other: 1 / 4 }, tolerated: 0, allowance: Number.POSITIVE_INFINITY },
+  leaderless: { rate: STANDS, tolerated: 1 / 3, allowance: 600_000_000 },
   /** A faulty member can feign a slow link. */
-  byzantine: { rate: 0, tolerated: 1 / 3, allowance: 120_000_000 },
+  byzantine: { rate: STANDS, tolerated: 1 / 3, allowance: 120_000_000 },
 } satisfies Record<string, Policy>;
 
 type Traits = Pick<Descriptor, 'capabilities' | 'timing' | 'faults'>;
@@ -32,12 +36,13 @@ type Traits = Pick<Descriptor, 'capabilities' | 'timing' | 'faults'>;
  * would retransmit it or replace the leader. So the clock pauses while such messages are moving toward this node, or
  * toward more members than the mechanism can do without.
  *
- * No mechanism's safety depends on the rate of this clock.
+ * Without leases, no mechanism's safety depends on the rate of this clock.
  */
 export class MechanismClock {
   readonly #self: NodeId;
   readonly #time: Time;
   #policy: Policy = POLICIES.byzantine;
+  #role: keyof Policy['rate'] = 'other';
   #spent: Micros = 0;
   /** How far this clock is behind the real one. */
   #lag: Micros = 0;
@@ -71,7 +76,8 @@ export class MechanismClock {
     const { since, until } = this.#pause;
     const count = members.filter(({ id }) => congested.includes(id)).length;
     const answeredAt = now + Math.min(ANSWER.limit, Math.floor(ANSWER.share * (now - since)));
-    if (congested.includes(this.#self) || count / members.length > this.#policy.tolerated)
+    this.#role = congested.includes(this.#self) ? 'receiver' : 'other';
+    if (this.#role === 'receiver' || count / members.length > this.#policy.tolerated)
       this.#pause = { since: now < until ? since : now, until: Number.POSITIVE_INFINITY };
     else if (count === 0) this.#pause = { since, until: Math.min(until, answeredAt) };
     // The copies of a broadcast do not all arrive together. The last ones get as long again.
@@ -88,7 +94,7 @@ export class MechanismClock {
     const now = this.#time.monotonic();
     const paused = Math.max(0, Math.min(now, this.#pause.until) - this.#updatedAt);
     const { rate, allowance } = this.#policy;
-    const granted = Math.max(0, Math.ceil(Math.min((1 - rate) * paused, allowance - this.#spent)));
+    const granted = Math.max(0, Math.ceil(Math.min((1 - rate[this.#role]) * paused, allowance - this.#spent)));
     const recovered = RECOVERY * (now - this.#updatedAt - paused);
     this.#lag += granted;
     this.#spent = Math.max(0, this.#spent + granted - recovered);

@@ -312,7 +312,7 @@ export class EpochManager {
         this.health.progress.introduce(to, lane);
         return this.#transport?.send(to, channel, bytes, lane) ?? false;
       },
-      clock: this.links.clock,
+      links: this.links,
       seed: this.#randomSeed,
       current: () => this.#member,
       onLoaded: async (member) => {

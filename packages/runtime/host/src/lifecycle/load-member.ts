@@ -2,12 +2,13 @@ import type { HyperSyncError } from '@hypersync/base';
 import type { Sealed } from '@hypersync/interface';
 import type { Transport } from '@hypersync/network';
 import { KeyValue, ReplicatedState } from '@hypersync/state';
-import type { MechanismClock } from '../driver/mechanism-clock.ts';
 import type { Genesis } from '../epoch/epoch.ts';
 import { EpochMember, type MemberEvents } from '../epoch/epoch-member.ts';
 import { formerSignersOf, logEpochOf } from '../epoch/lineage.ts';
 import type { Snapshots } from '../epoch/snapshots.ts';
 import { cleanUpOnError } from '../primitives/clean-up-on-error.ts';
+import type { Links } from '../transfer/links.ts';
+import { repairsFromAnyMember } from '../transfer/repair-gate.ts';
 import type { EpochManagerEvents, NodeDeps } from './deps.ts';
 import type { EpochReports } from './epoch-reports.ts';
 import type { NodeState } from './node-state.ts';
@@ -23,7 +24,7 @@ export interface MemberSurroundings {
   readonly preloader: Preloader;
   readonly reports: EpochReports;
   readonly send: Transport['send'];
-  readonly clock: MechanismClock;
+  readonly links: Pick<Links, 'clock' | 'repairs'>;
   readonly seed: () => number;
   /** Returns the node's member in the current epoch, if it has one. */
   readonly current: () => EpochMember | null;
@@ -38,6 +39,7 @@ export async function loadMember(genesis: Genesis, node: MemberSurroundings): Pr
   const { self, plugin, keys, record } = node.deps;
   const { epoch } = genesis;
   const sender = { self, send: node.send };
+  const gatesRepairs = repairsFromAnyMember(plugin(epoch.mechanism).descriptor);
   const { state, ...snapshots } = await node.state.enter(genesis, plugin(epoch.mechanism).descriptor);
   const member: EpochMember = new EpochMember(self, genesis, state, {
     ...snapshots,
@@ -45,13 +47,17 @@ export async function loadMember(genesis: Genesis, node: MemberSurroundings): Pr
     plugin: plugin(epoch.mechanism),
     keys: keys(epoch.members),
     formerKeys: formerSignersOf(genesis).map((former) => [former.id, keys([former])]),
-    time: node.clock.enter(plugin(epoch.mechanism).descriptor),
+    time: node.links.clock.enter(plugin(epoch.mechanism).descriptor),
     seed: node.seed,
     dedupSince: node.current()?.dedupSince,
     openRealm: (wanted, stateBytes) => node.preloader.openRealm(wanted, stateBytes),
     ...(record === undefined ? {} : { record }),
     openDisk: (number) => node.preloader.openDisk(number, logEpochOf(genesis, self)),
-    send: (to, bytes, lane) => sendToMembers(sender, epoch, to, bytes, lane),
+    send: (to, bytes, lane) => {
+      const send = (): void => sendToMembers(sender, epoch, to, bytes, lane);
+      if (gatesRepairs && lane === 'bulk' && to !== 'all') node.links.repairs.offer(to, bytes, send);
+      else send();
+    },
     events: eventsOf(() => member, node),
   });
   // On failure, close what was opened so far, which would block the next attempt.

@@ -5,16 +5,19 @@ import { encodePeerMessage, PEER_CHANNEL, type PeerMessage } from '../epoch/peer
 import { Congestion } from '../primitives/congestion.ts';
 import type { Time } from '../primitives/time.ts';
 import type { TransferPeers } from './blob-fetcher.ts';
+import { RepairGate } from './repair-gate.ts';
 
 /** Sends the host's own messages to peers, and tracks how large messages progress. */
 export class Links implements TransferPeers {
   readonly #transport: () => Transport | null;
   readonly congestion = new Congestion();
   readonly clock: MechanismClock;
+  readonly repairs: RepairGate;
 
   constructor(self: NodeId, time: Time, transport: () => Transport | null) {
     this.#transport = transport;
     this.clock = new MechanismClock(self, time);
+    this.repairs = new RepairGate(time);
   }
 
   send(to: NodeId, message: PeerMessage, lane: Lane = laneOf(message)): boolean {
@@ -33,6 +36,7 @@ export class Links implements TransferPeers {
   onCongestion(congested: readonly NodeId[], members: readonly { readonly id: NodeId }[]): void {
     this.congestion.update(congested);
     this.clock.update(congested, members);
+    this.repairs.update(congested);
   }
 }
 

@@ -120,11 +120,11 @@ describe.each(['raft', 'paxos'])('%s', (mechanism) => {
   it('counts no member as stalled while a write is crossing a slow link', async () => {
     await inCluster(mechanism, async (world, { leader, other }) => {
       world.loses = ({ from, bytes }) => from === leader && bytes.length > 1450;
-      world.network.reportCongestion(NODES.filter((id) => id !== leader));
+      world.reportCongestion(NODES.filter((id) => id !== leader));
       const written = world.node(other).propose({ key: 'large', value: 'x'.repeat(3000) }, { timeoutMs: 60_000 });
       await world.simulation.pass(25_000);
       world.loses = () => false;
-      world.network.reportCongestion([]);
+      world.reportCongestion([]);
       await written;
       expect(NODES.flatMap((id) => logOf(world, id))).toEqual([]);
       expect(world.node(other).leader).toBe(leader);
@@ -134,9 +134,9 @@ describe.each(['raft', 'paxos'])('%s', (mechanism) => {
 
 it('paxos keeps a leader whose heartbeats a congested link holds up, and replaces one that stays silent', async () => {
   await inCluster('paxos', async (world, { leader, other }) => {
-    world.network.reportCongestion([other]);
+    world.reportCongestion([other]);
     world.loses = ({ from }) => from === leader;
-    await world.simulation.pass(1500);
+    await world.simulation.pass(250); // two and a half election timeouts
     expect(world.node(other).leader).toBe(leader);
     expect(await commits(world.node(other), 10_000)).toBe(true);
   });

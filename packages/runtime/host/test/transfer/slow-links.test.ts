@@ -76,6 +76,7 @@ describe('the clock of a mechanism', () => {
     ['does so while more than a third of the members are', byzantine, ['n2', 'n3'], 40],
     ['does not wait for one other Byzantine member of four', byzantine, ['n2'], 160],
     ['slows down under an elected leader while any member is congested', elected, ['n2'], 40],
+    ['slows down further at the receiver', elected, ['n1'], 10],
     ['keeps its rate if leases depend on it', leased, ['n1'], 160],
   ])('%s', (_rule, traits, congested, seconds) => {
     expect(secondsSeen(traits, [congested, 160])).toBe(seconds);

@@ -225,6 +225,10 @@ export class World {
     this.#network.bulkRates.set(id, bytesPerMs);
   }
 
+  reportCongestion(members: readonly NodeId[]): void {
+    this.#network.reportCongestion(members);
+  }
+
   heal(): void {
     this.simulation.note('the network heals');
     this.#network.heal();
