@@ -5,6 +5,7 @@ import type { ClientIdentity, AccessGuard } from '@hypersync/access';
 import { isStoreQuery, type StoreRequest, type StoreResponse } from '@hypersync/kv-model';
 import type { Account } from '@hypersync/network/server';
 import { MIN_PIECE_BYTES, Share, type Holder, type ResponseMemory } from './answers/memory.ts';
+import { Pace } from './answers/pace.ts';
 import type { Backend } from './backend.ts';
 import type { Call } from './call.ts';
 import { etcdError, statusOf } from './errors.ts';
@@ -36,6 +37,7 @@ export class Exchange implements Holder {
   readonly #deps: ExchangeDeps;
   readonly #counts: MethodCounts;
   #cleanups: Set<() => void> | null = null;
+  #pace: Pace | null = null;
   #outcome: status | null = null;
   /** The size of the responses that the transport has not taken yet, and since when it has taken none. */
   #unread = 0;
@@ -175,6 +177,17 @@ export class Exchange implements Holder {
   drained(): Promise<void> {
     if (this.#unread === 0 || this.isOver) return Promise.resolve();
     return new Promise((resolve) => this.#waiting.push({ until: this.#taken + this.#unread, resolve }));
+  }
+
+  /** The size for the next piece of a long response. */
+  get pieceBytes(): number {
+    return Math.min(this.memory.pieceBytes, this.#pace?.maxPieceBytes ?? Number.POSITIVE_INFINITY);
+  }
+
+  /** Like `drained`, but on a slow link it also lets the connection's other calls in. */
+  untilNextPiece(): Promise<void> {
+    this.#pace ??= new Pace();
+    return this.#pace.after(this.drained());
   }
 
   /** Like `drained`, but it resolves at once if little is unread, so that small messages leave together. */

@@ -48,7 +48,7 @@ export class WatchSender {
     if (bytes === null) return this.#sendFirst();
     if (bytes <= MIN_PIECE_BYTES) return;
     using _ = memory.countLongResponse();
-    await this.#exchange.drained();
+    await this.#exchange.untilNextPiece();
   }
 
   /** Sends about as much as a piece of a long response. Returns its size, or null if the first watch needs the turn. */

@@ -83,9 +83,9 @@ export class Answer implements Disposable {
     if (body.length <= MIN_PIECE_BYTES) return exchange.sendWhole(await this.step(() => pieces.next(body.length)));
     using _ = exchange.memory.countLongResponse();
     for (let isFirst = true; pieces.left > 0; isFirst = false) {
-      const piece = await this.step(() => pieces.next(exchange.memory.pieceBytes));
+      const piece = await this.step(() => pieces.next(exchange.pieceBytes));
       exchange.sendPiece(piece, isFirst ? body.length : null);
-      await exchange.drained();
+      await exchange.untilNextPiece();
     }
   }
 
