@@ -7,6 +7,9 @@ import type { Time } from '../primitives/time.ts';
 import type { TransferPeers } from './blob-fetcher.ts';
 import { RepairGate } from './repair-gate.ts';
 
+/** A queue this short may hold only the small messages of the current step. */
+const SMALL_MESSAGES_BYTES = 4096;
+
 /** Sends the host's own messages to peers, and tracks how large messages progress. */
 export class Links implements TransferPeers {
   readonly #transport: () => Transport | null;
@@ -17,7 +20,7 @@ export class Links implements TransferPeers {
   constructor(self: NodeId, time: Time, transport: () => Transport | null) {
     this.#transport = transport;
     this.clock = new MechanismClock(self, time);
-    this.repairs = new RepairGate(time);
+    this.repairs = new RepairGate(time, (to) => this.#isSendingTo(to));
   }
 
   send(to: NodeId, message: PeerMessage, lane: Lane = laneOf(message)): boolean {
@@ -37,6 +40,11 @@ export class Links implements TransferPeers {
     this.congestion.update(congested);
     this.clock.update(congested, members);
     this.repairs.update(congested);
+  }
+
+  #isSendingTo(to: NodeId): boolean {
+    const peers = this.#transport()?.peers() ?? [];
+    return peers.some(({ id, queued }) => id === to && queued > SMALL_MESSAGES_BYTES);
   }
 }
 

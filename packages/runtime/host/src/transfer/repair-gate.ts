@@ -10,6 +10,8 @@ const SLOW_FOR: Micros = 5_000_000;
 const REPORT_DELAY: Micros = 50_000;
 /** A request for the next part can overtake the news that the last one has arrived, so its answer waits this long. */
 const HOLD: Micros = 300_000;
+/** After congestion, the member that was sending gets this long to continue before another one may. */
+const HEAD_START: Micros = 700_000;
 /** A repair passes after this long in any case, because a faulty member can keep another one congested. */
 const MAX_REFUSAL: Micros = 30_000_000;
 
@@ -20,7 +22,10 @@ interface Repair {
 
 interface Recipient {
   congestedSince: Micros | null;
+  clearedAt: Micros;
   slowUntil: Micros;
+  /** Whether this node has sent a repair, and has seen no other member sending since. */
+  isOurTurn: boolean;
   refusedSince: Micros | null;
   held: Repair | null;
   justSent: Repair | null;
@@ -38,10 +43,12 @@ export function repairsFromAnyMember({ guarantee, faults }: Descriptor): boolean
  */
 export class RepairGate {
   readonly #time: Time;
+  readonly #isSendingTo: (id: NodeId) => boolean;
   readonly #recipients = new Map<NodeId, Recipient>();
 
-  constructor(time: Time) {
+  constructor(time: Time, isSendingTo: (id: NodeId) => boolean) {
     this.#time = time;
+    this.#isSendingTo = isSendingTo;
   }
 
   /** Calls `send` now, shortly or never. */
@@ -51,7 +58,7 @@ export class RepairGate {
     if (recipient.justSent !== null && Buffer.compare(recipient.justSent.bytes, bytes) === 0) return;
     const now = this.#time.monotonic();
     const isOverdue = now - (recipient.refusedSince ?? now) >= MAX_REFUSAL;
-    if (isBusy(recipient, now) && !isOverdue) this.#hold(recipient, { bytes, send });
+    if (isBusy(recipient, now) && !isOverdue) this.#hold(recipient, { bytes, send }, this.#isSendingTo(to));
     else this.#pass(recipient, { bytes, send });
   }
 
@@ -67,22 +74,35 @@ export class RepairGate {
       if (recipient.congestedSince === null || congested.includes(id)) continue;
       if (now - recipient.congestedSince >= SLOW_AFTER) recipient.slowUntil = now + SLOW_FOR;
       recipient.congestedSince = null;
-      if (recipient.held !== null) this.#pass(recipient, recipient.held);
+      recipient.clearedAt = now;
+      if (recipient.held !== null && recipient.isOurTurn) this.#pass(recipient, recipient.held);
     }
   }
 
-  #hold(recipient: Recipient, repair: Repair): void {
+  #hold(recipient: Recipient, repair: Repair, isSending: boolean): void {
     const now = this.#time.monotonic();
     recipient.refusedSince ??= now;
+    // The request was made before the last repair arrived, so it asks for that again.
+    if (isSending) return;
     recipient.held = repair;
     this.#time.wake(now + HOLD, () => {
-      if (recipient.held === repair) recipient.held = null;
+      const { congestedSince, clearedAt } = recipient;
+      if (congestedSince !== null && clearedAt < now) recipient.isOurTurn = false;
+      if (congestedSince === null) this.#time.wake(clearedAt + HEAD_START, () => this.#release(recipient, repair));
+      else this.#release(recipient, repair);
     });
+  }
+
+  #release(recipient: Recipient, repair: Repair): void {
+    if (recipient.held !== repair) return;
+    recipient.held = null;
+    if (recipient.congestedSince === null) this.#pass(recipient, repair);
   }
 
   #pass(recipient: Recipient, repair: Repair): void {
     recipient.refusedSince = null;
     recipient.held = null;
+    recipient.isOurTurn = true;
     recipient.justSent = repair;
     this.#time.wake(this.#time.monotonic() + REPORT_DELAY, () => {
       if (recipient.justSent === repair) recipient.justSent = null;
@@ -93,13 +113,14 @@ export class RepairGate {
   #recipient(id: NodeId): Recipient {
     const known = this.#recipients.get(id);
     if (known !== undefined) return known;
-    const recipient = { congestedSince: null, slowUntil: 0, refusedSince: null, held: null, justSent: null };
+    const recipient = { congestedSince: null, clearedAt: 0, slowUntil: 0, isOurTurn: false, refusedSince: null, held: null, justSent: null };
     this.#recipients.set(id, recipient);
     return recipient;
   }
 }
 
-function isBusy({ congestedSince, slowUntil, justSent }: Recipient, now: Micros): boolean {
-  if (now < slowUntil) return congestedSince !== null || justSent !== null;
+function isBusy({ congestedSince, clearedAt, slowUntil, isOurTurn, justSent }: Recipient, now: Micros): boolean {
+  const mustYield = !isOurTurn && now < clearedAt + HEAD_START;
+  if (now < slowUntil) return congestedSince !== null || justSent !== null || mustYield;
   return congestedSince !== null && now - congestedSince >= SLOW_AFTER;
 }

@@ -6,7 +6,7 @@ beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 function congestedFor(ms: number) {
-  const gate = new RepairGate(systemTime);
+  const gate = new RepairGate(systemTime, () => false);
   const sent: number[] = [];
   const offer = (content: number, { to = 'n2', length = 100_000 } = {}): void =>
     gate.offer(to, new Uint8Array(length).fill(content), () => void sent.push(content));
@@ -31,13 +31,28 @@ it('passes each distinct repair during the brief congestion of a fast link', () 
   expect(sent).toEqual([1, 2]);
 });
 
-it('sends one repair when the congestion ends just after it was offered', () => {
-  const { gate, sent, offer } = congestedFor(1000);
+it('lets the member that was sending continue with one repair as soon as the congestion ends', () => {
+  const { gate, sent, offer } = congestedFor(0);
   offer(1);
+  vi.advanceTimersByTime(1000);
+  offer(2);
   vi.advanceTimersByTime(100);
   gate.update([]);
-  offer(2);
-  expect(sent).toEqual([1]);
+  offer(3);
+  expect(sent).toEqual([1, 2]);
+});
+
+it.each([
+  ['yields to another member that continues sending', ['n2'], []],
+  ['takes over from another member that has stopped sending', [], [1]],
+])('%s', (_rule, congested, expected) => {
+  const { gate, sent, offer } = congestedFor(1000);
+  offer(1);
+  gate.update([]);
+  vi.advanceTimersByTime(400);
+  gate.update(congested);
+  vi.advanceTimersByTime(1000);
+  expect(sent).toEqual(expected);
 });
 
 it('does not starve a member that stays congested', () => {
