@@ -383,7 +383,7 @@ export class CatchUp {
     const again = (): void => {
       if (this.#adopted !== digest) return;
       this.#adopted = null;
-      this.#startFetch(digest);
+      if (this.#fetch === null) this.#startFetch(digest);
     };
     this.#options.later(again, this.#retryMs);
     this.#retryMs = Math.min(2 * this.#retryMs, MAX_RETRY_MS);

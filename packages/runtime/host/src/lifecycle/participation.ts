@@ -51,12 +51,16 @@ export class Participation {
   /** What clients get from a node that waits for an epoch. Its code makes them try another member. */
   get waitingError(): HyperSyncError {
     const message = this.identity === null ? null : explainWaiting(this.identity.view);
+    const fetching = this.#describeTransfer();
     if (message !== null)
-      return new HyperSyncError(codes.nodeNotRunning, message, {
+      return new HyperSyncError(codes.nodeNotRunning, fetching ?? message, {
         hint: 'Use another member meanwhile.',
         details: { isRejoining: true },
       });
-    return new HyperSyncError(codes.nodeNotRunning, `Node "${this.#deps.self}" is waiting to be added to the cluster.`);
+    return new HyperSyncError(
+      codes.nodeNotRunning,
+      fetching ?? `Node "${this.#deps.self}" is waiting to be added to the cluster.`,
+    );
   }
 
   /** What the node puts into its handshake, and the check of its peers' handshakes. */
@@ -140,6 +144,13 @@ export class Participation {
     member()?.retire(reason).catch(report);
     this.exclusion.exclude(reason);
     announce();
+  }
+
+  #describeTransfer(): string | null {
+    const progress = this.#node.catchUp()?.progress ?? null;
+    if (progress === null) return null;
+    const percent = Math.floor((100 * progress.bytes) / progress.totalBytes);
+    return `Node "${this.#deps.self}" is waiting for its state transfer (${percent}%).`;
   }
 
   #withdraw(): void {

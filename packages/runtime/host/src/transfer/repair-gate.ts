@@ -113,7 +113,15 @@ export class RepairGate {
   #recipient(id: NodeId): Recipient {
     const known = this.#recipients.get(id);
     if (known !== undefined) return known;
-    const recipient = { congestedSince: null, clearedAt: 0, slowUntil: 0, isOurTurn: false, refusedSince: null, held: null, justSent: null };
+    const recipient = {
+      congestedSince: null,
+      clearedAt: 0,
+      slowUntil: 0,
+      isOurTurn: false,
+      refusedSince: null,
+      held: null,
+      justSent: null,
+    };
     this.#recipients.set(id, recipient);
     return recipient;
   }
