@@ -89,7 +89,7 @@ export class Retrier {
    * Retries `call` until it succeeds or the timeout expires. `call` receives the retry age: the ms since the first
    * attempt that may have taken effect, or 0 if there was none.
    */
-  async run<T>(timeoutMs: number | undefined, call: (repeats: number) => Promise<T>): Promise<T> {
+  async run<T>(timeoutMs: number | null = null, call: (repeats: number) => Promise<T>): Promise<T> {
     const began = performance.now();
     let since: number | null = null;
     let failedAt: number | null = null;
@@ -119,8 +119,8 @@ export class Retrier {
     }
   }
 
-  #deadline(began: number, timeoutMs: number | undefined): number {
-    if (timeoutMs !== undefined) return began + timeoutMs;
+  #deadline(began: number, timeoutMs: number | null): number {
+    if (timeoutMs !== null) return began + timeoutMs;
     return Math.min(Math.max(began, this.#progressAt), began + MAX_EXTENSION_MS) + this.timeoutMs;
   }
 }
