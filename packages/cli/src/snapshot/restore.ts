@@ -12,7 +12,6 @@ import {
   isReserved,
   PERSONAL_VALUES,
   rangeContains,
-  rebuiltRevision,
   RESERVED_PREFIX,
   type RestoreBeginRequest,
   type RestoreSummary,
@@ -22,6 +21,7 @@ import { plain } from '../report.ts';
 import { commitRestore } from './commit.ts';
 import { concurrently } from './concurrently.ts';
 import { entriesIn, keysText, leaseOwnersIn, verifyFile, type SnapshotSummary } from './file.ts';
+import { revisionToPass, skipRevisions } from './fencing-tokens.ts';
 import { importState } from './import-state.ts';
 import { LeasedKeys, OmittedKeys } from './live-keys.ts';
 import { Upload } from './upload.ts';
@@ -149,7 +149,7 @@ async function restorePlainValues(
   const omitted = exact ? new OmittedKeys() : await survey.leasedKeys.findInUse(context, client);
   // An upload that declares leases has other offsets, so it must not continue one that does not.
   const id = (leases.length === 0 ? 1 : 2) + Number.parseInt(omitted.uploadDigest(sha256).slice(0, 12), 16);
-  const revision = await revisionToPass(context, client, source);
+  const revision = await revisionToPass(context, client, source.head, survey.bytes + source.entries * KEY_OVERHEAD);
   const start = await begin(context, client, { type: 'restore-begin', id, exact, revision });
   if (start.kind === 'key-by-key') await writeEachKey(context, client, source, omitted, start.reason);
   else {
@@ -162,24 +162,6 @@ async function restorePlainValues(
     if (exact && leases.length === 0) await grantEmptyLeases(client, source);
   }
   return { atomic: start.kind === 'atomic' };
-}
-
-/** Returns the revision above which the cluster continues, so that it repeats no fencing token. */
-async function revisionToPass({ environment }: Context, client: Client, source: Restorable): Promise<number> {
-  const { revision = 0, at } = source.head;
-  // Only an upload without a revision may exceed the quota, as the cluster that saved it could.
-  if (revision === 0 && (await mayExceedQuota(client, source))) return 0;
-  return rebuiltRevision(revision, environment.clock.now(), Date.parse(at));
-}
-
-async function mayExceedQuota(client: Client, { survey, entries }: Restorable): Promise<boolean> {
-  try {
-    const { state } = (await client.status()) as Pick<NodeReport, 'state'>;
-    return state == null || state.bytes + survey.bytes + entries * KEY_OVERHEAD > state.quotaBytes;
-  } catch (thrown) {
-    if (errorFrom(thrown).code !== codes.clientForbidden) throw thrown;
-    return true;
-  }
 }
 
 const RESTORE_RIGHTS =
@@ -296,10 +278,7 @@ async function writeEachKey(
       `${file} holds ${survey.bytes} bytes, and the quota is ${state.quotaBytes}. Nothing was restored.`,
     );
   reportNotAtomic(context, survey, reason);
-  if (source.head.revision !== undefined)
-    context.report.note(
-      'Warning: Only an atomic restore advances the revision, so a new cluster can repeat the fencing tokens of the old one.',
-    );
+  await skipRevisions(context, client, source.head);
   await concurrently(entriesIn(context, file, source), async ({ key, keyBytes, values }) => {
     const value = values.at(-1);
     if (value !== undefined && !isReserved(key) && !omitted.has(keyBytes)) await client.propose(key, value);

@@ -281,3 +281,59 @@ it('a rebuilt cluster passes the revisions of the old one and of an earlier rebu
     issued = revision;
   }
 }, 60_000);
+
+describe('a restore with only the write role', () => {
+  const write = async ({ store }: Node): Promise<number> =>
+    (await store.execute({ type: 'put', key: toUtf8('k'), value: toUtf8('v') })).revision;
+  const file = newPath();
+  let issued = 0;
+
+  beforeAll(async () => {
+    await using old = await startServed({}, 'raft', 1);
+    await write(old.node);
+    await old.snapshot('save', file);
+    issued = Math.max(...(await Promise.all(Array.from({ length: 20 }, () => write(old.node)))));
+  }, 60_000);
+
+  async function restoreAs(role: 'read' | 'write', { node, host }: Awaited<ReturnType<typeof startServed>>) {
+    const options = { host, credentials: null, clientAddress: '127.0.0.1:0', tokens: [tokenFor(role)] };
+    const [services, token] = [await serveNode(node, options), newPath()];
+    writeFileSync(token, `secret-${role}`, { mode: 0o600 });
+    const target = ['--token-file', token, '--clients', services.clientAddress!];
+    const result = await programWith({ clock: systemClock }, null, 'snapshot', 'restore', file, ...target);
+    await services.close();
+    return result;
+  }
+
+  it('passes the revisions of the old cluster and refuses its watches, also when it is repeated', async () => {
+    await using rebuilt = await startServed({}, 'raft', 1);
+    expect((await restoreAs('read', rebuilt)).code).not.toBe(0);
+    expect(rebuilt.node.store.status!.revision).toBeLessThan(issued);
+
+    const open = rebuilt.node.store.watch({ ...ALL, revision: 1 });
+    for (const _run of [1, 2]) {
+      const { code, err } = await restoreAs('write', rebuilt);
+      expect([code, err]).toEqual([0, expect.stringContaining('not atomic')]);
+      expect(err).not.toContain('fencing tokens');
+    }
+
+    expect((await rebuilt.entries())[0]!.createRevision).toBeGreaterThan(issued);
+    for (const watch of [open, rebuilt.node.store.watch({ ...ALL, revision: issued + 1 })])
+      await expect(watch.next()).rejects.toMatchObject({ code: codes.revisionCompacted });
+  }, 60_000);
+
+  it('keeps the history of a cluster that has keys, and warns', async () => {
+    await using used = await startServed({}, 'raft', 1);
+    const revision = await write(used.node);
+    expect(await restoreAs('write', used)).toMatchObject({ code: 0, err: expect.stringContaining('fencing tokens') });
+    expect((await used.node.store.execute({ type: 'range', ...ALL, revision })).entries).toHaveLength(1);
+  }, 60_000);
+
+  it('warns below feature version 4', async () => {
+    await using older = await startServed({ featureVersion: 3 }, 'raft', 1);
+    expect(await restoreAs('write', older)).toMatchObject({ code: 0, err: expect.stringContaining('fencing tokens') });
+    await expect(older.node.store.execute({ type: 'skip-revisions', revision: 9 })).rejects.toMatchObject({
+      code: codes.unsupportedOperation,
+    });
+  }, 60_000);
+});

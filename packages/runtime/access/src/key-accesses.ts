@@ -47,6 +47,7 @@ export function accessesOf(request: StoreRequest, response?: StoreResponse): rea
     case 'keep-alive':
     case 'leases':
     case 'compact':
+    case 'skip-revisions':
     case 'restore-begin':
     case 'restore-chunk':
     case 'restore-commit':

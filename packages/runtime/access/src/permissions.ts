@@ -78,6 +78,8 @@ export function accessFor(request: StoreRequest): StoreAccess {
       return only('leases:read');
     case 'compact':
       return only('history:compact');
+    case 'skip-revisions':
+      return { permissions: [{ action: 'cluster:write' }, { action: 'keys:write' }], leases: [] };
     case 'restore-begin':
     case 'restore-chunk':
     case 'restore-commit':

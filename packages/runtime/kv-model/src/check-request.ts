@@ -16,6 +16,7 @@ import type {
 } from './model.ts';
 import { checkSize, HIGHEST_LIMITS, RAISE_FEATURE_VERSION, type RequestLimits } from './request-limits.ts';
 import { isInt64Text, isWideIdOf } from './wide-lease.ts';
+import { HIGHEST_JUMP } from './rebuilt-revision.ts';
 
 /**
  * @param limits The default refuses only what no cluster accepts.
@@ -44,6 +45,8 @@ export function checkStoreRequest(request: StoreRequest, limits: RequestLimits =
       return checkInteger('The lease ID', request.lease, 1);
     case 'compact':
       return checkInteger('The revision', request.revision, 1);
+    case 'skip-revisions':
+      return checkInteger('The revision', request.revision, 1, HIGHEST_JUMP);
     case 'restore-begin':
       checkInteger('The revision', request.revision, 0, LIMITS.savedRevision);
       return checkInteger('The restore ID', request.id, 1);

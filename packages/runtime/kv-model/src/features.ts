@@ -57,6 +57,8 @@ export const FEATURES = {
   movedMembers: 4,
   /** A node fetches checkpoints before it joins, and a command makes the members take one. */
   prefetch: 4,
+  /** A command makes a store without keys continue from a later revision. */
+  skippedRevisions: 4,
 
   // Plugins cannot import this package, so the interface defines their rows.
   ...MECHANISM_FEATURES,

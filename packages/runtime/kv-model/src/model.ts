@@ -198,7 +198,12 @@ export type StoreCommand =
   | RestoreBeginRequest
   | RestoreChunkRequest
   /** Makes the restore take effect, if `length` bytes have arrived. */
-  | { readonly type: 'restore-commit'; readonly id: number; readonly length: number };
+  | { readonly type: 'restore-commit'; readonly id: number; readonly length: number }
+  /**
+   * Makes a store without keys continue from `revision`, without history. It changes no other store. A restore that
+   * writes the keys one by one begins with it, so that fencing tokens keep growing. It needs feature version 4.
+   */
+  | { readonly type: 'skip-revisions'; readonly revision: number };
 
 /** A request that one node answers from its state, after a read barrier. */
 export type StoreQuery =
@@ -268,6 +273,7 @@ export type StoreResult<Entry = KeyEntry> =
   | { readonly type: 'keep-alive'; readonly lease: number; readonly ttlSeconds: number; readonly claim?: ClaimResult }
   | { readonly type: 'revoke'; readonly deleted: number }
   | { readonly type: 'compact' }
+  | { readonly type: 'skip-revisions' }
   /** `offset` is the number of bytes received so far, from which the sender continues. */
   | { readonly type: 'restore-begin'; readonly offset: number }
   | { readonly type: 'restore-chunk'; readonly offset: number }

@@ -9,8 +9,8 @@ const ORIGIN = Date.UTC(2026, 0, 1);
 const REVISIONS_PER_MS = 50;
 /** The smallest jump of a revision that is ahead of the clock. */
 const MARGIN = 2 ** 30;
-/** A clock that leads beyond this is not believed, so that the cluster's later backups can be restored. */
-const HIGHEST_BY_CLOCK = 0.75 * LIMITS.savedRevision;
+/** A clock or a client that leads beyond this is not believed, so that the cluster's later backups can be restored. */
+export const HIGHEST_JUMP = 0.75 * LIMITS.savedRevision;
 
 /**
  * @param known The highest revision known of the old cluster.
@@ -20,6 +20,6 @@ const HIGHEST_BY_CLOCK = 0.75 * LIMITS.savedRevision;
 export function rebuiltRevision(known: number, now: number, knownAt: number = now): number {
   const countSince = (time: number): number => (now > time ? Math.floor(REVISIONS_PER_MS * (now - time)) : 0);
   const byClock = [countSince(ORIGIN), known + MARGIN + countSince(knownAt)];
-  const revision = byClock.find((candidate) => candidate > known && candidate <= HIGHEST_BY_CLOCK);
+  const revision = byClock.find((candidate) => candidate > known && candidate <= HIGHEST_JUMP);
   return revision ?? Math.max(known, Math.min(known + MARGIN, LIMITS.savedRevision));
 }

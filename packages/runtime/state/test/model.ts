@@ -101,6 +101,10 @@ export class Model {
         this.#at(command.revision);
         this.compactTo = Math.max(this.compactTo, command.revision);
         return { type: 'compact' };
+      case 'skip-revisions':
+        if (this.keys.size === 0 && this.restore === null && command.revision > this.revision)
+          this.advance(this.keys, (this.restoredAt = this.compactRevision = command.revision));
+        return { type: 'skip-revisions' };
       case 'expire':
         for (const { id } of command.leases)
           if (this.leases.has(id) && this.#rules.mayExpire([...this.#lease(id).votes.add(proposer)])) this.#end(id);

@@ -9,7 +9,7 @@ import { Trial } from './trial.ts';
 const COMMANDS = 600;
 const seeds = (count: number): number[] => Array.from({ length: count }, (_, i) => 1000 * (SEED - 1) + i + 1);
 
-describe.each([2, 3])('at feature version %i', (featureVersion) => {
+describe.each([2, 3, 4])('at feature version %i', (featureVersion) => {
   it('the store answers like the model, and its replicas write identical checkpoints', async () => {
     const seen = new Set<string>();
     for (const seed of seeds(IS_LONG ? 40 : 2)) {

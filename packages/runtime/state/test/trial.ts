@@ -119,6 +119,8 @@ export class Trial {
       const renewals = leases.find(this.#workload.lease())?.renewals ?? 0;
       return { type: 'lease-ages', report: [{ renewals, ageMs: random.nextInt(5000) }] };
     }
+    if (this.#rules.featureVersion >= 4 && random.chance(1, this.#model.keys.size === 0 ? 3 : 50))
+      return { type: 'skip-revisions', revision: this.#model.revision + random.pick([0, 1, 1000]) };
     if (!random.chance(1, 20)) return this.#workload.command();
     const id = this.#workload.lease();
     return { type: 'expire', leases: [{ id, renewals: (leases.find(id)?.renewals ?? 0) + random.pick([0, 0, 1]) }] };

@@ -63,6 +63,8 @@ export const AUDIT_EVENTS = {
   'restore.committing': ['administration', 'A restore is about to take effect.', 'id'],
   'restore.done': ['administration', 'A restore took effect.', 'id'],
   'restore.failed': ['administration', 'A restore failed.', 'id, code'],
+  'revision-skip.asked': ['administration', 'A store without keys was asked to skip to a revision.', 'revision'],
+  'revision-skip.failed': ['administration', 'A skip to a revision failed.', 'revision, code'],
   'compaction.asked': ['administration', 'A compaction of the history was requested.', 'revision'],
   'compaction.done': ['administration', 'The history was compacted.', 'revision'],
   'compaction.failed': ['administration', 'A compaction failed.', 'revision, code'],

@@ -1,4 +1,4 @@
-import { LIMITS } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { ReadLevel } from '@hypersync/interface';
 import {
   checkKeyWatch,
@@ -275,6 +275,10 @@ export class NodeStore {
       return executeWithoutStore(this.#node, request, options).catch(asError);
     const store = this.#store();
     if (isStoreQuery(request)) return this.#queryAfterBarrier(request, options);
+    if (request.type === 'skip-revisions' && !hasFeature(this.#featureVersion, 'skippedRevisions'))
+      throw new HyperSyncError(codes.unsupportedOperation, 'Skipping revisions needs feature version 4.', {
+        hint: 'Upgrade every member, and then run hypersync feature-version raise.',
+      });
     if ((request.type === 'delete' || request.type === 'txn') && skipsReserved(request))
       return this.#proposeAroundReserved(store, request, options).catch(asError);
     return this.#propose(store, request, options);

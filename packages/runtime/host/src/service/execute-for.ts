@@ -52,6 +52,8 @@ function actOf(request: StoreRequest): Act | null {
       failed: 'compaction.failed',
       facts: { revision: request.revision },
     };
+  if (request.type === 'skip-revisions')
+    return { before: 'revision-skip.asked', failed: 'revision-skip.failed', facts: { revision: request.revision } };
   if (request.type === 'restore-begin')
     return { before: 'restore.asked', failed: 'restore.failed', facts: { id: request.id, exact: request.exact } };
   if (request.type === 'restore-commit')

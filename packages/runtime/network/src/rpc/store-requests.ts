@@ -59,6 +59,8 @@ function encodeStoreRequest(request: StoreRequest): RequestInit {
       return { case: 'leases', value: {} };
     case 'compact':
       return { case: 'compact', value: { revision: BigInt(request.revision) } };
+    case 'skip-revisions':
+      return { case: 'skipRevisions', value: { revision: BigInt(request.revision) } };
     case 'restore-begin': {
       const { id, exact, revision } = request;
       return { case: 'restoreBegin', value: { id: BigInt(id), exact, revision: BigInt(revision) } };
@@ -156,6 +158,8 @@ export function decodeStoreRequest({ request }: pb.Execute): StoreRequest {
       return { type: 'leases' };
     case 'compact':
       return { type: 'compact', revision: Number(request.value.revision) };
+    case 'skipRevisions':
+      return { type: 'skip-revisions', revision: Number(request.value.revision) };
     case 'restoreBegin': {
       const { id, exact, revision } = request.value;
       return { type: 'restore-begin', id: Number(id), exact, revision: Number(revision) };

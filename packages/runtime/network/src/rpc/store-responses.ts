@@ -46,6 +46,8 @@ function encodeResult(result: StoreResult): ResultInit {
       return { case: 'leases', value: { leases: result.leases.map(encodeLease) } };
     case 'compact':
       return { case: 'compact', value: {} };
+    case 'skip-revisions':
+      return { case: 'skipRevisions', value: {} };
     case 'restore-begin':
       return { case: 'restoreBegin', value: { offset: BigInt(result.offset) } };
     case 'restore-chunk':
@@ -141,6 +143,8 @@ function decodeResult({ result }: pb.Executed): StoreResult {
       return { type: 'leases', leases: result.value.leases.map(decodeLease) };
     case 'compact':
       return { type: 'compact' };
+    case 'skipRevisions':
+      return { type: 'skip-revisions' };
     case 'restoreBegin':
       return { type: 'restore-begin', offset: Number(result.value.offset) };
     case 'restoreChunk':

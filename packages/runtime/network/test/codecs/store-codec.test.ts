@@ -39,6 +39,7 @@ it.each<StoreRequest>([
   { type: 'restore-begin', id: 1, exact: true, revision: 2 },
   { type: 'restore-chunk', id: 1, offset: 2 ** 33, bytes: value },
   { type: 'restore-commit', id: 1, length: 2 ** 33 },
+  { type: 'skip-revisions', revision: 2 ** 41 },
 ])('a $type request survives a round trip (%#)', (request) => {
   const options = { session: { id: 5, sequence: 6 }, repeats: 7, level: 'eventual' };
   const message = received(encodeRequest(1, executeAsk(request, options)));
@@ -60,6 +61,7 @@ it.each<StoreResult>([
   { type: 'restore-begin', offset: 1 },
   { type: 'restore-chunk', offset: 2 ** 33 },
   { type: 'restore-commit', keys: 4 },
+  { type: 'skip-revisions' },
 ])('a $type response survives a round trip (%#)', (result) => {
   const response = { ...result, revision: LARGE };
   expect(storeResponse(decodeAnswers(encodeAnswer(1, executedOutcome(response)))[0]!)).toStrictEqual(response);

@@ -1,7 +1,7 @@
 import { LIMITS } from '@hypersync/base';
 import { AbiReader, AbiWriter, type KeyedValues, type NodeId } from '@hypersync/interface';
-import { hasFeature, rangeContains } from '@hypersync/kv-model';
-import type { KeyRange, KeyWrite, RestoreBeginRequest, StoreResult } from '@hypersync/kv-model';
+import { hasFeature } from '@hypersync/kv-model';
+import type { KeyWrite, RestoreBeginRequest, StoreResult } from '@hypersync/kv-model';
 import type { BlobRef, BlobStore } from '../checkpoint/blob-store.ts';
 import { CHANGED, UNCHANGED } from '../machine/key-value.ts';
 import { complete, type Work } from '../machine/work.ts';
@@ -14,13 +14,12 @@ import { readKeyspace, writeKeyspace } from './keyspace/keyspace-encoding.ts';
 import type { LeaseVoters } from './leases/lease-ages.ts';
 import { addExpiryVote } from './leases/lease-term.ts';
 import { CLUSTER_OWNER, LeaseTable, type Lease } from './leases/leases.ts';
-import { visitLeased } from './keyspace/queries.ts';
+import { deleteKeysOf, requireKeysWithin } from './commands/leased-keys.ts';
 import { reclaim } from './keyspace/reclaimer.ts';
-import { bytesOfKey, keyOfText, type Key, type Locator } from './model/record.ts';
+import { keyOfText, type Locator } from './model/record.ts';
 import { Refusal } from './model/refusal.ts';
 import type { CommandResult } from './commands/responses.ts';
 import { Restore } from './commands/restore.ts';
-import { StepMeter } from './keyspace/scans.ts';
 import type { Geometry, StoreSettings } from './model/settings.ts';
 import { Transaction } from './commands/transaction.ts';
 import { UptimeReports } from './leases/uptime-reports.ts';
@@ -153,6 +152,13 @@ export class StoreState {
     }
   }
 
+  /** Continues from a later revision and without history, as after a restore. */
+  skipToRevision(revision: number, { featureVersion }: EpochRules): void {
+    this.keyspace.state.revision = revision;
+    this.keyspace.state.compactRevision = revision;
+    if (hasFeature(featureVersion, 'lockClaims')) this.leases.claims.restoredAt = revision;
+  }
+
   /** Does the long part of `seal` in advance: it bounds the history and cleans the log. No command may follow first. */
   *clean(rules: EpochRules): Work {
     if (this.#isCleaned) return;
@@ -234,6 +240,10 @@ export class StoreState {
     return store;
   }
 
+  get #isEmpty(): boolean {
+    return this.keyspace.usage.keys === 0 && this.#restore === null;
+  }
+
   get #leaseTables(): readonly LeaseTable[] {
     return this.#restore === null ? [this.leases] : [this.leases, this.#restore.leases];
   }
@@ -268,6 +278,9 @@ export class StoreState {
         if (hasFeature(rules.featureVersion, 'idleReclamation'))
           this.#reclaimBefore = Math.max(this.#reclaimBefore, command.revision);
         return { type: 'compact' };
+      case 'skip-revisions':
+        if (this.#isEmpty && command.revision > keyspace.state.revision) this.skipToRevision(command.revision, rules);
+        return { type: 'skip-revisions' };
       case 'restore-begin':
         return { type: 'restore-begin', offset: (yield* this.#beginRestore(command, rules)).offset };
       case 'restore-chunk':
@@ -335,7 +348,7 @@ export class StoreState {
       if (lease?.renewals !== renewals || ended.has(lease)) continue;
       if (!addExpiryVote(lease, voter, rules)) continue;
       ended.add(lease);
-      deleted += yield* this.#deleteKeysOf(lease);
+      deleted += yield* deleteKeysOf(this.keyspace, lease);
       if (deleted >= LIMITS.deleteKeys) break;
       yield;
     }
@@ -349,42 +362,18 @@ export class StoreState {
     let deleted = 0;
     if (claim === undefined || leases.find(id) !== undefined) {
       const lease = leases.require(id, actor);
-      if (actor?.deletable !== undefined) yield* this.#requireKeysWithin(lease, actor.deletable);
+      if (actor?.deletable !== undefined) yield* requireKeysWithin(this.keyspace, lease, actor.deletable);
       deleted = yield* this.#endLease(lease);
     }
     if (claim !== undefined) leases.claims.remove(claim);
     return deleted;
   }
 
-  *#requireKeysWithin({ id }: Lease, ranges: readonly KeyRange[]): Work {
-    let isWithin = true;
-    yield* visitLeased(this.keyspace, id, (key) => {
-      const bytes = bytesOfKey(key);
-      isWithin = ranges.some((range) => rangeContains(range, bytes));
-      return isWithin;
-    });
-    if (!isWithin) throw new Refusal('lease-forbidden', id);
-  }
-
   /** Deletes a lease and its keys. Returns their number. */
   *#endLease(lease: Lease): Work<number> {
-    const deleted = yield* this.#deleteKeysOf(lease);
+    const deleted = yield* deleteKeysOf(this.keyspace, lease);
     this.#removeLease(lease);
     return deleted;
-  }
-
-  /** Deletes the keys of a lease under one revision. Returns their number. */
-  *#deleteKeysOf({ id }: Lease): Work<number> {
-    const { keyspace } = this;
-    const keys: Key[] = [];
-    yield* visitLeased(keyspace, id, (key) => keys.push(key) > 0);
-    if (keys.length > 0) keyspace.state.revision++;
-    const meter = new StepMeter();
-    for (const key of keys) {
-      keyspace.write(key, null, 0);
-      if (meter.isFullAfter(key.length)) yield;
-    }
-    return keys.length;
   }
 
   #removeLease(lease: Lease): void {

@@ -1,7 +1,7 @@
 import { codes, errorFrom, HyperSyncError, invariant } from '@hypersync/base';
 import { endOfTurn } from '@hypersync/base/event-loop';
 import type { KeyedValues, NodeId } from '@hypersync/interface';
-import { decodeWrite, hasFeature } from '@hypersync/kv-model';
+import { decodeWrite } from '@hypersync/kv-model';
 import type { BlobRef } from '../checkpoint/blob-store.ts';
 import type { Capture, Persistence } from '../checkpoint/persistence.ts';
 import { UNCHANGED } from '../machine/key-value.ts';
@@ -165,12 +165,9 @@ export class Store extends BuiltInMachine implements Persistence {
    * a state from which a new cluster starts.
    */
   skipToRevision(revision: number): void {
-    const { keyspace, leases } = this.state;
-    const from = keyspace.state.revision;
+    const from = this.state.keyspace.state.revision;
     invariant(!this.#isBusy && revision >= from, 'only an idle store skips, and only forward', { from, revision });
-    keyspace.state.revision = revision;
-    keyspace.state.compactRevision = revision;
-    if (hasFeature(this.rules.featureVersion, 'lockClaims')) leases.claims.restoredAt = revision;
+    this.state.skipToRevision(revision, this.rules);
   }
 
   capture(): Capture {
@@ -253,7 +250,8 @@ export class Store extends BuiltInMachine implements Persistence {
     const before = state.keyspace.state.revision;
     try {
       const result = yield* state.execute(command, proposer, this.rules);
-      if (command.type === 'restore-commit') this.watchers.detach(before);
+      const hasSkipped = command.type === 'skip-revisions' && state.keyspace.state.revision > before;
+      if (command.type === 'restore-commit' || hasSkipped) this.watchers.detach(before);
       this.onCommand();
       return result === null ? null : encodeResult(result, state.keyspace.state.revision);
     } catch (thrown) {

@@ -70,6 +70,7 @@ const TYPES = [
   // A revocation with `holderStopped`.
   'release',
   'checkpoint',
+  'skip-revisions',
 ] as const;
 
 const INTERNAL_TYPES: ReadonlySet<string> = new Set([
@@ -89,6 +90,7 @@ const REQUIRED_FEATURES: Readonly<Partial<Record<(typeof TYPES)[number], Feature
   claim: 'lockClaims',
   release: 'lockClaims',
   checkpoint: 'prefetch',
+  'skip-revisions': 'skippedRevisions',
 };
 
 /** Takes the place of the target of a comparison that has a wide operand. */
@@ -192,6 +194,7 @@ function write(writer: AbiWriter, command: Command | RangeRequest): void {
     case 'revoke':
       return numbers(command.lease);
     case 'compact':
+    case 'skip-revisions':
       return numbers(command.revision);
     case 'restore-begin':
       return numbers(command.id, command.exact, command.revision);
@@ -254,6 +257,7 @@ function read(reader: AbiReader, depth: number): Command | RangeRequest {
     case 'release':
       return { type: 'revoke', lease: reader.uint(), holderStopped: true };
     case 'compact':
+    case 'skip-revisions':
       return { type, revision: reader.uint() };
     case 'restore-begin':
       return { type, id: reader.uint(), exact: reader.flag(), revision: reader.uint() };

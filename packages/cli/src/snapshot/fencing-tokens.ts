@@ -1,0 +1,63 @@
+/** @file Keeps a cluster that is restored from a backup from repeating revisions, which are fencing tokens. */
+import { codes, errorFrom, type ErrorCode } from '@hypersync/base';
+import type { Client } from '@hypersync/client';
+import type { NodeReport, SnapshotHead } from '@hypersync/host';
+import { hasFeature, rebuiltRevision } from '@hypersync/kv-model';
+import type { Context } from '../context.ts';
+
+const CANNOT_SKIP: ReadonlySet<ErrorCode> = new Set([codes.clientForbidden, codes.unsupportedOperation]);
+
+const NOT_SKIPPED =
+  'Warning: The revision was not advanced. If this cluster replaces the saved one, it can repeat its fencing tokens. ' +
+  'To prevent that, restore the file atomically, with the admin role.';
+
+/**
+ * Returns the revision above which the cluster continues after an atomic restore.
+ *
+ * @param bytes What the file's keys count against the quota.
+ */
+export async function revisionToPass(
+  { environment }: Context,
+  client: Client,
+  { revision = 0, at }: SnapshotHead,
+  bytes: number,
+): Promise<number> {
+  // Only an upload without a revision may exceed the quota, as the cluster that saved it could.
+  if (revision === 0 && (await mayExceedQuota(client, bytes))) return 0;
+  return rebuiltRevision(revision, environment.clock.now(), Date.parse(at));
+}
+
+/** Advances the revision of an empty cluster before its keys are written one by one, or warns that it cannot. */
+export async function skipRevisions(
+  { environment, report }: Context,
+  client: Client,
+  { revision, at }: SnapshotHead,
+): Promise<void> {
+  if (revision === undefined) return;
+  const reached = await trySkip(client, rebuiltRevision(revision, environment.clock.now(), Date.parse(at)));
+  // An interrupted run has skipped by an earlier time and left keys, so the smallest jump counts.
+  if (reached < rebuiltRevision(revision, 0)) report.note(NOT_SKIPPED);
+}
+
+/** Returns the cluster's revision afterwards, or 0 if the cluster or this client cannot skip. */
+async function trySkip(client: Client, revision: number): Promise<number> {
+  try {
+    // A released node does not know the request.
+    const { featureVersion } = (await client.status()) as Pick<NodeReport, 'featureVersion'>;
+    if (!hasFeature(featureVersion, 'skippedRevisions')) return 0;
+    return (await client.execute({ type: 'skip-revisions', revision })).revision;
+  } catch (thrown) {
+    if (!CANNOT_SKIP.has(errorFrom(thrown).code)) throw thrown;
+    return 0;
+  }
+}
+
+async function mayExceedQuota(client: Client, bytes: number): Promise<boolean> {
+  try {
+    const { state } = (await client.status()) as Pick<NodeReport, 'state'>;
+    return state == null || state.bytes + bytes > state.quotaBytes;
+  } catch (thrown) {
+    if (errorFrom(thrown).code !== codes.clientForbidden) throw thrown;
+    return true;
+  }
+}
