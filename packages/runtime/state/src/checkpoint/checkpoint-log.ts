@@ -104,15 +104,12 @@ export class CheckpointLog {
    * work is done as well.
    */
   write(
-    { epoch, index }: LogPosition,
+    position: LogPosition,
     dedup: Uint8Array,
     capture: Capture,
   ): { readonly durable: Promise<Checkpoint>; readonly settled: Promise<void> } {
     const durable = this.#enqueue(async () => {
-      const blobs = await capture.persist((ref, bytes) => this.add(ref, bytes));
-      const bytes = encodeHead({ dedup, meta: capture.meta, blobs });
-      const checkpoint = { epoch, index, head: refOf(bytes) };
-      await this.add(checkpoint.head, bytes);
+      const { checkpoint, blobs, bytes } = await this.#store(position, dedup, capture);
       await this.#commit(checkpoint, blobs);
       this.#head = { hash: checkpoint.head.hash, bytes };
       return checkpoint;
@@ -124,6 +121,14 @@ export class CheckpointLog {
       await this.#collectGarbage(RETAINED);
     }).finally(() => this.#backlog--);
     return { durable, settled };
+  }
+
+  /**
+   * Stores a checkpoint for peers to fetch, without making it the latest. It is collected like the latest one. The
+   * capture is not settled.
+   */
+  stage(position: LogPosition, dedup: Uint8Array, capture: Capture): Promise<Checkpoint> {
+    return this.#enqueue(async () => (await this.#store(position, dedup, capture)).checkpoint);
   }
 
   /**
@@ -259,6 +264,19 @@ export class CheckpointLog {
   async #readStored(ref: BlobRef): Promise<Uint8Array | null> {
     const bytes = await this.blobs.readStored(ref);
     return bytes !== null && refOf(bytes).hash === ref.hash ? bytes : null;
+  }
+
+  /** Writes the blobs and the head of a checkpoint. `bytes` is the content of the head. */
+  async #store(
+    { epoch, index }: LogPosition,
+    dedup: Uint8Array,
+    capture: Capture,
+  ): Promise<{ checkpoint: Checkpoint; blobs: readonly BlobRef[]; bytes: Uint8Array }> {
+    const blobs = await capture.persist((ref, bytes) => this.add(ref, bytes));
+    const bytes = encodeHead({ dedup, meta: capture.meta, blobs });
+    const checkpoint = { epoch, index, head: refOf(bytes) };
+    await this.add(checkpoint.head, bytes);
+    return { checkpoint, blobs, bytes };
   }
 
   async #commit(checkpoint: Checkpoint, blobs: readonly BlobRef[]): Promise<void> {
