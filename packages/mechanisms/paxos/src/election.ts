@@ -36,14 +36,20 @@ function evaluate(node: PaxosNode): void {
   const { readQuorum, writeQuorum } = node.settings;
   election.connected = election.replies.size + 1 >= Math.max(readQuorum, writeQuorum);
   election.alive = node.peers.filter((peer) => election.replies.has(peer));
+  election.candidates = node.peers.filter((peer) => election.replies.get(peer)?.connected === true);
   if (election.connected) checkLeader(node);
   const heard = node.following;
   if (heard !== null && heard.pid !== node.self && !election.replies.has(heard.pid)) node.following = null;
 }
 
+/** Whether this node stands for election. One that is behind does so only if no peer with a more recent log can. */
+export function isCandidate({ connected, fit, ahead, candidates }: Election): boolean {
+  return connected && fit && !ahead.some((peer) => candidates.includes(peer));
+}
+
 function checkLeader(node: PaxosNode): void {
   const { election } = node;
-  let highest = election.fit ? election.ballot : NO_BALLOT;
+  let highest = isCandidate(election) ? election.ballot : NO_BALLOT;
   for (const { ballot, connected } of election.replies.values())
     if (connected && compareBallots(ballot, highest) > 0) highest = ballot;
   const order = compareBallots(highest, election.leader);
@@ -74,8 +80,8 @@ export function onSuspicion(node: PaxosNode, suspect: NodeId, phi: number): void
 }
 
 /**
- * Returns whether this node, although elected, stepped down for a higher ballot whose owner has since failed. If the
- * owner had replied in the last full round, its ballot would have been elected.
+ * Returns whether this node, although elected, has restarted, or stepped down for a higher ballot whose owner has since
+ * failed. If the owner had replied in the last full round, its ballot would have been elected.
  */
 function isPreemptedByFailedLeader({ leading, election, promisedInRound }: PaxosNode): boolean {
   return leading === null && election.round >= promisedInRound + 2;
@@ -95,6 +101,7 @@ function leadAbove(node: PaxosNode, ballot: Ballot): void {
  */
 export function takeOver(node: PaxosNode, ballot: Ballot): void {
   leadAbove(node, { ...ballot, n: ballot.n + 1 });
+  node.leading!.isSuccessor = true;
 }
 
 function raiseAbove(election: Election, ballot: Ballot): void {
@@ -122,8 +129,8 @@ export function resendHeartbeats(node: PaxosNode): void {
 export function onElectionMessage(node: PaxosNode, from: NodeId, m: ElectionMessage): void {
   const { election } = node;
   if (m.type === 'heartbeat') {
-    const { ballot, connected, fit } = election;
-    send(node, from, { type: 'heartbeat-reply', round: m.round, ballot, connected: connected && fit }, 'none');
+    const { ballot } = election;
+    send(node, from, { type: 'heartbeat-reply', round: m.round, ballot, connected: isCandidate(election) }, 'none');
   } else if (m.round === election.round && m.ballot.pid === from) {
     election.replies.set(from, { ballot: m.ballot, connected: m.connected });
     if (election.enough !== null && election.replies.size >= election.enough) election.endsAt = node.now;

@@ -1,7 +1,7 @@
 import type { Input, NodeId, Ticket } from '@hypersync/interface';
 import { sameBallot, type Ballot } from './ballot.ts';
 import { decisionsOf } from './delivery.ts';
-import { takeOver } from './election.ts';
+import { isCandidate, takeOver } from './election.ts';
 import { send, type PaxosNode } from './node.ts';
 import { leaderOf } from './proposals.ts';
 
@@ -32,8 +32,7 @@ export function askSuccessor(node: PaxosNode): void {
 
 /** Handles the leader's request to take over. It counts only while its ballot is the promised one, so only once. */
 export function onTakeOver(node: PaxosNode, from: NodeId, ballot: Ballot): void {
-  const { connected, fit } = node.election;
-  if (ballot.pid === from && sameBallot(ballot, node.promise) && connected && fit) takeOver(node, ballot);
+  if (ballot.pid === from && sameBallot(ballot, node.promise) && isCandidate(node.election)) takeOver(node, ballot);
 }
 
 /**

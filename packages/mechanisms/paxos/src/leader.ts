@@ -29,6 +29,7 @@ export function lead(node: PaxosNode, ballot: Ballot): void {
   node.following = ballot;
   node.leading = {
     ballot,
+    isSuccessor: false,
     phase: 'prepare',
     promises: new Map(),
     adopted: { from: node.accepted, length: 0 },

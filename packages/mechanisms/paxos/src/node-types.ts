@@ -67,6 +67,10 @@ export interface Election {
   fit: boolean;
   /** Peers that replied in the last complete round. */
   alive: readonly NodeId[];
+  /** Those of them that were able to lead. */
+  candidates: readonly NodeId[];
+  /** Peers that promised this node a more recent log than its own, until it next synchronizes. */
+  ahead: readonly NodeId[];
   round: number;
   endsAt: Micros;
   replies: Map<NodeId, { readonly ballot: Ballot; readonly connected: boolean }>;
@@ -102,6 +106,8 @@ export interface AcceptorProgress {
 /** The state of a leader in its ballot. It adopts a log in the prepare phase and extends it in the accept phase. */
 export interface LeaderState {
   readonly ballot: Ballot;
+  /** Whether the previous leader asked this node to lead. */
+  isSuccessor: boolean;
   phase: 'prepare' | 'accept';
   readonly promises: Map<NodeId, PromiseMessage>;
   /** The adopted log: the ballot in which it was last accepted, and its length. */
@@ -146,6 +152,7 @@ export interface Pull {
   snapshot: Snapshot | null;
   incoming: { readonly index: number; readonly total: number; received: number; readonly chunks: Uint8Array[] } | null;
   readonly entries: Entry[];
+  readonly startedAt: Micros;
   progressAt: Micros;
   askedAt: Micros;
 }

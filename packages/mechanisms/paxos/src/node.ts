@@ -113,7 +113,8 @@ export function createNode(init: MechanismInit, image: DurableImage): PaxosNode 
     delivered: snapshot.index,
     sealedAt: 0,
     installWanted: snapshot.index > init.applied,
-    promisedInRound: 0,
+    // A former leader then raises its ballot after the first round, unless another node has succeeded it.
+    promisedInRound: promise.pid === init.self ? -1 : 0,
     opened: null,
     election: initialElection(init.self, promise, init.now),
     leading: null,
@@ -217,14 +218,17 @@ export function isAcceptorDurable(node: PaxosNode): boolean {
 }
 
 export function initialElection(self: NodeId, promise: Ballot, now: Micros): Election {
-  // Never lead the same ballot after a restart: the previous incarnation may have sent entries that it did not persist.
-  const n = promise.pid === self ? promise.n + 1 : 0;
+  // This ballot counts as elected already, so the node never leads it again. The previous incarnation may have sent
+  // entries that it did not persist.
+  const n = promise.pid === self ? promise.n : 0;
   return {
     ballot: { n, pid: self },
     leader: promise,
     connected: true,
     fit: true,
     alive: [],
+    candidates: [],
+    ahead: [],
     round: 0,
     endsAt: now,
     replies: new Map(),

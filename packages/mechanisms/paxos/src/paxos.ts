@@ -11,6 +11,7 @@ import type {
 } from '@hypersync/interface';
 import { acceptLeader, onAccept, onDecide, onPrepare, onSync } from './acceptor.ts';
 import type { Ballot } from './ballot.ts';
+import { yieldIfBehind } from './behind.ts';
 import { cloneNode, writeNode } from './copy.ts';
 import { decisionsOf, deliver } from './delivery.ts';
 import { descriptor } from './descriptor.ts';
@@ -248,6 +249,7 @@ function fireTimers(node: PaxosNode): void {
   resendHeartbeats(node);
   leaderTick(node);
   askSuccessor(node);
+  yieldIfBehind(node);
   retryPull(node);
   resendForwards(node);
   resendReads(node);

@@ -2,6 +2,7 @@ import { ByteWriter, invariant } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
 import { adopt } from './adoption.ts';
 import { compareBallots, sameBallot, type Ballot } from './ballot.ts';
+import { yieldIfBehind } from './behind.ts';
 import type { Entry } from './entry.ts';
 import type { FetchMessage, Message, SnapshotPart } from './messages.ts';
 import type { AcceptorProgress, Pull } from './node-types.ts';
@@ -27,7 +28,8 @@ export function startPull(
   known: readonly Entry[],
 ): void {
   const entries = known.slice(0, wanted.to - wanted.from);
-  node.pull = { ...wanted, snapshot: null, incoming: null, entries, progressAt: node.now, askedAt: node.now };
+  const { now } = node;
+  node.pull = { ...wanted, snapshot: null, incoming: null, entries, startedAt: now, progressAt: now, askedAt: now };
   proceed(node, node.pull);
 }
 
@@ -158,6 +160,7 @@ function onSnapshotComplete(node: PaxosNode, pull: Pull, snapshot: Snapshot): vo
 function complete(node: PaxosNode, pull: Pull): void {
   node.pull = null;
   node.election.fit = true;
+  node.election.ahead = [];
   if (sameBallot(node.accepted, pull.ballot)) catchUp(node, pull);
   else replace(node, pull);
   const { leading } = node;
@@ -241,5 +244,6 @@ export function tryAdopt(node: PaxosNode): void {
     // Undecided local entries can be kept only if both logs were accepted in the same ballot.
     const from = sameBallot(best.accepted, node.accepted) ? node.log.length : node.decided;
     startPull(node, { peer: best.pid, ballot: leading.ballot, from, to: best.length }, []);
+    yieldIfBehind(node);
   }
 }

@@ -65,6 +65,7 @@ describe('a state larger than maxSnapshotBytes', () => {
   test('does not compact the log, so a lagging leader can adopt it', () => {
     const { cluster, other, behind } = leaderless(THREE, { maxSnapshotBytes: 1024 });
     expect(cluster.site(other).mechanism.status().detail).toMatchObject({ base: 0, stateTooLarge: true });
+    cluster.passes = (letter) => !isType('take-over')(letter);
     const ticket = cluster.propose(other, append('goes on'));
     cluster.run(3_000_000);
     expect(leaderOf(cluster)).toBe(behind);

@@ -8,7 +8,7 @@ import { logKey, SequenceLog } from '../src/log.ts';
 import { decodeMessage, describeMessage, encodeMessage, type Message } from '../src/messages.ts';
 import { Paxos } from '../src/paxos.ts';
 import { putAcceptor, restore } from '../src/storage.ts';
-import { Cluster } from '@hypersync/testkit/log-cluster';
+import { Cluster, type ClusterMessage } from '@hypersync/testkit/log-cluster';
 import { elect, elected, indexOf, isType, leaderOf, THREE, values, type PaxosCluster } from './elected.ts';
 
 const FIVE = ['a', 'b', 'c', 'd', 'e'];
@@ -198,7 +198,9 @@ describe('log adoption by a new leader', () => {
     const high = { n: 2, pid: 'a' };
     const long = Array.from({ length: 20 }, (_, i) => `${i}`.padStart(200, '.'));
     restart(cluster, { a: imageOf(high, { n: 1, pid: 'b' }, ['p']), b: imageOf(high, high, long) });
-    cluster.passes = (letter) => !isType('fetched')(letter);
+    // Without its replies, the source is no candidate to which the leader could yield.
+    const lost = { a: [], b: ['fetched', 'heartbeat-reply'], c: ['promise'] } as Record<NodeId, string[]>;
+    cluster.passes = (letter) => !lost[letter.from]!.some((type) => isType(type)(letter));
     cluster.run(700_000);
     expect(paxosAt(cluster, 'a').status().detail['phase']).toBe('prepare');
     expect(cluster.log.filter((letter) => letter.from === 'a' && isType('fetch')(letter)).length).toBeGreaterThan(0);
@@ -489,7 +491,7 @@ describe('snapshots and the stop-sign', () => {
   test('a leader that lacks compacted entries fetches a snapshot', () => {
     const { cluster, leader, other, behind } = compacted();
     cluster.crash(leader);
-    cluster.heal();
+    cluster.passes = (letter) => !isType('take-over')(letter);
     cluster.log = [];
     cluster.run(5_000_000);
     expect(leaderOf(cluster)).toBe(behind);
@@ -501,13 +503,14 @@ describe('snapshots and the stop-sign', () => {
   test('a leader that fetches a snapshot resumes where it was after a connection outage', () => {
     const { cluster, leader, behind } = compacted();
     cluster.crash(leader);
-    cluster.heal();
+    const keepsLeading = (letter: ClusterMessage) => !isType('take-over')(letter);
+    cluster.passes = keepsLeading;
     cluster.log = [];
     const parts = () => cluster.log.filter(isType('snapshot')).length;
     cluster.until(() => parts() === 5);
-    cluster.passes = (letter) => !isType('snapshot')(letter);
+    cluster.passes = (letter) => keepsLeading(letter) && !isType('snapshot')(letter);
     cluster.run(700_000);
-    cluster.heal();
+    cluster.passes = keepsLeading;
     cluster.until(() => cluster.site(behind).installed.length > 0);
     expect(parts()).toBeLessThan(16);
   });

@@ -1,0 +1,32 @@
+import { compareBallots } from './ballot.ts';
+import type { PromiseMessage } from './messages.ts';
+import type { LeaderState, Pull } from './node-types.ts';
+import { send, type PaxosNode } from './node.ts';
+
+type LogSummary = Pick<PromiseMessage, 'accepted' | 'length'>;
+
+/**
+ * Has a leader that is still fetching the log ask a peer with a more recent one to take over, because nothing is
+ * decided meanwhile. It goes on fetching, in case no peer can. Each successor has a more recent log, so this ends.
+ */
+export function yieldIfBehind(node: PaxosNode): void {
+  const { leading, election, pull } = node;
+  if (leading === null || pull === null || !isFarBehind(node, leading, pull)) return;
+  const own = { accepted: node.accepted, length: node.log.length };
+  const ahead = [...leading.promises].filter(([, promise]) => compareLogs(promise, own) > 0);
+  election.ahead = ahead.sort(([, a], [, b]) => compareLogs(b, a)).map(([peer]) => peer);
+  const successor = election.ahead.find((peer) => election.candidates.includes(peer));
+  if (successor !== undefined) send(node, successor, { type: 'take-over', ballot: leading.ballot }, 'none');
+}
+
+/** A few entries that were in flight are usually fetched sooner than another ballot begins. */
+function isFarBehind({ now, settings }: PaxosNode, { isSuccessor, promises }: LeaderState, pull: Pull): boolean {
+  // The leader that asked is always ahead, but may be about to stop.
+  if (isSuccessor) return now - pull.startedAt >= settings.electionTimeout;
+  const lacksDecided = promises.values().some(({ decided }) => decided > pull.from);
+  return lacksDecided || now - pull.startedAt >= settings.heartbeatInterval;
+}
+
+function compareLogs(a: LogSummary, b: LogSummary): number {
+  return compareBallots(a.accepted, b.accepted) || a.length - b.length;
+}
