@@ -55,7 +55,7 @@ export const FEATURES = {
   clusterIdentity: 4,
   /** The epoch record can give a member an address that precedes the configured ones. */
   movedMembers: 4,
-  /** A node fetches checkpoints before it joins, and a command makes the members take one. */
+  /** A node fetches the state before it joins, and a command makes the members take a checkpoint. */
   prefetch: 4,
   /** A command makes a store without keys continue from a later revision. */
   skippedRevisions: 4,

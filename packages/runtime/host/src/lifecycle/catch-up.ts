@@ -7,6 +7,7 @@ import type { EpochMember } from '../epoch/epoch-member.ts';
 import { includesHonestMember, majorityClaim, type FaultModel } from '../epoch/fault-model.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import { encodePeerMessage, PEER_CHANNEL, type PeerMessage } from '../epoch/peer-messages.ts';
+import type { CopyFetcher } from '../transfer/copy-fetcher.ts';
 import type { TransferProgress } from '../transfer/progress.ts';
 import { Silence } from '../transfer/silence.ts';
 import type { NodeDeps } from './deps.ts';
@@ -40,6 +41,10 @@ export interface CatchUpOptions {
    * of this epoch. Resolves to false if it is malformed or this node cannot run it.
    */
   readonly adopt: (from: NodeId, genesis: Uint8Array) => Promise<boolean>;
+  /** The copies of the state that this node has fetched before it was added. */
+  readonly copies?: Pick<CopyFetcher, 'sources' | 'fetchGenesis'>;
+  /** Whether a peer is connected only because it may be added. */
+  readonly isProspective?: (peer: NodeId) => boolean;
   readonly storageIds: Pick<StorageIds, 'own' | 'matches'>;
   /** Whether this node's mechanism is running. */
   readonly isRunning: () => boolean;
@@ -116,6 +121,7 @@ export class CatchUp {
   #fetch: Fetch | null = null;
   /** Digest of the genesis that was passed to `adopt`, and that the node will enter as soon as it can. */
   #adopted: string | null = null;
+  #isFetchingDelta = false;
   #retryMs = FIRST_RETRY_MS;
 
   constructor(options: CatchUpOptions) {
@@ -162,9 +168,16 @@ export class CatchUp {
     return total === 0 ? null : { bytes: length, totalBytes: total };
   }
 
+  /** Returns the encoded genesis of our epoch if it has this digest. */
+  genesisOf(digest: string): Uint8Array | null {
+    return this.#own?.digest === digest ? this.#own.bytes : null;
+  }
+
   /** Announces our epoch to a peer. */
   announce(to: NodeId): void {
     if (this.#own === null) return;
+    // A node that waits to be added would download this epoch's initial state, only to find that it is not a member.
+    if (this.#options.isProspective?.(to) === true && (this.#announcements.get(to)?.epoch ?? 0) === 0) return;
     this.#announcedAt.set(to, this.#options.now());
     const { epoch, digest } = this.#own;
     this.#options.send(to, { t: 'at', epoch, digest, runs: this.#options.isRunning() });
@@ -271,11 +284,12 @@ export class CatchUp {
   }
 
   /**
-   * Handles the announcement of a later epoch. A joining node follows at once; a member first waits out the grace
-   * period.
+   * Handles the announcement of a later epoch. A member first waits out the grace period. A joining node follows at
+   * once, unless it is waiting for another member, of whose state it has a copy.
    */
   #onLaterEpoch(own: OwnEpoch, from: NodeId): void {
-    if (own.epoch === 0) return this.#fetchIfTrusted(own, from);
+    const sources = this.#options.copies?.sources ?? [];
+    if (sources.length === 0 ? own.epoch === 0 : sources.includes(from)) return this.#fetchIfTrusted(own, from);
     if (this.#ahead.has(from)) return;
     this.#ahead.add(from);
     this.#options.later(() => {
@@ -293,12 +307,23 @@ export class CatchUp {
     const announcement = this.#announcements.get(from);
     if (announcement === undefined || announcement.epoch <= own.epoch) return;
     const { digest } = announcement;
-    if (this.#fetch?.digest === digest || this.#adopted === digest) return;
-    if (
-      own.newcomers?.includes(from) === true ||
-      includesHonestMember(own, ({ id }) => !this.#mismatched.has(id) && this.#announcements.get(id)?.digest === digest)
-    )
-      this.#startFetch(digest);
+    if (this.#isFetchingDelta || this.#adopted === digest) return;
+    const announcesIt = (id: NodeId): boolean =>
+      !this.#mismatched.has(id) && this.#announcements.get(id)?.digest === digest;
+    if (own.newcomers?.includes(from) !== true && !includesHonestMember(own, ({ id }) => announcesIt(id))) return;
+    const source = this.#options.copies?.sources.find(announcesIt);
+    if (source !== undefined) void this.#fetchDelta(own, source, digest);
+    else if (this.#fetch?.digest !== digest) this.#startFetch(digest);
+  }
+
+  /** Fetches only what a genesis adds to this node's copy of a member's state. If that fails, it fetches everything. */
+  async #fetchDelta(own: OwnEpoch, source: NodeId, digest: string): Promise<void> {
+    this.#fetch = null;
+    this.#isFetchingDelta = true;
+    const genesis = (await this.#options.copies?.fetchGenesis(source, digest)) ?? null;
+    this.#isFetchingDelta = false;
+    if (genesis !== null) return this.#adopt(source, digest, genesis);
+    for (const peer of this.#announcements.keys()) this.#fetchIfTrusted(this.#own ?? own, peer);
   }
 
   #startFetch(digest: string, source = this.#chooseSource(digest), earlier?: Fetch): void {
@@ -371,9 +396,13 @@ export class CatchUp {
     const whole = concatBytes(fetch.parts);
     if (sha512Hex(whole) !== digest)
       return fetch.inherited > 0 ? this.#startFetch(digest, from) : this.#rejectSource(fetch);
+    this.#adopt(from, digest, whole);
+  }
+
+  #adopt(from: NodeId, digest: string, genesis: Uint8Array): void {
     this.#fetch = null;
     this.#adopted = digest;
-    void this.#options.adopt(from, whole).then((usable) => {
+    void this.#options.adopt(from, genesis).then((usable) => {
       // Every peer would send the same bytes, so the problem is local and may be temporary.
       if (!usable) this.#tryAgain(digest);
     });

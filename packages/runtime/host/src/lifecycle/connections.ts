@@ -37,6 +37,12 @@ export class Connections {
     this.update();
   }
 
+  /** Whether a node has been invited, and is not a member of the current epoch. */
+  isProspective(node: NodeId): boolean {
+    const isNode = ({ id }: ClusterMember): boolean => id === node;
+    return this.#invited.some(isNode) && this.#node.current()?.genesis.epoch.members.some(isNode) === false;
+  }
+
   /** Call when an epoch is proposed. If it moves this node, it may need peers that cannot find the node. */
   onProposal({ members }: Epoch): void {
     if (this.#isMoving || !this.#hasMovedIn(members)) return;

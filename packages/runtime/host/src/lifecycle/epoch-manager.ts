@@ -142,8 +142,10 @@ export class EpochManager {
       greeting: () => this.#catchUp?.handshake ?? null,
     };
     this.#transport = await cleanUpOnError(network(handlers), async (error) => member?.end(error));
-    if (member === null) this.#waitToJoin();
-    else this.#switchTo(member);
+    if (member === null) {
+      this.#connections.update();
+      this.#trackEpoch(this.participation.noEpoch);
+    } else this.#switchTo(member);
     this.health.start();
     identity?.start();
   }
@@ -203,8 +205,8 @@ export class EpochManager {
   }
 
   /** What the other members have announced about their epochs. */
-  get peerEpochs(): Pick<CatchUp, 'behind' | 'agreement' | 'progress'> {
-    return this.#catchUp ?? { behind: [], agreement: {}, progress: null };
+  get peerEpochs(): Pick<CatchUp, 'behind' | 'agreement' | 'progress' | 'genesisOf'> {
+    return this.#catchUp ?? { behind: [], agreement: {}, progress: null, genesisOf: () => null };
   }
 
   async restart(): Promise<void> {
@@ -358,17 +360,14 @@ export class EpochManager {
     this.#events.notifier.notify();
   }
 
-  #waitToJoin(): void {
-    this.#connections.update();
-    this.#trackEpoch(this.participation.noEpoch);
-  }
-
   #trackEpoch(own: OwnEpoch): void {
     this.#catchUp ??= new CatchUp({
       now: () => this.#deps.time.monotonic() / 1000,
       later: (callback, ms) => void setTimeout(callback, ms).unref(),
       send: (to, message) => this.send(to, message),
       adopt: (from, bytes) => this.#transitions.adopt(from, bytes),
+      copies: this.state.copies,
+      isProspective: (peer) => this.#connections.isProspective(peer),
       storageIds: this.participation.handshake,
       progress: (from) => this.links.progress(from),
       isRunning: () => this.health.isParticipating,

@@ -24,6 +24,7 @@ import { storeRulesOf } from '../epoch/store-rules.ts';
 import type { TransferMessage } from '../epoch/transfer-messages.ts';
 import { cleanUpOnError } from '../primitives/clean-up-on-error.ts';
 import type { TransferPeers } from '../transfer/blob-fetcher.ts';
+import { CopyFetcher } from '../transfer/copy-fetcher.ts';
 import { Prefetcher } from '../transfer/prefetcher.ts';
 import { CheckpointTransfer } from './checkpoint-transfer.ts';
 import type { NodeDeps, StateObserver } from './deps.ts';
@@ -62,6 +63,7 @@ export class NodeState {
   #isEntering = false;
   #isUnused = true;
   #opening: Promise<Checkpointed> | null = null;
+  readonly copies = new CopyFetcher();
   readonly prefetcher = new Prefetcher({
     fetch: async (checkpoint, signal) => (await this.#open()).transfer.fetchOnce(checkpoint, signal),
     progress: () => this.#checkpointed?.transfer.progress ?? null,
@@ -199,6 +201,7 @@ export class NodeState {
 
   #endPrefetch(): Promise<void> {
     this.#isUnused = false;
+    this.copies.clear();
     return this.prefetcher.stop();
   }
 

@@ -1,14 +1,8 @@
 import { codes, errorFrom, formatSize, HyperSyncError } from '@hypersync/base';
 import { decode } from '@hypersync/base/shape';
 import type { NodeId } from '@hypersync/interface';
-import { isSameCheckpoint, type Checkpoint } from '@hypersync/state';
 import type { Epoch } from '../epoch/epoch.ts';
-import {
-  encodePrefetchRequest,
-  isPrefetchStatus,
-  PREFETCH_TOPIC,
-  type PrefetchStatus,
-} from '../epoch/messages/prefetch.ts';
+import { isPrefetchStatus, type PrefetchStatus } from '../epoch/messages/prefetch.ts';
 import type { PeerCalls } from '../requests/peer-calls.ts';
 
 const POLL_MS = 100;
@@ -31,14 +25,25 @@ export interface JoinProgress {
   readonly totalBytes: number;
 }
 
+/** The state as a coordinator offers it to prospective members. */
+export interface PrefetchSource {
+  /** The call that has a node fetch it. */
+  readonly topic: string;
+  /** Whether a node stores what it fetches, so that another attempt continues from there. */
+  readonly isDurable: boolean;
+  /** Brings the offer up to date. */
+  readonly refresh: () => Promise<void>;
+  /** Identifies the latest offer. Null if there is nothing to fetch. */
+  readonly latest: () => string | null;
+  readonly request: () => Uint8Array;
+}
+
 export interface JoinerDeps {
   readonly calls: Pick<PeerCalls, 'call'>;
   /** Returns the new members of an epoch that can fetch its state in advance. */
   readonly joinersOf: (next: Epoch) => readonly NodeId[];
-  /** The checkpoints that this node serves, oldest first. */
-  readonly checkpoints: () => readonly Checkpoint[];
-  /** Has the cluster take a checkpoint if much has been written since the last one. */
-  readonly refreshCheckpoint: () => Promise<void>;
+  /** Returns null if the state for that epoch is not fetched in advance. */
+  readonly prefetchSourceFor: (next: Epoch) => PrefetchSource | null;
 }
 
 /** Waits for a time. Resolves to false, or throws, if the joiners are no longer needed. */
@@ -66,29 +71,31 @@ export class Joiners {
    * @throws HS-2017 if a joiner fails, stalls or cannot keep up with the writes.
    */
   async catchUp(next: Epoch, pause: Pause): Promise<boolean> {
-    this.#joiners = this.#deps.joinersOf(next).map((id) => new Joiner(id, this.#deps.calls));
+    const source = this.#deps.prefetchSourceFor(next);
+    if (source === null) return false;
+    this.#joiners = this.#deps.joinersOf(next).map((id) => new Joiner(id, this.#deps.calls, source));
     try {
-      return this.#joiners.length > 0 && (await this.#runRounds(pause));
+      return this.#joiners.length > 0 && (await this.#runRounds(source, pause));
     } finally {
       this.#joiners = [];
     }
   }
 
-  async #runRounds(pause: Pause): Promise<boolean> {
-    let fetched: Checkpoint | null = null;
+  async #runRounds(source: PrefetchSource, pause: Pause): Promise<boolean> {
+    let fetched: string | null = null;
     let shortestMs = Number.POSITIVE_INFINITY;
     for (let futile = 0; ;) {
-      if (!(await completes(this.#deps.refreshCheckpoint(), pause))) return true;
-      const latest = this.#deps.checkpoints().at(-1);
-      if (latest === undefined || isSameCheckpoint(fetched, latest)) return fetched !== null;
+      if (!(await completes(source.refresh(), pause))) return true;
+      const latest = source.latest();
+      if (latest === null || latest === fetched) return fetched !== null;
 
       const began = performance.now();
-      const fetchingMs = await this.#runRound(pause);
+      const fetchingMs = await this.#runRound(source, pause);
       const roundMs = performance.now() - began;
       if (fetchingMs === null || roundMs <= SHORT_ROUND_MS) return true;
       if (roundMs > 0.9 * shortestMs) futile++;
       if (futile === MAX_FUTILE_ROUNDS) {
-        if (fetchingMs > MAX_PAUSE_MS) throw outpacedError(fetchingMs);
+        if (fetchingMs > MAX_PAUSE_MS) throw outpacedError(fetchingMs, source);
         return true;
       }
       fetched = latest;
@@ -97,18 +104,17 @@ export class Joiners {
   }
 
   /** Returns how long the round took without its indexing, or null if it was abandoned. */
-  async #runRound(pause: Pause): Promise<number | null> {
+  async #runRound(source: PrefetchSource, pause: Pause): Promise<number | null> {
     const joiners = this.#joiners;
     const began = performance.now();
     let fetchingMs = 0;
-    let listed = this.#deps.checkpoints();
+    let request = source.request();
     for (const joiner of joiners) joiner.beginRound();
     do {
-      const request = encodePrefetchRequest(listed);
       if (!(await completes(Promise.all(joiners.map((joiner) => joiner.poll(request))), pause))) break;
       if (joiners.every(({ phase }) => phase === 'done')) return fetchingMs;
       if (joiners.some(({ phase }) => phase === 'fetching')) fetchingMs = performance.now() - began;
-      if (joiners.some(({ phase }) => phase === 'unavailable')) listed = this.#deps.checkpoints();
+      if (joiners.some(({ phase }) => phase === 'unavailable')) request = source.request();
     } while (await pause(POLL_MS));
     return null;
   }
@@ -117,6 +123,7 @@ export class Joiners {
 /** Follows the progress of one prospective member. */
 class Joiner {
   readonly #calls: JoinerDeps['calls'];
+  readonly #source: PrefetchSource;
   progress: JoinProgress;
   /** Null if the last call has failed. */
   phase: PrefetchStatus['phase'] | null = null;
@@ -126,8 +133,9 @@ class Joiner {
   /** The last failure since it has advanced, as a sentence. */
   #problem = '';
 
-  constructor(id: NodeId, calls: JoinerDeps['calls']) {
+  constructor(id: NodeId, calls: JoinerDeps['calls'], source: PrefetchSource) {
     this.#calls = calls;
+    this.#source = source;
     this.progress = { id, bytes: 0, totalBytes: 0 };
   }
 
@@ -141,7 +149,7 @@ class Joiner {
     this.phase = null;
     try {
       // On the bulk lane, the call would wait behind the state.
-      const reply = await this.#calls.call(this.progress.id, PREFETCH_TOPIC, request, 'control');
+      const reply = await this.#calls.call(this.progress.id, this.#source.topic, request, 'control');
       const status = decode(reply, isPrefetchStatus);
       if (status !== null) this.#record(status);
     } catch (thrown) {
@@ -170,8 +178,9 @@ class Joiner {
   #failure(what: string): HyperSyncError {
     const { id, bytes } = this.progress;
     const summary = `Node "${id}" was not added, because it ${what} after it had fetched ${formatSize(bytes)} of the state. Nothing has changed.`;
+    const kept = this.#source.isDurable ? ' It keeps what it has fetched.' : '';
     return new HyperSyncError(codes.requestTimeout, `${summary} ${this.#problem}`.trimEnd(), {
-      hint: "Check that node's log, disk and link, and repeat the request. It keeps what it has fetched.",
+      hint: `Check that node's log, disk and link, and repeat the request.${kept}`,
     });
   }
 }
@@ -185,10 +194,11 @@ async function completes(work: Promise<unknown>, pause: Pause): Promise<boolean>
   }
 }
 
-function outpacedError(lagMs: number): HyperSyncError {
+function outpacedError(lagMs: number, { isDurable }: PrefetchSource): HyperSyncError {
+  const kept = isDurable ? ' The nodes keep what they have fetched.' : '';
   return new HyperSyncError(
     codes.requestTimeout,
     `No node was added, because the state changes as fast as the new ones fetch it. They stay ${Math.round(lagMs / 1000)} s behind. Nothing has changed.`,
-    { hint: 'Repeat the request with fewer writes or a faster link. The nodes keep what they have fetched.' },
+    { hint: `Repeat the request with fewer writes or a faster link.${kept}` },
   );
 }

@@ -7,7 +7,7 @@ import { isWithoutData } from '../identity/view.ts';
 import type { NodeDeps } from '../lifecycle/deps.ts';
 import { Migration, type MigrationDeps, type Presence } from '../migration/coordinator.ts';
 import { plainConfig } from '../plugins/config.ts';
-import { joinerDeps, servePrefetch, type JoiningParts } from './joining.ts';
+import { offerState, servePrefetch, type JoiningParts } from './joining.ts';
 
 type NodeParts = JoiningParts & Pick<MigrationDeps, 'notifier' | 'assess' | 'preflight'>;
 
@@ -31,7 +31,7 @@ export function createEpochChanges(
   servePrefetch(parts);
   const migration = new Migration({
     ...common,
-    ...joinerDeps(deps, parts),
+    ...offerState(deps, parts),
     continuation,
     preflight: async (epoch, coordinator) => {
       await identity?.awaitFounding();

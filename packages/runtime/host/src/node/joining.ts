@@ -2,60 +2,52 @@
 import { encode } from '@hypersync/base/shape';
 import type { NodeId } from '@hypersync/interface';
 import { hasFeature } from '@hypersync/kv-model';
-import { Store } from '@hypersync/state';
-import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
 import type { Epoch } from '../epoch/epoch.ts';
 import { decodePrefetchRequest, PREFETCH_TOPIC, type PrefetchStatus } from '../epoch/messages/prefetch.ts';
+import { COPY_PART_TOPIC, decodePartRequest, encodePart, PREFETCH_COPY_TOPIC } from '../epoch/messages/state-copies.ts';
 import type { NodeDeps } from '../lifecycle/deps.ts';
-import type { EpochManager } from '../lifecycle/epoch-manager.ts';
 import type { JoinerDeps } from '../migration/joiners.ts';
-import { CommandOp, type ProposeOptions } from '../requests/calls.ts';
 import type { PeerCalls } from '../requests/peer-calls.ts';
+import { CopyServer } from '../transfer/copy-server.ts';
+import { prefetchSourceFor, type SourceParts } from './prefetch-sources.ts';
 
-/** A checkpoint is worth taking once the open segment is this full, which is at 64 KiB or 128 records. */
-const MIN_FILL = 1 / 64;
-const CHECKPOINT_TIMEOUT_MS = 60_000;
 const NOTHING_TO_FETCH: PrefetchStatus = { phase: 'done', bytes: 0, totalBytes: 0 };
+const PROSPECTIVE = { prospective: true } as const;
 
-export interface JoiningParts {
-  readonly epochs: EpochManager;
+export interface JoiningParts extends SourceParts {
   readonly calls: PeerCalls;
-  readonly propose: (command: CommandOp, options: ProposeOptions) => Promise<unknown>;
 }
 
 /** Fetches what coordinators ask for, unless the node takes part in an epoch. */
 export function servePrefetch({ epochs, calls }: JoiningParts): void {
-  const answer = async (request: Uint8Array, from: NodeId): Promise<Uint8Array> => {
-    const { state, participation } = epochs;
-    const isWaiting = epochs.isMember ? participation.refusal !== null : state.isUnused;
-    if (!isWaiting) return encode(NOTHING_TO_FETCH);
-    return encode(state.prefetcher.request(from, decodePrefetchRequest(request), participation.noEpoch));
+  const serve = (topic: string, answer: (request: Uint8Array, from: NodeId) => PrefetchStatus): void => {
+    const isWaiting = (): boolean => (epochs.isMember ? epochs.participation.refusal !== null : epochs.state.isUnused);
+    calls.serve(topic, async (...call) => encode(isWaiting() ? answer(...call) : NOTHING_TO_FETCH), PROSPECTIVE);
   };
-  calls.serve(PREFETCH_TOPIC, answer, { prospective: true });
+  serve(PREFETCH_TOPIC, (request, from) =>
+    epochs.state.prefetcher.request(from, decodePrefetchRequest(request), epochs.participation.noEpoch),
+  );
+  serve(PREFETCH_COPY_TOPIC, (request, from) => {
+    const fetchPart = (wanted: Uint8Array): Promise<Uint8Array> => calls.call(from, COPY_PART_TOPIC, wanted, 'control');
+    return epochs.state.copies.request(from, Buffer.from(request).toString(), fetchPart);
+  });
 }
 
-export function joinerDeps({ plugin }: NodeDeps, { epochs, calls, propose }: JoiningParts): JoinerDeps {
+/** Serves the state to prospective members, and returns what a coordinator needs to have them fetch it. */
+export function offerState({ plugin }: NodeDeps, parts: JoiningParts): JoinerDeps {
+  const { epochs, calls } = parts;
+  const copies = new CopyServer((digest) => epochs.peerEpochs.genesisOf(digest));
+  const servePart = async (request: Uint8Array): Promise<Uint8Array> =>
+    encodePart(await copies.serve(decodePartRequest(request)));
+  calls.serve(COPY_PART_TOPIC, servePart, PROSPECTIVE);
   return {
     calls,
-    checkpoints: () => epochs.state.checkpoints,
+    prefetchSourceFor: (next) => prefetchSourceFor(plugin(next.mechanism).descriptor, parts, copies),
     joinersOf(next: Epoch) {
-      const { genesis, snapshots } = epochs.member;
-      const { guarantee } = plugin(next.mechanism).descriptor;
-      if (!(snapshots instanceof CheckpointSnapshots) || guarantee !== 'total-order') return [];
-      const isNew = (id: NodeId): boolean => !genesis.epoch.members.some((member) => member.id === id);
+      const isNew = (id: NodeId): boolean => !epochs.member.genesis.epoch.members.some((member) => member.id === id);
       const canPrefetch = (id: NodeId): boolean =>
         hasFeature(epochs.health.builds.declarationOf(id)?.runtime ?? next.featureVersion, 'prefetch');
       return next.members.map(({ id }) => id).filter((id) => isNew(id) && canPrefetch(id));
-    },
-    async refreshCheckpoint() {
-      const { genesis, state } = epochs.member;
-      const { machine } = state;
-      const isDue = machine instanceof Store && machine.isUsable && machine.state.keyspace.log.fill >= MIN_FILL;
-      if (isDue && hasFeature(genesis.epoch.featureVersion, 'prefetch')) {
-        await propose(new CommandOp({ type: 'checkpoint' }), { timeoutMs: CHECKPOINT_TIMEOUT_MS });
-        await machine.untilIdle();
-      }
-      await epochs.state.checkpointed?.log.idle();
     },
   };
 }

@@ -51,10 +51,21 @@ export async function readEntries(
   if (!exportsState(deps.plugin)) return asPlainEntries((await deps.exportState(member)).entries);
 
   const entries: StateEntry[] = [];
-  for (let from = ''; ; from = `${entries.at(-1)!.key}\0`) {
-    const page = await readPage(member, { type: 'scan', from, to: null, ...PAGE, form, level: descriptor.reads[0]! });
-    entries.push(...page.entries);
-    if (!page.more || page.entries.length === 0) return entries;
+  for await (const page of readPages(member, form, descriptor.reads[0]!)) entries.push(...page);
+  return entries;
+}
+
+/** Yields the state of a plugin that exports it, in the order of its keys. */
+export async function* readPages(
+  member: EpochMember,
+  form: ScanRequest['form'],
+  level: ScanRequest['level'],
+): AsyncGenerator<readonly StateEntry[]> {
+  for (let from = ''; ;) {
+    const { entries, more } = await readPage(member, { type: 'scan', from, to: null, ...PAGE, form, level });
+    yield entries;
+    if (!more || entries.length === 0) return;
+    from = `${entries.at(-1)!.key}\0`;
   }
 }
 
