@@ -281,7 +281,8 @@ async function migrateTo(context: Context, flags: MigrateFlags, change: EpochCha
   const { report } = context;
   const target = flags.allowWeaker === true ? { ...wanted, allowWeaker: true } : wanted;
   const { epoch, mechanism, effect, savedTo } = await changeEpoch(context, flags, change, target);
-  const summary = effect === 'unchanged' ? 'The cluster already matches the target' : 'The migration is complete';
+  const outcome = change.words[0] === 'members' ? 'The members are changed' : 'The migration is complete';
+  const summary = effect === 'unchanged' ? 'The cluster already matches the target' : outcome;
   const saved = savedTo === undefined ? '' : `\nThe node has saved the dropped and changed data in ${plain(savedTo)}.`;
   report.result(
     { schemaVersion: 1, kind: 'migrated', epoch, mechanism, effect, ...(savedTo !== undefined && { savedTo }) },

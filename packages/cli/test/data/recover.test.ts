@@ -91,7 +91,7 @@ it('recover warns on a node that was removed from the cluster', async () => {
   );
   try {
     const remove = async () => (await program(host, 'members', 'remove', 'b', '--api', apis.b)).out;
-    await expect.poll(remove, { timeout: 30_000, interval: 500 }).toContain('epoch 2');
+    await expect.poll(remove, { timeout: 30_000, interval: 500 }).toMatch(/^The members are changed: .*epoch 2/m);
   } finally {
     stop.abort();
     await Promise.all(serving);

@@ -68,7 +68,10 @@ const mechanismText = (running: Running | null): string =>
 
 function clusterLines(running: Running | null, problem: HyperSyncError | null, style: Style): readonly string[] {
   if (running === null) return ['', style.red(problem?.message ?? 'The node is not responding.')];
-  const { node, leader, members, mayStillFail, ready, reason } = running;
+  const { node, members, mayStillFail, ready, reason } = running;
+  // Without a quorum, a mechanism can keep the name of a leader that is gone.
+  const isLeaderGone = mayStillFail < 0 && members.some(({ id, connected }) => id === running.leader && !connected);
+  const leader = isLeaderGone ? null : running.leader;
   if (reason?.kind === 'not-running')
     return [
       '',

@@ -121,7 +121,9 @@ export class Identity {
     this.#losing = null;
     const hasReturned = this.#phase === 'running' && epoch.number > 1 && settings.clusterFile.found !== null;
     if (before === null && hasReturned) emit({ kind: 'rejoined', member: self, epoch: epoch.number });
-    const rejoined = replacedBetween(before ?? epoch, epoch);
+    // A node that has skipped epochs cannot tell in which of them its peers came back.
+    const isNext = before?.number === epoch.number - 1;
+    const rejoined = replacedBetween(before ?? epoch, epoch).filter((id) => isNext || id === self);
     for (const member of rejoined) emit({ kind: 'rejoined', member, epoch: epoch.number });
     this.#schedule();
   }

@@ -40,6 +40,21 @@ it.for(ORDERED)(
   },
 );
 
+it('a member that rejoins does not report those that rejoined before it', () =>
+  inCluster('raft', 'abc', {}, async (world) => {
+    await ready(world, 'abc');
+    await startBlank(world, 'b');
+    await ready(world, 'abc');
+    const rejoined = new Set<string>();
+    world.onEvent = (event) => {
+      if (event.type === 'identity' && event.identity.kind === 'rejoined')
+        rejoined.add(`${event.node} saw ${event.identity.member}`);
+    };
+    await startBlank(world, 'a', 'host');
+    await ready(world, 'abc');
+    expect([...rejoined].sort()).toEqual(['a saw a', 'b saw a', 'c saw a']);
+  }));
+
 it.for(['raft', 'crdt'])('%s: two blank members of five come back together', (mechanism) =>
   inCluster(mechanism, 'abcde', {}, async (world) => {
     await put(world, 'a', 'blue');
