@@ -26,6 +26,8 @@ export class ForkChoice {
   readonly #rules: ForkChoiceRules;
   justified: Checkpoint;
   finalized: Checkpoint;
+  /** Whether `finalized` comes from a restart, and not from the votes in a block. */
+  #isProvisional = false;
   /** The stakes in the justified checkpoint's state, by which votes are weighed. */
   stakes: Stakes;
   /** The timely block of the current slot, if any. */
@@ -69,14 +71,27 @@ export class ForkChoice {
   restart(checkpoint: Checkpoint, stakes: Stakes): void {
     this.justified = checkpoint;
     this.finalized = checkpoint;
+    this.#isProvisional = true;
     this.stakes = stakes;
     this.boosted = null;
+  }
+
+  /**
+   * Returns whether a finalized checkpoint is later than ours. A snapshot can end before the block that is the checkpoint
+   * of its epoch, and its last block then stands in for that one.
+   */
+  advancesFinality({ epoch, key }: Checkpoint): boolean {
+    const { finalized } = this;
+    return epoch > finalized.epoch || (this.#isProvisional && epoch === finalized.epoch && key !== finalized.key);
   }
 
   /** Advances the checkpoints. `stakesOf` is called only if the justified checkpoint changes. */
   raise(justified: Checkpoint, finalized: Checkpoint, stakesOf: (checkpoint: Checkpoint) => Stakes | null): void {
     this.#cached = null;
-    if (finalized.epoch > this.finalized.epoch) this.finalized = finalized;
+    if (this.advancesFinality(finalized)) {
+      this.finalized = finalized;
+      this.#isProvisional = false;
+    }
     if (justified.epoch <= this.justified.epoch) return;
     const stakes = stakesOf(justified);
     if (stakes === null) return;
@@ -154,6 +169,7 @@ export class ForkChoice {
   clone(): ForkChoice {
     const copy = new ForkChoice(this.#rules, this.justified, this.stakes);
     copy.finalized = this.finalized;
+    copy.#isProvisional = this.#isProvisional;
     copy.boosted = this.boosted;
     for (const [id, message] of this.#latest) copy.#latest.set(id, message);
     for (const id of this.#equivocators) copy.#equivocators.add(id);
@@ -163,7 +179,7 @@ export class ForkChoice {
   writeTo(state: StateWriter): void {
     const { justified, finalized, boosted } = this;
     state.data([justified.epoch, justified.key, finalized.epoch, finalized.key, boosted, this.#equivocators]);
-    state.data(new Map(this.stakes));
+    state.data([this.#isProvisional, new Map(this.stakes)]);
     state.map(this.#latest, (writer, { epoch, slot, head }) => void writer.data([epoch, slot, head]));
   }
 }

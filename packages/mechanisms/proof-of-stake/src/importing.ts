@@ -114,7 +114,7 @@ export function raiseCheckpoints(s: State, node: TreeNode): void {
   raise(node.state.justified, node.state.finalized);
   const { justified, finalized } = node.unrealized;
   const isOver = s.epochAt(node.slot) < s.epochAt(s.slot);
-  if (isOver || finalized.epoch > s.fork.finalized.epoch) raise(justified, finalized);
+  if (isOver || s.fork.advancesFinality(finalized)) raise(justified, finalized);
   advanceFinality(s);
 }
 
@@ -150,5 +150,5 @@ export function want(s: State, root: Uint8Array, from: NodeId): void {
   if (s.tree.get(key) !== undefined || s.logKeys.has(key) || s.wanted.has(key)) return;
   const theirs = [...s.wanted].filter(([, wanted]) => wanted.from === from);
   if (theirs.length >= MAX_WANTED_PER_PEER) s.wanted.delete(theirs[0]![0]);
-  s.wanted.set(key, { root, from, after: s.tree.root.slot, attempts: 0, until: s.now });
+  s.wanted.set(key, { root, from, after: s.tree.root.slot, skipped: new Map(), attempts: 0, until: s.now });
 }

@@ -10,7 +10,7 @@ import { decodeMessage, type Message } from './messages.ts';
 import { accuse, sendTestimony } from './slashing/accountability.ts';
 import { evidenceSigned } from './slashing/offences.ts';
 import type { State } from './state.ts';
-import { onBlocks, onFetch, onStatus } from './sync.ts';
+import { onBlocks, onFetch, onKnownBlocks, onStatus } from './sync.ts';
 
 function refuse(s: State, from: NodeId, why: Suspicion): void {
   s.malformed++;
@@ -47,6 +47,7 @@ function filterMessage(s: State, from: NodeId, message: Message): Message | null
       return attestations.length === 0 ? null : { ...message, attestations };
     }
     case 'blocks': {
+      if (!message.blocks.some((signed) => isNew(s, signed))) onKnownBlocks(s, from, message);
       const blocks = message.blocks.filter((signed) => isNew(s, signed) && !isFromTheFuture(s, signed.block.slot));
       return blocks.length === 0 || s.wanted.size === 0 ? null : { ...message, blocks };
     }

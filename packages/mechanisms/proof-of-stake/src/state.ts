@@ -52,6 +52,8 @@ export interface Wanted {
   readonly from: NodeId;
   /** Blocks up to this slot have been received. */
   readonly after: number;
+  /** The slot up to which each peer's replies held only known blocks. */
+  readonly skipped: ReadonlyMap<NodeId, number>;
   readonly attempts: number;
   readonly until: Micros;
 }
@@ -298,7 +300,9 @@ export class State {
     writer.data([this.anchoring, this.testimonySentAt]);
     writer.map(this.lastSigned, (w, { payload, token }) => void w.data([payload, token]));
     writer.map(this.pendingStatements, (w, { token, signature }) => void w.data([token, signature]));
-    writer.map(this.wanted, (w, { from, after, attempts, until }) => void w.data([from, after, attempts, until]));
+    writer.map(this.wanted, (w, { from, after, skipped, attempts, until }) => {
+      w.data([from, after, skipped, attempts, until]);
+    });
     return writer.digest();
   }
 }

@@ -100,3 +100,16 @@ export function onBlocks(s: State, from: NodeId, { blocks }: Of<'blocks'>): void
     }
   }
 }
+
+/**
+ * Requests what follows a reply that held only known blocks, because the same request would get the same reply for ever.
+ * The reply is not verified, so it changes only what its own sender is asked.
+ */
+export function onKnownBlocks(s: State, from: NodeId, { blocks }: Of<'blocks'>): void {
+  const after = blocks.at(-1)?.block.slot ?? -1;
+  for (const [key, wanted] of s.wanted) {
+    if (after <= Math.max(wanted.after, wanted.skipped.get(from) ?? -1)) continue;
+    s.wanted.set(key, { ...wanted, skipped: new Map(wanted.skipped).set(from, after) });
+    s.fx.send(from, encodeMessage({ t: 'fetch', after, root: wanted.root }, s.setup.shape));
+  }
+}
