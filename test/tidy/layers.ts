@@ -208,6 +208,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     'tls',
     'grpc',
     'discovery',
+    'chunks',
     'peer',
     'access',
     'rpc',

@@ -59,6 +59,8 @@ export const FEATURES = {
   prefetch: 4,
   /** A command makes a store without keys continue from a later revision. */
   skippedRevisions: 4,
+  /** Over a slow link, a member leaves out the chunks of a message that its peer already holds. */
+  chunkOffers: 4,
 
   // Plugins cannot import this package, so the interface defines their rows.
   ...MECHANISM_FEATURES,

@@ -70,7 +70,17 @@ function call(
 
 const frame = (...parts: Part[]): Buffer => encodeFrame(parts, { ping: null, pong: null });
 const ignore = (): void => {};
-const reader = { part: ignore, ping: ignore, pong: ignore, mark: ignore, ack: ignore, flags: ignore, probe: ignore };
+const reader = {
+  part: ignore,
+  ping: ignore,
+  pong: ignore,
+  mark: ignore,
+  ack: ignore,
+  flags: ignore,
+  probe: ignore,
+  offer: ignore,
+  held: ignore,
+};
 const refused = (code: ErrorCode) => n3.transport.refusals().get(code)?.count ?? 0;
 
 /** The good peer is served all along. */

@@ -25,7 +25,10 @@ export const credentialsOf = certificates.of;
 export const testAuthority = certificates.authority;
 
 /** Opens a transport on a free loopback port and records its callbacks. */
-export async function openMember(self: string, options: Partial<TransportOptions> = {}): Promise<Member> {
+export async function openMember(
+  self: string,
+  { mayOfferChunks = true, ...options }: Partial<TransportOptions> & { readonly mayOfferChunks?: boolean } = {},
+): Promise<Member> {
   const received: Received[] = [];
   const suspicions: Member['suspicions'] = [];
   const transport = await openTransport({
@@ -38,6 +41,7 @@ export async function openMember(self: string, options: Partial<TransportOptions
       message: (from, channel, bytes, lane) => void received.push({ from, channel, bytes, lane }),
       suspicion: (peer, phi) => void suspicions.push({ peer, phi }),
       changed: () => {},
+      mayOfferChunks: () => mayOfferChunks,
     },
     ...options,
   });

@@ -1,4 +1,5 @@
 // @module-tag slow
+import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SUSPECT_PHI } from '@hypersync/interface';
 import { it, type TestContext } from 'vitest';
@@ -32,6 +33,55 @@ it.concurrent('sends a retransmitted message once over a slow link, and lets con
   await eventually(() => test.expect(n2.received.map(({ channel }) => channel)).toEqual([2, 1, 3]));
   test.expect(link.carried).toBeLessThan(1.1 * large.length);
   test.expect([...n1.suspicions, ...n2.suspicions].filter(({ phi }) => phi >= SUSPECT_PHI)).toEqual([]);
+});
+
+/** Connects three members, of which "n3" is behind a link of 2 Mbit/s. */
+async function trioWithSlowMember({ expect, onTestFinished }: TestContext, mayOfferChunks: boolean) {
+  const link = new SlowLink();
+  const options = { heartbeatInterval: 1000, insecure: true, mayOfferChunks } as const;
+  const [n1, n2, n3] = [
+    await openMember('n1', options),
+    await openMember('n2', options),
+    await openMember('n3', options),
+  ];
+  onTestFinished(async () => {
+    await Promise.all([n1, n2, n3].map(({ transport }) => transport.close({ drainMs: 0 })));
+    link.close();
+  });
+  const address = await link.proxy(n3.transport.address);
+  n3.transport.connect([n1, n2].map(({ transport }) => ({ id: transport.self, address: transport.address })));
+  for (const { transport } of [n1, n2]) transport.connect([{ id: 'n3', address }]);
+  await eventually(() => expect([n1, n2, n3].map(allConnected)).toEqual([true, true, true]));
+  link.bytesPerSecond = 250_000;
+  return { link, n1, n2, n3 };
+}
+
+/** Returns messages that hold the same random value at different offsets. */
+function messagesAround(valueBytes: number, count: number): Uint8Array[] {
+  const value = randomBytes(valueBytes);
+  return Array.from({ length: count }, (_, i) => Buffer.concat([randomBytes(100 + i), value, randomBytes(100)]));
+}
+
+it.concurrent('sends a value once over a slow link, whichever peers and messages carry it', async (test) => {
+  const { link, n1, n2, n3 } = await trioWithSlowMember(test, true);
+  const messages = messagesAround(1_500_000, 4);
+  n1.transport.send('n3', 0, messages[0]!, 'bulk');
+  n1.transport.send('n3', 1, messages[1]!, 'bulk');
+  n2.transport.send('n3', 2, messages[2]!, 'bulk');
+  await eventually(() => test.expect(n3.received.length).toBe(3));
+  n3.transport.send('n1', 3, messages[3]!, 'bulk');
+  await eventually(() => test.expect(n1.received.length).toBe(1));
+
+  for (const { channel, bytes } of [...n3.received, ...n1.received])
+    test.expect(Buffer.compare(bytes, messages[channel]!)).toBe(0);
+  test.expect(link.carried).toBeLessThan(1.5 * 1_500_000);
+});
+
+it.concurrent('makes no offers of chunks until all members understand them', async (test) => {
+  const { link, n1, n3 } = await trioWithSlowMember(test, false);
+  for (const message of messagesAround(300_000, 2)) n1.transport.send('n3', 1, message, 'bulk');
+  await eventually(() => test.expect(n3.received.length).toBe(2));
+  test.expect(link.carried).toBeGreaterThan(2 * 300_000);
 });
 
 it.concurrent.for([

@@ -20,12 +20,16 @@ export interface Signals {
   ack?: number | null;
   flags?: number | null;
   probe?: boolean;
+  offer?: Uint8Array | null;
+  held?: Uint8Array | null;
 }
 
 export interface FrameReader extends Record<'ping' | 'pong' | 'mark' | 'ack' | 'flags', (value: number) => void> {
   /** `payload` is a view into the frame. */
   part(channel: number, remaining: number, payload: Uint8Array): void;
   probe(): void;
+  offer(bytes: Uint8Array): void;
+  held(bits: Uint8Array): void;
 }
 
 /** The bits of a frame's `flags`. */
@@ -45,15 +49,18 @@ const MAX_FIELDS = 3000;
 
 const [PARTS, PING, PONG] = [0x0a, 0x10, 0x18];
 const [MARK, ACK, LINK_FLAGS, PROBE] = [0x20, 0x28, 0x30, 0x3a];
+const [OFFER, HELD] = [0x42, 0x4a];
 const [CHANNEL, REMAINING, PAYLOAD] = [0x08, 0x10, 0x1a];
 /** The lowest tags that belong to no known field. */
-const [UNKNOWN_IN_FRAME, UNKNOWN_IN_PART] = [0x40, 0x20];
+const [UNKNOWN_IN_FRAME, UNKNOWN_IN_PART] = [0x50, 0x20];
 
 /** Encodes a frame with one allocation and one copy. Zero-valued fields are omitted, as in proto3. */
 export function encodeFrame(parts: readonly Part[], signals: Readonly<Signals>): Buffer {
-  const { ping, pong, mark = null, ack = null, flags = null, probe = false } = signals;
+  const { ping, pong, mark = null, ack = null, flags = null, probe = false, offer = null, held = null } = signals;
   let size = optionalBytes(ping) + optionalBytes(pong) + optionalBytes(mark) + optionalBytes(ack);
   size += optionalBytes(flags) + (probe ? fieldBytes(PROBE_BYTES) : 0);
+  if (offer !== null) size += fieldBytes(offer.length);
+  if (held !== null) size += fieldBytes(held.length);
   for (const part of parts) size += fieldBytes(partSize(part));
   const frame = Buffer.allocUnsafe(size);
   let at = 0;
@@ -66,8 +73,16 @@ export function encodeFrame(parts: readonly Part[], signals: Readonly<Signals>):
   if (mark !== null) at = writeField(frame, at, MARK, mark);
   if (ack !== null) at = writeField(frame, at, ACK, ack);
   if (flags !== null) at = writeField(frame, at, LINK_FLAGS, flags);
-  if (probe) frame.fill(0, writeField(frame, at, PROBE, PROBE_BYTES));
+  if (probe) at = writeBytes(frame, at, PROBE, new Uint8Array(PROBE_BYTES));
+  if (offer !== null) at = writeBytes(frame, at, OFFER, offer);
+  if (held !== null) writeBytes(frame, at, HELD, held);
   return frame;
+}
+
+function writeBytes(frame: Buffer, start: number, tag: number, bytes: Uint8Array): number {
+  const at = writeField(frame, start, tag, bytes.length);
+  frame.set(bytes, at);
+  return at + bytes.length;
 }
 
 function optionalBytes(value: number | null): number {
@@ -82,10 +97,7 @@ function writePart(frame: Buffer, start: number, { channel, remaining, payload }
   let at = start;
   if (channel !== 0) at = writeField(frame, at, CHANNEL, channel);
   if (remaining !== 0) at = writeField(frame, at, REMAINING, remaining);
-  if (payload.length === 0) return at;
-  at = writeField(frame, at, PAYLOAD, payload.length);
-  frame.set(payload, at);
-  return at + payload.length;
+  return payload.length === 0 ? at : writeBytes(frame, at, PAYLOAD, payload);
 }
 
 /**
@@ -106,7 +118,9 @@ export function readFrame(frame: Uint8Array, reader: FrameReader): boolean {
     else if (tag === PROBE) {
       cursor.at = cursor.span();
       reader.probe();
-    } else cursor.skip(tag, UNKNOWN_IN_FRAME);
+    } else if (tag === OFFER) reader.offer(cursor.view());
+    else if (tag === HELD) reader.held(cursor.view());
+    else cursor.skip(tag, UNKNOWN_IN_FRAME);
   }
   return !cursor.failed;
 }
@@ -121,11 +135,8 @@ function readPart(frame: Cursor, reader: FrameReader): void {
     const tag = cursor.varint();
     if (tag === CHANNEL) channel = cursor.varint();
     else if (tag === REMAINING) remaining = cursor.varint();
-    else if (tag === PAYLOAD) {
-      const to = cursor.span();
-      payload = cursor.bytes.subarray(cursor.at, to);
-      cursor.at = to;
-    } else cursor.skip(tag, UNKNOWN_IN_PART);
+    else if (tag === PAYLOAD) payload = cursor.view();
+    else cursor.skip(tag, UNKNOWN_IN_PART);
   }
   frame.at = end;
   frame.failed = cursor.failed;
@@ -167,6 +178,14 @@ class Cursor {
     const length = this.varint();
     if (length > this.#end - this.at) this.#fail();
     return this.failed ? this.at : this.at + length;
+  }
+
+  /** Reads a field with a length prefix, without copying it. */
+  view(): Uint8Array {
+    const end = this.span();
+    const bytes = this.bytes.subarray(this.at, end);
+    this.at = end;
+    return bytes;
   }
 
   /** Skips an unknown field. A known field with the wrong wire type is an error. */

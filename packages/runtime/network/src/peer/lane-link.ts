@@ -1,5 +1,6 @@
 import { Metadata, status, type StatusObject } from '@grpc/grpc-js';
 import { errorFrom, type Random } from '@hypersync/base';
+import type { LaneChunks } from '../chunks/chunk-exchange.ts';
 import { retryDelay } from '../primitives/backoff.ts';
 import type { FrameStream } from '../grpc/frame-writer.ts';
 import { plainReason, type Dialled } from '../grpc/dialer.ts';
@@ -22,6 +23,8 @@ export interface LaneOwner extends LaneListener {
   changed(problem: string | null): void;
   /** Whether a new connection must show that large packets pass before it is used. */
   needsProbe(): boolean;
+  /** Null on the control lane, which must not wait for the answer to an offer. */
+  readonly chunks: LaneChunks | null;
 }
 
 export const TIMED_OUT = 'the connection timed out';
@@ -161,7 +164,7 @@ export class LaneLink {
 
   #begin(stream: FrameStream, hangUp: () => void): Connection {
     const { time, limits } = this.#context;
-    const lane: LaneStream = new LaneStream(stream, time, limits, {
+    const listener: LaneListener = {
       message: (channel, bytes) => {
         // Drop late messages from a replaced connection: they would be interpreted under the handshake of the new one.
         if ((this.#connection?.lane ?? lane) === lane) this.#owner.message(channel, bytes);
@@ -176,7 +179,8 @@ export class LaneLink {
         this.#owner.fault(what);
         this.hangUp(`the peer sent ${what}`);
       },
-    });
+    };
+    const lane: LaneStream = new LaneStream(stream, time, limits, listener, this.#owner.chunks);
     this.#connection = { lane, ready: false, age: 0, sentHandshake: null, hangUp };
     return this.#connection;
   }

@@ -1,3 +1,5 @@
+import type { LaneChunks } from '../chunks/chunk-exchange.ts';
+import { decodeHeld, encodeOffer, type Offer } from '../chunks/offer.ts';
 import { FrameWriter, plainView, type FrameStream } from '../grpc/frame-writer.ts';
 import { Backlog } from './backlog.ts';
 import { DuplicateFilter } from './duplicate-filter.ts';
@@ -25,6 +27,8 @@ export interface LaneListener {
 
 /** Fewer bytes than this fit into a packet on any path, so their mark can wait for the next heartbeat. */
 const SMALL_PACKET = 400;
+/** An offer costs a round trip, so the rest of the message must have this many bytes and take this many of them. */
+const WORTH_AN_OFFER = { bytes: 32 * 1024, roundTrips: 8 };
 
 const noSignals = (): Required<Signals> => ({
   ping: null,
@@ -33,6 +37,8 @@ const noSignals = (): Required<Signals> => ({
   ack: null,
   flags: null,
   probe: false,
+  offer: null,
+  held: null,
 });
 
 /** One lane over one gRPC stream, on the client or the server side. Outgoing messages wait in a bounded queue. */
@@ -42,12 +48,15 @@ export class LaneStream implements FrameReader {
   readonly #listener: LaneListener;
   readonly #outbox: Outbox;
   readonly #inbox: Inbox;
+  readonly #chunks: LaneChunks | null;
   readonly #window = new SendWindow();
   readonly #duplicates = new DuplicateFilter();
   readonly backlog = new Backlog();
   /** What the next frame carries besides messages. */
   #signals = noSignals();
   #needsMark = false;
+  /** The offer whose answer the lane is waiting for. */
+  #offer: Offer | null = null;
   /** Whether the peer acknowledges marks, which its first heartbeat shows. If not, only TCP paces the lane. */
   #peerAcknowledges: boolean | null = null;
   #hasProbed = false;
@@ -72,12 +81,17 @@ export class LaneStream implements FrameReader {
     time: TransportTime,
     limits: { readonly queueBytes: number; readonly messageBytes: number },
     listener: LaneListener,
+    chunks: LaneChunks | null,
   ) {
     this.#writer = new FrameWriter(stream, () => this.#takeFrame());
     this.#time = time;
     this.#listener = listener;
     this.#outbox = new Outbox(limits.queueBytes);
-    this.#inbox = new Inbox(limits.messageBytes, (channel, bytes) => listener.message(channel, bytes));
+    this.#chunks = chunks;
+    this.#inbox = new Inbox(limits.messageBytes, (channel, bytes) => {
+      chunks?.received(bytes);
+      listener.message(channel, bytes);
+    });
     stream.on('data', (frame: Buffer) => this.#read(frame));
   }
 
@@ -99,6 +113,7 @@ export class LaneStream implements FrameReader {
   send(channel: number, bytes: Uint8Array): boolean {
     if (this.#duplicates.has(channel, bytes, this.#now)) return true;
     if (!this.#outbox.add(channel, bytes)) return false;
+    this.#chunks?.sent(bytes);
     this.#offset += bytes.length;
     const mustWait = this.#isPaced && this.#offset - this.#window.acknowledged > this.#window.size;
     if (mustWait) this.#duplicates.add(channel, bytes, this.#offset, this.#now());
@@ -109,6 +124,7 @@ export class LaneStream implements FrameReader {
   /** Half-closes the stream once the queue is drained. */
   end(): void {
     this.#isEnding = true;
+    this.#offer = null;
     this.#writer.end();
   }
 
@@ -183,6 +199,25 @@ export class LaneStream implements FrameReader {
     this.#hasProbed = true;
   }
 
+  offer(bytes: Uint8Array): void {
+    if (this.#chunks === null) this.#inbox.fault ??= 'an offer of chunks on the control lane';
+    const offer = this.#inbox.readOffer(bytes, (held) => {
+      this.#signals.held = held;
+      this.#writer.wake();
+    });
+    if (offer !== null) this.#chunks?.takeOffer(offer);
+  }
+
+  held(bits: Uint8Array): void {
+    if (this.#offer === null) return;
+    const held = decodeHeld(bits, this.#offer.chunks);
+    this.#offer = null;
+    this.#outbox.omit(held);
+    this.#window.skip(held.reduce((bytes, { start, end }) => bytes + end - start, 0));
+    this.backlog.resume(this.#window, this.#now());
+    this.#writer.wake();
+  }
+
   readonly #now = (): number => this.#time.monotonic();
 
   get #isPaced(): boolean {
@@ -214,14 +249,14 @@ export class LaneStream implements FrameReader {
     if (this.#needsMark && this.#peerAcknowledges !== false) signals.mark = this.#window.mark(this.#now());
     this.#needsMark = false;
     const hasSignal = (signals.ping ?? signals.pong ?? signals.mark ?? signals.ack ?? signals.flags) !== null;
-    if (parts.length === 0 && !hasSignal) return null;
+    if (parts.length === 0 && !hasSignal && (signals.offer ?? signals.held) === null) return null;
     this.#signals = noSignals();
     return encodeFrame(parts, signals);
   }
 
   #takePacedParts(): Part[] {
     const window = this.#window;
-    if (this.#outbox.length === 0) return [];
+    if (this.#outbox.length === 0 || this.#offer !== null || this.#sendOffer()) return [];
     if (window.isFull) {
       const hadBacklog = this.backlog.exists;
       this.backlog.extend(this.#offset, window, this.#now());
@@ -235,5 +270,23 @@ export class LaneStream implements FrameReader {
     const endsBacklog = this.backlog.exists && this.#outbox.length === 0;
     if (endsBacklog || window.unmarked >= window.frameBytes) this.#needsMark = true;
     return parts;
+  }
+
+  /** Offers the rest of the unfinished message if the link is slow, and returns whether it did. */
+  #sendOffer(): boolean {
+    const message = this.#outbox.unfinished;
+    if (message === null || this.#chunks === null || this.#peerAcknowledges !== true) return false;
+    const { bytes, sent } = message;
+    const rate = this.backlog.recentRate(this.#now());
+    if (rate === null) return false;
+    const bytesPerRoundTrip = (rate * this.#window.minRoundTrip) / 1_000_000;
+    if (bytes.length - sent < Math.max(WORTH_AN_OFFER.bytes, WORTH_AN_OFFER.roundTrips * bytesPerRoundTrip))
+      return false;
+
+    this.#offer = this.#chunks.makeOffer(bytes, sent, rate);
+    if (this.#offer === null) return false;
+    this.#signals.offer = encodeOffer(this.#offer);
+    this.#needsMark = true;
+    return true;
   }
 }

@@ -3,6 +3,7 @@ import { TLSSocket, type SecureContextOptions } from 'node:tls';
 import { status } from '@grpc/grpc-js';
 import { codes, HyperSyncError, LIMITS, systemRandom, type ErrorCode, type Random } from '@hypersync/base';
 import { SUSPECT_PHI, type Lane, type NodeId } from '@hypersync/interface';
+import { ChunkExchange } from '../chunks/chunk-exchange.ts';
 import { memberTlsOptions, type Credentials } from '../tls/credentials.ts';
 import { discover, type Discovery, type DiscoverySource } from '../discovery/discovery.ts';
 import type { DiscoveredPeer } from '../discovery/source.ts';
@@ -145,6 +146,7 @@ class MemberTransport implements GrpcTransport {
       time,
       random,
       handlers,
+      chunks: new ChunkExchange(time, () => handlers.mayOfferChunks?.() ?? false),
       interval,
       limits: this.#limits,
       threshold: suspectThreshold,
@@ -342,6 +344,7 @@ class MemberTransport implements GrpcTransport {
       if (this.#ticks % CHECKS_PER_BEAT === 0) link.beat();
       link.checkSuspicion();
     }
+    this.#context.chunks.check();
     this.#ticks++;
     this.#cancelTick = time.wake(this.#nextTickAt, () => this.#tick());
   }

@@ -1,4 +1,6 @@
 import { PART_OVERHEAD, type Part } from './frame.ts';
+import type { Range } from '../chunks/chunking.ts';
+import { Omissions } from '../chunks/omissions.ts';
 import { FRAME_PAYLOAD } from '../grpc/frame-writer.ts';
 
 /** Bytes charged per message on top of its length, so that empty messages count against the limit. */
@@ -18,6 +20,7 @@ export class Outbox {
   #head = 0;
   #sent = 0;
   #cost = 0;
+  #omissions: Omissions | null = null;
 
   constructor(limit: number) {
     this.#limit = limit;
@@ -31,6 +34,17 @@ export class Outbox {
   /** Number of messages not fully sent. */
   get length(): number {
     return this.#waiting.length - this.#head;
+  }
+
+  /** The message that is partly sent, unless `omit` has been called for it. */
+  get unfinished(): { readonly bytes: Uint8Array; readonly sent: number } | null {
+    if (this.#sent === 0 || this.#omissions !== null) return null;
+    return { bytes: this.#waiting[this.#head]!.bytes, sent: this.#sent };
+  }
+
+  /** Leaves unsent ranges out of the unfinished message. They must not include its last byte. */
+  omit(ranges: readonly Range[]): void {
+    this.#omissions = new Omissions(ranges);
   }
 
   /** Queues a message. Returns false if the queue is full. */
@@ -51,7 +65,8 @@ export class Outbox {
       if (message === null) break;
       const { channel, bytes } = message;
       if (parts.length > 0 && bytes.length > space) break;
-      const to = Math.min(bytes.length, this.#sent + space);
+      if (this.#omissions !== null) this.#sent = this.#omissions.skip(this.#sent);
+      const to = Math.min(bytes.length, this.#sent + space, this.#omissions?.nextStart ?? bytes.length);
       const payload = this.#sent === 0 && to === bytes.length ? bytes : bytes.subarray(this.#sent, to);
       parts.push({ channel, remaining: bytes.length - to, payload });
       space -= payload.length + PART_OVERHEAD;
@@ -64,6 +79,7 @@ export class Outbox {
   #done(length: number): void {
     this.#cost -= length + MESSAGE_COST;
     this.#sent = 0;
+    this.#omissions = null;
     this.#waiting[this.#head++] = null;
     if (this.#head === this.#waiting.length) [this.#waiting, this.#head] = [[], 0];
     else if (this.#head === 4096) [this.#waiting, this.#head] = [this.#waiting.slice(4096), 0];

@@ -1,4 +1,5 @@
 import { SUSPECT_PHI, type Lane } from '@hypersync/interface';
+import type { ChunkExchange } from '../chunks/chunk-exchange.ts';
 import type { Dialled } from '../grpc/dialer.ts';
 import type { Call } from '../grpc/listener.ts';
 import { DialBack } from './dial-back.ts';
@@ -10,6 +11,7 @@ import type { PeerAddress, PeerState, TransportHandlers } from './transport.ts';
 
 export interface PeerContext extends LaneContext {
   readonly handlers: TransportHandlers;
+  readonly chunks: ChunkExchange;
   /** Interval between heartbeats, in microseconds. */
   readonly interval: number;
   /** Phi at which a peer is suspected. */
@@ -304,6 +306,7 @@ export class PeerLink {
       fragment: (bytes) => {
         if (lane === 'bulk') this.#fragmentBytes += bytes;
       },
+      chunks: lane === 'bulk' ? this.#context.chunks.forPeer(this.peer.id) : null,
       needsProbe: () => this.#path !== 'sound',
       fault: (what) => this.#context.fault(this.peer, what),
       changed: (problem) => {

@@ -12,11 +12,16 @@ const SLACK_MICROS = 20_000;
 const SMALL_WINDOW = 64 * 1024;
 /** A peak of the delivery rate is remembered for one to two times this many sampling intervals. */
 const PEAK_INTERVALS = 8;
+/**
+ * The window stops growing at this much delay beyond the shortest round trip. Acknowledgements that share a long queue
+ * with the data arrive all at once too, and would double it without end.
+ */
+const MAX_DELAY_MICROS = 500_000;
 
 interface Mark {
   readonly number: number;
   /** The payload bytes that were sent up to this mark. */
-  readonly offset: number;
+  offset: number;
   readonly sentAt: number;
 }
 
@@ -43,6 +48,10 @@ export class SendWindow {
 
   get size(): number {
     return this.#size;
+  }
+
+  get minRoundTrip(): number {
+    return this.#minRoundTrip;
   }
 
   get isFull(): boolean {
@@ -73,6 +82,14 @@ export class SendWindow {
     return number;
   }
 
+  /** Counts bytes that need not be sent as acknowledged, without taking them for a sign of a fast link. */
+  skip(bytes: number): void {
+    this.sent += bytes;
+    this.acknowledged += bytes;
+    this.#marked += bytes;
+    for (const mark of this.#marks) mark.offset += bytes;
+  }
+
   /** Handles the acknowledgement of a mark and all before it. An unknown number is ignored. */
   acknowledge(number: number, now: number): void {
     const index = (number - (this.#marks[0]?.number ?? 0)) >>> 0;
@@ -82,13 +99,14 @@ export class SendWindow {
     const floor = this.isFull ? MIN_WINDOW : INITIAL_WINDOW;
     this.#marks.splice(0, index + 1);
     this.#minRoundTrip = Math.min(this.#minRoundTrip, now - mark.sentAt);
-    this.#record(mark.offset - this.acknowledged, now);
+    const isDelayed = now - mark.sentAt > this.#minRoundTrip + MAX_DELAY_MICROS;
+    this.#record(mark.offset - this.acknowledged, now, isDelayed ? this.#size / 2 : Number.POSITIVE_INFINITY);
     this.acknowledged = mark.offset;
     this.deliveredUpTo = mark.sentAt;
     this.#size = Math.max(floor, 2 * this.#peak.current, 2 * this.#peak.previous);
   }
 
-  #record(bytes: number, now: number): void {
+  #record(bytes: number, now: number, maxPeak: number): void {
     const slack = this.#size <= SMALL_WINDOW ? SLACK_MICROS / 2 : SLACK_MICROS;
     if (now - this.#sample.since > this.#minRoundTrip + slack) {
       this.#sample = { since: now, bytes: 0 };
@@ -96,6 +114,6 @@ export class SendWindow {
     }
     if (this.#peak.samples === PEAK_INTERVALS) this.#peak = { current: 0, previous: this.#peak.current, samples: 0 };
     this.#sample.bytes += bytes;
-    this.#peak.current = Math.max(this.#peak.current, this.#sample.bytes);
+    this.#peak.current = Math.max(this.#peak.current, Math.min(maxPeak, this.#sample.bytes));
   }
 }

@@ -12,7 +12,16 @@ type Beat = Required<Signals>;
 /** Decodes a frame with the hand-written reader; null if it is malformed. */
 function read(bytes: Uint8Array): { parts: Part[]; beat: Beat } | null {
   const parts: Part[] = [];
-  const beat: Beat = { ping: null, pong: null, mark: null, ack: null, flags: null, probe: false };
+  const beat: Beat = {
+    ping: null,
+    pong: null,
+    mark: null,
+    ack: null,
+    flags: null,
+    probe: false,
+    offer: null,
+    held: null,
+  };
   const good = readFrame(bytes, {
     part: (channel, remaining, payload) => void parts.push({ channel, remaining, payload }),
     ping: (stamp) => void (beat.ping = stamp),
@@ -21,6 +30,8 @@ function read(bytes: Uint8Array): { parts: Part[]; beat: Beat } | null {
     ack: (number) => void (beat.ack = number),
     flags: (flags) => void (beat.flags = flags),
     probe: () => void (beat.probe = true),
+    offer: (offer) => void (beat.offer = offer),
+    held: (held) => void (beat.held = held),
   });
   return good ? { parts, beat } : null;
 }
@@ -30,6 +41,8 @@ function byGeneratedCode({ parts, beat }: { parts: readonly Part[]; beat: Beat }
   for (const field of ['ping', 'pong', 'mark', 'ack', 'flags'] as const)
     if (beat[field] !== null) message[field] = beat[field];
   if (beat.probe) message.probe = new Uint8Array(10_000);
+  if (beat.offer !== null) message.offer = beat.offer;
+  if (beat.held !== null) message.held = beat.held;
   return toBinary(FrameSchema, message);
 }
 
@@ -43,6 +56,8 @@ const frames = fc.record({
     ack: fc.option(uint32),
     flags: fc.option(uint32),
     probe: fc.nat(9).map((n) => n === 9),
+    offer: fc.option(fc.uint8Array()),
+    held: fc.option(fc.uint8Array()),
   }),
 });
 
@@ -70,8 +85,8 @@ describe('the frame codec', () => {
         expect(mine.parts).toEqual(
           theirs.parts.map(({ channel, remaining, payload }) => ({ channel, remaining, payload })),
         );
-        const { ping = null, pong = null, mark = null, ack = null, flags = null } = theirs;
-        expect(mine.beat).toEqual({ ping, pong, mark, ack, flags, probe: theirs.probe !== undefined });
+        const { ping = null, pong = null, mark = null, ack = null, flags = null, offer = null, held = null } = theirs;
+        expect(mine.beat).toEqual({ ping, pong, mark, ack, flags, probe: theirs.probe !== undefined, offer, held });
       }),
       { numRuns: 2000 },
     );
@@ -87,7 +102,7 @@ describe('the frame codec', () => {
   });
 
   it('skips unknown fields', () => {
-    const later = Uint8Array.of(0x40, 0xff, 0x01, 0x4a, 2, 9, 9, 0x51, 1, 2, 3, 4, 5, 6, 7, 8, 0x5d, 1, 2, 3, 4);
+    const later = Uint8Array.of(0x50, 0xff, 0x01, 0x5a, 2, 9, 9, 0x61, 1, 2, 3, 4, 5, 6, 7, 8, 0x6d, 1, 2, 3, 4);
     const known = encodeFrame([{ channel: 1, remaining: 0, payload: Uint8Array.of(7) }], { ping: 5, pong: null });
     expect(read(Buffer.concat([later, known, later]))).toEqual(read(known));
   });

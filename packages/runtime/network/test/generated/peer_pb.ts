@@ -16,7 +16,7 @@ import type { Message } from '@bufbuild/protobuf';
 export const file_peer: GenFile =
   /*@__PURE__*/
   fileDesc(
-    'CgpwZWVyLnByb3RvEhRoeXBlcnN5bmMubmV0d29yay52MSLcAQoFRnJhbWUSKQoFcGFydHMYASADKAsyGi5oeXBlcnN5bmMubmV0d29yay52MS5QYXJ0EhEKBHBpbmcYAiABKA1IAIgBARIRCgRwb25nGAMgASgNSAGIAQESEQoEbWFyaxgEIAEoDUgCiAEBEhAKA2FjaxgFIAEoDUgDiAEBEhIKBWZsYWdzGAYgASgNSASIAQESEgoFcHJvYmUYByABKAxIBYgBAUIHCgVfcGluZ0IHCgVfcG9uZ0IHCgVfbWFya0IGCgRfYWNrQggKBl9mbGFnc0IICgZfcHJvYmUiOwoEUGFydBIPCgdjaGFubmVsGAEgASgNEhEKCXJlbWFpbmluZxgCIAEoDRIPCgdwYXlsb2FkGAMgASgMMlEKBVBlZXJzEkgKCEV4Y2hhbmdlEhsuaHlwZXJzeW5jLm5ldHdvcmsudjEuRnJhbWUaGy5oeXBlcnN5bmMubmV0d29yay52MS5GcmFtZSgBMAFiBnByb3RvMw',
+    'CgpwZWVyLnByb3RvEhRoeXBlcnN5bmMubmV0d29yay52MSKWAgoFRnJhbWUSKQoFcGFydHMYASADKAsyGi5oeXBlcnN5bmMubmV0d29yay52MS5QYXJ0EhEKBHBpbmcYAiABKA1IAIgBARIRCgRwb25nGAMgASgNSAGIAQESEQoEbWFyaxgEIAEoDUgCiAEBEhAKA2FjaxgFIAEoDUgDiAEBEhIKBWZsYWdzGAYgASgNSASIAQESEgoFcHJvYmUYByABKAxIBYgBARISCgVvZmZlchgIIAEoDEgGiAEBEhEKBGhlbGQYCSABKAxIB4gBAUIHCgVfcGluZ0IHCgVfcG9uZ0IHCgVfbWFya0IGCgRfYWNrQggKBl9mbGFnc0IICgZfcHJvYmVCCAoGX29mZmVyQgcKBV9oZWxkIjsKBFBhcnQSDwoHY2hhbm5lbBgBIAEoDRIRCglyZW1haW5pbmcYAiABKA0SDwoHcGF5bG9hZBgDIAEoDDJRCgVQZWVycxJICghFeGNoYW5nZRIbLmh5cGVyc3luYy5uZXR3b3JrLnYxLkZyYW1lGhsuaHlwZXJzeW5jLm5ldHdvcmsudjEuRnJhbWUoATABYgZwcm90bzM',
   );
 
 /**
@@ -69,6 +69,22 @@ export type Frame = Message<'hypersync.network.v1.Frame'> & {
    * @generated from field: optional bytes probe = 7;
    */
   probe?: Uint8Array | undefined;
+
+  /**
+   * Consecutive chunks of the unfinished message on the bulk lane, at most once per message and never up to its end.
+   * The sender pauses until `held` arrives. Big-endian: the milliseconds that the answer may be delayed (2 bytes), the
+   * offset of the first chunk (4), and for each chunk its length (2) and SHA-256 digest (32).
+   *
+   * @generated from field: optional bytes offer = 8;
+   */
+  offer?: Uint8Array | undefined;
+
+  /**
+   * Answers an offer with a bit per chunk, lowest first, which is set if later fragments may leave the chunk out.
+   *
+   * @generated from field: optional bytes held = 9;
+   */
+  held?: Uint8Array | undefined;
 };
 
 /**
@@ -91,7 +107,7 @@ export type Part = Message<'hypersync.network.v1.Part'> & {
   channel: number;
 
   /**
-   * Bytes of this message in later fragments; 0 in the last one.
+   * Bytes of this message after this fragment; 0 in the last one.
    *
    * @generated from field: uint32 remaining = 2;
    */

@@ -1,0 +1,62 @@
+import type { NodeId } from '@hypersync/interface';
+import type { TransportTime } from '../primitives/time.ts';
+import { IncomingOffers, type IncomingOffer } from './incoming-offers.ts';
+import { MAX_OFFERED_CHUNKS, MAX_PATIENCE_MS, type Offer } from './offer.ts';
+import { RecentMessages } from './recent-messages.ts';
+
+/** The receiver may wait for another peer for this many times as long as sending the chunks would take. */
+const PATIENCE_FACTOR = 4;
+
+/** What the bulk lane to one peer uses of a `ChunkExchange`. */
+export interface LaneChunks {
+  sent(bytes: Uint8Array): void;
+  received(bytes: Uint8Array): void;
+  /** Returns the offer for a message from `offset` on, or null if there is nothing to offer. */
+  makeOffer(bytes: Uint8Array, offset: number, bytesPerSecond: number): Offer | null;
+  takeOffer(offer: IncomingOffer): void;
+}
+
+/**
+ * Keeps bytes that a member already holds off a slow link, as LBFS does. Mechanisms send a large value several times: as
+ * a request, in a block, and in repairs from several peers. So the sender first offers the digests of a message's
+ * chunks, and leaves out those that the receiver finds in any recent message.
+ */
+export class ChunkExchange {
+  readonly #now: () => number;
+  readonly #mayOffer: () => boolean;
+  readonly #recent = new RecentMessages();
+  readonly #offers = new IncomingOffers(this.#recent);
+
+  constructor(time: TransportTime, mayOffer: () => boolean) {
+    this.#now = () => time.monotonic();
+    this.#mayOffer = mayOffer;
+  }
+
+  forPeer(peer: NodeId): LaneChunks {
+    return {
+      sent: (bytes) => this.#recent.add(bytes, this.#now),
+      received: (bytes) => {
+        this.#recent.add(bytes, this.#now);
+        if (!this.#offers.isEmpty) this.#offers.answerDue(this.#now());
+      },
+      makeOffer: (bytes, offset, bytesPerSecond) => this.#makeOffer(bytes, offset, bytesPerSecond),
+      takeOffer: (offer) => this.#offers.add(peer, offer, this.#now()),
+    };
+  }
+
+  /** Must be called several times a second. */
+  check(): void {
+    this.#recent.expire(this.#now());
+    this.#offers.answerDue(this.#now());
+  }
+
+  #makeOffer(bytes: Uint8Array, offset: number, bytesPerSecond: number): Offer | null {
+    if (!this.#mayOffer()) return null;
+    // The last chunk is always sent, so that a fragment completes the message.
+    const unsent = this.#recent.chunksOf(bytes).filter(({ start, end }) => start >= offset && end < bytes.length);
+    if (unsent.length === 0) return null;
+    const sendingMs = (1000 * (bytes.length - offset)) / bytesPerSecond;
+    const patienceMs = Math.min(MAX_PATIENCE_MS, Math.ceil(PATIENCE_FACTOR * sendingMs));
+    return { patienceMs, chunks: unsent.slice(0, MAX_OFFERED_CHUNKS) };
+  }
+}

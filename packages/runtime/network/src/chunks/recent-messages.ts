@@ -1,0 +1,63 @@
+import { splitIntoChunks, type Chunk } from './chunking.ts';
+
+/** A smaller message has hardly a chunk that another message would share. */
+const MIN_BYTES = 16 * 1024;
+/** Two messages of the largest size. */
+const MAX_TOTAL_BYTES = 8 * 1024 * 1024;
+export const RETENTION_MICROS = 120_000_000;
+
+interface Entry {
+  readonly addedAt: number;
+  /** The size of the buffer that the message keeps alive. */
+  readonly cost: number;
+  chunks: readonly Chunk[] | null;
+}
+
+/**
+ * The latest large messages that a node has sent or received. They are neither copied nor hashed until a slow link calls
+ * for their chunks.
+ */
+export class RecentMessages {
+  /** Oldest first. */
+  readonly #entries = new Map<Uint8Array, Entry>();
+  #cost = 0;
+
+  add(bytes: Uint8Array, now: () => number): void {
+    if (bytes.length < MIN_BYTES || this.#entries.has(bytes)) return;
+    const cost = bytes.buffer.byteLength;
+    if (cost > MAX_TOTAL_BYTES) return;
+    this.#entries.set(bytes, { addedAt: now(), cost, chunks: null });
+    this.#cost += cost;
+    this.#evictWhile(() => this.#cost > MAX_TOTAL_BYTES);
+  }
+
+  expire(now: number): void {
+    this.#evictWhile(({ addedAt }) => now - addedAt >= RETENTION_MICROS);
+  }
+
+  chunksOf(bytes: Uint8Array): readonly Chunk[] {
+    const entry = this.#entries.get(bytes);
+    if (entry === undefined) return splitIntoChunks(bytes);
+    entry.chunks ??= splitIntoChunks(bytes);
+    return entry.chunks;
+  }
+
+  /** Returns views of those of the chunks that some message contains, by digest. */
+  find(digests: ReadonlySet<string>): Map<string, Uint8Array> {
+    const found = new Map<string, Uint8Array>();
+    for (const bytes of this.#entries.keys()) {
+      for (const { start, end, digest } of this.chunksOf(bytes)) {
+        if (digests.has(digest)) found.set(digest, bytes.subarray(start, end));
+      }
+    }
+    return found;
+  }
+
+  #evictWhile(isDue: (entry: Entry) => boolean): void {
+    for (const [bytes, entry] of this.#entries) {
+      if (!isDue(entry)) return;
+      this.#entries.delete(bytes);
+      this.#cost -= entry.cost;
+    }
+  }
+}
