@@ -138,7 +138,7 @@ export class EpochManager {
       },
       changed: (peer) => this.#onPeer(peer),
       unexpected: (call) => this.#connections.onUnexpectedCall(call),
-      congestion: (members) => this.links.onCongestion(members, this.#member?.genesis.epoch.members ?? []),
+      ...this.links.createHandlers(() => this.#member?.genesis.epoch),
       greeting: () => this.#catchUp?.handshake ?? null,
     };
     this.#transport = await cleanUpOnError(network(handlers), async (error) => member?.end(error));

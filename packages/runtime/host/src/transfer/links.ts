@@ -1,6 +1,8 @@
 import type { Lane, NodeId } from '@hypersync/interface';
-import type { Transport } from '@hypersync/network';
+import { hasFeature } from '@hypersync/kv-model';
+import type { Transport, TransportHandlers } from '@hypersync/network';
 import { MechanismClock } from '../driver/mechanism-clock.ts';
+import type { Epoch } from '../epoch/epoch.ts';
 import { encodePeerMessage, PEER_CHANNEL, type PeerMessage } from '../epoch/peer-messages.ts';
 import { Congestion } from '../primitives/congestion.ts';
 import type { Time } from '../primitives/time.ts';
@@ -36,7 +38,15 @@ export class Links implements TransferPeers {
     return this.#transport()?.bulkProgress?.(from) ?? 0;
   }
 
-  onCongestion(congested: readonly NodeId[], members: readonly { readonly id: NodeId }[]): void {
+  /** Returns the transport's handlers for slow links. */
+  createHandlers(currentEpoch: () => Epoch | undefined): Pick<TransportHandlers, 'congestion' | 'mayOfferChunks'> {
+    return {
+      congestion: (congested) => this.#onCongestion(congested, currentEpoch()?.members ?? []),
+      mayOfferChunks: () => hasFeature(currentEpoch()?.featureVersion, 'chunkOffers'),
+    };
+  }
+
+  #onCongestion(congested: readonly NodeId[], members: readonly { readonly id: NodeId }[]): void {
     this.congestion.update(congested);
     this.clock.update(congested, members);
     this.repairs.update(congested);
