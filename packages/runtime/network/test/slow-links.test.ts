@@ -114,3 +114,37 @@ it.concurrent.for([
     await eventually(() => expect(receiver.received).toHaveLength(1));
   },
 );
+
+it.concurrent.for(['toServer', 'toClient'] as const)(
+  'disconnects a member that loses large packets also from peers that have sent none (%s)',
+  async (direction, test) => {
+    const { link, n1, n2, n3 } = await trioWithSlowMember(test, true);
+    link.bytesPerSecond = Infinity;
+    link.largestBurst[direction] = 1450;
+    const [sender, receiver] = direction === 'toServer' ? [n1, n3] : [n3, n1];
+    sender.transport.send(receiver.transport.self, 1, new Uint8Array(3000), 'bulk');
+    await eventually(() =>
+      test
+        .expect(n2.transport.peers())
+        .toMatchObject([{ connected: false, problem: test.expect.stringMatching('MTU') }]),
+    );
+  },
+);
+
+it.concurrent('keeps the other peers of a member when only one path loses large packets', async (test) => {
+  const { link, n1, n2 } = await linkedPair(test, 500);
+  const n3 = await openMember('n3', { heartbeatInterval: 500, insecure: true });
+  test.onTestFinished(() => n3.transport.close({ drainMs: 0 }));
+  const sound = new SlowLink();
+  test.onTestFinished(() => sound.close());
+  n3.transport.connect([{ id: 'n1', address: n1.transport.address }]);
+  n1.transport.connect([...n1.transport.peers(), { id: 'n3', address: await sound.proxy(n3.transport.address) }]);
+  await eventually(() => test.expect(allConnected(n3)).toBe(true));
+  const before = sound.carried;
+
+  link.largestBurst.toServer = 1450;
+  n1.transport.send('n2', 1, new Uint8Array(3000), 'bulk');
+  await eventually(() => test.expect(allConnected(n2)).toBe(false));
+  await eventually(() => test.expect(sound.carried - before).toBeGreaterThan(20_000));
+  test.expect(allConnected(n3)).toBe(true);
+});

@@ -30,6 +30,8 @@ const SMALL_PACKET = 400;
 /** An offer costs a round trip, so the rest of the message must have this many bytes and take this many of them. */
 const WORTH_AN_OFFER = { bytes: 32 * 1024, roundTrips: 8 };
 
+const PROBE_INTERVAL_MICROS = 5_000_000;
+
 const noSignals = (): Required<Signals> => ({
   ping: null,
   pong: null,
@@ -59,7 +61,7 @@ export class LaneStream implements FrameReader {
   #offer: Offer | null = null;
   /** Whether the peer acknowledges marks, which its first heartbeat shows. If not, only TCP paces the lane. */
   #peerAcknowledges: boolean | null = null;
-  #hasProbed = false;
+  #probedAt = Number.NEGATIVE_INFINITY;
   #onProbePassed: (() => void) | null = null;
   #isEnding = false;
   /** The payload bytes of all messages that were queued. */
@@ -194,9 +196,12 @@ export class LaneStream implements FrameReader {
     this.#receivedFlags = flags;
   }
 
+  /** Sends a large frame, which the peer answers with another. The interval keeps an answer from being answered. */
   probe(): void {
-    if (!this.#hasProbed) this.#signals.probe = true;
-    this.#hasProbed = true;
+    if (this.#now() - this.#probedAt < PROBE_INTERVAL_MICROS) return;
+    this.#probedAt = this.#now();
+    this.#signals.probe = true;
+    this.sendMark();
   }
 
   offer(bytes: Uint8Array): void {

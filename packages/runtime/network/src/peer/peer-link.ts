@@ -149,6 +149,16 @@ export class PeerLink {
     stream.sendFlags(flags);
   }
 
+  /** Whether the peer is disconnected because large packets do not seem to pass. */
+  get isStalled(): boolean {
+    return this.#problem === STALLED;
+  }
+
+  /** Sends large packets in both directions, so that the link stalls if it loses those. */
+  probe(): void {
+    if (this.#connected) this.#lanes.bulk.stream?.probe();
+  }
+
   /** Disconnects the peer if a lane has stalled. Must be called every `PROGRESS_CHECK_MS`. */
   checkProgress(isCongested: boolean): void {
     if (this.#path === 'stalling') return this.#closeStalled();

@@ -53,6 +53,8 @@ export class ProgressMonitor {
     const isLasting = this.#congestedChecks >= LASTING_CHECKS;
     const isCongested = isLasting || links.some(({ congestion }) => congestion.isSustained);
     for (const link of links) link.checkProgress(isCongested);
+    // If the fault is at this node, its other links have it too, and look sound for as long as messages are small.
+    if (links.some(({ isStalled }) => isStalled)) for (const link of links) link.probe();
     this.#isAnnounced = this.#congested.includes(this.#self);
     this.reportCongestion();
   }

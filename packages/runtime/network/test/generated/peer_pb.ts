@@ -64,7 +64,7 @@ export type Frame = Message<'hypersync.network.v1.Frame'> & {
   flags?: number | undefined;
 
   /**
-   * Padding that shows whether large packets pass. A receiver that has sent none on this stream adds one to its pong.
+   * Padding that shows whether large packets pass. A receiver that has sent none in the last 5 s answers with one.
    *
    * @generated from field: optional bytes probe = 7;
    */
