@@ -83,9 +83,12 @@ function remedyFor({ kind }: Unreadiness, running: Running): string {
   if (isInProgress(running.upgrade) && running.upgrade?.isStuck === false)
     return 'An upgrade is restarting members, so leave them to it. Follow it with hypersync upgrade watch.';
   const down = downMembers(running);
+  if (kind === 'behind' && running.mayStillFail < 0 && down.length > 0)
+    return `Use another member meanwhile, and repair the connection to ${quotedList(down)}, from which it may need the decisions.`;
   if (kind === 'behind')
     return 'Wait for it to catch up. If the lag does not shrink, check its log, its disk and its network, or replace it.';
   if (down.length === 0) return 'All members are reachable. Wait a moment for them to elect a leader or to catch up.';
+  if (running.identity?.alarms.length) return 'Resolve the alarm about the identity of its peers first.';
   const blank = running.identity?.withoutData ?? [];
   if (blank.length > 0)
     return `Members have lost their data (${quotedList(blank)}). Run hypersync status on one of them for the steps.`;

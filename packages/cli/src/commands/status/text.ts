@@ -66,6 +66,10 @@ function identityLines(identity: IdentityStatus | null, style: Style): readonly 
 const mechanismText = (running: Running | null): string =>
   running === null ? '-' : `${running.mechanism.id} ${running.mechanism.version}, epoch ${running.epoch}`;
 
+const NO_QUORUM = 'The cluster has lost its quorum and makes no decisions.';
+/** A node that is behind has heard of decisions, so the others may well be a quorum. */
+const NO_CURRENT_QUORUM = 'This node reaches no quorum of members that are up to date.';
+
 function clusterLines(running: Running | null, problem: HyperSyncError | null, style: Style): readonly string[] {
   if (running === null) return ['', style.red(problem?.message ?? 'The node is not responding.')];
   const { node, members, mayStillFail, ready, reason } = running;
@@ -94,7 +98,7 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
       .filter(({ lag, connected }) => lag !== null && lag > 0 && (!connected || leader === null))
       .map(({ id, lag }) => `Node "${id}" is ${lag === 1 ? '1 update' : `${lag} updates`} behind.`),
     mayStillFail < 0
-      ? style.red('The cluster has lost its quorum and makes no decisions.')
+      ? style.red(reason?.kind === 'behind' ? NO_CURRENT_QUORUM : NO_QUORUM)
       : `The cluster tolerates ${moreFailures(mayStillFail)}.`,
     ...transferLines(running.transfer),
     ...stateLines(running, style),

@@ -93,7 +93,7 @@ export function exclusionError(self: NodeId, { kind, epoch }: StoredExclusion): 
   if (kind === 'removed') return notMemberError(self, 'it was removed', true);
   return new HyperSyncError(
     codes.nodeNotRunning,
-    `Node "${self}" has stopped serving, because its cluster was founded under the names of an older one. To join the older cluster, stop the node, copy its data directory if you need its writes, run hypersync wipe --force --forget-cluster, and start it with --join true. To keep this cluster instead, do that on the members of the older one, delete the file "excluded" in this node's data directory, and restart it.`,
+    `Node "${self}" has stopped serving, because its cluster was founded under the names of an older one. That may be a single old host, so first run hypersync status on the members of both. Then stop the members of the cluster that you do not want, copy their data directories if you need their writes, run hypersync wipe --force --forget-cluster on each, and start them with --join true. If you keep this cluster, also delete the file "excluded" in this node's data directory, and restart it.`,
     { hint: 'Use another member meanwhile.' },
   );
 }
