@@ -10,4 +10,6 @@ export const MECHANISM_FEATURES = {
   absentMembers: 4,
   /** The members of an approximate agreement accept a rotation at any distance from the identity. */
   anyRotation: 4,
+  /** At the end of an epoch, replicas of registers exchange only those that differ. */
+  rangeDigests: 4,
 } as const;
