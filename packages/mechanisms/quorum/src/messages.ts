@@ -35,10 +35,7 @@ export type Message =
       readonly register: Register;
     }
   | { readonly type: 'store-reply'; readonly boot: number; readonly id: number }
-  /**
-   * Votes to end the epoch. A frozen receiver replies with its registers after the key `after` (null: from the start).
-   */
-  | { readonly type: 'frontier'; readonly boot: number; readonly sign: StopSign; readonly after: string | null }
+  | Frontier
   | FrontierPage
   | RangeQuery
   | RangePage
@@ -46,6 +43,22 @@ export type Message =
   | CollectReply
   /** A liveness probe. If `asks` is true, the receiver replies with one. */
   | { readonly type: 'hello'; readonly boot: number; readonly asks: boolean };
+
+/** Votes to end the epoch. A frozen receiver replies with its registers after the key `after` (null: from the start). */
+export interface Frontier {
+  readonly type: 'frontier';
+  readonly boot: number;
+  readonly sign: StopSign;
+  readonly after: string | null;
+  /** From feature version 4 on, the sender's own registers after that key, which the reply may leave out. */
+  readonly ranges?: readonly RangeDigest[];
+}
+
+/** Describes the registers after the previous range, up to and including the key `last`. */
+export interface RangeDigest {
+  readonly last: string;
+  readonly digest: Uint8Array;
+}
 
 export interface FrontierPage {
   readonly type: 'frontier-page';
@@ -106,13 +119,19 @@ const TYPES = [
   'collect-reply',
 ] as const satisfies readonly Message['type'][];
 
+/** The code of a `frontier` message with ranges. */
+const FRONTIER_WITH_RANGES = TYPES.length;
+
 const VERSION = 1;
 const MAX_PAGE = 65_536;
 export const PAGE_BYTES = 262_144;
 export const MAX_METADATA = 65_536;
+export const MAX_RANGES = 64;
+export const DIGEST_BYTES = 16;
 
 export function encodeMessage(epoch: number, m: Message): Uint8Array {
-  const w = new ByteWriter(128).u8(VERSION).varint(epoch).u8(TYPES.indexOf(m.type)).varint(m.boot);
+  const code = m.type === 'frontier' && m.ranges !== undefined ? FRONTIER_WITH_RANGES : TYPES.indexOf(m.type);
+  const w = new ByteWriter(128).u8(VERSION).varint(epoch).u8(code).varint(m.boot);
   writeBody(w, m);
   return w.finish();
 }
@@ -134,6 +153,7 @@ function writeBody(w: ByteWriter, m: Message): void {
     case 'frontier':
       writeSign(w, m.sign);
       writeCursor(w, m.after);
+      if (m.ranges !== undefined) w.list(m.ranges, (writer, { last, digest }) => writer.string(last).bytes(digest));
       return;
     case 'frontier-page':
       writeSign(w, m.sign);
@@ -163,9 +183,11 @@ function writeBody(w: ByteWriter, m: Message): void {
 export function decodeMessage(epoch: number, bytes: Uint8Array): Message | null {
   const r = new ByteReader(bytes);
   if (r.u8() !== VERSION || r.varint() !== epoch) return null;
-  const type = TYPES[r.u8()];
+  const code = r.u8();
+  const type = code === FRONTIER_WITH_RANGES ? 'frontier' : TYPES[code];
   if (type === undefined) return null;
-  const message = readBody(r, type, r.varint());
+  const body = readBody(r, type, r.varint());
+  const message = code === FRONTIER_WITH_RANGES ? { ...body, ranges: readRanges(r) } : body;
   return r.done() ? message : null;
 }
 
@@ -222,6 +244,10 @@ function writeRegisters(w: ByteWriter, registers: readonly KeyedRegister[]): Byt
 
 function readRegisters(r: ByteReader): readonly KeyedRegister[] {
   return r.list(MAX_PAGE, (reader) => ({ key: readKey(reader), register: readRegister(reader) }));
+}
+
+function readRanges(r: ByteReader): readonly RangeDigest[] {
+  return r.list(MAX_RANGES, (reader) => ({ last: readKey(reader), digest: reader.bytes(DIGEST_BYTES) }));
 }
 
 /** Reads a key. It must be well-formed Unicode, because it becomes part of a storage key. */

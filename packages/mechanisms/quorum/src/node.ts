@@ -45,6 +45,8 @@ export interface QuorumNode {
   readonly quorums: Quorums;
   /** Whether every member understands tombstones and scans. */
   readonly hasDeletes: boolean;
+  /** Whether requests for the final registers describe this replica's own. */
+  readonly sendsRanges: boolean;
   readonly boot: number;
   readonly signed: SignedValues;
   readonly fx: EffectsBuilder<'register'>;
@@ -146,6 +148,7 @@ export function createNode(init: MechanismInit, image: DurableImage): QuorumNode
     settings,
     quorums,
     hasDeletes: (init.featureVersion ?? 0) >= MECHANISM_FEATURES.stateRequests,
+    sendsRanges: (init.featureVersion ?? 0) >= MECHANISM_FEATURES.rangeDigests && settings.faultyStores === 0,
     boot: restored.boot + 1,
     signed: signedValues(init.self, table.ids, init.epoch, settings.faultyStores > 0),
     fx: new EffectsBuilder(),

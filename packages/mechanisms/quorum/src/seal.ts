@@ -1,9 +1,18 @@
 import type { Input, Micros, NodeId, Position, StopSign } from '@hypersync/interface';
-import { MAX_METADATA, PAGE_BYTES, sizeOfRegister, type FrontierPage, type Message } from './messages.ts';
+import {
+  MAX_METADATA,
+  MAX_RANGES,
+  PAGE_BYTES,
+  sizeOfRegister,
+  type Frontier,
+  type FrontierPage,
+  type KeyedRegister,
+} from './messages.ts';
 import type { Sealing } from './node-types.ts';
 import { send, type Gate, type QuorumNode } from './node.ts';
 import { abort } from './operations.ts';
 import { sendHello } from './presence.ts';
+import { describeRanges, isSameRange } from './range-digests.ts';
 import { compareRegisters, compareTags, UNWRITTEN, type Register } from './register.ts';
 import { forgetHints } from './repair.ts';
 import { abortScan } from './scans.ts';
@@ -56,14 +65,14 @@ export function beginSealing(node: QuorumNode): void {
   };
 }
 
-export function onFrontier(node: QuorumNode, from: NodeId, m: Extract<Message, { type: 'frontier' }>): void {
+export function onFrontier(node: QuorumNode, from: NodeId, m: Frontier): void {
   if (m.sign.nextEpoch <= node.epoch) {
     node.dropped++;
     return;
   }
   onStopVote(node, from, m.sign);
   if (node.frozen === null) return sendHello(node, from, false);
-  send(node, from, pageAfter(node, m.boot, m.after), frontierGate(node), 'bulk');
+  send(node, from, pageFor(node, m), frontierGate(node), 'bulk');
 }
 
 /** Returns the gate for a frontier page. The freeze and all registers must be durable, so that the page is final. */
@@ -74,22 +83,38 @@ function frontierGate(node: QuorumNode): Gate {
   return gate;
 }
 
-function pageAfter(node: QuorumNode, boot: number, after: string | null): FrontierPage {
+function pageFor(node: QuorumNode, { boot, after, ranges = [] }: Frontier): FrontierPage {
   const { keys } = node.sealing!;
-  const registers: { readonly key: string; readonly register: Register }[] = [];
-  let bytes = 0;
-  let next = after === null ? 0 : firstAfter(keys, after);
   const most = node.settings.faultyStores === 0 ? Infinity : SIGNED_PAGE;
-  while (next < keys.length && bytes < PAGE_BYTES && registers.length < most) {
-    const key = keys[next++]!;
+  const first = firstAfter(keys, after);
+  const registers: KeyedRegister[] = [];
+  let bytes = 0;
+  let next = first;
+  const add = (key: string): void => {
     const register = node.registers.get(key)!;
     bytes += sizeOfRegister(key, register);
     registers.push({ key, register });
+  };
+  const isFull = (): boolean => bytes >= PAGE_BYTES || registers.length >= most;
+  const addUpTo = (end: number): void => {
+    for (; next < end && !isFull(); next++) add(keys[next]!);
+  };
+
+  for (const range of ranges) {
+    if (isFull()) break;
+    const end = Math.max(next, firstAfter(keys, range.last));
+    if (isSameRange(node, keys.slice(next, end), range)) next = end;
+    else addUpTo(end);
   }
-  return { type: 'frontier-page', boot, sign: node.frozen!, after, registers, last: next === keys.length };
+  if (ranges.length < MAX_RANGES || next === first) addUpTo(keys.length);
+  const last = next === keys.length;
+  // The next request continues after the page's last register.
+  if (!last && registers.at(-1)?.key !== keys[next - 1]) add(keys[next - 1]!);
+  return { type: 'frontier-page', boot, sign: node.frozen!, after, registers, last };
 }
 
-function firstAfter(keys: readonly string[], after: string): number {
+function firstAfter(keys: readonly string[], after: string | null): number {
+  if (after === null) return 0;
   let [low, high] = [0, keys.length];
   while (low < high) {
     const middle = (low + high) >>> 1;
@@ -118,9 +143,11 @@ export function onFrontierPage(node: QuorumNode, from: NodeId, m: FrontierPage):
 }
 
 function request(node: QuorumNode, peer: NodeId): void {
-  const { after } = node.sealing!.cursors.get(peer)!;
+  const { cursors, keys } = node.sealing!;
+  const { after } = cursors.get(peer)!;
+  const ranges = node.sendsRanges ? { ranges: describeRanges(node, keys, firstAfter(keys, after)) } : {};
   const gate = node.frozenDirty ? 'step' : Math.max(node.frozenToken, node.bootToken);
-  send(node, peer, { type: 'frontier', boot: node.boot, sign: node.frozen!, after }, gate);
+  send(node, peer, { type: 'frontier', boot: node.boot, sign: node.frozen!, after, ...ranges }, gate);
 }
 
 /** Requests the missing pages, and seals once enough members have sent all of theirs. */

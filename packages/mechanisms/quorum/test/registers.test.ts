@@ -436,7 +436,7 @@ describe('the end of an epoch', () => {
   });
 
   test('a large frontier is sent in pages', () => {
-    const cluster = start();
+    const cluster = start(THREE, { featureVersion: 3 });
     for (let i = 0; i < 20; i++) cluster.propose('a', write(`k${i}`, 'v'.repeat(50_000)));
     cluster.run(500_000);
     cluster.log = [];

@@ -13,6 +13,7 @@ const written = fc.record({ tag, value: bytes, signature: bytes });
 const register = fc.oneof(written, fc.constant(UNWRITTEN));
 const sign = fc.record({ nextEpoch: count, metadata: bytes });
 const after = fc.option(key);
+const ranges = fc.array(fc.record({ last: key, digest: fc.uint8Array({ maxLength: 16 }) }), { maxLength: 4 });
 const type = <T extends string>(one: T): fc.Arbitrary<T> => fc.constant(one);
 const message: fc.Arbitrary<Message> = fc.oneof(
   fc.record({ type: type('query'), boot: count, id: count, key, size: fc.nat({ max: 2 ** 20 }) }),
@@ -20,6 +21,7 @@ const message: fc.Arbitrary<Message> = fc.oneof(
   fc.record({ type: type('store'), boot: count, id: count, key, register }),
   fc.record({ type: type('store-reply'), boot: count, id: count }),
   fc.record({ type: type('frontier'), boot: count, sign, after }),
+  fc.record({ type: type('frontier'), boot: count, sign, after, ranges }),
   fc.record({ type: type('hello'), boot: count, asks: fc.boolean() }),
   fc.record({
     type: type('frontier-page'),
