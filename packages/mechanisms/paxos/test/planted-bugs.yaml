@@ -69,6 +69,7 @@
   anchor: if (lengthOf(pull) >= pull.to) complete(node, pull);
   replacement: if (lengthOf(pull) >= pull.to || pull.entries.length > 0) complete(node, pull);
   story: The first part of a leader's log is accepted in its ballot before the rest is here. That half hides what earlier ballots decided from the next leader.
+  run: { nodes: 5, config: { retainedBytes: 1048576 }, faults: { loss: 0.1, partition-partial: 12, crash: 12 } }
 - id: conflicting-tail-kept
   file: src/adoption.ts
   anchor: let from = Math.min(promise.decided, node.log.length);
