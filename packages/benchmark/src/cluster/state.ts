@@ -25,6 +25,7 @@ const KEYS_PER_TRANSACTION = 128;
 /** Long enough for many snapshots, and for the members to write their index. */
 const STEADY_MS = 30_000;
 const SETTLE_MS = 2000;
+const SAMPLE_MS = 200;
 /**
  * This keeps as much log in memory as etcd's default does with single puts. It applies only during the fill, because it
  * would keep a lagging member from catching up.
@@ -36,7 +37,8 @@ const FIGURES = {
   memory: ['peak resident memory of the largest node', 'MiB', 400, 1024],
   snapshots: ['longest write stall during snapshots', 'ms', 250, 2000],
   backup: ['longest write stall during a backup', 'ms', 250, 2000],
-  catchUp: ['longest write stall while a new member catches up', 'ms', 250, 2000],
+  transfer: ['longest write stall during the transfer to a new member', 'ms', 250, 2000],
+  catchUp: ['longest write stall while a new member catches up and is added', 'ms', 250, 2000],
   restart: ['from SIGKILL and restart to a linearizable read', 'ms', 3000, 30_000],
   migration: ['write gap of a migration from raft to pbft', 'ms', 250, 2000],
   fillTime: ['time to fill', 's'],
@@ -97,12 +99,13 @@ async function measure(cluster: Store, size: StateSize, program: string): Promis
   const follower = (places[0]! + 1) % 3;
   const client = running.use(new ClientProcess(cluster));
   await client.order({ action: 'keep-writing', keys, bytes: VALUE_BYTES, depth: IN_FLIGHT }, places);
+  const takeStall = async (): Promise<number> => (await client.order({ action: 'gap' }, places)) as number;
   /** Returns the longest stall during some work and shortly after it, and the duration of the work. */
   const stallDuring = async (work: () => Promise<unknown>): Promise<[number, number]> => {
-    await client.order({ action: 'gap' }, places);
+    await takeStall();
     const seconds = await secondsOf(work);
     await setTimeout(SETTLE_MS);
-    return [(await client.order({ action: 'gap' }, places)) as number, seconds];
+    return [await takeStall(), seconds];
   };
 
   const [snapshots] = await stallDuring(() => setTimeout(STEADY_MS));
@@ -117,15 +120,40 @@ async function measure(cluster: Store, size: StateSize, program: string): Promis
   record({ restart: 1000 * restartSeconds });
   // etcd adds a member only once all others have been connected for five seconds.
   await setTimeout(3 * SETTLE_MS);
-  const [catchUp, catchUpTime] = await stallDuring(async () => {
-    processes.push(await cluster.join());
+  let stalls: Figures = {};
+  const [last, catchUpTime] = await stallDuring(async () => {
+    const joined = cluster.join().then((child) => processes.push(child));
+    if (kind === 'hypersync') stalls = await stallsOfJoining(cluster, joined, takeStall);
+    await joined;
     return untilServing(JOINER);
   });
-  record({ catchUp, catchUpTime });
+  record({ ...stalls, catchUp: Math.max(last, stalls.catchUp ?? 0), catchUpTime });
   // A migration needs every member.
   if (kind === 'hypersync' && !Number.isNaN(catchUpTime)) {
     const [migration] = await stallDuring(() => hypersync('migrate', 'start', '--to', 'pbft'));
     record({ migration });
+  }
+  return figures;
+}
+
+/**
+ * Samples the stalls until a member has been added. Those that end while it is still fetching belong to the transfer,
+ * and not to the change of epoch.
+ *
+ * @param takeStall Returns the longest stall since its last call.
+ */
+async function stallsOfJoining(
+  cluster: Store,
+  joined: Promise<unknown>,
+  takeStall: () => Promise<number>,
+): Promise<Figures> {
+  const figures: Figures = {};
+  while (await Promise.race([joined.then(() => false), setTimeout(SAMPLE_MS, true)])) {
+    const stall = await takeStall();
+    const answer = await fetch(`${cluster.api(0)}/v1/cluster/migration`);
+    const { joining = [] } = (await answer.json()) as { readonly joining?: readonly unknown[] };
+    figures.catchUp = Math.max(figures.catchUp ?? 0, stall);
+    if (joining.length > 0) figures.transfer = Math.max(figures.transfer ?? 0, stall);
   }
   return figures;
 }
