@@ -86,6 +86,22 @@ it('a second process with the key of a running member raises an alarm and replac
   expect((await original.rest('GET', '/v1/cluster')).epoch).toBe(1);
 });
 
+it('a founder that was told to forget its cluster still stops when the majority of that returns', async () => {
+  const [founder, ...others] = await startCluster(host, 'forgotten', 'raft', 3);
+  const members = founder.settings.peers.map(({ id, address }: Record<string, string>) => ({ id, address }));
+  await founder.rest('POST', '/v1/cluster/migration', { mechanism: 'raft', members });
+  for (const member of others) await put(member, 'blue');
+  for (const member of [founder, ...others]) await member.kill();
+  await founder.cli('wipe', '--force', '--forget-cluster');
+  founder.edit((file) => file.setIn(['consensus', 'peers'], founder.settings.peers.slice(0, 1)));
+  await founder.start();
+  await put(founder, 'red');
+
+  for (const member of others) await member.start();
+  await eventually(() => expect(founder.rest('GET', '/readyz')).rejects.toThrow('names of an older one'));
+  await expectValue(others[0], 'blue');
+});
+
 it('a removed member serves nothing after a restart, and one command wipes it with its data keys', async () => {
   const [first, second, removed] = await startCluster(host, 'removed', 'raft', 3);
   await put(removed, 'blue');
@@ -109,6 +125,9 @@ it('a removed member serves nothing after a restart, and one command wipes it wi
   const files = readdirSync(pathOf(removed), { recursive: true, withFileTypes: true }).filter((one) => one.isFile());
   const left = files.map(({ parentPath, name }) => readFileSync(join(parentPath, name), 'latin1')).join();
   expect(['color', 'a data key', 'node.wiping'].filter((text) => left.includes(text))).toEqual(['node.wiping']);
+  const readClusterFile = () => JSON.parse(readFileSync(pathOf(removed, 'n3.cluster.json'), 'utf8'));
+  const { clusterId } = readClusterFile();
   await removed.cli('wipe', '--forget-cluster');
-  expect(existsSync(pathOf(removed, 'n3.cluster.json'))).toBe(false);
+  expect(readClusterFile()).toEqual({ forgotten: { clusterId, members: ['n1', 'n2', 'n3'] } });
+  expect(await removed.cli('wipe')).toMatchObject({ clusterFile: null });
 });

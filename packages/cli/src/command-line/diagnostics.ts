@@ -51,7 +51,7 @@ export function addDiagnostics(add: Add): void {
     .option('--data-dir <dir>', 'data directory, if the node runs with --data-dir (services do)')
     .option('--cluster-file <file>', 'cluster file, if it is not in the configuration or beside it')
     .option('--force', 'wipe a node that is still a member, or has missed its removal')
-    .option('--forget-cluster', 'also delete the cluster file, so that the node can found or join another cluster')
+    .option('--forget-cluster', 'also reset the cluster file, so that the node can found or join another cluster')
     .addHelpText('after', '\nExample:\n  hypersync wipe --config cluster/c/node.yaml\n');
   add<ReplayFlags>(
     'replay [file-or-data-dir...]',

@@ -1,7 +1,7 @@
-import { existsSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
-import { cannotWrite, codes, HyperSyncError } from '@hypersync/base';
-import { wipeNode, type WipeOptions } from '@hypersync/host';
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { codes, HyperSyncError } from '@hypersync/base';
+import { forgetCluster, openClusterFile, wipeNode, type WipeOptions } from '@hypersync/host';
 import { dataDirOf } from '@hypersync/server/configuration';
 import { offerOf, readConfiguration, type ConfigurationFlags } from '../../configuration.ts';
 import type { Context } from '../../context.ts';
@@ -19,11 +19,11 @@ export function wipe(context: Context, flags: WipeFlags): Promise<number> {
   return withInstallation(context, undefined, async (host) => {
     const configuration = readConfiguration(context, flags, { ...offerOf(host, context), acceptsAny: true });
     const { nodeId, identity } = configuration;
-    const { force = false, forgetCluster = false } = flags;
+    const { force = false, forgetCluster: forgets = false } = flags;
     const dataDir = dataDirOf(context.root, configuration);
     const keyDir = configuration.dataKeyDir ?? join(dataDir, 'personal-data');
     const exists = existsSync(join(dataDir, 'epochs'));
-    if (!exists && !(force && forgetCluster))
+    if (!exists && !(force && forgets))
       throw new HyperSyncError(codes.invalidEpoch, `${dataDir} is not the data directory of a node.`, {
         hint: 'If the node runs as a service, or otherwise with --data-dir, pass the same --data-dir here.',
       });
@@ -31,20 +31,22 @@ export function wipe(context: Context, flags: WipeFlags): Promise<number> {
     const { hadKeys } = exists ? await wipeAsOwner({ nodeId, dataDir, keyDir, force }) : { hadKeys: false };
     const clusterFile =
       identity?.clusterFile !== undefined && existsSync(identity.clusterFile) ? identity.clusterFile : null;
-    if (forgetCluster && clusterFile !== null) remove(clusterFile);
+    if (forgets && clusterFile !== null) await forgetAsOwner(clusterFile);
+    const { found, forgotten } = await openClusterFile(clusterFile ?? undefined, false);
+    const hasForgotten = forgets || (found === null && forgotten !== null);
 
     const lines = [
       exists
         ? `The data of node "${nodeId}" in ${dataDir} is deleted. Its audit log is kept.`
         : `There is no data in ${dataDir}.`,
       ...(hadKeys ? [`Its data keys in ${keyDir} are destroyed.`] : []),
-      clusterFileText(clusterFile, forgetCluster),
+      clusterFileText(clusterFile, hasForgotten),
     ];
     const facts = {
       node: nodeId,
       dataDir,
       keyDir: hadKeys ? keyDir : null,
-      clusterFile: forgetCluster ? null : clusterFile,
+      clusterFile: hasForgotten ? null : clusterFile,
     };
     context.report.result({ schemaVersion: 1, kind: 'wiped', ...facts }, lines.map(plain).join('\n'));
     return 0;
@@ -57,17 +59,15 @@ async function wipeAsOwner(options: WipeOptions): Promise<{ readonly hadKeys: bo
   return await wipeNode(options);
 }
 
-function remove(path: string): void {
-  try {
-    rmSync(path);
-  } catch (cause) {
-    throw cannotWrite(path, cause);
-  }
+async function forgetAsOwner(path: string): Promise<void> {
+  using acting = new DisposableStack();
+  acting.defer(actAsOwnerOf(dirname(path)));
+  await forgetCluster(path);
 }
 
-function clusterFileText(path: string | null, isRemoved: boolean): string {
+function clusterFileText(path: string | null, hasForgotten: boolean): string {
   if (path === null)
     return 'No cluster file was found. If the node has one elsewhere, as a service does, name it with --cluster-file.';
-  if (isRemoved) return 'It has forgotten its cluster.';
+  if (hasForgotten) return 'It has forgotten its cluster.';
   return `It remembers its cluster in ${path}. To use it for another cluster, add --forget-cluster.`;
 }

@@ -21,16 +21,28 @@ export interface RememberedCluster {
   readonly members: readonly ClusterMember[];
 }
 
-export interface ClusterFile {
-  /** The content when the node started; null if there was no file. */
+/** A cluster that an operator has told the node to forget. It is the field `forgotten` of the file. */
+export interface ForgottenCluster {
+  readonly clusterId: string;
+  readonly members: readonly string[];
+}
+
+interface Content {
+  /** The node's cluster when it started; null if it had none. */
   readonly found: RememberedCluster | null;
+  readonly forgotten: ForgottenCluster | null;
+}
+
+export interface ClusterFile extends Content {
   /** Whether an earlier process could have written the file, so that its absence suggests a first start. */
   readonly isWritable: boolean;
-  /** Replaces the file durably, or removes it. Calls must not overlap. */
+  /** Replaces the node's cluster durably, or removes it. Calls must not overlap. */
   write(cluster: RememberedCluster | null): Promise<void>;
 }
 
-export const NO_CLUSTER_FILE: ClusterFile = { found: null, isWritable: false, write: async () => {} };
+const EMPTY: Content = { found: null, forgotten: null };
+
+export const NO_CLUSTER_FILE: ClusterFile = { ...EMPTY, isWritable: false, write: async () => {} };
 
 const isRememberedCluster = record<RememberedCluster>({
   clusterId: nullable(isRandomId),
@@ -48,6 +60,10 @@ const isRememberedCluster = record<RememberedCluster>({
   ),
 });
 
+const hasForgotten = record<{ readonly forgotten: ForgottenCluster }>({
+  forgotten: record<ForgottenCluster>({ clusterId: isRandomId, members: list(anyText) }),
+});
+
 /**
  * @param isNeeded Whether the node has no data. Otherwise an unusable file is replaced when the node starts.
  * @throws HS-2024 or HS-2027 if it is needed, and is damaged or unreadable.
@@ -56,34 +72,51 @@ export async function openClusterFile(path: string | undefined, isNeeded: boolea
   if (path === undefined) return NO_CLUSTER_FILE;
   const [reading, writing] = await Promise.allSettled([read(path), access(dirname(path), constants.W_OK)]);
   if (reading.status === 'rejected' && isNeeded) throw reading.reason;
+  const content = reading.status === 'fulfilled' ? reading.value : EMPTY;
   return {
-    found: reading.status === 'fulfilled' ? reading.value : null,
+    ...content,
     isWritable: writing.status === 'fulfilled',
-    write: (cluster) => write(path, cluster),
+    write: (found) => write(path, { ...content, found }),
   };
 }
 
-async function read(path: string): Promise<RememberedCluster | null> {
+/** Lets a stopped node found another cluster. The file keeps what it takes to recognize members of the former one. */
+export async function forgetCluster(path: string): Promise<void> {
+  const { found, forgotten } = await openClusterFile(path, false);
+  const own =
+    found?.clusterId == null ? null : { clusterId: found.clusterId, members: found.members.map(({ id }) => id) };
+  await write(path, { found: null, forgotten: own ?? forgotten });
+}
+
+async function read(path: string): Promise<Content> {
   let bytes: Uint8Array;
   try {
     bytes = await readFile(path);
   } catch (thrown) {
-    if ((thrown as NodeJS.ErrnoException).code === 'ENOENT') return null;
+    if ((thrown as NodeJS.ErrnoException).code === 'ENOENT') return EMPTY;
     throw storageError(thrown, `Cannot read ${path}`);
   }
   const cluster = decode(bytes, isRememberedCluster);
-  if (cluster !== null && cluster.members.length > 0) return cluster;
+  const rest = decode(bytes, hasForgotten);
+  const forgotten = rest?.forgotten ?? null;
+  if (cluster !== null && cluster.members.length > 0) return { found: withoutForgotten(cluster), forgotten };
+  if (rest !== null && Object.keys(rest).length === 1) return { found: null, forgotten };
   throw new HyperSyncError(codes.storageCorrupt, `The node has no data, and its cluster file ${path} is damaged.`, {
     hint: 'Delete the file. If the cluster has other members, then start the node with --join true.',
   });
 }
 
-async function write(path: string, cluster: RememberedCluster | null): Promise<void> {
+function withoutForgotten({ clusterId, incarnation, epoch, mechanism, members }: RememberedCluster): RememberedCluster {
+  return { clusterId, incarnation, epoch, mechanism, members };
+}
+
+async function write(path: string, { found, forgotten }: Content): Promise<void> {
+  const fields = { ...found, ...(forgotten !== null && { forgotten }) };
   try {
-    if (cluster === null) {
+    if (found === null && forgotten === null) {
       await rm(path, { force: true });
     } else {
-      await writeFile(`${path}.new`, `${JSON.stringify(cluster, null, 2)}\n`, { flush: true });
+      await writeFile(`${path}.new`, `${JSON.stringify(fields, null, 2)}\n`, { flush: true });
       await rename(`${path}.new`, path);
     }
     await flush(dirname(path));

@@ -270,12 +270,14 @@ export class Identity {
 
   /**
    * A peer proves that its cluster is the older one by knowing an earlier incarnation of this node. That does not count
-   * if this cluster has a member of its own under the peer's name, as after it was rebuilt.
+   * after a rebuild: if this cluster has a member of its own under the peer's name, or has forgotten the peer's cluster.
    */
   #checkForOlderCluster(member: EpochMember): void {
     const { view } = this;
     const { number } = member.genesis.epoch;
+    const { leftovers } = view;
     const objectors = view.reports.where((report, id) => {
+      if (leftovers.includes(id)) return false;
       const isOwnName = (view.expectedOf(id) ?? report.incarnation) === report.incarnation;
       return view.isObjection(report) && isOwnName && (view.isForeign(id) || (number === 1 && report.epoch > 1));
     });

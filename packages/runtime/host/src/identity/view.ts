@@ -162,6 +162,14 @@ export class IdentityView {
     return report?.standing === 'member' && report.clusterId === null && report.epoch > this.lastEpoch;
   }
 
+  /** Returns the peers that are left over from a cluster which the operator gave up, unless they are its majority. */
+  get leftovers(): readonly NodeId[] {
+    const { forgotten } = this.node.settings.clusterFile;
+    if (forgotten === null) return [];
+    const peers = this.reports.where(({ clusterId }, id) => clusterId === forgotten.clusterId && this.isForeign(id));
+    return 2 * peers.length > forgotten.members.length ? [] : peers;
+  }
+
   get alarms(): readonly IdentityAlarm[] {
     const foreign = this.connected.filter((peer) => this.isForeign(peer));
     const duplicated = this.reports.where((_, peer) => this.reports.isDuplicated(peer));

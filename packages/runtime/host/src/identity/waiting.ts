@@ -1,6 +1,6 @@
 /** @file Tells the operator why a node or its peer does not take part yet, and what would change that. */
 import { codes } from '@hypersync/base';
-import type { Descriptor, NodeId } from '@hypersync/interface';
+import type { NodeId } from '@hypersync/interface';
 import { needsAllToSeal } from '../epoch/fault-model.ts';
 import type { RejoinRefusal } from '../epoch/identity.ts';
 import { quorumOf } from '../epoch/quorum.ts';
@@ -14,7 +14,7 @@ const REFUSALS: Readonly<Record<RejoinRefusal, string>> = {
 };
 
 const REBUILD =
-  'stop every member, run hypersync wipe --force --forget-cluster on each, start them, and run hypersync snapshot restore FILE --exact with the latest backup';
+  'rebuild the cluster, which loses the writes since its latest backup. Check that backup with hypersync snapshot verify FILE. Stop every member, copy any data directories and data keys that are left, and run hypersync wipe --force --forget-cluster on each. Start them, and run hypersync snapshot restore FILE --exact, and hypersync personal-data keys restore FILE if you have a key backup';
 
 /** Returns null for a node that takes part, and for a new one that waits to be added. */
 export function explainWaiting(view: IdentityView): string | null {
@@ -68,22 +68,36 @@ function hasQuorum(view: IdentityView): boolean {
 function quorumStep(view: IdentityView): string {
   if (hasQuorum(view))
     return 'The other members are a quorum. If they do not admit it soon, run hypersync status on one of them.';
-  const { others, connected, reports, cluster } = view;
+  const { others, connected, reports } = view;
   if (others.every((id) => connected.includes(id) && isWithoutData(reports.of(id)?.standing)))
     return `No member has its data. Put the data directories back, or ${REBUILD}.`;
   const away = others.filter((id) => !connected.includes(id));
   const first =
     away.length === 0 ? 'If no data directory can be put back' : `Start ${away.join(', ')}. If that gives no quorum`;
+  const last = lastResort(view);
   if (connected.length === 0)
-    return `No member has connected to it. If they run, check hypersync status on one of them: they may not reach its address, or another process may have its name. ${first}, ${lastResort(cluster.descriptor, away)}.`;
-  return `The members that have their data are no quorum without it. ${first}, ${lastResort(cluster.descriptor, away)}.`;
+    return `No member has connected to it. If they run, check hypersync status on one of them: they may not reach its address, or another process may have its name. ${first}, ${last}.`;
+  return `The members that have their data are no quorum without it. ${first}, ${last}.`;
 }
 
-function lastResort(descriptor: Descriptor, away: readonly NodeId[]): string {
-  if (needsAllToSeal(descriptor))
-    return `run hypersync members remove ${away.join(' ')} --allow-weaker on a member that has its data. If there is none, ${REBUILD}`;
+function lastResort(view: IdentityView): string {
+  const { descriptor } = view.cluster;
+  if (needsAllToSeal(descriptor)) return `${removeAndAdd(view)}. If there is no such member, ${REBUILD}`;
   if (descriptor.guarantee !== 'total-order' || descriptor.faults.model !== 'crash') return REBUILD;
   return `stop a member that has its data, check that its peers setting lists all members, run hypersync recover --force-new-cluster there, and start it. This node then joins by itself. If there is no such member, ${REBUILD}`;
+}
+
+/** Members that are no majority can start an epoch only without all the others, and so without this node too. */
+function removeAndAdd(view: IdentityView): string {
+  const { self } = view.node;
+  const intact = intactPeers(view);
+  const leaving = view.cluster.members.filter(({ id }) => !intact.includes(id));
+  const { address = '', publicKey = '' } = leaving.find(({ id }) => id === self) ?? {};
+  const add = `hypersync members add ${self}=${address || 'HOST:PORT'}${publicKey === '' ? '' : ` --public-key ${publicKey}`}`;
+  if (intact.length === 0)
+    return `run hypersync members remove with --allow-weaker and the names of all members without data, on one that has its data, and then ${add}`;
+  const names = leaving.map(({ id }) => id).join(' ');
+  return `run hypersync members remove ${names} --allow-weaker on a member that has its data, and then ${add}`;
 }
 
 /** Returns why a reachable peer exchanges no votes with this node, or null if their identities allow it. */

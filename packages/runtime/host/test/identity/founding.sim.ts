@@ -115,6 +115,24 @@ it('a second cluster stops serving for good when a member of the first returns, 
     for (const id of 'ab') await expect(put(world, id, 'green')).rejects.toThrow('names of an older one');
   }));
 
+it('a cluster that an operator has rebuilt goes on when one old host returns, and raises an alarm', () =>
+  inCluster('raft', 'abc', {}, async (world) => {
+    await ready(world, 'abc');
+    await put(world, 'c', 'blue');
+    world.kill('c');
+    for (const id of 'ab') world.forgetCluster(id);
+    world.oracle.forgetCluster();
+    world.oracle.allowDamage();
+    for (const id of 'ab') await world.restart(id);
+    await ready(world, 'ab');
+    await put(world, 'a', 'red');
+    await world.restart('c');
+    await world.simulation.pass(5000);
+    await put(world, 'b', 'green');
+    expect(world.node('a').identity.alarms).toMatchObject([{ kind: 'foreign-cluster', peer: 'c' }]);
+    expect([await valuesAt(world, 'a'), world.node('c').isReady]).toEqual([['green'], false]);
+  }));
+
 it.for([3, 4])('at feature version %i, members that are all blank found a new cluster', (featureVersion) =>
   inCluster('raft', 'abc', { featureVersion }, async (world) => {
     await ready(world, 'abc');

@@ -55,6 +55,22 @@ it('a member that rejoins does not report those that rejoined before it', () =>
     expect([...rejoined].sort()).toEqual(['a saw a', 'b saw a', 'c saw a']);
   }));
 
+it('crdt: the steps of a blank member work when another member is permanently lost', () =>
+  inCluster('crdt', 'abc', {}, async (world) => {
+    await put(world, 'a', 'blue');
+    await world.simulation.pass(1000);
+    world.kill('b');
+    await startBlank(world, 'c');
+    await world.simulation.pass(10_000);
+    const steps = /members remove (.+) --allow-weaker .* members add c=\S+ --public-key c\./;
+    const removed = steps.exec(world.node('c').identity.waiting!)![1]!.split(' ');
+    const members = world.node('a').epoch.members.filter(({ id }) => !removed.includes(id));
+    await world.node('a').migration.start({ mechanism: 'crdt', members }, { allowWeaker: true });
+    await setMembers(world, 'a', 'ac');
+    await ready(world, 'ac', 30_000);
+    expect(await valuesAt(world, 'c')).toEqual(['blue']);
+  }));
+
 it.for(['raft', 'crdt'])('%s: two blank members of five come back together', (mechanism) =>
   inCluster(mechanism, 'abcde', {}, async (world) => {
     await put(world, 'a', 'blue');

@@ -1,7 +1,7 @@
 import type { MechanismPlugin, NodeId } from '@hypersync/interface';
 import type { Transport } from '@hypersync/network';
 import { KeyValue, type BlobStore, type Geometry, type StateMachine } from '@hypersync/state';
-import { NO_CLUSTER_FILE, type RememberedCluster } from '../../../src/datadir/cluster-file.ts';
+import { NO_CLUSTER_FILE, type ForgottenCluster, type RememberedCluster } from '../../../src/datadir/cluster-file.ts';
 import type { IdentitySettings } from '../../../src/identity/view.ts';
 import { EventStream } from '../../../src/primitives/event-stream.ts';
 import { ChangeNotifier } from '../../../src/primitives/notifier.ts';
@@ -114,6 +114,7 @@ export class World {
   readonly #nodes = new Map<NodeId, Node>();
   readonly #folders: Map<NodeId, SimulatedDataDirectory>;
   readonly #clusterFiles = new Map<NodeId, RememberedCluster | null>();
+  readonly #forgotten = new Map<NodeId, ForgottenCluster>();
   #disks = 0;
   readonly #incarnations = new Map<NodeId, Incarnation>();
   readonly #transports = new Map<NodeId, Transport>();
@@ -186,6 +187,13 @@ export class World {
     this.#folders.set(id, this.#newFolder());
     if (lost === 'host') this.#clusterFiles.delete(id);
     this.oracle.wiped(id);
+  }
+
+  /** Does what `hypersync wipe --force --forget-cluster` does. */
+  forgetCluster(id: NodeId): void {
+    const { clusterId, members } = this.#clusterFiles.get(id)!;
+    this.wipe(id, 'host');
+    this.#forgotten.set(id, { clusterId: clusterId!, members: members.map((member) => member.id) });
   }
 
   /** Makes this incarnation's disk full until the returned function is called. */
@@ -323,7 +331,8 @@ export class World {
       incarnation.step('before it writes its cluster file');
       if (!incarnation.isOver) this.#clusterFiles.set(id, cluster);
     };
-    const file = { found: this.#clusterFiles.get(id) ?? null, isWritable: true, write };
+    const forgotten = this.#forgotten.get(id) ?? null;
+    const file = { found: this.#clusterFiles.get(id) ?? null, forgotten, isWritable: true, write };
     return { clusterFile: hasFiles ? file : NO_CLUSTER_FILE, rejoins, refounds, listensFirst: false };
   }
 
