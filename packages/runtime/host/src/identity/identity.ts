@@ -270,7 +270,7 @@ export class Identity {
 
   /**
    * A peer proves that its cluster is the older one by knowing an earlier incarnation of this node. That does not count
-   * after a rebuild: if this cluster has a member of its own under the peer's name, or has forgotten the peer's cluster.
+   * after a rebuild: if this cluster has a member of its own under the peer's name, or has forgotten the older one.
    */
   #checkForOlderCluster(member: EpochMember): void {
     const { view } = this;
