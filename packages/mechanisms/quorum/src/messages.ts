@@ -44,7 +44,7 @@ export type Message =
   /** A liveness probe. If `asks` is true, the receiver replies with one. */
   | { readonly type: 'hello'; readonly boot: number; readonly asks: boolean };
 
-/** Votes to end the epoch. A frozen receiver replies with its registers after the key `after` (null: from the start). */
+/** Votes to end the epoch. A frozen receiver replies with its registers after the key `after`, or from the start. */
 export interface Frontier {
   readonly type: 'frontier';
   readonly boot: number;
