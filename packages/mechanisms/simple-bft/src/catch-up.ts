@@ -46,7 +46,7 @@ function certificatesFor(s: State, { finalized, complete }: Of<'status'>): Certi
 
 /** Fetches the blocks between the finalized tip and the highest finalization, trying one peer at a time. */
 export function fetchMissing(s: State): void {
-  const wanted = missingBlock(s);
+  const wanted = missingBlock(s, s.chain.finalization);
   if (wanted === null) {
     s.fetch = null;
     return;
@@ -65,9 +65,9 @@ export function fetchMissing(s: State): void {
   s.fx.send(peer, encodeMessage({ t: 'fetch', finalized: s.chain.tip.height, height, hash }, s.setup.table));
 }
 
-function missingBlock(s: State): Tip | null {
-  if (s.chain.finalization === null || s.broken) return null;
-  const way = s.chain.pathTo(s.chain.finalization);
+function missingBlock(s: State, finalization: Certificate | null): Tip | null {
+  if (finalization === null || s.broken) return null;
+  const way = s.chain.pathTo(finalization);
   return way !== 'conflict' && 'missing' in way ? way.missing : null;
 }
 
@@ -116,10 +116,19 @@ function withAncestors(s: State, block: Block, finalized: number): Block[] {
 export function onBlocks(s: State, { blocks, certificates }: Of<'blocks'>): void {
   for (const certificate of certificates) onCertificate(s, certificate);
   const offered = new Map(blocks.map((block) => [block.key, block]));
-  for (let wanted = missingBlock(s); wanted !== null; wanted = missingBlock(s)) {
+  const { tip } = s.chain;
+  // A long chain arrives in segments, each with the finalization of its last block.
+  for (const certificate of certificates) if (certificate.kind === 'finalize') finalizeWith(s, certificate, offered);
+  if (s.chain.finalization !== null) finalizeWith(s, s.chain.finalization, offered);
+  if (s.fetch !== null && s.chain.tip !== tip) s.fetch = { ...s.fetch, until: s.now };
+}
+
+function finalizeWith(s: State, finalization: Certificate, offered: ReadonlyMap<string, Block>): void {
+  if (finalization.height <= s.chain.tip.height) return;
+  for (let wanted = missingBlock(s, finalization); wanted !== null; wanted = missingBlock(s, finalization)) {
     const block = offered.get(wanted.key);
     if (block === undefined || block.height !== wanted.height) break;
     keepNotarized(s, block);
   }
-  finalizeChain(s);
+  finalizeChain(s, finalization);
 }

@@ -5,10 +5,10 @@ import type { Block } from './block.ts';
 import { EVIDENCE_DEPTH } from './evidence.ts';
 import { encodeFinalityProof } from './finality-proof.ts';
 import type { State } from './state.ts';
+import type { Certificate } from './vote.ts';
 
-/** Finalizes the chain up to the highest finalization, once all its blocks are available. */
-export function finalizeChain(s: State): void {
-  const { finalization } = s.chain;
+/** Finalizes the chain up to a verified finalization, by default the highest, once all its blocks are available. */
+export function finalizeChain(s: State, finalization: Certificate | null = s.chain.finalization): void {
   if (finalization === null || s.ledger.sealed !== null) return;
   const way = s.chain.pathTo(finalization);
   if (way === 'conflict') return s.stopSigning();

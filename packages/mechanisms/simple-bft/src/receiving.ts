@@ -49,7 +49,8 @@ function filterMessage(s: State, from: NodeId, message: Message): Message | null
       return certificates.length === 0 ? null : { ...message, certificates };
     }
     case 'blocks':
-      return { ...message, certificates: unknown(s, message.certificates) };
+      // A finalization below the highest is still needed, because it proves the blocks of this reply.
+      return { ...message, certificates: message.certificates.filter(({ height }) => height > s.chain.tip.height) };
     case 'compaction':
       return s.compaction.wants(message.message, s.ledger.index) ? message : null;
     case 'status':
