@@ -62,10 +62,11 @@ function messagesAround(valueBytes: number, count: number): Uint8Array[] {
   return Array.from({ length: count }, (_, i) => Buffer.concat([randomBytes(100 + i), value, randomBytes(100)]));
 }
 
-it.concurrent('sends a value once over a slow link, whichever peers and messages carry it', async (test) => {
+it.concurrent('sends a value once over a slow link, whichever peers, lanes and messages carry it', async (test) => {
   const { link, n1, n2, n3 } = await trioWithSlowMember(test, true);
   const messages = messagesAround(1_500_000, 4);
-  n1.transport.send('n3', 0, messages[0]!, 'bulk');
+  n1.transport.send('n3', 0, messages[0]!, 'control');
+  await eventually(() => test.expect(link.carried).toBeGreaterThan(200_000));
   n1.transport.send('n3', 1, messages[1]!, 'bulk');
   n2.transport.send('n3', 2, messages[2]!, 'bulk');
   await eventually(() => test.expect(n3.received.length).toBe(3));

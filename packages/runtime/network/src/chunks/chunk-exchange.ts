@@ -1,13 +1,16 @@
-import type { NodeId } from '@hypersync/interface';
+import type { Lane, NodeId } from '@hypersync/interface';
 import type { TransportTime } from '../primitives/time.ts';
 import { IncomingOffers, type IncomingOffer } from './incoming-offers.ts';
 import { MAX_OFFERED_CHUNKS, MAX_PATIENCE_MS, type Offer } from './offer.ts';
 import { RecentMessages } from './recent-messages.ts';
 
-/** The receiver may wait for another peer for this many times as long as sending the chunks would take. */
-const PATIENCE_FACTOR = 4;
+/**
+ * The receiver may wait for another lane for this many times as long as sending the chunks would take. The control lane
+ * never waits behind bulk data.
+ */
+const PATIENCE_FACTOR: Readonly<Record<Lane, number>> = { control: 0, bulk: 4 };
 
-/** What the bulk lane to one peer uses of a `ChunkExchange`. */
+/** What one lane uses of a `ChunkExchange`. */
 export interface LaneChunks {
   sent(bytes: Uint8Array): void;
   received(bytes: Uint8Array): void;
@@ -32,15 +35,15 @@ export class ChunkExchange {
     this.#mayOffer = mayOffer;
   }
 
-  forPeer(peer: NodeId): LaneChunks {
+  forLane(peer: NodeId, lane: Lane): LaneChunks {
     return {
       sent: (bytes) => this.#recent.add(bytes, this.#now),
       received: (bytes) => {
         this.#recent.add(bytes, this.#now);
         if (!this.#offers.isEmpty) this.#offers.answerDue(this.#now());
       },
-      makeOffer: (bytes, offset, bytesPerSecond) => this.#makeOffer(bytes, offset, bytesPerSecond),
-      takeOffer: (offer) => this.#offers.add(peer, offer, this.#now()),
+      makeOffer: (bytes, offset, bytesPerSecond) => this.#makeOffer(lane, bytes, offset, bytesPerSecond),
+      takeOffer: (offer) => this.#offers.add(`${lane} ${peer}`, offer, this.#now()),
     };
   }
 
@@ -50,13 +53,13 @@ export class ChunkExchange {
     this.#offers.answerDue(this.#now());
   }
 
-  #makeOffer(bytes: Uint8Array, offset: number, bytesPerSecond: number): Offer | null {
+  #makeOffer(lane: Lane, bytes: Uint8Array, offset: number, bytesPerSecond: number): Offer | null {
     if (!this.#mayOffer()) return null;
     // The last chunk is always sent, so that a fragment completes the message.
     const unsent = this.#recent.chunksOf(bytes).filter(({ start, end }) => start >= offset && end < bytes.length);
     if (unsent.length === 0) return null;
     const sendingMs = (1000 * (bytes.length - offset)) / bytesPerSecond;
-    const patienceMs = Math.min(MAX_PATIENCE_MS, Math.ceil(PATIENCE_FACTOR * sendingMs));
+    const patienceMs = Math.min(MAX_PATIENCE_MS, Math.ceil(PATIENCE_FACTOR[lane] * sendingMs));
     return { patienceMs, chunks: unsent.slice(0, MAX_OFFERED_CHUNKS) };
   }
 }

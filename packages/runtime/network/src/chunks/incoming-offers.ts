@@ -1,4 +1,3 @@
-import type { NodeId } from '@hypersync/interface';
 import { digestOf, type Chunk } from './chunking.ts';
 import type { Offer } from './offer.ts';
 import { RETENTION_MICROS, type RecentMessages } from './recent-messages.ts';
@@ -35,12 +34,12 @@ interface Transfer {
 
 /**
  * Answers the offers of all peers with the chunks that this node holds. An offer of chunks that are on their way from
- * another peer waits for them. Its sender limits that wait, so a faulty peer that trickles them gains little.
+ * another lane waits for them. Its sender limits that wait, so a faulty peer that trickles them gains little.
  */
 export class IncomingOffers {
   readonly #recent: RecentMessages;
-  readonly #waiting = new Map<NodeId, Waiting>();
-  readonly #transfers = new Map<NodeId, Transfer>();
+  readonly #waiting = new Map<string, Waiting>();
+  readonly #transfers = new Map<string, Transfer>();
 
   constructor(recent: RecentMessages) {
     this.#recent = recent;
@@ -51,8 +50,8 @@ export class IncomingOffers {
     return this.#waiting.size === 0;
   }
 
-  /** Replaces the peer's previous offer. */
-  add(from: NodeId, offer: IncomingOffer, now: number): void {
+  /** Replaces the previous offer of the lane that `from` names. */
+  add(from: string, offer: IncomingOffer, now: number): void {
     const digests = new Set(offer.chunks.map(({ digest }) => digest));
     this.#waiting.set(from, { offer, digests, deadline: now + offer.patienceMs * 1000 });
     this.answerDue(now);
@@ -75,7 +74,7 @@ export class IncomingOffers {
     }
   }
 
-  #isOnItsWay(from: NodeId, { digests }: Waiting, now: number): boolean {
+  #isOnItsWay(from: string, { digests }: Waiting, now: number): boolean {
     for (const [sender, { missing, filled, movedAt }] of this.#transfers) {
       if (sender === from || now - movedAt >= IDLE_MICROS) continue;
       if (missing.some(({ end, digest }) => end > filled && digests.has(digest))) return true;
@@ -83,7 +82,7 @@ export class IncomingOffers {
     return false;
   }
 
-  #answer(from: NodeId, { offer, digests }: Waiting, now: number): void {
+  #answer(from: string, { offer, digests }: Waiting, now: number): void {
     const { message, chunks } = offer;
     const candidates = new Map([...this.#findInTransfers(digests), ...this.#recent.find(digests)]);
     const contents = chunks.map((chunk) => verifyContent(chunk, candidates.get(chunk.digest)));

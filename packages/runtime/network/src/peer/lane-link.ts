@@ -23,8 +23,7 @@ export interface LaneOwner extends LaneListener {
   changed(problem: string | null): void;
   /** Whether a new connection must show that large packets pass before it is used. */
   needsProbe(): boolean;
-  /** Null on the control lane, which must not wait for the answer to an offer. */
-  readonly chunks: LaneChunks | null;
+  readonly chunks: LaneChunks;
 }
 
 export const TIMED_OUT = 'the connection timed out';

@@ -50,7 +50,7 @@ export class LaneStream implements FrameReader {
   readonly #listener: LaneListener;
   readonly #outbox: Outbox;
   readonly #inbox: Inbox;
-  readonly #chunks: LaneChunks | null;
+  readonly #chunks: LaneChunks;
   readonly #window = new SendWindow();
   readonly #duplicates = new DuplicateFilter();
   readonly backlog = new Backlog();
@@ -83,7 +83,7 @@ export class LaneStream implements FrameReader {
     time: TransportTime,
     limits: { readonly queueBytes: number; readonly messageBytes: number },
     listener: LaneListener,
-    chunks: LaneChunks | null,
+    chunks: LaneChunks,
   ) {
     this.#writer = new FrameWriter(stream, () => this.#takeFrame());
     this.#time = time;
@@ -91,7 +91,7 @@ export class LaneStream implements FrameReader {
     this.#outbox = new Outbox(limits.queueBytes);
     this.#chunks = chunks;
     this.#inbox = new Inbox(limits.messageBytes, (channel, bytes) => {
-      chunks?.received(bytes);
+      chunks.received(bytes);
       listener.message(channel, bytes);
     });
     stream.on('data', (frame: Buffer) => this.#read(frame));
@@ -115,7 +115,7 @@ export class LaneStream implements FrameReader {
   send(channel: number, bytes: Uint8Array): boolean {
     if (this.#duplicates.has(channel, bytes, this.#now)) return true;
     if (!this.#outbox.add(channel, bytes)) return false;
-    this.#chunks?.sent(bytes);
+    this.#chunks.sent(bytes);
     this.#offset += bytes.length;
     const mustWait = this.#isPaced && this.#offset - this.#window.acknowledged > this.#window.size;
     if (mustWait) this.#duplicates.add(channel, bytes, this.#offset, this.#now());
@@ -205,12 +205,11 @@ export class LaneStream implements FrameReader {
   }
 
   offer(bytes: Uint8Array): void {
-    if (this.#chunks === null) this.#inbox.fault ??= 'an offer of chunks on the control lane';
     const offer = this.#inbox.readOffer(bytes, (held) => {
       this.#signals.held = held;
       this.#writer.wake();
     });
-    if (offer !== null) this.#chunks?.takeOffer(offer);
+    if (offer !== null) this.#chunks.takeOffer(offer);
   }
 
   held(bits: Uint8Array): void {
@@ -280,7 +279,7 @@ export class LaneStream implements FrameReader {
   /** Offers the rest of the unfinished message if the link is slow, and returns whether it did. */
   #sendOffer(): boolean {
     const message = this.#outbox.unfinished;
-    if (message === null || this.#chunks === null || this.#peerAcknowledges !== true) return false;
+    if (message === null || this.#peerAcknowledges !== true) return false;
     const { bytes, sent } = message;
     const rate = this.backlog.recentRate(this.#now());
     if (rate === null) return false;

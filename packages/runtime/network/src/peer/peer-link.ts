@@ -316,7 +316,7 @@ export class PeerLink {
       fragment: (bytes) => {
         if (lane === 'bulk') this.#fragmentBytes += bytes;
       },
-      chunks: lane === 'bulk' ? this.#context.chunks.forPeer(this.peer.id) : null,
+      chunks: this.#context.chunks.forLane(this.peer.id, lane),
       needsProbe: () => this.#path !== 'sound',
       fault: (what) => this.#context.fault(this.peer, what),
       changed: (problem) => {

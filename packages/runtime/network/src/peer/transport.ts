@@ -59,7 +59,7 @@ export interface TransportHandlers {
    */
   congestion?(members: readonly NodeId[]): void;
   /**
-   * Returns whether all members understand offers of chunks, by which a slow bulk lane leaves out what its receiver
+   * Returns whether all members understand offers of chunks, by which a slow lane leaves out what its receiver
    * already holds. Without this handler, offers are answered but not made.
    */
   mayOfferChunks?(): boolean;

@@ -71,7 +71,7 @@ export type Frame = Message<'hypersync.network.v1.Frame'> & {
   probe?: Uint8Array | undefined;
 
   /**
-   * Consecutive chunks of the unfinished message on the bulk lane, at most once per message and never up to its end.
+   * Consecutive chunks of the unfinished message, at most once per message and never up to its end.
    * The sender pauses until `held` arrives. Big-endian: the milliseconds that the answer may be delayed (2 bytes), the
    * offset of the first chunk (4), and for each chunk its length (2) and SHA-256 digest (32).
    *
