@@ -6,7 +6,7 @@ import { DialBack } from './dial-back.ts';
 import { FLAGS } from './frame.ts';
 import { LaneLink, TIMED_OUT, type LaneContext, type LaneOwner } from './lane-link.ts';
 import { PhiAccrual } from './phi-accrual.ts';
-import { StallDetector } from './stall-detector.ts';
+import { StallDetector, type CongestionEvidence } from './stall-detector.ts';
 import type { PeerAddress, PeerState, TransportHandlers } from './transport.ts';
 
 export interface PeerContext extends LaneContext {
@@ -160,13 +160,13 @@ export class PeerLink {
   }
 
   /** Disconnects the peer if a lane has stalled. Must be called every `PROGRESS_CHECK_MS`. */
-  checkProgress(isCongested: boolean): void {
+  checkProgress(congestion: CongestionEvidence): void {
     if (this.#path === 'stalling') return this.#closeStalled();
     const [control, bulk] = [this.#lanes.control.stream, this.#lanes.bulk.stream];
     if (control === null || bulk === null) return;
 
-    const ofControl = this.#stalls.control.check(control.progress, bulk.progress, isCongested);
-    const ofBulk = this.#stalls.bulk.check(bulk.progress, control.progress, isCongested);
+    const ofControl = this.#stalls.control.check(control.progress, bulk.progress, congestion);
+    const ofBulk = this.#stalls.bulk.check(bulk.progress, control.progress, congestion);
     if (ofControl === 'waiting') bulk.sendMark();
     if (ofBulk === 'waiting') control.sendMark();
     control.markSent();

@@ -1,6 +1,6 @@
 import type { NodeId } from '@hypersync/interface';
 import type { PeerContext, PeerLink } from './peer-link.ts';
-import { PROGRESS_CHECK_MS } from './stall-detector.ts';
+import { PROGRESS_CHECK_MS, type CongestionEvidence } from './stall-detector.ts';
 
 /** Congestion that is reported for this long is real. A backlog that is stuck stops being reported sooner. */
 const LASTING_CHECKS = 3000 / PROGRESS_CHECK_MS;
@@ -46,13 +46,18 @@ export class ProgressMonitor {
     this.#context.handlers.congestion?.(congested);
   }
 
+  /** The backlogs of other members can fill a queue that this node's lanes share. */
+  #weighCongestion(links: readonly PeerLink[]): CongestionEvidence {
+    const isLasting = this.#congestedChecks >= LASTING_CHECKS;
+    if (isLasting || links.some(({ congestion }) => congestion.isSustained)) return 'confirmed';
+    return this.#congestedChecks > 0 ? 'reported' : 'none';
+  }
+
   #check(): void {
     const links = [...this.#links.values()];
     this.#congestedChecks = this.#congested.length > 0 ? this.#congestedChecks + 1 : 0;
-    // The backlogs of other members can fill a queue that this node's lanes share.
-    const isLasting = this.#congestedChecks >= LASTING_CHECKS;
-    const isCongested = isLasting || links.some(({ congestion }) => congestion.isSustained);
-    for (const link of links) link.checkProgress(isCongested);
+    const evidence = this.#weighCongestion(links);
+    for (const link of links) link.checkProgress(evidence);
     // If the fault is at this node, its other links have it too, and look sound for as long as messages are small.
     if (links.some(({ isStalled }) => isStalled)) for (const link of links) link.probe();
     this.#isAnnounced = this.#congested.includes(this.#self);

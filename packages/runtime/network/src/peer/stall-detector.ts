@@ -16,6 +16,9 @@ export interface LaneProgress {
   readonly framesReceived: number;
 }
 
+/** A stuck backlog is `reported` as congestion too, but only until it turns out not to move. */
+export type CongestionEvidence = 'none' | 'reported' | 'confirmed';
+
 interface Wait {
   readonly since: number;
   checks: number;
@@ -36,7 +39,7 @@ export class StallDetector {
   #frames = 0;
 
   /** Returns `waiting` if the other lane should send a mark, to show whether the peer can be reached at all. */
-  check(lane: LaneProgress, other: LaneProgress, isCongested: boolean): 'moving' | 'waiting' | 'stalled' {
+  check(lane: LaneProgress, other: LaneProgress, congestion: CongestionEvidence): 'moving' | 'waiting' | 'stalled' {
     const frames = lane.framesReceived + other.framesReceived;
     const isHeard = frames !== this.#frames;
     const hasOtherMoved = other.deliveredUpTo !== this.#otherDeliveredUpTo;
@@ -53,8 +56,8 @@ export class StallDetector {
     wait.checks++;
     if (isHeard) wait.heard++;
     if (hasOtherMoved && other.deliveredUpTo > wait.since) wait.overtaken++;
-    if (isCongested) wait.wasCongested = true;
-    return isStall(wait) ? 'stalled' : 'waiting';
+    if (congestion === 'confirmed') wait.wasCongested = true;
+    return congestion !== 'reported' && isStall(wait) ? 'stalled' : 'waiting';
   }
 }
 
