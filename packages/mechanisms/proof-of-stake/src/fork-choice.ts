@@ -77,8 +77,8 @@ export class ForkChoice {
   }
 
   /**
-   * Returns whether a finalized checkpoint is later than ours. A snapshot can end before the block that is the checkpoint
-   * of its epoch, and its last block then stands in for that one.
+   * Returns whether a finalized checkpoint is later than ours. A snapshot can end before the block that is the
+   * checkpoint of its epoch, and its last block then stands in for that one.
    */
   advancesFinality({ epoch, key }: Checkpoint): boolean {
     const { finalized } = this;

@@ -102,7 +102,7 @@ export function onBlocks(s: State, from: NodeId, { blocks }: Of<'blocks'>): void
 }
 
 /**
- * Requests what follows a reply that held only known blocks, because the same request would get the same reply for ever.
+ * Requests what follows a reply that held only known blocks, because the same request would always get that reply.
  * The reply is not verified, so it changes only what its own sender is asked.
  */
 export function onKnownBlocks(s: State, from: NodeId, { blocks }: Of<'blocks'>): void {

@@ -20,8 +20,8 @@ export interface LaneChunks {
 }
 
 /**
- * Keeps bytes that a member already holds off a slow link, as LBFS does. Mechanisms send a large value several times: as
- * a request, in a block, and in repairs from several peers. So the sender first offers the digests of a message's
+ * Keeps bytes that a member already holds off a slow link, as LBFS does. Mechanisms send a large value several times:
+ * as a request, in a block, and in repairs from several peers. So the sender first offers the digests of a message's
  * chunks, and leaves out those that the receiver finds in any recent message.
  */
 export class ChunkExchange {

@@ -14,8 +14,8 @@ interface Entry {
 }
 
 /**
- * The latest large messages that a node has sent or received. They are neither copied nor hashed until a slow link calls
- * for their chunks.
+ * The latest large messages that a node has sent or received. They are neither copied nor hashed until a slow link
+ * calls for their chunks.
  */
 export class RecentMessages {
   /** Oldest first. */
