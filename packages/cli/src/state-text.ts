@@ -25,3 +25,6 @@ export function damageLines(damage: readonly Finding[], repairs: number, style: 
   const times = repairs === 1 ? 'once' : `${repairs} times`;
   return [...lines, style.yellow(`The node has repaired its data ${times} since it started. Check its disk.`)];
 }
+
+/** A node that is cut off cannot tell whether the others have a quorum. */
+export const NO_QUORUM_TEXT = 'The cluster has lost its quorum, or this node is cut off from it.';

@@ -9,6 +9,7 @@ import { changeEpoch } from '../remote/epoch-change.ts';
 import { describeJoining } from '../remote/join-progress.ts';
 import type { Remote } from '../remote/remote.ts';
 import { moreFailures, plain, quotedList, table, type Style } from '../report.ts';
+import { NO_QUORUM_TEXT } from '../state-text.ts';
 import { shellCommand } from '../shell-command.ts';
 import { readSecurity } from './access/change.ts';
 import { isInProgress } from './upgrade/format.ts';
@@ -223,10 +224,7 @@ function membersText(present: Members, style: Style): string {
     address || '-',
   ]);
   const head = ['member', 'weight', 'state', 'round trip', 'suspicion', 'release', 'address'];
-  const spare =
-    mayStillFail < 0
-      ? 'The cluster has lost its quorum and makes no decisions.'
-      : `The cluster tolerates ${moreFailures(mayStillFail)}.`;
+  const spare = mayStillFail < 0 ? NO_QUORUM_TEXT : `The cluster tolerates ${moreFailures(mayStillFail)}.`;
   const memberTable = table([head, ...rows].map((row) => row.map(plain)));
   return [memberTable, '', `Epoch ${epoch}. ${spare}`, ...upgradeLines(upgrade, style)].join('\n');
 }

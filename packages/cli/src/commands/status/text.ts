@@ -3,7 +3,7 @@ import { describeQuarantine, type IdentityStatus } from '@hypersync/host';
 import { findingLines } from '../access/settings-text.ts';
 import { moreFailures, plain, table, type Style } from '../../report.ts';
 import { multiSignatureLines } from '../multisig/status-text.ts';
-import { damageLines, transferLines, usageText } from '../../state-text.ts';
+import { damageLines, NO_QUORUM_TEXT, transferLines, usageText } from '../../state-text.ts';
 import { missingValuesText } from '../personal-data/missing-values.ts';
 import { isInProgress, releasesText } from '../upgrade/format.ts';
 import { upgradeLines } from '../upgrade/summary.ts';
@@ -66,16 +66,11 @@ function identityLines(identity: IdentityStatus | null, style: Style): readonly 
 const mechanismText = (running: Running | null): string =>
   running === null ? '-' : `${running.mechanism.id} ${running.mechanism.version}, epoch ${running.epoch}`;
 
-const NO_QUORUM = 'The cluster has lost its quorum and makes no decisions.';
-/** A node that is behind has heard of decisions, so the others may well be a quorum. */
-const NO_CURRENT_QUORUM = 'This node reaches no quorum of members that are up to date.';
-
 function clusterLines(running: Running | null, problem: HyperSyncError | null, style: Style): readonly string[] {
   if (running === null) return ['', style.red(problem?.message ?? 'The node is not responding.')];
   const { node, members, mayStillFail, ready, reason } = running;
-  // Without a quorum, a mechanism can keep the name of a leader that is gone.
-  const isLeaderGone = mayStillFail < 0 && members.some(({ id, connected }) => id === running.leader && !connected);
-  const leader = isLeaderGone ? null : running.leader;
+  // Without a quorum, a mechanism can keep the name of a leader that is gone or has been replaced.
+  const leader = mayStillFail < 0 && reason?.kind === 'no-quorum' ? null : running.leader;
   if (reason?.kind === 'not-running')
     return [
       '',
@@ -97,9 +92,7 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
     ...members
       .filter(({ lag, connected }) => lag !== null && lag > 0 && (!connected || leader === null))
       .map(({ id, lag }) => `Node "${id}" is ${lag === 1 ? '1 update' : `${lag} updates`} behind.`),
-    mayStillFail < 0
-      ? style.red(reason?.kind === 'behind' ? NO_CURRENT_QUORUM : NO_QUORUM)
-      : `The cluster tolerates ${moreFailures(mayStillFail)}.`,
+    mayStillFail < 0 ? style.red(NO_QUORUM_TEXT) : `The cluster tolerates ${moreFailures(mayStillFail)}.`,
     ...transferLines(running.transfer),
     ...stateLines(running, style),
     ...damageLines(running.damage, running.repairs, style),

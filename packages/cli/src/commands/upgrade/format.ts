@@ -35,7 +35,7 @@ export function upgradeSentences(upgrade: UpgradeProgress): readonly string[] {
 export function releasesText(members: readonly Pick<MemberUpgradeStatus, 'id' | 'release' | 'isReachable'>[]): string {
   const releases = [...Map.groupBy(members, ({ release }) => release)].map(([release, group]) => {
     const what = release === null ? 'an unknown release' : `release ${release}`;
-    return `${what} on ${group.map(({ id, isReachable }) => (isReachable ? `"${id}"` : `"${id}" (unreachable)`)).join(', ')}`;
+    return `${what} on ${group.map(({ id, isReachable }) => (isReachable ? `"${id}"` : `"${id}" (down)`)).join(', ')}`;
   });
   return plain(`The members run ${releases.join('; ')}.`);
 }

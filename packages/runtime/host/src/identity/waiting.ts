@@ -14,7 +14,7 @@ const REFUSALS: Readonly<Record<RejoinRefusal, string>> = {
 };
 
 const REBUILD =
-  'rebuild the cluster, which loses the writes since its latest backup. Check that backup with hypersync snapshot verify FILE. Stop every member, copy any data directories and data keys that are left, and run hypersync wipe --force --forget-cluster on each. Start them, and run hypersync snapshot restore FILE --exact, and hypersync personal-data keys restore FILE if you have a key backup';
+  'rebuild the cluster, which loses the writes since its latest backup. Check that backup with hypersync snapshot verify FILE. Stop every member, copy any data directories and data keys that are left, and run hypersync wipe --force --forget-cluster on each. Start them, and run hypersync snapshot restore FILE --exact, and hypersync personal-data keys restore FILE --passphrase-file FILE if you have a key backup';
 
 /** Returns null for a node that takes part, and for a new one that waits to be added. */
 export function explainWaiting(view: IdentityView): string | null {

@@ -225,7 +225,9 @@ export class CatchUp {
     const reason = this.reasonToIgnore(peer);
     if (reason === 'stranger') return 'it belongs to another cluster or is configured differently';
     if (reason === 'forgetful') return 'it rejoined with a different data directory';
-    return this.#announcements.get(peer)?.runs === false ? 'its mechanism is not running' : null;
+    return this.#announcements.get(peer)?.runs === false
+      ? 'its mechanism is not running, or it is still fetching the state'
+      : null;
   }
 
   receive(from: NodeId, message: Extract<PeerMessage, { t: 'at' | 'want' | 'part' | 'life' | 'forgot' }>): void {

@@ -62,7 +62,9 @@ it('a member whose mechanism is not running does not count toward fault toleranc
   await expect.poll(seen).toEqual({ mayStillFail: 1, problem: null });
   isBroken = true;
   await first.propose({ key: 'color', value: 'green' });
-  await expect.poll(seen).toEqual({ mayStillFail: 0, problem: 'its mechanism is not running' });
+  await expect
+    .poll(seen)
+    .toEqual({ mayStillFail: 0, problem: 'its mechanism is not running, or it is still fetching the state' });
   expect(await reportOf(third)).toMatchObject({ mayStillFail: 0, fault: { code: 'HS-2010' } });
   isBroken = false;
   await expect.poll(seen).toEqual({ mayStillFail: 1, problem: null });
