@@ -186,11 +186,17 @@ function attackTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
   }
 }
 
+/** Under some mechanisms only about one run in ten forks, so the search goes on until one does. */
+const LAST_COLLUSION_SEED = 90;
+
 function evidenceTest<G extends Guarantee>(options: ComplianceOptions<G>): void {
   it('proves only faulty nodes faulty when f + 1 nodes collude', () => {
-    const { forks, problem } = checkAccountability(options, [4, 5, 6]);
-    assertNoProblem(problem);
-    assert.ok(forks > 0, 'The colluding nodes never caused a fork.');
+    for (let seed = 4; seed < LAST_COLLUSION_SEED; seed += 3) {
+      const { forks, problem } = checkAccountability(options, [seed, seed + 1, seed + 2]);
+      assertNoProblem(problem);
+      if (forks > 0) return;
+    }
+    assert.fail('The colluding nodes never caused a fork.');
   });
 }
 
