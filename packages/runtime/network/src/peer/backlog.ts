@@ -8,6 +8,8 @@ const IDLE_MICROS = 1_500_000;
 const SUSTAINED_MICROS = 300_000;
 /** How long the rate of a slow link is remembered. */
 const RATE_MICROS = 60_000_000;
+/** A link that carries this much at this rate is not slow. Its backlog came from a pause of either process. */
+const FAST_BURST = { bytes: 64 * 1024, bytesPerSecond: 2_500_000 };
 
 /** Tracks whether the messages of a lane wait for a link that is slow but moves. */
 export class Backlog {
@@ -60,9 +62,11 @@ export class Backlog {
 
   #measure(acknowledged: number, now: number): void {
     const elapsed = now - this.#sample.since;
-    if (elapsed < SUSTAINED_MICROS) return;
-    const bytesPerSecond = (1_000_000 * (acknowledged - this.#sample.acknowledged)) / elapsed;
-    this.#rate = { bytesPerSecond, until: now + RATE_MICROS };
+    const bytes = acknowledged - this.#sample.acknowledged;
+    const bytesPerSecond = (1_000_000 * bytes) / elapsed;
+    const isFast = bytes >= FAST_BURST.bytes && bytesPerSecond >= FAST_BURST.bytesPerSecond;
+    if (!isFast && elapsed < SUSTAINED_MICROS) return;
+    this.#rate = { bytesPerSecond, until: isFast ? now : now + RATE_MICROS };
     this.#sample = { since: now, acknowledged };
   }
 }
