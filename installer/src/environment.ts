@@ -48,6 +48,12 @@ export interface SelfTestOutcome {
   readonly stderr: string;
 }
 
+/** How a program ended. `output` is its standard output after a success, and otherwise describes the failure. */
+export interface ProgramOutcome {
+  readonly ok: boolean;
+  readonly output: string;
+}
+
 /** Extracts a gzipped tarball in memory, and returns its files by path. */
 export type Unpack = (tarball: Uint8Array) => Promise<ReadonlyMap<string, Uint8Array>>;
 
@@ -82,6 +88,8 @@ export interface InstallerEnvironment {
   readonly spawnSelfTest: (request: SelfTestRequest) => Promise<SelfTestOutcome>;
   /** Returns the data directories of the installation's running nodes. */
   readonly runningDataDirs?: (root: string) => Promise<readonly string[]>;
+  /** Runs one of systemd's programs. Without it, the installer leaves the host's services alone. */
+  readonly runProgram?: (program: string, args: readonly string[]) => Promise<ProgramOutcome>;
   /** Prompts the user. Null if there is no terminal. */
   readonly confirm: ((question: string) => Promise<boolean>) | null;
   /** File locks. Defaults to the operating system's. */

@@ -16,6 +16,7 @@ import {
 import { addReleasesCommand, choosing, wantedIn } from './command-line/releases.ts';
 import { addReportCommands } from './command-line/reports.ts';
 import type { Choose, Options, Request } from './command-line/request.ts';
+import { addServicesCommand } from './command-line/services.ts';
 import { addUpdaterCommand } from './command-line/updater.ts';
 import type { Output } from './environment.ts';
 import type { RawSettings } from './settings.ts';
@@ -76,6 +77,7 @@ function build(choose: Choose): Command {
   addReleasesCommand(program, choose);
   addMaintenanceCommands(program, choose);
   addReportCommands(program, choose);
+  addServicesCommand(program, choose);
   addUpdaterCommand(program, choose);
   addReading(program, choose);
   return program;

@@ -8,6 +8,7 @@ import { withRepairHint } from './diagnosis/repair-hint.ts';
 import { createReporter } from './report.ts';
 import { hasConsentFile } from './reports/consent-file.ts';
 import type { FinishWatch } from './reports/watch.ts';
+import { hasServices } from './services/record.ts';
 import { resolveSettings, type OutputForm } from './settings.ts';
 
 /** Runs the installer and resolves to its exit code. It never rejects. */
@@ -75,6 +76,10 @@ async function runInInstallation(request: InstallationRequest, context: Context)
     const chosen =
       request.command === 'verify' ? request.generation : request.command === 'rollback' ? request.to : null;
     throw withRepairHint(context, thrown, chosen === null ? null : Number(chosen));
+  } finally {
+    // A failed command may have switched generations too, or have recovered from one that was interrupted.
+    if (MENDING.has(request.command) && hasServices(context))
+      await (await import('./services/follow.ts')).followActiveGeneration(context);
   }
 }
 

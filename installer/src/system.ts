@@ -45,6 +45,7 @@ export function runOnThisMachine(line: CommandLine): Promise<number> {
         (await import('@hypersync/registry-client')).openRegistry(options, unpack),
       spawnSelfTest: async (request) => (await import('./activation/spawn-self-test.ts')).spawnSelfTest(request),
       runningDataDirs: async (root) => (await import('./nodes/processes.ts')).runningDataDirs(root),
+      runProgram: async (program, args) => (await import('./services/run-program.ts')).runProgram(program, args),
       confirm: canAsk ? async (question) => (await import('./confirm.ts')).confirm(question) : null,
     },
     line,

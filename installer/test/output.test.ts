@@ -47,6 +47,7 @@ const COMMANDS = [
   'license',
   'self-update',
   'reports',
+  'services',
   'updater',
   'status',
   'verify',

@@ -1,9 +1,11 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { checkInterrupted, type Context } from '../context.ts';
 import { size } from '../report.ts';
+import { removeServices } from '../services/apply.ts';
+import { hasServices } from '../services/record.ts';
 
 /**
- * `hyper-install uninstall`: removes everything that the installer created under the root, and nothing else. Running it
+ * `hyper-install uninstall`: removes everything that the installer created, and nothing else. Running it
  * again completes an interrupted run.
  */
 export async function uninstall(context: Context, { yes }: { readonly yes: boolean }): Promise<number> {
@@ -12,7 +14,14 @@ export async function uninstall(context: Context, { yes }: { readonly yes: boole
   const removed = store.isInstallation();
   if (removed && !yes) await confirmRemoval(context);
   checkInterrupted(context);
-  const { bytes, kept } = await store.uninstall({ waitMs: settings.waitMs });
+  const beforeRemoval = async (): Promise<void> => {
+    if (!hasServices(context)) return;
+    await removeServices(context);
+    report.progress({ event: 'note', message: 'Removed the systemd units and the links in /usr/local/bin.' });
+  };
+  const { bytes, kept } = await store.uninstall({ waitMs: settings.waitMs, beforeRemoval });
+  // Someone may have deleted the installation by hand, and left its services.
+  await beforeRemoval();
   const head = removed
     ? `Removed the installation in ${root}, freeing ${size(bytes)}.`
     : `Nothing is installed in ${root}.`;

@@ -1,7 +1,7 @@
 /** @file An updater's durable record, `<root>/updaters/<hash>.json`, and the lock that it holds while it runs. */
 import { codes, HyperSyncError, LIMITS, sha256Hex, toUtf8 } from '@hypersync/base';
 import { isJobStatus, shape, type JobStatus } from '@hypersync/base/updater';
-import { fileMetadataStore, nodeLockFiles } from '@hypersync/store';
+import { fileMetadataStore, namesIn, nodeLockFiles } from '@hypersync/store';
 import type { Context } from '../context.ts';
 import { isChoice, type Choice } from '../releases/choice.ts';
 
@@ -80,7 +80,7 @@ export async function openJournal(place: Place, node: NodePaths): Promise<Journa
 export function refuseDuringUpgrade(place: Place): void {
   const { fs, locks = nodeLockFiles } = place.environment;
   const folder = folderOf(place);
-  for (const file of fs.readDirectory(folder)) {
+  for (const file of namesIn(fs, folder)) {
     const name = /^([0-9a-f]{16})\.lock$/.exec(file)?.[1];
     const entry = name === undefined ? null : readEntry(place, name);
     if (entry?.job?.isEnded !== false) continue;

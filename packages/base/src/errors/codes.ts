@@ -14,6 +14,7 @@ import { FLEET_CODES } from './delivery/fleet.ts';
 import { RELEASE_CODES } from './delivery/releases.ts';
 import { SDK_CODES } from './delivery/sdk.ts';
 import { SELF_UPDATE_CODES } from './delivery/self-update.ts';
+import { SERVICE_CODES } from './delivery/services.ts';
 import { STRANDED_NODE_CODES } from './delivery/stranded-nodes.ts';
 import { STORE_CODES } from './delivery/store.ts';
 import { TRUST_CODES } from './delivery/trust.ts';
@@ -59,6 +60,7 @@ export const codes = {
   ...RELEASE_CODES,
   ...SDK_CODES,
   ...SELF_UPDATE_CODES,
+  ...SERVICE_CODES,
   ...STRANDED_NODE_CODES,
   ...REGISTRY_CODES,
   ...STATE_CODES,

@@ -14,6 +14,7 @@ import { FLEET_ERRORS } from './delivery/fleet.ts';
 import { RELEASE_ERRORS } from './delivery/releases.ts';
 import { SDK_ERRORS } from './delivery/sdk.ts';
 import { SELF_UPDATE_ERRORS } from './delivery/self-update.ts';
+import { SERVICE_ERRORS } from './delivery/services.ts';
 import { STRANDED_NODE_ERRORS } from './delivery/stranded-nodes.ts';
 import { STORE_ERRORS } from './delivery/store.ts';
 import { TRUST_ERRORS } from './delivery/trust.ts';
@@ -48,6 +49,7 @@ export const ERRORS = {
   ...RELEASE_ERRORS,
   ...SDK_ERRORS,
   ...SELF_UPDATE_ERRORS,
+  ...SERVICE_ERRORS,
   ...STRANDED_NODE_ERRORS,
   ...REGISTRY_ERRORS,
   ...OBJECT_STORE_ERRORS,

@@ -14,13 +14,14 @@ export {
 } from './store.ts';
 export type { Admitted, GenerationArtifact, GenerationContent, TransactionEvent } from './transaction.ts';
 export type { Collected } from './garbage-collection.ts';
-export { bundleName } from './layout.ts';
+export { bundleName, namesIn } from './layout.ts';
 export { loadGeneration, type VerifiedGeneration, type VerifiedPlugin } from './load-generation.ts';
 export { ownNodePath, type Launcher } from './launcher.ts';
 export type { LauncherNode } from './launcher-script.ts';
 export { readInstaller, type InstallerBundle } from './kept-installer.ts';
 export type { Uninstalled } from './uninstall.ts';
 export { followNewestCatalog, keepRefresh, newestCatalog } from './newest-catalog.ts';
-export { readError } from './disk-error.ts';
-export { fileMetadataStore, type FileMetadataStore } from './metadata-files.ts';
+export { readError, writeError } from './disk-error.ts';
+export { makeFolders } from './folders.ts';
+export { fileMetadataStore, replaceFiles, type FileMetadataStore } from './metadata-files.ts';
 export { isSafePath } from './tree.ts';

@@ -92,7 +92,13 @@ export interface Store {
    * Removes everything that the installer created under the root. Repeating it completes an interrupted call.
    * @throws HS-1507 if the root holds something else, HS-1502 if it is locked, or HS-1511 if a generation is in use.
    */
-  uninstall(options?: { waitMs?: number }): Promise<Uninstalled>;
+  uninstall(options?: UninstallOptions): Promise<Uninstalled>;
+}
+
+export interface UninstallOptions {
+  readonly waitMs?: number;
+  /** Runs once it is certain that no generation is in use, and before anything is removed. */
+  readonly beforeRemoval?: () => Promise<void>;
 }
 
 /** The operations available while holding the installation lock. */
@@ -175,7 +181,7 @@ export function openStore(options: StoreOptions): Store {
     launcherNode: () => launcherNode(fs, layout),
     installers: () => keptInstallers(fs, layout),
     outdatedFiles: (launcher) => [...damagedLayout(fs, layout), ...outdatedLaunchers(fs, layout, launcher)],
-    uninstall: ({ waitMs = 0 } = {}) => guarded(`Removing ${root}`, () => uninstall(fs, layout, locks, waitMs)),
+    uninstall: (how = {}) => guarded(`Removing ${root}`, () => uninstall(fs, layout, locks, how)),
     write: async (action, body, { waitMs = 0 } = {}) => {
       await guarded(`Preparing ${root}`, () => makeLayout(fs, layout));
       const release = await takeLock(fs, layout, locks, waitMs);
@@ -199,7 +205,12 @@ export function openStore(options: StoreOptions): Store {
   };
 }
 
-async function uninstall(fs: FileSystem, layout: Layout, locks: LockFiles, waitMs: number): Promise<Uninstalled> {
+async function uninstall(
+  fs: FileSystem,
+  layout: Layout,
+  locks: LockFiles,
+  { waitMs = 0, beforeRemoval }: UninstallOptions,
+): Promise<Uninstalled> {
   if (!isInstallation(fs, layout)) {
     const [foreign] = foreignEntries(fs, layout);
     // Empty directories are all that an uninstallation leaves if it is interrupted after removing the lock file.
@@ -214,7 +225,7 @@ async function uninstall(fs: FileSystem, layout: Layout, locks: LockFiles, waitM
   await makeLayout(fs, layout);
   const release = await takeLock(fs, layout, locks, waitMs);
   try {
-    return await removeInstallation(fs, layout, locks);
+    return await removeInstallation(fs, layout, locks, beforeRemoval);
   } finally {
     release();
   }

@@ -38,10 +38,16 @@ const ownEntries = (layout: Layout): readonly (readonly [folder: string, names: 
  * Removes everything that the installer created under the root. The caller holds the installation lock.
  * @throws HS-1511 if a process uses a generation, in which case nothing is removed.
  */
-export async function removeInstallation(fs: FileSystem, layout: Layout, locks: LockFiles): Promise<Uninstalled> {
+export async function removeInstallation(
+  fs: FileSystem,
+  layout: Layout,
+  locks: LockFiles,
+  beforeRemoval?: () => Promise<void>,
+): Promise<Uninstalled> {
   const release = lockGenerations(fs, layout, locks);
   let bytes = 0;
   try {
+    await beforeRemoval?.();
     for (const [folder, own] of ownEntries(layout)) {
       const isOwn = (name: string): boolean => own.test(name) || (folder !== layout.root && TEMPORARY.test(name));
       const names = namesIn(fs, folder).filter(isOwn);

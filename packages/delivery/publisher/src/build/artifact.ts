@@ -1,5 +1,5 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, globSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { codes, fromUtf8, HyperSyncError, sha512Hex, toUtf8, type JsonObject } from '@hypersync/base';
 import { OLDEST_NODE } from '@hypersync/base/old-node';
 import type { ArtifactFile, CatalogEntry } from '@hypersync/manifest';
@@ -128,7 +128,7 @@ export async function buildRuntime(
   const libraries = await buildLibraries({ ...request, packageName: request.name, kind: 'program', replace });
   const files = filesWithLibraries(request, subject, [...modules], libraries);
   for (const [name, text] of code) files.set(name, toUtf8(text));
-  for (const [name, path] of Object.entries(copied)) files.set(name, readSourceFile(join(directory, path)));
+  for (const [name, path] of copiedFiles(directory, copied)) files.set(name, readSourceFile(path));
   for (const name of capabilities) files.set(capabilityPath(name), toUtf8(`${name}\n`));
   return finish({ kind: 'runtime', ...subject, mechanism: null, interface: request.interfaceRange }, files);
 }
@@ -187,6 +187,17 @@ function runtimeEntries(directory: string): {
     capabilities,
     together: together.map((path) => join(directory, path)),
   };
+}
+
+/** Pairs each path in the package with its source. A path that ends in a slash takes the files that match a pattern. */
+function copiedFiles(directory: string, copied: Readonly<Record<string, string>>): (readonly [string, string])[] {
+  return Object.entries(copied).flatMap(([name, source]) => {
+    if (!name.endsWith('/')) return [[name, join(directory, source)] as const];
+    const paths = globSync(source, { cwd: directory }).sort();
+    if (paths.length === 0)
+      throw new HyperSyncError(codes.invalidPackageSource, `No file matches ${join(directory, source)}.`);
+    return paths.map((path) => [`${name}${basename(path)}`, join(directory, path)] as const);
+  });
 }
 
 /** Groups the entries that may share chunks, and puts each self-contained entry in its own group. */

@@ -17,7 +17,7 @@ export const DEPLOYMENT_FILES = [
   'helm/{Chart.yaml,values.yaml,values.schema.json,files/*,templates/*}',
   'kustomize/kustomization.yaml',
   'monitoring/{alerts.yaml,grafana-dashboard.json}',
-  'systemd/*.{service,timer,conf}',
+  'systemd/*.{service,timer,socket,path,target,conf}',
 ];
 
 const MARKER = '.hyper-publish';

@@ -1,0 +1,154 @@
+import { codes, HyperSyncError } from '@hypersync/base';
+import type { Context } from '../context.ts';
+import { describeShadow, findHandCopies, type HandCopy } from '../services/adopt.ts';
+import { applyUnits, isInPlace, needsRoot, removeServices } from '../services/apply.ts';
+import { followGeneration } from '../services/follow.ts';
+import { addLinks } from '../services/links.ts';
+import { instancesOf, UNIT_FOLDER, UPDATER_UNIT, USERS_FILE } from '../services/paths.ts';
+import { hasServices, readRecord } from '../services/record.ts';
+import { refuseUnusableRoot, releaseUnits, type ReleaseUnits } from '../services/release-units.ts';
+import { isSystemdRunning, runningUnits, systemctl } from '../services/systemd.ts';
+import { refuseDuringUpgrade } from '../updater/journal.ts';
+import { generationNumber } from './verify.ts';
+
+export interface ServicesFlags {
+  readonly action: 'status' | 'install' | 'remove';
+  readonly replaceEdited: boolean;
+  /** The generation whose units an updater asks for. */
+  readonly follow: string | null;
+}
+
+interface Outcome {
+  readonly text: string;
+  readonly changed: boolean;
+  readonly current: boolean;
+  readonly adopted?: readonly HandCopy[];
+  readonly shadowed?: readonly HandCopy[];
+}
+
+/** An updater may hold the lock for a download and a self-test. */
+const LOCK_WAIT_MS = 10 * 60_000;
+
+/** `hyper-install services`: installs, shows or removes the systemd units of the active generation. */
+export async function services(context: Context, flags: ServicesFlags): Promise<number> {
+  const { action } = flags;
+  if (action !== 'install' && (flags.replaceEdited || flags.follow !== null))
+    throw new HyperSyncError(
+      codes.invalidUsage,
+      `"services ${action}" does not take the options of "services install".`,
+    );
+  const { text, changed, current, adopted = [], shadowed = [] } = await perform(context, flags);
+  const installed = hasServices(context);
+  const files = installed ? (readRecord(context.environment.fs)?.files ?? []) : [];
+  const units = [...new Set(files.map(({ name }) => name))].filter((name) => name !== USERS_FILE);
+  for (const copy of shadowed)
+    if (copy.edits.kind === 'other') context.report.progress({ event: 'warning', message: describeShadow(copy) });
+  const lines = [
+    text,
+    ...(action === 'status' ? units.map((name) => `  ${name}`) : []),
+    ...adopted.map(({ path }) => `Replaced the copy ${path}.`),
+    ...shadowed.map(({ path }) => `${path} hides the release's file.`),
+  ];
+  const paths = { adopted: adopted.map(({ path }) => path), shadowed: shadowed.map(({ path }) => path) };
+  const { root } = context.store;
+  context.report.result(
+    { schemaVersion: 1, kind: 'services', action, root, installed, current, changed, units, ...paths },
+    lines.join('\n'),
+  );
+  return 0;
+}
+
+async function perform(context: Context, { action, replaceEdited, follow }: ServicesFlags): Promise<Outcome> {
+  if (action === 'status') return show(context);
+  if (action === 'remove') return remove(context);
+  if (follow === null) return install(context, replaceEdited);
+  const generation = generationNumber(follow);
+  refuseWithoutInstallation(context);
+  const changed = await followGeneration(context, generation, waitOf(context));
+  const current = hasServices(context) && generation === context.store.state().current;
+  return { text: changed ? `Installed the units of generation ${generation}.` : 'Nothing to do.', changed, current };
+}
+
+async function show(context: Context): Promise<Outcome> {
+  const units = await releaseUnits(context, null);
+  const current = isInPlace(context, units);
+  const text = current
+    ? `The units of generation ${units.generation} are installed in ${UNIT_FOLDER}.`
+    : describeMismatch(context, units);
+  return { text, changed: false, current, shadowed: findHandCopies(context, units) };
+}
+
+function describeMismatch(context: Context, { generation }: ReleaseUnits): string {
+  const owner = otherOwner(context);
+  if (owner !== null) return `The services of this host belong to the installation in ${owner}.`;
+  const state = hasServices(context) ? 'out of date' : 'not installed';
+  return `The units of generation ${generation} are ${state}. To install them, run: sudo hyper-install services install`;
+}
+
+async function install(context: Context, replaceEdited: boolean): Promise<Outcome> {
+  const { environment, store, report } = context;
+  refuseWithoutInstallation(context);
+  if (!environment.machine.isAdministrator) throw needsRoot();
+  refuseUnusableRoot(store.root);
+  refuseOtherOwner(context);
+  const isReplaced = ({ edits }: HandCopy): boolean => replaceEdited || edits.kind !== 'other';
+  let units = await releaseUnits(context, null);
+  let adopted = findHandCopies(context, units).filter(isReplaced);
+  const isOutdated = !isInPlace(context, units) || adopted.length > 0;
+  if (isOutdated) {
+    refuseDuringUpgrade(context);
+    const write = async (current: number | null): Promise<void> => {
+      if (current !== units.generation) units = await releaseUnits(context, null);
+      adopted = findHandCopies(context, units).filter(isReplaced);
+      await applyUnits(context, units, adopted);
+    };
+    await store.write('services', (session) => write(session.state.current), { waitMs: waitOf(context) });
+    await restartUpdaters(context);
+  }
+  const hasNewLinks = await addLinks(context);
+  if (!isSystemdRunning(context))
+    report.progress({ event: 'note', message: 'note: systemd is not running, and will load the units at boot' });
+  const text = isOutdated
+    ? `Installed the units of generation ${units.generation} in ${UNIT_FOLDER}. They now follow every upgrade and rollback.`
+    : `The units of generation ${units.generation} are already installed in ${UNIT_FOLDER}.`;
+  return { text, changed: isOutdated || hasNewLinks, current: true, adopted, shadowed: findHandCopies(context, units) };
+}
+
+/** An updater that was started from an earlier installer would leave the units behind. Its node keeps running. */
+async function restartUpdaters(context: Context): Promise<void> {
+  const updaters = await runningUnits(context, [instancesOf(UPDATER_UNIT)]);
+  if (updaters.length > 0) await systemctl(context, 'try-restart', '--', ...updaters);
+}
+
+async function remove(context: Context): Promise<Outcome> {
+  const { store } = context;
+  refuseOtherOwner(context);
+  if (!hasServices(context)) return { text: 'No services are installed.', changed: false, current: false };
+  if (!context.environment.machine.isAdministrator) throw needsRoot();
+  refuseDuringUpgrade(context);
+  // Taking the lock would create an installation that has been deleted again.
+  if (store.isInstallation()) await store.write('services', () => removeServices(context), { waitMs: waitOf(context) });
+  else await removeServices(context);
+  const text = 'Removed the units and the links in /usr/local/bin. Drop-ins, configuration and data were kept.';
+  return { text, changed: true, current: false };
+}
+
+const waitOf = ({ settings }: Context): number => settings.waitMs || LOCK_WAIT_MS;
+
+function otherOwner({ environment, store }: Context): string | null {
+  const owner = readRecord(environment.fs)?.root ?? null;
+  return owner === store.root ? null : owner;
+}
+
+function refuseOtherOwner(context: Context): void {
+  const owner = otherOwner(context);
+  if (owner === null) return;
+  throw new HyperSyncError(codes.servicesRefused, `The services of this host belong to the installation in ${owner}.`, {
+    hint: `To give them to ${context.store.root}, first run: hyper-install services remove --root ${owner}`,
+  });
+}
+
+function refuseWithoutInstallation({ store }: Context): void {
+  if (store.state().current === null)
+    throw new HyperSyncError(codes.notInstalled, `Nothing is installed in ${store.root}.`);
+}

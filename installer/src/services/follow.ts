@@ -1,0 +1,42 @@
+/** @file Keeps the units in step with the active generation, on a host whose services belong to the installation. */
+import { codes, errorFrom } from '@hypersync/base';
+import type { Context } from '../context.ts';
+import { describeShadow, findHandCopies } from './adopt.ts';
+import { applyUnits, needsRoot } from './apply.ts';
+import { hasServices, hasUnitsOf } from './record.ts';
+import { releaseUnits } from './release-units.ts';
+
+/** Installs the units of a generation, by default the active one. Returns whether anything had to be done. */
+export function followGeneration(context: Context, generation: number | null, waitMs: number): Promise<boolean> {
+  const { store, environment, report } = context;
+  const follow = async (current: number | null): Promise<boolean> => {
+    const target = generation ?? current;
+    if (target === null || !hasServices(context) || hasUnitsOf(context, target)) return false;
+    if (!environment.machine.isAdministrator) throw needsRoot();
+    const units = await releaseUnits(context, target);
+    await applyUnits(context, units, []);
+    for (const copy of findHandCopies(context, units))
+      report.progress({ event: 'warning', message: describeShadow(copy) });
+    return true;
+  };
+  return store.write('services', (session) => follow(session.state.current), { waitMs });
+}
+
+/** Runs after a command that may have switched generations. That command has reported its result, so this only warns. */
+export async function followActiveGeneration(context: Context): Promise<void> {
+  const { store, settings, report } = context;
+  try {
+    const { current } = store.state();
+    if (current === null || hasUnitsOf(context, current)) return;
+    if (!(await followGeneration(context, null, settings.waitMs))) return;
+    report.progress({ event: 'note', message: 'Updated the systemd units. A service uses them from its next start.' });
+  } catch (thrown) {
+    const { code, message } = errorFrom(thrown);
+    // The command that holds the lock does the same when it ends.
+    if (code === codes.installationLocked) return;
+    report.progress({
+      event: 'warning',
+      message: `the systemd units are not those of the active generation. ${message} To update them, run: sudo hyper-install services install`,
+    });
+  }
+}

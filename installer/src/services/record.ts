@@ -1,0 +1,63 @@
+/** @file The record of which installation provides the host's services, and of the files that it has put in place. */
+
+import { toUtf8 } from '@hypersync/base';
+import * as shape from '@hypersync/base/shape';
+import type { FileSystem } from '@hypersync/store';
+import type { Context } from '../context.ts';
+import { readText, writeText } from './files.ts';
+import { isServiceFile, RECORD_FOLDER } from './paths.ts';
+
+export const RECORD_PATH = `${RECORD_FOLDER}/services.json`;
+
+export interface InstalledFile {
+  readonly name: string;
+  readonly sha256: string;
+}
+
+export interface ServicesRecord {
+  readonly root: string;
+  /** The digest of the runtime package whose units systemd has loaded. It is null while they are being changed. */
+  readonly runtime: string | null;
+  /** During a change, this lists the old and the new files, so that neither is mistaken for an operator's. */
+  readonly files: readonly InstalledFile[];
+  /** The files that the change in progress adds. Their enabled units have yet to be started. */
+  readonly added: readonly string[];
+}
+
+const isName = (value: unknown): value is string => typeof value === 'string' && isServiceFile(value);
+const isRecord = shape.record<ServicesRecord>({
+  root: shape.textUpTo(4096),
+  runtime: shape.nullable(shape.textUpTo(128)),
+  files: shape.list(shape.record<InstalledFile>({ name: isName, sha256: shape.textUpTo(64) })),
+  added: shape.list(isName),
+});
+
+/** Returns null if there is no record, or if it is damaged. `services install` then writes a new one. */
+export function readRecord(fs: FileSystem): ServicesRecord | null {
+  const text = readText(fs, RECORD_PATH);
+  return text === null ? null : shape.decode(toUtf8(text), isRecord);
+}
+
+export function writeRecord(fs: FileSystem, record: ServicesRecord): Promise<void> {
+  return writeText(fs, RECORD_PATH, `${JSON.stringify({ schemaVersion: 1, kind: 'services', ...record }, null, 2)}\n`);
+}
+
+/** Checks whether the host's services belong to this installation. */
+export function hasServices({ environment, store }: Pick<Context, 'environment' | 'store'>): boolean {
+  try {
+    return readRecord(environment.fs)?.root === store.root;
+  } catch (thrown) {
+    // A user who may not read the record cannot change the services either.
+    if ((thrown as NodeJS.ErrnoException).code === 'EACCES') return false;
+    throw thrown;
+  }
+}
+
+/** Checks, without reading the units, whether systemd has loaded those of a generation. */
+export function hasUnitsOf(
+  { environment, store }: Pick<Context, 'environment' | 'store'>,
+  generation: number,
+): boolean {
+  const lock = store.state().generations.find(({ id }) => id === generation)?.lock;
+  return lock != null && readRecord(environment.fs)?.runtime === lock.runtime.sha512;
+}
