@@ -2,7 +2,7 @@
 # The jobs of .ci/run. Each works alone on a fresh clone with the system's own Node, and installs what it needs.
 
 # shellcheck disable=SC2034
-readonly JOBS=(quickstart check unit sim kubernetes e2e compat integration)
+readonly JOBS=(quickstart check unit sim kubernetes e2e compat integration hosts)
 # These take too long for every change. They run on a schedule, or when they are named. Their random inputs
 # start at HYPERSYNC_FIRST_SEED.
 readonly LONG_JOBS=(coverage samples searches planted-bugs migrations chaos life)
@@ -38,6 +38,13 @@ job_integration() {
   npm run -s setup
   build_pkcs11_binding
   npm test -s -- integration
+}
+
+job_hosts() {
+  install_debian iproute2
+  install_host_image
+  # Each file boots several hosts, whose self-tests and elections would starve those of another file.
+  HYPERSYNC_WORKERS=1 npm test -s -- hosts
 }
 
 job_coverage() {

@@ -68,6 +68,9 @@ install_engine() {
   echo "${ENGINE_PACKAGES[*]}" >"$prefix/.packages"
 }
 
+# Builds the image of the systemd hosts. A second call waits for the first.
+install_host_image() { test/hosts/harness/image.sh >/dev/null; }
+
 install_programs() {
   install_debian "${DEBIAN_PACKAGES[@]}"
   install_engine

@@ -17,7 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        job: [quickstart, check, unit, sim, kubernetes, e2e, compat, integration]
+        job: [quickstart, check, unit, sim, kubernetes, e2e, compat, integration, hosts]
     uses: ./.github/workflows/job.yaml
     with:
       job: ${{ matrix.job }}

@@ -20,7 +20,13 @@ it('the scripts are shellcheck-clean', () => {
     'container/install.sh',
     'helm/files/copy-identity.sh',
   ].map((name) => join('deployment', name));
-  const ci = ['.ci/run', '.ci/jobs.sh', '.ci/delegate-cgroups'];
+  const ci = [
+    '.ci/run',
+    '.ci/jobs.sh',
+    '.ci/delegate-cgroups',
+    'test/hosts/harness/image.sh',
+    'test/hosts/harness/site.sh',
+  ];
   const result = spawnSync('shellcheck', ['-x', ...files, ...ci], { cwd: join(scripts, '..'), encoding: 'utf8' });
   expect(result).toMatchObject({ status: 0, stdout: '' });
 });

@@ -12,11 +12,11 @@ describe('the arguments of npm test', () => {
     expect(select([], true)).toMatchObject({ isQuick: false, suites: expect.arrayContaining(['integration']) });
   });
 
-  it('select the checks and every suite with "all", and the integration suite only if it is named too', () => {
+  it('select the checks and every suite with "all", and those that need outside programs only if they are named too', () => {
     const names = SUITES.map(({ name }) => name);
-    const suites = names.filter((name) => name !== 'integration');
+    const suites = names.filter((name) => name !== 'integration' && name !== 'hosts');
     expect(select(['all'], false)).toMatchObject({ hasChecks: true, isQuick: false, suites, vitestArgs: [] });
-    expect(select(['all', 'integration'], false).suites).toEqual(names);
+    expect(select(['all', 'integration', 'hosts'], false).suites).toEqual(names);
   });
 
   it('pass a path on to Vitest, without the checks and with its slow tests', () => {
@@ -29,6 +29,10 @@ describe('the arguments of npm test', () => {
   it('include the integration suite if it or one of its files is named', () => {
     expect(select(['integration', 'registry'], false)).toMatchObject({ suites: ['integration'] });
     expect(select(['registry/test/bucket.integration.test.ts'], false).suites).toContain('integration');
+  });
+
+  it('include the hosts suite if one of its files is named', () => {
+    expect(select(['test/hosts/harness.test.ts'], false).suites).toContain('hosts');
   });
 
   it('tell paths from the values of options', () => {

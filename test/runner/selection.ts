@@ -16,6 +16,9 @@ export interface Selection {
 /** The Vitest options that take the next argument as a name, which may equal that of a suite. */
 const NAME_OPTIONS = new Set(['-t', '--testNamePattern', '--project']);
 
+/** The suites that need outside programs, each with the text that marks a path as one of its files. */
+const OPT_IN_MARKS: Readonly<Record<string, string>> = { integration: '.integration', hosts: 'test/hosts' };
+
 /** Returns the paths among Vitest's arguments, without line numbers. An argument after an option may be its value. */
 export function pathsIn(vitestArgs: readonly string[]): readonly string[] {
   const mayBeValue = (index: number): boolean => /^-[^=]*$/.test(vitestArgs[index - 1] ?? '');
@@ -39,7 +42,10 @@ export function select(args: readonly string[], isStrict: boolean): Selection {
     return { hasChecks: named.includes('check'), suites, vitestArgs, isQuick: false, isAll };
   }
   // The tests must pass on a machine without outside programs, so those that need one are opt-in.
-  const hasIntegration = isStrict || named.includes('integration') || args.some((arg) => arg.includes('.integration'));
-  const suites = SUITES.map(({ name }) => name).filter((name) => hasIntegration || name !== 'integration');
+  const isWanted = (name: string): boolean => {
+    const mark = OPT_IN_MARKS[name];
+    return mark === undefined || isStrict || named.includes(name) || args.some((arg) => arg.includes(mark));
+  };
+  const suites = SUITES.map(({ name }) => name).filter(isWanted);
   return { hasChecks: isAll, suites, vitestArgs, isQuick: false, isAll };
 }

@@ -64,6 +64,7 @@ export const SUITES: readonly Suite[] = [
     isDefault: false,
   },
   { name: 'compat', include: ['test/compat/**/*.test.ts'], timeoutSeconds: 400, isDefault: false },
+  { name: 'hosts', include: ['test/hosts/*.test.ts'], timeoutSeconds: 900, isDefault: false },
   {
     name: 'integration',
     include: [INTEGRATION_FILES],
