@@ -46,6 +46,7 @@ const COMMANDS = [
   'releases',
   'license',
   'self-update',
+  'fingerprint',
   'reports',
   'services',
   'updater',
@@ -82,6 +83,8 @@ describe('every command', () => {
       ['doctor', await host.json('doctor')],
       ['bundle', await host.json('bundle')],
       ['rollback', await host.json('rollback', '--to', '1')],
+      ['services', await host.json('services')],
+      ['fingerprint', await host.json('fingerprint')],
       ['gc', await host.json('gc')],
       ['an error', await host.json('rollback', '--to', '9')],
       ['another error', await host.json('--tier', 'gold')],
@@ -93,7 +96,7 @@ describe('every command', () => {
     for (const [what, run] of runs) expectValid(run.json, what);
     const kinds = ['plan', 'apply', 'verify', 'validate', 'generations', 'doctor', 'bundle', 'rollback', 'gc', 'error'];
     expect(new Set(runs.map(([, run]) => run.json.kind))).toEqual(
-      new Set([...kinds, 'installation-status', 'uninstall', 'completion']),
+      new Set([...kinds, 'installation-status', 'uninstall', 'completion', 'services', 'fingerprint']),
     );
   });
 

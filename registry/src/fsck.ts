@@ -1,8 +1,9 @@
 import { codes, errorFrom, isHyperSyncError, LIMITS, sha512Hex, type Clock, type JsonObject } from '@hypersync/base';
-import { demandedBundles, yankOf, type ArtifactEntry, type TierManifest } from '@hypersync/manifest';
+import { demandedBundles, downloadPath, yankOf, type ArtifactEntry, type TierManifest } from '@hypersync/manifest';
 import { verifyEvidence, type TrustedCatalog } from '@hypersync/trust';
 import { createHash, createPublicKey, verify, type KeyObject } from 'node:crypto';
 import { expiriesOf, type Expiry } from './tree/expiry.ts';
+import { readInstallScript } from './tree/install-script.ts';
 import { openSignedState } from './tree/signed-state.ts';
 import {
   baseOf,
@@ -226,6 +227,7 @@ async function checkSigned(tree: Tree, clock: Clock, fault: Report, counts: { ti
     () => open(null),
     () => undefined,
   );
+  if (catalog !== null) await checkInstallers(tree, catalog, fault);
   for (const tier of catalog?.tiers ?? []) {
     const verified = await attempt(
       () => (catalog as TrustedCatalog).tierManifest(tier),
@@ -247,6 +249,20 @@ async function checkSigned(tree: Tree, clock: Clock, fault: Report, counts: { ti
       () => checkReleases(tree, catalog as TrustedCatalog, verified.manifest, fault),
       (message) => fault('refused', `tuf/targets/${tier}`, message),
     );
+  }
+}
+
+/** Checks `install.sh`, and each single-file installer against the digest in it. */
+async function checkInstallers(tree: Tree, catalog: TrustedCatalog, fault: Report): Promise<void> {
+  const listed = await attempt(
+    () => readInstallScript(catalog),
+    (message) => fault('refused', 'tuf/targets', `install.sh: ${message}`),
+  );
+  for (const download of listed?.downloads ?? []) {
+    const path = downloadPath(download);
+    const bytes = await readOrFault(tree, path, LIMITS.storedFileBytes, fault);
+    if (bytes !== null && sha512Hex(bytes) !== download.sha512)
+      fault('changed', path, 'its SHA-512 does not match the one in install.sh');
   }
 }
 

@@ -5,6 +5,7 @@ import { yankOf } from '@hypersync/manifest';
 import { admit, licenseNeeded, notFound, refuseQuarantined, tierOf, type Needed } from './access.ts';
 import type { Identity } from './authentication.ts';
 import { bytesContent, JSON_TYPE, jsonContent, tarballContent, type Content, type Redirect } from './content.ts';
+import { resolveInstaller, resolveInstallScript } from './install-routes.ts';
 import { METADATA_PACKAGE, type MetadataPackages } from './metadata-package.ts';
 import { resolveMetadataPackage } from './metadata-routes.ts';
 import { distTags, renderPackument, versionManifest, visibleVersions, type Visibility } from './packument-view.ts';
@@ -98,6 +99,10 @@ async function found(
     case 'tuf-metadata':
     case 'tuf-target':
       return tuf(context, resource);
+    case 'install-script':
+      return resolveInstallScript(context);
+    case 'installer':
+      return resolveInstaller(context, resource);
     case 'unknown':
       return refuse();
   }
@@ -125,6 +130,8 @@ function neededBy(tree: Tree, resource: Resource, name: string | null): Needed {
   switch (resource.kind) {
     case 'ping':
     case 'keys':
+    case 'install-script':
+    case 'installer':
     case 'tuf-metadata':
       return 'open';
     case 'search':

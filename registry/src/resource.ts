@@ -2,7 +2,9 @@ import { BUNDLE_KINDS, TIERS, type BundleKind, type TierId } from '@hypersync/ma
 
 /** The resource that a URL refers to, before any existence or access check. */
 export type Resource =
-  | { readonly kind: 'ping' | 'whoami' | 'keys' | 'search' | 'unknown' }
+  | { readonly kind: 'ping' | 'whoami' | 'keys' | 'search' | 'install-script' | 'unknown' }
+  /** Without a digest, it is the platform's current installer. */
+  | { readonly kind: 'installer'; readonly platform: string; readonly sha512: string | null }
   | { readonly kind: 'packument' | 'dist-tags'; readonly name: string }
   | { readonly kind: 'version'; readonly name: string; readonly version: string }
   | { readonly kind: 'attestations'; readonly name: string; readonly version: string }
@@ -24,6 +26,7 @@ const NAME = `@[a-z0-9][a-z0-9-]{0,63}/${BASE}`;
 const VERSION = String.raw`(?:\d{1,10}\.\d{1,10}\.\d{1,10}(?:-[0-9A-Za-z.-]{1,48})?)`;
 const FILE = '[a-z0-9][A-Za-z0-9.-]{0,200}';
 const HEX = '[0-9a-f]{128}';
+const INSTALLER = 'hyper-install-([a-z0-9-]{1,32})';
 const TIER_FILE = '(?:manifest|notes|releases|releases-\\d{1,8})';
 
 type Capture = (parts: readonly string[]) => Resource;
@@ -34,6 +37,12 @@ const ROUTES: readonly (readonly [RegExp, Capture])[] = [
   [/^-\/whoami$/, () => ({ kind: 'whoami' })],
   [/^-\/npm\/v1\/keys$/, () => ({ kind: 'keys' })],
   [/^-\/v1\/search$/, () => ({ kind: 'search' })],
+  [/^install\.sh$/, () => ({ kind: 'install-script' })],
+  [new RegExp(`^${INSTALLER}$`), ([platform = '']) => ({ kind: 'installer', platform, sha512: null })],
+  [
+    new RegExp(`^-/hypersync/tuf/targets/(${HEX})\\.${INSTALLER}$`),
+    ([sha512 = '', platform = '']) => ({ kind: 'installer', platform, sha512 }),
+  ],
   [new RegExp(`^(${NAME})$`), ([name = '']) => ({ kind: 'packument', name })],
   [new RegExp(`^(${NAME})/(${VERSION}|latest)$`), ([name = '', version = '']) => ({ kind: 'version', name, version })],
   [new RegExp(`^(${NAME})/-/(${FILE})$`), ([name = '', file = '']) => ({ kind: 'tarball', name, file })],

@@ -16,8 +16,15 @@ const PROGRAMS = {
   'hyper-registry': 'registry/src/main.ts',
 };
 
-/** Names that belong to curl, npm, Verdaccio and openssl. */
-const FOREIGN = new Set(['HTTP_PROXY', '--ignore-scripts', 'VERDACCIO_PUBLIC_URL', 'print_certs']);
+/** Names that belong to curl, Node.js, npm, Verdaccio and openssl. */
+const FOREIGN = new Set([
+  'NODE_PATH',
+  'node_modules',
+  'HTTP_PROXY',
+  '--ignore-scripts',
+  'VERDACCIO_PUBLIC_URL',
+  'print_certs',
+]);
 
 const SOURCES = ['packages', 'installer', 'registry'].flatMap((folder) =>
   filesBelow(folder, (path) => /\/src\/(?!generated\/).*\.ts$/.test(path) && !/testkit|benchmark|examples/.test(path)),

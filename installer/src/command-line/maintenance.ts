@@ -2,10 +2,27 @@ import { Command, Option } from 'commander';
 import { abandonNodes, common, vendor } from './options.ts';
 import type { Choose, Options } from './request.ts';
 
-/** Adds the commands that renew the license and update the installer. */
+/** Adds the commands that renew the license, and that update and identify the installer. */
 export function addMaintenanceCommands(program: Command, choose: Choose): void {
   addLicense(program, choose);
   addSelfUpdate(program, choose);
+  addFingerprint(program, choose);
+}
+
+function addFingerprint(program: Command, choose: Choose): void {
+  common(program.command('fingerprint').description('print the fingerprint of the vendor’s root in this installer'))
+    .argument('[expected]', 'the fingerprint from your vendor; exit with code 80 if it differs')
+    .addHelpText('after', FINGERPRINT_EXAMPLES)
+    .action((expected: string | undefined, options: Options) =>
+      choose(
+        {
+          command: 'deferred',
+          name: 'fingerprint',
+          run: async (context) => (await import('../commands/fingerprint.ts')).fingerprint(context, expected ?? null),
+        },
+        options,
+      ),
+    );
 }
 
 function addLicense(program: Command, choose: Choose): void {
@@ -83,4 +100,10 @@ Examples:
   hyper-install self-update --check       see whether there is a newer installer
   hyper-install self-update               verify it, try it and switch to it
   hyper-install self-update --rollback    go back; needs no network
+`;
+
+const FINGERPRINT_EXAMPLES = `
+Examples:
+  hyper-install fingerprint                   print it; needs no network
+  hyper-install fingerprint "$FINGERPRINT"    fail unless it is this one
 `;

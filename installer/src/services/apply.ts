@@ -90,7 +90,7 @@ export async function removeServices(context: Context): Promise<void> {
   const nodes = await runningUnits(context, [instancesOf(NODE_UNIT)]);
   if (nodes.length > 0) {
     throw new HyperSyncError(codes.servicesRefused, `${nodes.join(', ')} is still running. Nothing was removed.`, {
-      hint: `Take the node out of its cluster with hypersync leave, or stop it: systemctl disable --now ${nodes.join(' ')}`,
+      hint: `Take the node out of its cluster with hypersync leave, or stop it: systemctl stop ${nodes.join(' ')}`,
     });
   }
   const files = readRecord(fs)?.files ?? [];

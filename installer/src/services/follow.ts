@@ -22,7 +22,7 @@ export function followGeneration(context: Context, generation: number | null, wa
   return store.write('services', (session) => follow(session.state.current), { waitMs });
 }
 
-/** Runs after a command that may have switched generations. That command has reported its result, so this only warns. */
+/** Runs after a command that may have switched generations. Its result has been reported, so this only warns. */
 export async function followActiveGeneration(context: Context): Promise<void> {
   const { store, settings, report } = context;
   try {

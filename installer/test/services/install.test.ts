@@ -137,7 +137,7 @@ it.each(['/tmp/hs', '/home/u/hs', '/opt/my root', '/opt/%h', '/opt/$x'])('refuse
 
 it('tells a user who is not root to use sudo', async () => {
   const host = await ServiceHost.withServices();
-  host.overrides.machine = { ...host.environment().machine, isAdministrator: false };
+  host.overrides = { ...host.overrides, machine: { ...host.environment().machine, isAdministrator: false } };
   for (const action of ['install', 'remove'])
     expect((await host.run('services', action, '--root', ROOT)).stderr).toContain('sudo');
   expect((await host.json('services', '--root', ROOT)).json).toMatchObject({ current: true });

@@ -23,11 +23,12 @@ export class ServiceHost extends Host {
   static async create(): Promise<ServiceHost> {
     const host = new ServiceHost(await createFakeVendor({ mechanisms: ['gossip'], tiers: ['core'] }));
     await makeFolders(host.disk, '/run/systemd/system');
-    host.overrides.runProgram = async (program, args) => {
+    const runProgram = async (program: string, args: readonly string[]): Promise<ProgramOutcome> => {
       const command = [program, ...args].join(' ');
       host.commands.push(command);
       return host.answer(command);
     };
+    host.overrides = { runProgram };
     return host;
   }
 

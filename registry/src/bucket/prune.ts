@@ -1,5 +1,12 @@
 import { codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
-import { filesOfRelease, indexesIn, listReleases, type ReleaseFile } from '@hypersync/manifest';
+import {
+  filesOfRelease,
+  indexesIn,
+  INSTALL_SCRIPT_TARGET,
+  listReleases,
+  parseInstallScript,
+  type ReleaseFile,
+} from '@hypersync/manifest';
 import { commitChange, findGarbage, inParallel, readObject, readVersion } from '@hypersync/object-store';
 import type { ObjectStore, TreeIndex } from '@hypersync/object-store';
 
@@ -43,6 +50,11 @@ export async function prune(store: ObjectStore, options: { keep: number; dryRun:
     const limits = { maxBytes: LIMITS.tufTargetsBytes, maxDepth: LIMITS.manifestDepth, source: path };
     const { targets = {} } = (parseJson(bytes, limits) as unknown as TargetsDocument).signed;
     for (const { hashes } of Object.values(targets)) listed.add(hashes.sha512);
+    const script = targets[INSTALL_SCRIPT_TARGET]?.hashes.sha512;
+    if (script !== undefined) {
+      const { downloads } = parseInstallScript(await read(`tuf/targets/${script}.${INSTALL_SCRIPT_TARGET}`));
+      for (const { sha512 } of downloads) listed.add(sha512);
+    }
     if (path.endsWith('.snapshot.json')) for (const sha512 of await releaseDigests(bytes, read)) listed.add(sha512);
   });
   const unlisted = [...version.files].filter(

@@ -9,6 +9,9 @@ import { LocalCopy } from './local-copy.ts';
 /** Requests wait for the check of the head, so a store that does not answer must fail soon. */
 const QUICK = { attempts: 2, timeoutMs: 2000 } as const;
 
+/** The files that clients download from the store itself: tarballs and single-file installers. */
+const REDIRECTED = /\.(tgz|hyper-install-[a-z0-9-]+)$/;
+
 /**
  * Opens a tree in an object store for serving. The server keeps a temporary copy of the metadata, and never downloads a
  * tarball.
@@ -34,7 +37,7 @@ export async function openBucketSource(options: StoreOptions, signedUrlSeconds: 
     async open() {
       const { files } = version;
       await copy.update(
-        new Map([...files].filter(([path]) => !path.endsWith('.tgz') && !path.startsWith('.publish/'))),
+        new Map([...files].filter(([path]) => !REDIRECTED.test(path) && !path.startsWith('.publish/'))),
       );
       return { directory: copy.directory, tarballs: tarballsOf(files) };
     },

@@ -16,12 +16,14 @@ import {
   parseVersionAccess,
   TIERS,
   type AccessTable,
+  type InstallScript,
   type RegistryInfo,
   type RevocationList,
   type TierId,
   type VersionAccess,
 } from '@hypersync/manifest';
 import { join } from 'node:path';
+import { readInstallScript } from './install-script.ts';
 import { readSignedRoles, type SignedRole } from './signed-roles.ts';
 import { openSignedState } from './signed-state.ts';
 import { bundlePaths, packumentPath, readFileOf } from './tree-files.ts';
@@ -57,6 +59,7 @@ export interface Tree {
   readonly rootVersion: number;
   readonly timestamp: Uint8Array;
   readonly roles: readonly SignedRole[];
+  readonly installScript: InstallScript | null;
 }
 
 /**
@@ -104,7 +107,14 @@ async function readChecked(directory: string, clock: Clock | null): Promise<Tree
     rootVersion: signed.rootVersion,
     timestamp,
     roles: await readSignedRoles(directory, signed.files(), signed.rootVersion),
+    installScript: await readInstallScript(signed).catch(nullIfDamaged),
   };
+}
+
+/** A damaged `install.sh` must not stop the upgrades of installed hosts. It is not served, and fsck reports it. */
+function nullIfDamaged(thrown: unknown): null {
+  if (thrown instanceof HyperSyncError) return null;
+  throw thrown;
 }
 
 /** Reads the tiers of single versions. A tree that release 0.1.0 or 0.2.0 wrote has none. */

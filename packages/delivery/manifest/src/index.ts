@@ -111,3 +111,12 @@ export {
   MIRRORED_RELEASES,
   type ReleaseFile,
 } from './releases/release-files.ts';
+export {
+  downloadPath,
+  INSTALL_SCRIPT_TARGET,
+  MAX_INSTALL_SCRIPT_BYTES,
+  MIRROR_LINE,
+  parseInstallScript,
+  type InstallerDownload,
+  type InstallScript,
+} from './install-script.ts';

@@ -117,7 +117,7 @@ export const PUBLISHER_ERRORS = {
     title: 'Node binary not found for this platform',
     cause:
       'The single-file installer includes the Node.js binary of the target platform, and the package with that binary is not installed.',
-    hint: 'Run npm ci and hyper-publish installer on a machine of that platform, or omit --platform to build an installer that uses the Node.js of the host.',
+    hint: 'Install the package into a directory that NODE_PATH names, or choose other platforms. Without --platform, hyper-publish installer builds an installer that uses the Node.js of the host.',
     exit: 69,
     http: 404,
   },

@@ -54,6 +54,13 @@ export const SELF_UPDATE_ERRORS = {
     exit: 65,
     http: 409,
   },
+  'HS-1665': {
+    title: 'Unexpected trust root',
+    cause: 'The installer was built for another vendor, or before or after a change of the vendor’s root.',
+    hint: 'Do not install with it. Ask your vendor for the fingerprint of the current installer.',
+    exit: 80,
+    http: 500,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -65,4 +72,5 @@ export const SELF_UPDATE_CODES = {
   invalidInstallerUpdate: 'HS-1634',
   licenseOfOtherCustomer: 'HS-1635',
   installerOlderThanPublished: 'HS-1780',
+  fingerprintMismatch: 'HS-1665',
 } as const satisfies Record<string, keyof typeof SELF_UPDATE_ERRORS>;

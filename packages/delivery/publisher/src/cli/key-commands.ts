@@ -4,6 +4,7 @@ import { formatPlan } from '../publication/publication-plan.ts';
 import { exportPublicKey, KEY_ROLES, readKeys, type KeyRole } from '../keyring.ts';
 import { report } from './catalog-commands.ts';
 import type { AddCommand } from './command.ts';
+import { warnAboutInstaller } from '../installer/outdated-root.ts';
 import { warnAboutReissues } from './reissue-warning.ts';
 
 interface RotateFlags {
@@ -73,6 +74,7 @@ function addRotate(keys: Command, add: AddCommand): void {
       const changed = result.changed.map(({ id, state }) => ({ id, state }));
       for (const { id } of result.made) context.console.note(`new key ${id}`);
       for (const { id, state } of changed) context.console.note(`${id} is ${state}`);
+      if (flags.role === 'root' || flags.role === 'root-ml-dsa') await warnAboutInstaller(context, workspace);
       // A dry run has not written the changed records.
       const records = [...readKeys(workspace), ...result.changed];
       const more = flags.role === 'licenses' ? { reissue: await warnAboutReissues(context, workspace, records) } : {};

@@ -1,7 +1,7 @@
 import { join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
-import { isOlderVersion } from '@hypersync/manifest';
+import { codes, HyperSyncError, LIMITS, sha256Hex, toUtf8 } from '@hypersync/base';
+import { INSTALL_SCRIPT_TARGET, isOlderVersion } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
 import { readSourcePackage } from '../build/bundle.ts';
 import { withCheckout } from '../build/checkout.ts';
@@ -10,7 +10,9 @@ import { changeCatalog, type ChangeOptions, type ChangeResult } from '../publica
 import { requirePublished } from '../publication/publish.ts';
 import { currentAnchor } from '../vendor-installer.ts';
 import type { Workspace } from '../workspace.ts';
-import { bundleInstaller } from './installer-bundle.ts';
+import { buildDownloads, defaultPlatforms, type Downloads } from './downloads.ts';
+import { bundleInstaller, type InstallerFiles } from './installer-bundle.ts';
+import type { OneFilePlatform } from './self-extracting.ts';
 import { INSTALLER_ARCHIVE, INSTALLER_LIST, INSTALLER_SEQUENCE, lastSequence } from './sequence.ts';
 
 /** The contents of `installers.json`, which `hyper-install self-update` reads. */
@@ -31,56 +33,88 @@ export interface InstallerPlan {
   readonly sequence: number;
   /** The size of the download. */
   readonly bytes: number;
-  /** False if the same installer is already published. */
+  /** False if the same installer is already published for the same platforms. */
   readonly changed: boolean;
+  /** The SHA-256 of the trust root in the installer. */
+  readonly fingerprint: string;
+  /** The single-file installers that `install.sh` chooses from. */
+  readonly downloads: Downloads['summary'];
+}
+
+export interface PublishInstallerOptions extends ChangeOptions {
+  readonly source: string;
+  /** The platforms of `install.sh`. The default is the published ones, and at first all that `source` can build. */
+  readonly platforms?: readonly OneFilePlatform[] | undefined;
 }
 
 /**
- * Builds `hyper-install` and has the `targets` role sign it, so that hosts can update to it. It changes no release.
+ * Builds `hyper-install` and has the `targets` role sign it, so that new hosts can download it with `install.sh`
+ * and others can update to it. It changes no release.
  * @throws HS-1780 if a higher version is published, and the errors of `changeCatalog`.
  */
 export async function publishInstaller(
   workspace: Workspace,
   passphrase: Secret | null,
-  { source, ...options }: ChangeOptions & { readonly source: string },
+  { source, platforms, ...options }: PublishInstallerOptions,
 ): Promise<ChangeResult & { readonly installer: InstallerPlan }> {
   let installer: InstallerPlan | undefined;
   const result = await changeCatalog(workspace, passphrase, options, async (before, { heads }) => {
     requirePublished(heads);
-    const { archive, ...built } = await build(workspace, resolve(source));
+    const { archive, bundle, fingerprint, ...built } = await build(workspace, resolve(source));
     const listed = before.targets?.[INSTALLER_LIST];
     const last = listed === undefined ? null : (JSON.parse(listed) as InstallerList);
     if (last !== null && isOlderVersion(built.version, last.version)) {
       const message = `${source} has hyper-install ${built.version}, but ${last.version} is published.`;
       throw new HyperSyncError(codes.installerOlderThanPublished, message);
     }
-    const changed = !isDeepStrictEqual(last?.files, built.files);
-    const sequence = lastSequence(before) + (changed ? 1 : 0);
-    installer = { version: built.version, sequence, bytes: archive.length, changed };
+    const sequence = lastSequence(before) + (isDeepStrictEqual(last?.files, built.files) ? 0 : 1);
+    const downloads = await buildDownloads(workspace, bundle, {
+      source: resolve(source),
+      platforms: platforms ?? defaultPlatforms(before, resolve(source)),
+    });
     const list: InstallerList = { schemaVersion: 1, kind: 'installer-list', sequence, ...built };
-    const { [INSTALLER_SEQUENCE]: _skipped, ...others } = before.targets ?? {};
-    const targets = { ...others, [INSTALLER_LIST]: JSON.stringify(list), [INSTALLER_ARCHIVE]: archive };
-    return { state: changed ? { ...before, targets } : before, artifacts: [] };
+    const { [INSTALLER_SEQUENCE]: _skipped, [INSTALL_SCRIPT_TARGET]: script = null, ...others } = before.targets ?? {};
+    const changed = sequence !== lastSequence(before) || script !== downloads.target;
+    installer = {
+      version: built.version,
+      sequence,
+      bytes: archive.length,
+      changed,
+      fingerprint,
+      downloads: downloads.summary,
+    };
+    const targets = {
+      ...others,
+      [INSTALLER_LIST]: JSON.stringify(list),
+      [INSTALLER_ARCHIVE]: archive,
+      ...(downloads.target !== null && { [INSTALL_SCRIPT_TARGET]: downloads.target }),
+    };
+    // The downloads are always passed on, so that repeating the command restores one that is missing or damaged.
+    return { state: changed ? { ...before, targets } : before, artifacts: downloads.files };
   });
   if (installer === undefined) throw new TypeError('the change was not computed');
   return { ...result, installer };
 }
 
-async function build(
-  workspace: Workspace,
-  source: string,
-): Promise<Pick<InstallerList, 'version' | 'release' | 'files'> & { readonly archive: string }> {
+interface BuiltInstaller extends Pick<InstallerList, 'version' | 'release' | 'files'> {
+  readonly bundle: InstallerFiles;
+  readonly archive: string;
+  readonly fingerprint: string;
+}
+
+async function build(workspace: Workspace, source: string): Promise<BuiltInstaller> {
   workspace.onProgress({ step: 'bundle', detail: 'hyper-install' });
   const anchor = currentAnchor(workspace);
   return withCheckout(source, async (checkout) => {
     const { version } = readSourcePackage(join(checkout, 'installer'));
-    const tarball = await packTarball(await bundleInstaller(checkout, anchor));
+    const bundle = await bundleInstaller(checkout, anchor);
+    const tarball = await packTarball(bundle);
     const archive = JSON.stringify(Buffer.from(tarball.bytes).toString('base64'));
     if (archive.length > LIMITS.tufTargetsBytes) {
       const message = `The packed installer has ${archive.length} bytes, more than ${LIMITS.tufTargetsBytes}.`;
       throw new HyperSyncError(codes.limitExceeded, message);
     }
     const files = Object.fromEntries(tarball.files.map(({ path, sha512 }) => [path, sha512]));
-    return { version, release: anchor.floor, files, archive };
+    return { version, release: anchor.floor, files, bundle, archive, fingerprint: sha256Hex(toUtf8(anchor.root)) };
   });
 }

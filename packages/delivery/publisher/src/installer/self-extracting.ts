@@ -9,6 +9,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { codes, HyperSyncError, sha256Hex, toUtf8 } from '@hypersync/base';
@@ -31,31 +32,50 @@ export async function writeSelfExtracting(
   files: InstallerFiles,
   options: { readonly checkout: string; readonly platform: OneFilePlatform; readonly out: string },
 ): Promise<string> {
-  const node = nodeBinary(options.checkout, options.platform);
-  const payload = gzipSync(await packPayload(files, readFileSync(node), options.out), { level: 6 });
+  const bytes = await packSelfExtracting(files, options.checkout, options.platform);
+  mkdirSync(options.out, { recursive: true });
   const target = join(options.out, `hyper-install-${options.platform}`);
   const partial = `${target}.partial`;
-  writeFileSync(partial, Buffer.concat([toUtf8(stub(payload, options.platform)), payload]));
+  writeFileSync(partial, bytes);
   chmodSync(partial, 0o755);
   renameSync(partial, target);
   return target;
 }
 
-/** Finds a platform's Node.js among the dependencies of a checkout or of the installed npm package. */
-function nodeBinary(root: string, platform: OneFilePlatform): string {
-  const name = `node-${platform}`;
-  const folders = createRequire(join(root, 'package.json')).resolve.paths(name) ?? [];
-  const found = folders.map((folder) => join(folder, name, 'bin', 'node')).find((path) => existsSync(path));
-  if (found !== undefined) return found;
-  throw new HyperSyncError(codes.nodeBinaryMissing, `The package ${name} is not installed for ${root}.`, {
-    hint: `Install HyperSync and run this command on a ${platform} machine, or omit --platform to build an installer that uses the Node.js of the host.`,
-  });
+/**
+ * Returns the bytes of a self-extracting installer. They are the same for the same inputs.
+ * @throws HS-1716 if the platform's Node.js is not installed.
+ */
+export async function packSelfExtracting(
+  files: InstallerFiles,
+  checkout: string,
+  platform: OneFilePlatform,
+): Promise<Uint8Array> {
+  const node = findNodeBinary(checkout, platform);
+  if (node === undefined) {
+    const name = `node-${platform}`;
+    throw new HyperSyncError(codes.nodeBinaryMissing, `The package ${name} is not installed for ${checkout}.`, {
+      hint: `Run "npm install --force --prefix DIR ${name}@${process.versions.node}" and set NODE_PATH=DIR/node_modules, or choose other platforms.`,
+    });
+  }
+  const payload = gzipSync(await packPayload(files, readFileSync(node)), { level: 6 });
+  return Buffer.concat([toUtf8(stub(payload, platform)), payload]);
 }
 
-async function packPayload(files: InstallerFiles, node: Uint8Array, out: string): Promise<Uint8Array> {
+export function hasNodeBinary(checkout: string, platform: OneFilePlatform): boolean {
+  return findNodeBinary(checkout, platform) !== undefined;
+}
+
+/** Finds a platform's Node.js among the dependencies of a checkout or of the installed npm package. */
+function findNodeBinary(root: string, platform: OneFilePlatform): string | undefined {
+  const name = `node-${platform}`;
+  const folders = createRequire(join(root, 'package.json')).resolve.paths(name) ?? [];
+  return folders.map((folder) => join(folder, name, 'bin', 'node')).find((path) => existsSync(path));
+}
+
+async function packPayload(files: InstallerFiles, node: Uint8Array): Promise<Uint8Array> {
   const { create } = await import('tar');
-  mkdirSync(out, { recursive: true });
-  const stage = mkdtempSync(join(out, '.one-file-'));
+  const stage = mkdtempSync(join(tmpdir(), 'hyper-install-'));
   try {
     writeFiles(stage, new Map([['node', node]]), ['node']);
     writeFiles(join(stage, 'hyper-install'), files);

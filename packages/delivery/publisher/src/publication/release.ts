@@ -133,6 +133,7 @@ async function addTargets(
     !resign.has('targets') &&
     (renewal ||
       ([...top].every(([path, bytes]) => old.targets[path]?.hashes['sha512'] === sha512Hex(bytes)) &&
+        Object.keys(old.targets).every((path) => top.has(path)) &&
         JSON.stringify(old.delegations?.toJSON()) === JSON.stringify(delegations.toJSON())));
   if (same && !isRenewed('targets', old, request)) return;
   const version = (old?.version ?? 0) + 1;

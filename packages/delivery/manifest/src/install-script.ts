@@ -1,0 +1,41 @@
+/** @file The signed file that holds a registry's `install.sh`, and lists the single-file installers that it fetches. */
+import { codes, HyperSyncError, isSha512Hex } from '@hypersync/base';
+import * as shape from '@hypersync/base/shape';
+
+export const INSTALL_SCRIPT_TARGET = 'install-script.json';
+export const MAX_INSTALL_SCRIPT_BYTES = 64 * 1024;
+
+/** The line of the script in which a registry that is served at another address than the vendor's names itself. */
+export const MIRROR_LINE = "mirror=''";
+
+/** A single-file installer. It is too large to be a target, so the signed file names it by its digest. */
+export interface InstallerDownload {
+  readonly platform: string;
+  readonly sha512: string;
+  readonly size: number;
+}
+
+export interface InstallScript {
+  readonly script: string;
+  readonly downloads: readonly InstallerDownload[];
+}
+
+const isPlatform = (value: unknown): value is string => typeof value === 'string' && /^[a-z0-9-]{1,32}$/.test(value);
+const isInstallScript = shape.record<InstallScript>({
+  script: shape.textUpTo(MAX_INSTALL_SCRIPT_BYTES),
+  downloads: shape.list(
+    shape.record<InstallerDownload>({ platform: isPlatform, sha512: isSha512Hex, size: shape.count }),
+  ),
+});
+
+/** @throws HS-1103 if the file is malformed. */
+export function parseInstallScript(bytes: Uint8Array): InstallScript {
+  const parsed = shape.decode(bytes, isInstallScript);
+  if (parsed === null) throw new HyperSyncError(codes.schemaViolation, `${INSTALL_SCRIPT_TARGET} is malformed.`);
+  return parsed;
+}
+
+/** Returns the path of a single-file installer in a registry tree. Its URL is the same path below `-/hypersync/`. */
+export function downloadPath({ platform, sha512 }: Pick<InstallerDownload, 'platform' | 'sha512'>): string {
+  return `tuf/targets/${sha512}.hyper-install-${platform}`;
+}

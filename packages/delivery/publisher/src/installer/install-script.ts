@@ -1,0 +1,90 @@
+import { MIRROR_LINE, type InstallerDownload } from '@hypersync/manifest';
+
+/** The part of the script that is the same for every vendor. It needs `vendor`, `mirror`, `platform` and `digest`. */
+const DOWNLOAD_AND_RUN = `# As in the installer, a flag overrides the environment, which overrides the file.
+registry=\${HYPERSYNC_REGISTRY:-} ca=\${HYPERSYNC_CA:-} config=\${HYPERSYNC_CONFIG:-} last=
+for word in "$@"; do
+  case $last in --registry) registry=$word ;; --ca) ca=$word ;; --config) config=$word ;; esac
+  case $word in --registry=*) registry=\${word#*=} ;; --ca=*) ca=\${word#*=} ;; --config=*) config=\${word#*=} ;; esac
+  last=$word
+done
+for file in "\${XDG_CONFIG_HOME:-\${HOME:-}/.config}/hypersync/install.yaml" /etc/hypersync/install.yaml; do
+  if [ -z "$config" ] && [ -r "$file" ]; then config=$file; fi
+done
+setting() { [ ! -f "$config" ] || sed -n "/^$1:/{s/^$1: *//; s/ #.*//; s/[[:space:]]*\\$//; s/^[\\"']//; s/[\\"']\\$//; p;}" "$config"; }
+[ -n "$registry" ] || registry=$(setting registry)
+if [ -z "$registry" ] && [ -n "$mirror" ]; then export HYPERSYNC_REGISTRY="$mirror"; fi
+registry=\${registry:-\${mirror:-$vendor}}
+if [ -z "$ca" ]; then ca=$(setting ca); case $ca in '' | /*) ;; *) ca=$(dirname "$config")/$ca ;; esac; fi
+case $registry in
+  *@*) fail 64 'the address of the registry must not contain credentials.' 'remove them, and pass --token-file.' ;;
+  http://* | https://*) ;;
+  *) fail 64 'the address of the registry must start with https://.' 'correct --registry or HYPERSYNC_REGISTRY.' ;;
+esac
+has sha512sum || fail 78 'sha512sum is missing, so the download cannot be checked.' 'install coreutils.'
+
+# The installer unpacks Node.js in the same directory, so it must allow programs to run.
+work=
+trap '[ -z "$work" ] || rm -rf "$work"' EXIT
+trap 'exit 130' HUP INT TERM
+for parent in "\${TMPDIR:-}" /var/tmp /tmp "\${HOME:-}" /var/lib; do
+  if [ -z "$parent" ] || ! work=$(mktemp -d "$parent/hyper-install.XXXXXXXX" 2>/dev/null); then continue; fi
+  if touch "$work/probe" && chmod 700 "$work/probe" && [ -x "$work/probe" ]; then break; fi
+  rm -rf "$work"; work=
+done
+[ -n "$work" ] || fail 73 'no temporary directory is writable and allows programs to run.' 'set TMPDIR to one with 300 MB free.'
+
+if [ -n "$ca" ]; then
+  cat -- "$ca" >"$work/ca.pem" || fail 78 "cannot read the CA file $ca." 'correct --ca or HYPERSYNC_CA.'
+  # The registry may redirect to a bucket with a public certificate.
+  { echo; cat /etc/ssl/certs/ca-certificates.crt /etc/pki/tls/certs/ca-bundle.crt || true; } >>"$work/ca.pem" 2>/dev/null
+fi
+url=\${registry%/}/-/hypersync/tuf/targets/$digest.hyper-install-$platform
+printf 'Downloading hyper-install for %s from %s\\n' "$platform" "$registry" >&2
+if has curl; then
+  curl -fsSL --retry 2 --connect-timeout 30 -y 60 -Y 1 \${ca:+--cacert "$work/ca.pem"} -o "$work/installer" "$url"
+elif has wget; then
+  wget -nv -t 3 -T 60 \${ca:+--ca-certificate "$work/ca.pem"} -O "$work/installer" "$url"
+else
+  fail 78 'neither curl nor wget is installed.' 'install one of them.'
+fi </dev/null || fail 69 "cannot download the installer from $registry to $work." \\
+  'fetch install.sh again and repeat the command. Pass --ca FILE for a private CA. An npm mirror has no installer.'
+[ "$(sha512sum <"$work/installer")" = "$digest  -" ] ||
+  fail 80 'the download does not have the published digest, so it was not run.' 'repeat the command, and tell your vendor if it fails again.'
+XDG_CACHE_HOME=$work sh "$work/installer" "$@"
+`;
+
+/**
+ * Returns the text of `install.sh`. All of it is one brace group, which a shell reads to its end before it runs any of
+ * it, so a download that is cut off does nothing.
+ */
+export function installScript(registry: string, downloads: readonly InstallerDownload[]): string {
+  const digests = downloads.map(({ platform, sha512 }) => `  ${platform}) digest=${sha512} ;;`);
+  const platforms = downloads.map(({ platform }) => platform).join(' and ');
+  return `#!/bin/sh
+# Downloads hyper-install for this host, checks its digest, and runs it with these arguments and this standard input.
+#   curl -fsSL REGISTRY/install.sh | sudo sh -s -- --tier CORE
+{
+set -eu
+vendor='${registry.replaceAll("'", `'\\''`)}'
+${MIRROR_LINE}
+fail() { printf 'install.sh: %s\\nnext: %s\\n' "$2" "$3" >&2; exit "$1"; }
+has() { command -v "$1" >/dev/null 2>&1; }
+
+case $(uname -s)-$(uname -m) in
+  Linux-x86_64) platform=linux-x64 ;;
+  Linux-aarch64 | Linux-arm64) platform=linux-arm64 ;;
+  *) fail 78 "HyperSync needs Linux on x64 or arm64, but this is $(uname -s) on $(uname -m)." 'use another host.' ;;
+esac
+case $(ldd --version 2>&1 || true) in
+  *musl*) fail 78 'HyperSync needs glibc, but this host has musl.' 'use another distribution, or the container image.' ;;
+esac
+case $platform in
+${digests.join('\n')}
+  *) fail 78 "the vendor publishes no installer for $platform, only for ${platforms}." 'ask your vendor for one.' ;;
+esac
+
+${DOWNLOAD_AND_RUN}exit
+}
+`;
+}

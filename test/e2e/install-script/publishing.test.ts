@@ -1,0 +1,89 @@
+// @module-tag slow
+import { appendFileSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { sha256Hex } from '@hypersync/base';
+import { backup, fsck } from '@hypersync/registry';
+import { expect, it } from 'vitest';
+import { runCli, runSigning } from '../../../packages/delivery/publisher/test/run-cli.ts';
+import { PLATFORM, publishInstaller, serve, setInstaller, toyVendor } from './toy-installer.ts';
+
+const download = async (url: string): Promise<Uint8Array> => (await fetch(url)).bytes();
+
+it('one command publishes install.sh and the installer, which need no license, and another withdraws them', async () => {
+  const vendor = await toyVendor();
+  const url = await serve(vendor);
+  expect((await fetch(`${url}/install.sh`)).status).toBe(404);
+  expect((await publishInstaller(vendor, '--dry-run')).json()).toMatchObject({ changed: true, written: false });
+
+  const published = (await publishInstaller(vendor)).json();
+  expect(published).toMatchObject({
+    fingerprint: sha256Hex(await download(`${url}/-/hypersync/tuf/metadata/1.root.json`)),
+    downloads: [{ platform: PLATFORM, sha256: sha256Hex(await download(`${url}/hyper-install-${PLATFORM}`)) }],
+  });
+  expect((await fetch(`${url}/install.sh`)).headers.get('cache-control')).toBe('public, no-cache');
+  expect((await publishInstaller(vendor)).json()).toMatchObject({ changed: false, written: false, sequence: 1 });
+
+  const withdrawn = await publishInstaller(vendor, '--platforms', 'none');
+  expect(withdrawn.json()).toMatchObject({ changed: true, sequence: 1, downloads: [] });
+  for (const path of ['install.sh', `hyper-install-${PLATFORM}`])
+    expect((await fetch(`${url}/${path}`)).status).toBe(404);
+});
+
+it('a platform is never dropped because its Node.js is missing, and an unknown one is refused', async () => {
+  const vendor = await toyVendor();
+  await publishInstaller(vendor);
+  expect((await publishInstaller(vendor, '--platforms', 'windows')).code).toBe(64);
+  rmSync(join(vendor.checkout, 'node_modules'), { recursive: true });
+  expect((await publishInstaller(vendor)).json()).toMatchObject({ error: { code: 'HS-1716' } });
+});
+
+it('a backup has the installer, fsck finds a damaged one, and publishing again repairs it', async () => {
+  const vendor = await toyVendor();
+  const { tree } = vendor.workspace.paths;
+  await publishInstaller(vendor);
+  const name = readdirSync(join(tree, 'tuf/targets')).find((file) => file.endsWith(PLATFORM));
+  const path = `tuf/targets/${name}`;
+  await backup(tree, join(vendor.box, 'backup'), { clock: vendor.clock });
+  expect(readFileSync(join(vendor.box, 'backup', path))).toEqual(readFileSync(join(tree, path)));
+
+  appendFileSync(join(tree, path), 'x');
+  expect((await fsck(tree, vendor.clock)).faults).toMatchObject([{ kind: 'changed', path }]);
+  expect((await fetch(`${await serve(vendor)}/hyper-install-${PLATFORM}`)).ok).toBe(false);
+  await publishInstaller(vendor);
+  expect((await fsck(tree, vendor.clock)).faults).toEqual([]);
+});
+
+it('install.sh outlasts a rotation of the root, and the installer that replaces it has the new fingerprint', async () => {
+  const vendor = await toyVendor();
+  const url = await serve(vendor);
+  await publishInstaller(vendor);
+  const script = await (await fetch(`${url}/install.sh`)).text();
+  expect((await runSigning(vendor, 'keys', 'rotate', '--role', 'root')).stderr).toContain('installer publish');
+  expect(await (await fetch(`${url}/install.sh`)).text()).toBe(script);
+
+  const old = `${url}/-/hypersync/tuf/targets/${/digest=(\w+)/.exec(script)?.[1]}.hyper-install-${PLATFORM}`;
+  expect((await fetch(old)).status).toBe(200);
+  setInstaller(vendor, 'second');
+  const fingerprint = sha256Hex(await download(`${url}/-/hypersync/tuf/metadata/2.root.json`));
+  expect((await publishInstaller(vendor)).json()).toMatchObject({ fingerprint, sequence: 2 });
+  expect((await fetch(old)).status).toBe(404);
+});
+
+it('a ceremony publishes install.sh', async () => {
+  const vendor = await toyVendor();
+  const file = join(vendor.box, 'ceremony.json');
+  const command = ['--', 'installer', 'publish', '--source', vendor.checkout];
+  const passphrase = `${vendor.passphrase.reveal()}\n`;
+  const started = await runCli(
+    vendor,
+    ['keys', 'ceremony', 'start', file, '--passphrase-stdin', ...command],
+    passphrase,
+  );
+  expect(started.code, started.stderr).toBe(0);
+  const { keys } = vendor.workspace.paths;
+  for (const name of readdirSync(keys).filter((key) => /^targets-\d+\.pem$/.test(key)))
+    await runSigning(vendor, 'keys', 'ceremony', 'sign', file, '--key', join(keys, name), '--yes');
+  const finished = await runSigning(vendor, 'keys', 'ceremony', 'finish', file);
+  expect(finished.code, finished.stderr).toBe(0);
+  expect((await fetch(`${await serve(vendor)}/hyper-install-${PLATFORM}`)).status).toBe(200);
+});
