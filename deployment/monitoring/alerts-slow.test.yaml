@@ -71,3 +71,38 @@ tests:
             exp_annotations:
               summary: "Nodes have been running different releases for more than a day"
               description: "An upgrade may be incomplete. Run hyper-install generations on each host to find those on the older release."
+
+  - name: HyperSyncBackupOverdue
+    interval: 4m
+    input_series:
+      - { series: 'hypersync_backup_last_success_timestamp_seconds{job="hypersync",instance="n1"}', values: "0x20" }
+      - { series: 'hypersync_backup_interval_seconds{job="hypersync",instance="n1"}', values: "600x20" }
+      # This member's backup is always exactly two intervals old, or younger.
+      - { series: 'hypersync_backup_last_success_timestamp_seconds{job="hypersync",instance="near"}', values: "-960+240x20" }
+      - { series: 'hypersync_backup_interval_seconds{job="hypersync",instance="near"}', values: "600x20" }
+      # This member's schedule is off.
+      - { series: 'hypersync_backup_last_success_timestamp_seconds{job="hypersync",instance="off"}', values: "0x20" }
+    alert_rule_test:
+      - { eval_time: 45m, alertname: HyperSyncBackupOverdue, exp_alerts: [] }
+      - eval_time: 1h
+        alertname: HyperSyncBackupOverdue
+        exp_alerts:
+          - exp_labels: { severity: critical, job: hypersync, instance: n1 }
+            exp_annotations:
+              summary: "n1 has no recent backup"
+              description: "No backup has succeeded for two intervals. Run hypersync status on that host for the cause, and check that its hypersync-backup timer is active."
+
+  - name: HyperSyncBackupFailing
+    interval: 4m
+    input_series:
+      - { series: 'hypersync_backup_failing{job="hypersync",instance="n1"}', values: "1x10" }
+      - { series: 'hypersync_backup_failing{job="hypersync",instance="near"}', values: "1x5 0x4" }
+    alert_rule_test:
+      - { eval_time: 25m, alertname: HyperSyncBackupFailing, exp_alerts: [] }
+      - eval_time: 30m
+        alertname: HyperSyncBackupFailing
+        exp_alerts:
+          - exp_labels: { severity: warning, job: hypersync, instance: n1 }
+            exp_annotations:
+              summary: "The scheduled backups of n1 are failing"
+              description: "Its earlier backups are kept. Run hypersync status on that host for the cause, and hypersync backups run to try again."

@@ -217,6 +217,25 @@ groups:
           summary: "{{ $labels.instance }} cannot start an unattended upgrade that is due"
           description: "Run hypersync upgrade auto for the reason, such as a host without an updater. Until it is fixed, the cluster gets no new release."
 
+  - name: hypersync-backups
+    rules:
+      # A member that has never had a backup reports the time 0. The delay lets a host that was off make up for it.
+      - alert: HyperSyncBackupOverdue
+        expr: time() - hypersync_backup_last_success_timestamp_seconds > 2 * hypersync_backup_interval_seconds
+        for: 30m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has no recent backup"
+          description: "No backup has succeeded for two intervals. Run hypersync status on that host for the cause, and check that its hypersync-backup timer is active."
+
+      - alert: HyperSyncBackupFailing
+        expr: hypersync_backup_failing == 1
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "The scheduled backups of {{ $labels.instance }} are failing"
+          description: "Its earlier backups are kept. Run hypersync status on that host for the cause, and hypersync backups run to try again."
+
   - name: hypersync-security
     rules:
       # Members differ for a while whenever changed files are rolled out.

@@ -211,6 +211,15 @@ const SECURITY: readonly Line[] = [
           ],
         },
       ),
+      stat(
+        'Age of the last backup',
+        [`time() - (${of('hypersync_backup_last_success_timestamp_seconds')} > 0)`, NODE],
+        {
+          description: 'The last verified scheduled backup of each member.',
+          unit: 's',
+          without: 'none',
+        },
+      ),
       stat('License', [`${of('hypersync_license_expiry_timestamp_seconds')} - time()`, NODE], {
         description: 'A running cluster keeps working after its license expires.',
         unit: 's',

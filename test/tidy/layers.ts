@@ -111,7 +111,7 @@ export const PACKAGES: readonly PackageRules[] = [
   rules(
     10,
     'packages/cli',
-    'base interface consensus-kit governance manifest docs network client host api etcd-api server federation compliance agents access kv-model settings',
+    'base interface consensus-kit governance manifest docs network client host api etcd-api server federation compliance agents access kv-model settings object-store',
     'commander',
   ),
   rules(1, 'packages/docs', 'base'),

@@ -24,6 +24,8 @@ export const LIMITS = {
   storedFileBytes: 256 * MIB,
   storeResponseBytes: 4 * MIB,
   storeListingPages: 1000,
+  /** One object of a scheduled backup in a bucket. */
+  backupPartBytes: 8 * MIB,
   unpackedBytes: 128 * MIB,
   unpackRatio: 200,
   archiveEntries: 4096,

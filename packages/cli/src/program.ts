@@ -3,6 +3,7 @@ import about from '../package.json' with { type: 'json' };
 import { addAccess } from './command-line/access.ts';
 import type { Add, AddGroup } from './command-line/add.ts';
 import { addAgents } from './command-line/agents.ts';
+import { addBackups } from './command-line/backups.ts';
 import { addCatalogue } from './command-line/catalogue.ts';
 import { addCluster } from './command-line/cluster.ts';
 import { addFederation } from './command-line/federation.ts';
@@ -61,6 +62,7 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
   addCluster(add);
   addUpgrade(add, addTo);
   addSnapshot(add);
+  addBackups(addGroup);
   addGovernance(addGroup);
   program.commandsGroup('Coordinate applications:');
   addFederation(addGroup);

@@ -1,5 +1,6 @@
 import { AGENTS_CODES } from './agents.ts';
 import { API_CODES } from './api.ts';
+import { BACKUP_CODES } from './backups.ts';
 import { BASE_CODES } from './base.ts';
 import { COMPLIANCE_CODES } from './compliance.ts';
 import { CONSENSUS_CODES } from './consensus.ts';
@@ -35,6 +36,7 @@ import { UPGRADE_CODES } from './upgrade.ts';
 /** Symbolic names of the error codes. Source code uses these names; users and stored data see only the `HS-` values. */
 export const codes = {
   ...API_CODES,
+  ...BACKUP_CODES,
   ...BASE_CODES,
   ...CONSENSUS_CODES,
   ...ENTITLEMENT_CODES,

@@ -1,5 +1,6 @@
 import { AGENTS_ERRORS } from './agents.ts';
 import { API_ERRORS } from './api.ts';
+import { BACKUP_ERRORS } from './backups.ts';
 import { BASE_ERRORS } from './base.ts';
 import { COMPLIANCE_ERRORS } from './compliance.ts';
 import { CONSENSUS_ERRORS } from './consensus.ts';
@@ -61,6 +62,7 @@ export const ERRORS = {
   ...API_ERRORS,
   ...STATE_ERRORS,
   ...UPGRADE_ERRORS,
+  ...BACKUP_ERRORS,
   ...FORGE_ERRORS,
   ...ELECTION_ERRORS,
   ...CONTAINER_ERRORS,

@@ -14,11 +14,12 @@ export function addSnapshot(add: Add): void {
       .option('--clients <list>', 'for restore: comma-separated host:port of client services')
       .option('--exact', 'for restore: replace all keys and leases with the saved ones, instead of merging')
       .option('--skip-unfit', 'for restore of an etcd snapshot: go on without the keys that the cluster cannot take')
-      .addOption(
-        new Option(
-          '--security <settings>',
-          'for restore: take the saved security settings or not (default: only if the cluster has no policy)',
-        ).choices(['restore', 'keep']),
-      ),
+      .addOption(securityOption('for restore: ')),
   );
+}
+
+/** The flag that decides about the security settings in a backup. `scope` starts its description. */
+export function securityOption(scope: string): Option {
+  const description = `${scope}take the saved security settings or not (default: only if the cluster has no policy)`;
+  return new Option('--security <settings>', description).choices(['restore', 'keep']);
 }

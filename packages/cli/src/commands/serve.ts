@@ -9,6 +9,7 @@ import { openEventLog } from '../event-log.ts';
 import { withInstallation } from '../installation.ts';
 import { plain, quotedList } from '../report.ts';
 import { notifySystemd } from '../systemd.ts';
+import { findBackupPaths } from './backups/paths.ts';
 
 /** Runs one node until SIGTERM or SIGINT, or until it breaks an invariant. */
 export function serve(context: Context, flags: ConfigurationFlags): Promise<number> {
@@ -21,6 +22,7 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
       catalog: catalogOfHost(environment.catalog(), host),
       root,
       env: environment.env,
+      backupStatusFile: findBackupPaths(context, flags)?.status,
       signal: environment.interrupted,
       onReload: environment.onHangUp,
       onAwaitingSelection: (apiUrl) => askForSelection(context, apiUrl),

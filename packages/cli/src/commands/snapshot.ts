@@ -14,8 +14,16 @@ export interface SnapshotFlags extends SecurityFlags {
   readonly skipUnfit?: boolean;
 }
 
-/** Runs a snapshot subcommand: `save` all keys and values, `verify` a file, or `restore` it into a running cluster. */
-export async function snapshot(context: Context, flags: SnapshotFlags, args: readonly string[]): Promise<number> {
+/**
+ * Runs a snapshot subcommand: `save` all keys and values, `verify` a file, or `restore` it into a running cluster.
+ * @param backup The name of the scheduled backup that the file holds. The result then names it instead of the file.
+ */
+export async function snapshot(
+  context: Context,
+  flags: SnapshotFlags,
+  args: readonly string[],
+  backup?: string,
+): Promise<number> {
   const [action = '', name = ''] = args;
   const file = absolute(context.environment, name);
   const perform = new Map(Object.entries({ save, verify, restore })).get(action);
@@ -28,8 +36,19 @@ export async function snapshot(context: Context, flags: SnapshotFlags, args: rea
   const { head, entries, outcome, fields } = await perform(context, flags, file);
   const { mechanism, position, at, revision } = head;
   context.report.result(
-    { schemaVersion: 1, kind: 'snapshot', action, file, entries, mechanism, position, at, revision, ...fields },
-    `${file} ${outcome}: ${keysText(entries)} as of ${at}.`,
+    {
+      schemaVersion: 1,
+      kind: 'snapshot',
+      action,
+      file: backup ?? file,
+      entries,
+      mechanism,
+      position,
+      at,
+      revision,
+      ...fields,
+    },
+    `${backup === undefined ? file : `Backup ${backup}`} ${outcome}: ${keysText(entries)} as of ${at}.`,
   );
   return 0;
 }

@@ -35,6 +35,16 @@ export async function saveSnapshot(context: Context, remote: Remote, file: strin
   return summary;
 }
 
+/** Writes the lines of a snapshot from `source` to a new private file, and checks them on the way. */
+export function downloadSnapshot(
+  context: Context,
+  source: string,
+  lines: AsyncIterable<string>,
+  file: string,
+): Promise<SnapshotSummary> {
+  return append(context, { partial: file, length: 0, reader: new SnapshotReader(source) }, lines);
+}
+
 async function checkReplaceable(path: string): Promise<FileKind> {
   const kind = await detectFileKind(path);
   const hint = 'Name another file for the snapshot.';

@@ -35,6 +35,8 @@ export interface ApiOptions {
   readonly audit?: AuditLog;
   /** PEM certificates by name, for the expiry metric. The certificate in `tls` is added automatically. */
   readonly certificates?: MetricsOptions['certificates'];
+  /** The state of the host's scheduled backups, for their metrics. */
+  readonly backups?: MetricsOptions['backups'];
   readonly logger?: ApiLogger;
   readonly clock?: Clock;
 }
@@ -165,7 +167,7 @@ function renew({ app, optionalTls }: ApiServer, tls: TlsPem): void {
   }
 }
 
-function metricsOf({ host, audit, certificates }: ApiOptions, own: () => string | undefined): Metrics {
+function metricsOf({ host, audit, certificates, backups }: ApiOptions, own: () => string | undefined): Metrics {
   return new Metrics({
     host,
     certificates: () => {
@@ -173,5 +175,6 @@ function metricsOf({ host, audit, certificates }: ApiOptions, own: () => string 
       return { ...certificates?.(), ...(api === undefined ? {} : { api }) };
     },
     ...(audit === undefined ? {} : { audit }),
+    ...(backups === undefined ? {} : { backups }),
   });
 }

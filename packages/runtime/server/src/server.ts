@@ -40,7 +40,7 @@ interface Listener {
   readonly isOptional?: boolean;
 }
 
-interface ApiListener extends Listener, Pick<ApiOptions, 'select' | 'certificates'> {
+interface ApiListener extends Listener, Pick<ApiOptions, 'select' | 'certificates' | 'backups'> {
   /** Whether callers must authenticate. If they need not, the API also serves plain HTTP. */
   readonly isGuarded: boolean;
 }

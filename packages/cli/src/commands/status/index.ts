@@ -1,11 +1,14 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import type { Unreadiness } from '@hypersync/host';
+import { readBackupStatus } from '@hypersync/server/configuration';
 import { integerFlag, type Context } from '../../context.ts';
 import { ownNode, remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { withInstallation } from '../../installation.ts';
 import type { Remote } from '../../remote/remote.ts';
 import { quotedList } from '../../report.ts';
+import { findBackupPaths } from '../backups/paths.ts';
+import { backupLines, backupReportOf, type BackupReport } from '../backups/status-text.ts';
 import { isInProgress } from '../upgrade/format.ts';
 import { runningOf, type Running } from './running.ts';
 import { statusText, type Desired, type Installed } from './text.ts';
@@ -22,10 +25,14 @@ export async function status(context: Context, flags: StatusFlags): Promise<numb
   const isHere = flags.api === undefined;
   const desired = isHere ? desiredOf(context, flags) : null;
   const installed = isHere ? await installedOf(context) : null;
+  const backups = isHere ? backupsOf(context, flags) : null;
   const body = { schemaVersion: 1, kind: 'status', desired, installed, running, problem: problem?.message ?? null };
   context.report.result(
-    { ...body, schemaVersion: 1, kind: 'status' },
-    statusText({ desired, installed, running }, problem, context.report.style),
+    { ...body, backups, schemaVersion: 1, kind: 'status' },
+    [
+      statusText({ desired, installed, running }, problem, context.report.style),
+      ...backupLines(backups, context.report.style),
+    ].join('\n'),
   );
   if (problem === null) return 0;
   context.report.note(`${problem.code}: ${problem.message}\nWhat to do: ${problem.hint}`);
@@ -109,6 +116,11 @@ const downMembers = ({ members }: Running): readonly string[] =>
 function desiredOf(context: Context, flags: NodeFlags): Desired | null {
   const configuration = ownNode(context, flags);
   return configuration === null ? null : { node: configuration.nodeId, mechanism: configuration.protocol.type };
+}
+
+function backupsOf(context: Context, flags: NodeFlags): BackupReport | null {
+  const paths = findBackupPaths(context, flags);
+  return paths && backupReportOf(readBackupStatus(paths.status), context.environment.clock.now());
 }
 
 /** Returns null if there is no installation or it fails verification. The node may be running regardless. */

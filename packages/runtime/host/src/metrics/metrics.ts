@@ -2,6 +2,7 @@ import type { AuditLog } from '../audit/audit-log.ts';
 import type { Node } from '../node/node.ts';
 import { reportOf } from '../node/report.ts';
 import type { Host } from '../plugins/host.ts';
+import { backupMetrics, type BackupFacts } from './backup-metrics.ts';
 import { clusterMetrics } from './cluster-metrics.ts';
 import { diskMetrics } from './disk-metrics.ts';
 import { single, type Family, type Sample } from './family.ts';
@@ -23,6 +24,8 @@ export interface MetricsOptions {
    */
   readonly certificates?: () => Readonly<Record<string, string>>;
   readonly audit?: AuditLog;
+  /** Returns the state of the host's scheduled backups, or null if it has none. It is called on every scrape. */
+  readonly backups?: () => BackupFacts | null;
 }
 
 /** Produces a node's Prometheus metrics. They are computed only when scraped. */
@@ -50,8 +53,11 @@ export class Metrics {
   }
 
   async #families(node: Node | null): Promise<readonly Family[]> {
-    const { host, certificates, audit = null } = this.#options;
-    const installation = installationMetrics(host, certificates?.() ?? {}, audit);
+    const { host, certificates, backups, audit = null } = this.#options;
+    const installation = [
+      ...installationMetrics(host, certificates?.() ?? {}, audit),
+      ...backupMetrics(backups?.() ?? null),
+    ];
     if (node === null) return installation;
     if (!node.isMember) return [...installation, ...identityMetrics(node)];
     const quarantined = single(

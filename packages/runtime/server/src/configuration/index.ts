@@ -1,4 +1,5 @@
 /** @file Checks a node's configuration and reads the files that it names, without starting anything. */
+export { readBackupStatus, type BackupStatus } from './backup-status.ts';
 export { checkConfiguration } from './check-configuration.ts';
 export { checkMechanism } from './check-mechanism.ts';
 export { isApiGuarded, readTokens } from './check-start.ts';

@@ -18,6 +18,7 @@ import {
 import type { Catalog } from '@hypersync/manifest';
 import type { NodeConfiguration } from '@hypersync/settings';
 import { openNodeAudit } from '../audit/node-audit.ts';
+import { readBackupStatus } from '../configuration/backup-status.ts';
 import { rosterOf } from '../configuration/check-start.ts';
 import { dataDirOf } from '../configuration/data-directory.ts';
 import { bootstrapMembersOf } from '../configuration/key-files.ts';
@@ -49,6 +50,8 @@ export interface StandaloneDeps {
   readonly root: string | null;
   /** The variables that configure tracing and Kubernetes discovery. */
   readonly env: Variables;
+  /** The file in which `hypersync backups` records its outcome, for the metrics. */
+  readonly backupStatusFile?: string | undefined;
   /** Aborts when the process is asked to stop. */
   readonly signal: AbortSignal;
   /** Registers a listener for requests to reload the node's files. Returns a function that removes it. */
@@ -92,6 +95,7 @@ export async function startStandaloneNode(
     api: listeners.api && {
       ...listeners.api,
       ...(initial === null && { select: pending.select }),
+      backups: () => (deps.backupStatusFile === undefined ? null : readBackupStatus(deps.backupStatusFile)),
       certificates: () => (access.credentials === null ? {} : { peers: access.credentials.certificate }),
     },
     host,

@@ -1,0 +1,69 @@
+import type { ErrorTable } from './entry.ts';
+
+/** The errors of scheduled backups. */
+export const BACKUP_ERRORS = {
+  'HS-2940': {
+    title: 'Backup settings damaged',
+    cause: "The file backups.json beside the node's configuration is not as hypersync backups schedule wrote it.",
+    hint: 'Delete the file, and run hypersync backups schedule with the destination, the interval and the retention. Stored backups are not affected.',
+    exit: 78,
+    http: 500,
+  },
+  'HS-2941': {
+    title: 'Backup folder missing',
+    cause:
+      'The folder of the scheduled backups lacks its marker file, usually because its disk is not mounted. Nothing was written to it.',
+    hint: 'Mount the disk. If the folder is new or was emptied on purpose, run hypersync backups schedule --to FOLDER again.',
+    exit: 73,
+    http: 500,
+  },
+  'HS-2942': {
+    title: 'No room for the backup',
+    cause:
+      'The backup would use up the disk, which a node may need too. Earlier backups are deleted only after a new one is verified, so all are still there.',
+    hint: 'Free some space, for example by deleting the oldest backups, or choose another place with hypersync backups schedule --to. A backup also passes through the local disk on its way to or from a bucket.',
+    exit: 73,
+    http: 507,
+  },
+  'HS-2943': {
+    title: 'No such backup',
+    cause:
+      'The destination has no backup of that name. The name latest means this cluster, and a rebuilt cluster has a new ID.',
+    hint: 'Run hypersync backups list, with --from for another destination, and pass one of its names.',
+    exit: 65,
+    http: 404,
+  },
+  'HS-2944': {
+    title: 'Backup not stored',
+    cause: 'The bucket accepted an object, but returned other bytes or none. No earlier backup was deleted.',
+    hint: 'Check the object store and any proxy before it, and run hypersync backups run again.',
+    exit: 69,
+    http: 502,
+  },
+  'HS-2945': {
+    title: 'Node not ready for a backup',
+    cause:
+      'The node is down, behind or without a quorum, or its cluster is not founded yet. Its state may be out of date, so it gives no scheduled backup.',
+    hint: 'Run hypersync status for the remedy. While a backup is due, the timer tries again every five minutes.',
+    exit: 75,
+    http: 503,
+  },
+  'HS-2946': {
+    title: 'Backup in progress',
+    cause: 'Another process is taking a backup of this member, or changing its backup settings.',
+    hint: 'Wait until it has ended, and run the command again.',
+    exit: 75,
+    http: 409,
+  },
+} as const satisfies ErrorTable;
+
+/** The symbolic names of these errors. */
+export const BACKUP_CODES = {
+  backupSettingsDamaged: 'HS-2940',
+  backupFolderMissing: 'HS-2941',
+  noRoomForBackup: 'HS-2942',
+  noSuchBackup: 'HS-2943',
+  backupNotStored: 'HS-2944',
+  notReadyForBackup: 'HS-2945',
+  backupRunning: 'HS-2946',
+} as const satisfies Record<string, keyof typeof BACKUP_ERRORS>;

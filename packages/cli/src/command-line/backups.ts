@@ -1,0 +1,85 @@
+import type { Command } from 'commander';
+import type { RunFlags } from '../commands/backups/run.ts';
+import type { ScheduleFlags } from '../commands/backups/schedule.ts';
+import type { RestoreFlags, SourceFlags } from '../commands/backups/stored.ts';
+import type { AddGroup } from './add.ts';
+import { viaApi } from './cluster.ts';
+import { withCredentials } from './credentials.ts';
+import { securityOption } from './snapshot.ts';
+
+const commands = () => import('../commands/backups/index.ts');
+const CONFIG = 'configuration file of the local node';
+const NAMES =
+  '\nA backup is named latest, CLUSTER, CLUSTER/MEMBER or CLUSTER/MEMBER/NUMBER. Without a number, the newest with keys is taken.\n';
+
+const examples = (...lines: readonly string[]): string =>
+  `\nExamples:\n${lines.map((line) => `  hypersync backups ${line}\n`).join('')}`;
+
+/** Registers the commands for scheduled backups. */
+export function addBackups(addGroup: AddGroup): void {
+  const add = addGroup('backups', 'schedule, list and restore the backups that this member takes');
+  const schedule = add<ScheduleFlags>(
+    'schedule',
+    'show or change the destination, the interval and the retention',
+    async (context, flags) => (await commands()).schedule(context, flags),
+  )
+    .option('--to <destination>', 'a folder, s3://BUCKET/PREFIX or azure://CONTAINER/PREFIX')
+    .option('--every <duration>', 'time between two backups, from 5m to 366d, or off (at first: 1d)')
+    .option('--keep <count>', 'number of backups that this member keeps (at first: 7)');
+  withBucket(schedule)
+    .option('--config <file>', CONFIG)
+    .addHelpText(
+      'after',
+      examples(
+        'schedule --to /srv/backups --every 6h --keep 28',
+        'schedule --to s3://backups/shop --endpoint https://s3.example --credentials bucket.env',
+      ),
+    );
+
+  const run = add<RunFlags>('run', 'take a backup now, and delete the expired ones', async (context, flags) =>
+    (await commands()).runBackup(context, flags),
+  )
+    .option('--if-due', 'do nothing unless the schedule asks for a backup')
+    .option('--wait <seconds>', 'wait up to this long for the node to become ready (default: 5)');
+  withCredentials(run).addHelpText('after', examples('run', 'run --if-due --wait 60'));
+
+  const list = add<SourceFlags>('list', 'list the backups of all members at a destination', async (context, flags) =>
+    (await commands()).listBackups(context, flags),
+  );
+  withSource(list).option('--config <file>', CONFIG).addHelpText('after', examples('list', 'list --from /srv/backups'));
+
+  const verify = add<SourceFlags>(
+    'verify <backup>',
+    'read a stored backup, and check it',
+    async (context, flags, [name]) => (await commands()).useBackup(context, flags, 'verify', name!),
+  );
+  viaApi(withSource(verify)).addHelpText('after', NAMES + examples('verify latest', 'verify 5f3a9c01d2e4/h1/12'));
+
+  const restore = add<RestoreFlags>(
+    'restore <backup>',
+    'restore a stored backup into the cluster',
+    async (context, flags, [name]) => (await commands()).useBackup(context, flags, 'restore', name!),
+  )
+    .option('--exact', 'replace all keys and leases with the saved ones, instead of merging')
+    .addOption(securityOption(''))
+    .option('--clients <list>', 'comma-separated host:port of client services');
+  viaApi(withSource(restore)).addHelpText(
+    'after',
+    NAMES +
+      examples(
+        'restore latest --exact',
+        'restore 5f3a9c01d2e4 --exact --from s3://backups/shop --endpoint https://s3.example --credentials bucket.env',
+      ),
+  );
+}
+
+function withSource(command: Command): Command {
+  return withBucket(command.option('--from <destination>', 'a folder or a bucket (default: that of the schedule)'));
+}
+
+function withBucket(command: Command): Command {
+  return command
+    .option('--endpoint <url>', "URL of the bucket's service")
+    .option('--region <name>', 'region of an S3 bucket (default: us-east-1)')
+    .option('--credentials <file>', "the bucket's credentials as NAME=VALUE lines; - reads standard input");
+}

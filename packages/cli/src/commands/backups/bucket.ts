@@ -1,0 +1,110 @@
+import { randomUUID } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { appendFile, mkdtemp, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { codes, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
+import type { ObjectStore } from '@hypersync/object-store';
+import { parsePath, pathOf, prefixOf, type Backup, type Series } from './backup.ts';
+import type { Destination } from './destination.ts';
+import { requireRoom, writing } from './local-files.ts';
+
+const PART = /^(.+)\.part-\d{6}$/;
+const COMPLETE = '.complete';
+
+export interface BucketOptions {
+  /** A local folder for a backup on its way to or from the bucket. */
+  readonly spool: string;
+  readonly interrupted: AbortSignal;
+}
+
+/**
+ * A bucket. A backup is a run of objects `<path>.part-NNNNNN`, which keeps the memory use flat and gives the snapshot
+ * file when joined. It counts once the object `<path>.complete` exists, which is written last and deleted first.
+ */
+export class BucketDestination implements Destination {
+  readonly location: string;
+  readonly #store: ObjectStore;
+  readonly #options: BucketOptions;
+
+  constructor(store: ObjectStore, options: BucketOptions) {
+    this.location = store.location;
+    this.#store = store;
+    this.#options = options;
+  }
+
+  async prepare(): Promise<void> {
+    const key = `probe-${randomUUID()}`;
+    await this.#store.list(key);
+    await this.#putAndCompare(key, toUtf8('probe'));
+    await this.#store.delete(key);
+  }
+
+  async list(series?: Series): Promise<readonly Backup[]> {
+    const objects = await this.#store.list(series === undefined ? '' : prefixOf(series));
+    const parts = Map.groupBy(objects, ({ key }) => PART.exec(key)?.[1]);
+    const complete = objects.filter(({ key }) => key.endsWith(COMPLETE));
+    return complete.flatMap(({ key }) => {
+      const path = key.slice(0, -COMPLETE.length);
+      const bytes = (parts.get(path) ?? []).reduce((sum, { size }) => sum + size, 0);
+      return parsePath(path, bytes) ?? [];
+    });
+  }
+
+  async begin(series: Series): Promise<string> {
+    const keys = new Set((await this.#store.list(prefixOf(series))).map(({ key }) => key));
+    for (const key of keys) {
+      const path = PART.exec(key)?.[1] ?? '';
+      if (parsePath(path, 0) !== null && !keys.has(path + COMPLETE)) await this.#store.delete(key);
+    }
+    const file = join(this.#options.spool, 'outgoing.partial');
+    await writing(file, () => rm(file, { force: true }));
+    return file;
+  }
+
+  async store(file: string, backup: Backup): Promise<void> {
+    const path = pathOf(backup);
+    let parts = 0;
+    for await (const bytes of createReadStream(file, { highWaterMark: LIMITS.backupPartBytes })) {
+      parts++;
+      await this.#putAndCompare(`${path}.part-${String(parts).padStart(6, '0')}`, bytes as Buffer);
+    }
+    await this.#putAndCompare(path + COMPLETE, toUtf8(`${JSON.stringify({ parts, bytes: backup.bytes })}\n`));
+  }
+
+  /** A missing or changed part makes the file fail its own checksum. */
+  async withFile<T>(backup: Backup, use: (file: string) => Promise<T>): Promise<T> {
+    const { spool, interrupted } = this.#options;
+    const folder = await writing(spool, () => mkdtemp(join(spool, 'download-')));
+    try {
+      await requireRoom(folder, backup.bytes);
+      const file = join(folder, 'backup.snapshot');
+      await writing(file, () => appendFile(file, '', { mode: 0o600 }));
+      for (const key of await this.#partsOf(backup)) {
+        interrupted.throwIfAborted();
+        const part = await this.#store.get(key, LIMITS.backupPartBytes);
+        await writing(file, () => appendFile(file, part?.bytes ?? ''));
+      }
+      return await use(file);
+    } finally {
+      await rm(folder, { recursive: true, force: true });
+    }
+  }
+
+  async remove(backup: Backup): Promise<void> {
+    await this.#store.delete(pathOf(backup) + COMPLETE);
+    for (const key of await this.#partsOf(backup)) await this.#store.delete(key);
+  }
+
+  async #partsOf(backup: Backup): Promise<readonly string[]> {
+    const objects = await this.#store.list(`${pathOf(backup)}.part-`);
+    return objects.map(({ key }) => key).toSorted();
+  }
+
+  async #putAndCompare(key: string, bytes: Uint8Array): Promise<void> {
+    this.#options.interrupted.throwIfAborted();
+    await this.#store.put(key, bytes);
+    const stored = await this.#store.get(key, LIMITS.backupPartBytes);
+    if (stored === null || Buffer.compare(stored.bytes, bytes) !== 0)
+      throw new HyperSyncError(codes.backupNotStored, `${this.location} did not return ${key} as it was written.`);
+  }
+}

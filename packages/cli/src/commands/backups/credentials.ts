@@ -1,0 +1,62 @@
+import { decodeUserText, LIMITS, readUserText } from '@hypersync/base';
+import { absolute, usageError, type Context } from '../../context.ts';
+import { allOf } from '../../remote/read-stream.ts';
+
+/** The variables that an object store's driver reads, by name. */
+export type BucketCredentials = Readonly<Record<string, string>>;
+
+const REQUIRED = {
+  s3: ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY'],
+  azure: ['AZURE_STORAGE_ACCOUNT', 'AZURE_STORAGE_KEY'],
+} as const;
+const OPTIONAL = { s3: ['AWS_SESSION_TOKEN'], azure: [] } as const;
+
+type Service = keyof typeof REQUIRED;
+
+/**
+ * Returns the credentials in a file, or else the stored ones, or else those of the environment. The stored ones come
+ * first, because a shell may hold credentials for another purpose.
+ *
+ * @param file `-` for standard input.
+ * @throws HS-1002 if they are incomplete. No message quotes them.
+ */
+export async function readCredentials(
+  context: Context,
+  file: string | undefined,
+  service: Service,
+  stored: BucketCredentials | null,
+): Promise<BucketCredentials> {
+  const { environment } = context;
+  const variables = file === undefined ? (stored ?? environment.env) : parseVariables(await readText(context, file));
+  const found: Record<string, string> = {};
+  for (const name of [...REQUIRED[service], ...OPTIONAL[service]]) {
+    const [value, path] = [variables[name], variables[`${name}_FILE`]];
+    if (value) found[name] = value;
+    else if (path) found[`${name}_FILE`] = absolute(environment, path);
+  }
+
+  const missing = REQUIRED[service].filter((name) => !(name in found) && !(`${name}_FILE` in found));
+  if (missing.length === 0) return found;
+  throw usageError(
+    `The credentials of the bucket lack ${missing.join(' and ')}.`,
+    'Write them to a file, one NAME=VALUE in each line, and pass it to --credentials.',
+  );
+}
+
+async function readText({ environment }: Context, file: string): Promise<string> {
+  if (file !== '-') return readUserText(absolute(environment, file), LIMITS.keyFileBytes);
+  const source = 'Standard input';
+  return decodeUserText(await allOf(environment.stdin(), LIMITS.keyFileBytes, source), source);
+}
+
+function parseVariables(text: string): BucketCredentials {
+  const assignments = text.split('\n').flatMap((raw, index) => {
+    const line = raw.trim();
+    if (line === '' || line.startsWith('#')) return [];
+    const [, name, , value] = /^(?:export +)?(\w+) *= *(["']?)(.*)\2$/.exec(line) ?? [];
+    if (name === undefined || value === undefined)
+      throw usageError(`Line ${index + 1} of the credentials is not of the form NAME=VALUE.`);
+    return [[name, value] as const];
+  });
+  return Object.fromEntries(assignments);
+}

@@ -1,0 +1,100 @@
+import { randomUUID } from 'node:crypto';
+import { existsSync, type Dirent } from 'node:fs';
+import { mkdir, readdir, rename, rm, stat } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { codes, HyperSyncError } from '@hypersync/base';
+import { flush, replaceFileSync } from '@hypersync/base/durable-write';
+import { parsePath, pathOf, prefixOf, type Backup, type Series } from './backup.ts';
+import type { Destination } from './destination.ts';
+import { writing } from './local-files.ts';
+
+/** Its absence tells the mount point of a missing disk from the disk. */
+const MARKER = '.hypersync-backups';
+const INCOMING = 'incoming.partial';
+
+/** A folder in which each backup is an ordinary snapshot file that only its owner can read. */
+export class FolderDestination implements Destination {
+  readonly location: string;
+  readonly #isDefault: boolean;
+
+  /** @param isDefault Whether this is the member's own folder, which needs no `prepare`. */
+  constructor(location: string, isDefault: boolean) {
+    this.location = location;
+    this.#isDefault = isDefault;
+  }
+
+  prepare(): Promise<void> {
+    const marker = join(this.location, MARKER);
+    return writing(this.location, async () => {
+      await mkdir(this.location, { recursive: true, mode: 0o711 });
+      // Several hosts may prepare a shared folder at once.
+      replaceFileSync(marker, 'HyperSync writes backups here only while this file exists.\n', {
+        temporary: `${marker}.${randomUUID()}`,
+      });
+    });
+  }
+
+  async list(series?: Series): Promise<readonly Backup[]> {
+    const backups: Backup[] = [];
+    for (const prefix of series === undefined ? await this.#prefixes() : [prefixOf(series)]) {
+      for (const { name } of await this.#entries(prefix)) {
+        // Another member may have deleted it meanwhile.
+        const found = await stat(join(this.location, prefix, name)).catch(() => null);
+        const backup = found?.isFile() === true ? parsePath(prefix + name, found.size) : null;
+        if (backup !== null) backups.push(backup);
+      }
+    }
+    return backups;
+  }
+
+  async begin(series: Series): Promise<string> {
+    if (!this.#isDefault && !existsSync(join(this.location, MARKER)))
+      throw new HyperSyncError(codes.backupFolderMissing, `${this.location} is missing, or lacks the file ${MARKER}.`);
+    const file = join(this.location, prefixOf(series), INCOMING);
+    await writing(file, async () => {
+      await mkdir(dirname(file), { recursive: true, mode: 0o700 });
+      await rm(file, { force: true });
+    });
+    return file;
+  }
+
+  store(file: string, backup: Backup): Promise<void> {
+    const path = join(this.location, pathOf(backup));
+    return writing(path, async () => {
+      await rename(file, path);
+      for (const folder of [dirname(path), dirname(dirname(path)), this.location]) await flush(folder);
+    });
+  }
+
+  withFile<T>(backup: Backup, use: (file: string) => Promise<T>): Promise<T> {
+    return use(join(this.location, pathOf(backup)));
+  }
+
+  remove(backup: Backup): Promise<void> {
+    const path = join(this.location, pathOf(backup));
+    return writing(path, () => rm(path, { force: true }));
+  }
+
+  async #prefixes(): Promise<readonly string[]> {
+    const foldersIn = async (path: string): Promise<readonly string[]> =>
+      (await this.#entries(path)).filter((entry) => entry.isDirectory()).map(({ name }) => name);
+    const prefixes: string[] = [];
+    for (const cluster of (await foldersIn('')).filter((name) => name !== 'lost+found'))
+      for (const member of await foldersIn(cluster)) prefixes.push(prefixOf({ cluster, member }));
+    return prefixes;
+  }
+
+  async #entries(path: string): Promise<readonly Dirent[]> {
+    const folder = join(this.location, path);
+    try {
+      return await readdir(folder, { withFileTypes: true });
+    } catch (cause) {
+      const { code } = cause as NodeJS.ErrnoException;
+      if (code === 'ENOENT') return [];
+      throw new HyperSyncError(codes.fileUnreadable, `${folder} cannot be listed: ${code}.`, {
+        cause,
+        hint: 'Name a folder of backups, and run the command as root or as the user who takes them.',
+      });
+    }
+  }
+}

@@ -1,0 +1,33 @@
+/** @file What backups need of the local file system. */
+import { statfs } from 'node:fs/promises';
+import { cannotWrite, codes, formatSize, HyperSyncError } from '@hypersync/base';
+
+/** A backup leaves a tenth of its disk free, or this much if that is less, because a node may use the same disk. */
+const MAX_RESERVE_BYTES = 512 * 1024 * 1024;
+
+/** @throws HS-2942 unless the folder's disk can take this many bytes beside its reserve. */
+export async function requireRoom(folder: string, bytes: number): Promise<void> {
+  const { bavail, blocks, bsize } = await writing(folder, () => statfs(folder));
+  // Some network file systems report no size.
+  if (blocks === 0) return;
+  const reserve = Math.min(Math.floor((blocks * bsize) / 10), MAX_RESERVE_BYTES);
+  if (bavail * bsize - bytes >= reserve) return;
+  throw new HyperSyncError(
+    codes.noRoomForBackup,
+    `The backup does not fit into ${folder}, where it must leave ${formatSize(reserve)} free.`,
+  );
+}
+
+/** Gives the system's error of a write its code. */
+export async function writing<T>(path: string, operation: () => Promise<T>): Promise<T> {
+  try {
+    return await operation();
+  } catch (cause) {
+    const isDenied = (cause as NodeJS.ErrnoException).code === 'EACCES';
+    throw cannotWrite(
+      path,
+      cause,
+      isDenied ? 'Run the command as root, or as the user who takes the backups.' : undefined,
+    );
+  }
+}

@@ -1,0 +1,125 @@
+import { errorFrom, formatSize } from '@hypersync/base';
+import { clip } from '@hypersync/base/shape';
+import { readBackupStatus } from '@hypersync/server/configuration';
+import { integerFlag, type Context } from '../../context.ts';
+import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
+import { plain } from '../../report.ts';
+import { keysText } from '../../snapshot/file.ts';
+import { expiredAmong, inOrder, nameOf, type Backup } from './backup.ts';
+import { lockHome, statusUnder, writeStatus } from './home.ts';
+import { authorityOf, requireBackupPaths } from './local-member.ts';
+import { openDestination } from './open-destination.ts';
+import type { BackupPaths } from './paths.ts';
+import { readSettings, TICK_SECONDS } from './settings.ts';
+import { awaitSeries } from './source.ts';
+import { DATA_KEYS_TEXT } from './status-text.ts';
+import { takeBackup } from './take.ts';
+
+export interface RunFlags extends NodeFlags {
+  readonly ifDue?: boolean;
+  readonly wait?: string;
+}
+
+interface Outcome {
+  /** Null if none was due. */
+  readonly backup: Backup | null;
+  readonly deleted: readonly Backup[];
+}
+
+const NOT_DUE: Outcome = { backup: null, deleted: [] };
+
+/** Takes a backup, deletes those that retention no longer keeps, and records the outcome. */
+export async function runBackup(context: Context, flags: RunFlags): Promise<number> {
+  const waitSeconds = integerFlag(flags.wait ?? '5', '--wait', { least: 0 });
+  const paths = requireBackupPaths(context, flags);
+  using _ = await lockHome(context, paths);
+  const outcome = await attempt(withoutNamedApi(context), flags, paths, waitSeconds).catch(async (thrown: unknown) => {
+    await recordFailure(context, paths, thrown);
+    throw thrown;
+  });
+
+  const destination = readSettings(paths).target.location;
+  const backup = outcome.backup && { name: nameOf(outcome.backup), ...outcome.backup };
+  const deleted = outcome.deleted.map(nameOf);
+  context.report.result(
+    { schemaVersion: 1, kind: 'backup-run', destination, backup, deleted },
+    outcomeText(outcome, destination),
+  );
+  return 0;
+}
+
+/** A member backs up only its own node, because the lock guards only its own series. */
+function withoutNamedApi(context: Context): Context {
+  const { environment } = context;
+  return { ...context, environment: { ...environment, env: { ...environment.env, HYPERSYNC_API: undefined } } };
+}
+
+async function attempt(context: Context, flags: RunFlags, paths: BackupPaths, waitSeconds: number): Promise<Outcome> {
+  const { clock } = context.environment;
+  const settings = readSettings(paths);
+  const { intervalSeconds } = settings;
+  if (flags.ifDue === true && intervalSeconds === null) return NOT_DUE;
+  const status = statusUnder(settings, readBackupStatus(paths.status));
+  const canWait = (lastAt: number | undefined): boolean =>
+    flags.ifDue === true && lastAt !== undefined && isRecent(clock.now() - lastAt, intervalSeconds ?? Infinity);
+
+  const remote = remoteOf(context, flags);
+  const isFresh = canWait(status.last?.at);
+  const request = { authority: authorityOf(context, flags), waitSeconds: isFresh ? 0 : waitSeconds, mustBeReady: true };
+  const series = await awaitSeries(context, remote, request).catch((thrown: unknown) => {
+    // A node that is down between two backups has not failed one.
+    if (isFresh) return null;
+    throw thrown;
+  });
+  if (series === null || (isFresh && status.last?.cluster === series.cluster)) return NOT_DUE;
+  // The backups of an earlier cluster on this host say nothing about this one.
+  if (status.last !== null && status.last.cluster !== series.cluster)
+    await writeStatus(paths, { ...status, last: null });
+
+  const recordSuccess = (at: number, lacksDataKeys: boolean): Promise<void> =>
+    writeStatus(paths, { ...status, last: { at, cluster: series.cluster, lacksDataKeys }, failure: null });
+  const destination = await openDestination(context, settings.target, paths);
+  const earlier = inOrder(await destination.list(series));
+  const storedAt = earlier.map(({ at }) => Date.parse(at)).at(-1);
+  // Otherwise a status that cannot be written would have every run take a backup, and rotate the older ones away.
+  if (storedAt !== undefined && canWait(storedAt)) {
+    await recordSuccess(storedAt, status.last?.lacksDataKeys ?? false);
+    return NOT_DUE;
+  }
+
+  const number = (earlier.at(-1)?.number ?? 0) + 1;
+  const { backup, lacksDataKeys } = await takeBackup(context, remote, destination, { ...series, number });
+  if (lacksDataKeys) context.report.note(DATA_KEYS_TEXT);
+  await recordSuccess(Date.parse(backup.at), lacksDataKeys);
+
+  const deleted = expiredAmong([...earlier, backup], settings.keep);
+  for (const expired of deleted) await destination.remove(expired);
+  return { backup, deleted };
+}
+
+/**
+ * A backup that is dated in the future is no reason to wait, because the clock has then stepped. Half a period of the
+ * timer keeps each backup from being later in the day than the one before.
+ */
+function isRecent(ageMs: number, intervalSeconds: number): boolean {
+  return ageMs >= 0 && ageMs / 1000 < intervalSeconds - TICK_SECONDS / 2;
+}
+
+async function recordFailure({ report }: Context, paths: BackupPaths, thrown: unknown): Promise<void> {
+  const { code, message } = errorFrom(thrown);
+  try {
+    const status = readBackupStatus(paths.status) ?? statusUnder(readSettings(paths), null);
+    await writeStatus(paths, { ...status, failure: { code, message: clip(message) } });
+  } catch (second) {
+    report.note(plain(`The failure could not be recorded. ${errorFrom(second).message}`));
+  }
+}
+
+function outcomeText({ backup, deleted }: Outcome, destination: string): string {
+  if (backup === null) return '';
+  const content = `${keysText(backup.entries)}, ${formatSize(backup.bytes)}`;
+  return [
+    `Backup ${nameOf(backup)} was saved in ${plain(destination)} and verified: ${content}.`,
+    ...deleted.map((one) => `Backup ${nameOf(one)} was deleted.`),
+  ].join('\n');
+}

@@ -1,0 +1,75 @@
+import { lstatSync } from 'node:fs';
+import { readBackupStatus } from '@hypersync/server/configuration';
+import { usageError, type Context } from '../../context.ts';
+import type { NodeFlags } from '../../remote/endpoints.ts';
+import { plain } from '../../report.ts';
+import { shellCommand } from '../../shell-command.ts';
+import { lockHome, statusUnder, writeStatus } from './home.ts';
+import { requireBackupPaths } from './local-member.ts';
+import { openDestination } from './open-destination.ts';
+import type { BackupPaths } from './paths.ts';
+import { changeSettings, readSettings, writeSettings, type BackupSettings, type ChangeFlags } from './settings.ts';
+import { intervalText } from './status-text.ts';
+
+export interface ScheduleFlags extends NodeFlags, ChangeFlags {}
+
+/** The folders that `hypersync-backup@.service` cannot write. */
+const READ_ONLY = /^\/(etc|usr|boot|efi|dev|proc|sys|var\/lib\/hypersync(-nodes|-clusters)?)(\/|$)/;
+
+/** Shows this member's backup settings, after changing those that the flags name. */
+export async function schedule(context: Context, flags: ScheduleFlags): Promise<number> {
+  const paths = requireBackupPaths(context, flags);
+  const { to, every, keep, endpoint, region, credentials } = flags;
+  if ((to ?? every ?? keep ?? endpoint ?? region ?? credentials) !== undefined) await change(context, flags, paths);
+
+  const settings = readSettings(paths);
+  const { target } = settings;
+  context.report.result(
+    {
+      schemaVersion: 1,
+      kind: 'backup-schedule',
+      destination: target.location,
+      endpoint: target.kind === 'bucket' ? target.endpoint : null,
+      intervalSeconds: settings.intervalSeconds,
+      keep: settings.keep,
+    },
+    plain(settingsText(settings)),
+  );
+  const advice = settings.intervalSeconds === null ? null : timerAdvice(paths);
+  if (advice !== null) context.report.note(plain(advice));
+  return 0;
+}
+
+/** Nothing changes unless a new destination can be written. */
+async function change(context: Context, flags: ScheduleFlags, paths: BackupPaths): Promise<void> {
+  using _ = await lockHome(context, paths);
+  const present = readSettings(paths);
+  const settings = await changeSettings(context, flags, present);
+  const { target } = settings;
+  if (paths.instance !== null && READ_ONLY.test(target.location))
+    throw usageError(`The backup service cannot write to ${target.location}.`, 'Choose a folder such as /srv/backups.');
+  if ((flags.to ?? flags.endpoint ?? flags.region ?? flags.credentials) !== undefined)
+    await (await openDestination(context, target, paths)).prepare();
+
+  writeSettings(paths, settings);
+  const isNewService =
+    target.kind === 'bucket' && present.target.kind === 'bucket' && target.endpoint !== present.target.endpoint;
+  const status = statusUnder(settings, isNewService ? null : readBackupStatus(paths.status));
+  await writeStatus(paths, settings.intervalSeconds === null ? { ...status, failure: null } : status);
+  if (target.location !== present.target.location)
+    context.report.note(plain(`Any backups in ${present.target.location} stay there until you delete them.`));
+}
+
+function settingsText({ target, intervalSeconds, keep }: BackupSettings): string {
+  const place = target.kind === 'bucket' ? `${target.location} at ${target.endpoint}` : target.location;
+  const when = intervalSeconds === null ? 'only on demand' : `every ${intervalText(intervalSeconds)}`;
+  return `This member saves a backup in ${place} ${when}, and keeps the last ${keep}.`;
+}
+
+function timerAdvice({ instance, configuration }: BackupPaths): string | null {
+  if (instance === null)
+    return `Have a scheduler run this every five minutes: ${shellCommand(['backups', 'run'], { ifDue: true, config: configuration })}`;
+  const timer = `hypersync-backup@${instance}.timer`;
+  const link = lstatSync(`/etc/systemd/system/timers.target.wants/${timer}`, { throwIfNoEntry: false });
+  return link === undefined ? `The schedule needs its timer. Run: systemctl enable --now ${timer}` : null;
+}

@@ -1,0 +1,154 @@
+/** @file A member's backup settings: their file, and the flags that change them. */
+import { statSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { cannotWrite, codes, HyperSyncError, LIMITS, readUserText, toUtf8 } from '@hypersync/base';
+import { replaceFileSync } from '@hypersync/base/durable-write';
+import { parseDuration } from '@hypersync/base/duration';
+import { count, decode, isObject, nullable, oneOf, record, text } from '@hypersync/base/shape';
+import { isStoreLocation, storeSettings } from '@hypersync/object-store';
+import { absolute, integerFlag, usageError, type Context } from '../../context.ts';
+import { readCredentials, type BucketCredentials } from './credentials.ts';
+import type { BackupPaths } from './paths.ts';
+
+export interface FolderTarget {
+  readonly kind: 'folder';
+  readonly location: string;
+}
+
+export interface BucketTarget {
+  readonly kind: 'bucket';
+  readonly location: string;
+  readonly endpoint: string;
+  readonly region: string;
+  readonly credentials: BucketCredentials;
+}
+
+export type Target = FolderTarget | BucketTarget;
+
+export interface BackupSettings {
+  readonly target: Target;
+  /** Null if the schedule is off. */
+  readonly intervalSeconds: number | null;
+  /** How many of its backups the member keeps. */
+  readonly keep: number;
+}
+
+/** The flags that say how a bucket is reached. */
+export interface BucketFlags {
+  readonly endpoint?: string;
+  readonly region?: string;
+  readonly credentials?: string;
+}
+
+export interface ChangeFlags extends BucketFlags {
+  readonly to?: string;
+  readonly every?: string;
+  readonly keep?: string;
+}
+
+/** The period of `hypersync-backup@.timer`, and so the shortest interval. */
+export const TICK_SECONDS = 300;
+const DAY_SECONDS = 86_400;
+const MAX_INTERVAL_SECONDS = 366 * DAY_SECONDS;
+const MAX_KEEP = 10_000;
+const DEFAULT_KEEP = 7;
+const MAX_PATH_LENGTH = 512;
+
+const isCredentials = (value: unknown): value is BucketCredentials =>
+  isObject(value) && Object.values(value).every((item) => typeof item === 'string');
+const isFolder = record<FolderTarget>({ kind: oneOf('folder'), location: text });
+const isBucket = record<BucketTarget>({
+  kind: oneOf('bucket'),
+  location: text,
+  endpoint: text,
+  region: text,
+  credentials: isCredentials,
+});
+const isPositive = (value: unknown): value is number => count(value) && value > 0;
+const isSettings = record<BackupSettings>({
+  target: (value): value is Target => isFolder(value) || isBucket(value),
+  intervalSeconds: nullable(isPositive),
+  keep: isPositive,
+});
+
+/**
+ * Reads the settings, or returns the defaults if there is no file.
+ * @throws HS-1004 if the file is unreadable, HS-2940 if it is damaged.
+ */
+export function readSettings({ settings: file, home }: BackupPaths): BackupSettings {
+  if (isAbsent(file))
+    return { target: { kind: 'folder', location: home }, intervalSeconds: DAY_SECONDS, keep: DEFAULT_KEEP };
+  // A parser's message could quote the credentials.
+  const settings = decode(toUtf8(readUserText(file, LIMITS.configBytes)), isSettings);
+  if (settings === null) throw new HyperSyncError(codes.backupSettingsDamaged, `${file} holds no valid settings.`);
+  return settings;
+}
+
+function isAbsent(file: string): boolean {
+  try {
+    return statSync(file, { throwIfNoEntry: false }) === undefined;
+  } catch {
+    // Reading the file reports the error.
+    return false;
+  }
+}
+
+/** Only the file's owner can read it, so the node's user does not get the bucket's credentials. */
+export function writeSettings({ settings: file }: BackupPaths, settings: BackupSettings): void {
+  try {
+    replaceFileSync(file, `${JSON.stringify({ schemaVersion: 1, ...settings }, null, 2)}\n`, { mode: 0o600 });
+  } catch (cause) {
+    throw cannotWrite(file, cause);
+  }
+}
+
+/** Applies the flags to the settings. Whatever they do not name stays. */
+export async function changeSettings(
+  context: Context,
+  flags: ChangeFlags,
+  present: BackupSettings,
+): Promise<BackupSettings> {
+  return {
+    intervalSeconds: flags.every === undefined ? present.intervalSeconds : parseInterval(flags.every),
+    keep: flags.keep === undefined ? present.keep : integerFlag(flags.keep, '--keep', { most: MAX_KEEP }),
+    target: await targetOf(context, flags.to ?? present.target.location, flags, present.target),
+  };
+}
+
+function parseInterval(given: string): number | null {
+  if (given === 'off') return null;
+  const seconds = Math.round((parseDuration(given) ?? 0) / 1000);
+  if (seconds >= TICK_SECONDS && seconds <= MAX_INTERVAL_SECONDS) return seconds;
+  throw usageError(
+    `--every must be off or a time from 5m to 366d, such as 6h, not ${JSON.stringify(given.slice(0, 40))}.`,
+  );
+}
+
+/** Returns the target at a location. `known` supplies what the flags and the environment leave open. */
+export async function targetOf(
+  context: Context,
+  location: string,
+  flags: BucketFlags,
+  known: Target | null,
+): Promise<Target> {
+  if (!isStoreLocation(location)) return folderTarget(context, location, flags);
+  const { env } = context.environment;
+  const before = known?.kind === 'bucket' && schemeOf(known.location) === schemeOf(location) ? known : null;
+  const options = { location, endpoint: flags.endpoint ?? before?.endpoint, region: flags.region ?? before?.region };
+  const { endpoint, region, ...checked } = storeSettings({ ...options, env });
+  // Stored credentials are sent only to the service for which they were given.
+  const stored = before?.endpoint === endpoint ? before.credentials : null;
+  const credentials = await readCredentials(context, flags.credentials, checked.service, stored);
+  return { kind: 'bucket', location: checked.location, endpoint, region, credentials };
+}
+
+const schemeOf = (location: string): string => location.slice(0, location.indexOf(':'));
+
+function folderTarget({ environment }: Context, path: string, flags: BucketFlags): FolderTarget {
+  if ((flags.endpoint ?? flags.region ?? flags.credentials) !== undefined)
+    throw usageError('--endpoint, --region and --credentials apply only to a bucket, such as s3://BUCKET/PREFIX.');
+  const location = resolve(absolute(environment, path));
+  if (path === '' || location.length > MAX_PATH_LENGTH || /\p{Cc}/u.test(location))
+    throw usageError(`The folder must be a path of 1 to ${MAX_PATH_LENGTH} characters, without control characters.`);
+  return { kind: 'folder', location };
+}

@@ -1,0 +1,96 @@
+import { randomBytes } from 'node:crypto';
+import { readdirSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { LIMITS, toUtf8 } from '@hypersync/base';
+import { openStore } from '@hypersync/object-store';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { startAzurite, startSeaweed, type StoreServer } from '../../../delivery/object-store/test/servers.ts';
+import { pathOf } from '../../src/commands/backups/backup.ts';
+import { startMember } from './member.ts';
+
+describe.each([
+  ['SeaweedFS', startSeaweed],
+  ['Azurite', startAzurite],
+])('scheduled backups in %s', (_, start) => {
+  let server: StoreServer;
+  let credentials: string;
+  let secret: string;
+  beforeAll(async () => {
+    server = await start();
+    credentials = Object.entries(server.env)
+      .map(([name, value]) => `export ${name}="${value}"\r\n`)
+      .join('');
+    secret = server.env['AWS_SECRET_ACCESS_KEY'] ?? server.env['AZURE_STORAGE_KEY']!;
+  });
+  afterAll(() => server[Symbol.asyncDispose]());
+
+  const scheduleIn = (location: string): string =>
+    `backups schedule --to ${location} --endpoint ${server.endpoint} --keep 1 --credentials -`;
+
+  it('are kept apart for two clusters, and one command restores a large one into the other cluster', async () => {
+    const [first, second, location] = [await startMember(), await startMember(), server.newLocation()];
+    for (const member of [first, second]) await member.succeed(scheduleIn(location), credentials);
+    const large = randomBytes(450_000).toString('hex');
+    for (let key = 0; key < 8; key++) await first.succeed(`propose large${key} -`, large);
+    for (const member of [first, first, second]) await member.succeed('backups run');
+
+    const stored = await second.backups();
+    expect(stored.map(({ number, entries }) => [number, entries]).toSorted(([a], [b]) => a! - b!)).toEqual([
+      [1, 1],
+      [2, 9],
+    ]);
+    const wanted = stored.find(({ entries }) => entries === 9)!;
+    expect(wanted.bytes).toBeGreaterThan(LIMITS.backupPartBytes);
+    const store = await openStore({ location, env: server.env });
+    expect(await store.list(wanted.cluster)).toHaveLength(3);
+
+    await second.succeed('backups schedule --to elsewhere');
+    const source = `--from ${location} --endpoint ${server.endpoint} --credentials -`;
+    await second.succeed(`backups restore ${wanted.name} --exact ${source}`, credentials);
+    expect((await second.succeed('read large7')).trim() === large).toBe(true);
+    expect(readdirSync(join(second.folder, 'backups')).toSorted()).toEqual(['lock', 'status.json']);
+
+    await store.delete(`${pathOf(wanted)}.part-000001`);
+    expect((await first.run(`backups verify ${wanted.name}`)).err).toContain('HS-2029');
+  });
+
+  it('do not count an upload that was cut off, and remove its parts', async () => {
+    const [member, location] = [await startMember(), server.newLocation()];
+    await member.succeed(scheduleIn(location), credentials);
+    await member.succeed('backups run');
+    const [good] = await member.backups();
+    const store = await openStore({ location, env: server.env });
+    const orphan = `${pathOf({ ...good!, number: 2, entries: 77 })}.part-000001`;
+    const foreign = `${pathOf({ ...good!, member: 'b' })}.part-000001`;
+    for (const key of [orphan, foreign]) await store.put(key, toUtf8('a part'));
+    expect(await member.backups()).toEqual([good]);
+
+    await member.succeed('backups run');
+    const keys = (await store.list('')).map(({ key }) => key);
+    expect(keys).toContain(foreign);
+    expect(keys).not.toContain(orphan);
+  });
+
+  it('refuse wrong credentials without a change, and never print or share the right ones', async () => {
+    const [member, location] = [await startMember(), server.newLocation()];
+    const wrong = randomBytes(32).toString('base64');
+    const refused = await member.run(`${scheduleIn(location)} --verbose`, credentials.replace(secret, wrong));
+    expect(refused.err).toContain('HS-1822');
+    expect(await member.json('backups schedule')).toMatchObject({ endpoint: null, keep: 7 });
+
+    writeFileSync(join(member.workspace.folder, 'bucket.env'), credentials);
+    const results = [
+      refused,
+      await member.run(scheduleIn(location), `${secret} is no assignment`),
+      await member.run(scheduleIn(location).replace(/-$/, 'bucket.env')),
+      await member.run('backups run'),
+      await member.run('backups schedule --output json'),
+      await member.run('status --output json'),
+      // The stored credentials must not go to another service.
+      await member.run('backups list --endpoint http://127.0.0.1:1'),
+    ];
+    expect(results.slice(1).map(({ code }) => code)).toEqual([64, 0, 0, 0, 0, 64]);
+    expect([secret, wrong].filter((text) => JSON.stringify(results).includes(text))).toEqual([]);
+    expect(statSync(join(member.folder, 'backups.json')).mode & 0o777).toBe(0o600);
+  });
+});

@@ -1,0 +1,199 @@
+// @module-tag slow
+import { globSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { pathOf } from '../../src/commands/backups/backup.ts';
+import { Remote } from '../../src/remote/remote.ts';
+import { configureMembers, startMember, startMembers, type Member } from './member.ts';
+
+const HOUR_MS = 3_600_000;
+
+async function metricsOf({ folder }: Member): Promise<Readonly<Record<string, number>>> {
+  const [, address] = /api_address: (.+)/.exec(readFileSync(join(folder, 'node.yaml'), 'utf8')) ?? [];
+  const text = await (await fetch(`http://${address}/metrics`)).text();
+  return Object.fromEntries(
+    [...text.matchAll(/^hypersync_backup_(\w+) (.+)$/gm)].map(([, name, value]) => [name, Number(value)]),
+  );
+}
+
+describe('the schedule', () => {
+  it('takes a private backup at once and then daily, without any setting', async () => {
+    const member = await startMember();
+    expect(await metricsOf(member)).toEqual({});
+    expect(await member.json('backups run --if-due')).toMatchObject({ backup: { number: 1, entries: 1 } });
+    const [file = ''] = globSync(join(member.folder, 'backups/*/a/*.snapshot'));
+    expect([file, join(file, '..')].map((path) => statSync(path).mode & 0o077)).toEqual([0, 0]);
+    expect(await member.succeed(`snapshot verify ${file}`)).toContain('is intact');
+
+    member.clockOffsetMs = 23 * HOUR_MS;
+    expect(await member.succeed('backups run --if-due')).toBe('');
+    expect(await member.succeed('status')).toMatch(/The last backup in \S+ is 23 hours old\.\n/);
+    member.clockOffsetMs = 72 * HOUR_MS;
+    expect(await member.succeed('status')).toContain('is 3 days old. One is due every day');
+    expect(await member.json('backups run --if-due')).toMatchObject({ backup: { number: 2 } });
+    expect(await metricsOf(member)).toEqual({
+      last_success_timestamp_seconds: Date.parse((await member.backups())[1]!.at) / 1000,
+      interval_seconds: 86_400,
+      failing: 0,
+    });
+  });
+
+  it('does not wait for a backup that is dated in the future', async () => {
+    const member = await startMember();
+    await member.succeed('backups run');
+    member.clockOffsetMs = -1000 * HOUR_MS;
+    expect(await member.succeed('status')).toContain('which is in the future');
+    expect(await member.json('backups run --if-due')).toMatchObject({ backup: { number: 2 } });
+  });
+
+  it('takes no further backups while its status cannot be written', async () => {
+    const member = await startMember();
+    await member.succeed('backups schedule --keep 1');
+    await member.succeed('backups run');
+    const status = join(member.folder, 'backups/status.json');
+    rmSync(status);
+    mkdirSync(status);
+    expect(await member.run('backups run --if-due')).toMatchObject({ err: expect.stringContaining('Cannot write') });
+    rmSync(status, { recursive: true });
+    await member.succeed('backups run --if-due');
+    expect(await member.numbers()).toEqual([1]);
+    expect(await member.json('status')).toMatchObject({ backups: { lastAt: expect.any(String), failure: null } });
+  });
+
+  it('can be turned off, which ends the interval metric and leaves the command', async () => {
+    const member = await startMember();
+    expect(await member.json('backups schedule --every off')).toMatchObject({ intervalSeconds: null, keep: 7 });
+    expect(await member.json('backups run --if-due')).toMatchObject({ backup: null });
+    expect(await metricsOf(member)).not.toHaveProperty('interval_seconds');
+    expect(await member.json('backups run')).toMatchObject({ backup: { number: 1 } });
+  });
+
+  it("refuses bad settings without a change, and never touches the node's file", async () => {
+    const [member] = (await configureMembers(['a'])) as [Member];
+    const nodeFile = readFileSync(join(member.folder, 'node.yaml'));
+    const before = await member.json('backups schedule --to kept --every 6h --keep 3');
+    const bad = [
+      '--every 1m',
+      '--every 6M',
+      '--every 400d',
+      '--keep 0',
+      '--keep 1e3',
+      '--to ftp://host/x',
+      '--to a\nb',
+    ];
+    for (const flags of [...bad, '--endpoint https://s3.example', '--keep 9 --to cluster/a/node.yaml/x'])
+      expect(await member.json(`backups schedule ${flags}`), flags).toMatchObject({ kind: 'error' });
+    expect(await member.json('backups schedule')).toEqual(before);
+    expect(readFileSync(join(member.folder, 'node.yaml'))).toEqual(nodeFile);
+
+    writeFileSync(join(member.folder, 'backups.json'), '{"secret": hunter2');
+    const { err } = await member.run('backups run --verbose');
+    expect(err).toContain('HS-2940');
+    expect(err).not.toContain('hunter2');
+  });
+});
+
+describe('retention', () => {
+  it('keeps the newest backups of each member in a shared folder, also of runs at the same time', async () => {
+    const [a, b] = (await startMembers(['a', 'b'])) as [Member, Member];
+    await a.succeed('propose color blue');
+    for (const member of [a, b]) await member.succeed('backups schedule --to shared --keep 2');
+    await Promise.all([a, b, a, a].map((member) => member.succeed('backups run')));
+    expect((await b.backups()).map(({ member, number }) => `${member}${number}`)).toEqual(['a2', 'a3', 'b1']);
+  });
+
+  it('deletes nothing after a backup that was cut off, and reports the failure until one succeeds', async () => {
+    const member = await startMember();
+    await member.succeed('backups schedule --keep 1');
+    await member.succeed('backups run');
+    const { lines } = Remote.prototype;
+    const cut = vi.spyOn(Remote.prototype, 'lines').mockImplementationOnce(async function* (this: Remote, path) {
+      yield* (await Array.fromAsync(lines.call(this, path))).slice(0, -1);
+    });
+    onTestFinished(() => cut.mockRestore());
+
+    expect(await member.json('backups run')).toMatchObject({ error: { code: 'HS-2029' } });
+    expect(globSync(join(member.folder, 'backups/*/a/*'))).toEqual([expect.stringContaining('/000001-')]);
+    expect(await member.succeed('status')).toContain('The last attempt at a backup failed. HS-2029');
+    expect(await metricsOf(member)).toMatchObject({ failing: 1 });
+    expect(await member.json('backups run')).toMatchObject({ deleted: [expect.stringMatching(/\/a\/1$/)] });
+    expect(await metricsOf(member)).toMatchObject({ failing: 0 });
+  });
+
+  it("leaves an earlier cluster's backups to a rebuilt one, which restores them by name", async () => {
+    const member = await startMember();
+    await member.succeed('backups schedule --keep 1');
+    await member.succeed('backups run');
+    const [old] = await member.backups();
+    await member.rebuild();
+
+    expect(await member.json('backups run --if-due')).toMatchObject({ backup: { number: 1, entries: 0 } });
+    expect(await member.run('backups restore latest --exact')).toMatchObject({
+      code: 65,
+      err: expect.stringContaining(old!.name),
+    });
+    await member.succeed('propose color red');
+    await member.succeed('backups run');
+    expect(await member.succeed(`backups restore ${old!.cluster.slice(0, 8)} --exact`)).toContain(
+      `Backup ${old!.name} was restored`,
+    );
+    expect(await member.succeed('read color')).toMatch(/^blue/);
+  });
+});
+
+describe('no backup is taken', () => {
+  it('before the cluster is founded, or without a quorum', async () => {
+    const [a, b] = (await configureMembers(['a', 'b'])) as [Member, Member];
+    expect(await a.json('backups run --if-due --wait 0')).toMatchObject({ error: { code: 'HS-2945' } });
+    const starting = a.start();
+    expect(await a.json('backups run --if-due --wait 2')).toMatchObject({ error: { code: 'HS-2945' } });
+    await Promise.all([starting, b.start()]);
+    await a.succeed('backups run --if-due --wait 60');
+
+    await b.stop();
+    await expect.poll(async () => (await a.run('status')).code).not.toBe(0);
+    expect(await a.json('backups run --if-due')).toMatchObject({ backup: null });
+    expect(await a.json('backups run --wait 0')).toMatchObject({ error: { code: 'HS-2945' } });
+    expect(await a.numbers()).toEqual([1]);
+  });
+
+  it('into the mount point of a missing volume', async () => {
+    const member = await startMember();
+    const volume = join(member.workspace.folder, 'volume');
+    await member.succeed(`backups schedule --to ${volume}`);
+    renameSync(volume, `${volume}.unmounted`);
+    mkdirSync(volume);
+    expect(await member.json('backups run --if-due')).toMatchObject({ error: { code: 'HS-2941' } });
+    expect(readdirSync(volume)).toEqual([]);
+    expect(await metricsOf(member)).toMatchObject({ last_success_timestamp_seconds: 0, failing: 1 });
+  });
+});
+
+describe('a restore', () => {
+  it.each(['raft', 'crdt', 'quorum'])('brings back the keys under %s', async (mechanism) => {
+    const [a, b] = (await startMembers(['a', 'b', 'c'], mechanism)) as [Member, Member];
+    await a.succeed('propose color blue');
+    await a.succeed('backups run');
+    await b.succeed('propose color red');
+    await b.succeed(`backups restore latest --exact --from ${join(a.folder, 'backups')}`);
+    expect(await b.succeed('read color')).toMatch(/^blue/);
+  });
+
+  it('refuses a backup that was damaged in its folder, and changes nothing', async () => {
+    const member = await startMember();
+    await member.succeed('backups run');
+    expect(await member.json('backups verify latest')).toMatchObject({ action: 'verify', entries: 1 });
+    const file = join(member.folder, 'backups', pathOf((await member.backups())[0]!));
+    writeFileSync(file, readFileSync(file, 'utf8').replace('color', 'colon'));
+    await member.succeed('propose color red');
+    expect(await member.json('backups restore latest --exact')).toMatchObject({ error: { code: 'HS-2029' } });
+    expect(await member.succeed('read color')).toMatch(/^red/);
+  });
+});
+
+it('a cluster with personal data is told that its backups lack the data keys', async () => {
+  const member = await startMember();
+  await member.succeed('access set --personal-data on --yes');
+  expect((await member.run('backups run')).err).toContain('personal-data keys backup');
+  expect(await member.json('status')).toMatchObject({ backups: { lacksDataKeys: true } });
+});
