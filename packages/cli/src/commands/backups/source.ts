@@ -49,7 +49,10 @@ export async function awaitSeries({ environment }: Context, remote: Remote, requ
   }
 }
 
-function obstacleIn({ epoch, featureVersion = 1, identity, health }: ClusterAnswer, mustBeReady: boolean): string | null {
+function obstacleIn(
+  { epoch, featureVersion = 1, identity, health }: ClusterAnswer,
+  mustBeReady: boolean,
+): string | null {
   // Under a mechanism that needs no quorum, a founder is ready before it knows the ID.
   if (epoch === 1 && hasFeature(featureVersion, 'clusterIdentity') && identity?.clusterId === null)
     return 'The cluster has not been founded yet.';
