@@ -259,6 +259,10 @@ check_nodes() {
 
 # Polls /readyz if the node has an API address. systemd only reports that the process is running.
 wait_until_ready() {
+  # A node that cannot start yet is active too.
+  case $(systemctl show --property StatusText --value "$1") in
+    'Waiting for '*) die 69 "$1 cannot start yet." "systemctl status $1; the remaining nodes were skipped" ;;
+  esac
   address=$(systemctl show --property StatusText --value "$1" | sed -n 's|.*API at \(https\{0,1\}://[^ ;]*\).*|\1|p')
   # Connect to localhost if the node listens on a wildcard address.
   address=$(printf '%s' "$address" | sed 's|//0\.0\.0\.0:|//localhost:|; s|//\[::\]:|//localhost:|')

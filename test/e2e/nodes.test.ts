@@ -181,7 +181,7 @@ it.concurrent('tells systemd when it is ready, and when it stops', async () => {
   const bin = join(host.folder, 'bin');
   const told = join(host.folder, 'told');
   mkdirSync(bin);
-  writeFileSync(join(bin, 'systemd-notify'), `#!/bin/sh\necho "$1 $2" >> '${told}'\n`);
+  writeFileSync(join(bin, 'systemd-notify'), `#!/bin/sh\necho "$@" >> '${told}'\n`);
   chmodSync(join(bin, 'systemd-notify'), 0o755);
   const [configuration = ''] = await host.configure('alone');
   const env = {
@@ -190,7 +190,7 @@ it.concurrent('tells systemd when it is ready, and when it stops', async () => {
   };
   const node = await host.serve(configuration, env);
   await node.end('SIGTERM');
-  expect(readFileSync(told, 'utf8')).toMatch(/^READY=1 STATUS=Node "n1" is running raft .*\nSTOPPING=1 /);
+  expect(readFileSync(told, 'utf8')).toMatch(/^READY=1 .*Node "n1" is running raft .*\nSTOPPING=1 /m);
 });
 
 it.concurrent('exits with an explanation if its consensus log is missing and it may not rejoin', async () => {

@@ -1,5 +1,6 @@
 import { dirname, resolve } from 'node:path';
 import { codes, HyperSyncError, readUserText, toUtf8 } from '@hypersync/base';
+import { serviceOf } from '@hypersync/base/node-service';
 import { parseYaml } from '@hypersync/manifest';
 import { CONFIG_LIMITS } from '../config-values.ts';
 import type { Context } from '../context.ts';
@@ -21,6 +22,8 @@ export function nodePathsOf({ environment, store }: Context, file: string, dataD
   };
   const given = dataDirFlag ?? (env['CONSENSUS_DATA_DIR'] || null);
   if (given !== null) return { nodeFile, dataDir: resolve(cwd, given) };
+  const ofService = serviceOf(nodeFile)?.dataDir ?? null;
+  if (ofService !== null) return { nodeFile, dataDir: ofService };
   const configured = setting('data_dir');
   if (configured !== null) return { nodeFile, dataDir: resolve(dirname(nodeFile), configured) };
   const id = env['CONSENSUS_NODE_ID'] || setting('node_id');

@@ -3,7 +3,10 @@ import { dirname } from 'node:path';
 
 const { O_CREAT, O_EXCL, O_NOFOLLOW, O_WRONLY } = fs.constants;
 
-/** Creates a file that does not exist yet, with exactly this mode and the owner that {@link otherOwner} chooses. */
+/**
+ * Creates a file that does not exist yet, with exactly this mode and the owner that {@link otherOwner} chooses. A file
+ * that its group may read and others may not gets the group of its directory, or else stays private.
+ */
 export function createOwnedFile(path: string, chunks: Iterable<Uint8Array>, mode: number): void {
   const handle = fs.openSync(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW, 0o600);
   try {
@@ -12,9 +15,21 @@ export function createOwnedFile(path: string, chunks: Iterable<Uint8Array>, mode
     }
     const owner = otherOwner(path);
     if (owner !== null) fs.fchownSync(handle, owner.uid, owner.gid);
-    fs.fchmodSync(handle, mode);
+    const isForGroup = (mode & 0o044) === 0o040;
+    fs.fchmodSync(handle, isForGroup && !takeGroupOf(dirname(path), handle) ? mode & 0o700 : mode);
   } finally {
     fs.closeSync(handle);
+  }
+}
+
+/** Returns false if this user may not give a file to that group. */
+function takeGroupOf(folder: string, handle: number): boolean {
+  try {
+    fs.fchownSync(handle, -1, fs.statSync(folder).gid);
+    return true;
+  } catch (thrown) {
+    if (['EPERM', 'EINVAL'].includes((thrown as NodeJS.ErrnoException).code ?? '')) return false;
+    throw thrown;
   }
 }
 

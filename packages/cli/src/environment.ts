@@ -16,6 +16,10 @@ export interface Environment {
   readonly cwd: string;
   readonly stdout: Output;
   readonly stderr: Output;
+  /** Whether standard error leads to the systemd journal. Defaults to false. */
+  readonly hasJournal?: boolean;
+  /** What precedes the paths of the host's own files, such as `/etc/fstab`. Only tests set it. */
+  readonly systemRoot?: string;
   /** Opens standard input on demand. Reading fails when the program is interrupted. */
   readonly stdin: () => AsyncIterable<Uint8Array>;
   /** Whether a person can answer a prompt: standard input and standard error are terminals. Defaults to false. */

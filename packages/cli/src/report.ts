@@ -1,6 +1,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { HyperSyncError } from '@hypersync/base';
 import type { Environment } from './environment.ts';
+import { stderrAt } from './service/journal.ts';
 
 export type OutputForm = 'text' | 'json';
 
@@ -26,7 +27,8 @@ interface BinaryOutput {
   write(data: string | Buffer): unknown;
 }
 
-export function createReporter({ stdout, stderr, env }: Environment, form: OutputForm): Reporter {
+export function createReporter(environment: Environment, form: OutputForm): Reporter {
+  const { stdout, stderr, env } = environment;
   const style = styleFor(wantsColour(stdout, env));
   const errorStyle = styleFor(wantsColour(stderr, env));
   return {
@@ -38,12 +40,12 @@ export function createReporter({ stdout, stderr, env }: Environment, form: Outpu
       else (stdout as BinaryOutput).write(text);
     },
     item: (value, text) => void stdout.write(form === 'json' ? `${JSON.stringify(value)}\n` : ended(text)),
-    note: (text) => void stderr.write(ended(text)),
+    note: (text) => void stderrAt(environment, text.startsWith('Warning:') ? 'warn' : 'info').write(ended(text)),
     error: (error, verbose = false) => {
       const value = { schemaVersion: 1, kind: 'error', error: { ...error.toJSON(), exitCode: error.exitCode } };
       // A single line, because stream items may precede it.
       if (form === 'json') stdout.write(`${JSON.stringify(value)}\n`);
-      stderr.write(errorText(error, errorStyle, verbose));
+      stderrAt(environment, 'error').write(errorText(error, errorStyle, verbose));
     },
   };
 }

@@ -8,7 +8,8 @@ export function shellCommand(words: readonly string[], flags: Flags = {}): strin
     const flag = `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
     return value === true ? [flag] : [flag, value];
   });
-  return ['hypersync', ...words, ...options].map(quoted).join(' ');
+  return ['hypersync', ...words, ...options].map(shellWord).join(' ');
 }
 
-const quoted = (word: string): string => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`);
+export const shellWord = (word: string): string =>
+  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;

@@ -3,11 +3,12 @@ import { basename, dirname } from 'node:path';
 import { addAbortSignal } from 'node:stream';
 import { isatty } from 'node:tty';
 import { fileURLToPath } from 'node:url';
-import { systemClock, systemRandom } from '@hypersync/base';
+import { errorFrom, systemClock, systemRandom } from '@hypersync/base';
 import { anchor } from './anchor.ts';
 import { offer } from './offer.ts';
 import type { CommandLine } from './program.ts';
 import { runCommand } from './run.ts';
+import { leadsToJournal, stderrAt } from './service/journal.ts';
 
 /** The commands that run until they are stopped. */
 const SERVICES = new Set(['serve', 'federation agent', 'federation run', 'federation forge']);
@@ -30,11 +31,17 @@ export async function runOnThisMachine(line: CommandLine, hasHungUp = (): boolea
   for (const stream of [process.stdout, process.stderr]) {
     stream.on('error', () => void (isService || interrupted.abort()));
   }
+  const output = { stderr: process.stderr, hasJournal: leadsToJournal(2, process.env) };
+  // Node.js prints a crash without a priority.
+  if (output.hasJournal)
+    process.on('uncaughtExceptionMonitor', (thrown) => {
+      stderrAt(output, 'fatal').write(`The process has crashed: ${errorFrom(thrown).message}\n`);
+    });
   const exitCode = await runCommand(line, {
     env: process.env,
     cwd: process.cwd(),
     stdout: process.stdout,
-    stderr: process.stderr,
+    ...output,
     stdin: () => addAbortSignal(interrupted.signal, process.stdin),
     isInteractive: () => isatty(0) && isatty(2),
     clock: systemClock,

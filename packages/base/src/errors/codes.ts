@@ -28,6 +28,7 @@ import { HOST_CODES } from './host.ts';
 import { MULTISIG_CODES } from './multisig.ts';
 import { NETWORK_CODES } from './network.ts';
 import { NODE_CODES } from './node.ts';
+import { NODE_SERVICE_CODES } from './node-service.ts';
 import { OBSERVE_CODES } from './observe.ts';
 import { PERSONAL_DATA_CODES } from './personal-data.ts';
 import { STATE_CODES } from './state.ts';
@@ -54,6 +55,7 @@ export const codes = {
   ...MULTISIG_CODES,
   ...NETWORK_CODES,
   ...NODE_CODES,
+  ...NODE_SERVICE_CODES,
   ...OBJECT_STORE_CODES,
   ...OBSERVE_CODES,
   ...PUBLISHER_CODES,

@@ -29,6 +29,7 @@ import { HOST_ERRORS } from './host.ts';
 import { MULTISIG_ERRORS } from './multisig.ts';
 import { NETWORK_ERRORS } from './network.ts';
 import { NODE_ERRORS } from './node.ts';
+import { NODE_SERVICE_ERRORS } from './node-service.ts';
 import { OBSERVE_ERRORS } from './observe.ts';
 import { PERSONAL_DATA_ERRORS } from './personal-data.ts';
 import { STATE_ERRORS } from './state.ts';
@@ -56,6 +57,7 @@ export const ERRORS = {
   ...OBJECT_STORE_ERRORS,
   ...HOST_ERRORS,
   ...NODE_ERRORS,
+  ...NODE_SERVICE_ERRORS,
   ...OBSERVE_ERRORS,
   ...CONSENSUS_ERRORS,
   ...NETWORK_ERRORS,

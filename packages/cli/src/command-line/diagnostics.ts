@@ -41,15 +41,15 @@ export function addDiagnostics(add: Add): void {
     async (context, flags) => (await online()).recover(context, flags),
   )
     .option('--config <file>', 'configuration file of the surviving node; its peers become the new members')
-    .option('--data-dir <dir>', 'data directory, if the node runs with --data-dir (services do)')
+    .option('--data-dir <dir>', 'data directory (default: that of the service, or else of the configuration)')
     .option('--force-new-cluster', 'confirm that the lost members will never return')
     .addHelpText('after', RECOVER);
   add<WipeFlags>('wipe', 'destroy the data and the data keys of a removed node', async (context, flags) =>
     (await online()).wipe(context, flags),
   )
     .option('--config <file>', 'configuration file of the stopped node')
-    .option('--data-dir <dir>', 'data directory, if the node runs with --data-dir (services do)')
-    .option('--cluster-file <file>', 'cluster file, if it is not in the configuration or beside it')
+    .option('--data-dir <dir>', 'data directory (default: that of the service, or else of the configuration)')
+    .option('--cluster-file <file>', 'cluster file (default: that of the service, or else of the configuration)')
     .option('--force', 'wipe a node that is still a member, or has missed its removal')
     .option('--forget-cluster', 'also reset the cluster file, so that the node can found or join another cluster')
     .addHelpText('after', '\nExample:\n  hypersync wipe --config cluster/c/node.yaml\n');
@@ -80,7 +80,7 @@ empty data directories and --join true.
 
 Examples:
   hypersync recover --config node.yaml --force-new-cluster
-  hypersync recover --config /etc/hypersync/a/node.yaml --data-dir /var/lib/hypersync-nodes/a --force-new-cluster    # a service
+  hypersync recover --config /etc/hypersync/a/node.yaml --force-new-cluster    # a service
 `;
 
 const REPLAY = `

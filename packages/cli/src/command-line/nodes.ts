@@ -43,6 +43,7 @@ const SERVE = `
 Flags override environment variables (--node-id overrides CONSENSUS_NODE_ID), which override the file.
 SIGTERM and SIGINT stop the node gracefully: it transfers leadership and answers open requests.
 SIGHUP reloads certificates and tokens.
+As a service of systemd, the node waits for an address, a file, a mount or a valid certificate instead of exiting.
 
 Examples:
   hypersync serve --config /etc/hypersync/node.yaml

@@ -55,6 +55,16 @@ function requireInTier(context: Context, id: string, name: string): void {
   });
 }
 
+/** A service reads the file as another user, so the umask must not apply. */
+function shareSelection(directory: string, selection: Selection): void {
+  const umask = process.umask(0o022);
+  try {
+    writeSelection(directory, selection);
+  } finally {
+    process.umask(umask);
+  }
+}
+
 /** Stores the default for the nodes of this installation whose configuration names no mechanism. */
 function selectForInstallation(context: Context, selection: Selection): Promise<number> {
   return withInstallation(context, undefined, async (host) => {
@@ -65,7 +75,7 @@ function selectForInstallation(context: Context, selection: Selection): Promise<
       const message = `${mechanism} rejects ${problem.key}: it must be ${problem.allowed} (${problem.reason}).`;
       throw new HyperSyncError(codes.invalidMechanismConfig, message);
     }
-    writeSelection(nodesDirOf(context.root), selection);
+    shareSelection(nodesDirOf(context.root), selection);
     context.report.result(
       { schemaVersion: 1, kind: 'selection', mechanism, nodes: [] },
       `New nodes of this installation will start with ${mechanism}, unless their configuration names a mechanism.`,

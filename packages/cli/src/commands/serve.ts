@@ -1,41 +1,71 @@
-import { checkDataDirectory, type Host, type Node } from '@hypersync/host';
+import { checkDataDirectory, type Host, type Log, type Node } from '@hypersync/host';
 import { startStandaloneNode, type StandaloneNode } from '@hypersync/server';
-import { checkConfiguration, dataDirOf } from '@hypersync/server/configuration';
+import { checkConfiguration } from '@hypersync/server/configuration';
 import type { NodeConfiguration } from '@hypersync/settings';
 import { catalogOfHost } from '../catalog.ts';
-import { offerOf, readConfiguration, type ConfigurationFlags } from '../configuration.ts';
+import { offerOf, type ConfigurationFlags } from '../configuration.ts';
 import { aborted, type Context } from '../context.ts';
 import { openEventLog } from '../event-log.ts';
-import { withInstallation } from '../installation.ts';
+import { openInstallation, withInstallation } from '../installation.ts';
 import { plain, quotedList } from '../report.ts';
-import { notifySystemd } from '../systemd.ts';
+import { logLicenseChanges } from '../service/license-notices.ts';
+import { checkNode, rememberMounts } from '../service/node-checks.ts';
+import { nodeStatus } from '../service/node-status.ts';
+import { runService, type Service, type ServiceLog } from '../service/service.ts';
 import { findBackupPaths } from './backups/paths.ts';
+import { locateNode } from './data-directory/locate.ts';
 
 /** Runs one node until SIGTERM or SIGINT, or until it breaks an invariant. */
-export function serve(context: Context, flags: ConfigurationFlags): Promise<number> {
-  const { environment, root } = context;
-  return withInstallation(context, undefined, async (host) => {
-    const configuration = await checkedConfiguration(context, flags, host);
-    const log = await openEventLog(context, configuration.nodeId, configuration.logLevel);
-    await using running = await startStandaloneNode(configuration, log, {
-      host,
-      catalog: catalogOfHost(environment.catalog(), host),
-      root,
-      env: environment.env,
-      backupStatusFile: findBackupPaths(context, flags)?.status,
-      signal: environment.interrupted,
-      onReload: environment.onHangUp,
-      onAwaitingSelection: (apiUrl) => askForSelection(context, apiUrl),
-    });
-    if (running === null) return 0;
-
-    await announce(context, running, configuration);
-    const fatalError = await Promise.race([running.node.fatalError, aborted(environment.interrupted).then(() => null)]);
-    if (fatalError !== null) throw fatalError;
-    log.info({ event: 'node.stopping' }, 'The node is stopping: transferring leadership and answering open requests.');
-    await notifySystemd(environment, 'stopping', 'Transferring leadership');
-    return 0;
+export async function serve(context: Context, flags: ConfigurationFlags): Promise<number> {
+  // The node has no name until its configuration can be read.
+  return runService(context, serviceLog(await openEventLog(context, '', 'info')), async (service) => {
+    service.starting('verifying the installation');
+    const host = await service.waitFor(() => openInstallation(context));
+    try {
+      return await runNode(context, flags, host, service);
+    } finally {
+      host.close();
+    }
   });
+}
+
+async function runNode(context: Context, flags: ConfigurationFlags, host: Host, service: Service): Promise<number> {
+  const { environment, root, report } = context;
+  const options = { host, isManaged: service.isManaged, warn: warnOnce(context) };
+  const located = await service.waitFor(() => checkNode(context, flags, options));
+  const { configuration } = located;
+  const log = await openEventLog(context, configuration.nodeId, configuration.logLevel);
+  service.log = serviceLog(log);
+  // The unit of release 0.3.0 has no place for the record.
+  if (service.isManaged && located.service?.clusterFile !== null) rememberMounts(context, located, log);
+
+  service.starting('opening the audit log');
+  await using running = await startStandaloneNode(configuration, log, {
+    host,
+    catalog: catalogOfHost(environment.catalog(), host),
+    root,
+    env: environment.env,
+    backupStatusFile: findBackupPaths(context, flags)?.status,
+    signal: environment.interrupted,
+    onReload: environment.onHangUp,
+    onAwaitingSelection: async (apiUrl) => {
+      const line = `No mechanism is selected yet. Run: hypersync select <mechanism> --api ${apiUrl}`;
+      report.note(line);
+      service.waiting(line);
+    },
+    onWaiting: (text) => service.waiting(text),
+    onLoading: () => service.starting('loading the data'),
+  });
+  if (running === null) return 0;
+
+  using _ = logLicenseChanges(host, root, log);
+  announce(context, running, configuration);
+  service.running(() => `${nodeStatus(running.node)}; ${addressesText(running, configuration)}`);
+  const fatalError = await Promise.race([running.node.fatalError, aborted(environment.interrupted).then(() => null)]);
+  if (fatalError !== null) throw fatalError;
+  log.info({ event: 'node.stopping' }, 'The node is stopping: transferring leadership and answering open requests.');
+  service.stopping('Transferring leadership');
+  return 0;
 }
 
 /**
@@ -44,49 +74,51 @@ export function serve(context: Context, flags: ConfigurationFlags): Promise<numb
  */
 export function checkGeneration(context: Context, flags: ConfigurationFlags, generation: string): Promise<number> {
   return withInstallation(context, generation, async (host) => {
-    const configuration = await checkedConfiguration(context, flags, host);
-    await checkDataDirectory(host, dataDirOf(context.root, configuration), configuration.nodeId);
+    const { configuration, dataDir } = locateNode(context, flags, offerOf(host, context));
+    await checkConfiguration(configuration, { host, root: context.root, warn: warnOnce(context) });
+    await checkDataDirectory(host, dataDir, configuration.nodeId);
     return 0;
   });
 }
 
-function checkedConfiguration(context: Context, flags: ConfigurationFlags, host: Host): Promise<NodeConfiguration> {
-  return checkConfiguration(readConfiguration(context, flags, offerOf(host, context)), {
-    host,
-    root: context.root,
-    warn: (message) => context.report.note(plain(`Warning: ${message}`)),
-  });
+function serviceLog(log: Log): ServiceLog {
+  return (level, event, message) => log[level]({ event }, message);
 }
 
-async function askForSelection({ environment, report }: Context, apiUrl: string): Promise<void> {
-  const line = `No mechanism is selected yet. Run: hypersync select <mechanism> --api ${apiUrl}`;
-  report.note(line);
-  await notifySystemd(environment, 'ready', line);
+/** Returns a function that prints each warning once, however often the checks run. */
+function warnOnce({ report }: Context): (message: string) => void {
+  const printed = new Set<string>();
+  return (message) => {
+    if (!printed.has(message)) report.note(plain(`Warning: ${message}`));
+    printed.add(message);
+  };
 }
 
-async function announce(
-  context: Context,
-  { node, addresses }: StandaloneNode,
-  configuration: NodeConfiguration,
-): Promise<void> {
+function announce({ report }: Context, running: StandaloneNode, configuration: NodeConfiguration): void {
+  const { node, addresses } = running;
   const { bindAddress: peers, clusterName: cluster } = configuration;
   const { api, clients, etcd } = addresses;
   const membership = node.isMember ? membershipOf(node) : { epoch: null, mechanism: null, members: [] };
   const { mechanism, epoch, members } = membership;
-  const line = [
+  const state =
     mechanism === null
       ? `Node "${node.id}" is waiting to be added to the cluster`
-      : `Node "${node.id}" is running ${mechanism.id} ${mechanism.version}, epoch ${epoch}, members ${quotedList(members)}`,
-    `peers at ${peers}`,
+      : `Node "${node.id}" is running ${mechanism.id} ${mechanism.version}, epoch ${epoch}, members ${quotedList(members)}`;
+  report.item(
+    { schemaVersion: 1, kind: 'node', node: node.id, cluster, ...membership, peers, clients, etcd, api },
+    `${state}; ${addressesText(running, configuration)}`,
+  );
+}
+
+/** The deployment scripts read the API's address from this text. */
+function addressesText({ addresses }: StandaloneNode, { bindAddress }: NodeConfiguration): string {
+  const { api, clients, etcd } = addresses;
+  return [
+    `peers at ${bindAddress}`,
     ...(clients === null ? [] : [`clients at ${clients}`]),
     ...(etcd === null ? [] : [`etcd API at ${etcd}`]),
     ...(api === null ? [] : [`API at ${api}`]),
   ].join('; ');
-  context.report.item(
-    { schemaVersion: 1, kind: 'node', node: node.id, cluster, ...membership, peers, clients, etcd, api },
-    line,
-  );
-  await notifySystemd(context.environment, 'ready', line);
 }
 
 function membershipOf({ epoch, descriptor }: Node) {

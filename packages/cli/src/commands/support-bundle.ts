@@ -1,9 +1,12 @@
 import { writeFileSync } from 'node:fs';
 import { cannotWrite, errorFrom, type JsonValue } from '@hypersync/base';
+import { uncheckedOffer } from '../configuration.ts';
 import { absolute, type Context } from '../context.ts';
 import { ownNode, remoteOf, type NodeFlags } from '../remote/endpoints.ts';
 import { withInstallation } from '../installation.ts';
 import { table } from '../report.ts';
+import { describeUnits } from '../service/unit-report.ts';
+import { locateNode } from './data-directory/locate.ts';
 
 export interface BundleFlags extends NodeFlags {
   readonly out?: string;
@@ -22,7 +25,8 @@ export async function supportBundle(context: Context, flags: BundleFlags): Promi
   const { environment, report } = context;
   const parts: readonly (readonly [name: string, take: () => unknown])[] = [
     ['machine', () => environment.machine],
-    ['configuration', () => ownNode(context, flags)],
+    ['configuration', () => configurationOf(context, flags)],
+    ['units', () => describeUnits(environment.env)],
     ['installation', () => installationOf(context)],
     ...['node', 'cluster', 'cluster/mechanism', 'cluster/migration', 'cluster/activity', 'cluster/events'].map(
       (path) => [path, () => remoteOf(context, flags).request<JsonValue>('GET', `/v1/${path}`)] as const,
@@ -60,6 +64,12 @@ async function collect(take: () => unknown): Promise<unknown> {
     const { code, message } = errorFrom(thrown);
     return { missing: `${code}: ${message}` };
   }
+}
+
+/** Returns the configuration with the paths that the node's service uses. */
+function configurationOf(context: Context, { config }: BundleFlags): unknown {
+  const file = config === undefined ? {} : { config };
+  return ownNode(context, file) && locateNode(context, file, uncheckedOffer(context)).configuration;
 }
 
 function installationOf(context: Context): Promise<unknown> {

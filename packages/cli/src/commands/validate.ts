@@ -1,10 +1,11 @@
 import { codes, isHyperSyncError } from '@hypersync/base';
-import { checkConfiguration, checkMechanism, configuredSelection, dataDirOf } from '@hypersync/server/configuration';
+import { checkConfiguration, checkMechanism, configuredSelection } from '@hypersync/server/configuration';
 import type { NodeConfiguration } from '@hypersync/settings';
-import { findConfiguration, offerOf, offerOfVendor, readConfiguration } from '../configuration.ts';
+import { findConfiguration, offerOf, offerOfVendor } from '../configuration.ts';
 import { usageError, type Context } from '../context.ts';
 import { withInstallation } from '../installation.ts';
 import { plain } from '../report.ts';
+import { locateNode } from './data-directory/locate.ts';
 import { checkGovernable, loneQuorumWarning } from './governance/check-configuration.ts';
 
 /**
@@ -60,16 +61,15 @@ interface Examined {
 async function examine(context: Context, flags: { readonly config?: string }): Promise<Examined> {
   // In a checkout, or before anything is installed, only the vendor's catalog rules apply.
   const alone = (): Examined => ({
-    configuration: readConfiguration(context, flags, offerOfVendor(context)),
+    configuration: locateNode(context, flags, offerOfVendor(context)).configuration,
     askedPlugin: false,
   });
   if (context.environment.anchor === null || context.root === null) return alone();
   try {
     return await withInstallation(context, undefined, async (host) => {
-      const configuration = readConfiguration(context, flags, offerOf(host, context));
+      const { configuration, dataDir } = locateNode(context, flags, offerOf(host, context));
       const selection = configuredSelection(configuration);
-      if (selection !== null)
-        await checkMechanism(host, configuration, dataDirOf(context.root, configuration), selection);
+      if (selection !== null) await checkMechanism(host, configuration, dataDir, selection);
       return { configuration, askedPlugin: selection !== null };
     });
   } catch (thrown) {

@@ -19,7 +19,11 @@ export function readLicense(fs: FileSystem, layout: Layout): string | null {
   }
 }
 
-/** Saves the license with mode 0600, because it is also the registry credential. */
+/**
+ * Saves the license, which is also the registry credential. Only its owner can read it, and the group of its directory
+ * if that has been given access, as the unit of a node does.
+ */
 export async function keepLicense(fs: FileSystem, layout: Layout, token: string): Promise<void> {
-  await replaceFiles(fs, layout.license, new Map([[NAME, toUtf8(`${token.trim()}\n`)]]), 0o600);
+  const isShared = ((fs.stat(layout.license)?.mode ?? 0) & 0o050) === 0o050;
+  await replaceFiles(fs, layout.license, new Map([[NAME, toUtf8(`${token.trim()}\n`)]]), isShared ? 0o640 : 0o600);
 }

@@ -131,7 +131,7 @@ export interface WriteSession {
   markUnhealthy(generation: number): Promise<void>;
   /** Records that the self-test passed, and with which Node.js version. */
   markHealthy(generation: number, node?: string): Promise<void>;
-  /** Saves the license token with mode 0600, replacing any previous one. */
+  /** Saves the license token privately, replacing any previous one. */
   keepLicense(token: string): Promise<void>;
   /** Creates or updates the launchers in `<root>/bin` and the copy of the installer. */
   keepLauncher(launcher: Launcher): Promise<void>;

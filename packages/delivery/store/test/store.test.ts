@@ -1,6 +1,15 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chownSync, lstatSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  chownSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { toUtf8 } from '@hypersync/base';
 import { fileMetadataStore, nodeFileSystem, nodeLockFiles } from '@hypersync/store';
@@ -85,6 +94,16 @@ describe('the root', () => {
     expect(lstatSync(join(root, 'license')).mode & 0o777).toBe(0o700);
     expect(lstatSync(join(root, 'license/license.jwt')).mode & 0o777).toBe(0o600);
     expect(storeAt(root).readLicense()).toBe('token');
+  });
+
+  it('keeps a renewed license readable for the group that was given its folder, and for nobody else', async () => {
+    const root = freshRoot();
+    await storeAt(root).write('x', (session) => session.keepLicense('first'));
+    const gid = process.getuid?.() === 0 ? 4711 : process.getgid!();
+    chownSync(join(root, 'license'), -1, gid);
+    chmodSync(join(root, 'license'), 0o755);
+    await storeAt(root).write('x', (session) => session.keepLicense('second'));
+    expect(lstatSync(join(root, 'license/license.jwt'))).toMatchObject({ mode: 0o100640, gid });
   });
 
   it('may be a link to a folder elsewhere', async () => {

@@ -1,6 +1,7 @@
-import { dataDirOf } from '@hypersync/server/configuration';
+import { uncheckedOffer } from '../../configuration.ts';
 import { absolute, usageError, type Context } from '../../context.ts';
 import { ownNode } from '../../remote/endpoints.ts';
+import { locateData } from '../data-directory/locate.ts';
 
 export interface DataDirFlags {
   readonly config?: string;
@@ -9,8 +10,8 @@ export interface DataDirFlags {
 /** Returns the given path, or else the data directory of the node configured on this host. */
 export function resolveDataDir(context: Context, flags: DataDirFlags, folder: string | undefined): string {
   if (folder !== undefined) return absolute(context.environment, folder);
-  const configuration = ownNode(context, flags);
-  if (configuration !== null) return dataDirOf(context.root, configuration);
+  const file = flags.config === undefined ? {} : { config: flags.config };
+  if (ownNode(context, file) !== null) return locateData(context, file, uncheckedOffer(context)).dataDir;
   throw usageError('No node was specified. Pass its data directory, or its configuration file with --config.');
 }
 

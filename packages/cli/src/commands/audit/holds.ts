@@ -1,7 +1,7 @@
+import { accessSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { systemClock } from '@hypersync/base';
 import { activeHolds, changeHold, readHoldChanges, type HoldChange } from '@hypersync/compliance/audit';
-import { existsSync } from 'node:fs';
 import { usageError, type Context } from '../../context.ts';
 import { plain } from '../../report.ts';
 import { required, type AuditFlags } from './flags.ts';
@@ -33,7 +33,12 @@ export function changing(change: HoldChange['change']): typeof holds {
 }
 
 function requireLog(directory: string): void {
-  if (!existsSync(directory)) throw usageError(`There is no audit log in ${directory}.`);
+  try {
+    accessSync(directory);
+  } catch (thrown) {
+    if ((thrown as NodeJS.ErrnoException).code !== 'EACCES') throw usageError(`There is no audit log in ${directory}.`);
+    throw usageError(`This user may not open ${directory}.`, "Run the command as root, or as the node's user.");
+  }
 }
 
 function userName(): string {

@@ -1,4 +1,6 @@
+import { lchownSync } from 'node:fs';
 import { codes, HyperSyncError, LIMITS, readUserText, systemClock } from '@hypersync/base';
+import { otherOwner } from '@hypersync/base/owned-file';
 import {
   ChainEvidence,
   parseCheckpointKey,
@@ -83,6 +85,9 @@ export async function checkpoint(context: Context, flags: AuditFlags, directory:
   if (head.number === 0) throw usageError(`The audit log in ${directory} is empty, so there is nothing to sign.`);
   const at = new Date(systemClock.now()).toISOString();
   const file = await writeCheckpoint(out, signCheckpoint({ node, ...head, at }, key));
+  // The node writes to its own directory of checkpoints too.
+  const owner = otherOwner(file);
+  if (owner !== null) lchownSync(file, owner.uid, owner.gid);
   const text = `Wrote ${file}, which covers the log of node "${node}" up to entry ${head.number}.`;
   context.report.result({ schemaVersion: 1, kind: 'audit-checkpoint', file, node, head }, text);
 }

@@ -33,3 +33,24 @@ function isListable(folder: string): boolean {
     return false;
   }
 }
+
+/**
+ * Makes a node that root starts by hand on a service's data run as the service's user, for good.
+ * @throws HS-1002 if the service has not created its directory yet, so that its user is not known.
+ */
+export function becomeOwnerOf(dataDir: string, unit: string): void {
+  if (process.geteuid?.() !== 0) return;
+  const owner = statSync(dataDir, { throwIfNoEntry: false });
+  if (owner === undefined)
+    throw new HyperSyncError(
+      codes.invalidUsage,
+      `This node belongs to ${unit}, which has not created ${dataDir} yet.`,
+      {
+        hint: `Run systemctl start ${unit}.`,
+      },
+    );
+  if (owner.uid === 0) return;
+  process.setgroups!([owner.gid]);
+  process.setgid!(owner.gid);
+  process.setuid!(owner.uid);
+}

@@ -3,11 +3,12 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { nodeAuditPaths, recoverNode } from '@hypersync/host';
-import { bootstrapMembersOf, dataDirOf, hasEpochs, withStoredPeerNames } from '@hypersync/server/configuration';
-import { offerOf, readConfiguration, type ConfigurationFlags } from '../../configuration.ts';
+import { bootstrapMembersOf, hasEpochs, withStoredPeerNames } from '@hypersync/server/configuration';
+import { offerOf, type ConfigurationFlags } from '../../configuration.ts';
 import { usageError, type Context } from '../../context.ts';
 import { withInstallation } from '../../installation.ts';
 import { quotedList } from '../../report.ts';
+import { locateData } from './locate.ts';
 import { actAsOwnerOf } from './owner.ts';
 
 export interface RecoverFlags extends ConfigurationFlags {
@@ -31,12 +32,11 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
       'If the other members may return, wait for them. Recovery discards any decisions that only they have.',
     );
   return withInstallation(context, undefined, async (host) => {
-    const configuration = readConfiguration(context, flags, offerOf(host, context));
+    const { configuration, dataDir } = locateData(context, flags, offerOf(host, context));
     const self = configuration.nodeId;
-    const dataDir = dataDirOf(context.root, configuration);
     if (!hasEpochs(dataDir))
       throw new HyperSyncError(codes.invalidEpoch, `${dataDir} contains no epoch to recover.`, {
-        hint: 'If the node runs as a service, or otherwise with --data-dir, pass the same --data-dir here.',
+        hint: 'If the node runs with --data-dir, and not as the service hypersync@NAME, pass the same --data-dir here.',
       });
     // Read the signing key before dropping privileges, because it may be readable only by root.
     const bootstrap = bootstrapMembersOf(withStoredPeerNames(configuration, dataDir));

@@ -2,11 +2,11 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { forgetCluster, openClusterFile, wipeNode, type WipeOptions } from '@hypersync/host';
-import { dataDirOf } from '@hypersync/server/configuration';
-import { offerOf, readConfiguration, type ConfigurationFlags } from '../../configuration.ts';
+import { offerOf, type ConfigurationFlags } from '../../configuration.ts';
 import type { Context } from '../../context.ts';
 import { withInstallation } from '../../installation.ts';
 import { plain } from '../../report.ts';
+import { locateData } from './locate.ts';
 import { actAsOwnerOf } from './owner.ts';
 
 export interface WipeFlags extends ConfigurationFlags {
@@ -17,15 +17,14 @@ export interface WipeFlags extends ConfigurationFlags {
 /** Destroys the data and the data keys of a stopped node. */
 export function wipe(context: Context, flags: WipeFlags): Promise<number> {
   return withInstallation(context, undefined, async (host) => {
-    const configuration = readConfiguration(context, flags, { ...offerOf(host, context), acceptsAny: true });
+    const { configuration, dataDir } = locateData(context, flags, { ...offerOf(host, context), acceptsAny: true });
     const { nodeId, identity } = configuration;
     const { force = false, forgetCluster: forgets = false } = flags;
-    const dataDir = dataDirOf(context.root, configuration);
     const keyDir = configuration.dataKeyDir ?? join(dataDir, 'personal-data');
     const exists = existsSync(join(dataDir, 'epochs'));
     if (!exists && !(force && forgets))
       throw new HyperSyncError(codes.invalidEpoch, `${dataDir} is not the data directory of a node.`, {
-        hint: 'If the node runs as a service, or otherwise with --data-dir, pass the same --data-dir here.',
+        hint: 'If the node runs with --data-dir, and not as the service hypersync@NAME, pass the same --data-dir here.',
       });
 
     const { hadKeys } = exists ? await wipeAsOwner({ nodeId, dataDir, keyDir, force }) : { hadKeys: false };
@@ -66,8 +65,7 @@ async function forgetAsOwner(path: string): Promise<void> {
 }
 
 function clusterFileText(path: string | null, hasForgotten: boolean): string {
-  if (path === null)
-    return 'No cluster file was found. If the node has one elsewhere, as a service does, name it with --cluster-file.';
+  if (path === null) return 'No cluster file was found. If the node has one elsewhere, name it with --cluster-file.';
   if (hasForgotten) return 'It has forgotten its cluster.';
   return `It remembers its cluster in ${path}. To use it for another cluster, add --forget-cluster.`;
 }

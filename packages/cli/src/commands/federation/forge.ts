@@ -4,12 +4,34 @@ import type { FederationSettings } from '@hypersync/settings/federation-settings
 import { FORGE_SETTINGS } from '@hypersync/settings/federation-setting-names';
 import type { ConfigurationFlags } from '../../configuration.ts';
 import type { Context } from '../../context.ts';
+import { checkMounted } from '../../service/mounts.ts';
+import type { Service } from '../../service/service.ts';
+import { tryListening } from '../../service/try-listening.ts';
 import { readTokens, Secrets } from './secrets.ts';
-import { openLog, runUntilStopped } from './service.ts';
+import { asService, openLog, waitUntilStopped } from './service.ts';
 import { authoritiesOf, listenAddressOf, readSettings, required, tlsOf } from './settings.ts';
 
 /** Runs the forge until SIGTERM or SIGINT. */
-export async function forge(context: Context, flags: ConfigurationFlags): Promise<number> {
+export function forge(context: Context, flags: ConfigurationFlags): Promise<number> {
+  return asService(context, async (service) => {
+    const { secrets, options } = await service.waitFor(() => prepareForge(context, flags, service));
+    const { log, dataDir, ledger } = options;
+    await using opened = new AsyncDisposableStack();
+    opened.defer(context.environment.onHangUp(() => secrets.reload(log)));
+    service.starting('loading the data');
+    const running = await startForge(options);
+    opened.defer(() => running.close());
+
+    const { url } = running;
+    const describe = (): string => `The forge is serving at ${url}.`;
+    const started = { url, dataDir, ledgerForward: Boolean(ledger) };
+    context.report.item({ schemaVersion: 1, kind: 'federation-forge', ...started }, describe());
+    return await waitUntilStopped(context, { service, log, describe });
+  });
+}
+
+/** Reads the settings and the secrets. For a service, it also checks the mount of the data and the address. */
+async function prepareForge(context: Context, flags: ConfigurationFlags, { isManaged }: Service) {
   const settings = readSettings(context, flags, FORGE_SETTINGS);
   const dataDir = required(settings, 'forge.data_dir', settings.file('forge.data_dir'));
   const secrets = new Secrets(settings);
@@ -17,15 +39,13 @@ export async function forge(context: Context, flags: ConfigurationFlags): Promis
   if (seals === undefined) throw new HyperSyncError(codes.sealMissing, 'The forge has no seal to verify agents with.');
   const log = openLog(context, 'forge', settings.values.log_level);
   const ledger = ledgerOf(context, settings);
-  await using opened = new AsyncDisposableStack();
-  opened.defer(context.environment.onHangUp(() => secrets.reload(log)));
   const address = listenAddressOf(settings.values.forge.listen);
-  const running = await startForge({ ...address, dataDir, seals, tls: tlsOf(settings, 'forge'), ledger, log });
-  opened.defer(() => running.close());
-  const { url } = running;
-  const started = { schemaVersion: 1, kind: 'federation-forge', url, dataDir, ledgerForward: Boolean(ledger) } as const;
-  await runUntilStopped(context, log, started, `The forge is serving at ${url}.`);
-  return 0;
+  const options = { ...address, dataDir, seals, tls: tlsOf(settings, 'forge'), ledger, log };
+  if (isManaged) {
+    checkMounted({ directories: [dataDir], record: null, systemRoot: context.environment.systemRoot });
+    await tryListening({ key: 'forge.listen', ...address });
+  }
+  return { secrets, options };
 }
 
 function ledgerOf({ environment }: Context, settings: FederationSettings): LedgerOptions | undefined {

@@ -5,11 +5,12 @@ import { AGENT_SETTINGS } from '@hypersync/settings/federation-setting-names';
 import type { FederationSettings } from '@hypersync/settings/federation-settings';
 import { usageError, type Context } from '../../context.ts';
 import { reportStartFailure } from '../../exit-status.ts';
-import { configureAgent, withAgent } from './agent.ts';
+import type { Service } from '../../service/service.ts';
+import { prepareAgent, withAgent } from './agent.ts';
 import { agentSummary } from './format.ts';
 import { RunLoop } from './run-loop.ts';
 import { readRunOptions, type RunFlags } from './run-options.ts';
-import { waitUntilStopped } from './service.ts';
+import { asService, waitUntilStopped } from './service.ts';
 import { readSettings } from './settings.ts';
 
 /** The agent's secrets, and its channel to systemd. */
@@ -25,6 +26,8 @@ const WITHHELD = new Set([
   'FORGE_LEDGER_TOKEN_FILE',
   'FORGE_TLS_KEY',
   'NOTIFY_SOCKET',
+  'WATCHDOG_PID',
+  'WATCHDOG_USEC',
 ]);
 /** The longest grace period while another leader may already be running the command. */
 const REPLACED_GRACE_MS = 500;
@@ -32,9 +35,13 @@ const REPLACED_GRACE_MS = 500;
 /** Runs an agent, and a command whenever it leads, until SIGTERM, SIGINT or an exit that needs no restart. */
 export async function run(context: Context, flags: RunFlags, command: readonly string[]): Promise<number> {
   if (command[0] === '') throw usageError('The command is empty.');
+  return asService(context, (service) => guard(context, flags, command, service));
+}
+
+async function guard(context: Context, flags: RunFlags, command: readonly string[], service: Service): Promise<number> {
   const { environment, report } = context;
   const runOptions = readRunOptions(flags);
-  const configured = configureAgent(context, readRunSettings(context, flags));
+  const configured = await prepareAgent(context, service, () => readRunSettings(context, flags));
   const { options, log } = configured;
   if (flags.alone !== true) refuseLeadingAlone(options);
   const { kind: containment } = await resolveContainment(flags.containment);
@@ -63,7 +70,7 @@ export async function run(context: Context, flags: RunFlags, command: readonly s
     report.item({ ...status }, '');
     log('info', 'The command runs whenever this agent leads.', { program: command[0], restart, containment });
     announced.resolve();
-    return waitUntilStopped(context, log, agentSummary(status), finished.promise);
+    return waitUntilStopped(context, { service, log, describe: () => agentSummary(agent.status()) }, finished.promise);
   });
 }
 

@@ -1,22 +1,25 @@
 /** @file What the agent and the forge share as long-running processes: the log, readiness and the orderly stop. */
 import type { Log, LogFields, LogLevel } from '@hypersync/federation';
 import { aborted, type Context } from '../../context.ts';
-import { plain, type Result } from '../../report.ts';
-import { notifySystemd } from '../../systemd.ts';
+import { plain } from '../../report.ts';
+import { stderrAt } from '../../service/journal.ts';
+import { runService, type Service, type ServiceLog } from '../../service/service.ts';
 
 const LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn', 'error'];
 
-/** Opens a log on stderr: text lines in a terminal, and otherwise JSON in the format of a node's log. */
+/** Opens a log on stderr: text lines in a terminal or the journal, and otherwise JSON as in a node's log. */
 export function openLog({ environment, report }: Context, node: string, lowest: LogLevel): Log {
-  const { stderr, clock } = environment;
+  const { stderr, clock, hasJournal = false } = environment;
   const { dim, red, yellow } = report.style;
   const paint = { debug: dim, info: (text: string) => text, warn: yellow, error: red };
-  const isText = stderr.isTTY === true && report.form === 'text';
+  const isText = (stderr.isTTY === true || hasJournal) && report.form === 'text';
   return (level, message, fields = {}) => {
     if (LEVELS.indexOf(level) < LEVELS.indexOf(lowest)) return;
     const time = new Date(clock.now()).toISOString();
-    if (isText) stderr.write(`${dim(time.slice(11, 19))} ${paint[level](message)}${dim(fieldsText(fields))}\n`);
-    else stderr.write(`${JSON.stringify({ level, time, node, ...fields, msg: message })}\n`);
+    const out = stderrAt(environment, level);
+    if (!isText) out.write(`${JSON.stringify({ level, time, node, ...fields, msg: message })}\n`);
+    else if (hasJournal) out.write(`${plain(message)}${fieldsText(fields)}\n`);
+    else out.write(`${dim(time.slice(11, 19))} ${paint[level](message)}${dim(fieldsText(fields))}\n`);
   };
 }
 
@@ -25,23 +28,31 @@ function fieldsText(fields: LogFields): string {
   return plain(given.map(([name, value]) => ` ${name}=${JSON.stringify(value)}`).join(''));
 }
 
-/** Prints that the service has started, tells systemd, and waits for SIGTERM or SIGINT. */
-export async function runUntilStopped(context: Context, log: Log, started: Result, text: string): Promise<void> {
-  context.report.item(started, text);
-  await waitUntilStopped(context, log, text);
+/** Runs an agent or the forge, which reports to systemd if it is a service. */
+export function asService(context: Context, body: (service: Service) => Promise<number>): Promise<number> {
+  const log = openLog(context, '', 'info');
+  const serviceLog: ServiceLog = (level, event, message) =>
+    log(level, message, context.report.form === 'json' ? { event } : {});
+  return runService(context, serviceLog, body);
+}
+
+interface Running {
+  readonly service: Service;
+  readonly log: Log;
+  /** Returns the present state in one line. */
+  readonly describe: () => string;
 }
 
 /** Tells systemd that the service is ready, and returns the status of `work`, or 0 on SIGTERM or SIGINT. */
 export async function waitUntilStopped(
   { environment }: Context,
-  log: Log,
-  summary: string,
+  { service, log, describe }: Running,
   work?: Promise<number>,
 ): Promise<number> {
-  await notifySystemd(environment, 'ready', summary);
+  service.running(describe);
   const interrupted = aborted(environment.interrupted).then(() => 0);
   const status = await Promise.race([interrupted, work ?? interrupted]);
   if (environment.interrupted.aborted) log('info', 'Stopping on request.');
-  await notifySystemd(environment, 'stopping', 'Stopping');
+  service.stopping('Stopping');
   return status;
 }

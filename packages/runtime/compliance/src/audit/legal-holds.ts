@@ -5,6 +5,7 @@
 import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cannotWrite, codes, HyperSyncError } from '@hypersync/base';
+import { createOwnedFile } from '@hypersync/base/owned-file';
 
 export interface HoldChange {
   readonly change: 'placed' | 'released';
@@ -56,10 +57,19 @@ export function changeHold(directory: string, wanted: HoldChange): void {
   if (isActive === (change === 'placed'))
     throw invalid(`The hold "${name}" is ${isActive ? 'already' : 'not'} in force.`);
   try {
-    // The node must be able to read a file that root created. The directory keeps other users out.
-    appendFileSync(fileIn(directory), `${JSON.stringify(wanted)}\n`, { flush: true, mode: 0o644 });
+    createHoldsFile(fileIn(directory));
+    appendFileSync(fileIn(directory), `${JSON.stringify(wanted)}\n`, { flush: true });
   } catch (thrown) {
     throw cannotWrite(fileIn(directory), thrown);
+  }
+}
+
+/** The node must be able to read a file that root has created, whatever the umask. The directory keeps others out. */
+function createHoldsFile(path: string): void {
+  try {
+    createOwnedFile(path, [], 0o644);
+  } catch (thrown) {
+    if ((thrown as NodeJS.ErrnoException).code !== 'EEXIST') throw thrown;
   }
 }
 

@@ -15,20 +15,25 @@ import { publicKeyOf } from './signing-key.ts';
 
 /** Checks the addresses, the certificates, the signing key and the tokens. */
 export function checkStart(configuration: NodeConfiguration): void {
-  const { bindAddress, clientAddress, apiAddress, etcdAddress } = configuration;
-  const credentials = readCredentials(configuration);
-  checkTls(configuration, credentials, systemClock.now());
+  checkTls(configuration, readCredentials(configuration), systemClock.now());
   checkSigningKey(configuration);
   readTokens(configuration);
-  const hasTls = credentials !== null;
-  checkPorts([
+  checkPorts(listenAddressesOf(configuration));
+}
+
+/** Returns the addresses that the node listens on. */
+export function listenAddressesOf(configuration: NodeConfiguration): readonly Listener[] {
+  const { bindAddress, clientAddress, apiAddress, etcdAddress, derived = [] } = configuration;
+  const hasTls = configuration.tls !== null;
+  const listeners = [
     { key: 'bind_address', ...listenAddress(bindAddress, hasTls) },
     ...(clientAddress === null ? [] : [{ key: 'client_address', ...listenAddress(clientAddress, hasTls) }]),
     ...(etcdAddress === undefined ? [] : [{ key: 'etcd_address', ...listenAddress(etcdAddress, hasTls) }]),
     ...(apiAddress === null
       ? []
       : [{ key: 'api_address', ...safeListenAddress(apiAddress, { hasTokens: isApiGuarded(configuration), hasTls }) }]),
-  ]);
+  ];
+  return listeners.map((listener) => ({ ...listener, isOptional: derived.some((key) => key === listener.key) }));
 }
 
 /** @throws HS-2202 with the file and the cause, if the configured members would not accept these credentials. */
@@ -107,6 +112,8 @@ interface Listener {
   readonly key: string;
   readonly host: string;
   readonly port: number;
+  /** Whether it is a default, without which the node runs if the port is taken. */
+  readonly isOptional: boolean;
 }
 
 const WILDCARDS = ['0.0.0.0', '::'];

@@ -13,6 +13,13 @@ const FILE = 'peer-names.json';
 /** Node IDs by address. */
 type Names = Readonly<Record<string, string>>;
 
+interface NamingDeps {
+  readonly dataDir: string;
+  readonly log: Log;
+  readonly signal: AbortSignal;
+  readonly onWaiting?: ((text: string) => void) | undefined;
+}
+
 /**
  * Returns the configuration with the ID of every member. Unknown IDs are read from the members' certificates and kept
  * in the data directory, so that only the first start has to wait for those members.
@@ -22,18 +29,18 @@ type Names = Readonly<Record<string, string>>;
  */
 export async function withPeerNames(
   configuration: NodeConfiguration,
-  { dataDir, log, signal }: { readonly dataDir: string; readonly log: Log; readonly signal: AbortSignal },
+  { dataDir, log, signal, onWaiting }: NamingDeps,
 ): Promise<NodeConfiguration | null> {
   const credentials = readCredentials(configuration);
   if (credentials === null) return configuration;
   const stored = readNames(dataDir);
   const addresses = unknownAddresses(configuration, stored);
   if (addresses.length === 0) return named(configuration, stored);
-  const waiting = (address: string, reason: string): void =>
-    log.info(
-      { event: 'peer.unnamed', address },
-      `Waiting to read the ID of the member at ${address} from its certificate: ${reason}.`,
-    );
+  const waiting = (address: string, reason: string): void => {
+    const text = `Waiting to read the ID of the member at ${address} from its certificate: ${reason}.`;
+    log.info({ event: 'peer.unnamed', address }, text);
+    onWaiting?.(text);
+  };
   const { nodeId: self, bindAddress: listen } = configuration;
   const found = await identifyPeers({ self, listen, addresses, credentials, signal, waiting });
   if (found === null) return null;

@@ -58,6 +58,10 @@ export interface StandaloneDeps {
   readonly onReload: (listener: () => void) => () => void;
   /** Called if the node has to wait until a mechanism is selected through the API at this URL. */
   readonly onAwaitingSelection: (apiUrl: string) => Promise<void>;
+  /** Called with a sentence while the node waits for its peers before it can start. */
+  readonly onWaiting?: (text: string) => void;
+  /** Called when the node begins to load its data, which can take long. */
+  readonly onLoading?: () => void;
 }
 
 /** A running node. Disposing of it closes its listeners, stops it and unlocks its data directory. */
@@ -111,9 +115,10 @@ export async function startStandaloneNode(
 
   const selection = initial ?? (await awaitSelection(pending, api, deps, options.clusterFile));
   if (selection === null) return null;
-  const named = await withPeerNames(configuration, { dataDir, log, signal });
+  const named = await withPeerNames(configuration, { dataDir, log, signal, onWaiting: deps.onWaiting });
   if (named === null) return null;
 
+  deps.onLoading?.();
   const traces = openTraces(configuration, env, log);
   opened.defer(() => traces?.close());
   const created = createNode({

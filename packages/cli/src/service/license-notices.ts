@@ -1,0 +1,38 @@
+import { accessSync, constants } from 'node:fs';
+import type { Host, Log } from '@hypersync/host';
+
+const CHECK_MS = 5000;
+
+/** Logs when a running node has adopted a renewed license, and when it cannot read the saved one. */
+export function logLicenseChanges(host: Pick<Host, 'limits'>, root: string | null, log: Log): Disposable {
+  const path = `${root}/license/license.jwt`;
+  let license = host.limits.license;
+  let wasDenied = false;
+  return setInterval(() => {
+    const current = host.limits.license;
+    if (current === null) return;
+    if (current.serial !== license?.serial) {
+      const expires = new Date(current.expires).toISOString().slice(0, 10);
+      log.info({ event: 'license.renewed', expires }, `The node uses a new license, which expires on ${expires}.`);
+    }
+    license = current;
+
+    // The installers up to release 0.3.0 save a license that only their own user can read.
+    const isDenied = isPrivate(path);
+    if (isDenied && !wasDenied)
+      log.warn(
+        { event: 'license.unreadable' },
+        `The node cannot read ${path}, and keeps the license that it has. Let its group read the file, or restart its service.`,
+      );
+    wasDenied = isDenied;
+  }, CHECK_MS).unref();
+}
+
+function isPrivate(path: string): boolean {
+  try {
+    accessSync(path, constants.R_OK);
+    return false;
+  } catch (thrown) {
+    return (thrown as NodeJS.ErrnoException).code === 'EACCES';
+  }
+}
