@@ -207,45 +207,49 @@ restart_nodes() {
   done
 }
 
-# Installs the updater's unit beside that of each local node, and starts it with the current installer.
+# unit_runs UNIT TEXT: succeeds if the unit's command line contains the text.
+unit_runs() { systemctl show --property ExecStart --value "$1" | grep -qF -e "$2"; }
+
+# Makes the release's units those of the host, if its services use this root or have yet to be set up for the default one.
+install_services() {
+  if [ ! -d /run/systemd/system ] || [ "$(id -u)" != 0 ]; then return 0; fi
+  units=$(local_units)
+  [ -n "$units" ] || [ "$root" = /var/lib/hypersync ] || return 0
+  for unit in $units; do
+    unit_runs "$unit" "=$root/bin/hypersync " || { say "$unit does not run from $root, so the units are left as they are"; return 0; }
+  done
+  if /bin/sh "$root/bin/hyper-install" --help 2>/dev/null | grep -q '^  services '; then
+    /bin/sh "$root/bin/hyper-install" services install --root "$root"
+  else
+    say "this installer cannot install the systemd units; next: ask your vendor for a current one"
+  fi
+}
+
+# Starts the updater of each local node that has none running.
 start_updaters() {
   for unit in $(local_units); do
-    updater=hypersync-updater@${unit#hypersync@}
-    node_unit_file=$(systemctl show --property FragmentPath --value "$unit")
-    [ -f "$node_unit_file" ] || continue
-    case $(systemctl is-enabled "$updater" 2>/dev/null) in masked*) continue ;; esac
-    # The unit runs the installation's own copy of the installer.
-    if ! /bin/sh "$root/bin/hyper-install" --help 2>/dev/null | grep -q '^  updater '; then
-      say "this installer has no updater, so \"hypersync upgrade\" cannot upgrade this host"
-      return 0
+    name=${unit#hypersync@}
+    name=${name%.service}
+    updater=hypersync-updater@$name.service
+    # The unit may be masked or missing.
+    if [ "$(systemctl show --property LoadState --value "$updater")" != loaded ] || systemctl is-active --quiet "$updater"; then continue; fi
+    if ! has_usual_paths "$unit" "$name" && ! systemctl is-enabled --quiet "$updater"; then
+      say "$unit does not use the default paths, so it gets no updater; next: systemctl edit $updater, and enable it"
+      continue
     fi
-    install_updater_unit "$unit" "${node_unit_file%/*}/hypersync-updater@.service" || continue
     # A node that something else starts at boot, such as after mounting its disk, gets no enabled updater either.
     if systemctl is-enabled --quiet "$unit"; then
       systemctl enable --quiet "$updater" || die 73 "cannot enable $updater." "run $program as root"
     fi
-    if ! systemctl is-active --quiet "$updater" || ! is_current "$updater"; then
-      say "starting $updater"
-      systemctl restart "$updater" || die 69 "$updater failed to start." "journalctl -u $updater"
-    fi
+    say "starting $updater"
+    systemctl restart "$updater" || die 69 "$updater failed to start." "journalctl -u $updater"
   done
 }
 
-# install_updater_unit NODE-UNIT FILE: an existing file is kept. Fails if the shipped unit does not fit the node.
-install_updater_unit() {
-  [ ! -e "$2" ] || return 0
-  name=${1#hypersync@}
-  name=${name%.service}
-  shipped="/var/lib/hypersync/bin/hypersync serve --config /etc/hypersync/$name/node.yaml --data-dir /var/lib/hypersync-nodes/$name "
-  case $(systemctl show --property ExecStart --value "$1") in
-    *"$shipped"*) ;;
-    *)
-      say "$1 does not use the default paths, so it gets no updater; next: adapt $here/systemd/hypersync-updater@.service and install it as $2"
-      return 1
-      ;;
-  esac
-  install -m 0644 "$here/systemd/hypersync-updater@.service" "$2" || die 73 "cannot write $2." "run $program as root"
-  systemctl daemon-reload || die 69 "systemd did not load $2." "systemctl daemon-reload"
+# has_usual_paths UNIT NAME: succeeds if the node has the paths that the updater's unit expects.
+has_usual_paths() {
+  unit_runs "$1" "=$root/bin/hypersync serve --config /etc/hypersync/$2/node.yaml " &&
+    { unit_runs "$1" " --data-dir /var/lib/hypersync-nodes/$2 " || ! unit_runs "$1" ' --data-dir'; }
 }
 
 # Checks that every local node is running and ready.

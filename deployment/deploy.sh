@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs or upgrades a tier, then validates the installation. Idempotent.
+# Installs or upgrades a tier, with its systemd units. Idempotent.
 set -eu
 program=deploy.sh
 accepted='--tier --license --registry --offline --yes --revision --values --release --channel'
@@ -13,8 +13,9 @@ deploy.sh --tier T (--helm RELEASE [--namespace NAME] [--values FILE] | --compos
           [--release R | --channel C] [--revision N] [--yes] [--dry-run]
 
 Installs the tier, or upgrades to its newest release, in one atomic step, and validates the result. If the new
-generation fails its self-test, hyper-install restores the previous one before this script exits. The nodes that systemd
-runs on this host are restarted, and each gets its updater, hypersync-updater@NODE, unless that unit is masked.
+generation fails its self-test, hyper-install restores the previous one before this script exits. The release's systemd
+units are installed, the nodes that systemd runs on this host are restarted, and each gets its updater,
+hypersync-updater@NODE, unless that unit is masked.
 
   --tier T          CORE, Basic, PRO, Advanced, "QM Venture", "QM Campaign", "QM Imperium"
   --license FILE    license file for the tier (not needed for CORE)
@@ -73,7 +74,9 @@ fi
 [ "$yes" = no ] || set -- "$@" --yes
 backup_config
 hyper_install "$@"
-hyper_install validate --root "$root"
+# The installation has run the self-test.
+hyper_install verify --root "$root"
+install_services
 restart_nodes
 start_updaters
 say "tier $tier is installed in $root and valid"

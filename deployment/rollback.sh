@@ -42,11 +42,11 @@ if [ "$dry_run" = yes ]; then
   exit 0
 fi
 backup_config
+# The installer verifies the generation, runs its self-test and restores its units.
 if [ -n "$to" ]; then
   hyper_install rollback --to "$to" --root "$root"
 else
   hyper_install rollback --root "$root"
 fi
-hyper_install validate --root "$root"
 restart_nodes
 say "rolled back and validated; configuration backups are in $root/config-backups"

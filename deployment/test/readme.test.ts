@@ -17,17 +17,18 @@ let box = '';
 
 beforeEach(() => {
   box = mkdtempSync(join(tmpdir(), 'readme-'));
-  for (const folder of ['etc/systemd/system', 'bin', 'var/lib/hypersync/bin', 'hyper-install'])
+  for (const folder of ['bin', 'var/lib/hypersync/bin', 'hyper-install'])
     mkdirSync(join(box, folder), { recursive: true });
-  for (const folder of ['container', 'helm', 'systemd'])
+  for (const folder of ['container', 'helm'])
     cpSync(join(PACKAGE_DIR, folder), join(box, 'deployment', folder), { recursive: true });
   writeFileSync(join(box, 'license.jwt'), 'x.y.z\n');
   const program = (path: string, text: string): void =>
     writeFileSync(join(box, path), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
   program('bin/sudo', 'exec "$@"');
   // Without the rights and the daemons that these want, they write down how they were called.
-  for (const name of ['chown', 'docker', 'helm', 'kubectl', 'openssl', 'systemctl', 'systemd-sysusers'])
+  for (const name of ['chown', 'docker', 'helm', 'kubectl', 'openssl', 'systemctl'])
     program(`bin/${name}`, `echo "${name} $*" >> '${box}/calls'`);
+  program('var/lib/hypersync/bin/hyper-install', `echo "hyper-install $*" >> '${box}/calls'`);
   program(
     'var/lib/hypersync/bin/hypersync',
     'for node in a hypersync-0 hypersync-1 hypersync-2; do mkdir -p "cluster/$node"; echo > "cluster/$node/node.yaml"; done',
@@ -52,15 +53,13 @@ const optionOf = (call: string | undefined, name: string): string | undefined =>
   new RegExp(`${name}[ =](\\S+)`).exec(call ?? '')?.[1];
 
 describe('the commands in the README', () => {
-  it('set up nodes as systemd services', () => {
-    expect(follow('Run nodes as services').at(-1)).toBe('systemctl enable --now hypersync@a hypersync-updater@a');
-    const made = [
-      'systemd/system/hypersync@.service',
-      'systemd/system/hypersync-updater@.service',
-      'sysusers.d/hypersync.conf',
-      'hypersync/a/node.yaml',
-    ];
-    expect(made.filter((path) => !existsSync(join(box, 'etc', path)))).toEqual([]);
+  it("install the release's units and the node's files before they start the node", () => {
+    expect(follow('Run nodes as services')).toEqual([
+      'hyper-install services install',
+      'chown -R root:hypersync /etc/hypersync/a',
+      'systemctl enable --now hypersync@a hypersync-updater@a',
+    ]);
+    expect(existsSync(join(box, 'etc/hypersync/a/node.yaml'))).toBe(true);
   });
 
   it('build the image that compose.yaml starts, and let its user read the mounted files', () => {

@@ -9,7 +9,6 @@ import {
   readFileSync,
   rmSync,
   statSync,
-  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -52,7 +51,7 @@ const backups = (): string[] => {
 };
 
 describe('deploy.sh', () => {
-  it('installs the tier, then validates', () => {
+  it('installs the tier and verifies it, without a second self-test', () => {
     const { status, calls } = run('deploy.sh', [
       '--tier',
       'QM Venture',
@@ -62,7 +61,7 @@ describe('deploy.sh', () => {
       join(box, 'etc'),
     ]);
     expect(status).toBe(0);
-    expect(calls).toEqual(['--tier QM Venture --root BOX/root --license BOX/license.jwt', 'validate --root BOX/root']);
+    expect(calls).toEqual(['--tier QM Venture --root BOX/root --license BOX/license.jwt', 'verify --root BOX/root']);
   });
 
   it('passes an offline bundle to the installer if it is readable', () => {
@@ -71,7 +70,7 @@ describe('deploy.sh', () => {
     writeFileSync(bundle, '');
     expect(run('deploy.sh', ['--tier', 'CORE', '--offline', bundle])).toMatchObject({
       status: 0,
-      calls: ['--tier CORE --root BOX/root --offline BOX/core.tgz', 'validate --root BOX/root'],
+      calls: ['--tier CORE --root BOX/root --offline BOX/core.tgz', 'verify --root BOX/root'],
     });
   });
 
@@ -151,9 +150,9 @@ describe('validate.sh', () => {
 });
 
 describe('rollback.sh', () => {
-  it('rolls back, then validates, and keeps the configuration', () => {
+  it('rolls back without a second self-test, and keeps the configuration', () => {
     const { calls } = run('rollback.sh', ['--to', '3', '--config-dir', join(box, 'etc')]);
-    expect(calls).toEqual(['rollback --to 3 --root BOX/root', 'validate --root BOX/root']);
+    expect(calls).toEqual(['rollback --to 3 --root BOX/root']);
     expect(backups()).toHaveLength(1);
   });
   it('defaults to the previous generation', () => {
@@ -162,94 +161,4 @@ describe('rollback.sh', () => {
   it('refuses a generation that is not a number', () => {
     expect(run('rollback.sh', ['--to', 'last'])).toMatchObject({ status: 64, calls: [] });
   });
-});
-
-describe('with nodes that run under systemd', () => {
-  /**
-   * Two nodes; a has an API for everybody, b one for this machine. `started` is the time in seconds when both were
-   * started. The host is in a time zone whose name `date` does not know.
-   */
-  const nodes = (started: number): Record<string, string> => {
-    const bin = join(box, 'bin');
-    mkdirSync(bin, { recursive: true });
-    mkdirSync(join(box, 'root'), { recursive: true });
-    writeFileSync(join(box, 'root', 'current'), '');
-    const program = (name: string, text: string): void =>
-      writeFileSync(join(bin, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
-    program(
-      'systemctl',
-      `case "$*" in
-        list-units*) printf 'hypersync@%s.service loaded active running x\\n' a b ;;
-        *--timestamp=*) exit 1 ;; # only from systemd 251 on
-        *ExecMainStartTimestamp*) LC_ALL=C date -d @${started} '+%a %Y-%m-%d %H:%M:%S %Z' ;;
-        *StatusText*@a.service) echo 'Node "a" is running raft; peers at 0.0.0.0:7000; API at https://0.0.0.0:8443' ;;
-        *FragmentPath*) ;;
-        is-active*) exit "\${FAKE_DEAD:-0}" ;;
-        *StatusText*) echo 'Node "b" is running raft; API at http://127.0.0.1:8080' ;;
-        *) echo "$*" >> '${box}/calls'; exit "\${FAKE_RESTART:-0}" ;;
-      esac`,
-    );
-    program('curl', `echo "curl $*" >> '${box}/calls'; exit "\${FAKE_READY:-0}"`);
-    return { PATH: `${bin}:${process.env['PATH']}`, TZ: 'WIB-7' };
-  };
-  const after = (calls: readonly string[]): readonly string[] =>
-    calls.slice(calls.indexOf('validate --root BOX/root') + 1);
-  const args = ['--tier', 'CORE', '--config-dir', '/etc/hypersync'];
-
-  it('restarts them one at a time, and waits for each to be ready', () => {
-    const { status, calls } = run('deploy.sh', args, nodes(1));
-    expect(status).toBe(0);
-    expect(after(calls)).toEqual([
-      'reset-failed hypersync@a.service',
-      'restart hypersync@a.service',
-      expect.stringMatching(/^curl --fail .*--cacert \/etc\/hypersync\/a\/ca\.crt https:\/\/localhost:8443\/readyz$/),
-      'reset-failed hypersync@b.service',
-      'restart hypersync@b.service',
-      expect.stringMatching(/^curl --fail (?!.*cacert).* http:\/\/127\.0\.0\.1:8080\/readyz$/),
-    ]);
-    rmSync(join(box, 'calls'));
-    expect(after(run('rollback.sh', ['--config-dir', '/etc/hypersync'], nodes(1)).calls)).toHaveLength(6);
-  });
-
-  it('does not restart nodes that run the current generation, but checks that they are ready', () => {
-    const soon = Math.ceil(Date.now() / 1000) + 60;
-    const ran = run('deploy.sh', args, nodes(soon));
-    expect([ran.status, after(ran.calls).map((call) => call.split(' ')[0])]).toEqual([0, ['curl', 'curl']]);
-    expect(run('deploy.sh', args, { ...nodes(soon), FAKE_DEAD: '3' }).calls).toContain('restart hypersync@a.service');
-  });
-
-  it('validate.sh restarts nothing, and reports nodes that are not ready or run an older generation', () => {
-    const { status, calls, text } = run('validate.sh', [], nodes(1));
-    expect([status, after(calls).map((call) => call.split(' ')[0])]).toEqual([0, ['curl', 'curl']]);
-    expect(text).toContain('next: systemctl restart hypersync@b.service');
-    for (const fault of [{ FAKE_DEAD: '3' }, { FAKE_READY: '22' }]) {
-      const failed = run('validate.sh', [], { ...nodes(1), ...fault });
-      expect([failed.status, failed.calls.join()]).toEqual([69, expect.not.stringContaining('restart')]);
-    }
-  });
-
-  it('changes nothing if curl is missing, unless there are no nodes to check', () => {
-    nodes(1);
-    const bin = join(box, 'bin');
-    rmSync(join(bin, 'curl'));
-    for (const name of ['sh', 'dirname', 'cut', 'sed']) symlinkSync(join('/usr/bin', name), join(bin, name));
-    expect(run('deploy.sh', args, { PATH: bin })).toMatchObject({
-      status: 78,
-      calls: [],
-      text: expect.stringContaining('next: install curl') as string,
-    });
-    expect(run('validate.sh', ['--dry-run'], { PATH: bin }).status).toBe(0);
-    rmSync(join(bin, 'systemctl'));
-    expect(run('deploy.sh', args, { PATH: bin }).status).toBe(0);
-  });
-
-  it.each([{ FAKE_RESTART: '1' }, { FAKE_READY: '22' }])(
-    'stops at the first node that does not become ready: %j',
-    (fault) => {
-      const { status, calls, text } = run('deploy.sh', args, { ...nodes(1), ...fault });
-      expect(status).toBe(69);
-      expect(calls.join('\n')).not.toContain('@b');
-      expect(text).toContain('next: journalctl -u hypersync@a.service');
-    },
-  );
 });

@@ -32,13 +32,15 @@ locals {
       installer_sha256 = var.cluster.installer_sha256
     })
   }
+  # The node's and the updater's units are those of release 0.3.0, which suit every runtime. An installer that can
+  # replaces them with the release's own, so a change of those does not change the user data.
   files = {
     "/opt/hypersync/boot.sh"                         = file("${path.module}/boot/boot.sh")
     "/opt/hypersync/stores.sh"                       = file("${path.module}/boot/${var.cloud}.sh")
     "/opt/hypersync/install.sh"                      = file("${path.module}/../../container/install.sh")
     "/etc/systemd/system/hypersync-boot.service"     = file("${path.module}/boot/hypersync-boot.service")
-    "/etc/systemd/system/hypersync@.service"         = file("${path.module}/../../systemd/hypersync@.service")
-    "/etc/systemd/system/hypersync-updater@.service" = file("${path.module}/../../systemd/hypersync-updater@.service")
+    "/etc/systemd/system/hypersync@.service"         = file("${path.module}/boot/hypersync@.service")
+    "/etc/systemd/system/hypersync-updater@.service" = file("${path.module}/boot/hypersync-updater@.service")
     "/etc/sysusers.d/hypersync.conf"                 = file("${path.module}/../../systemd/sysusers.conf")
   }
 }

@@ -11,15 +11,20 @@ export function addUpdaterCommand(program: Command, choose: Choose): void {
     .requiredOption('--node <file>', 'the configuration file of the node')
     .requiredOption('--restart <command>', 'shell command that restarts the node, and starts it if it is stopped')
     .option('--data-dir <dir>', 'the data directory of the node, if the file does not name it')
-    .option('--start-timeout <seconds>', 'roll back if no process of the node appears within this time', '30');
+    .option('--start-timeout <seconds>', 'roll back if no process of the node appears within this time', '30')
+    .option(
+      '--recall-interval <seconds>',
+      'how often to fetch recalls; 0 turns it off (default: HYPERSYNC_RECALL_INTERVAL, or 900)',
+    );
   common(vendor(command, false))
     .addHelpText('after', EXAMPLES)
-    .action(({ node, restart, dataDir, startTimeout, ...options }: Options) => {
+    .action(({ node, restart, dataDir, startTimeout, recallInterval, ...options }: Options) => {
       const flags = {
         node: String(node),
         restart: String(restart),
         dataDir: text(dataDir),
         startTimeout: String(startTimeout),
+        recallInterval: text(recallInterval),
       };
       const run = async (context: Context): Promise<number> =>
         (await import('../updater/run-updater.ts')).runUpdater(context, flags);

@@ -2,10 +2,10 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { Context } from '../context.ts';
 import { describeShadow, findHandCopies, type HandCopy } from '../services/adopt.ts';
 import { applyUnits, isInPlace, needsRoot, removeServices } from '../services/apply.ts';
-import { followGeneration } from '../services/follow.ts';
+import { followGeneration, LOCK_WAIT_MS } from '../services/follow.ts';
 import { addLinks } from '../services/links.ts';
 import { instancesOf, UNIT_FOLDER, UPDATER_UNIT, USERS_FILE } from '../services/paths.ts';
-import { hasServices, readRecord } from '../services/record.ts';
+import { hasServices, hasUnitsOf, readRecord } from '../services/record.ts';
 import { refuseUnusableRoot, releaseUnits, type ReleaseUnits } from '../services/release-units.ts';
 import { isSystemdRunning, runningUnits, systemctl } from '../services/systemd.ts';
 import { refuseDuringUpgrade } from '../updater/journal.ts';
@@ -14,7 +14,7 @@ import { generationNumber } from './verify.ts';
 export interface ServicesFlags {
   readonly action: 'status' | 'install' | 'remove';
   readonly replaceEdited: boolean;
-  /** The generation whose units an updater asks for. */
+  /** The generation whose units an updater asks for, or `active`. */
   readonly follow: string | null;
 }
 
@@ -25,9 +25,6 @@ interface Outcome {
   readonly adopted?: readonly HandCopy[];
   readonly shadowed?: readonly HandCopy[];
 }
-
-/** An updater may hold the lock for a download and a self-test. */
-const LOCK_WAIT_MS = 10 * 60_000;
 
 /** `hyper-install services`: installs, shows or removes the systemd units of the active generation. */
 export async function services(context: Context, flags: ServicesFlags): Promise<number> {
@@ -62,11 +59,14 @@ async function perform(context: Context, { action, replaceEdited, follow }: Serv
   if (action === 'status') return show(context);
   if (action === 'remove') return remove(context);
   if (follow === null) return install(context, replaceEdited);
-  const generation = generationNumber(follow);
   refuseWithoutInstallation(context);
-  const changed = await followGeneration(context, generation, waitOf(context));
-  const current = hasServices(context) && generation === context.store.state().current;
-  return { text: changed ? `Installed the units of generation ${generation}.` : 'Nothing to do.', changed, current };
+  const changed = await followGeneration(
+    context,
+    follow === 'active' ? null : generationNumber(follow),
+    waitOf(context),
+  );
+  const current = hasServices(context) && hasUnitsOf(context, context.store.state().current ?? 0);
+  return { text: changed ? 'Updated the units.' : 'Nothing to do.', changed, current };
 }
 
 async function show(context: Context): Promise<Outcome> {

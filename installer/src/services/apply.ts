@@ -26,7 +26,7 @@ const namesOf = (files: readonly InstalledFile[]): readonly string[] => [...new 
 /** Checks whether these files are in place, and systemd has loaded them. */
 export function isInPlace({ environment: { fs }, store }: Context, { runtime, files }: ReleaseUnits): boolean {
   const record = readRecord(fs);
-  if (record?.root !== store.root || record.runtime !== runtime) return false;
+  if (record?.root !== store.root || record.runtime !== runtime || record.added.length > 0) return false;
   return [...files].every(([name, text]) => readText(fs, installedPath(name)) === text);
 }
 
@@ -56,9 +56,12 @@ export async function applyUnits(context: Context, units: ReleaseUnits, copies: 
     );
     await removeFiles(context, dropped, old);
     await systemctl(context, 'daemon-reload');
+    // A unit cannot start before its generation is active, so it stays listed until then.
+    const isActive = context.store.state().current === units.generation;
     const returned = added.flatMap((name) => enabledUnits(fs, name));
-    if (returned.length > 0) await systemctl(context, 'start', '--no-block', '--', ...returned);
-    await writeRecord(fs, { root, runtime: units.runtime, files, added: [] });
+    if (isActive && returned.length > 0) await systemctl(context, 'start', '--no-block', '--', ...returned);
+    const waiting = isActive || returned.length === 0 ? [] : added;
+    await writeRecord(fs, { root, runtime: units.runtime, files, added: waiting });
   } catch (thrown) {
     throw writeError(thrown, 'Installing the services');
   }

@@ -6,6 +6,9 @@ import { applyUnits, needsRoot } from './apply.ts';
 import { hasServices, hasUnitsOf } from './record.ts';
 import { releaseUnits } from './release-units.ts';
 
+/** The updaters of several nodes may share an installation, and each holds its lock for a download and a self-test. */
+export const LOCK_WAIT_MS = 10 * 60_000;
+
 /** Installs the units of a generation, by default the active one. Returns whether anything had to be done. */
 export function followGeneration(context: Context, generation: number | null, waitMs: number): Promise<boolean> {
   const { store, environment, report } = context;

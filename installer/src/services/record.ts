@@ -20,7 +20,7 @@ export interface ServicesRecord {
   readonly runtime: string | null;
   /** During a change, this lists the old and the new files, so that neither is mistaken for an operator's. */
   readonly files: readonly InstalledFile[];
-  /** The files that the change in progress adds. Their enabled units have yet to be started. */
+  /** The files that the last change has added, for as long as their enabled units have yet to be started. */
   readonly added: readonly string[];
 }
 
@@ -58,6 +58,9 @@ export function hasUnitsOf(
   { environment, store }: Pick<Context, 'environment' | 'store'>,
   generation: number,
 ): boolean {
-  const lock = store.state().generations.find(({ id }) => id === generation)?.lock;
-  return lock != null && readRecord(environment.fs)?.runtime === lock.runtime.sha512;
+  const { current, generations } = store.state();
+  const lock = generations.find(({ id }) => id === generation)?.lock;
+  const record = readRecord(environment.fs);
+  if (lock == null || record?.runtime !== lock.runtime.sha512) return false;
+  return generation !== current || record.added.length === 0;
 }

@@ -12,14 +12,13 @@ import { describeWithdrawal } from '../planning/withdrawals.ts';
 import { afterRollback, intactChoice, isSaved, withChoice, type Choice } from '../releases/choice.ts';
 import { hasConsentFile } from '../reports/consent-file.ts';
 import { watchCommand } from '../reports/watch.ts';
+import { LOCK_WAIT_MS } from '../services/follow.ts';
 import { openOrigin, type Origin } from '../sources/origin.ts';
 import { checkNode } from './check-node.ts';
 import type { Job, NodePaths } from './journal.ts';
 import { refuseRecalled } from './recalls.ts';
+import { ensureUnits } from './units.ts';
 import type { Installation, Prepared } from './updater.ts';
-
-/** The updaters of several nodes may share an installation, and prepare one after another. */
-const LOCK_WAIT_MS = 10 * 60_000;
 
 export class HostInstallation implements Installation {
   readonly #context: Context;
@@ -76,7 +75,10 @@ export class HostInstallation implements Installation {
     };
     return this.#reporting(release, false, async () => {
       if (generation !== null) await refuseRecalled(this.#context, generation);
+      // The units go first. If the host lost power after the switch, the node would otherwise start with the old ones.
+      await ensureUnits(this.#context, generation);
       await this.#write(activate);
+      await ensureUnits(this.#context);
     });
   }
 
@@ -87,9 +89,21 @@ export class HostInstallation implements Installation {
 
   async restore({ release, previous, previousChoice }: Job): Promise<void> {
     if (previous === null) return;
+    await this.#restoreUnits(previous);
     await this.#reporting(release, true, () =>
       this.#write((session) => this.#switchTo(session, previous, previousChoice)),
     );
+    await this.#restoreUnits(null);
+  }
+
+  /** A rollback goes ahead even if the units cannot be changed, as on a full disk. The upkeep tries again later. */
+  async #restoreUnits(generation: number | null): Promise<void> {
+    try {
+      await ensureUnits(this.#context, generation);
+    } catch (thrown) {
+      const message = `The units could not be restored. ${errorFrom(thrown).message}`;
+      this.#context.report.progress({ event: 'warning', message });
+    }
   }
 
   discard({ release, generation, isOwnGeneration }: Job, { declines }: { readonly declines: boolean }): Promise<void> {

@@ -78,6 +78,16 @@ export async function openJournal(place: Place, node: NodePaths): Promise<Journa
  * @throws HS-1651.
  */
 export function refuseDuringUpgrade(place: Place): void {
+  const upgrading = upgradingUpdater(place);
+  if (upgrading === null) return;
+  throw new HyperSyncError(
+    codes.installationUpgrading,
+    `The updater of the node in ${upgrading.dataDir} is taking part in an upgrade to release ${upgrading.release}.`,
+  );
+}
+
+/** Finds a running updater of the installation that is in the middle of an upgrade. */
+export function upgradingUpdater(place: Place): { readonly dataDir: string; readonly release: number } | null {
   const { fs, locks = nodeLockFiles } = place.environment;
   const folder = folderOf(place);
   for (const file of namesIn(fs, folder)) {
@@ -86,12 +96,9 @@ export function refuseDuringUpgrade(place: Place): void {
     if (entry?.job?.isEnded !== false) continue;
     const release = locks.acquire(`${folder}/${file}`, 'shared');
     release?.();
-    if (release !== null) continue;
-    throw new HyperSyncError(
-      codes.installationUpgrading,
-      `The updater of the node in ${entry.dataDir} is taking part in an upgrade to release ${entry.job.release}.`,
-    );
+    if (release === null) return { dataDir: entry.dataDir, release: entry.job.release };
   }
+  return null;
 }
 
 function readEntry(place: Place, name: string): Entry | null {

@@ -12,23 +12,28 @@ import {
   shape,
   socketAddress,
   type NodeState,
+  type Offer,
   type OfferReply,
   type OfferRequest,
   type OfferResult,
+  type Selector,
   type UpdaterState,
 } from '@hypersync/base/updater';
 import { anchorOf, type Context } from '../context.ts';
 import { installedTier } from '../installed.ts';
 import { HostInstallation } from './installation.ts';
 import { openJournal } from './journal.ts';
+import { continueWithNewInstaller, watchInstaller } from './new-installer.ts';
 import { nodePathsOf } from './node-paths.ts';
 import { Updater } from './updater.ts';
+import { Upkeep } from './upkeep.ts';
 
 export interface UpdaterFlags {
   readonly node: string;
   readonly restart: string;
   readonly dataDir: string | null;
   readonly startTimeout: string;
+  readonly recallInterval: string | null;
 }
 
 const BUSY_STEP_MS = 50;
@@ -36,11 +41,20 @@ const IDLE_STEP_MS = 250;
 const RECONNECT_MS = 100;
 const RETRY_MS = 2000;
 const START_TIMEOUT_SECONDS = { min: 3, max: 3600 } as const;
+const RECALL_INTERVAL_SECONDS = { usual: 900, max: 7 * 86_400 } as const;
 
 /** Runs until SIGTERM or SIGINT. */
 export async function runUpdater(context: Context, flags: UpdaterFlags): Promise<number> {
+  await runUntilReplaced(context, flags);
+  if (!context.environment.interrupted.aborted) continueWithNewInstaller(context);
+  return 0;
+}
+
+/** Returns after a signal, or once the installation has another installer and no upgrade is in progress. */
+async function runUntilReplaced(context: Context, flags: UpdaterFlags): Promise<void> {
   const { environment, report, store } = context;
   const startTimeoutMs = 1000 * checkedTimeout(flags);
+  const recallIntervalMs = 1000 * checkedRecallInterval(context, flags);
   anchorOf(context);
   if (installedTier(context) === null)
     throw new HyperSyncError(codes.notInstalled, `Nothing is installed in ${store.root}.`);
@@ -55,25 +69,45 @@ export async function runUpdater(context: Context, flags: UpdaterFlags): Promise
     { installation, restart, save: (job) => journal.save(job), now, startTimeoutMs, log },
     journal.job,
   );
-  const link = new NodeLink(updater, installation, store.root, log);
+  const upkeep = new Upkeep(context, recallIntervalMs, now);
+  const hasNewInstaller = watchInstaller(context);
+  const offer = (selector: Selector): Promise<Offer> => upkeep.pausedFor(() => installation.offer(selector));
+  const link = new NodeLink(updater, offer, store.root, log);
   report.result(
     { schemaVersion: 1, kind: 'updater', root: store.root, ...node },
     `This is the updater of the node in ${node.dataDir}, for the installation in ${store.root}.`,
   );
-  const connected = link.keepConnected(node.dataDir, environment.interrupted);
+  const ended = new AbortController();
+  const connected = link.keepConnected(node.dataDir, AbortSignal.any([environment.interrupted, ended.signal]));
   while (!environment.interrupted.aborted) {
-    try {
-      await updater.step();
-    } catch (thrown) {
-      if (environment.interrupted.aborted) break;
-      report.progress({ event: 'warning', message: `${errorFrom(thrown).message} The updater will try again.` });
-      await delay(RETRY_MS);
-    }
+    await takeStep(context, updater);
     link.sendState();
-    await delay(updater.status?.isEnded === false ? BUSY_STEP_MS : IDLE_STEP_MS);
+    const isUpgrading = updater.status?.isEnded === false;
+    if (isUpgrading) await upkeep.stop();
+    else if (!upkeep.isPaused && hasNewInstaller()) break;
+    else upkeep.startDue();
+    await delay(isUpgrading ? BUSY_STEP_MS : IDLE_STEP_MS);
   }
-  await connected;
-  return 0;
+  ended.abort();
+  await Promise.all([connected, upkeep.stop()]);
+}
+
+async function takeStep({ environment, report }: Context, updater: Updater): Promise<void> {
+  try {
+    await updater.step();
+  } catch (thrown) {
+    if (environment.interrupted.aborted) return;
+    report.progress({ event: 'warning', message: `${errorFrom(thrown).message} The updater will try again.` });
+    await delay(RETRY_MS);
+  }
+}
+
+function checkedRecallInterval({ environment }: Context, { recallInterval }: UpdaterFlags): number {
+  const { usual, max } = RECALL_INTERVAL_SECONDS;
+  const text = recallInterval ?? (environment.env['HYPERSYNC_RECALL_INTERVAL'] || String(usual));
+  if (/^\d{1,6}$/.test(text) && Number(text) <= max) return Number(text);
+  const source = recallInterval === null ? 'HYPERSYNC_RECALL_INTERVAL' : '--recall-interval';
+  throw new HyperSyncError(codes.invalidUsage, `${source} must be a number of seconds from 0 to ${max}.`);
 }
 
 function checkedTimeout({ startTimeout, restart }: UpdaterFlags): number {
@@ -96,10 +130,12 @@ function runRestartCommand({ environment: { env, cwd } }: Context, command: stri
   });
 }
 
+type MakeOffer = (selector: Selector) => Promise<Offer>;
+
 /** The updater's end of the node's socket. */
 class NodeLink {
   readonly #updater: Updater;
-  readonly #installation: HostInstallation;
+  readonly #makeOffer: MakeOffer;
   readonly #root: string;
   readonly #log: (message: string) => void;
   /** Set once the other end has shown that it is a node. Nothing is written before that. */
@@ -109,9 +145,9 @@ class NodeLink {
   #sent = '';
   #offers = Promise.resolve();
 
-  constructor(updater: Updater, installation: HostInstallation, root: string, log: (message: string) => void) {
+  constructor(updater: Updater, makeOffer: MakeOffer, root: string, log: (message: string) => void) {
     this.#updater = updater;
-    this.#installation = installation;
+    this.#makeOffer = makeOffer;
     this.#root = root;
     this.#log = log;
   }
@@ -185,7 +221,7 @@ class NodeLink {
   async #offer({ selector }: OfferRequest): Promise<OfferResult> {
     if (this.#mismatch !== null) return { offer: null, problem: shape.clip(this.#mismatch) };
     try {
-      return { offer: await this.#installation.offer(selector), problem: null };
+      return { offer: await this.#makeOffer(selector), problem: null };
     } catch (thrown) {
       const { code, message } = errorFrom(thrown);
       return { offer: null, problem: shape.clip(`${code}: ${message}`) };

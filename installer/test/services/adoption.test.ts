@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { handCopiedVersions } from '../../src/services/release-units.ts';
 import { findEdits } from '../../src/services/unit-edits.ts';
@@ -45,6 +46,11 @@ it('keeps a copy with other edits in use until it is told to replace it', async 
   expect(host.read(COPY)).toBe(edited);
   expect((await host.json('services', 'install', '--replace-edited')).json).toMatchObject({ adopted: [COPY] });
   expect(host.read(`${COPY}.saved`)).toBe(edited);
+});
+
+it.each([NODE, 'hypersync-updater@.service'])('recognizes the %s with which a cloud instance boots', (name) => {
+  const copy = readFileSync(new URL(`../../../deployment/cloud/cluster/boot/${name}`, import.meta.url), 'utf8');
+  expect(findEdits(copy, handCopiedVersions(name))).toEqual({ kind: 'none' });
 });
 
 it('keeps a mask', async () => {

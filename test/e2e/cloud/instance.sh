@@ -8,6 +8,7 @@ cd "$root"
 mkdir -p usr etc proc dev run tmp root volume stubs var/lib
 chmod 1777 tmp
 mount --bind -o ro /usr usr
+mount -t tmpfs tmpfs usr/local
 mount -t proc proc proc
 for name in bin sbin lib lib64; do ln -sfn "usr/$name" "$name"; done
 for name in null urandom; do touch "dev/$name" && mount --bind "/dev/$name" "dev/$name"; done
@@ -29,9 +30,11 @@ cat >stubs/systemctl <<'TEXT'
 cd /etc/systemd/system
 unit=${2%@*}@.service
 node=${2#*@} && node=${node%.service}
+file=$unit
+[ -e "$file" ] || file=/usr/local/lib/systemd/system/$unit
 command_line() {
   echo "env $(sed -n 's/^Environment=//p' "$unit".d/* | xargs) $*" \
-    "$(sed -z 's/\\\n//g' "$unit" | sed -n "s/%i/$node/g; s/^ExecStart=//p")"
+    "$(sed -z 's/\\\n//g' "$file" | sed -n "s/%i/$node/g; s/^ExecStart=//p")"
 }
 case $* in
   start*hypersync-boot.service) exec $(sed -n 's/^ExecStart=//p' hypersync-boot.service) ;;
@@ -40,7 +43,7 @@ case $* in
     exec 9>/run/node.lock
     flock -n 9 || { kill "$(cat /run/node.pid)"; flock 9; }
     install -d -o hypersync "/var/lib/hypersync-nodes/$node"
-    eval "$(sed -n 's/^ExecStartPre=-+//p' "$unit")"
+    eval "$(sed -n 's/^ExecStartPre=-+//p' "$file")"
     eval "exec $(command_line setpriv --reuid hypersync --regid hypersync --clear-groups)" &
     echo $! >/run/node.pid
     ;;

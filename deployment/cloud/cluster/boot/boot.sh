@@ -121,6 +121,9 @@ install_release() (
 
 # The units are started here and never enabled, so that they cannot start without the data disk.
 start_units() {
+  if has_feature "$root/bin/hyper-install" services; then
+    "$root/bin/hyper-install" services install || say "the release's units were not installed, so the present ones stay."
+  fi
   # The updater checks a release against the node's variables, so it gets them too.
   for unit in hypersync hypersync-updater; do
     mkdir -p "/etc/systemd/system/$unit@.service.d"

@@ -143,6 +143,11 @@ describe('the federation in the runtime that the publisher builds', { tags: ['sl
     expect([await loadsFederation('serve'), await loadsFederation('federation', 'history')]).toEqual([false, true]);
   }, 60_000);
 
+  it('comes with every file of deployment/systemd', () => {
+    const units = readdirSync(new URL('../../../../deployment/systemd', import.meta.url));
+    expect(readdirSync(join(runtime, 'systemd'))).toEqual(units);
+  });
+
   it('is a library with types, and comes with the schema of its configuration', async () => {
     const typeRoots = [join(MODULES, '@types')];
     const compilerOptions = {

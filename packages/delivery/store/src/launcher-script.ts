@@ -81,6 +81,11 @@ export function nodeInScript(script: string, ownPath: string): LauncherNode | nu
   return word === undefined ? null : { node: word.replaceAll(`'\\''`, "'"), keepNode: false };
 }
 
+/** Returns the name of the copy of the installer that a script runs, or null if it runs none. */
+export function installerInScript(script: string): string | null {
+  return /^program=\$root\/'installer\/([^/']+)\//m.exec(script)?.[1] ?? null;
+}
+
 /**
  * Sets `root`, `program` and `node`. The script resolves its own location, so symlinks to it and moved installations
  * work, and it does not depend on PATH.

@@ -1,4 +1,5 @@
 import { toUtf8 } from '@hypersync/base';
+import { codeOf } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
 import { writeInstallerUpdates, type InstallerUpdates } from './installer-updates.ts';
 import {
@@ -9,7 +10,14 @@ import {
   writeInstaller,
   type InstallerBundle,
 } from './kept-installer.ts';
-import { installerScript, nodeInScript, OWN_NODE, runtimeScript, type LauncherNode } from './launcher-script.ts';
+import {
+  installerInScript,
+  installerScript,
+  nodeInScript,
+  OWN_NODE,
+  runtimeScript,
+  type LauncherNode,
+} from './launcher-script.ts';
 import { layoutOf, type Layout } from './layout.ts';
 import { hasContent, replaceFiles, type FileContent } from './metadata-files.ts';
 import { removeTree } from './tree.ts';
@@ -89,4 +97,14 @@ function launcherChanges(fs: FileSystem, layout: Layout, launcher: Launcher) {
   }
   const isCopied = installer?.name === kept.active?.name;
   return { files, installer, previous: isCopied ? kept.previous : null, isCopied };
+}
+
+/** Returns the name of the installer that `bin/hyper-install` starts, or null if that file is missing or damaged. */
+export function launchedInstaller(fs: FileSystem, layout: Layout): string | null {
+  try {
+    return installerInScript(new TextDecoder().decode(fs.readFile(`${layout.bin}/hyper-install`, MAX_SCRIPT_BYTES)));
+  } catch (thrown) {
+    if (codeOf(thrown) === null) throw thrown;
+    return null;
+  }
 }

@@ -21,7 +21,14 @@ import type { InstallerUpdates } from './installer-updates.ts';
 import { keptInstallers, withStagedInstaller, type InstallerBundle, type KeptInstallers } from './kept-installer.ts';
 import { generationIds, healthName, layoutOf, namesIn, readCurrent, type Layout } from './layout.ts';
 import type { LauncherNode } from './launcher-script.ts';
-import { keepLauncher, launcherNode, outdatedLaunchers, selectInstaller, type Launcher } from './launcher.ts';
+import {
+  keepLauncher,
+  launchedInstaller,
+  launcherNode,
+  outdatedLaunchers,
+  selectInstaller,
+  type Launcher,
+} from './launcher.ts';
 import { keepLicense, readLicense } from './license.ts';
 import { replaceFiles } from './metadata-files.ts';
 import { isIntact, Staging } from './staging.ts';
@@ -84,6 +91,8 @@ export interface Store {
   isInstallation(): boolean;
   /** Returns the Node.js that the launchers use, or null if they are damaged or that binary is gone. */
   launcherNode(): LauncherNode | null;
+  /** Returns the name of the installer that `bin/hyper-install` starts, or null. It is cheap enough to poll. */
+  launchedInstaller(): string | null;
   /** Returns the intact copies of the installer, and the record of its updates. */
   installers(): KeptInstallers;
   /** Lists the directories, lock files and launchers that a `write` which keeps this launcher would restore. */
@@ -179,6 +188,7 @@ export function openStore(options: StoreOptions): Store {
     },
     isInstallation: () => isInstallation(fs, layout),
     launcherNode: () => launcherNode(fs, layout),
+    launchedInstaller: () => launchedInstaller(fs, layout),
     installers: () => keptInstallers(fs, layout),
     outdatedFiles: (launcher) => [...damagedLayout(fs, layout), ...outdatedLaunchers(fs, layout, launcher)],
     uninstall: (how = {}) => guarded(`Removing ${root}`, () => uninstall(fs, layout, locks, how)),
