@@ -54,6 +54,21 @@ export interface ProgramOutcome {
   readonly output: string;
 }
 
+/** A command of the installed runtime. */
+export interface RuntimeRequest {
+  readonly launcher: string;
+  readonly args: readonly string[];
+  readonly input: string;
+  /** Receives its progress and its errors as they are written. */
+  readonly stderr: Output;
+  readonly signal: AbortSignal;
+}
+
+export interface RuntimeOutcome {
+  readonly exitCode: number;
+  readonly stdout: string;
+}
+
 /** Extracts a gzipped tarball in memory, and returns its files by path. */
 export type Unpack = (tarball: Uint8Array) => Promise<ReadonlyMap<string, Uint8Array>>;
 
@@ -90,6 +105,9 @@ export interface InstallerEnvironment {
   readonly runningDataDirs?: (root: string) => Promise<readonly string[]>;
   /** Runs one of systemd's programs. Without it, the installer leaves the host's services alone. */
   readonly runProgram?: (program: string, args: readonly string[]) => Promise<ProgramOutcome>;
+  /** `--init` and `--join` need these two. */
+  readonly runRuntime?: (request: RuntimeRequest) => Promise<RuntimeOutcome>;
+  readonly readStdin?: (maxBytes: number) => Promise<Uint8Array>;
   /** Prompts the user. Null if there is no terminal. */
   readonly confirm: ((question: string) => Promise<boolean>) | null;
   /** File locks. Defaults to the operating system's. */

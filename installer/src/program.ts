@@ -17,6 +17,7 @@ import { addReleasesCommand, choosing, wantedIn } from './command-line/releases.
 import { addReportCommands } from './command-line/reports.ts';
 import type { Choose, Options, Request } from './command-line/request.ts';
 import { addServicesCommand } from './command-line/services.ts';
+import { settingUp, setupIn } from './command-line/setup.ts';
 import { addUpdaterCommand } from './command-line/updater.ts';
 import type { Output } from './environment.ts';
 import type { RawSettings } from './settings.ts';
@@ -63,12 +64,15 @@ function build(choose: Choose): Command {
     .showSuggestionAfterError()
     .showHelpAfterError('(run hyper-install --help to see all commands)')
     .addHelpText('after', EXAMPLES);
-  common(vendor(choosing(consent(program)), true))
+  common(vendor(choosing(consent(settingUp(program))), true))
     .usage('[options] [command]')
     .argument('[command]')
     .action((command: string | undefined, options: Options) => {
-      if (command === undefined)
-        return choose({ command: 'install', yes: options['yes'] === true, wanted: wantedIn(options) }, options);
+      if (command === undefined) {
+        const setup = setupIn(program, options);
+        const request = { yes: options['yes'] === true, wanted: wantedIn(options), ...(setup !== null && { setup }) };
+        return choose({ command: 'install', ...request }, options);
+      }
       // The root command has an action, so unknown commands arrive as arguments. Let commander report them and suggest
       // one.
       (program as unknown as { unknownCommand(): never }).unknownCommand();
@@ -175,6 +179,8 @@ Examples:
   hyper-install --tier CORE                              install without a license
   hyper-install plan --tier PRO --license license.jwt    preview the changes
   hyper-install --tier PRO --license license.jwt         install atomically and self-test
+  hyper-install --tier PRO --license license.jwt --init  install, and found a cluster on this host
+  hyper-install --join invitation.txt                    install what a cluster runs, and join it
   hyper-install releases                                 list the releases and channels
   hyper-install upgrade --release 2027.1                 install one release and stay on it
   hyper-install upgrade --channel beta                   follow a channel

@@ -128,6 +128,8 @@ async function contextOf(environment: InstallerEnvironment, { flags, verbose }: 
 async function dispatch(request: InstallationRequest, context: Context): Promise<number> {
   switch (request.command) {
     case 'install':
+      if (request.setup !== undefined)
+        return (await import('./setup/set-up.ts')).setUp(context, request, request.setup);
       return (await import('./commands/install.ts')).install(context, request);
     case 'plan':
       return (await import('./commands/install.ts')).plan(context, { ...request, out: absolute(context, request.out) });

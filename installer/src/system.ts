@@ -46,6 +46,8 @@ export function runOnThisMachine(line: CommandLine): Promise<number> {
       spawnSelfTest: async (request) => (await import('./activation/spawn-self-test.ts')).spawnSelfTest(request),
       runningDataDirs: async (root) => (await import('./nodes/processes.ts')).runningDataDirs(root),
       runProgram: async (program, args) => (await import('./services/run-program.ts')).runProgram(program, args),
+      runRuntime: async (request) => (await import('./setup/run-runtime.ts')).runRuntime(request),
+      readStdin: async (maxBytes) => (await import('./setup/run-runtime.ts')).readStdin(maxBytes, interrupted.signal),
       confirm: canAsk ? async (question) => (await import('./confirm.ts')).confirm(question) : null,
     },
     line,

@@ -91,6 +91,7 @@ export const PACKAGES: readonly PackageRules[] = [
     'base interface consensus-kit governance manifest trust entitlement store network kv-model settings sandbox storage state',
     'ajv pino @prometheus-io/client',
   ),
+  rules(6, 'packages/runtime/enrollment', 'base access network http-server'),
   rules(6, 'packages/runtime/client', 'base interface network kv-model'),
   rules(7, 'packages/services/federation', 'base web client http-server', 'ajv fastify jose @prometheus-io/client'),
   rules(6, 'packages/runtime/compliance', 'base network access kv-model settings', 'casbin'),
@@ -105,13 +106,13 @@ export const PACKAGES: readonly PackageRules[] = [
   rules(
     9,
     'packages/runtime/server',
-    'base governance manifest network host api etcd-api compliance access kv-model settings',
+    'base governance manifest network host api etcd-api compliance enrollment access kv-model settings',
   ),
   // `hypersync certs` needs network. The runtime re-exports consensus-kit and governance for applications.
   rules(
     10,
     'packages/cli',
-    'base interface consensus-kit governance manifest docs network client host api etcd-api server federation compliance agents access kv-model settings object-store',
+    'base interface consensus-kit governance manifest docs network client host api etcd-api server enrollment federation compliance agents access kv-model settings object-store',
     'commander',
   ),
   rules(1, 'packages/docs', 'base'),

@@ -14,9 +14,14 @@ export interface Wanted {
   readonly planned?: number;
 }
 
+/** What follows an installation: the runtime's command of this name, with these flags. */
+export type Setup =
+  | { readonly kind: 'init'; readonly args: readonly string[] }
+  | { readonly kind: 'join'; readonly file: string; readonly args: readonly string[] };
+
 /** A parsed command. */
 export type Request =
-  | { readonly command: 'install'; readonly yes: boolean; readonly wanted?: Wanted }
+  | { readonly command: 'install'; readonly yes: boolean; readonly wanted?: Wanted; readonly setup?: Setup }
   | {
       readonly command: 'plan';
       readonly out: string | null;

@@ -33,6 +33,8 @@ export const LIMITS = {
   archiveDepth: 16,
   configBytes: 256 * KIB,
   keyFileBytes: 64 * KIB,
+  /** A request to the issuer of a cluster, its answer, and a file with an invitation. */
+  enrollmentMessageBytes: 256 * KIB,
   /** The file that is passed between key holders in a ceremony. */
   ceremonyBytes: 32 * MIB,
   /** The prepared files of a ceremony, which stay in the workspace. */

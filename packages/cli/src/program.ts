@@ -7,6 +7,7 @@ import { addBackups } from './command-line/backups.ts';
 import { addCatalogue } from './command-line/catalogue.ts';
 import { addCluster } from './command-line/cluster.ts';
 import { addFederation } from './command-line/federation.ts';
+import { addHosts } from './command-line/hosts.ts';
 import { addMultisig } from './command-line/multisig.ts';
 import { addPersonalData } from './command-line/personal-data.ts';
 import { addGovernance } from './command-line/governance.ts';
@@ -57,6 +58,7 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
   program.commandsGroup('Choose a mechanism:');
   addCatalogue(add);
   program.commandsGroup('Run a cluster:');
+  addHosts(add, addGroup);
   addNodes(add);
   program.commandsGroup('Work with a cluster:');
   addCluster(add);
@@ -105,6 +107,7 @@ const EXIT_USAGE = 64;
 
 const EXAMPLES = `
 Examples:
+  sudo hypersync init                                   # found a cluster on this host
   hypersync demo --nodes 3                              # run a temporary local cluster
   hypersync recommend --nodes 5 --consistency order     # choose a mechanism
   hypersync compare raft pbft --nodes 4                 # compare two mechanisms

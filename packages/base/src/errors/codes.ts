@@ -23,6 +23,7 @@ import { AGENT_CODES } from './federation/agent.ts';
 import { CONTAINER_CODES } from './federation/containers.ts';
 import { ELECTION_CODES } from './federation/election.ts';
 import { FORGE_CODES } from './federation/forge.ts';
+import { ENROLLMENT_CODES } from './enrollment.ts';
 import { GOVERNANCE_CODES } from './governance.ts';
 import { HOST_CODES } from './host.ts';
 import { MULTISIG_CODES } from './multisig.ts';
@@ -45,6 +46,7 @@ export const codes = {
   ...ELECTION_CODES,
   ...CONTAINER_CODES,
   ...AGENT_CODES,
+  ...ENROLLMENT_CODES,
   ...GOVERNANCE_CODES,
   ...COMPLIANCE_CODES,
   ...PERSONAL_DATA_CODES,

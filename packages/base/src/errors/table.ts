@@ -24,6 +24,7 @@ import { AGENT_ERRORS } from './federation/agent.ts';
 import { CONTAINER_ERRORS } from './federation/containers.ts';
 import { ELECTION_ERRORS } from './federation/election.ts';
 import { FORGE_ERRORS } from './federation/forge.ts';
+import { ENROLLMENT_ERRORS } from './enrollment.ts';
 import { GOVERNANCE_ERRORS } from './governance.ts';
 import { HOST_ERRORS } from './host.ts';
 import { MULTISIG_ERRORS } from './multisig.ts';
@@ -69,6 +70,7 @@ export const ERRORS = {
   ...ELECTION_ERRORS,
   ...CONTAINER_ERRORS,
   ...AGENT_ERRORS,
+  ...ENROLLMENT_ERRORS,
   ...GOVERNANCE_ERRORS,
   ...COMPLIANCE_ERRORS,
   ...PERSONAL_DATA_ERRORS,

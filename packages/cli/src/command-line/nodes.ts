@@ -37,7 +37,7 @@ export function addNodes(add: Add): void {
 }
 
 const CONFIG =
-  'YAML configuration file (default: CONSENSUS_CONFIG, ~/.config/hypersync/node.yaml, /etc/hypersync/node.yaml)';
+  'YAML configuration file (default: CONSENSUS_CONFIG, ~/.config/hypersync/node.yaml, /etc/hypersync/[NAME/]node.yaml)';
 
 const SERVE = `
 Flags override environment variables (--node-id overrides CONSENSUS_NODE_ID), which override the file.

@@ -58,7 +58,13 @@ export async function members(context: Context, flags: MembersFlags, args: reado
   const [action, ...named] = args;
   if (action === undefined) {
     const { epoch, mayStillFail } = present;
-    const all = present.members.map((member) => ({ ...member, ...memberRelease(present, member.id) }));
+    const all = present.members.map(({ id, weight, peer, address }) => ({
+      id,
+      weight,
+      peer,
+      ...(address !== undefined && { address }),
+      ...memberRelease(present, id),
+    }));
     const upgrade = present.upgrades?.upgrade ?? null;
     const body = { schemaVersion: 1, kind: 'members', epoch, members: all, mayStillFail, upgrade } as const;
     context.report.result(body, membersText(present, context.report.style));
@@ -117,7 +123,7 @@ async function updateAddresses(
   const exitCode = await migrateTo(context, flags, change, { mechanism, addresses, fromEpoch: present.epoch });
   for (const { id, address } of moved)
     context.report.note(
-      `If node "${id}" does not listen at ${address} yet, change bind_address and any advertised_address in its configuration, and restart it. The other members' files need no change.`,
+      `If node "${id}" does not listen at ${address} yet, change bind_address and its own entry in peers in its configuration, and restart it. The other members' files need no change.`,
     );
   return exitCode;
 }

@@ -6,7 +6,7 @@ import { codes, errorFrom, type HyperSyncError } from '@hypersync/base';
 import { activeCatalog } from '../catalog.ts';
 import { usageError, type Context } from '../context.ts';
 import { namedApis, remotesOf, type NodeFlags } from './endpoints.ts';
-import { contactOf, neighborOf, type Member } from './member-apis.ts';
+import { contactOf, distantMember, neighborOf, type Member } from './member-apis.ts';
 import type { Remote } from './remote.ts';
 import { quotedList } from '../report.ts';
 import { shellCommand, type Flags } from '../shell-command.ts';
@@ -32,7 +32,7 @@ interface MechanismInUse {
 
 /**
  * Returns the APIs to send a change to. If the local node is not enough, it adds members whose configurations lie
- * beside that node's, as `hypersync certs` writes them.
+ * beside that node's, as `hypersync certs` writes them, and those whose APIs answer on their hosts.
  * @throws HS-1002, with the command to run instead, if those members cannot authorize the change.
  */
 export async function authorizersOf(
@@ -43,7 +43,7 @@ export async function authorizersOf(
   const remotes = remotesOf(context, flags);
   if (flags.partial === true) return remotes;
   const named = await Promise.all(remotes.map(contactOf));
-  const { remote, members, unreachable } = named[0]!;
+  const { remote, members, unreachable, addresses } = named[0]!;
   const inUse = await remote.request<MechanismInUse>('GET', '/v1/cluster/mechanism');
   const suffice = authorizationRule(context, inUse, members);
   const asked = new Map(named.map((contact) => [contact.id, contact.remote]));
@@ -55,8 +55,11 @@ export async function authorizersOf(
   for (const { id } of namedApis(context, flags) === null ? byPreference : []) {
     const refused = ({ code, message }: HyperSyncError): void =>
       void refusals.push(`Node "${id}" refused the command (${code}): ${message}`);
-    const neighbor = isEnough() || asked.has(id) ? null : await neighborOf(context, flags, id, members, refused);
-    if (neighbor !== null) asked.set(id, neighbor);
+    if (isEnough() || asked.has(id)) continue;
+    const found =
+      (await neighborOf(context, flags, id, members, refused)) ??
+      (await distantMember(remote, { id, address: addresses.get(id) ?? '' }, members, refused));
+    if (found !== null) asked.set(id, found);
   }
   if (isEnough()) return [...asked.values()];
   const needed = byPreference.filter((_, i) => !suffice(byPreference.slice(0, i))).map(({ id }) => id);
@@ -106,7 +109,7 @@ function tooFewAuthorizers(
 ): HyperSyncError {
   const urls = needed.map((id) => `URL_OF_${id}`).join(',');
   const shortfall = `Members of ${mechanism} do not trust relayed requests, so ${needed.length} of them, such as ${quotedList(needed)}, must each receive this one. It would reach only ${quotedList(reached)}.`;
-  const message = [shortfall, ...refusals, 'Nothing has changed.'].join(' ');
+  const message = [shortfall, ...new Set(refusals), 'Nothing has changed.'].join(' ');
   if (refusals.length > 0) return usageError(message, REFUSED_HINT);
   return usageError(
     message,

@@ -1,10 +1,11 @@
-import { LIMITS, readUserText, tokenIn } from '@hypersync/base';
+import { LIMITS, readUserText, tokenIn, type HyperSyncError } from '@hypersync/base';
 import { connect, type Client } from '@hypersync/client';
 import { isApiGuarded, readCredentials } from '@hypersync/server/configuration';
 import type { NodeConfiguration } from '@hypersync/settings';
 import { formatAddress, loopbackHost, parseAddress, type ClientCredentials } from '@hypersync/network';
 import { findConfiguration, readConfiguration, uncheckedOffer } from '../configuration.ts';
 import { aborted, absolute, usageError, type Context } from '../context.ts';
+import { explainMissingNode } from '../host-nodes.ts';
 import { plain, type Reporter } from '../report.ts';
 import { Remote } from './remote.ts';
 
@@ -32,11 +33,7 @@ export function remoteOf(context: Context, flags: NodeFlags): Remote {
   const named = namedApis(context, flags)?.[0];
   const configuration = named === undefined ? ownNode(context, flags) : null;
   const address = named ?? configuration?.apiAddress;
-  if (address == null)
-    throw usageError(
-      'No node was specified: there is neither --api nor a configuration with api_address.',
-      TARGET_HINT,
-    );
+  if (address == null) throw noNode(configuration, 'neither --api nor a configuration with api_address');
   const isTls = configuration?.tls != null && isApiGuarded(configuration);
   const api = named === undefined ? `${isTls ? 'https' : 'http'}://${reachable(address)}` : urlOf(named);
   const token = tokenOf(context, flags);
@@ -90,11 +87,7 @@ export function clientOf(context: Context, flags: NodeFlags): Client {
   const configuration = clients === undefined || flags.config !== undefined ? ownNode(context, flags) : null;
   const address = configuration?.clientAddress;
   const addresses = clients?.split(',') ?? (address == null ? [] : [reachable(address)]);
-  if (addresses.length === 0)
-    throw usageError(
-      'No node was specified: there is neither --clients nor a configuration with client_address.',
-      TARGET_HINT,
-    );
+  if (addresses.length === 0) throw noNode(configuration, 'neither --clients nor a configuration with client_address');
   const credentials = credentialsOf(context, flags, configuration);
   return connect({
     addresses,
@@ -116,6 +109,11 @@ export async function withClient<T>(
   } finally {
     client.close();
   }
+}
+
+function noNode(configuration: NodeConfiguration | null, missing: string): HyperSyncError {
+  const explained = configuration === null ? explainMissingNode() : null;
+  return explained ?? usageError(`No node was specified: there is ${missing}.`, TARGET_HINT);
 }
 
 const TARGET_HINT =

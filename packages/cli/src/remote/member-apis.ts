@@ -3,7 +3,9 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { codes, isHyperSyncError, type HyperSyncError } from '@hypersync/base';
+import { API_PORT_OFFSET } from '@hypersync/enrollment/ports';
 import type { Health } from '@hypersync/host';
+import { splitAddress } from '@hypersync/network';
 import { findConfiguration } from '../configuration.ts';
 import type { Context } from '../context.ts';
 import { namedApis, remoteOf, type NodeFlags } from './endpoints.ts';
@@ -20,6 +22,8 @@ interface Contact {
   readonly members: readonly Member[];
   /** The members to which it has no connection. */
   readonly unreachable: readonly string[];
+  /** The peer address of each member, if the node reports it. */
+  readonly addresses: ReadonlyMap<string, string | undefined>;
 }
 
 /** How long a member that was not named on the command line may take to answer. */
@@ -38,19 +42,38 @@ export async function discoverMembers(context: Context, flags: NodeFlags, known:
   const others = cluster.health.members.filter(({ id }) => id !== cluster.node);
   const found = others.map(async ({ id, address }) => {
     const neighbor = isLocal ? await neighborOf(context, flags, id, members) : null;
-    if (neighbor !== null) return neighbor;
-    const guess = known.onHostOf(address);
-    return guess === null ? null : unlessUnavailable(() => verified(guess, id, members));
+    return neighbor ?? distantMember(known, { id, address }, members);
   });
   return (await Promise.all(found)).filter((remote) => remote !== null);
 }
 
+/**
+ * Returns the API of a member on the host of its peer address: at the port of `known`, or at the one that
+ * `hypersync join` derives from the peer port. Null if it answers at neither.
+ */
+export async function distantMember(
+  known: Remote,
+  { id, address }: { readonly id: string; readonly address: string },
+  members: readonly Member[],
+  refused?: (error: HyperSyncError) => void,
+): Promise<Remote | null> {
+  const peerPort = splitAddress(address)?.port;
+  if (peerPort === undefined) return null;
+  const guesses = [known.onHostOf(address), known.onHostOf(address, peerPort + API_PORT_OFFSET)];
+  for (const guess of new Map(guesses.map((one) => [one?.address, one])).values()) {
+    const found = guess === null ? null : await unlessUnavailable(() => verified(guess, id, members), refused);
+    if (found !== null) return found;
+  }
+  return null;
+}
+
 export async function contactOf(remote: Remote): Promise<Contact> {
-  type Listed = { readonly members: readonly (Member & { readonly peer: { readonly connected: boolean } | null })[] };
-  const { members } = await remote.request<Listed>('GET', '/v1/cluster/members');
+  type Listed = Member & { readonly peer: { readonly connected: boolean } | null; readonly address?: string };
+  const { members } = await remote.request<{ readonly members: readonly Listed[] }>('GET', '/v1/cluster/members');
   const id = members.find(({ peer }) => peer === null)?.id;
   const unreachable = members.filter(({ peer }) => peer?.connected === false).map((one) => one.id);
-  return { remote, id, members: members.map((one) => ({ id: one.id, weight: one.weight })), unreachable };
+  const addresses = new Map(members.map((one) => [one.id, one.address]));
+  return { remote, id, members: members.map((one) => ({ id: one.id, weight: one.weight })), unreachable, addresses };
 }
 
 /**

@@ -70,15 +70,16 @@ export class Remote {
   }
 
   /**
-   * Returns a client for the same port on the host of a peer address. Returns null unless that host would have to show
-   * a certificate of the cluster's CA, because the token must not reach whatever else listens there.
+   * Returns a client for the host of a peer address, by default at the same port. Returns null unless that host
+   * would have to show a certificate of the cluster's CA, because the token must not reach another server.
    */
-  onHostOf(peerAddress: string): Remote | null {
+  onHostOf(peerAddress: string, port?: number): Remote | null {
     const { api, credentials } = this.#options;
     const url = new URL(api);
     const peer = URL.parse(`https://${peerAddress}`);
     if (url.protocol !== 'https:' || credentials === null || peer === null) return null;
     url.hostname = peer.hostname;
+    if (port !== undefined) url.port = String(port);
     return new Remote({ ...this.#options, api: url.origin, nodeCertificate: undefined });
   }
 

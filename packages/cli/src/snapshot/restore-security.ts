@@ -1,6 +1,6 @@
 /** @file Brings back the security settings of a backup, before its data. */
 import { codes, errorFrom, HyperSyncError, type ErrorCode } from '@hypersync/base';
-import { isSecuritySettings, type SecuritySettings } from '@hypersync/host';
+import { isSecuritySettings, withRevocations, type SecuritySettings } from '@hypersync/host';
 import { commitChange, planChange, readSecurity, type SecurityState } from '../commands/access/change.ts';
 import { differenceLines } from '../commands/access/settings-text.ts';
 import type { Context } from '../context.ts';
@@ -77,12 +77,14 @@ async function restoreInto(
 ): Promise<SecurityOutcome> {
   const { report } = context;
   // What needs a key of each member stays as the members have it. Personal data is never turned off.
-  const wanted: SecuritySettings = {
+  const merged: SecuritySettings = {
+    ...present,
     policy: saved.policy,
     audit: { ...saved.audit, checkpoints: present.audit.checkpoints },
     personalData: saved.personalData || present.personalData,
-    multiSignatures: present.multiSignatures,
   };
+  // No revocation is undone.
+  const wanted = withRevocations(merged, saved.revoked ?? [], context.environment.clock.now());
   if (saved.multiSignatures && !present.multiSignatures) report.note(needsKeys('multi-signatures'));
   if (saved.audit.checkpoints && !present.audit.checkpoints) report.note(needsKeys('audit-checkpoints'));
   const difference = differenceLines(present, wanted);

@@ -37,6 +37,8 @@ interface RequestHead {
 /** Authenticates, authorizes and rate-limits a request before any other processing. */
 export class Authenticator {
   #tokens: readonly ClientToken[] | null;
+  /** The revocations that an open API knows, although it admits no token. */
+  #revoked: readonly ClientToken[] = [];
   readonly #rate: RateLimit;
   readonly #roster: (() => Roster) | undefined;
   readonly #policy: DecisionPoint;
@@ -56,7 +58,8 @@ export class Authenticator {
 
   /** Replaces the access list. An API that was opened without one stays without one. */
   changeTokens(tokens: readonly ClientToken[]): void {
-    if (this.#tokens !== null) this.#tokens = tokens;
+    if (this.#tokens === null) this.#revoked = tokens.filter(({ role }) => role === 'none');
+    else this.#tokens = tokens;
   }
 
   /**
@@ -121,7 +124,7 @@ export class Authenticator {
     if (!hasCredential(request)) return LOCAL_CALLER;
     const { headers, socket } = request;
     const isCertified = headers.authorization === undefined && socket instanceof TLSSocket;
-    const certified = isCertified ? certifiedClient(socket, [], this.#roster) : null;
+    const certified = isCertified ? certifiedClient(socket, this.#revoked, this.#roster) : null;
     if (!this.#isPolicyInForce)
       return certified !== null && ROLES.indexOf(certified.role) >= ROLES.indexOf(role) ? certified : LOCAL_CALLER;
     if (certified === null) throw unverifiable(request);

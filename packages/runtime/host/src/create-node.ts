@@ -38,7 +38,10 @@ export interface CreateNodeOptions extends BootstrapOptions {
   readonly host: Host;
   /** The `host:port` on which to listen for peers. */
   readonly bindAddress: string;
-  /** The `host:port` at which the others reach this node. Needed only if its certificate identifies it by that host. */
+  /**
+   * The `host:port` at which the others reach this node. The node reports it as its address, and needs it if its
+   * certificate identifies it by that host.
+   */
   readonly advertisedAddress?: string;
   /** Resolves members' addresses, taking precedence over those in `peers`. It never changes who is a member. */
   readonly discovery?: DiscoverySource;
@@ -241,7 +244,7 @@ async function start(
       random,
       ...(options.witness === undefined ? {} : { onEvent: options.witness }),
       autoRestart: true,
-      reporting: { runtimeVersion: host.runtimeVersion, address: options.bindAddress },
+      reporting: { runtimeVersion: host.runtimeVersion, address: options.advertisedAddress ?? options.bindAddress },
       ...(options.patience === undefined ? {} : { retryPolicy: options.patience }),
       ...(options.traces === undefined ? {} : { traces: options.traces }),
     },

@@ -125,7 +125,9 @@ export {
   SECURITY_LIMITS,
   securityDigest,
   unpackSecurity,
+  withRevocations,
   type AuditRequirements,
+  type RevokedKey,
   type SecuritySettings,
 } from './epoch/security-settings.ts';
 export * from './security/api.ts';

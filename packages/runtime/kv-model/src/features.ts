@@ -61,6 +61,8 @@ export const FEATURES = {
   skippedRevisions: 4,
   /** Over a slow link, a member leaves out the chunks of a message that its peer already holds. */
   chunkOffers: 4,
+  /** The security settings can revoke the keys of clients. */
+  revokedKeys: 4,
 
   // Plugins cannot import this package, so the interface defines their rows.
   ...MECHANISM_FEATURES,

@@ -1,9 +1,10 @@
 import { mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { sha256Hex, toUtf8 } from '@hypersync/base';
+import { sha256Hex, systemRandom, toUtf8 } from '@hypersync/base';
 import { loadCatalog, readNodeConfiguration } from '@hypersync/manifest';
-import { issueCertificates } from '@hypersync/network';
+import { issueCertificates, type ClientToken } from '@hypersync/network';
+import { createAuthority } from '@hypersync/network/issuing';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { AccessReloader } from '../src/standalone/access-reloader.ts';
 
@@ -137,4 +138,43 @@ it('gives the current credentials to a listener that opens later', async () => {
   const node = { reload: vi.fn() };
   access.attach({ node });
   expect(node.reload).toHaveBeenCalledWith(expect.objectContaining({ certificate: files['tls.crt'] }));
+});
+
+it('reports a certificate that its issuer has not renewed after half of its lifetime', async () => {
+  const authority = createAuthority('HyperSync issuer 1', Date.now(), systemRandom);
+  const { certificate, key } = issueCertificates({ nodes: [{ id: 'n1', hosts: [] }], authority, days: 365 }).nodes.get(
+    'n1',
+  )!;
+  updateSecret({ 'tls.crt': certificate, 'tls.key': key, 'ca.crt': authority.certificate });
+  const { access, clock, settle } = start();
+  const problemsAfter = async (days: number) => {
+    clock.ahead = days * DAY_MS;
+    await settle();
+    return access.problems.map(({ kind, message }) => `${kind}: ${message}`);
+  };
+  expect(await problemsAfter(180)).toEqual([]);
+  expect(await problemsAfter(185)).toEqual([expect.stringMatching(/^certificate-expiring: .*hypersync renew/)]);
+});
+
+it('reports the CA of an issuer half a year before it expires', async () => {
+  const authority = createAuthority('HyperSync issuer 1', Date.now() - 3480 * DAY_MS, systemRandom);
+  const { certificate, key } = issueCertificates({ nodes: [{ id: 'n1', hosts: [] }], authority }).nodes.get('n1')!;
+  updateSecret({ 'tls.crt': certificate, 'tls.key': key, 'ca.crt': authority.certificate });
+  const { access, settle } = start();
+  await settle();
+  expect(access.problems).toEqual([{ kind: 'certificate-expiring', message: expect.stringContaining('--new-ca') }]);
+});
+
+it("keeps the cluster's revocations after the file's entries, through a reload", async () => {
+  const { access, api, settle } = start();
+  access.revoke([{ name: 'gone', sha256: 'a'.repeat(64), expires: 0 }]);
+  updateSecret({ tokens: tokenLine('new') });
+  await settle();
+  const names = api.changeTokens.mock.calls.map(([tokens]) =>
+    tokens.map(({ name, role }: ClientToken) => `${role} ${name}`),
+  );
+  expect(names).toEqual([
+    ['write shop', 'write eye', 'none gone'],
+    ['write new', 'none gone'],
+  ]);
 });

@@ -28,7 +28,19 @@ export function differenceLines(before: SecuritySettings, after: SecuritySetting
   const previous = new Map(settingRows(before));
   const changed = settingRows(after).filter(([name, value]) => previous.get(name) !== value);
   const settings = changed.flatMap(([name, value]) => [`- ${name}: ${previous.get(name)}`, `+ ${name}: ${value}`]);
-  return [...settings, ...policyDifference(before.policy, after.policy)].map(plain);
+  const revocations = [
+    ...revokedLines(before)
+      .filter((line) => !revokedLines(after).includes(line))
+      .map((line) => `- ${line}`),
+    ...revokedLines(after)
+      .filter((line) => !revokedLines(before).includes(line))
+      .map((line) => `+ ${line}`),
+  ];
+  return [...settings, ...revocations, ...policyDifference(before.policy, after.policy)].map(plain);
+}
+
+export function revokedLines({ revoked = [] }: SecuritySettings): readonly string[] {
+  return revoked.map(({ name, sha256 }) => plain(`revoked: ${name}, key ${sha256.slice(0, 12)}`));
 }
 
 function policyDifference(before: string | null, after: string | null): readonly string[] {

@@ -6,7 +6,7 @@ import { absolute, integerFlag, usageError, type Context } from '../../context.t
 import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { plain, table } from '../../report.ts';
 import { changeSettings, planChange, readSecurity, type ChangeFlags } from './change.ts';
-import { findingLines, settingRows } from './settings-text.ts';
+import { findingLines, revokedLines, settingRows } from './settings-text.ts';
 
 export interface ShowFlags extends NodeFlags {
   readonly policy?: boolean;
@@ -38,6 +38,7 @@ export async function show(context: Context, flags: ShowFlags): Promise<number> 
       ? `The cluster decides these settings. Their digest is ${state.sha256}.`
       : "Each member's files decide. These are this node's.",
     plain(table([['policy', policy], ...settingRows(settings)])),
+    ...revokedLines(settings),
     ...findingLines(state),
   ].join('\n');
   const text = flags.policy === true ? plain(settings.policy!.replaceAll('\r\n', '\n')) : overview;

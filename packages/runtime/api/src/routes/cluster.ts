@@ -63,9 +63,14 @@ function featuresAsJson(epoch: Epoch): object {
 }
 
 export const listMembers: Handler = async (_call, { node }) => {
-  const haveKeys = node().epoch.members.every(({ publicKey }) => publicKey !== '');
   const { epoch, members, mayStillFail, health } = await reportOf(node());
-  const listed = members.map((member, i) => ({ ...memberAsJson(member), address: health.members[i]!.address }));
+  const keys = new Map(node().epoch.members.map(({ id, publicKey }) => [id, publicKey]));
+  const haveKeys = keys.values().every((publicKey) => publicKey !== '');
+  const listed = members.map((member, i) => ({
+    ...memberAsJson(member),
+    address: health.members[i]!.address,
+    publicKey: keys.get(member.id) ?? '',
+  }));
   const upgrades = node().upgrades?.status ?? null;
   return { epoch, members: listed, mayStillFail, haveKeys, upgrades };
 };

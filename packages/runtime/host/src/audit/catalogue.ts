@@ -25,7 +25,7 @@ export const AUDIT_EVENTS = {
   'access.settings-changed': [
     'access',
     "The cluster's security settings came into force. `policy` is the SHA-256 of the policy.",
-    'epoch, revision, sha256, policy, audit, personalData, multiSignatures',
+    'epoch, revision, sha256, policy, audit, personalData, multiSignatures, revoked',
   ],
   'access.recovery-admin': ['access', 'The node started with a client that the policy does not restrict.', 'client'],
   'api.refused': ['access', 'The REST API refused connections or requests.', REFUSALS],

@@ -94,6 +94,14 @@ export function withSecurity(next: Epoch, current: Epoch, change: SecuritySettin
         hint: "Upgrade every member, and then run hypersync feature-version raise. Until then, edit each node's files.",
       },
     );
+  if (change.revoked !== undefined && !hasFeature(version, 'revokedKeys'))
+    throw new HyperSyncError(
+      codes.unsupportedOperation,
+      `A cluster needs feature version 4 to revoke a certificate, and this one is at ${version}.`,
+      {
+        hint: "Upgrade every member, and then run hypersync feature-version raise. Until then, use each node's token file.",
+      },
+    );
   if (!isSecuritySettings(change)) throw invalid('A security setting is missing, too long or invalid.');
   return { ...next, security: packSecurity(change) };
 }

@@ -17,6 +17,16 @@ export interface AuditRequirements {
   readonly writes: readonly string[];
 }
 
+/** A public key whose certificates no member accepts from a client. */
+export interface RevokedKey {
+  /** Whose key it is, for people. */
+  readonly name: string;
+  /** The digest of the key (SPKI, DER), as hex. */
+  readonly sha256: string;
+  /** When its certificates have expired anyway, in ms since the Unix epoch. */
+  readonly expires: number;
+}
+
 /** The settings on which all members must agree. */
 export interface SecuritySettings {
   /** The text of the access policy; null if roles alone decide. */
@@ -24,6 +34,8 @@ export interface SecuritySettings {
   readonly audit: AuditRequirements;
   readonly personalData: boolean;
   readonly multiSignatures: boolean;
+  /** It is absent if no key is revoked, because earlier releases refuse unknown settings. */
+  readonly revoked?: readonly RevokedKey[];
 }
 
 /** The settings in an epoch record. A long policy is compressed, because the record must fit into a stop sign. */
@@ -42,6 +54,8 @@ export const SECURITY_LIMITS = {
   retentionDays: 36_500,
   prefixes: 32,
   prefixLength: 256,
+  revokedKeys: 256,
+  revokedNameLength: 64,
   /** The size of a {@link SecurityRecord}. The rest of the epoch record is for the members. */
   recordBytes: 48 * 1024,
 } as const;
@@ -81,13 +95,53 @@ export function securityDigest(settings: SecuritySettings): string {
 }
 
 export function isSecuritySettings(value: unknown): value is SecuritySettings {
-  const { policy, audit, personalData, multiSignatures, ...unknown } = fieldsOf(value);
+  const { policy, audit, personalData, multiSignatures, revoked = [], ...unknown } = fieldsOf(value);
   return (
     Object.keys(unknown).length === 0 &&
     (policy === null || isText(policy, LIMITS.configBytes)) &&
     isAuditRequirements(audit) &&
     typeof personalData === 'boolean' &&
-    typeof multiSignatures === 'boolean'
+    typeof multiSignatures === 'boolean' &&
+    Array.isArray(revoked) &&
+    revoked.length <= SECURITY_LIMITS.revokedKeys &&
+    revoked.every(isRevokedKey)
+  );
+}
+
+function isRevokedKey(value: unknown): boolean {
+  const { name, sha256, expires, ...unknown } = fieldsOf(value);
+  return (
+    Object.keys(unknown).length === 0 &&
+    isText(name, SECURITY_LIMITS.revokedNameLength) &&
+    /^[0-9a-f]{64}$/.test(String(sha256)) &&
+    typeof sha256 === 'string' &&
+    Number.isSafeInteger(expires)
+  );
+}
+
+/** A revocation is kept for this long after the certificate has expired, in case a clock is wrong. */
+const REVOCATION_GRACE_MS = 30 * 86_400_000;
+
+/**
+ * Adds revocations, and drops those of certificates that have long expired.
+ * @throws HS-1008 if there are too many.
+ */
+export function withRevocations(
+  settings: SecuritySettings,
+  keys: readonly RevokedKey[],
+  now: number,
+): SecuritySettings {
+  const { revoked: present = [], ...rest } = settings;
+  const all = [...present, ...keys].filter(({ expires }) => expires + REVOCATION_GRACE_MS > now);
+  const latest = new Map(all.toSorted((a, b) => a.expires - b.expires).map((key) => [key.sha256, key]));
+  const revoked = [...latest.values()].toSorted((a, b) => (a.sha256 < b.sha256 ? -1 : 1));
+  if (revoked.length <= SECURITY_LIMITS.revokedKeys) return revoked.length === 0 ? rest : { ...rest, revoked };
+  throw new HyperSyncError(
+    codes.limitExceeded,
+    `A cluster can hold ${SECURITY_LIMITS.revokedKeys} revocations of certificates that have not expired.`,
+    {
+      hint: "List the key in every member's token file instead, or change the CA. Issue certificates for a shorter time.",
+    },
   );
 }
 

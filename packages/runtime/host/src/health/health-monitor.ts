@@ -40,7 +40,7 @@ export interface MonitorDeps
 /** What a networked node knows about itself beyond its epoch. */
 export interface Reporting {
   readonly runtimeVersion: string;
-  /** The address on which the node listens for peers. */
+  /** The address at which peers reach the node. */
   readonly address: string;
 }
 

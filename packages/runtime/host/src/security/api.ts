@@ -21,6 +21,7 @@ export const SECURITY_PROBLEM_KINDS = [
   'setting-unmet',
   'recovery-admin',
   'audit-file',
+  'certificate-expiring',
 ] as const;
 
 /** A condition of one member that an operator must act on. */

@@ -1,4 +1,4 @@
-import { generateKeyPairSync, X509Certificate } from 'node:crypto';
+import { generateKeyPairSync, X509Certificate, type KeyObject } from 'node:crypto';
 import { isIP } from 'node:net';
 import { domainToASCII } from 'node:url';
 import { systemClock, systemRandom, type Clock, type Random } from '@hypersync/base';
@@ -26,6 +26,8 @@ export interface IssuedCertificates {
 }
 
 const DAY_MS = 86_400_000;
+/** A certificate starts this long before it is issued, to allow for clock skew. */
+export const BACKDATING_MS = 3_600_000;
 const AUTHORITY = 'HyperSync cluster authority';
 
 /**
@@ -54,32 +56,84 @@ export function issueCertificates(options: {
   const { nodes, clients = [], days = 825, clock = systemClock, random = systemRandom } = options;
   const { authoritySources = { certificate: 'authority.certificate', key: 'authority.key' } } = options;
   const now = clock.now();
-  const from = now - 3_600_000; // Backdated to allow for clock skew.
-  const issue = (commonName: string, extensions: readonly Extension[], to: number, signer: Signer | null): KeyPair => {
-    const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-    const serial = Uint8Array.of(1, ...random.bytes(15));
-    const certificate = signCertificate(
-      { serial, commonName, publicKey, extensions, notBefore: wholeSeconds(from), notAfter: wholeSeconds(to) },
-      signer ?? { key: privateKey, certificate: null },
-    );
-    return { certificate, key: privateKey.export({ type: 'pkcs8', format: 'pem' }) as string };
-  };
-  const authority = options.authority ?? issue(AUTHORITY, authorityExtensions(), from + 3650 * DAY_MS, null);
+  const authority = options.authority ?? createAuthority(AUTHORITY, now, random);
   const issuer = openAuthority(authority, authoritySources, now);
-  const leaf = (name: string, extensions: readonly Extension[]): [string, KeyPair] => {
-    const { certificate, key } = issue(name, extensions, Math.min(from + days * DAY_MS, issuer.expires), issuer);
-    return [name, { certificate: certificate + issuer.intermediates, key }];
+  const validity = { from: now - BACKDATING_MS, to: now - BACKDATING_MS + days * DAY_MS };
+  const leaf = (subject: Subject): [string, KeyPair] => {
+    const { privateKey, publicKey } = newTlsKeys();
+    return [
+      subject.name,
+      { certificate: signLeaf(issuer, subject, publicKey, validity, random), key: pemOf(privateKey) },
+    ];
   };
-  // A member acts as TLS server and client. A client certificate lacks the server usage, so it cannot pose as a node.
-  const { serverAuth, clientAuth } = KEY_PURPOSES;
   return {
     authority,
-    nodes: new Map(
-      nodes.map(({ id, hosts }) => leaf(id, leafExtensions([serverAuth, clientAuth], nodeUri(id), hosts))),
-    ),
-    clients: new Map(clients.map((client) => leaf(client.name, leafExtensions([clientAuth], clientUri(client), [])))),
+    nodes: new Map(nodes.map(({ id, hosts }) => leaf(nodeSubject(id, hosts)))),
+    clients: new Map(clients.map((client) => leaf(clientSubject(client)))),
   };
 }
+
+/** Whom a certificate is for. */
+export interface Subject {
+  readonly name: string;
+  readonly uri: string;
+  /** DNS names and IP addresses. */
+  readonly hosts: readonly string[];
+  readonly purposes: readonly (keyof typeof KEY_PURPOSES)[];
+}
+
+/** A period in ms since the Unix epoch. */
+interface Validity {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** A member acts as TLS server and client. */
+export function nodeSubject(id: NodeId, hosts: readonly string[]): Subject {
+  return { name: id, uri: nodeUri(id), hosts, purposes: ['serverAuth', 'clientAuth'] };
+}
+
+/** A client certificate lacks the server usage, so it cannot pose as a node. */
+export function clientSubject(client: ClientIdentity): Subject {
+  return { name: client.name, uri: clientUri(client), hosts: [], purposes: ['clientAuth'] };
+}
+
+/** Creates a CA that is valid for ten years. */
+export function createAuthority(commonName: string, now: number, random: Random): KeyPair {
+  const { privateKey, publicKey } = newTlsKeys();
+  const from = now - BACKDATING_MS;
+  const request = { commonName, publicKey, extensions: authorityExtensions(), serial: newSerial(random) };
+  const dates = { notBefore: wholeSeconds(from), notAfter: wholeSeconds(from + 3650 * DAY_MS) };
+  const certificate = signCertificate({ ...request, ...dates }, { key: privateKey, certificate: null });
+  return { certificate, key: pemOf(privateKey) };
+}
+
+/** Signs a public key, and returns the certificate with any intermediates. It ends no later than the CA's. */
+export function signLeaf(
+  authority: Authority,
+  subject: Subject,
+  publicKey: KeyObject,
+  { from, to }: Validity,
+  random: Random,
+): string {
+  const request = {
+    commonName: subject.name,
+    publicKey,
+    extensions: leafExtensions(subject),
+    serial: newSerial(random),
+  };
+  const dates = { notBefore: wholeSeconds(from), notAfter: wholeSeconds(Math.min(to, authority.expires)) };
+  return signCertificate({ ...request, ...dates }, authority) + authority.intermediates;
+}
+
+/** Generates an ECDSA P-256 key pair. */
+export function newTlsKeys(): { readonly privateKey: KeyObject; readonly publicKey: KeyObject } {
+  return generateKeyPairSync('ec', { namedCurve: 'P-256' });
+}
+
+export const pemOf = (privateKey: KeyObject): string => privateKey.export({ type: 'pkcs8', format: 'pem' }) as string;
+
+const newSerial = (random: Random): Uint8Array => Uint8Array.of(1, ...random.bytes(15));
 
 /** Whether PEM text starts with the certificate of a CA that `issueCertificates` created. */
 export function isGeneratedAuthority(certificate: string): boolean {
@@ -93,14 +147,15 @@ export function isGeneratedAuthority(certificate: string): boolean {
 /** Certificates must not have fractional seconds (RFC 5280, 4.1.2.5.2). */
 const wholeSeconds = (ms: number): Date => new Date(Math.floor(ms / 1000) * 1000);
 
-interface Authority extends Signer {
+export interface Authority extends Signer {
   /** The CA's chain without the root, as PEM. It follows each certificate that the CA issues. */
   readonly intermediates: string;
   /** When the first certificate of the chain expires, in ms since the Unix epoch. */
   readonly expires: number;
 }
 
-function openAuthority(authority: KeyPair, sources: KeyPair, now: number): Authority {
+/** @throws HS-2202 if the pair is not a CA's certificate and key, or has expired. */
+export function openAuthority(authority: KeyPair, sources: KeyPair, now: number): Authority {
   const all = readCertificates({ pem: authority.certificate, source: sources.certificate });
   const key = readPrivateKey({ pem: authority.key, source: sources.key });
   const matching = all.filter((one) => one.checkPrivateKey(key));
@@ -135,12 +190,12 @@ function authorityExtensions(): readonly Extension[] {
   ];
 }
 
-function leafExtensions(purposes: string[], uri: string, hosts: readonly string[]): readonly Extension[] {
+function leafExtensions({ purposes, uri, hosts }: Subject): readonly Extension[] {
   const { x509 } = loadX509();
   return [
     new x509.BasicConstraintsExtension(false, undefined, true),
     new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
-    new x509.ExtendedKeyUsageExtension(purposes),
+    new x509.ExtendedKeyUsageExtension(purposes.map((purpose) => KEY_PURPOSES[purpose])),
     new x509.SubjectAlternativeNameExtension([{ type: 'url', value: uri }, ...hosts.map(generalNameOf)]),
   ];
 }

@@ -15,7 +15,12 @@ import { POLICY_ADMINISTRATION } from './enforcement.ts';
 export function applyChange(settings: SecuritySettings, change: SecurityChange): SecuritySettings {
   const audit = { ...settings.audit, ...change.audit };
   const sorted = (prefixes: readonly string[]): readonly string[] => [...new Set(prefixes)].sort();
-  return { ...settings, ...change, audit: { ...audit, reads: sorted(audit.reads), writes: sorted(audit.writes) } };
+  const { revoked = [], ...changed } = { ...settings, ...change };
+  return {
+    ...changed,
+    audit: { ...audit, reads: sorted(audit.reads), writes: sorted(audit.writes) },
+    ...(revoked.length > 0 && { revoked }),
+  };
 }
 
 /** Returns a warning for each new audit prefix that looks like a pattern or a list. */

@@ -10,6 +10,7 @@ import {
   type Log,
   type Node,
   type NodeSecurity,
+  type RevokedKey,
   type SecurityAuthor,
   type SecurityChange,
   type SecurityPlan,
@@ -50,6 +51,8 @@ export interface SecurityDeps extends EnforcementDeps {
   readonly warningsAbout?: (policy: Policy) => Promise<readonly string[]>;
   /** Returns the problems that other parts of the node have found. */
   readonly otherProblems?: () => readonly SecurityProblem[];
+  /** Makes the listeners refuse these keys, in place of the ones before. */
+  readonly revoke?: (keys: readonly RevokedKey[]) => void;
 }
 
 /** Settings from an epoch record. */
@@ -177,6 +180,7 @@ export class ServedSecurity implements NodeSecurity, Disposable {
     const decided = settings && { settings, digest: securityDigest(settings) };
     if (decided !== undefined && decided.digest !== this.#decided?.digest) {
       this.#decided = decided;
+      this.#deps.revoke?.(decided.settings.revoked ?? []);
       // A member that has caught up may have skipped the epoch in which the settings changed.
       const isPrepared = cause === 'epoch' && this.#prepared?.digest === decided.digest;
       // A node that is stopping can still enter an epoch, but its store no longer answers.
@@ -217,8 +221,10 @@ export class ServedSecurity implements NodeSecurity, Disposable {
   #announce({ settings, digest }: Decided, epoch: number): void {
     const event = 'access.settings-changed';
     const policy = settings.policy === null ? null : sha256Hex(toUtf8(settings.policy));
+    const { revoked = [], ...others } = settings;
     const facts = {
-      ...settings,
+      ...others,
+      ...(revoked.length > 0 && { revoked: revoked.map(({ name }) => name) }),
       audit: { ...settings.audit },
       policy,
       epoch,

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Api } from '@hypersync/api';
 import { errorFrom, systemClock, type Clock } from '@hypersync/base';
-import type { AuditLog, Log, NewNode, SecurityProblem } from '@hypersync/host';
+import type { AuditLog, Log, NewNode, RevokedKey, SecurityProblem } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/settings';
 import type { ClientService, ClientToken, Credentials } from '@hypersync/network';
 import { checkHandshake, checkTls, readTokens } from '../configuration/check-start.ts';
@@ -43,6 +43,8 @@ export class AccessReloader {
   #seen: Access | string;
   /** The last failure that was logged, so that polling does not repeat it. */
   #refusal: string | null = null;
+  /** What the cluster has revoked. These entries come last, so that no line of the file overrides them. */
+  #revoked: readonly ClientToken[] = [];
   readonly #expiry: ExpiryWarning;
   #queue = Promise.resolve();
 
@@ -59,20 +61,34 @@ export class AccessReloader {
     return this.#current.credentials;
   }
 
-  /** The access list in force; null if no token file is configured. */
+  /** The access list in force; null if no token file is configured and no key is revoked. */
   get tokens(): readonly ClientToken[] | null {
-    return this.#current.tokens;
+    const { credentials, tokens } = this.#current;
+    // Without TLS there are no certificates, and a list would lock out the clients that have no token.
+    return credentials === null || this.#revoked.length === 0 ? tokens : [...(tokens ?? []), ...this.#revoked];
   }
 
-  /** The last reload, if it failed. */
+  /** The last reload if it failed, and a certificate that is about to expire. */
   get problems(): readonly SecurityProblem[] {
-    return this.#refusal === null ? [] : [{ kind: 'credentials-refused', message: this.#refusal }];
+    const expiring = this.#expiry.warning;
+    return [
+      ...(this.#refusal === null ? [] : [{ kind: 'credentials-refused', message: this.#refusal } as const]),
+      ...(expiring === null ? [] : [{ kind: 'certificate-expiring', message: expiring } as const]),
+    ];
+  }
+
+  /** Makes the listeners refuse these keys, also on the connections that are open. */
+  revoke(keys: readonly RevokedKey[]): void {
+    const revoked = keys.map(({ name, sha256 }): ClientToken => ({ name, sha256, role: 'none' }));
+    if (isDeepStrictEqual(revoked, this.#revoked)) return;
+    this.#revoked = revoked;
+    if (this.credentials !== null) this.#apply(this.#listeners, { credentials: null, tokens: this.tokens ?? [] });
   }
 
   /** Adds listeners once they are open, and gives them what is in force, which may have changed while they opened. */
   attach(listeners: Listeners): void {
     this.#listeners = { ...this.#listeners, ...listeners };
-    this.#apply(listeners, this.#current);
+    this.#apply(listeners, { ...this.#current, tokens: this.tokens });
   }
 
   /** Starts polling. Returns a function that stops it. */
@@ -131,7 +147,7 @@ export class AccessReloader {
     const changes = { credentials: changed('credentials'), tokens: changed('tokens') };
     checkTls(this.#configuration, changes.credentials, clock.now());
     await checkHandshake(this.#configuration, changes.credentials);
-    this.#apply(this.#listeners, changes);
+    this.#apply(this.#listeners, { ...changes, tokens: changes.tokens && [...changes.tokens, ...this.#revoked] });
     this.#current = next;
     this.#refusal = null;
     const access = (next.tokens ?? []).map(({ name, role }) => `${role} ${name}`);

@@ -3,7 +3,7 @@ import { DEFAULT_SECURITY, type AuditLog, type Log, type SecurityProblem } from 
 import type { NodeConfiguration } from '@hypersync/settings';
 import { ServedSecurity, type OwnPolicy, type SecurityDeps } from '../security/served-security.ts';
 
-interface OwnSettingsDeps {
+interface OwnSettingsDeps extends Pick<SecurityDeps, 'revoke'> {
   readonly audit: AuditLog;
   readonly log: Log;
   readonly opened: AsyncDisposableStack;

@@ -171,7 +171,8 @@ async function openAccessControl(
   opened.defer(access.watch());
   opened.defer(onReload(() => void access.reload()));
   const otherProblems = (): readonly SecurityProblem[] => [...access.problems, ...problems()];
-  const security = await openSecurity(configuration, { audit, log, opened, onReload, otherProblems });
+  const revoke = access.revoke.bind(access);
+  const security = await openSecurity(configuration, { audit, log, opened, onReload, otherProblems, revoke });
   return { audit, access, security };
 }
 

@@ -80,8 +80,9 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
       weight: count('Voting weight.'),
       peer: refOrNull('Peer', 'Connection state; null for the responding node.'),
       address: text('Its `host:port` for peers, or empty if that is unknown. Only the list of members has it.'),
+      publicKey: text('Its signing key as hex, or empty if it has none. Only the list of members has it.'),
     },
-    ['address'],
+    ['address', 'publicKey'],
   ),
   Peer: object('State of the connection from this node to a peer.', {
     connected: flag('Whether the peer is connected.'),

@@ -28,6 +28,17 @@ const SETTINGS = {
   audit: object("What every member's audit log must do.", AUDIT),
   personalData: flag('Whether personal data is on.'),
   multiSignatures: flag('Whether multi-signatures are on.'),
+  revoked: {
+    ...list(
+      object('A revoked key.', {
+        name: { ...text('Whose key it is.'), maxLength: SECURITY_LIMITS.revokedNameLength },
+        sha256: { ...text('The digest of the public key (SPKI, DER), as hex.'), pattern: '^[0-9a-f]{64}$' },
+        expires: count('When its certificates have expired, in ms since the Unix epoch.'),
+      }),
+      'The keys whose certificates no member accepts from a client. It is absent if there are none.',
+    ),
+    maxItems: SECURITY_LIMITS.revokedKeys,
+  },
 };
 
 const SOURCE = choice(['cluster', 'files'], "Whether the log or each member's files decide the settings.");
@@ -52,7 +63,7 @@ const REPORT = {
 };
 
 export const SECURITY_SCHEMAS: Readonly<Record<string, Schema>> = {
-  SecuritySettings: object('The settings on which all members must agree.', SETTINGS),
+  SecuritySettings: object('The settings on which all members must agree.', SETTINGS, ['revoked']),
   SecurityReport: object('The state of the security settings on this node.', REPORT),
   SecurityState: object('The security settings in force on this node.', {
     ...REPORT,

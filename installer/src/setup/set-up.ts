@@ -1,0 +1,114 @@
+/** @file `hyper-install --init` and `--join`, which install and then run the runtime's command of that name. */
+import { codes, decodeUserText, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
+import {
+  DESCRIPTION,
+  formatInvitation,
+  IssuerClient,
+  parseInvitation,
+  type Invitation,
+} from '@hypersync/base/enrollment';
+import { decode, record, text } from '@hypersync/base/shape';
+import { parseTier, tierName } from '@hypersync/manifest';
+import { namesIn } from '@hypersync/store';
+import type { Setup } from '../command-line/request.ts';
+import { install, type InstallFlags } from '../commands/install.ts';
+import type { Context } from '../context.ts';
+import { readInputText } from '../input-file.ts';
+import { installedTier } from '../installed.ts';
+import type { Result } from '../report.ts';
+import { refuseUnusableRoot } from '../services/release-units.ts';
+import { isSystemdRunning } from '../services/systemd.ts';
+import { CONFIG_FOLDER, keepSources } from './keep-sources.ts';
+
+const RESULT = record<{ kind: string }>({ kind: text });
+
+export async function setUp(context: Context, flags: InstallFlags, setup: Setup): Promise<number> {
+  const { environment, report, store } = context;
+  const invitation = setup.kind === 'join' ? await readInvitation(context, setup.file) : null;
+  refuseUnsuitableHost(context, `--${setup.kind}`);
+
+  // The cluster decides when a member's host is upgraded, so a repeated command installs nothing.
+  if (isEnrolled(context) && installedTier(context) !== null) {
+    report.progress({ event: 'note', message: 'This host is already set up, so its installation stays as it is.' });
+  } else {
+    const installing = withResultAsNote(context);
+    await (invitation === null ? install(installing, flags) : installForCluster(installing, flags, invitation));
+    await keepSources(context);
+  }
+
+  const { exitCode, stdout } = await environment.runRuntime!({
+    launcher: `${store.root}/bin/hypersync`,
+    args: [
+      ...(invitation === null ? ['init'] : ['join', '-']),
+      ...setup.args,
+      `--output=${report.form === 'text' ? 'text' : 'json'}`,
+    ],
+    input: invitation === null ? '' : formatInvitation(invitation),
+    stderr: environment.stderr,
+    signal: environment.interrupted,
+  });
+  const result = decode(toUtf8(stdout), RESULT);
+  if (result !== null) report.result(result as Result, '');
+  else if (report.form === 'text') environment.stdout.write(stdout);
+  return exitCode;
+}
+
+async function readInvitation({ environment }: Context, file: string): Promise<Invitation> {
+  if (/^hsi1\.[\w-]{20}/.test(file))
+    throw new HyperSyncError(codes.invalidUsage, 'An invitation is a secret, and other users can see arguments.', {
+      hint: 'Put it in a file, or pass --join - and send it on standard input.',
+    });
+  if (file !== '-') {
+    const path = file.startsWith('/') ? file : `${environment.cwd}/${file}`;
+    return parseInvitation(readInputText(environment, path, LIMITS.keyFileBytes), file);
+  }
+  const source = 'Standard input';
+  return parseInvitation(decodeUserText(await environment.readStdin!(LIMITS.keyFileBytes), source), source);
+}
+
+function refuseUnsuitableHost(context: Context, flag: string): void {
+  if (!context.environment.machine.isAdministrator)
+    throw new HyperSyncError(codes.hostNotReady, `${flag} needs root.`, { hint: 'Run the command with sudo.' });
+  if (!isSystemdRunning(context))
+    throw new HyperSyncError(codes.hostNotReady, `${flag} needs systemd, which does not run on this host.`, {
+      hint: `Install without ${flag}, and use hypersync certs and hypersync serve.`,
+    });
+  refuseUnusableRoot(context.store.root);
+}
+
+function isEnrolled({ environment: { fs } }: Context): boolean {
+  return namesIn(fs, CONFIG_FOLDER).some(
+    (name) =>
+      fs.stat(`${CONFIG_FOLDER}/${name}`)?.kind === 'directory' &&
+      fs.stat(`${CONFIG_FOLDER}/${name}/enrollment.json`) !== null,
+  );
+}
+
+/** The command has one result, which is the runtime's. */
+function withResultAsNote(context: Context): Context {
+  const { report } = context;
+  const result = (_: Result, lines: string): void => report.progress({ event: 'note', message: lines.split('\n')[0]! });
+  return { ...context, report: { ...report, result } };
+}
+
+/** The cluster chooses among the vendor's releases. Where they come from, and who must have signed them, it cannot. */
+async function installForCluster(context: Context, flags: InstallFlags, invitation: Invitation): Promise<number> {
+  const { environment, settings, store } = context;
+  const issuer = await IssuerClient.pinned(invitation.issuer, invitation.authority, environment.interrupted);
+  const cluster = await issuer.post('/v1/describe', { id: invitation.id, secret: invitation.secret }, DESCRIPTION);
+  const tier = parseTier(cluster.tier);
+  if (settings.tier !== null && parseTier(settings.tier) !== tier)
+    throw new HyperSyncError(codes.invalidUsage, `The cluster runs ${tierName(tier)}, not the tier that was given.`, {
+      hint: 'Leave out --tier. A joining host installs the tier of its cluster.',
+    });
+
+  const hasOwn = settings.license !== null || (installedTier(context) === tier && store.readLicense() !== null);
+  const license =
+    hasOwn || cluster.license === null ? settings.license : { text: cluster.license, source: 'the cluster' };
+  const wanted = {
+    release: String(cluster.release),
+    ...(cluster.channel !== null && { channel: cluster.channel }),
+    isAsked: true,
+  };
+  return install({ ...context, settings: { ...settings, tier, license } }, { yes: flags.yes, wanted });
+}

@@ -1,0 +1,81 @@
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { readUserFile } from '@hypersync/base';
+import { expect, it } from 'vitest';
+import type { RuntimeRequest } from '../../src/environment.ts';
+import { ServiceHost } from './service-host.ts';
+
+const RESULT = { schemaVersion: 1, kind: 'enrollment', node: 'a' };
+
+async function createHost(exitCode = 0) {
+  const host = await ServiceHost.create();
+  const runs: RuntimeRequest[] = [];
+  const runRuntime = async (request: RuntimeRequest) => {
+    runs.push(request);
+    return { exitCode, stdout: request.args.includes('--output=json') ? JSON.stringify(RESULT) : 'Ready.\n' };
+  };
+  host.overrides = { ...host.overrides, runRuntime };
+  return { host, runs };
+}
+
+it("--init installs, passes its flags on, and prints only the runtime's result", async () => {
+  const { host, runs } = await createHost();
+  const { code, json } = await host.json('--tier', 'core', '--init', '--expect', '4', '--name', '-x');
+  expect([code, json, host.current]).toEqual([0, RESULT, 'generations/1']);
+  expect(runs).toMatchObject([{ args: ['init', '--name=-x', '--expect=4', '--output=json'] }]);
+});
+
+it("--init exits with the runtime's code", async () => {
+  const { host } = await createHost(78);
+  expect((await host.run('--tier', 'core', '--init')).code).toBe(78);
+});
+
+it("a repeated --init does not upgrade a member's host", async () => {
+  const { host, runs } = await createHost();
+  await host.run('--tier', 'core', '--init');
+  await host.put('/etc/hypersync/a/enrollment.json', '{}');
+  await host.publishUnits('2.0.0');
+  expect(await host.run('--tier', 'core', '--init')).toMatchObject({ code: 0, stdout: 'Ready.\n' });
+  expect([host.current, runs.length]).toEqual(['generations/1', 2]);
+});
+
+it('--init saves the registry, its token and the proxy for the updater', async () => {
+  const { host } = await createHost();
+  host.overrides = { ...host.overrides, readUserFile, env: { HTTPS_PROXY: 'http://proxy.example:3128' } };
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'setup-'));
+  const token = join(folder.path, 'token');
+  writeFileSync(token, 'secret', { mode: 0o600 });
+  const { code, stderr } = await host.run(
+    '--tier',
+    'core',
+    '--init',
+    '--registry',
+    'https://mirror.example',
+    '--token-file',
+    token,
+  );
+  expect(code, stderr).toBe(0);
+  expect(host.read('/etc/hypersync/install.yaml')).toBe(
+    'registry: "https://mirror.example"\ntoken_file: "registry.token"\n',
+  );
+  expect(host.read('/etc/hypersync/updater.env')).toBe("HTTPS_PROXY='http://proxy.example:3128'\n");
+  expect(host.read('/etc/hypersync/registry.token')).toBe('secret');
+  for (const name of ['registry.token', 'updater.env'])
+    expect(host.disk.stat(`/etc/hypersync/${name}`)!.mode & 0o777).toBe(0o600);
+});
+
+it.each([
+  [['--tier', 'core', '--name', 'a'], "'--name' needs --init or --join"],
+  [['--join', 'file', '--expect', '4'], "'--expect' needs --init"],
+  [['--join', 'file', '--init'], 'cannot be used with'],
+  [['--join', 'file', '--release', '1'], 'cannot be used with'],
+  [['--join', 'file'], 'contains no invitation'],
+  [['--join', `hsi1.${'e'.repeat(40)}`], 'is a secret'],
+  [['--tier', 'core', '--init', '--root', '/home/a'], 'cannot see /home'],
+])('%j is refused before anything is installed', async (argv, message) => {
+  const { host, runs } = await createHost();
+  host.file('/tmp/file', 'hello');
+  expect((await host.run(...argv)).stderr).toContain(message);
+  expect([host.opened, runs]).toEqual([[], []]);
+});

@@ -1,0 +1,135 @@
+/** @file Requests to the issuer of a cluster. */
+import { X509Certificate } from 'node:crypto';
+import type { IncomingMessage } from 'node:http';
+import { request, type RequestOptions } from 'node:https';
+import type { PeerCertificate } from 'node:tls';
+import { HyperSyncError, isHyperSyncError } from '../error.ts';
+import { codes } from '../errors/codes.ts';
+import { describeError, type ErrorCode } from '../errors/table.ts';
+import { LIMITS } from '../limits.ts';
+import { decode, record, text, textUpTo, type Shape } from '../shape.ts';
+import { authorityHash } from './invitation.ts';
+
+/** The name in the issuer's certificate. The CA also signs for members, which must not receive any secret. */
+export const ISSUER_URI = 'urn:hypersync:issuer';
+
+const CONNECT_MS = 10_000;
+/** The issuer may ask the members and probe the caller's ports before it answers. */
+const ANSWER_MS = 45_000;
+
+const AUTHORITY = record<{ certificate: string }>({ certificate: textUpTo(LIMITS.keyFileBytes) });
+const PROBLEM = record<Record<'code' | 'message' | 'hint', string>>({ code: text, message: text, hint: text });
+
+interface Answer {
+  readonly status: number;
+  readonly body: Buffer;
+  readonly localHost: string;
+}
+
+export class IssuerClient {
+  /** The issuer's `host:port`. */
+  readonly address: string;
+  /** The CAs that the issuer must have a certificate from, as PEM. */
+  readonly authorities: string;
+  readonly #signal: AbortSignal;
+  #localHost: string | null = null;
+
+  constructor(address: string, authorities: string, signal: AbortSignal) {
+    this.address = address;
+    this.authorities = authorities;
+    this.#signal = signal;
+  }
+
+  /**
+   * Fetches the issuer's CA and checks it against a hash. No secret is sent until then.
+   * @throws HS-2901 if it is another CA, and HS-2903 if the issuer is unreachable.
+   */
+  static async pinned(address: string, authority: string, signal: AbortSignal): Promise<IssuerClient> {
+    const { body } = await exchange(address, { path: '/v1/authority', rejectUnauthorized: false, signal });
+    const certificate = firstCertificate(decode(body, AUTHORITY)?.certificate ?? '');
+    if (certificate === null) throw wrongCluster(`The server at ${address} is not the issuer of a HyperSync cluster.`);
+    if (authorityHash(certificate) === authority) return new IssuerClient(address, certificate, signal);
+    throw wrongCluster(`The issuer at ${address} belongs to another cluster: its CA does not have the expected hash.`);
+  }
+
+  /** The address of this host from which the last request was sent. */
+  get localHost(): string | null {
+    return this.#localHost;
+  }
+
+  /** @throws The issuer's error, HS-2901 if another server answers, and HS-2903 if none does. */
+  async post<T>(path: string, content: object, shape: Shape<T>): Promise<T> {
+    const headers = { 'content-type': 'application/json' };
+    const options = { method: 'POST', path, headers, ca: this.authorities, checkServerIdentity, signal: this.#signal };
+    const { status, body, localHost } = await exchange(this.address, options, JSON.stringify(content));
+    this.#localHost = localHost;
+    const value = status === 200 ? decode(body, shape) : null;
+    if (value !== null) return value;
+
+    const problem = decode(body, PROBLEM);
+    if (problem === null)
+      throw new HyperSyncError(codes.issuerUnreachable, `The issuer at ${this.address} gave an unusable answer.`);
+    const code = describeError(problem.code) === null ? codes.enrollmentRefused : (problem.code as ErrorCode);
+    throw new HyperSyncError(code, problem.message, { hint: problem.hint });
+  }
+}
+
+/** Drops any further certificates, which the hash does not cover. */
+function firstCertificate(pem: string): string | null {
+  try {
+    return new X509Certificate(pem).toString();
+  } catch {
+    return null;
+  }
+}
+
+function checkServerIdentity(_host: string, { subjectaltname }: PeerCertificate): Error | undefined {
+  if (subjectaltname === `URI:${ISSUER_URI}`) return undefined;
+  return Object.assign(new Error('its certificate is not that of an issuer'), { code: 'CERT_NOT_OF_ISSUER' });
+}
+
+async function exchange(address: string, options: RequestOptions, content?: string): Promise<Answer> {
+  try {
+    const sent = request(`https://${address}`, { ...options, agent: false, minVersion: 'TLSv1.3' });
+    const giveUpAfter = (ms: number): NodeJS.Timeout =>
+      setTimeout(() => sent.destroy(new Error(`there was no answer within ${ms / 1000} s`)), ms);
+    using connecting = giveUpAfter(CONNECT_MS);
+    using _ = giveUpAfter(ANSWER_MS);
+    sent.once('socket', (socket) => socket.once('secureConnect', () => clearTimeout(connecting)));
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      sent.once('response', resolve).on('error', reject).end(content);
+    });
+    const localHost = response.socket.localAddress ?? '';
+    return { status: response.statusCode ?? 500, body: await bodyOf(response), localHost };
+  } catch (cause) {
+    if (isHyperSyncError(cause) || options.signal?.aborted === true) throw cause;
+    throw connectionError(address, cause as NodeJS.ErrnoException);
+  }
+}
+
+async function bodyOf(response: IncomingMessage): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    size += chunk.length;
+    if (size > LIMITS.enrollmentMessageBytes) throw new Error('its answer is too large');
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
+}
+
+function connectionError(address: string, cause: NodeJS.ErrnoException): HyperSyncError {
+  const { code = '', message } = cause;
+  if (code === 'CERT_NOT_YET_VALID' || code === 'CERT_HAS_EXPIRED')
+    return new HyperSyncError(
+      codes.issuerUnreachable,
+      `The certificate of the issuer at ${address} is not valid at this host's time, ${new Date().toISOString()}.`,
+      { hint: "Correct this host's clock, and try again.", cause },
+    );
+  if (/CERT|SIGNATURE/.test(code))
+    return wrongCluster(`The server at ${address} is not the issuer of this cluster: ${message}.`);
+  const reason = message === '' ? code : message;
+  return new HyperSyncError(codes.issuerUnreachable, `The issuer at ${address} is unreachable: ${reason}.`, { cause });
+}
+
+const wrongCluster = (message: string): HyperSyncError => new HyperSyncError(codes.wrongCluster, message);

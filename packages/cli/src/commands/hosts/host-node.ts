@@ -1,0 +1,160 @@
+/** @file The files of a node that `hypersync init` or `join` has set up. */
+import { createPublicKey } from 'node:crypto';
+import { chmodSync, chownSync, existsSync, mkdirSync, readdirSync } from 'node:fs';
+import { cannotWrite, codes, HyperSyncError, LIMITS, readUserText } from '@hypersync/base';
+import { authorityHash, IssuerClient } from '@hypersync/base/enrollment';
+import { oneOf, record, text } from '@hypersync/base/shape';
+import { IssuerFolder, MemberClient, readRecord, writeOwned, writeRecord, type Place } from '@hypersync/enrollment';
+import { API_PORT_OFFSET } from '@hypersync/enrollment/ports';
+import { parseAddress } from '@hypersync/network';
+import { certificatesIn, newTlsKeys, pemOf } from '@hypersync/network/issuing';
+import { newSigningKey } from '@hypersync/server/configuration';
+import { CONFIG_ROOT, ENROLLMENT_FILE, serviceNames } from '../../host-nodes.ts';
+
+export const CLIENT_PORT_OFFSET = 100;
+export const ISSUER_PORT_OFFSET = 443;
+export const HOST_ISSUER = new IssuerFolder('/var/lib/hypersync-issuer');
+
+export interface Enrollment {
+  /** The peer address with which the host has joined. */
+  readonly address: string;
+  /** The `host:port` of the issuer. */
+  readonly issuer: string;
+  /** `founding` waits for other founders. `joining` remains only if a command was cut off. */
+  readonly stage: 'joining' | 'founding' | 'member';
+}
+
+const ENROLLMENT = record<Enrollment>({ address: text, issuer: text, stage: oneOf('joining', 'founding', 'member') });
+
+/** The node's group may read its files, and nobody else. */
+const FILE_MODE = 0o640;
+
+export class HostNode {
+  readonly name: string;
+  readonly folder: string;
+  readonly configuration: string;
+  readonly dataDir: string;
+  readonly clusterFile: string;
+
+  constructor(name: string) {
+    this.name = name;
+    this.folder = `${CONFIG_ROOT}/${name}`;
+    this.configuration = `${this.folder}/node.yaml`;
+    this.dataDir = `/var/lib/hypersync-nodes/${name}`;
+    this.clusterFile = `/var/lib/hypersync-clusters/${name}/cluster.json`;
+  }
+
+  static find(): HostNode | null {
+    const [name] = serviceNames(ENROLLMENT_FILE);
+    return name === undefined ? null : new HostNode(name);
+  }
+
+  /** @throws HS-2906 if the host has none. */
+  static require(): HostNode {
+    const node = HostNode.find();
+    if (node !== null) return node;
+    throw new HyperSyncError(codes.hostNotReady, 'This host has no node from hypersync init or hypersync join.', {
+      hint: 'For a node from hypersync certs, use that command for certificates, and hypersync members remove and hypersync wipe to take it out.',
+    });
+  }
+
+  /** Whether the node has been in a cluster. */
+  get hasData(): boolean {
+    const epochs = `${this.dataDir}/epochs`;
+    return existsSync(this.clusterFile) || (existsSync(epochs) && readdirSync(epochs).length > 0);
+  }
+
+  get enrollment(): Enrollment {
+    return readRecord(this.path(ENROLLMENT_FILE), ENROLLMENT)!;
+  }
+
+  updateEnrollment(change: Partial<Enrollment>): void {
+    writeRecord(this.path(ENROLLMENT_FILE), { ...this.enrollment, ...change }, FILE_MODE);
+  }
+
+  path(file: string): string {
+    return `${this.folder}/${file}`;
+  }
+
+  read(file: string): string {
+    return readUserText(this.path(file), LIMITS.keyFileBytes);
+  }
+
+  write(file: string, content: string): void {
+    writeOwned(this.path(file), content, FILE_MODE);
+  }
+
+  /** Creates the directory and the private keys. The enrollment is written last, and marks the rest as complete. */
+  create(enrollment: Enrollment, authorities: string, group: number): void {
+    try {
+      if (mkdirSync(CONFIG_ROOT, { recursive: true }) !== undefined) chmodSync(CONFIG_ROOT, 0o755);
+      mkdirSync(this.folder, { recursive: true, mode: 0o700 });
+      chownSync(this.folder, 0, group);
+      chmodSync(this.folder, 0o750);
+    } catch (cause) {
+      throw cannotWrite(this.folder, cause);
+    }
+    this.write('signing.key', newSigningKey());
+    this.write('node.key', pemOf(newTlsKeys().privateKey));
+    this.write('ca.crt', authorities);
+    this.write('api.tokens', '');
+    writeRecord(this.path(ENROLLMENT_FILE), enrollment, FILE_MODE);
+  }
+
+  /** Writes the certificates and the configuration with which the node starts. */
+  configure(place: Place): void {
+    this.write('ca.crt', place.authorities);
+    this.write('node.crt', place.certificate);
+    this.write('node.yaml', configurationText(this, place));
+  }
+
+  /** The public half of the node's TLS key, as PEM. */
+  get tlsKey(): string {
+    return createPublicKey(this.read('node.key')).export({ type: 'spki', format: 'pem' }) as string;
+  }
+
+  trusts(hash: string): boolean {
+    return certificatesIn(this.read('ca.crt')).some((certificate) => authorityHash(certificate.toString()) === hash);
+  }
+
+  issuerClient(signal: AbortSignal): MemberClient {
+    const issuer = new IssuerClient(this.enrollment.issuer, this.read('ca.crt'), signal);
+    return new MemberClient(issuer, this.read('signing.key'));
+  }
+}
+
+/** Returns where a node listens: on all interfaces, so that a NAT or a late address does no harm. */
+export function listenAddressesOf(address: string): Readonly<Record<'peers' | 'clients' | 'api', string>> {
+  const { port } = parseAddress(address);
+  return { peers: `[::]:${port}`, clients: `[::]:${port + CLIENT_PORT_OFFSET}`, api: `[::]:${port + API_PORT_OFFSET}` };
+}
+
+function configurationText(node: HostNode, { members, mechanism, joins }: Place): string {
+  const { address } = node.enrollment;
+  const { peers, clients, api } = listenAddressesOf(address);
+  return [
+    `# After a change, run: systemctl restart hypersync@${node.name}`,
+    '# The peers and the protocol matter only for the first start. From then on, the cluster decides them.',
+    'consensus:',
+    `  node_id: "${node.name}"`,
+    `  bind_address: "${peers}"`,
+    `  client_address: "${clients}"`,
+    `  api_address: "${api}" # the issuer and the other members expect it at the peer port + ${API_PORT_OFFSET}`,
+    `  data_dir: ${node.dataDir}`,
+    `  cluster_file: ${node.clusterFile}`,
+    '  refound: false',
+    ...(joins ? ['  join: true'] : []),
+    '  peers:',
+    ...members.map((one) => `    - { id: "${one.id}", address: "${one.address}", public_key: "${one.publicKey}" }`),
+    '  protocol:',
+    `    type: ${mechanism}`,
+    '  security:',
+    '    tls_enabled: true',
+    '    cert_file: node.crt',
+    '    key_file: node.key',
+    '    ca_file: ca.crt',
+    '    signing_key_file: signing.key',
+    '    api_tokens_file: api.tokens',
+    '',
+  ].join('\n');
+}

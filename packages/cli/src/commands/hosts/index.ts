@@ -1,0 +1,7 @@
+export { issueClient, listClients, revokeClient } from './clients.ts';
+export { init } from './init.ts';
+export { invite } from './invite.ts';
+export { retireAuthority, startIssuer, useIssuer } from './issuer.ts';
+export { join } from './join.ts';
+export { leave } from './leave.ts';
+export { renew } from './renew.ts';

@@ -1,0 +1,172 @@
+import { existsSync, lstatSync } from 'node:fs';
+import { codes, HyperSyncError, isHyperSyncError, LIMITS, readUserText } from '@hypersync/base';
+import { authorityHash, formatInvitation, parseInvitation, type Invitation } from '@hypersync/base/enrollment';
+import { createInvitation, deleteInvitation } from '@hypersync/enrollment';
+import { checkNodes } from '@hypersync/host';
+import { formatAddress, parseAddress } from '@hypersync/network';
+import { catalogOfHost } from '../../catalog.ts';
+import { absolute, integerFlag, usageError, type Context } from '../../context.ts';
+import { defaultMechanism } from '../../default-mechanism.ts';
+import { withInstallation } from '../../installation.ts';
+import { checkWritable, writeForCaller } from './caller-files.ts';
+import { reportOutcome, type Outcome } from './enroll.ts';
+import { addressFlag, certificateLifetime, defaultHost, nodeName, PEER_PORT, type NodeIdentityFlags } from './flags.ts';
+import { HOST_ISSUER, HostNode, ISSUER_PORT_OFFSET, listenAddressesOf } from './host-node.ts';
+import { INVITATION_LIFETIME_MS } from './invite.ts';
+import { issuerAddressOn, ownIssuerFolder, removeIssuer, runIssuer } from './issuer.ts';
+import { resume } from './join.ts';
+import { holdPorts, idsOf, lockHost, requireServices, runInstaller } from './machine.ts';
+import { removeNode, requireVacant } from './node-services.ts';
+
+export interface InitFlags extends NodeIdentityFlags {
+  readonly mechanism?: string;
+  readonly expect?: string;
+  readonly invitation?: string;
+  readonly certificateLifetime?: string;
+}
+
+/** The smallest cluster that tolerates a crash. The defaults assume that a single founder grows to it. */
+const USUAL_SIZE = 3;
+
+/** Founds a cluster: starts an issuer, and enrolls this host with it as the first founder. */
+export async function init(context: Context, flags: InitFlags): Promise<number> {
+  const expect = integerFlag(flags.expect ?? '1', '--expect', { most: 100 });
+  const lifetimeMs = certificateLifetime(flags.certificateLifetime);
+  if (flags.invitation === '-') throw usageError('--invitation needs a file.', 'To print one, run hypersync invite.');
+  const file = flags.invitation === undefined ? null : absolute(context.environment, flags.invitation);
+  requireServices(context, 'init');
+  if (file !== null) checkWritable(file);
+
+  using _ = lockHost();
+  const existing = HostNode.find();
+  const changed = (existing?.enrollment.stage ?? 'joining') === 'joining';
+  const node = existing ?? (await prepare(context, flags, expect, lifetimeMs));
+  const outcome = await found(context, flags, node, expect);
+  const uses = expect > 1 ? expect - 1 : USUAL_SIZE - 1;
+  const advice =
+    file === null
+      ? ['To add a host, run sudo hypersync invite here, and pass what it prints to hyper-install --join there.']
+      : [saveInvitation(context, file, uses)];
+  return await reportOutcome(context, node, outcome, { changed, advice });
+}
+
+async function prepare(context: Context, flags: InitFlags, expect: number, lifetimeMs: number): Promise<HostNode> {
+  const { clock, random } = context.environment;
+  const address = addressFlag(flags.address ?? defaultHost(), PEER_PORT);
+  const node = new HostNode(nodeName(flags.name, address));
+  requireVacant(node);
+  const { host, port } = parseAddress(address);
+  const mechanism = await chooseMechanism(context, flags.mechanism, expect);
+  await discardUnusedIssuer(context);
+  const ports = [...Object.values(listenAddressesOf(address)), `[::]:${port + ISSUER_PORT_OFFSET}`];
+  await (await holdPorts(ports))[Symbol.asyncDispose]();
+
+  await runInstaller(context, ['services', 'install']);
+  await ownIssuerFolder(context);
+  const settings = {
+    address: formatAddress({ host, port: port + ISSUER_PORT_OFFSET }),
+    certificateLifetimeMs: lifetimeMs,
+  };
+  HOST_ISSUER.create({ settings, mechanism, expect, members: [], localMember: null }, clock, random);
+  const { certificate } = HOST_ISSUER.readAuthority();
+  const issuer = issuerAddressOn(HOST_ISSUER, authorityHash(certificate))!;
+  node.create({ address, issuer, stage: 'joining' }, certificate, (await idsOf(context, 'hypersync')).gid);
+  return node;
+}
+
+/** An issuer without founders is what an interrupted `init` leaves. Any other serves a cluster. */
+async function discardUnusedIssuer(context: Context): Promise<void> {
+  if (!HOST_ISSUER.exists) return;
+  const { founders, members } = HOST_ISSUER.readState();
+  if (founders.length + members.length === 0) return removeIssuer(context);
+  throw new HyperSyncError(codes.hostNotReady, 'This host runs the issuer of another cluster.', {
+    hint: 'Move the issuer to one of its members, and then run sudo hypersync leave --remove-issuer here.',
+  });
+}
+
+function chooseMechanism(context: Context, named: string | undefined, expect: number): Promise<string> {
+  return withInstallation(context, undefined, async (host) => {
+    const catalog = catalogOfHost(context.environment.catalog(), host);
+    const id = named ?? defaultMechanism(catalog, Math.max(expect, USUAL_SIZE));
+    const { entry } = host.plugin(id);
+    const { minNodes } = entry.profile;
+    if (expect < minNodes)
+      throw new HyperSyncError(codes.unsupportedClusterSize, `${id} needs at least ${minNodes} founders.`, {
+        hint: `Pass --expect ${minNodes}. The cluster then starts when that many hosts have joined.`,
+      });
+    checkNodes(expect, entry, host.limits);
+    const stronger = defaultMechanism(catalog, USUAL_SIZE + 1);
+    const needsMore = host.plugin(stronger).entry.profile.minNodes > expect;
+    if (named === undefined && needsMore)
+      context.report.note(
+        `Note: The cluster will run ${id}, which does not order all writes. For ${stronger}, which does, it needs four members: use --expect 4, or migrate later.`,
+      );
+    return id;
+  });
+}
+
+async function found(context: Context, flags: InitFlags, node: HostNode, expect: number): Promise<Outcome> {
+  const authority = HOST_ISSUER.exists ? authorityHash(HOST_ISSUER.readAuthority().certificate) : '';
+  if (!node.trusts(authority))
+    throw new HyperSyncError(codes.hostNotReady, `This host is already the member "${node.name}" of a cluster.`, {
+      hint: 'To found another cluster here, first run sudo hypersync leave.',
+    });
+  const { stage } = node.enrollment;
+  const state = HOST_ISSUER.readState();
+  if (stage !== 'member' && (state.expect !== expect || (flags.mechanism ?? state.mechanism) !== state.mechanism))
+    throw usageError(
+      `This host is already founding a cluster of ${state.expect} with ${state.mechanism}.`,
+      'To start over, run sudo hypersync leave --force on each founder.',
+    );
+  if (stage === 'member' && (flags.mechanism ?? state.mechanism) !== state.mechanism)
+    context.report.note('Note: --mechanism has no effect on a cluster that exists. Use hypersync migrate start.');
+
+  const { clock, random } = context.environment;
+  using cleanup = new DisposableStack();
+  const invitation = (): Invitation => {
+    const own = createInvitation(
+      HOST_ISSUER,
+      { uses: 1, now: clock.now(), lifetimeMs: INVITATION_LIFETIME_MS },
+      random,
+    );
+    return cleanup.adopt(own, ({ id }) => deleteInvitation(HOST_ISSUER, id));
+  };
+  try {
+    await runIssuer(context);
+    return await resume(context, flags, node, invitation);
+  } catch (thrown) {
+    // A sole founder whose node has not started leaves nothing that another host relies on.
+    if (stage === 'joining' && !isMemberByNow(node) && HOST_ISSUER.readState().founders.length <= 1) {
+      await removeNode(context, node);
+      await removeIssuer(context);
+    }
+    throw thrown;
+  }
+}
+
+const isMemberByNow = (node: HostNode): boolean => HostNode.find() !== null && node.enrollment.stage !== 'joining';
+
+/** A repeated command keeps the invitation that it has written. */
+function saveInvitation(context: Context, file: string, uses: number): string {
+  const { clock, random } = context.environment;
+  const usage = `Copy it to each, and run there: sudo hyper-install --join FILE`;
+  if (holdsOwnInvitation(file)) return `${file} already holds an invitation. For a new one, run sudo hypersync invite.`;
+  const invitation = createInvitation(
+    HOST_ISSUER,
+    { uses, now: clock.now(), lifetimeMs: INVITATION_LIFETIME_MS },
+    random,
+  );
+  writeForCaller(context, file, `${formatInvitation(invitation)}\n`);
+  return `${file} admits ${uses === 1 ? 'one more host' : `${uses} more hosts`} within 24 hours. ${usage}`;
+}
+
+function holdsOwnInvitation(file: string): boolean {
+  if (!existsSync(file) || !lstatSync(file).isFile()) return false;
+  try {
+    const { authority } = parseInvitation(readUserText(file, LIMITS.keyFileBytes), file);
+    return authority === authorityHash(HOST_ISSUER.readAuthority().certificate);
+  } catch (thrown) {
+    if (isHyperSyncError(thrown)) return false;
+    throw thrown;
+  }
+}

@@ -1,0 +1,110 @@
+import { codes, decodeUserText, HyperSyncError, LIMITS, readUserText } from '@hypersync/base';
+import {
+  DESCRIPTION,
+  IssuerClient,
+  parseInvitation,
+  type ClusterDescription,
+  type Invitation,
+} from '@hypersync/base/enrollment';
+import { probe } from '@hypersync/enrollment/ports';
+import { absolute, usageError, type Context } from '../../context.ts';
+import { allOf } from '../../remote/read-stream.ts';
+import { completeMembership, enroll, followFounding, reportOutcome, type Outcome } from './enroll.ts';
+import { addressFlag, checkedName, nodeName, PEER_PORT, type NodeIdentityFlags } from './flags.ts';
+import { HOST_ISSUER, HostNode, listenAddressesOf } from './host-node.ts';
+import { holdPorts, idsOf, lockHost, requireServices, runInstaller } from './machine.ts';
+import { requireVacant } from './node-services.ts';
+import { adoptRelease } from './release.ts';
+import { issuerAddressOn } from './issuer.ts';
+
+export interface JoinFlags extends NodeIdentityFlags {
+  readonly wait?: boolean;
+}
+
+/** Makes this host a member of the cluster that has issued an invitation. */
+export async function join(context: Context, flags: JoinFlags, file: string | undefined): Promise<number> {
+  if (file === undefined && flags.wait !== true)
+    throw usageError('The invitation is missing.', 'Pass the file that holds it, or - to read it from standard input.');
+  if (flags.name !== undefined) checkedName(flags.name, '--name');
+  if (flags.address !== undefined) addressFlag(flags.address, PEER_PORT);
+  const invitation = file === undefined ? null : await readInvitation(context, file);
+  requireServices(context, 'join');
+
+  const changed = invitation !== null && (HostNode.find()?.enrollment.stage ?? 'joining') === 'joining';
+  let outcome = invitation === null ? null : await joinWith(context, flags, invitation);
+  const node = HostNode.require();
+  if (node.enrollment.stage === 'joining')
+    throw usageError(`Node "${node.name}" has not finished joining.`, 'Repeat hypersync join with its invitation.');
+  if (outcome === null || (outcome.kind === 'founding' && flags.wait === true))
+    outcome = await followFounding(context, node, true);
+  return reportOutcome(context, node, outcome, { changed });
+}
+
+async function readInvitation({ environment }: Context, file: string): Promise<Invitation> {
+  if (/^hsi1\.[\w-]{20}/.test(file))
+    throw usageError(
+      'An invitation is a secret, and other users can see the arguments of a command.',
+      'Put it in a file, or pass - and send it on standard input.',
+    );
+  if (file !== '-') return parseInvitation(readUserText(absolute(environment, file), LIMITS.keyFileBytes), file);
+  const source = 'Standard input';
+  return parseInvitation(decodeUserText(await allOf(environment.stdin(), LIMITS.keyFileBytes, source), source), source);
+}
+
+async function joinWith(context: Context, flags: JoinFlags, invitation: Invitation): Promise<Outcome> {
+  using _ = lockHost();
+  const existing = HostNode.find();
+  if (existing === null) return await enroll(context, await prepare(context, flags, invitation), invitation);
+  if (!existing.trusts(invitation.authority))
+    throw new HyperSyncError(codes.wrongCluster, `This host has the node "${existing.name}" of another cluster.`, {
+      hint: 'To move the host to this cluster, first run sudo hypersync leave.',
+    });
+  return await resume(context, flags, existing, () => invitation);
+}
+
+/** Goes on from where an earlier `init` or `join` has stopped. */
+export async function resume(
+  context: Context,
+  { name, address }: NodeIdentityFlags,
+  node: HostNode,
+  invitation: () => Invitation,
+): Promise<Outcome> {
+  const { stage, address: ownAddress } = node.enrollment;
+  if ((name ?? node.name) !== node.name || addressFlag(address ?? ownAddress, PEER_PORT) !== ownAddress)
+    throw new HyperSyncError(codes.hostNotReady, `This host already has the node "${node.name}" at ${ownAddress}.`, {
+      hint: 'To change its address, use hypersync members update. To start over, run sudo hypersync leave.',
+    });
+  if (stage === 'joining') return enroll(context, node, invitation());
+  return stage === 'founding' ? followFounding(context, node, false) : completeMembership(context, node);
+}
+
+/** Runs every check that changes nothing, and then installs the cluster's release and creates the node's keys. */
+async function prepare(context: Context, flags: JoinFlags, invitation: Invitation): Promise<HostNode> {
+  const { id, secret, authority } = invitation;
+  const issuer = await IssuerClient.pinned(invitation.issuer, authority, context.environment.interrupted);
+  const cluster = await issuer.post('/v1/describe', { id, secret }, DESCRIPTION);
+  const address = addressFlag(flags.address ?? issuer.localHost!, PEER_PORT);
+  const node = new HostNode(nodeName(flags.name, address));
+  requireVacant(node);
+  await (await holdPorts(Object.values(listenAddressesOf(address))))[Symbol.asyncDispose]();
+  await requireReachable(cluster);
+
+  await adoptRelease(context, cluster);
+  await runInstaller(context, ['services', 'install']);
+  const { gid } = await idsOf(context, 'hypersync');
+  const issuerAddress = issuerAddressOn(HOST_ISSUER, authority) ?? invitation.issuer;
+  node.create({ address, issuer: issuerAddress, stage: 'joining' }, issuer.authorities, gid);
+  return node;
+}
+
+async function requireReachable({ peers }: ClusterDescription): Promise<void> {
+  const problems = await Promise.all(
+    peers.map(async ({ id, address, isListening }) => {
+      const result = await probe(address);
+      const isFine = result.kind === 'open' || (result.kind === 'refused' && !isListening);
+      return isFine ? [] : [`node "${id}" at ${address} (${result.why})`];
+    }),
+  );
+  if (problems.flat().length > 0)
+    throw new HyperSyncError(codes.portClosed, `This host cannot connect to ${problems.flat().join(' or ')}.`);
+}

@@ -1,0 +1,53 @@
+/** @file Finds the nodes that this host runs as services. */
+import { accessSync, constants, existsSync, readdirSync } from 'node:fs';
+import { codes, HyperSyncError } from '@hypersync/base';
+import { usageError } from './context.ts';
+import { quotedList } from './report.ts';
+
+export const CONFIG_ROOT = '/etc/hypersync';
+export const ENROLLMENT_FILE = 'enrollment.json';
+
+/** Returns the names of the services whose directory has this file, as far as this user can tell. */
+export function serviceNames(file: string): readonly string[] {
+  return directories().filter((name) => existsSync(`${CONFIG_ROOT}/${name}/${file}`));
+}
+
+/** Says why no service's configuration was found; null if the host has no service. */
+export function explainMissingNode(): HyperSyncError | null {
+  const configured = serviceNames('node.yaml');
+  if (configured.length > 1)
+    return usageError(
+      `This host has several nodes: ${quotedList(configured)}.`,
+      `Choose one with --config ${CONFIG_ROOT}/NAME/node.yaml.`,
+    );
+  const [waiting] = serviceNames(ENROLLMENT_FILE);
+  if (waiting !== undefined)
+    return new HyperSyncError(codes.notFounded, `Node "${waiting}" has not started, because it has no cluster yet.`, {
+      hint: 'The nodes start by themselves when the last founder has joined, and sudo hypersync join --wait follows that. If init or join was interrupted, repeat it.',
+    });
+  const closed = directories().find((name) => !mayEnter(`${CONFIG_ROOT}/${name}`));
+  if (closed === undefined) return null;
+  return usageError(
+    `This user may not read the files of the host's node in ${CONFIG_ROOT}/${closed}.`,
+    'Run the command with sudo. Or get credentials from hypersync clients issue, and pass --ca, --cert and --key with --clients HOST:7100 or --api https://HOST:8000.',
+  );
+}
+
+function directories(): readonly string[] {
+  try {
+    const entries = readdirSync(CONFIG_ROOT, { withFileTypes: true });
+    return entries.filter((entry) => entry.isDirectory() || entry.isSymbolicLink()).map(({ name }) => name);
+  } catch (thrown) {
+    if (['ENOENT', 'EACCES', 'ENOTDIR'].includes((thrown as NodeJS.ErrnoException).code ?? '')) return [];
+    throw thrown;
+  }
+}
+
+function mayEnter(directory: string): boolean {
+  try {
+    accessSync(`${directory}/.`, constants.F_OK);
+    return true;
+  } catch (thrown) {
+    return (thrown as NodeJS.ErrnoException).code !== 'EACCES';
+  }
+}

@@ -1,0 +1,64 @@
+// @module-tag slow
+import { expect, it } from 'vitest';
+import { CertifiedCluster, certificateOf } from './certified-cluster.ts';
+
+const revoke = (name: string): string => `clients revoke --file cluster/clients/${name}/client.crt`;
+
+async function canRead(cluster: CertifiedCluster, id: string, client: string): Promise<boolean> {
+  const { code, err } = await cluster.run(cluster.on(id), `read color ${certificateOf(client)}`);
+  if (code !== 0) expect(err).toContain('revoked');
+  return code === 0;
+}
+
+it('a revocation ends open watches, and holds through a restart, a migration, other settings and on a new member', async () => {
+  const cluster = new CertifiedCluster();
+  await cluster.form(['n1']);
+  await cluster.succeed(cluster.on('n1'), 'propose color blue');
+  const watching = cluster.run(cluster.on('n1'), `watch ${certificateOf('shop')}`);
+  expect(await canRead(cluster, 'n1', 'shop')).toBe(true);
+
+  expect(await cluster.json('n1', revoke('shop'))).toMatchObject({ settings: { revoked: [{ name: 'shop' }] } });
+  expect((await watching).code).not.toBe(0);
+  expect(await cluster.json('n1', revoke('shop'))).toMatchObject({ effect: 'unchanged' });
+
+  await cluster.succeed(cluster.on('n1'), 'access set --audit-writes a/');
+  await cluster.succeed(cluster.on('n1'), 'migrate start --to paxos');
+  await cluster.start('n1');
+  await cluster.succeed(cluster.on('n1'), 'status --wait 60');
+  expect([await canRead(cluster, 'n1', 'shop'), await canRead(cluster, 'n1', 'rival')]).toEqual([false, true]);
+
+  const [add] = /members add \S+ --public-key \w+/.exec(await cluster.certify(['n2'], 'paxos'))!;
+  await cluster.start('n2');
+  await cluster.succeed(cluster.on('n1'), add);
+  await cluster.succeed(cluster.on('n2'), 'status --wait 60');
+  expect(await canRead(cluster, 'n2', 'shop')).toBe(false);
+});
+
+it('a restore adds the revocations of the backup, and undoes none', async () => {
+  const [saved, rebuilt] = [new CertifiedCluster(), new CertifiedCluster()];
+  await Promise.all([saved.form(['n1']), rebuilt.form(['n1'])]);
+  await saved.json('n1', revoke('shop'));
+  await saved.succeed(saved.on('n1'), 'snapshot save backup');
+  await rebuilt.json('n1', revoke('rival'));
+
+  await rebuilt.succeed(rebuilt.on('n1'), `snapshot restore ${saved.folder}/backup --security restore`);
+  const { settings } = await rebuilt.json('n1', 'access show');
+  expect(settings.revoked.map(({ name }: { name: string }) => name).sort()).toEqual(['rival', 'shop']);
+});
+
+it("refuses to revoke a member's or a CA's certificate", async () => {
+  const cluster = new CertifiedCluster();
+  await cluster.form(['n1']);
+  const errorFor = async (file: string) => (await cluster.run(cluster.on('n1'), `clients revoke --file ${file}`)).err;
+  expect(await errorFor('cluster/n1/node.crt')).toContain('members remove n1');
+  expect(await errorFor('cluster/ca.crt')).toContain('certificate of a CA');
+  expect(await errorFor('cluster/n1/node.key')).toContain('does not contain a certificate');
+});
+
+it('needs feature version 4', async () => {
+  const cluster = new CertifiedCluster();
+  await cluster.prepare(['n1']);
+  await cluster.serve({ ...cluster.on('n1'), CONSENSUS_FEATURE_VERSION: '3' }).started;
+  await cluster.succeed(cluster.on('n1'), 'status --wait 60');
+  expect((await cluster.run(cluster.on('n1'), revoke('shop'))).err).toContain('feature-version raise');
+});

@@ -1,0 +1,19 @@
+/** @file When a certificate from an issuer is renewed, and when it is late. */
+import type { X509Certificate } from 'node:crypto';
+
+/** The CA of an issuer is named with this and a random suffix, because TLS libraries tell CAs apart by name. */
+export const AUTHORITY_NAME = 'HyperSync issuer';
+
+/** Whether an issuer has signed the certificate, and so is expected to renew it. */
+export function isFromIssuer({ issuer }: X509Certificate): boolean {
+  return issuer.startsWith(`CN=${AUTHORITY_NAME} `);
+}
+
+/** Renewal starts early, which leaves months to replace a lost issuer. */
+export const isDue = (certificate: X509Certificate, now: number): boolean => usedShare(certificate, now) >= 1 / 3;
+
+export const isOverdue = (certificate: X509Certificate, now: number): boolean => usedShare(certificate, now) >= 1 / 2;
+
+function usedShare({ validFromDate: from, validToDate: to }: X509Certificate, now: number): number {
+  return (now - from.getTime()) / (to.getTime() - from.getTime());
+}

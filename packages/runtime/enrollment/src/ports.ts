@@ -1,0 +1,31 @@
+import { connect } from 'node:net';
+import { formatAddress, parseAddress } from '@hypersync/network';
+
+/** The cluster knows only its members' peer addresses, so their APIs are at a fixed distance from those. */
+export const API_PORT_OFFSET = 1000;
+
+const PROBE_MS = 4000;
+
+export function apiAddressOf(peerAddress: string): string {
+  const { host, port } = parseAddress(peerAddress);
+  return formatAddress({ host, port: port + API_PORT_OFFSET });
+}
+
+export type Reachability = { readonly kind: 'open' } | { readonly kind: 'refused' | 'blocked'; readonly why: string };
+
+/** Opens a TCP connection and closes it. A refusal shows that the host is reachable, but nothing listens. */
+export function probe(address: string): Promise<Reachability> {
+  return new Promise((resolve) => {
+    const socket = connect({ ...parseAddress(address), timeout: PROBE_MS });
+    const finish = (result: Reachability): void => {
+      socket.destroy();
+      resolve(result);
+    };
+    socket.once('connect', () => finish({ kind: 'open' }));
+    socket.once('timeout', () => finish({ kind: 'blocked', why: `there was no answer within ${PROBE_MS / 1000} s` }));
+    socket.once('error', ({ code }: NodeJS.ErrnoException) => {
+      if (code === 'ECONNREFUSED') finish({ kind: 'refused', why: 'the connection was refused' });
+      else finish({ kind: 'blocked', why: `the connection failed with ${code}` });
+    });
+  });
+}

@@ -1,0 +1,103 @@
+/** @file The issuer's HTTPS server. */
+import type { AddressInfo } from 'node:net';
+import { codes, errorFrom, HyperSyncError, LIMITS, type Clock, type Random } from '@hypersync/base';
+import { clip, type Shape } from '@hypersync/base/shape';
+import { createHttpServer } from '@hypersync/http-server';
+import { isLoopback, listenAddress, type Credentials } from '@hypersync/network';
+import { Admissions, type Caller, type IssuerDeps } from './admissions.ts';
+import type { ClusterAccess } from './cluster-access.ts';
+import type { IssuerFolder } from './folder.ts';
+import { ANYTHING, ENROLL_REQUEST, malformed, PLACE_REQUEST, RENEW_REQUEST, TICKET, unseal } from './protocol.ts';
+import { Registry } from './registry.ts';
+import { renew } from './renewals.ts';
+import { Signer } from './signer.ts';
+
+export interface IssuerOptions extends Pick<IssuerDeps, 'log'> {
+  readonly folder: IssuerFolder;
+  /** The `host:port` to listen on. */
+  readonly listen: string;
+  /** @param credentials Returns the credentials with which to call the members. */
+  readonly cluster: (credentials: () => Credentials) => ClusterAccess;
+  readonly clock: Clock;
+  readonly random: Random;
+  /** Whether a request from this address comes from the issuer's own host. The default accepts loopback. */
+  readonly isLocal?: (address: string) => boolean;
+}
+
+export interface Issuer extends AsyncDisposable {
+  readonly port: number;
+  /** Whether no host is in the middle of joining. */
+  readonly isIdle: boolean;
+  /** Learns of changes of the members, if the cluster is up. */
+  refresh(): Promise<void>;
+}
+
+type HttpServer = ReturnType<typeof createHttpServer>;
+
+const REQUEST_TIMEOUT_MS = 30_000;
+
+/** @throws HS-2904 if it cannot listen. */
+export async function openIssuer(options: IssuerOptions): Promise<Issuer> {
+  const { folder, listen, clock, random, log, isLocal = isLoopback } = options;
+  const signer = new Signer(folder, clock, random);
+  const cluster = options.cluster(() => signer.ownCredentials());
+  const registry = new Registry(folder, cluster);
+  const deps: IssuerDeps = { folder, registry, signer, cluster, clock, log };
+  const admissions = new Admissions(deps);
+
+  const { certificate: cert, key } = signer.serverIdentity();
+  const app = createHttpServer({
+    tls: { cert, key, minVersion: 'TLSv1.3', handshakeTimeout: LIMITS.handshakeMs },
+    bodyLimit: LIMITS.enrollmentMessageBytes,
+    requestTimeout: REQUEST_TIMEOUT_MS,
+    forceCloseConnections: true,
+  });
+  app.server.maxConnections = LIMITS.connections;
+  addRoutes(app, deps, admissions, isLocal);
+  try {
+    await app.listen(listenAddress(listen, true));
+  } catch (cause) {
+    throw new HyperSyncError(codes.portClosed, `The issuer cannot listen on ${listen}: ${(cause as Error).message}.`, {
+      cause,
+      hint: 'Stop the program that uses the port.',
+    });
+  }
+  return {
+    port: (app.server.address() as AddressInfo).port,
+    get isIdle() {
+      return admissions.isIdle;
+    },
+    refresh: async () => void (await registry.refreshIfPossible()),
+    [Symbol.asyncDispose]: () => app.close(),
+  };
+}
+
+function addRoutes(
+  app: HttpServer,
+  deps: IssuerDeps,
+  admissions: Admissions,
+  isLocal: (host: string) => boolean,
+): void {
+  const signed = <T>(path: string, shape: Shape<T>, handle: (request: T, caller: Caller) => Promise<object>): void =>
+    void app.post(path, ({ body, ip }) => {
+      const { request, publicKey } = unseal(path, body, shape);
+      return handle(request, { publicKey, isLocal: isLocal(ip.replace(/^::ffff:/, '')) });
+    });
+  app.get('/v1/authority', async () => ({ certificate: deps.signer.certificate.toString() }));
+  app.post('/v1/describe', async ({ body }) => {
+    if (!TICKET(body)) throw malformed();
+    return admissions.describe(body);
+  });
+  signed('/v1/enroll', ENROLL_REQUEST, (request, caller) => admissions.enroll(request, caller).then(() => ({})));
+  signed('/v1/place', PLACE_REQUEST, ({ tlsKey }, { publicKey }) => admissions.place(tlsKey, publicKey));
+  signed('/v1/admit', ANYTHING, async (_, { publicKey }) => admissions.admit(publicKey));
+  signed('/v1/withdraw', ANYTHING, (_, { publicKey }) => admissions.withdraw(publicKey));
+  signed('/v1/renew', RENEW_REQUEST, (request, caller) => renew(deps, request, caller));
+
+  app.setErrorHandler((thrown: { statusCode?: number }, _request, reply) => {
+    const isBadRequest = (thrown.statusCode ?? 500) < 500;
+    const { code, message, hint } = isBadRequest ? malformed() : errorFrom(thrown);
+    if (!isBadRequest && !(thrown instanceof HyperSyncError)) deps.log('issuer.failed', `${code}: ${message}`);
+    return reply.code(400).send({ code, message: clip(message), hint: clip(hint) });
+  });
+}

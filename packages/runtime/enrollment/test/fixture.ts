@@ -1,0 +1,169 @@
+import { createPublicKey, generateKeyPairSync } from 'node:crypto';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { codes, HyperSyncError, systemRandom } from '@hypersync/base';
+import { DESCRIPTION, IssuerClient, type Invitation } from '@hypersync/base/enrollment';
+import { newTlsKeys } from '@hypersync/network/issuing';
+import { onTestFinished, vi } from 'vitest';
+import { createInvitation, IssuerFolder, MemberClient, type ClusterAccess, type Member } from '../src/index.ts';
+import { API_PORT_OFFSET } from '../src/ports.ts';
+import { openIssuer, type Issuer } from '../src/server.ts';
+
+export const DAY = 86_400_000;
+export const NEVER = new AbortController().signal;
+
+/** A real issuer on loopback, in front of a cluster that is only a list of members. */
+export class Fixture {
+  readonly folder = new IssuerFolder(mkdtempSync(join(tmpdir(), 'issuer-')));
+  now = Date.now();
+  members: Member[] = [];
+  isDown = false;
+  /** Runs before the cluster adds a member, and may throw or wait. */
+  beforeAdding: () => Promise<void> = async () => {};
+  #issuer: Issuer | null = null;
+  readonly #clock = { now: () => this.now };
+
+  static async create(expect = 1): Promise<Fixture> {
+    const fixture = new Fixture();
+    onTestFinished(async () => {
+      await fixture.#issuer?.[Symbol.asyncDispose]();
+      rmSync(fixture.folder.path, { recursive: true });
+    });
+    await fixture.createAuthority({ expect });
+    return fixture;
+  }
+
+  /** Creates an issuer whose cluster has the founder "a". */
+  static async founded(): Promise<[Fixture, TestHost]> {
+    const fixture = await Fixture.create();
+    const a = await fixture.host('a');
+    await a.enroll(fixture.invite());
+    fixture.members = [a.member];
+    await a.place();
+    return [fixture, a];
+  }
+
+  async createAuthority(options: { expect: number; previousAuthorities?: string }): Promise<void> {
+    const settings = { address: '127.0.0.1:0', certificateLifetimeMs: 365 * DAY };
+    const state = { mechanism: 'raft', members: this.members, localMember: null };
+    this.folder.create({ ...options, ...state, settings }, this.#clock, systemRandom);
+    await this.restart();
+  }
+
+  async restart(): Promise<void> {
+    await this.#issuer?.[Symbol.asyncDispose]();
+    const options = { folder: this.folder, clock: this.#clock, random: systemRandom, log: () => {} };
+    const cluster = () => this.#access();
+    this.#issuer = await openIssuer({ ...options, listen: '127.0.0.1:0', cluster, isLocal: () => false });
+    this.folder.writeSettings({ ...this.folder.readSettings(), address: this.address });
+  }
+
+  get address(): string {
+    return `127.0.0.1:${this.#issuer!.port}`;
+  }
+
+  invite(uses = 1): Invitation {
+    return createInvitation(this.folder, { uses, now: this.now, lifetimeMs: DAY }, systemRandom);
+  }
+
+  client(): IssuerClient {
+    return new IssuerClient(this.address, this.folder.readTrusted(), NEVER);
+  }
+
+  describe({ id, secret }: Invitation) {
+    return this.client().post('/v1/describe', { id, secret }, DESCRIPTION);
+  }
+
+  async host(name: string): Promise<TestHost> {
+    return new TestHost(this, name, await listenOnBothPorts());
+  }
+
+  async joined(name: string): Promise<TestHost> {
+    const host = await this.host(name);
+    await host.enroll(this.invite());
+    await host.place();
+    await host.admit();
+    await host.renew(true);
+    return host;
+  }
+
+  #access(): ClusterAccess {
+    return {
+      view: async () => {
+        if (this.isDown) throw new HyperSyncError(codes.connectionLost, 'No member answers.');
+        return { epoch: 1, mechanism: 'raft', members: this.members, up: this.members.map(({ id }) => id) };
+      },
+      release: async () => ({ tier: 'pro', release: 7, channel: 'beta', license: 'license' }),
+      checkSize: async () => {},
+      add: async (_view, member) => {
+        await this.beforeAdding();
+        this.members = [...this.members, member];
+      },
+    };
+  }
+}
+
+export class TestHost {
+  readonly signingKey = generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' }) as string;
+  readonly tlsKey = newTlsKeys().publicKey.export({ type: 'spki', format: 'pem' }) as string;
+  readonly name: string;
+  address: string;
+  certificate = '';
+  authorities = '';
+  readonly #fixture: Fixture;
+
+  constructor(fixture: Fixture, name: string, address: string) {
+    this.#fixture = fixture;
+    this.name = name;
+    this.address = address;
+  }
+
+  get member(): Member {
+    const { x } = createPublicKey(this.signingKey).export({ format: 'jwk' });
+    return { id: this.name, address: this.address, publicKey: Buffer.from(x!, 'base64url').toString('hex') };
+  }
+
+  get client(): MemberClient {
+    return new MemberClient(this.#fixture.client(), this.signingKey);
+  }
+
+  enroll({ id, secret }: Invitation): Promise<void> {
+    return this.client.enroll({ invitation: { id, secret }, name: this.name, address: this.address });
+  }
+
+  async place() {
+    const answer = await this.client.place({ tlsKey: this.tlsKey });
+    if (answer.place !== null) ({ certificate: this.certificate, authorities: this.authorities } = answer.place);
+    return answer;
+  }
+
+  /** Resolves when the host is a member, and rejects with the cluster's refusal. */
+  async admit(): Promise<void> {
+    await vi.waitUntil(async () => (await this.client.admit()).isMember, { interval: 5, timeout: 20_000 });
+  }
+
+  async renew(isForced = false) {
+    const { tlsKey, certificate, authorities } = this;
+    const answer = await this.client.renew({ tlsKey, certificate, authorities, isForced });
+    this.certificate = answer.certificate ?? certificate;
+    this.authorities = answer.authorities;
+    return answer;
+  }
+}
+
+/** Listens on a peer port and on its API port until the test ends, and returns the peer address. */
+async function listenOnBothPorts(): Promise<string> {
+  const listen = (port: number) =>
+    new Promise<number | null>((resolve) => {
+      const server = createServer((socket) => socket.destroy());
+      onTestFinished(() => void server.close());
+      server.once('error', () => resolve(null));
+      server.listen(port, '127.0.0.1', () => resolve((server.address() as { port: number }).port));
+    });
+  for (;;) {
+    const port = (await listen(0))!;
+    if ((await listen(port + API_PORT_OFFSET)) !== null) return `127.0.0.1:${port}`;
+  }
+}

@@ -1,0 +1,14 @@
+/** @file The parts from which a CA that signs other hosts' public keys is built. */
+export {
+  BACKDATING_MS,
+  clientSubject,
+  createAuthority,
+  newTlsKeys,
+  nodeSubject,
+  openAuthority,
+  pemOf,
+  signLeaf,
+  type Authority,
+  type Subject,
+} from './certificates.ts';
+export { certificatesIn } from './chain.ts';

@@ -1,0 +1,215 @@
+/** @file One cluster, from `init` to the last `leave`. Each test builds on the one before. */
+import { createPublicKey } from 'node:crypto';
+import { systemRandom } from '@hypersync/base';
+import { formatInvitation, parseInvitation } from '@hypersync/base/enrollment';
+import { checkOutput } from '@hypersync/manifest/output-schemas';
+import { nodeSubject, openAuthority, signLeaf } from '@hypersync/network/issuing';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import type { Host } from './harness/host.ts';
+import { Site } from './harness/site.ts';
+import { INSTALLER, SiteVendor } from './harness/vendor.ts';
+
+const HYPERSYNC = '/var/lib/hypersync/bin/hypersync';
+const ISSUER = '/var/lib/hypersync-issuer';
+
+let site: Site;
+let vendor: SiteVendor;
+let h1: Host, h2: Host, h3: Host;
+
+beforeAll(async () => {
+  site = await Site.create();
+  vendor = await SiteVendor.create(site);
+  [h1, h2, h3] = await site.boot(3);
+  await Promise.all([vendor.install(h1), vendor.install(h2), vendor.deliver(h3)]);
+}, 900_000);
+
+afterAll(async () => {
+  await vendor?.close();
+  await site?.close();
+});
+
+async function json(host: Host, command: string, options = {}) {
+  const value = JSON.parse(await host.run(`${command} --output json`, options));
+  checkOutput(value);
+  return value;
+}
+
+const invite = (flags = '', host = h1) => host.run(`hypersync invite ${flags}`);
+const join = (host: Host, input: string, flags = '') => host.attempt(`${HYPERSYNC} join - ${flags}`, { input });
+const memberNames = async (host = h1) =>
+  (await json(host, 'hypersync members')).members.map(({ id }: { id: string }) => id);
+
+async function expectNoNode(host: Host) {
+  const files = 'find /etc/hypersync -mindepth 2; find /etc/systemd/system -name "hypersync*"';
+  const units = 'systemctl list-units --no-legend --state=active,activating,failed "hypersync*"';
+  expect(await host.run(`${files}; ${units}`)).toBe('');
+}
+
+it('init refuses a Byzantine mechanism without enough founders, and leaves nothing', async () => {
+  const { code, stderr } = await h1.attempt(`${HYPERSYNC} init --mechanism simple-bft`);
+  expect([code, stderr]).toEqual([expect.any(Number), expect.stringContaining('Pass --expect 4')]);
+  await expectNoNode(h1);
+});
+
+it('init founds a cluster with defaults, and is safe to repeat', async () => {
+  const founded = await json(h1, `sudo ${HYPERSYNC} init`, { user: 'admin' });
+  expect(founded).toMatchObject({ node: 'h1', address: '10.0.0.1:7000', mechanism: 'raft', members: ['h1'] });
+  await h1.run('sudo hypersync propose color blue', { user: 'admin' });
+  const pid = await h1.unit('hypersync@h1', 'MainPID');
+
+  expect(await json(h1, 'hyper-install --tier basic --init')).toMatchObject({ changed: false, members: ['h1'] });
+  expect(await h1.unit('hypersync@h1', 'MainPID')).toBe(pid);
+  expect(await h1.unit('hypersync-updater@h1', 'ActiveState')).toBe('active');
+});
+
+it('other users cannot use the API, and the node cannot read the key of the CA', async () => {
+  const status = 'curl -sk -o /dev/null -w "%{http_code}" https://127.0.0.1:8000/v1/cluster';
+  expect(await h1.run(status, { user: 'guest' })).toBe('401');
+  expect((await h1.attempt('hypersync read color', { user: 'guest' })).stderr).toContain('sudo');
+  expect((await h1.attempt('cat /etc/hypersync/h1/node.key', { user: 'guest' })).code).toBe(1);
+  expect(
+    (await h1.attempt(`setpriv --reuid hypersync --regid hypersync --clear-groups cat ${ISSUER}/ca.key`)).code,
+  ).toBe(1);
+});
+
+it('a refused join names its cause, leaves nothing, and does not use up the invitation', async () => {
+  const invitation = await invite();
+  const foreign = formatInvitation({ ...parseInvitation(invitation, ''), authority: `sha256:${'0'.repeat(64)}` });
+  const refusals = [
+    [foreign, '', /HS-2901[^]*another cluster/],
+    [invitation, '--address 10.0.0.77', /HS-2904[^]*cannot connect to this host at 10.0.0.77:7000/],
+    [invitation, '--name h1', /HS-2905[^]*already has a member named "h1"/],
+  ] as const;
+  for (const [input, flags, error] of refusals) {
+    expect((await join(h2, input, flags)).stderr).toMatch(error);
+    await expectNoNode(h2);
+  }
+  expect((await json(h1, 'hypersync invite --list')).invitations).toMatchObject([{ state: 'open', usedBy: [] }]);
+});
+
+it('a join that the cluster refuses at the last step is taken back', async () => {
+  await h2.write(
+    '/etc/systemd/system/hypersync@.service.d/differ.conf',
+    '[Service]\nEnvironment=CONSENSUS_CLUSTER_NAME=other\n',
+  );
+  const { code, stderr } = await join(h2, await invite());
+  await h2.run('rm -r /etc/systemd/system/hypersync@.service.d; systemctl daemon-reload');
+  expect([code === 0, stderr]).toEqual([false, expect.stringContaining('This host has not joined.')]);
+  await expectNoNode(h2);
+  expect(await h2.run('ls -A /var/lib/hypersync-nodes')).toBe('');
+  expect(await memberNames()).toEqual(['h1']);
+});
+
+it("two hosts join at once, and a bare one gets the cluster's license, release and channel", async () => {
+  await vendor.publishRuntime(() => {});
+  await h2.run('hyper-install upgrade --release 2');
+  const input = await invite('--uses 2');
+  await Promise.all([h2.run(`${HYPERSYNC} join -`, { input }), h3.run(`${INSTALLER} --join -`, { input })]);
+
+  expect(await memberNames()).toEqual(['h1', 'h2', 'h3']);
+  for (const host of [h2, h3]) {
+    expect(await host.run('hypersync read color')).toBe('blue');
+    expect(await host.json('hyper-install status --output json')).toMatchObject({
+      release: 1,
+      channel: 'stable',
+      pin: null,
+    });
+  }
+  expect(await json(h3, `${INSTALLER} --join -`, { input })).toMatchObject({ changed: false });
+  const { expires } = await json(h3, 'hypersync renew');
+  expect(Date.parse(expires) - Date.now()).toBeGreaterThan(360 * 86_400_000);
+});
+
+it('a revoked client is refused by every member, also by one that was down', async () => {
+  const { folder } = await json(h1, 'sudo hypersync clients issue shop --role read', { user: 'admin' });
+  const read = (host: Host) =>
+    h1.attempt(
+      `hypersync read color --clients ${host.address}:7100 --ca ${folder}/ca.crt --cert ${folder}/client.crt --key ${folder}/client.key`,
+      { user: 'admin' },
+    );
+  expect((await read(h3)).stdout).toBe('blue\n');
+
+  await h3.run('systemctl stop hypersync@h3');
+  await json(h1, 'hypersync clients revoke shop');
+  await h3.run('systemctl start hypersync@h3; hypersync status --wait 90');
+  for (const host of [h1, h2, h3]) expect((await read(host)).stderr).toContain('revoked');
+  expect((await json(h1, 'hypersync clients list')).clients).toContainEqual(
+    expect.objectContaining({ name: 'shop', state: 'revoked' }),
+  );
+});
+
+it('the cluster comes back after all hosts were off until their certificates expired', async () => {
+  const pair = { certificate: await h1.read(`${ISSUER}/ca.crt`), key: await h1.read(`${ISSUER}/ca.key`) };
+  const authority = openAuthority(pair, pair, Date.now());
+  const past = { from: Date.now() - 1_800_000, to: Date.now() - 1000 };
+  for (const host of [h1, h2, h3]) {
+    const folder = `/etc/hypersync/${host.name}`;
+    const key = createPublicKey(await host.read(`${folder}/node.key`));
+    const input = signLeaf(authority, nodeSubject(host.name, [host.address]), key, past, systemRandom);
+    await host.run(`systemctl stop hypersync-renew@${host.name}.timer; cat >${folder}/node.crt`, { input });
+    await host.cutPower();
+  }
+  await Promise.all([h1, h2, h3].map((host) => host.start()));
+  for (const host of [h1, h2, h3]) await host.until('hypersync status', 180);
+  expect(await h2.run('hypersync read color')).toBe('blue');
+});
+
+it('a new CA replaces a lost issuer while the cluster serves', async () => {
+  await h1.run(`systemctl disable --now hypersync-issuer; rm -r ${ISSUER}`);
+  expect((await h3.attempt('hypersync renew')).stderr).toContain('HS-2903');
+
+  const { address, caHash } = await json(h2, 'hypersync issuer start --new-ca');
+  const use = `hypersync issuer use ${address} --ca-hash ${caHash}`;
+  expect(await json(h2, use)).toMatchObject({ renewed: false, waitsFor: ['h1', 'h3'] });
+  expect((await h2.attempt('hypersync issuer retire')).stderr).toContain('no certificate from the new CA');
+  for (const host of [h1, h3]) await json(host, use);
+  for (const host of [h1, h2, h3]) await host.run('hypersync renew');
+  await json(h2, 'hypersync issuer retire');
+  for (const host of [h1, h2, h3]) {
+    await host.run('hypersync renew');
+    expect(await host.run(`grep -c BEGIN /etc/hypersync/${host.name}/ca.crt`)).toBe('1');
+  }
+  await h1.run('systemctl restart hypersync@h1; hypersync status --wait 90; hypersync propose color green');
+});
+
+it('a host leaves, is refused by a full license, and joins again', async () => {
+  expect(await json(h1, 'hypersync leave')).toMatchObject({ node: 'h1', stillListed: false });
+  await expectNoNode(h1);
+  expect(await memberNames(h2)).toEqual(['h2', 'h3']);
+  expect(await json(h1, 'hypersync leave')).toMatchObject({ node: null });
+
+  const invitation = await invite('', h2);
+  const install = async (nodes: string) => {
+    await h2.write('new.jwt', await vendor.license('basic', '--nodes', nodes));
+    await h2.run('hyper-install license new.jwt --force; systemctl restart hypersync@h2; hypersync status --wait 90');
+  };
+  await install('2');
+  expect((await join(h1, invitation)).stderr).toMatch(/HS-2013[^]*allow 2 members/);
+  await expectNoNode(h1);
+  await install('3');
+  expect((await join(h1, invitation)).code).toBe(0);
+  expect(await h1.run('hypersync read color')).toBe('green');
+});
+
+it('the last member leaves only with --force, and takes the CA with it', async () => {
+  await h3.run('hypersync leave');
+  expect((await join(h3, await invite('--expires 1s', h2))).stderr).toMatch(/HS-2902[^]*expired/);
+  await h1.run('hypersync leave');
+  expect((await h2.attempt('hypersync leave')).stderr).toContain('--force');
+  expect(await json(h2, 'hypersync leave --force')).toMatchObject({ hasIssuer: false });
+  await expectNoNode(h2);
+});
+
+it('--init and --join work from a bundle, and keep it for the updater', async () => {
+  await h1.run('hyper-install bundle --tier core --release 1 --out core.tgz');
+  await h1.get('/root/core.tgz', site.folder);
+  await vendor.stopRegistry();
+  const [h4, h5] = await site.boot(2);
+  for (const host of [h4, h5]) await Promise.all([vendor.deliver(host), host.put(`${site.folder}/core.tgz`, '/root')]);
+
+  await h4.run(`${INSTALLER} --tier core --offline core.tgz --init --mechanism crdt --invitation invitation.txt`);
+  await h5.write('invitation.txt', await h4.read('invitation.txt'));
+  const joined = await json(h5, `${INSTALLER} --offline core.tgz --join invitation.txt`);
+  expect(joined).toMatchObject({ mechanism: 'crdt', members: ['h4', 'h5'] });
+  expect(await h5.run('rm core.tgz; hyper-install upgrade')).toContain('Nothing to do');
+});
