@@ -16,8 +16,13 @@ export interface MountCheck {
   readonly systemRoot?: string | undefined;
 }
 
-/** Returns the text of the mount table of this process; empty on a system that has none. */
-export function readMountTable(systemRoot = ''): string {
+/** Returns the mount points that this process sees. */
+export function mountPoints(systemRoot = ''): ReadonlySet<string> {
+  return new Set(mountPointsIn(readMountTable(systemRoot)));
+}
+
+/** Returns the text of the mount table; empty on a system that has none. */
+function readMountTable(systemRoot: string): string {
   return textOf(`${systemRoot}/proc/self/mountinfo`);
 }
 

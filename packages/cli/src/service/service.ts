@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { codes, errorFrom, formatSize, HyperSyncError } from '@hypersync/base';
 import type { Context } from '../context.ts';
 import { awaitedAfter, type Awaited } from './faults.ts';
-import { readMountTable } from './mounts.ts';
+import { mountPoints } from './mounts.ts';
 import { SystemdNotifier, type Notifier } from './notifier.ts';
 import { ServiceState } from './service-state.ts';
 
@@ -69,8 +69,10 @@ export class Service implements AsyncDisposable {
   readonly #signal: AbortSignal;
   readonly #state: ServiceState | null;
   readonly #pace: Pace;
+  readonly #systemRoot: string | undefined;
   #progress: NodeJS.Timeout | undefined;
   #hasRun = false;
+  #hasFailed = false;
 
   constructor({ environment }: Context, log: ServiceLog, { notifier, pace = PACE }: ServiceOptions) {
     const { env, interrupted } = environment;
@@ -80,6 +82,7 @@ export class Service implements AsyncDisposable {
     this.log = log;
     this.#signal = interrupted;
     this.#pace = pace;
+    this.#systemRoot = environment.systemRoot;
     this.#state = hasManager ? new ServiceState(notifier ?? new SystemdNotifier(env), env, this.isManaged) : null;
   }
 
@@ -119,7 +122,7 @@ export class Service implements AsyncDisposable {
     if (!this.isManaged) return check();
     const { retryMs, graceMs, reminderMs, sandboxMs } = this.#pace;
     const since = performance.now();
-    const mounts = readMountTable();
+    const mounts = mountPoints(this.#systemRoot);
     let logged = { text: '', at: since };
     for (;;) {
       const began = performance.now();
@@ -146,7 +149,11 @@ export class Service implements AsyncDisposable {
       // An expensive check gets at most a fifth of the time.
       await delay(Math.max(retryMs, Math.min(4 * (now - began), 10 * retryMs)), undefined, { signal: this.#signal });
       if (!ON_A_PATH.has(awaited)) continue;
-      if (readMountTable() !== mounts) throw retryError('The mounts of the host have changed.', error);
+      // Other mounts change all the time on a host with containers.
+      const current = mountPoints(this.#systemRoot);
+      const changed = [...mounts, ...current].filter((one) => mounts.has(one) !== current.has(one));
+      const point = changed.find((one) => error.message.includes(one));
+      if (point !== undefined) throw retryError(`The mount ${point} has changed.`, error);
       if (now - since >= sandboxMs) throw retryError(text, error);
     }
   }
@@ -160,6 +167,7 @@ export class Service implements AsyncDisposable {
 
     const awaited = isStarting ? awaitedAfter(error) : null;
     if (awaited === null) {
+      this.#hasFailed = true;
       this.#enter('failed', () => `Failed with ${error.code}: ${error.message}`);
       throw thrown;
     }
@@ -174,6 +182,8 @@ export class Service implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     clearInterval(this.#progress);
+    // systemd goes on showing the last line.
+    if (this.#signal.aborted && !this.#hasFailed) this.stopping('Stopped');
     await this.#state?.close();
   }
 

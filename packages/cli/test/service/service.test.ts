@@ -9,10 +9,13 @@ import { FakeSystem } from './fake-system.ts';
 const PACE: Pace = { retryMs: 1, graceMs: 0, progressMs: 30_000, reminderMs: 1e6, sandboxMs: 1e6, pauseMs: 1 };
 
 function start(body: (service: Service) => Promise<unknown>, env: object = {}, pace: Partial<Pace> = {}) {
+  const system = new FakeSystem();
   const notices: Notice[] = [];
   const log: string[] = [];
   const stop = new AbortController();
-  const context = { environment: { env: { NOTIFY_SOCKET: '@', ...env }, interrupted: stop.signal } };
+  const context = {
+    environment: { env: { NOTIFY_SOCKET: '@', ...env }, interrupted: stop.signal, systemRoot: system.root },
+  };
   const notifier = { send: (notice: Notice) => void notices.push(notice), close: async () => {} };
   const ended = runService(
     context as unknown as Context,
@@ -20,7 +23,7 @@ function start(body: (service: Service) => Promise<unknown>, env: object = {}, p
     (service) => body(service).then(() => 0),
     { notifier, pace: { ...PACE, ...pace } },
   );
-  return { notices, log, stop, ended };
+  return { notices, log, stop, ended, system };
 }
 
 /** Returns a check that fails this often. */
@@ -71,10 +74,28 @@ describe('a service whose check fails', () => {
   });
 
   it('stops with 0 while it waits', async () => {
-    const { ended, stop, log } = start((service) => service.waitFor(failing(codes.fileUnreadable)));
+    const { ended, stop, log, notices } = start((service) => service.waitFor(failing(codes.fileUnreadable)));
     await expect.poll(() => log).toHaveLength(1);
     stop.abort();
     expect(await ended).toBe(0);
+    expect(notices.at(-1)?.status).toBe('Stopped');
+  });
+
+  it('restarts when the mount that it waits for appears, and not for another', async () => {
+    let checks = 0;
+    const { ended, system } = start((service) =>
+      service.waitFor(() => {
+        checks++;
+        throw new HyperSyncError(codes.fileUnreadable, '/srv/keys/node.key cannot be read.');
+      }),
+    );
+    system.write('/proc/self/mountinfo', '2 1 0:9 / /run/container');
+    await expect.poll(() => checks).toBeGreaterThan(5);
+    system.write('/proc/self/mountinfo', '2 1 0:9 / /srv/keys');
+    await expect(ended).rejects.toMatchObject({
+      code: codes.serviceRetries,
+      message: 'The mount /srv/keys has changed.',
+    });
   });
 
   it('leaves a long wait for a path to a new process, with an exit code that systemd restarts', async () => {
