@@ -97,6 +97,8 @@ export interface InstallerEnvironment {
   readonly programDirectory?: string;
   /** Checks whether a file may be executed, which is false on a `noexec` mount. */
   readonly canExecute?: (path: string) => boolean;
+  /** Resolves the links in a path. It returns a path that cannot be resolved unchanged. */
+  readonly realPath?: (path: string) => string;
   /** Aborted on SIGINT, SIGTERM or SIGHUP. */
   readonly interrupted: AbortSignal;
   readonly openRegistry: (options: RegistryOptions, unpack: Unpack) => Promise<Registry>;

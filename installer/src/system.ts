@@ -1,4 +1,4 @@
-import { accessSync, constants } from 'node:fs';
+import { accessSync, constants, realpathSync } from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
 import tty from 'node:tty';
@@ -40,6 +40,7 @@ export function runOnThisMachine(line: CommandLine): Promise<number> {
       bringsNode: ['../node', '../../bin/nodejs'].some((path) => process.execPath === join(import.meta.dirname, path)),
       programDirectory: import.meta.dirname,
       canExecute,
+      realPath,
       interrupted: interrupted.signal,
       openRegistry: async (options, unpack) =>
         (await import('@hypersync/registry-client')).openRegistry(options, unpack),
@@ -69,5 +70,13 @@ function canExecute(path: string): boolean {
     return true;
   } catch {
     return false;
+  }
+}
+
+function realPath(path: string): string {
+  try {
+    return realpathSync(path);
+  } catch {
+    return path;
   }
 }

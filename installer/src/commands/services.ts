@@ -6,7 +6,8 @@ import { followGeneration, LOCK_WAIT_MS } from '../services/follow.ts';
 import { addLinks } from '../services/links.ts';
 import { instancesOf, UNIT_FOLDER, UPDATER_UNIT, USERS_FILE } from '../services/paths.ts';
 import { hasServices, hasUnitsOf, readRecord } from '../services/record.ts';
-import { refuseUnusableRoot, releaseUnits, type ReleaseUnits } from '../services/release-units.ts';
+import { releaseUnits, type ReleaseUnits } from '../services/release-units.ts';
+import { refuseUnusableRoot, servicesRoot } from '../services/root.ts';
 import { isSystemdRunning, runningUnits, systemctl } from '../services/systemd.ts';
 import { refuseDuringUpgrade } from '../updater/journal.ts';
 import { generationNumber } from './verify.ts';
@@ -89,7 +90,7 @@ async function install(context: Context, replaceEdited: boolean): Promise<Outcom
   const { environment, store, report } = context;
   refuseWithoutInstallation(context);
   if (!environment.machine.isAdministrator) throw needsRoot();
-  refuseUnusableRoot(store.root);
+  refuseUnusableRoot(servicesRoot(context));
   refuseOtherOwner(context);
   const isReplaced = ({ edits }: HandCopy): boolean => replaceEdited || edits.kind !== 'other';
   let units = await releaseUnits(context, null);
@@ -135,9 +136,8 @@ async function remove(context: Context): Promise<Outcome> {
 
 const waitOf = ({ settings }: Context): number => settings.waitMs || LOCK_WAIT_MS;
 
-function otherOwner({ environment, store }: Context): string | null {
-  const owner = readRecord(environment.fs)?.root ?? null;
-  return owner === store.root ? null : owner;
+function otherOwner(context: Context): string | null {
+  return hasServices(context) ? null : (readRecord(context.environment.fs)?.root ?? null);
 }
 
 function refuseOtherOwner(context: Context): void {

@@ -3,7 +3,8 @@ import { namesIn, type FileSystem } from '@hypersync/store';
 import type { Context } from '../context.ts';
 import { linkTarget, readText, removeFile, setAside, writeLink, writeText } from './files.ts';
 import { installedPath, operatorPath, USERS_FILE } from './paths.ts';
-import { handCopiedVersions, withRoot, type ReleaseUnits } from './release-units.ts';
+import { handCopiedVersions, PACKAGE_FOLDER, type ReleaseUnits } from './release-units.ts';
+import { servicesRoot, withRoot } from './root.ts';
 import { enablementLinks } from './systemd.ts';
 import { findEdits, type Edits } from './unit-edits.ts';
 
@@ -18,13 +19,22 @@ export interface HandCopy {
 const DROP_IN = '00-adopted.conf';
 
 /** Lists the copies. A mask, which is an empty file or a link to /dev/null, is not one. */
-export function findHandCopies({ environment: { fs }, store }: Context, { files }: ReleaseUnits): readonly HandCopy[] {
+export function findHandCopies(context: Context, { files }: ReleaseUnits): readonly HandCopy[] {
+  const { fs } = context.environment;
   return [...files].flatMap(([name, shipped]) => {
     const path = operatorPath(name);
     if (fs.stat(path) === null || isMask(fs, path) || linkTarget(fs, path) === installedPath(name)) return [];
-    const versions = [shipped, ...handCopiedVersions(name).map((text) => withRoot(text, store.root))];
+    const earlier = [...installedVersions(context, name), ...handCopiedVersions(name)];
+    const versions = [shipped, ...earlier.map((text) => withRoot(text, servicesRoot(context)))];
     return [{ name, path, edits: editsIn(fs, name, versions) }];
   });
+}
+
+/** Returns a file as each generation has it, because a copy may be older than the active one. */
+function installedVersions({ environment, store }: Context, name: string): readonly string[] {
+  const pathIn = (generation: number): string =>
+    `${store.root}/generations/${generation}/runtime/${PACKAGE_FOLDER}${name}`;
+  return store.state().generations.flatMap(({ id }) => readText(environment.fs, pathIn(id)) ?? []);
 }
 
 export function isMask(fs: FileSystem, path: string): boolean {
@@ -57,7 +67,9 @@ export async function adoptCopy(
   report.progress({ event: 'warning', message: `the edits of ${path} ${outcome}. The file was saved as ${saved}.` });
 }
 
-export function describeShadow({ name, path }: HandCopy): string {
+export function describeShadow({ name, path, edits }: HandCopy): string {
+  if (edits.kind !== 'other')
+    return `${path} hides the release's version. To replace it, run: hyper-install services install`;
   const move = name === USERS_FILE ? 'to a file with another name' : `to a drop-in with "systemctl edit ${name}"`;
   return (
     `${path} was edited and stays in use, so it hides the release's version and upgrades do not change it. ` +

@@ -18,22 +18,24 @@ import {
 } from './paths.ts';
 import { readRecord, RECORD_PATH, writeRecord, type InstalledFile, type ServicesRecord } from './record.ts';
 import type { ReleaseUnits } from './release-units.ts';
+import { servicesRoot } from './root.ts';
 import { enablementLinks, runningUnits, runSystemdProgram, systemctl } from './systemd.ts';
 
 const digestOf = (text: string): string => sha256Hex(toUtf8(text));
 const namesOf = (files: readonly InstalledFile[]): readonly string[] => [...new Set(files.map(({ name }) => name))];
 
 /** Checks whether these files are in place, and systemd has loaded them. */
-export function isInPlace({ environment: { fs }, store }: Context, { runtime, files }: ReleaseUnits): boolean {
+export function isInPlace(context: Context, { runtime, files }: ReleaseUnits): boolean {
+  const { fs } = context.environment;
   const record = readRecord(fs);
-  if (record?.root !== store.root || record.runtime !== runtime || record.added.length > 0) return false;
+  if (record?.root !== servicesRoot(context) || record.runtime !== runtime || record.added.length > 0) return false;
   return [...files].every(([name, text]) => readText(fs, installedPath(name)) === text);
 }
 
 /** Makes these the host's service files, in place of `copies`. The caller holds the installation's lock. */
 export async function applyUnits(context: Context, units: ReleaseUnits, copies: readonly HandCopy[]): Promise<void> {
   const { fs } = context.environment;
-  const { root } = context.store;
+  const root = servicesRoot(context);
   const before = readRecord(fs);
   const old = before?.files ?? [];
   const files = [...units.files].map(([name, text]) => ({ name, sha256: digestOf(text) }));
@@ -46,8 +48,8 @@ export async function applyUnits(context: Context, units: ReleaseUnits, copies: 
       await saveIfEdited(context, name, old);
       await writeText(fs, installedPath(name), text);
     }
-    if (units.files.has(USERS_FILE)) await runSystemdProgram(context, 'systemd-sysusers', INSTALLED_USERS_FILE);
     for (const copy of copies) await adoptCopy(context, copy);
+    if (units.files.has(USERS_FILE)) await runSystemdProgram(context, 'systemd-sysusers', INSTALLED_USERS_FILE);
     const dropped = namesOf(old).filter((name) => !units.files.has(name));
     // Only an upgrade's turn may stop a node, and the updater may be the one that asks for this change.
     await stopUnits(
@@ -98,7 +100,7 @@ export async function removeServices(context: Context): Promise<void> {
   }
   const files = readRecord(fs)?.files ?? [];
   try {
-    await writeRecord(fs, { root: context.store.root, runtime: null, files, added: [] });
+    await writeRecord(fs, { root: servicesRoot(context), runtime: null, files, added: [] });
     await stopUnits(context, namesOf(files));
     await removeFiles(context, namesOf(files), files);
     await systemctl(context, 'daemon-reload');

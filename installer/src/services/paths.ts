@@ -9,9 +9,6 @@ export const OPERATOR_UNIT_FOLDER = '/etc/systemd/system';
 export const LINK_FOLDER = '/usr/local/bin';
 export const RECORD_FOLDER = '/usr/local/lib/hypersync';
 
-/** The root that the shipped units name. */
-export const DEFAULT_ROOT = '/var/lib/hypersync';
-
 /** The one shipped file that is not a unit, and the name under which it is installed. */
 export const USERS_FILE = 'sysusers.conf';
 export const INSTALLED_USERS_FILE = 'hypersync.conf';

@@ -6,6 +6,7 @@ import type { FileSystem } from '@hypersync/store';
 import type { Context } from '../context.ts';
 import { readText, writeText } from './files.ts';
 import { isServiceFile, RECORD_FOLDER } from './paths.ts';
+import { servicesRoot } from './root.ts';
 
 export const RECORD_PATH = `${RECORD_FOLDER}/services.json`;
 
@@ -45,7 +46,8 @@ export function writeRecord(fs: FileSystem, record: ServicesRecord): Promise<voi
 /** Checks whether the host's services belong to this installation. */
 export function hasServices({ environment, store }: Pick<Context, 'environment' | 'store'>): boolean {
   try {
-    return readRecord(environment.fs)?.root === store.root;
+    const record = readRecord(environment.fs);
+    return record !== null && record.root === servicesRoot({ environment, store });
   } catch (thrown) {
     // A user who may not read the record cannot change the services either.
     if ((thrown as NodeJS.ErrnoException).code === 'EACCES') return false;

@@ -1,9 +1,10 @@
 /** @file The service files that a generation provides. */
-import { codes, fromUtf8, HyperSyncError } from '@hypersync/base';
+import { fromUtf8 } from '@hypersync/base';
 import { loadGeneration } from '@hypersync/store';
 import { anchorOf, type Context } from '../context.ts';
-import { DEFAULT_ROOT, isServiceFile } from './paths.ts';
+import { isServiceFile } from './paths.ts';
 import released from './released-units.json' with { type: 'json' };
+import { servicesRoot, withRoot } from './root.ts';
 
 export interface ReleaseUnits {
   readonly generation: number;
@@ -13,14 +14,14 @@ export interface ReleaseUnits {
   readonly files: ReadonlyMap<string, string>;
 }
 
-const PACKAGE_FOLDER = 'systemd/';
+export const PACKAGE_FOLDER = 'systemd/';
 
 const textsOf = (files: Readonly<Record<string, readonly string[]>>): ReadonlyMap<string, string> =>
   new Map(Object.entries(files).map(([name, lines]) => [name, `${lines.join('\n')}\n`]));
 
 /**
  * The last units that were distributed beside the runtime instead of in it. A runtime without units gets these, because
- * later ones rely on what it cannot do, such as answering the watchdog.
+ * later ones may rely on what it cannot do, such as taking backups on a schedule.
  */
 const SEPARATE_UNITS = textsOf(released.newest);
 
@@ -38,26 +39,7 @@ export async function releaseUnits(context: Context, generation: number | null):
     .filter(([path]) => path.startsWith(PACKAGE_FOLDER) && isServiceFile(path.slice(PACKAGE_FOLDER.length)))
     .map(([path, bytes]) => [path.slice(PACKAGE_FOLDER.length), fromUtf8(bytes)] as const);
   const files = (shipped.length > 0 ? shipped : [...SEPARATE_UNITS]).map(
-    ([name, text]) => [name, withRoot(text, root)] as const,
+    ([name, text]) => [name, withRoot(text, servicesRoot(context))] as const,
   );
   return { generation: verified.id, runtime: verified.lock.runtime.sha512, files: new Map(files) };
-}
-
-/** Replaces the default root, but not its neighbors, such as /var/lib/hypersync-nodes. */
-export function withRoot(text: string, root: string): string {
-  return text.replaceAll(new RegExp(`${DEFAULT_ROOT}(?![\\w.-])`, 'g'), () => root);
-}
-
-/** @throws HS-1660 if the path would need quoting in a unit, or if the units' sandbox hides it. */
-export function refuseUnusableRoot(root: string): void {
-  const hint = `Install into another directory, such as ${DEFAULT_ROOT} or /opt/hypersync.`;
-  if (!/^(\/[\w.+-]+)+$/.test(root)) {
-    const message = `Services cannot use ${JSON.stringify(root)}: the path may contain only letters, digits and . _ + -`;
-    throw new HyperSyncError(codes.servicesRefused, message, { hint });
-  }
-  const hidden = /^\/(home|root|tmp|var\/tmp|run\/user|dev)(?=\/|$)/.exec(root)?.[0];
-  if (hidden === undefined) return;
-  throw new HyperSyncError(codes.servicesRefused, `Services cannot use ${root}, because they cannot see ${hidden}.`, {
-    hint,
-  });
 }

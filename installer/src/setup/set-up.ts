@@ -16,7 +16,7 @@ import type { Context } from '../context.ts';
 import { readInputText } from '../input-file.ts';
 import { installedTier } from '../installed.ts';
 import type { Result } from '../report.ts';
-import { refuseUnusableRoot } from '../services/release-units.ts';
+import { refuseUnusableRoot, servicesRoot } from '../services/root.ts';
 import { isSystemdRunning } from '../services/systemd.ts';
 import { CONFIG_FOLDER, keepSources } from './keep-sources.ts';
 
@@ -73,7 +73,7 @@ function refuseUnsuitableHost(context: Context, flag: string): void {
     throw new HyperSyncError(codes.hostNotReady, `${flag} needs systemd, which does not run on this host.`, {
       hint: `Install without ${flag}, and use hypersync certs and hypersync serve.`,
     });
-  refuseUnusableRoot(context.store.root);
+  refuseUnusableRoot(servicesRoot(context));
 }
 
 function isEnrolled({ environment: { fs } }: Context): boolean {

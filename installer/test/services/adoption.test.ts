@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { handCopiedVersions } from '../../src/services/release-units.ts';
 import { findEdits } from '../../src/services/unit-edits.ts';
-import { ETC, NODE, ServiceHost, UNITS } from './service-host.ts';
+import { ETC, NODE, nodeUnit, ServiceHost, UNITS } from './service-host.ts';
 
 const COPY = `${ETC}/${NODE}`;
 const ENABLED = `${ETC}/multi-user.target.wants/hypersync@n1.service`;
@@ -27,6 +27,14 @@ it.each(handCopiedVersions(NODE).map((text, index) => ({ text, index })))(
     expect(host.disk.readLink(ENABLED)).toBe(`${UNITS}/${NODE}`);
   },
 );
+
+it('replaces an unedited copy of the unit of an earlier generation', async () => {
+  const host = await setUpByHand(nodeUnit('2.0.0'));
+  await host.publishUnits('2.1.0');
+  await host.run('upgrade');
+  expect((await host.json('services', 'install')).json).toMatchObject({ adopted: [COPY], shadowed: [] });
+  expect(host.disk.readDirectory(ETC)).toEqual(['multi-user.target.wants']);
+});
 
 it('moves added settings and changed limits to a drop-in, and saves the copy', async () => {
   const edited = RELEASED.replace('LimitNOFILE=65536', 'LimitNOFILE=9000\nEnvironment=A=b');

@@ -2,7 +2,8 @@ import { readdirSync } from 'node:fs';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { expect, it } from 'vitest';
 import { isServiceFile } from '../../src/services/paths.ts';
-import { failed, passed, ROOT } from '../fixture.ts';
+import { handCopiedVersions } from '../../src/services/release-units.ts';
+import { failed, ROOT } from '../fixture.ts';
 import { ETC, NODE, nodeUnit, ServiceHost, TIMER, UNITS } from './service-host.ts';
 
 const RUNNING_TIMER = { ok: true, output: 'hypersync-backup@n1.timer loaded active waiting Backups\n' };
@@ -73,11 +74,9 @@ it('gives a runtime that ships no units those that were released with it', async
   await host.publishUnits('2.0.0', { [TIMER]: '[Timer]\n' });
   await host.run('upgrade');
   await host.run('services', 'install');
-  host.selfTest = () => passed;
   await host.run('rollback');
   expect(host.disk.readDirectory(UNITS)).toEqual(['hypersync-federation@.service', 'hypersync-updater@.service', NODE]);
-  expect(host.read(`${UNITS}/${NODE}`)).toContain('Description=HyperSync node %i');
-  expect(host.read(`${UNITS}/${NODE}`)).not.toContain('WatchdogSec');
+  expect(host.read(`${UNITS}/${NODE}`)).toBe(handCopiedVersions(NODE)[0]);
 });
 
 it('completes a change that ended before systemd had loaded it', async () => {
@@ -125,6 +124,18 @@ it('writes another root into the units, and lets only one installation provide t
   await host.run('upgrade');
   await host.run('uninstall', '--yes');
   expect(host.read(`${UNITS}/${NODE}`)).toBe(unit);
+});
+
+it('keeps the name of the default root if that is a link to another disk', async () => {
+  const host = await ServiceHost.create();
+  await host.publishUnits('2.0.0');
+  await host.run('--tier', 'core', '--root', '/data/hs');
+  await host.link(ROOT, '/data/hs');
+  host.overrides = { ...host.overrides, realPath: (path) => (path === ROOT ? '/data/hs' : path) };
+  await host.run('services', 'install', '--root', '/data/hs');
+  expect(host.read(`${UNITS}/${NODE}`)).toBe(nodeUnit('2.0.0'));
+  const { json } = await host.json('services', 'install', '--root', ROOT);
+  expect(json).toMatchObject({ installed: true, changed: false });
 });
 
 it.each(['/tmp/hs', '/home/u/hs', '/opt/my root', '/opt/%h', '/opt/$x'])('refuses the root %s', async (root) => {
