@@ -127,7 +127,7 @@ it('a revoked client is refused by every member, also by one that was down', asy
       `hypersync read color --clients ${host.address}:7100 --ca ${folder}/ca.crt --cert ${folder}/client.crt --key ${folder}/client.key`,
       { user: 'admin' },
     );
-  expect((await read(h3)).stdout).toBe('blue\n');
+  expect((await read(h3)).stdout).toBe('blue');
 
   await h3.run('systemctl stop hypersync@h3');
   await json(h1, 'hypersync clients revoke shop');

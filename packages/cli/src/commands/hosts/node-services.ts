@@ -1,5 +1,6 @@
 /** @file Starts, awaits and removes the services of a host's node. */
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import type { Context } from '../../context.ts';
@@ -118,7 +119,9 @@ export async function removeNode(context: Context, node: HostNode): Promise<void
   await removeUnits(context, [foundingUnit(node), ...upkeepUnits(node), ...jobs, nodeUnit(node)]);
   if (existsSync(node.configuration) && node.hasData)
     await wipe(localContext(context), { config: node.configuration, force: true, forgetCluster: true });
-  rmSync(node.clusterFile, { force: true });
+  const remembered = dirname(node.clusterFile);
+  for (const name of existsSync(remembered) ? readdirSync(remembered) : [])
+    if (name.endsWith('.json')) rmSync(`${remembered}/${name}`);
   // The enrollment goes after the configuration, so that the command can be repeated if it is cut off.
   rmSync(node.configuration, { force: true });
   rmSync(node.path(ENROLLMENT_FILE), { force: true });
