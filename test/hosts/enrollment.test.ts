@@ -60,6 +60,7 @@ it('init founds a cluster with defaults, and is safe to repeat', async () => {
   expect(await json(h1, 'hyper-install --tier basic --init')).toMatchObject({ changed: false, members: ['h1'] });
   expect(await h1.unit('hypersync@h1', 'MainPID')).toBe(pid);
   expect(await h1.unit('hypersync-updater@h1', 'ActiveState')).toBe('active');
+  expect(await h1.read('/etc/hypersync/h1/node.yaml')).toContain('join: true');
 });
 
 it('other users cannot use the API, and the node cannot read the key of the CA', async () => {

@@ -1,4 +1,13 @@
+import type { Host } from '@hypersync/host';
 import { recommend, type Catalog } from '@hypersync/manifest';
+import { catalogOfHost } from './catalog.ts';
+
+/** Like {@link defaultMechanism}, among the mechanisms that are installed. */
+export function defaultInstalledMechanism(compiled: Catalog, host: Host, nodes: number): string {
+  const catalog = catalogOfHost(compiled, host);
+  const mechanisms = catalog.mechanisms.filter(({ id }) => host.mechanisms.some((one) => one.id === id));
+  return defaultMechanism({ ...catalog, mechanisms }, nodes);
+}
 
 /**
  * Returns the cheapest mechanism with the strongest guarantee for this cluster size. It must tolerate one crash if

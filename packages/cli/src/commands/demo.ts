@@ -7,12 +7,11 @@ import { createInterface } from 'node:readline';
 import { codes, HyperSyncError, type ErrorCode } from '@hypersync/base';
 import { checkNodes } from '@hypersync/host';
 import { formatAddress, freePort, loopbackHost } from '@hypersync/network';
-import { catalogOfHost } from '../catalog.ts';
 import { clusterFiles } from '../cluster-files.ts';
 import { aborted, integerFlag, type Context } from '../context.ts';
 import { withInstallation } from '../installation.ts';
 import { table } from '../report.ts';
-import { defaultMechanism } from '../default-mechanism.ts';
+import { defaultInstalledMechanism } from '../default-mechanism.ts';
 import { writeFiles } from './certs.ts';
 
 export interface DemoFlags {
@@ -78,9 +77,8 @@ function chooseCluster(
   return withInstallation(context, undefined, async (host) => {
     const { byTier, byLicense } = host.limits;
     const usual = Math.min(USUAL_NODES, ...[byTier, byLicense ?? 0].filter((limit) => limit > 0));
-    const catalog = catalogOfHost(context.environment.catalog(), host);
-    const mechanisms = catalog.mechanisms.filter(({ id }) => host.mechanisms.some((one) => one.id === id));
-    const { id, entry } = host.plugin(flags.mechanism ?? defaultMechanism({ ...catalog, mechanisms }, asked ?? usual));
+    const chosen = flags.mechanism ?? defaultInstalledMechanism(context.environment.catalog(), host, asked ?? usual);
+    const { id, entry } = host.plugin(chosen);
     const count = asked ?? Math.max(usual, entry.profile.minNodes);
     checkNodes(count, entry, host.limits);
     return { count, mechanism: id };

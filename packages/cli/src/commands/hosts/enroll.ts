@@ -70,6 +70,9 @@ export async function enroll(context: Context, node: HostNode, { id, secret }: I
 export async function completeMembership(context: Context, node: HostNode): Promise<Outcome> {
   await startAll(context, node);
   await awaitReady(context, node);
+  node.markFounded();
+  const founding = await systemctl(context, 'show', '--value', '--property=UnitFileState', foundingUnit(node));
+  if (founding === 'enabled') await systemctl(context, 'disable', '--quiet', foundingUnit(node));
   return { kind: 'member' };
 }
 
@@ -121,7 +124,6 @@ export async function followFounding(context: Context, node: HostNode, waits: bo
         node.configure(place);
         await startAll(context, node);
         node.updateEnrollment({ stage: 'member' });
-        await systemctl(context, 'disable', '--quiet', foundingUnit(node));
         break;
       }
       if (!waits) return await leaveFounding(context, node, message);

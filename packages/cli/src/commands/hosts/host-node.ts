@@ -29,6 +29,9 @@ const ENROLLMENT = record<Enrollment>({ address: text, issuer: text, stage: oneO
 /** The node's group may read its files, and nobody else. */
 const FILE_MODE = 0o640;
 
+const FOUNDS = '  join: false # until the cluster is founded';
+const JOINS = '  join: true';
+
 export class HostNode {
   readonly name: string;
   readonly folder: string;
@@ -108,6 +111,12 @@ export class HostNode {
     this.write('node.yaml', configurationText(this, place));
   }
 
+  /** Keeps a founder that later loses both its data and its cluster file from founding a second cluster. */
+  markFounded(): void {
+    const configuration = this.read('node.yaml');
+    if (configuration.includes(FOUNDS)) this.write('node.yaml', configuration.replace(FOUNDS, JOINS));
+  }
+
   /** The public half of the node's TLS key, as PEM. */
   get tlsKey(): string {
     return createPublicKey(this.read('node.key')).export({ type: 'spki', format: 'pem' }) as string;
@@ -143,7 +152,7 @@ function configurationText(node: HostNode, { members, mechanism, joins }: Place)
     `  data_dir: ${node.dataDir}`,
     `  cluster_file: ${node.clusterFile}`,
     '  refound: false',
-    ...(joins ? ['  join: true'] : []),
+    joins ? JOINS : FOUNDS,
     '  peers:',
     ...members.map((one) => `    - { id: "${one.id}", address: "${one.address}", public_key: "${one.publicKey}" }`),
     '  protocol:',

@@ -4,9 +4,8 @@ import { authorityHash, formatInvitation, parseInvitation, type Invitation } fro
 import { createInvitation, deleteInvitation } from '@hypersync/enrollment';
 import { checkNodes } from '@hypersync/host';
 import { formatAddress, parseAddress } from '@hypersync/network';
-import { catalogOfHost } from '../../catalog.ts';
 import { absolute, integerFlag, usageError, type Context } from '../../context.ts';
-import { defaultMechanism } from '../../default-mechanism.ts';
+import { defaultInstalledMechanism } from '../../default-mechanism.ts';
 import { withInstallation } from '../../installation.ts';
 import { checkWritable, writeForCaller } from './caller-files.ts';
 import { reportOutcome, type Outcome } from './enroll.ts';
@@ -86,8 +85,8 @@ async function discardUnusedIssuer(context: Context): Promise<void> {
 
 function chooseMechanism(context: Context, named: string | undefined, expect: number): Promise<string> {
   return withInstallation(context, undefined, async (host) => {
-    const catalog = catalogOfHost(context.environment.catalog(), host);
-    const id = named ?? defaultMechanism(catalog, Math.max(expect, USUAL_SIZE));
+    const bestFor = (nodes: number): string => defaultInstalledMechanism(context.environment.catalog(), host, nodes);
+    const id = named ?? bestFor(Math.max(expect, USUAL_SIZE));
     const { entry } = host.plugin(id);
     const { minNodes } = entry.profile;
     if (expect < minNodes)
@@ -95,7 +94,7 @@ function chooseMechanism(context: Context, named: string | undefined, expect: nu
         hint: `Pass --expect ${minNodes}. The cluster then starts when that many hosts have joined.`,
       });
     checkNodes(expect, entry, host.limits);
-    const stronger = defaultMechanism(catalog, USUAL_SIZE + 1);
+    const stronger = bestFor(USUAL_SIZE + 1);
     const needsMore = host.plugin(stronger).entry.profile.minNodes > expect;
     if (named === undefined && needsMore)
       context.report.note(

@@ -19,9 +19,11 @@ export interface StatusFlags extends NodeFlags {
 
 /** Shows the desired, installed and running state side by side. Exits with an error if the node is not ready. */
 export async function status(context: Context, flags: StatusFlags): Promise<number> {
-  const remote = remoteOf(context, flags);
   const seconds = flags.wait === undefined ? 0 : integerFlag(flags.wait, '--wait');
-  const { running, problem } = await poll(remote, seconds * 1000, context.environment.interrupted);
+  const deadline = performance.now() + seconds * 1000;
+  const remote = await awaitFounding(context, flags, deadline);
+  const waitMs = seconds === 0 ? 0 : Math.max(1, deadline - performance.now());
+  const { running, problem } = await poll(remote, waitMs, context.environment.interrupted);
   const isHere = flags.api === undefined;
   const desired = isHere ? desiredOf(context, flags) : null;
   const installed = isHere ? await installedOf(context) : null;
@@ -37,6 +39,18 @@ export async function status(context: Context, flags: StatusFlags): Promise<numb
   if (problem === null) return 0;
   context.report.note(`${problem.code}: ${problem.message}\nWhat to do: ${problem.hint}`);
   return problem.exitCode;
+}
+
+/** A founder has no node to ask until the other founders have joined. */
+async function awaitFounding(context: Context, flags: NodeFlags, deadline: number): Promise<Remote> {
+  for (;;) {
+    try {
+      return remoteOf(context, flags);
+    } catch (thrown) {
+      if (errorFrom(thrown).code !== codes.notFounded || performance.now() >= deadline) throw thrown;
+    }
+    await delay(500, undefined, { signal: context.environment.interrupted });
+  }
 }
 
 /** Minimum timeout for the last request of `--wait`. */
