@@ -1,0 +1,119 @@
+/** @file Takes the commands of the tutorial "First hosts", as they are printed, through real hosts. */
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { blocksOf } from '../e2e/harness/manual.ts';
+import type { Host } from './harness/host.ts';
+import { Site } from './harness/site.ts';
+import { REGISTRY, SiteVendor } from './harness/vendor.ts';
+
+const PAGE = 'packages/docs/tutorials/first-hosts.md';
+const ADMIN = { user: 'admin' };
+const INVITATION = '/home/admin/invitation.txt';
+
+interface Status {
+  readonly installed: { readonly tier: string; readonly runtime: string };
+  readonly running: {
+    readonly mechanism: { readonly id: string };
+    readonly members: readonly { readonly id: string }[];
+  };
+}
+
+/** Runs a code block of the page as a user who may use sudo. */
+function follow(host: Host, heading: string, block = 0): Promise<string> {
+  return host.run(blocksOf(PAGE, heading)[block]!.replaceAll('https://registry.example', REGISTRY), ADMIN);
+}
+
+/** Waits until each member is ready and sees all others. */
+async function untilHealthy(hosts: readonly Host[]): Promise<void> {
+  await Promise.all(hosts.map((host) => host.until(`hypersync status --wait 60 | grep 'tolerates 1 more failure'`)));
+}
+
+describe.each([
+  { mechanism: 'raft', tier: 'pro', size: 3, founding: 'Found the cluster' },
+  { mechanism: 'simple-bft', tier: 'core', size: 4, founding: 'Without a license' },
+])('the tutorial with $mechanism under $tier', ({ mechanism, tier, size, founding }) => {
+  let site: Site;
+  let vendor: SiteVendor;
+  let hosts: readonly Host[];
+  let first: Host;
+  let last: Host;
+  const onEach = <T>(task: (host: Host) => Promise<T>): Promise<T[]> => Promise.all(hosts.map(task));
+  const colors = (): Promise<string[]> => onEach((host) => host.run('hypersync read color'));
+
+  beforeAll(async () => {
+    site = await Site.create();
+    vendor = await SiteVendor.create(site);
+    await vendor.workspace.publish('installer', 'publish');
+    hosts = await site.boot(size);
+    [first, last] = [hosts[0]!, hosts.at(-1)!];
+    await onEach((host) => vendor.trustOn(host));
+    if (tier !== 'core') await first.write('license.jwt', await vendor.license(tier), ADMIN);
+  });
+  afterAll(async () => {
+    await vendor?.close();
+    await site?.close();
+  });
+
+  it('makes a cluster of bare hosts with one command on each', async () => {
+    const start = performance.now();
+    await follow(first, founding);
+    const invitation = await first.run(`cat ${INVITATION}`, ADMIN);
+    await Promise.all(
+      hosts.slice(1).map(async (host) => {
+        await host.write(INVITATION, invitation, ADMIN);
+        await follow(host, 'Join it');
+      }),
+    );
+    await untilHealthy(hosts);
+    const seconds = Math.round((performance.now() - start) / 1000);
+    console.log(`${size} bare hosts became a ready ${tier.toUpperCase()} cluster in ${seconds} s.`);
+
+    const { installed, running } = await last.json<Status>('hypersync status --output json');
+    expect([installed.tier, running.mechanism.id]).toEqual([tier, mechanism]);
+    expect(running.members.map(({ id }) => id).toSorted()).toEqual(hosts.map(({ name }) => name));
+    expect(await follow(last, 'Use it')).toMatch(/\nblue$/);
+    expect((await last.attempt('hypersync read color', { user: 'guest' })).code).not.toBe(0);
+  });
+
+  it('comes back by itself after a power cut of all hosts', async () => {
+    // The timer looks for this change soon after the boot, which spares the test a wait of five minutes.
+    await follow(last, 'Back it up');
+    await onEach((host) => host.cutPower());
+    await onEach((host) => host.start());
+    await untilHealthy(hosts);
+    expect(await colors()).toEqual(hosts.map(() => 'blue'));
+  });
+
+  it('serves a renewed certificate without a restart', async () => {
+    const served = `curl --silent --insecure --output /dev/null --write-out '%{certs}' https://127.0.0.1:8000/readyz | grep -m 1 'Serial Number'`;
+    const node = `hypersync@${last.name}`;
+    const [serial, pid] = [await last.run(served), await last.unit(node, 'MainPID')];
+    await follow(last, 'Renew a certificate');
+    await expect.poll(() => last.run(served), { interval: 500, timeout: 90_000 }).not.toBe(serial);
+    expect(await last.unit(node, 'MainPID')).toBe(pid);
+    await untilHealthy([last]);
+  });
+
+  it('restores a backup that the timer has taken', async () => {
+    await last.until(`hypersync status | grep 'The last backup in /srv/backups is'`);
+    await first.until(`hypersync status | grep 'The last backup in /var/lib/hypersync-backups/h1 is'`);
+    await first.run('hypersync propose color red; hypersync propose mistake yes');
+    await follow(last, 'Back it up', 1);
+    expect(await colors()).toEqual(hosts.map(() => 'blue'));
+    expect((await first.attempt('hypersync read mistake')).stdout).not.toContain('yes');
+  });
+
+  it('upgrades every host, and restarts its node under the unit of the new release', async () => {
+    const version = await vendor.publishChangedUnit('hypersync@.service', (text) =>
+      text.replace('\n[Service]\n', '\n[Service]\nEnvironment=UNIT_OF=release-2\n'),
+    );
+    await follow(first, 'Upgrade it');
+    await untilHealthy(hosts);
+    for (const host of hosts) {
+      expect((await host.json<Status>('hypersync status --output json')).installed.runtime).toBe(version);
+      const pid = await host.unit(`hypersync@${host.name}`, 'MainPID');
+      expect((await host.read(`/proc/${pid}/environ`)).split('\0')).toContain('UNIT_OF=release-2');
+      expect(await host.run('systemctl --failed --no-legend')).toBe('');
+    }
+    expect(await colors()).toEqual(hosts.map(() => 'blue'));
+  });
+});
