@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { readdirSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { LIMITS, toUtf8 } from '@hypersync/base';
 import { openStore } from '@hypersync/object-store';
@@ -54,7 +54,7 @@ describe.each([
     expect((await first.run(`backups verify ${wanted.name}`)).err).toContain('HS-2029');
   });
 
-  it('do not count an upload that was cut off, and remove its parts', async () => {
+  it('do not count an upload that was cut off, and remove what a killed upload or download has left', async () => {
     const [member, location] = [await startMember(), server.newLocation()];
     await member.succeed(scheduleIn(location), credentials);
     await member.succeed('backups run');
@@ -64,11 +64,15 @@ describe.each([
     const foreign = `${pathOf({ ...good!, member: 'b' })}.part-000001`;
     for (const key of [orphan, foreign]) await store.put(key, toUtf8('a part'));
     expect(await member.backups()).toEqual([good]);
+    const downloads = ['abandoned', 'in-use'].map((name) => join(member.folder, 'backups', `download-${name}`));
+    for (const folder of downloads) mkdirSync(folder);
+    utimesSync(downloads[0]!, 0, 0);
 
     await member.succeed('backups run');
     const keys = (await store.list('')).map(({ key }) => key);
     expect(keys).toContain(foreign);
     expect(keys).not.toContain(orphan);
+    expect(downloads.map((folder) => existsSync(folder))).toEqual([false, true]);
   });
 
   it('refuse wrong credentials without a change, and never print or share the right ones', async () => {

@@ -191,6 +191,14 @@ describe('a restore', () => {
   });
 });
 
+it.each(['gossip', 'riemannian-barycenter'])(
+  'a new cluster of %s, which has no keys, gets a backup',
+  async (mechanism) => {
+    const [member] = (await startMembers(['a', 'b', 'c', 'd'], mechanism)) as [Member];
+    expect(await member.json('backups run --if-due')).toMatchObject({ backup: { number: 1 } });
+  },
+);
+
 it('a cluster with personal data is told that its backups lack the data keys', async () => {
   const member = await startMember();
   await member.succeed('access set --personal-data on --yes');

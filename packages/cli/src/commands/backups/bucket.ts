@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { appendFile, mkdtemp, rm } from 'node:fs/promises';
+import { appendFile, mkdtemp, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { codes, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, systemClock, toUtf8 } from '@hypersync/base';
 import type { ObjectStore } from '@hypersync/object-store';
 import { parsePath, pathOf, prefixOf, type Backup, type Series } from './backup.ts';
 import type { Destination } from './destination.ts';
@@ -10,6 +10,9 @@ import { requireRoom, writing } from './local-files.ts';
 
 const PART = /^(.+)\.part-\d{6}$/;
 const COMPLETE = '.complete';
+const DOWNLOAD = 'download-';
+/** A download that is this old belongs to a restore that was killed. */
+const ABANDONED_MS = 24 * 60 * 60 * 1000;
 
 export interface BucketOptions {
   /** A local folder for a backup on its way to or from the bucket. */
@@ -58,6 +61,7 @@ export class BucketDestination implements Destination {
     }
     const file = join(this.#options.spool, 'outgoing.partial');
     await writing(file, () => rm(file, { force: true }));
+    await writing(file, () => removeAbandonedDownloads(this.#options.spool));
     return file;
   }
 
@@ -74,7 +78,7 @@ export class BucketDestination implements Destination {
   /** A missing or changed part makes the file fail its own checksum. */
   async withFile<T>(backup: Backup, use: (file: string) => Promise<T>): Promise<T> {
     const { spool, interrupted } = this.#options;
-    const folder = await writing(spool, () => mkdtemp(join(spool, 'download-')));
+    const folder = await writing(spool, () => mkdtemp(join(spool, DOWNLOAD)));
     try {
       await requireRoom(folder, backup.bytes);
       const file = join(folder, 'backup.snapshot');
@@ -106,5 +110,14 @@ export class BucketDestination implements Destination {
     const stored = await this.#store.get(key, LIMITS.backupPartBytes);
     if (stored === null || Buffer.compare(stored.bytes, bytes) !== 0)
       throw new HyperSyncError(codes.backupNotStored, `${this.location} did not return ${key} as it was written.`);
+  }
+}
+
+async function removeAbandonedDownloads(spool: string): Promise<void> {
+  for (const name of (await readdir(spool)).filter((one) => one.startsWith(DOWNLOAD))) {
+    // A restore that ends meanwhile removes its own.
+    const found = await stat(join(spool, name)).catch(() => null);
+    if (found !== null && systemClock.now() - found.mtimeMs > ABANDONED_MS)
+      await rm(join(spool, name), { recursive: true, force: true });
   }
 }
