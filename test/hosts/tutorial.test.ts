@@ -1,5 +1,5 @@
 /** @file Takes the commands of the tutorial "First hosts", as they are printed, through real hosts. */
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { blocksOf } from '../e2e/harness/manual.ts';
 import type { Host } from './harness/host.ts';
 import { Site } from './harness/site.ts';
@@ -36,6 +36,7 @@ describe.each([
   let hosts: readonly Host[];
   let first: Host;
   let last: Host;
+  let hasFailed = false;
   const onEach = <T>(task: (host: Host) => Promise<T>): Promise<T[]> => Promise.all(hosts.map(task));
   const colors = (): Promise<string[]> => onEach((host) => host.run('hypersync read color'));
 
@@ -47,6 +48,10 @@ describe.each([
     [first, last] = [hosts[0]!, hosts.at(-1)!];
     await onEach((host) => vendor.trustOn(host));
     if (tier !== 'core') await first.write('license.jwt', await vendor.license(tier), ADMIN);
+  });
+  beforeEach(({ skip, onTestFailed }) => {
+    skip(hasFailed, 'an earlier step of the tutorial has failed');
+    onTestFailed(() => void (hasFailed = true));
   });
   afterAll(async () => {
     await vendor?.close();
