@@ -1,4 +1,4 @@
-/** @file Sets up members as the manual of release 0.3.0 did: with `hypersync certs`, and units that are copied by hand. */
+/** @file Sets up members as the manual of release 0.3.0 did, with `hypersync certs` and copied units. */
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

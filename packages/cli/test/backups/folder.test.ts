@@ -108,7 +108,7 @@ describe('retention', () => {
     await member.succeed('backups run');
     const { lines } = Remote.prototype;
     const cut = vi.spyOn(Remote.prototype, 'lines').mockImplementationOnce(async function* (this: Remote, path) {
-      yield* (await Array.fromAsync(lines.call(this, path))).slice(0, -1);
+      for await (const line of lines.call(this, path)) if (!line.includes('"sha256"')) yield line;
     });
     onTestFinished(() => cut.mockRestore());
 
