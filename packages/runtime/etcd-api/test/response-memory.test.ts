@@ -1,5 +1,5 @@
 import { setImmediate as endOfTurn } from 'node:timers/promises';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { ResponseMemory, Share } from '../src/answers/memory.ts';
 
 const LIMIT = 100;
@@ -13,6 +13,7 @@ function setUp(stallMs?: number) {
       memory.release(share);
     };
     const share = new Share({ clientName: name.slice(0, 1), stalledMs, closeStalled });
+    onTestFinished(() => memory.release(share));
     return share;
   };
   const reserve = (name: string, bytes: number, share = shareOf(name)): Share => {

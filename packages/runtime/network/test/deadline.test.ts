@@ -1,8 +1,11 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { withDeadline } from '../src/primitives/deadline.ts';
 
+/** Running all timers would not end if an earlier file of this worker has left one that sets itself again. */
+const PAST_ALL_MS = 11_000;
+
 beforeEach(() => void vi.useFakeTimers());
-afterEach(() => void vi.runAllTimers().useRealTimers());
+afterEach(() => void vi.advanceTimersByTime(PAST_ALL_MS).useRealTimers());
 
 const never = new Promise<never>(() => {});
 
@@ -20,7 +23,7 @@ it('expires each call after its own timeout, at most 1% late', async () => {
     const due = performance.now() + ms;
     void withDeadline(never, ms, () => lateness.push((performance.now() - due) / ms));
   }
-  await vi.runAllTimersAsync();
+  await vi.advanceTimersByTimeAsync(PAST_ALL_MS);
   expect(lateness.map((share) => share >= 0 && share <= 0.01)).toEqual(Array.from({ length: 6 }, () => true));
 });
 
@@ -29,7 +32,7 @@ it('shares one timer among calls that expire together, and skips answered ones',
   const calls = [Promise.resolve('answer'), never, Promise.reject(new Error('no'))];
   const ends = Promise.allSettled(calls.map((call) => withDeadline(call, 1000, late)));
   expect(vi.getTimerCount()).toBe(1);
-  await vi.runAllTimersAsync();
+  await vi.advanceTimersByTimeAsync(PAST_ALL_MS);
   expect(await ends).toMatchObject([{ value: 'answer' }, { value: 'late' }, { status: 'rejected' }]);
   expect(late).toHaveBeenCalledOnce();
 });
@@ -38,6 +41,6 @@ it('leaves no timer behind, and gives the next call a new one', async () => {
   await withDeadline(Promise.resolve(), 1000, () => {});
   expect(vi.getTimerCount()).toBe(0);
   const next = withDeadline(never, 1000, () => 'late');
-  await vi.runAllTimersAsync();
+  await vi.advanceTimersByTimeAsync(PAST_ALL_MS);
   expect(await next).toBe('late');
 });

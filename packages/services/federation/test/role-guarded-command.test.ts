@@ -10,6 +10,7 @@ import { Role } from '../src/role/role.ts';
 function leader(remainingMs?: () => number): Role {
   const role = new Role({ nodeId: 'a' });
   role.setLeader('a', { remainingMs });
+  onTestFinished(() => role.setLeader(null));
   return role;
 }
 

@@ -1,10 +1,11 @@
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { NotLeaderError } from '../src/role/not-leader-error.ts';
 import { Role } from '../src/role/role.ts';
 
 function observedRole() {
   const [events, log]: [string[], string[]] = [[], []];
   const role = new Role({ nodeId: 'a', log: (_level, message) => void log.push(message) });
+  onTestFinished(() => role.setLeader(null));
   const observe = (): void => {
     role.onPromote(({ fencingToken }) => events.push(`promoted ${fencingToken}`));
     role.onDemote(({ fencingToken, reason }) => events.push(`${reason} ${fencingToken}`));
