@@ -26,12 +26,11 @@ beforeEach(() => {
     writeFileSync(join(box, path), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
   program('bin/sudo', 'exec "$@"');
   // Without the rights and the daemons that these want, they write down how they were called.
-  for (const name of ['chown', 'docker', 'helm', 'kubectl', 'openssl', 'systemctl'])
+  for (const name of ['chown', 'docker', 'helm', 'kubectl', 'openssl'])
     program(`bin/${name}`, `echo "${name} $*" >> '${box}/calls'`);
-  program('var/lib/hypersync/bin/hyper-install', `echo "hyper-install $*" >> '${box}/calls'`);
   program(
     'var/lib/hypersync/bin/hypersync',
-    'for node in a hypersync-0 hypersync-1 hypersync-2; do mkdir -p "cluster/$node"; echo > "cluster/$node/node.yaml"; done',
+    'for node in hypersync-0 hypersync-1 hypersync-2; do mkdir -p "cluster/$node"; echo > "cluster/$node/node.yaml"; done',
   );
 });
 afterEach(() => rmSync(box, { recursive: true }));
@@ -53,15 +52,6 @@ const optionOf = (call: string | undefined, name: string): string | undefined =>
   new RegExp(`${name}[ =](\\S+)`).exec(call ?? '')?.[1];
 
 describe('the commands in the README', () => {
-  it("install the release's units and the node's files before they start the node", () => {
-    expect(follow('Run nodes as services')).toEqual([
-      'hyper-install services install',
-      'chown -R root:hypersync /etc/hypersync/a',
-      'systemctl enable --now hypersync@a hypersync-updater@a',
-    ]);
-    expect(existsSync(join(box, 'etc/hypersync/a/node.yaml'))).toBe(true);
-  });
-
   it('build the image that compose.yaml starts, and let its user read the mounted files', () => {
     const build = follow('Containers').find((call) => call.startsWith('docker build'));
     expect(existsSync(join(box, optionOf(build, '--file') ?? 'Dockerfile'))).toBe(true);

@@ -63,6 +63,10 @@ it('init founds a cluster with defaults, and is safe to repeat', async () => {
   expect(await h1.read('/etc/hypersync/h1/node.yaml')).toContain('join: true');
 });
 
+it("validate.sh probes the node's API over TLS", async () => {
+  expect(await h1.run('dist/deployment/validate.sh --installer true 2>&1')).toContain('hypersync@h1.service is ready');
+});
+
 it('other users cannot use the API, and the node cannot read the key of the CA', async () => {
   const status = 'curl -sk -o /dev/null -w "%{http_code}" https://127.0.0.1:8000/v1/cluster';
   expect(await h1.run(status, { user: 'guest' })).toBe('401');

@@ -27,6 +27,11 @@ async function untilHealthy(hosts: readonly Host[]): Promise<void> {
   await Promise.all(hosts.map((host) => host.until(`hypersync status --wait 60 | grep 'tolerates 1 more failure'`)));
 }
 
+it("the README shows the tutorial's commands", () => {
+  const [shown] = blocksOf('README.md', 'Start a cluster');
+  for (const heading of ['Found the cluster', 'Join it']) expect(shown).toContain(blocksOf(PAGE, heading)[0]!.trim());
+});
+
 describe.each([
   { mechanism: 'raft', tier: 'pro', size: 3, founding: 'Found the cluster' },
   { mechanism: 'simple-bft', tier: 'core', size: 4, founding: 'Without a license' },
