@@ -108,7 +108,9 @@ it('a join that the cluster refuses at the last step is taken back', async () =>
 it("two hosts join at once, and a bare one gets the cluster's license, release and channel", async () => {
   await vendor.publishRuntime(() => {});
   await h2.run('hyper-install upgrade --release 2');
-  const input = await invite('--uses 2');
+  expect(await h1.run('hypersync invite --uses 2 >invitation.txt; stat -c %a invitation.txt')).toBe('600');
+  const input = await h1.read('invitation.txt');
+  await h3.write('invitation.txt', input);
   await Promise.all([h2.run(`${HYPERSYNC} join -`, { input }), h3.run(`${INSTALLER} --join -`, { input })]);
 
   expect(await memberNames()).toEqual(['h1', 'h2', 'h3']);
@@ -165,7 +167,7 @@ it('a new CA replaces a lost issuer while the cluster serves', async () => {
 
   const { address, caHash } = await json(h2, 'hypersync issuer start --new-ca');
   const use = `hypersync issuer use ${address} --ca-hash ${caHash}`;
-  expect(await json(h2, use)).toMatchObject({ renewed: false, waitsFor: ['h1', 'h3'] });
+  expect(await json(h2, 'hypersync renew')).toMatchObject({ renewed: false, waitsFor: ['h1', 'h3'] });
   expect((await h2.attempt('hypersync issuer retire')).stderr).toContain('no certificate from the new CA');
   for (const host of [h1, h3]) await json(host, use);
   for (const host of [h1, h2, h3]) await host.run('hypersync renew');
@@ -175,6 +177,27 @@ it('a new CA replaces a lost issuer while the cluster serves', async () => {
     expect(await host.run(`grep -c BEGIN /etc/hypersync/${host.name}/ca.crt`)).toBe('1');
   }
   await h1.run('systemctl restart hypersync@h1; hypersync status --wait 90; hypersync propose color green');
+});
+
+it('the first commands are still safe to repeat after that', async () => {
+  expect(await json(h1, 'hyper-install --tier basic --init')).toMatchObject({ changed: false });
+  expect(await json(h3, 'hypersync join invitation.txt')).toMatchObject({ changed: false });
+  expect(await h1.unit('hypersync-issuer', 'ActiveState')).toBe('inactive');
+});
+
+it('an issuer moves to another host, and the old one signs no more', async () => {
+  const move = async (from: Host, to: Host) => {
+    await from.run('systemctl disable --now hypersync-issuer');
+    const input = await from.run('tar -C /var/lib -c hypersync-issuer | base64');
+    await to.run(`rm -rf ${ISSUER}; base64 -d | tar -C /var/lib -x`, { input });
+    const { address } = await json(to, 'hypersync issuer start');
+    expect((await from.attempt('hypersync clients issue late')).stderr).toContain('HS-2908');
+    for (const host of [h1, h2, h3]) if (host !== to) await host.run(`hypersync issuer use ${address}`);
+  };
+  await move(h2, h3);
+  expect(await json(h1, 'hypersync renew --now')).toMatchObject({ renewed: true });
+  expect((await h2.attempt('hypersync invite')).stderr).toContain('is at 10.0.0.3:7443');
+  await move(h3, h2);
 });
 
 it('a host leaves, is refused by a full license, and joins again', async () => {
@@ -197,12 +220,30 @@ it('a host leaves, is refused by a full license, and joins again', async () => {
 });
 
 it('the last member leaves only with --force, and takes the CA with it', async () => {
+  await h2.run('hypersync members remove h3');
+  expect((await join(h3, await invite('', h2))).stderr).toMatch(/no longer a member[^]*hypersync leave/);
   await h3.run('hypersync leave');
   expect((await join(h3, await invite('--expires 1s', h2))).stderr).toMatch(/HS-2902[^]*expired/);
   await h1.run('hypersync leave');
   expect((await h2.attempt('hypersync leave')).stderr).toContain('--force');
   expect(await json(h2, 'hypersync leave --force')).toMatchObject({ hasIssuer: false });
   await expectNoNode(h2);
+});
+
+it('a founder that is lost before the founding can be replaced', async () => {
+  await h1.run('hypersync init --expect 3 --invitation invitation.txt');
+  const input = await h1.read('invitation.txt');
+  expect(await json(h2, 'hypersync join -', { input })).toMatchObject({ state: 'founding' });
+  await h2.cutPower();
+  expect((await join(h3, input)).stderr).toContain('members remove');
+
+  await json(h1, 'hypersync members remove h2');
+  await h3.run('hypersync join -', { input });
+  await h2.start();
+  await h2.run('hypersync leave');
+  expect(await json(h2, 'hypersync join -', { input })).toMatchObject({ members: ['h1', 'h2', 'h3'] });
+  await h3.run('hypersync status --wait 60');
+  await Promise.all([h2, h3].map((host) => host.cutPower()));
 });
 
 it('--init and --join work from a bundle, and keep it for the updater', async () => {

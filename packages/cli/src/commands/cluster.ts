@@ -1,9 +1,10 @@
-import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import type { DataLoss, JoinProgress } from '@hypersync/host';
 import { survives } from '@hypersync/manifest';
 import { activeCatalog } from '../catalog.ts';
 import type { AuthorizerFlags, EpochChange } from '../remote/authorizers.ts';
 import { integerFlag, jsonObjectFlag, usageError, type Context } from '../context.ts';
+import { ENROLLMENT_FILE, serviceNames } from '../host-nodes.ts';
 import { remoteOf } from '../remote/endpoints.ts';
 import { changeEpoch } from '../remote/epoch-change.ts';
 import { describeJoining } from '../remote/join-progress.ts';
@@ -53,9 +54,15 @@ export interface MembersFlags extends AuthorizerFlags {
 
 /** Lists the members. `add`, `update` and `remove` change any number of them in one new epoch. */
 export async function members(context: Context, flags: MembersFlags, args: readonly string[]): Promise<number> {
-  const remote = remoteOf(context, flags);
-  const present = await remote.request<Members>('GET', '/v1/cluster/members');
   const [action, ...named] = args;
+  let remote: Remote;
+  try {
+    remote = remoteOf(context, flags);
+  } catch (thrown) {
+    if (action !== 'remove' || named.length === 0 || errorFrom(thrown).code !== codes.notFounded) throw thrown;
+    return (await import('./hosts/founders.ts')).removeFounders(context, named);
+  }
+  const present = await remote.request<Members>('GET', '/v1/cluster/members');
   if (action === undefined) {
     const { epoch, mayStillFail } = present;
     const all = present.members.map(({ id, weight, peer, address }) => ({
@@ -124,6 +131,10 @@ async function updateAddresses(
   for (const { id, address } of moved)
     context.report.note(
       `If node "${id}" does not listen at ${address} yet, change bind_address and its own entry in peers in its configuration, and restart it. The other members' files need no change.`,
+    );
+  if (serviceNames(ENROLLMENT_FILE).length > 0)
+    context.report.note(
+      "If the issuer's host has moved, also run sudo hypersync issuer start there, and follow what it prints.",
     );
   return exitCode;
 }

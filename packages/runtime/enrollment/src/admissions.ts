@@ -226,7 +226,10 @@ export class Admissions {
     const isClient = listIssued(folder).some(
       ({ name, role, expires }) => name === id && role !== 'member' && expires > clock.now(),
     );
-    if (isClient || id === ISSUER_NAME) throw refuse(`The name "${id}" belongs to a client.`);
+    if (isClient || id === ISSUER_NAME)
+      throw new HyperSyncError(codes.enrollmentRefused, `The name "${id}" belongs to a client.`, {
+        hint: 'Pass another --name.',
+      });
   }
 }
 

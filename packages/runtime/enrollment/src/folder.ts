@@ -76,7 +76,9 @@ export class IssuerFolder {
   /** Creates a CA in the directory, which must exist, and replaces whatever it holds. */
   create({ settings, previousAuthorities, ...state }: NewIssuer, clock: Clock, random: Random): void {
     rmSync(this.file('issuer.json'), { force: true });
-    for (const name of readdirSync(this.path)) rmSync(this.file(name), { recursive: true });
+    // The certificates of a CA that is being replaced can still be revoked by name.
+    const isKept = (name: string): boolean => previousAuthorities !== undefined && name.startsWith('issued-');
+    for (const name of readdirSync(this.path)) if (!isKept(name)) rmSync(this.file(name), { recursive: true });
     const name = `${AUTHORITY_NAME} ${Buffer.from(random.bytes(4)).toString('hex')}`;
     const { certificate, key } = createAuthority(name, clock.now(), random);
     writeOwned(this.file('ca.key'), key, 0o600);
@@ -100,6 +102,14 @@ export class IssuerFolder {
 
   writeState(state: IssuerState): void {
     writeRecord(this.file('state.json'), state);
+  }
+
+  /** Takes founders off the list of a cluster that is not founded yet, and frees their invitations. Stop the service first. */
+  dropFounders(names: readonly string[]): void {
+    const state = this.readState();
+    const stays = ({ id }: Member): boolean => !names.includes(id);
+    const uses = state.uses.filter(({ member }) => stays(member));
+    this.writeState({ ...state, founders: state.founders.filter(stays), uses });
   }
 
   readAuthority(): KeyPair {

@@ -119,12 +119,15 @@ export interface RenewAnswer {
   readonly certificate: string | null;
   /** The members that must trust a new CA before anyone gets a certificate from it. */
   readonly waitsFor: readonly string[];
+  /** The member's peer address, as the cluster knows it now; empty if it does not. */
+  readonly address: string;
 }
 
 export const RENEW_ANSWER = record<RenewAnswer>({
   authorities: isPem,
   certificate: nullable(isPem),
   waitsFor: list(text),
+  address: text,
 });
 
 export const ANYTHING = record<object>({});

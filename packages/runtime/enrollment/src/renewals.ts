@@ -33,17 +33,16 @@ export async function renew(deps: IssuerDeps, request: RenewRequest, caller: Cal
     localMember: caller.isLocal ? member.id : localMember === member.id ? null : localMember,
   });
 
-  const authorities = folder.readTrusted();
+  const answer = { authorities: folder.readTrusted(), address: member.address, certificate: null, waitsFor: [] };
   // A member that does not trust the new CA yet would refuse the caller. Without a valid certificate, all do anyway.
   const waitsFor = members.map(({ id }) => id).filter((id) => !registry.state.trusting.includes(id));
-  if (folder.isReplacing && isValid && !isOwn && waitsFor.length > 0)
-    return { authorities, certificate: null, waitsFor };
+  if (folder.isReplacing && isValid && !isOwn && waitsFor.length > 0) return { ...answer, waitsFor };
   const canStay = isValid && isOwn && !isDue(present, now) && fits(present, member, request.tlsKey);
-  if (canStay && !request.isForced) return { authorities, certificate: null, waitsFor: [] };
+  if (canStay && !request.isForced) return answer;
 
   const certificate = signer.signMember(member, request.tlsKey, folder.readSettings().certificateLifetimeMs);
   log('issuer.renewed', `Node "${member.id}" has received a new certificate.`);
-  return { authorities, certificate, waitsFor: [] };
+  return { ...answer, certificate };
 }
 
 /** Whether the certificate is for the member's key and its present address. */

@@ -13,8 +13,8 @@ import { shellCommand } from '../../shell-command.ts';
 import { changeSettings, planChange, readSecurity, type ChangeFlags } from '../access/change.ts';
 import { createFolderForCaller, writeForCaller } from './caller-files.ts';
 import { checkedName, durationFlag } from './flags.ts';
+import { requireIssuer } from './host-issuer.ts';
 import { CLIENT_PORT_OFFSET } from './host-node.ts';
-import { requireIssuer } from './issuer.ts';
 
 export interface IssueFlags {
   readonly role: Role;
@@ -128,7 +128,7 @@ function keysOf(name: string): readonly RevokedKey[] {
   if (issued.length > 0) return issued.map(({ sha256, expires }) => ({ name, sha256, expires }));
   throw usageError(
     `This issuer has no certificate for ${JSON.stringify(name.slice(0, 80))}.`,
-    'Run sudo hypersync clients list to see the names, or pass a certificate with --file.',
+    'Run sudo hypersync clients list to see the names, or pass a certificate with --file. Those of a replaced CA all end with hypersync issuer retire.',
   );
 }
 

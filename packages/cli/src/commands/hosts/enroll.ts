@@ -204,7 +204,9 @@ export async function reportOutcome(
       : [
           `Node "${node.name}" at ${address} ${changed ? 'is ready' : 'was already set up, and is ready'}.`,
           ...(cluster === null ? [] : [`The cluster runs ${mechanism} with ${size}.`]),
-          ...(cluster?.mayStillFail === 0 ? ['It tolerates no failure until more hosts have joined.'] : []),
+          ...(cluster?.mayStillFail === 0 && cluster.members.length < 3
+            ? ['It tolerates no failure until more hosts have joined.']
+            : []),
         ];
   context.report.result(
     {

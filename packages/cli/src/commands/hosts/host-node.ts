@@ -4,7 +4,7 @@ import { chmodSync, chownSync, existsSync, mkdirSync, readdirSync } from 'node:f
 import { cannotWrite, codes, HyperSyncError, LIMITS, readUserText } from '@hypersync/base';
 import { authorityHash, IssuerClient } from '@hypersync/base/enrollment';
 import { oneOf, record, text } from '@hypersync/base/shape';
-import { IssuerFolder, MemberClient, readRecord, writeOwned, writeRecord, type Place } from '@hypersync/enrollment';
+import { MemberClient, readRecord, writeOwned, writeRecord, type Place } from '@hypersync/enrollment';
 import { API_PORT_OFFSET } from '@hypersync/enrollment/ports';
 import { parseAddress } from '@hypersync/network';
 import { certificatesIn, newTlsKeys, pemOf } from '@hypersync/network/issuing';
@@ -13,18 +13,26 @@ import { CONFIG_ROOT, ENROLLMENT_FILE, serviceNames } from '../../host-nodes.ts'
 
 export const CLIENT_PORT_OFFSET = 100;
 export const ISSUER_PORT_OFFSET = 443;
-export const HOST_ISSUER = new IssuerFolder('/var/lib/hypersync-issuer');
 
 export interface Enrollment {
-  /** The peer address with which the host has joined. */
+  /** The node's peer address. */
   readonly address: string;
   /** The `host:port` of the issuer. */
   readonly issuer: string;
-  /** `founding` waits for other founders. `joining` remains only if a command was cut off. */
-  readonly stage: 'joining' | 'founding' | 'member';
+  /** The command that has set the host up, and the hash of the CA at that time. They make it safe to repeat for good. */
+  readonly command: 'init' | 'join';
+  readonly firstAuthority: string;
+  /** `founding` waits for other founders. `joining` and `left` remain only if a command was cut off. */
+  readonly stage: 'joining' | 'founding' | 'member' | 'left';
 }
 
-const ENROLLMENT = record<Enrollment>({ address: text, issuer: text, stage: oneOf('joining', 'founding', 'member') });
+const ENROLLMENT = record<Enrollment>({
+  address: text,
+  issuer: text,
+  command: oneOf('init', 'join'),
+  firstAuthority: text,
+  stage: oneOf('joining', 'founding', 'member', 'left'),
+});
 
 /** The node's group may read its files, and nobody else. */
 const FILE_MODE = 0o640;
@@ -88,7 +96,7 @@ export class HostNode {
   }
 
   /** Creates the directory and the private keys. The enrollment is written last, and marks the rest as complete. */
-  create(enrollment: Enrollment, authorities: string, group: number): void {
+  create(first: Omit<Enrollment, 'stage' | 'firstAuthority'>, authority: string, group: number): void {
     try {
       if (mkdirSync(CONFIG_ROOT, { recursive: true }) !== undefined) chmodSync(CONFIG_ROOT, 0o755);
       mkdirSync(this.folder, { recursive: true, mode: 0o700 });
@@ -99,8 +107,9 @@ export class HostNode {
     }
     this.write('signing.key', newSigningKey());
     this.write('node.key', pemOf(newTlsKeys().privateKey));
-    this.write('ca.crt', authorities);
+    this.write('ca.crt', authority);
     this.write('api.tokens', '');
+    const enrollment: Enrollment = { ...first, firstAuthority: authorityHash(authority), stage: 'joining' };
     writeRecord(this.path(ENROLLMENT_FILE), enrollment, FILE_MODE);
   }
 

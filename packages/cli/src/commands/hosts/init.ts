@@ -1,7 +1,8 @@
 import { existsSync, lstatSync } from 'node:fs';
 import { codes, HyperSyncError, isHyperSyncError, LIMITS, readUserText } from '@hypersync/base';
-import { authorityHash, formatInvitation, parseInvitation, type Invitation } from '@hypersync/base/enrollment';
+import { formatInvitation, parseInvitation } from '@hypersync/base/enrollment';
 import { createInvitation, deleteInvitation } from '@hypersync/enrollment';
+import { probe } from '@hypersync/enrollment/ports';
 import { checkNodes } from '@hypersync/host';
 import { formatAddress, parseAddress } from '@hypersync/network';
 import { absolute, integerFlag, usageError, type Context } from '../../context.ts';
@@ -10,9 +11,17 @@ import { withInstallation } from '../../installation.ts';
 import { checkWritable, writeForCaller } from './caller-files.ts';
 import { reportOutcome, type Outcome } from './enroll.ts';
 import { addressFlag, certificateLifetime, defaultHost, nodeName, PEER_PORT, type NodeIdentityFlags } from './flags.ts';
-import { HOST_ISSUER, HostNode, ISSUER_PORT_OFFSET, listenAddressesOf } from './host-node.ts';
+import {
+  hasIssuer,
+  HOST_ISSUER,
+  ownAuthorityHash,
+  ownIssuerAddress,
+  ownIssuerFolder,
+  removeIssuer,
+  runIssuer,
+} from './host-issuer.ts';
+import { HostNode, ISSUER_PORT_OFFSET, listenAddressesOf } from './host-node.ts';
 import { INVITATION_LIFETIME_MS } from './invite.ts';
-import { issuerAddressOn, ownIssuerFolder, removeIssuer, runIssuer } from './issuer.ts';
 import { resume } from './join.ts';
 import { holdPorts, idsOf, lockHost, requireServices, runInstaller } from './machine.ts';
 import { removeNode, requireVacant } from './node-services.ts';
@@ -26,6 +35,9 @@ export interface InitFlags extends NodeIdentityFlags {
 
 /** The smallest cluster that tolerates a crash. The defaults assume that a single founder grows to it. */
 const USUAL_SIZE = 3;
+
+const INVITING =
+  'To add a host, run sudo hypersync invite here, and pass what it prints to hyper-install --join there.';
 
 /** Founds a cluster: starts an issuer, and enrolls this host with it as the first founder. */
 export async function init(context: Context, flags: InitFlags): Promise<number> {
@@ -42,10 +54,7 @@ export async function init(context: Context, flags: InitFlags): Promise<number> 
   const node = existing ?? (await prepare(context, flags, expect, lifetimeMs));
   const outcome = await found(context, flags, node, expect);
   const uses = expect > 1 ? expect - 1 : USUAL_SIZE - 1;
-  const advice =
-    file === null
-      ? ['To add a host, run sudo hypersync invite here, and pass what it prints to hyper-install --join there.']
-      : [saveInvitation(context, file, uses)];
+  const advice = hasIssuer() ? [file === null ? INVITING : saveInvitation(context, file, uses)] : [];
   return await reportOutcome(context, node, outcome, { changed, advice });
 }
 
@@ -58,7 +67,7 @@ async function prepare(context: Context, flags: InitFlags, expect: number, lifet
   const mechanism = await chooseMechanism(context, flags.mechanism, expect);
   await discardUnusedIssuer(context);
   const ports = [...Object.values(listenAddressesOf(address)), `[::]:${port + ISSUER_PORT_OFFSET}`];
-  await (await holdPorts(ports))[Symbol.asyncDispose]();
+  await checkAddress(context, address, ports);
 
   await runInstaller(context, ['services', 'install']);
   await ownIssuerFolder(context);
@@ -68,9 +77,22 @@ async function prepare(context: Context, flags: InitFlags, expect: number, lifet
   };
   HOST_ISSUER.create({ settings, mechanism, expect, members: [], localMember: null }, clock, random);
   const { certificate } = HOST_ISSUER.readAuthority();
-  const issuer = issuerAddressOn(HOST_ISSUER, authorityHash(certificate))!;
-  node.create({ address, issuer, stage: 'joining' }, certificate, (await idsOf(context, 'hypersync')).gid);
+  node.create(
+    { address, issuer: ownIssuerAddress(), command: 'init' },
+    certificate,
+    (await idsOf(context, 'hypersync')).gid,
+  );
   return node;
+}
+
+/** A NAT may keep a host from reaching its own address, so that is only a warning. */
+async function checkAddress({ report }: Context, address: string, ports: readonly string[]): Promise<void> {
+  await using _ = await holdPorts(ports);
+  const result = await probe(address);
+  if (result.kind === 'open') return;
+  report.note(
+    `Warning: This host cannot reach itself at ${address}: ${result.why}. If the address is wrong, no other host can join. Then run sudo hypersync leave --force, and start again.`,
+  );
 }
 
 /** An issuer without founders is what an interrupted `init` leaves. Any other serves a cluster. */
@@ -105,31 +127,24 @@ function chooseMechanism(context: Context, named: string | undefined, expect: nu
 }
 
 async function found(context: Context, flags: InitFlags, node: HostNode, expect: number): Promise<Outcome> {
-  const authority = HOST_ISSUER.exists ? authorityHash(HOST_ISSUER.readAuthority().certificate) : '';
-  if (!node.trusts(authority))
+  const { stage, command } = node.enrollment;
+  if (command !== 'init')
     throw new HyperSyncError(codes.hostNotReady, `This host is already the member "${node.name}" of a cluster.`, {
       hint: 'To found another cluster here, first run sudo hypersync leave.',
     });
-  const { stage } = node.enrollment;
+  // The issuer of a running cluster may have moved.
+  if (stage === 'member' || stage === 'left') return resume(context, flags, node, null);
   const state = HOST_ISSUER.readState();
-  if (stage !== 'member' && (state.expect !== expect || (flags.mechanism ?? state.mechanism) !== state.mechanism))
+  if (state.expect !== expect || (flags.mechanism ?? state.mechanism) !== state.mechanism)
     throw usageError(
       `This host is already founding a cluster of ${state.expect} with ${state.mechanism}.`,
       'To start over, run sudo hypersync leave --force on each founder.',
     );
-  if (stage === 'member' && (flags.mechanism ?? state.mechanism) !== state.mechanism)
-    context.report.note('Note: --mechanism has no effect on a cluster that exists. Use hypersync migrate start.');
 
   const { clock, random } = context.environment;
   using cleanup = new DisposableStack();
-  const invitation = (): Invitation => {
-    const own = createInvitation(
-      HOST_ISSUER,
-      { uses: 1, now: clock.now(), lifetimeMs: INVITATION_LIFETIME_MS },
-      random,
-    );
-    return cleanup.adopt(own, ({ id }) => deleteInvitation(HOST_ISSUER, id));
-  };
+  const own = createInvitation(HOST_ISSUER, { uses: 1, now: clock.now(), lifetimeMs: INVITATION_LIFETIME_MS }, random);
+  const invitation = cleanup.adopt(own, ({ id }) => deleteInvitation(HOST_ISSUER, id));
   try {
     await runIssuer(context);
     return await resume(context, flags, node, invitation);
@@ -163,7 +178,7 @@ function holdsOwnInvitation(file: string): boolean {
   if (!existsSync(file) || !lstatSync(file).isFile()) return false;
   try {
     const { authority } = parseInvitation(readUserText(file, LIMITS.keyFileBytes), file);
-    return authority === authorityHash(HOST_ISSUER.readAuthority().certificate);
+    return authority === ownAuthorityHash();
   } catch (thrown) {
     if (isHyperSyncError(thrown)) return false;
     throw thrown;

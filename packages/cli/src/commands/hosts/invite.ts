@@ -1,9 +1,11 @@
+import { fchmodSync, fstatSync } from 'node:fs';
 import { formatInvitation } from '@hypersync/base/enrollment';
 import { createInvitation, listInvitations, revokeInvitation } from '@hypersync/enrollment';
 import { integerFlag, usageError, type Context } from '../../context.ts';
+import type { Output } from '../../environment.ts';
 import { plain, table } from '../../report.ts';
 import { durationFlag } from './flags.ts';
-import { requireIssuer } from './issuer.ts';
+import { requireIssuer } from './host-issuer.ts';
 
 export interface InviteFlags {
   readonly uses?: string;
@@ -45,6 +47,7 @@ export async function invite(context: Context, flags: InviteFlags): Promise<numb
     return 0;
   }
 
+  restrictOutput(environment.stdout);
   const created = createInvitation(folder, { uses, now, lifetimeMs }, environment.random);
   const [invitation, expires] = [formatInvitation(created), new Date(now + lifetimeMs).toISOString()];
   report.note(
@@ -52,4 +55,10 @@ export async function invite(context: Context, flags: InviteFlags): Promise<numb
   );
   report.result({ schemaVersion: 1, kind: 'invitation', id: created.id, uses, expires, invitation }, invitation);
   return 0;
+}
+
+/** A shell creates the target of a redirection with the usual mode, which lets every user read the secret. */
+function restrictOutput(stdout: Output): void {
+  const { fd } = stdout as Partial<typeof process.stdout>;
+  if (fd !== undefined && fstatSync(fd).isFile()) fchmodSync(fd, 0o600);
 }

@@ -1,28 +1,27 @@
-/** @file Starts, moves, replaces and removes the issuer of a host. */
-import { chmodSync, existsSync, lchownSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
-import { setTimeout as delay } from 'node:timers/promises';
-import { cannotWrite, codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import { authorityHash, IssuerClient } from '@hypersync/base/enrollment';
-import type { IssuerFolder, Member } from '@hypersync/enrollment';
+/** @file The commands that move an issuer and replace its CA. */
+import { existsSync } from 'node:fs';
+import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { IssuerClient } from '@hypersync/base/enrollment';
+import type { Member } from '@hypersync/enrollment';
 import { openClusterFile } from '@hypersync/host';
-import { formatAddress, loopbackHost, parseAddress } from '@hypersync/network';
+import { formatAddress, parseAddress } from '@hypersync/network';
 import { readConfiguration, uncheckedOffer } from '../../configuration.ts';
 import { usageError, type Context } from '../../context.ts';
 import { quotedList } from '../../report.ts';
 import { addressFlag, certificateLifetime, PEER_PORT } from './flags.ts';
-import { HOST_ISSUER, HostNode, ISSUER_PORT_OFFSET } from './host-node.ts';
 import {
-  idsOf,
-  lastLogged,
-  lockHost,
-  removeUnits,
-  requireRoot,
-  requireServices,
-  runInstaller,
-  systemctl,
-} from './machine.ts';
+  HOST_ISSUER,
+  ownAuthorityHash,
+  ownIssuerAddress,
+  ownIssuerFolder,
+  requireIssuer,
+  runIssuer,
+  stopIssuer,
+} from './host-issuer.ts';
+import { HostNode, ISSUER_PORT_OFFSET } from './host-node.ts';
+import { lockHost, requireRoot, requireServices, runInstaller } from './machine.ts';
 import { apiOf } from './node-services.ts';
-import { renewCertificate, reportRenewal } from './renew.ts';
+import { renewCertificate, reportRenewal, type Renewal } from './renew.ts';
 
 export interface StartFlags {
   readonly newCa?: boolean;
@@ -34,66 +33,7 @@ export interface UseFlags {
   readonly caHash?: string;
 }
 
-const UNIT = 'hypersync-issuer.service';
 const DEFAULT_PORT = PEER_PORT + ISSUER_PORT_OFFSET;
-const START_MS = 60_000;
-
-/** @throws HS-2906 for a user other than root, and HS-2908 on another host than the issuer's. */
-export function requireIssuer(command: string): IssuerFolder {
-  requireRoot(command);
-  if (HOST_ISSUER.exists) return HOST_ISSUER;
-  const address = HostNode.find()?.enrollment.issuer;
-  if (address === undefined) throw new HyperSyncError(codes.noIssuer, 'This host has no issuer.');
-  throw new HyperSyncError(codes.noIssuer, `The issuer of this cluster is at ${address}, not on this host.`, {
-    hint: 'Run the command there. If that host is lost, see hypersync issuer start --help.',
-  });
-}
-
-/** Returns the loopback address of this host's issuer; null unless it has one with this CA. */
-export function issuerAddressOn(folder: IssuerFolder, authority: string): string | null {
-  if (!folder.exists || authorityHash(folder.readAuthority().certificate) !== authority) return null;
-  return formatAddress({ host: loopbackHost(), port: parseAddress(folder.readSettings().address).port });
-}
-
-/** Creates the issuer's directory, or takes over a copied one. Its user is not that of the nodes. */
-export async function ownIssuerFolder(context: Context): Promise<void> {
-  const { uid, gid } = await idsOf(context, 'hypersync-issuer');
-  const { path } = HOST_ISSUER;
-  try {
-    mkdirSync(path, { recursive: true, mode: 0o700 });
-    chmodSync(path, 0o700);
-    for (const name of ['.', ...readdirSync(path)]) lchownSync(HOST_ISSUER.file(name), uid, gid);
-  } catch (cause) {
-    throw cannotWrite(path, cause);
-  }
-}
-
-/** Starts the service, and waits until it answers. */
-export async function runIssuer(context: Context): Promise<void> {
-  const { interrupted: signal } = context.environment;
-  await systemctl(context, 'enable', '--quiet', '--now', UNIT);
-  const authority = authorityHash(HOST_ISSUER.readAuthority().certificate);
-  const deadline = performance.now() + START_MS;
-  for (;;) {
-    try {
-      return void (await IssuerClient.pinned(issuerAddressOn(HOST_ISSUER, authority)!, authority, signal));
-    } catch (thrown) {
-      if (!isHyperSyncError(thrown)) throw thrown;
-      if (performance.now() > deadline)
-        throw new HyperSyncError(
-          codes.serviceFailed,
-          `The issuer has not started. Its journal ends with: ${await lastLogged(context, UNIT)}`,
-        );
-    }
-    await delay(100, undefined, { signal });
-  }
-}
-
-export async function removeIssuer(context: Context): Promise<void> {
-  await removeUnits(context, [UNIT]);
-  rmSync(HOST_ISSUER.file('issuer.json'), { force: true });
-  rmSync(HOST_ISSUER.path, { recursive: true, force: true });
-}
 
 /** Starts an issuer from a directory that was copied here, or with a new CA. */
 export async function startIssuer(context: Context, flags: StartFlags): Promise<number> {
@@ -110,7 +50,7 @@ export async function startIssuer(context: Context, flags: StartFlags): Promise<
   const address = issuerAddress(flags.address, ownAddress);
 
   await runInstaller(context, ['services', 'install']);
-  await removeUnits(context, [UNIT]);
+  await stopIssuer(context);
   await ownIssuerFolder(context);
   if (flags.newCa === true) {
     const { clock, random } = context.environment;
@@ -124,10 +64,11 @@ export async function startIssuer(context: Context, flags: StartFlags): Promise<
     HOST_ISSUER.writeState({ ...HOST_ISSUER.readState(), localMember: node?.name ?? null });
   }
   await runIssuer(context);
+  const authority = ownAuthorityHash();
+  if (node !== null && existsSync(node.configuration)) await switchTo(context, node, ownIssuerAddress(), authority);
 
-  const authority = authorityHash(HOST_ISSUER.readAuthority().certificate);
   const lines = [
-    `The issuer listens at ${address}. On every member, including this host, run:`,
+    `The issuer listens at ${address}. On every other member, run:`,
     `  sudo hypersync issuer use ${address}${HOST_ISSUER.isReplacing ? ` --ca-hash ${authority}` : ''}`,
     ...(HOST_ISSUER.isReplacing
       ? [
@@ -177,12 +118,17 @@ export async function useIssuer(context: Context, { caHash }: UseFlags, named: s
   const given = addressFlag(named, DEFAULT_PORT, 'The address');
   requireRoot('issuer use');
   const node = HostNode.require();
-  const ownAuthority =
-    HOST_ISSUER.exists && HOST_ISSUER.readSettings().address === given
-      ? authorityHash(HOST_ISSUER.readAuthority().certificate)
-      : '';
-  const address = issuerAddressOn(HOST_ISSUER, ownAuthority) ?? given;
+  const isOwn = HOST_ISSUER.exists && HOST_ISSUER.readSettings().address === given;
+  return reportRenewal(context, node, await switchTo(context, node, isOwn ? ownIssuerAddress() : given, caHash));
+}
 
+/** Changes nothing unless the issuer answers, and knows this member. */
+async function switchTo(
+  context: Context,
+  node: HostNode,
+  address: string,
+  caHash: string | undefined,
+): Promise<Renewal> {
   const before = { issuer: node.enrollment.issuer, authorities: node.read('ca.crt') };
   if (caHash !== undefined && !node.trusts(caHash)) {
     const { authorities } = await IssuerClient.pinned(address, caHash, context.environment.interrupted);
@@ -191,7 +137,7 @@ export async function useIssuer(context: Context, { caHash }: UseFlags, named: s
   node.updateEnrollment({ issuer: address });
   const certificate = node.read('node.crt');
   try {
-    return reportRenewal(context, node, await renewCertificate(context, node, false));
+    return await renewCertificate(context, node, false);
   } catch (thrown) {
     if (node.read('node.crt') === certificate) {
       node.updateEnrollment({ issuer: before.issuer });
@@ -219,7 +165,7 @@ export async function retireAuthority(context: Context): Promise<number> {
 }
 
 function reportIssuer({ report }: Context, lines: readonly string[]): number {
-  const caHash = authorityHash(HOST_ISSUER.readAuthority().certificate);
+  const caHash = ownAuthorityHash();
   const facts = { address: HOST_ISSUER.readSettings().address, caHash, trustsPreviousCa: HOST_ISSUER.isReplacing };
   report.result({ schemaVersion: 1, kind: 'issuer', ...facts }, lines.join('\n'));
   return 0;

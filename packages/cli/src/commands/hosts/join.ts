@@ -9,13 +9,13 @@ import {
 import { probe } from '@hypersync/enrollment/ports';
 import { absolute, usageError, type Context } from '../../context.ts';
 import { allOf } from '../../remote/read-stream.ts';
-import { completeMembership, enroll, followFounding, reportOutcome, type Outcome } from './enroll.ts';
+import { completeMembership, enroll, followFounding, reportOutcome, withdraw, type Outcome } from './enroll.ts';
 import { addressFlag, checkedName, nodeName, PEER_PORT, type NodeIdentityFlags } from './flags.ts';
-import { HOST_ISSUER, HostNode, listenAddressesOf } from './host-node.ts';
+import { hasIssuer, ownAuthorityHash, ownIssuerAddress } from './host-issuer.ts';
+import { HostNode, listenAddressesOf } from './host-node.ts';
 import { holdPorts, idsOf, lockHost, requireServices, runInstaller } from './machine.ts';
 import { requireVacant } from './node-services.ts';
 import { adoptRelease } from './release.ts';
-import { issuerAddressOn } from './issuer.ts';
 
 export interface JoinFlags extends NodeIdentityFlags {
   readonly wait?: boolean;
@@ -55,26 +55,33 @@ async function joinWith(context: Context, flags: JoinFlags, invitation: Invitati
   using _ = lockHost();
   const existing = HostNode.find();
   if (existing === null) return await enroll(context, await prepare(context, flags, invitation), invitation);
-  if (!existing.trusts(invitation.authority))
+  if (existing.enrollment.firstAuthority !== invitation.authority && !existing.trusts(invitation.authority))
     throw new HyperSyncError(codes.wrongCluster, `This host has the node "${existing.name}" of another cluster.`, {
       hint: 'To move the host to this cluster, first run sudo hypersync leave.',
     });
-  return await resume(context, flags, existing, () => invitation);
+  return await resume(context, flags, existing, invitation);
 }
 
-/** Goes on from where an earlier `init` or `join` has stopped. */
+/**
+ * Goes on from where an earlier `init` or `join` has stopped.
+ * @param invitation It may be null only if the host has got past the stage `joining`.
+ */
 export async function resume(
   context: Context,
   { name, address }: NodeIdentityFlags,
   node: HostNode,
-  invitation: () => Invitation,
+  invitation: Invitation | null,
 ): Promise<Outcome> {
   const { stage, address: ownAddress } = node.enrollment;
   if ((name ?? node.name) !== node.name || addressFlag(address ?? ownAddress, PEER_PORT) !== ownAddress)
     throw new HyperSyncError(codes.hostNotReady, `This host already has the node "${node.name}" at ${ownAddress}.`, {
-      hint: 'To change its address, use hypersync members update. To start over, run sudo hypersync leave.',
+      hint: 'To start over, run sudo hypersync leave. To change only the address, run hypersync members update, and follow what it prints.',
     });
-  if (stage === 'joining') return enroll(context, node, invitation());
+  if (stage === 'left' || (stage === 'member' && (await withdraw(node)) === false))
+    throw new HyperSyncError(codes.enrollmentRefused, `Node "${node.name}" is no longer a member of its cluster.`, {
+      hint: 'Run sudo hypersync leave to delete it. The host can then join with a new invitation.',
+    });
+  if (stage === 'joining') return enroll(context, node, invitation!);
   return stage === 'founding' ? followFounding(context, node, false) : completeMembership(context, node);
 }
 
@@ -92,8 +99,8 @@ async function prepare(context: Context, flags: JoinFlags, invitation: Invitatio
   await adoptRelease(context, cluster);
   await runInstaller(context, ['services', 'install']);
   const { gid } = await idsOf(context, 'hypersync');
-  const issuerAddress = issuerAddressOn(HOST_ISSUER, authority) ?? invitation.issuer;
-  node.create({ address, issuer: issuerAddress, stage: 'joining' }, issuer.authorities, gid);
+  const issuerAddress = hasIssuer() && ownAuthorityHash() === authority ? ownIssuerAddress() : invitation.issuer;
+  node.create({ address, issuer: issuerAddress, command: 'join' }, issuer.authorities, gid);
   return node;
 }
 
@@ -105,6 +112,9 @@ async function requireReachable({ peers }: ClusterDescription): Promise<void> {
       return isFine ? [] : [`node "${id}" at ${address} (${result.why})`];
     }),
   );
-  if (problems.flat().length > 0)
-    throw new HyperSyncError(codes.portClosed, `This host cannot connect to ${problems.flat().join(' or ')}.`);
+  if (problems.flat().length === 0) return;
+  const error = new HyperSyncError(codes.portClosed, `This host cannot connect to ${problems.flat().join(' or ')}.`);
+  if (peers.some(({ isListening }) => isListening)) throw error;
+  const hint = `If that founder is lost, run sudo hypersync members remove NAME on the first host. ${error.hint}`;
+  throw new HyperSyncError(error.code, error.message, { hint });
 }

@@ -5,9 +5,10 @@ import { usageError, type Context } from '../../context.ts';
 import { serviceNames } from '../../host-nodes.ts';
 import { plain } from '../../report.ts';
 import { members } from '../cluster.ts';
+import { runningOf } from '../status/running.ts';
 import { withdraw } from './enroll.ts';
-import { HOST_ISSUER, HostNode } from './host-node.ts';
-import { removeIssuer } from './issuer.ts';
+import { hasIssuer, HOST_ISSUER, removeIssuer } from './host-issuer.ts';
+import { HostNode } from './host-node.ts';
 import { lockHost, requireServices } from './machine.ts';
 import { apiOf, localContext, removeNode } from './node-services.ts';
 
@@ -33,9 +34,12 @@ export async function leave(context: Context, flags: LeaveFlags): Promise<number
       throw new HyperSyncError(codes.confirmationRequired, 'Leaving was not confirmed. Nothing has changed.');
 
   const departure = node === null ? null : await depart(context, node, flags.force === true);
-  if (node !== null) await removeNode(context, node);
   const removesIssuer = HOST_ISSUER.exists && (flags.removeIssuer === true || departure === 'last');
+  // The node's files go last, because a repeated command finds its work by them.
+  node?.updateEnrollment({ stage: 'left' });
   if (removesIssuer) await removeIssuer(context);
+  const keepsIssuer = hasIssuer();
+  if (node !== null) await removeNode(context, node);
 
   const lines = [
     node === null
@@ -47,33 +51,38 @@ export async function leave(context: Context, flags: LeaveFlags): Promise<number
         ]
       : []),
     ...(removesIssuer ? ["The issuer and its CA's key are deleted."] : []),
-    ...(HOST_ISSUER.exists
+    ...(keepsIssuer
       ? [
           "This host still runs the cluster's issuer. Move that before you retire the host: see hypersync issuer start --help.",
         ]
       : []),
   ];
-  const facts = { node: node?.name ?? null, stillListed: departure === 'listed', hasIssuer: HOST_ISSUER.exists };
+  const facts = { node: node?.name ?? null, stillListed: departure === 'listed', hasIssuer: keepsIssuer };
   report.result({ schemaVersion: 1, kind: 'departure', ...facts }, lines.join('\n'));
   return 0;
 }
 
 /** Takes the node out of the cluster. Without `isForced`, it throws unless the cluster can do without the node. */
 async function depart(context: Context, node: HostNode, isForced: boolean): Promise<Departure> {
+  if (node.enrollment.stage === 'left') return isOnlyMember(node) ? 'last' : 'removed';
   let departure: Departure;
   try {
     departure = await (node.enrollment.stage === 'member' ? removeMember(context, node) : withdrawEarly(context, node));
   } catch (thrown) {
     if (context.environment.interrupted.aborted) throw thrown;
     // The node may have been removed earlier.
-    if ((await withdraw(node)) === false) return 'removed';
-    const { code, message, hint } = errorFrom(thrown);
+    const { code, message, hint: usual } = errorFrom(thrown);
+    if (code === codes.nodeNotInCluster || (await withdraw(node)) === false) return 'removed';
+    const hint =
+      code === codes.unsupportedClusterSize
+        ? 'First invite another host, or migrate to a mechanism that needs fewer.'
+        : usual;
     if (!isForced)
       throw new HyperSyncError(code, `${message} Node "${node.name}" has not left.`, {
         hint: `${hint} To delete the node although the cluster counts on it, pass --force.`,
       });
     context.report.note(plain(`Warning: ${message}`));
-    return HOST_ISSUER.exists && HOST_ISSUER.readState().members.length === 1 ? 'last' : 'listed';
+    return isOnlyMember(node) ? 'last' : 'listed';
   }
   if (departure !== 'last' || isForced) return departure;
   throw usageError(
@@ -82,11 +91,18 @@ async function depart(context: Context, node: HostNode, isForced: boolean): Prom
   );
 }
 
+function isOnlyMember({ name }: HostNode): boolean {
+  return HOST_ISSUER.exists && HOST_ISSUER.readState().members.every(({ id }) => id === name);
+}
+
 async function removeMember(context: Context, node: HostNode): Promise<Departure> {
-  type Listed = { readonly members: readonly { readonly id: string }[] };
-  const listed = await apiOf(context, node).request<Listed>('GET', '/v1/cluster/members');
-  if (listed.members.length === 1) return 'last';
-  await members(localContext(context), { config: node.configuration }, ['remove', node.name]);
+  const { members: present, reason } = await runningOf(apiOf(context, node));
+  if (reason?.kind === 'removed') return 'removed';
+  if (present.length === 1) return 'last';
+  // The advice of `members remove` is about steps that this command takes itself.
+  const local = localContext(context);
+  const note = (text: string): void => void (text.startsWith('Warning:') && context.report.note(text));
+  await members({ ...local, report: { ...local.report, note } }, { config: node.configuration }, ['remove', node.name]);
   return 'removed';
 }
 

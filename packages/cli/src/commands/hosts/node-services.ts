@@ -7,6 +7,7 @@ import type { Context } from '../../context.ts';
 import { ENROLLMENT_FILE, serviceNames } from '../../host-nodes.ts';
 import { remoteOf } from '../../remote/endpoints.ts';
 import type { Remote } from '../../remote/remote.ts';
+import { findBackupPaths } from '../backups/paths.ts';
 import { wipe } from '../data-directory/wipe.ts';
 import type { HostNode } from './host-node.ts';
 import { lastLogged, removeUnits, systemctl } from './machine.ts';
@@ -122,6 +123,8 @@ export async function removeNode(context: Context, node: HostNode): Promise<void
   const remembered = dirname(node.clusterFile);
   for (const name of existsSync(remembered) ? readdirSync(remembered) : [])
     if (name.endsWith('.json')) rmSync(`${remembered}/${name}`);
+  // The backups stay, but they say nothing about the next cluster of this host.
+  rmSync(findBackupPaths(context, { config: node.configuration })!.status, { force: true });
   // The enrollment goes after the configuration, so that the command can be repeated if it is cut off.
   rmSync(node.configuration, { force: true });
   rmSync(node.path(ENROLLMENT_FILE), { force: true });

@@ -1,6 +1,6 @@
 /** @file Reads which release a host has installed, and changes it to that of a cluster. */
 import { existsSync } from 'node:fs';
-import { LIMITS, readUserFile, readUserText } from '@hypersync/base';
+import { errorFrom, HyperSyncError, LIMITS, readUserFile, readUserText } from '@hypersync/base';
 import { installerArguments, type ClusterRelease } from '@hypersync/base/enrollment';
 import { count, nullable, record, text } from '@hypersync/base/shape';
 import { readRecord } from '@hypersync/enrollment';
@@ -27,5 +27,12 @@ export async function adoptRelease(context: Context, wanted: ClusterRelease): Pr
   context.report.note(`Installing release ${wanted.release} of the tier ${wanted.tier}, which the cluster runs.`);
   const license = own.tier === wanted.tier && own.license !== null ? null : wanted.license;
   const args = [...installerArguments(wanted), '--yes', '--wait', '60'];
-  await runInstaller(context, args, license === null ? {} : { HYPERSYNC_LICENSE: license });
+  try {
+    await runInstaller(context, args, license === null ? {} : { HYPERSYNC_LICENSE: license });
+  } catch (cause) {
+    const { code, message, hint } = errorFrom(cause);
+    const advice =
+      'To pass flags to the installer, such as a mirror or a bundle, run hyper-install --join FILE instead.';
+    throw new HyperSyncError(code, message, { hint: `${hint} ${advice}`, cause });
+  }
 }

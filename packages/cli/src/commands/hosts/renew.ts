@@ -11,7 +11,7 @@ export interface RenewFlags {
   readonly now?: boolean;
 }
 
-interface Renewal {
+export interface Renewal {
   readonly renewed: boolean;
   readonly waitsFor: readonly string[];
 }
@@ -36,7 +36,8 @@ export async function renewCertificate(context: Context, node: HostNode, isForce
   const { interrupted, clock } = context.environment;
   const present = existsSync(node.path('node.crt')) ? node.read('node.crt') : '';
   const request = { tlsKey: node.tlsKey, certificate: present, authorities: node.read('ca.crt'), isForced };
-  const { authorities: ca, certificate, waitsFor } = await node.issuerClient(interrupted).renew(request);
+  const { authorities: ca, certificate, waitsFor, address } = await node.issuerClient(interrupted).renew(request);
+  if (address !== '' && address !== node.enrollment.address) node.updateEnrollment({ address });
   if (certificate === null && ca === request.authorities) return { renewed: false, waitsFor };
 
   const sources = { ca: "the issuer's answer", certificate: "the issuer's answer", key: node.path('node.key') };

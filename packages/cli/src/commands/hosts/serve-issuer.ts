@@ -5,7 +5,7 @@ import { parseAddress } from '@hypersync/network';
 import { usageError, type Context } from '../../context.ts';
 import { openEventLog } from '../../event-log.ts';
 import { clusterAccess } from './cluster-access.ts';
-import { HOST_ISSUER } from './host-node.ts';
+import { HOST_ISSUER } from './host-issuer.ts';
 
 const REFRESH_MS = 60_000;
 

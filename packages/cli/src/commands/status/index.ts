@@ -3,6 +3,7 @@ import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/b
 import type { Unreadiness } from '@hypersync/host';
 import { readBackupStatus } from '@hypersync/server/configuration';
 import { integerFlag, type Context } from '../../context.ts';
+import { ENROLLMENT_FILE, serviceNames } from '../../host-nodes.ts';
 import { ownNode, remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { withInstallation } from '../../installation.ts';
 import type { Remote } from '../../remote/remote.ts';
@@ -119,6 +120,10 @@ function remedyFor({ kind }: Unreadiness, running: Running): string {
 /** Adds the remedy for a node that is waiting to join, the only case in which a running node has no epoch to report. */
 function withJoinHint(problem: HyperSyncError): HyperSyncError {
   if (problem.code !== codes.nodeNotRunning || problem.details['isRejoining'] === true) return problem;
+  if (serviceNames(ENROLLMENT_FILE).length > 0)
+    return new HyperSyncError(codes.nodeNotReady, problem.message, {
+      hint: 'If hypersync join was interrupted, repeat it. A node that is already a member rejoins automatically.',
+    });
   return new HyperSyncError(codes.nodeNotReady, problem.message, {
     hint: 'On the host of a member, run the command that hypersync certs printed: hypersync members add NAME=HOST:PORT --public-key KEY. A node that is already a member rejoins automatically.',
   });

@@ -1,0 +1,88 @@
+/** @file The issuer's service on this host. */
+import { chmodSync, lchownSync, lstatSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { setTimeout as delay } from 'node:timers/promises';
+import { cannotWrite, codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { authorityHash, IssuerClient } from '@hypersync/base/enrollment';
+import { IssuerFolder } from '@hypersync/enrollment';
+import { formatAddress, isLoopback, loopbackHost, parseAddress } from '@hypersync/network';
+import type { Context } from '../../context.ts';
+import { HostNode } from './host-node.ts';
+import { idsOf, lastLogged, removeUnits, requireRoot, systemctl } from './machine.ts';
+
+export const HOST_ISSUER = new IssuerFolder('/var/lib/hypersync-issuer');
+
+const UNIT = 'hypersync-issuer.service';
+const ENABLEMENT = `/etc/systemd/system/multi-user.target.wants/${UNIT}`;
+const START_MS = 60_000;
+
+/** Whether this host has the cluster's issuer, and not the remains of one that has moved or was replaced. */
+export function hasIssuer(): boolean {
+  const used = HostNode.find()?.enrollment.issuer;
+  const isEnabled = lstatSync(ENABLEMENT, { throwIfNoEntry: false }) !== undefined;
+  return HOST_ISSUER.exists && isEnabled && (used === undefined || isLoopback(parseAddress(used).host));
+}
+
+/** @throws HS-2906 for a user other than root, and HS-2908 on another host than the issuer's. */
+export function requireIssuer(command: string): IssuerFolder {
+  requireRoot(command);
+  if (hasIssuer()) return HOST_ISSUER;
+  const address = HostNode.find()?.enrollment.issuer;
+  if (address !== undefined && !isLoopback(parseAddress(address).host))
+    throw new HyperSyncError(codes.noIssuer, `The issuer of this cluster is at ${address}, not on this host.`, {
+      hint: 'Run the command there. If that host is lost, see hypersync issuer start --help.',
+    });
+  if (!HOST_ISSUER.exists) throw new HyperSyncError(codes.noIssuer, 'This host has no issuer.');
+  throw new HyperSyncError(codes.noIssuer, 'The issuer on this host is disabled.', {
+    hint: 'If it has moved, run the command on its new host. Otherwise run sudo hypersync issuer start.',
+  });
+}
+
+export const ownAuthorityHash = (): string => authorityHash(HOST_ISSUER.readAuthority().certificate);
+
+/** Returns the address at which this host reaches its own issuer, also behind a NAT. */
+export function ownIssuerAddress(): string {
+  return formatAddress({ host: loopbackHost(), port: parseAddress(HOST_ISSUER.readSettings().address).port });
+}
+
+/** Creates the issuer's directory, or takes over a copied one. Its user is not that of the nodes. */
+export async function ownIssuerFolder(context: Context): Promise<void> {
+  const { uid, gid } = await idsOf(context, 'hypersync-issuer');
+  const { path } = HOST_ISSUER;
+  try {
+    mkdirSync(path, { recursive: true, mode: 0o700 });
+    chmodSync(path, 0o700);
+    for (const name of ['.', ...readdirSync(path)]) lchownSync(HOST_ISSUER.file(name), uid, gid);
+  } catch (cause) {
+    throw cannotWrite(path, cause);
+  }
+}
+
+/** Starts the service, and waits until it answers. */
+export async function runIssuer(context: Context): Promise<void> {
+  const { interrupted: signal } = context.environment;
+  await systemctl(context, 'enable', '--quiet', '--now', UNIT);
+  const deadline = performance.now() + START_MS;
+  for (;;) {
+    try {
+      return void (await IssuerClient.pinned(ownIssuerAddress(), ownAuthorityHash(), signal));
+    } catch (thrown) {
+      if (!isHyperSyncError(thrown)) throw thrown;
+      if (performance.now() > deadline)
+        throw new HyperSyncError(
+          codes.serviceFailed,
+          `The issuer has not started. Its journal ends with: ${await lastLogged(context, UNIT)}`,
+        );
+    }
+    await delay(100, undefined, { signal });
+  }
+}
+
+export function stopIssuer(context: Context): Promise<void> {
+  return removeUnits(context, [UNIT]);
+}
+
+export async function removeIssuer(context: Context): Promise<void> {
+  await stopIssuer(context);
+  rmSync(HOST_ISSUER.file('issuer.json'), { force: true });
+  rmSync(HOST_ISSUER.path, { recursive: true, force: true });
+}
