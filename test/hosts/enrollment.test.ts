@@ -231,6 +231,9 @@ it('the last member leaves only with --force, and takes the CA with it', async (
 });
 
 it('a founder that is lost before the founding can be replaced', async () => {
+  // As after a first installation, only root can read the license of h1, and h3 has none.
+  await h1.run('chown -R root:root /var/lib/hypersync/license; chmod -R go= /var/lib/hypersync/license');
+  await h3.run('rm /var/lib/hypersync/license/*');
   await h1.run('hypersync init --expect 3 --invitation invitation.txt');
   const input = await h1.read('invitation.txt');
   expect(await json(h2, 'hypersync join -', { input })).toMatchObject({ state: 'founding' });
@@ -238,7 +241,7 @@ it('a founder that is lost before the founding can be replaced', async () => {
   expect((await join(h3, input)).stderr).toContain('members remove');
 
   await json(h1, 'hypersync members remove h2');
-  await h3.run('hypersync join -', { input });
+  await h3.run('hyper-install --join -', { input });
   await h2.start();
   await h2.run('hypersync leave');
   expect(await json(h2, 'hypersync join -', { input })).toMatchObject({ members: ['h1', 'h2', 'h3'] });

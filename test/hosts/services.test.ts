@@ -159,13 +159,18 @@ describe('a host that was set up by hand with the units of release 0.3.0', () =>
   });
 });
 
-it('install.sh installs into another root on a host whose temporary directories are mounted noexec', async () => {
+it('install.sh installs into another root on a host with unusable temporary directories and a separate /usr/local', async () => {
   await using site = await Site.create();
   await using vendor = await SiteVendor.create(site);
   const [host] = await site.boot(1);
   await vendor.workspace.publish('installer', 'publish');
   await vendor.trustOn(host);
-  await host.run('for folder in /tmp /var/tmp; do mount -t tmpfs -o noexec tmpfs $folder; done');
+  await host.run(`
+    mount -t tmpfs -o noexec tmpfs /tmp
+    mount -t tmpfs -o size=20m tmpfs /var/tmp
+    mv /usr/local /srv/local; mkdir /usr/local
+    echo '/srv/local /usr/local none bind 0 0' >>/etc/fstab
+    mount /usr/local`);
 
   await host.run(`curl -fsSL ${REGISTRY}/install.sh | sudo sh -s -- --tier CORE --root /opt/hypersync`, {
     user: 'admin',
@@ -177,7 +182,8 @@ it('install.sh installs into another root on a host whose temporary directories 
     cp -r cluster/n1 /etc/hypersync
     chown -R root:hypersync /etc/hypersync/n1
     chmod -R g+rX /etc/hypersync/n1
-    systemctl start --no-block ${NODE} ${UPDATER}`);
+    systemctl enable ${NODE} ${UPDATER}`);
+  await host.reboot();
   await untilReady(host);
   await host.until(`journalctl -u ${UPDATER} | grep 'Connected to the node'`);
 });

@@ -3,6 +3,7 @@ import type { Context } from '../context.ts';
 import { describeShadow, findHandCopies, type HandCopy } from '../services/adopt.ts';
 import { applyUnits, isInPlace, needsRoot, removeServices } from '../services/apply.ts';
 import { followGeneration, LOCK_WAIT_MS } from '../services/follow.ts';
+import { addUnitLoader } from '../services/late-units.ts';
 import { addLinks } from '../services/links.ts';
 import { instancesOf, UNIT_FOLDER, UPDATER_UNIT, USERS_FILE } from '../services/paths.ts';
 import { hasServices, hasUnitsOf, readRecord } from '../services/record.ts';
@@ -106,13 +107,19 @@ async function install(context: Context, replaceEdited: boolean): Promise<Outcom
     await store.write('services', (session) => write(session.state.current), { waitMs: waitOf(context) });
     await restartUpdaters(context);
   }
-  const hasNewLinks = await addLinks(context);
+  const additions = [await addLinks(context), await addUnitLoader(context)];
   if (!isSystemdRunning(context))
     report.progress({ event: 'note', message: 'note: systemd is not running, and will load the units at boot' });
   const text = isOutdated
     ? `Installed the units of generation ${units.generation} in ${UNIT_FOLDER}. They now follow every upgrade and rollback.`
     : `The units of generation ${units.generation} are already installed in ${UNIT_FOLDER}.`;
-  return { text, changed: isOutdated || hasNewLinks, current: true, adopted, shadowed: findHandCopies(context, units) };
+  return {
+    text,
+    changed: isOutdated || additions.includes(true),
+    current: true,
+    adopted,
+    shadowed: findHandCopies(context, units),
+  };
 }
 
 /** An updater that was started from an earlier installer would leave the units behind. Its node keeps running. */

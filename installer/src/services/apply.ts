@@ -5,6 +5,7 @@ import { namesIn, writeError, type FileSystem } from '@hypersync/store';
 import type { Context } from '../context.ts';
 import { adoptCopy, isMask, type HandCopy } from './adopt.ts';
 import { readText, removeFile, setAside, writeText } from './files.ts';
+import { removeUnitLoader } from './late-units.ts';
 import { removeLinks } from './links.ts';
 import {
   INSTALLED_USERS_FILE,
@@ -65,7 +66,11 @@ export async function applyUnits(context: Context, units: ReleaseUnits, copies: 
     const waiting = isActive || returned.length === 0 ? [] : added;
     await writeRecord(fs, { root, runtime: units.runtime, files, added: waiting });
   } catch (thrown) {
-    throw writeError(thrown, 'Installing the services');
+    const error = writeError(thrown, 'Installing the services');
+    if (error.details['system'] === undefined) throw error;
+    const hint =
+      'The services need room and write access in /usr/local and /etc, whatever the root of the installation.';
+    throw new HyperSyncError(error.code, error.message, { hint, cause: thrown, details: error.details });
   }
 }
 
@@ -103,6 +108,7 @@ export async function removeServices(context: Context): Promise<void> {
     await writeRecord(fs, { root: servicesRoot(context), runtime: null, files, added: [] });
     await stopUnits(context, namesOf(files));
     await removeFiles(context, namesOf(files), files);
+    await removeUnitLoader(context);
     await systemctl(context, 'daemon-reload');
     await removeLinks(context);
     await removeFile(fs, RECORD_PATH);

@@ -34,9 +34,10 @@ function addedLines(base: Settings, copy: Settings): readonly string[] | null {
     const key = name.slice(section.length);
     const before = base.get(name) ?? [];
     const isExtended = before.every((value, index) => values[index] === value);
-    const added = isExtended ? values.slice(before.length) : values;
+    const variables = key === 'Environment' ? addedVariables(before, values) : null;
+    const added = isExtended ? values.slice(before.length) : (variables ?? values);
     if (added.length === 0) continue;
-    if (!isExtended && !SINGLE_VALUED.test(key)) return null;
+    if (!isExtended && variables === null && !SINGLE_VALUED.test(key)) return null;
     // Older versions of systemd ignore [Install] in a drop-in, and a file without sections is not a unit.
     if (section === '[Install]' || section === '') return null;
     if (section !== lastSection) lines.push(section);
@@ -44,6 +45,14 @@ function addedLines(base: Settings, copy: Settings): readonly string[] | null {
     lines.push(...added.map((value) => `${key}=${value}`));
   }
   return lines;
+}
+
+/** Returns the added assignments, unless their place among the shipped ones matters. */
+function addedVariables(before: readonly string[], values: readonly string[]): readonly string[] | null {
+  const added = values.filter((value) => !before.includes(value));
+  const shipped = before.flatMap((value) => value.match(/\w+=/g) ?? []);
+  const isIndependent = (value: string): boolean => value !== '' && !shipped.some((name) => value.includes(name));
+  return before.every((value) => values.includes(value)) && added.every(isIndependent) ? added : null;
 }
 
 function parseUnit(text: string): Settings {

@@ -79,3 +79,10 @@ it.each([
 ])('classifies an edit of %s', (_, copy, kind) => {
   expect(findEdits(copy, ['[Service]\nUser=a\nExecStart=x  y\nEnvironment=A\n']).kind).toBe(kind);
 });
+
+it('carries over a variable that was added before the shipped ones, unless it has the name of one', () => {
+  const shipped = '[Service]\nEnvironment=FILE=a\n';
+  const editsWith = (line: string) => findEdits(shipped.replace('[Service]\n', `[Service]\n${line}\n`), [shipped]);
+  expect(editsWith('Environment=A=b')).toEqual({ kind: 'drop-in', text: '[Service]\nEnvironment=A=b\n' });
+  expect(editsWith('Environment=FILE=b')).toEqual({ kind: 'other' });
+});

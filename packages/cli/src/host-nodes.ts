@@ -23,7 +23,7 @@ export function explainMissingNode(): HyperSyncError | null {
   const [waiting] = serviceNames(ENROLLMENT_FILE);
   if (waiting !== undefined)
     return new HyperSyncError(codes.notFounded, `Node "${waiting}" has not started, because it has no cluster yet.`, {
-      hint: 'The nodes start by themselves when the last founder has joined, and sudo hypersync join --wait follows that. If init or join was interrupted, repeat it.',
+      hint: 'The nodes start by themselves when the last founder has joined, unless this one was removed. sudo hypersync join --wait tells which. If init or join was interrupted, repeat it.',
     });
   const closed = directories().find((name) => !mayEnter(`${CONFIG_ROOT}/${name}`));
   if (closed === undefined) return null;

@@ -17,6 +17,13 @@ async function metricsOf({ folder }: Member): Promise<Readonly<Record<string, nu
 }
 
 describe('the schedule', () => {
+  it('replaces a recent backup that has been deleted from its folder', async () => {
+    const member = await startMember();
+    await member.json('backups run --if-due');
+    for (const file of globSync(join(member.folder, 'backups/*/a/*.snapshot'))) rmSync(file);
+    expect(await member.json('backups run --if-due')).toMatchObject({ backup: { entries: 1 } });
+  });
+
   it('takes a private backup at once and then daily, without any setting', async () => {
     const member = await startMember();
     expect(await metricsOf(member)).toEqual({});

@@ -71,14 +71,18 @@ async function attempt(context: Context, flags: RunFlags, paths: BackupPaths, wa
     if (isFresh) return null;
     throw thrown;
   });
-  if (series === null || (isFresh && status.last?.cluster === series.cluster)) return NOT_DUE;
+  if (series === null) return NOT_DUE;
+  const destination = await openDestination(context, settings.target, paths);
+  // A folder is cheap to check for a backup that has been deleted. A bucket is left alone between backups.
+  const isStored = async (): Promise<boolean> =>
+    settings.target.kind === 'bucket' || (await destination.list(series)).some(({ at }) => canWait(Date.parse(at)));
+  if (isFresh && status.last?.cluster === series.cluster && (await isStored())) return NOT_DUE;
   // The backups of an earlier cluster on this host say nothing about this one.
   if (status.last !== null && status.last.cluster !== series.cluster)
     await writeStatus(paths, { ...status, last: null });
 
   const recordSuccess = (at: number, lacksDataKeys: boolean): Promise<void> =>
     writeStatus(paths, { ...status, last: { at, cluster: series.cluster, lacksDataKeys }, failure: null });
-  const destination = await openDestination(context, settings.target, paths);
   const earlier = inOrder(await destination.list(series));
   const storedAt = earlier.map(({ at }) => Date.parse(at)).at(-1);
   // Otherwise a status that cannot be written would have every run take a backup, and rotate the older ones away.

@@ -32,7 +32,7 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
       'If the other members may return, wait for them. Recovery discards any decisions that only they have.',
     );
   return withInstallation(context, undefined, async (host) => {
-    const { configuration, dataDir } = locateData(context, flags, offerOf(host, context));
+    const { configuration, dataDir, service } = locateData(context, flags, offerOf(host, context));
     const self = configuration.nodeId;
     if (!hasEpochs(dataDir))
       throw new HyperSyncError(codes.invalidEpoch, `${dataDir} contains no epoch to recover.`, {
@@ -60,7 +60,9 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
         `Epoch ${epoch.number} of ${epoch.mechanism} starts from the state of node "${self}". Its members are ${quotedList(ids)}.`,
         `The old data is in ${kept}.`,
         ...(existsSync(configuration.dataKeyDir ?? `${dataDir}/personal-data`) ? [KEYS_ADVICE] : []),
-        `Now start this node, and start the others with empty data directories: hypersync serve --config node.yaml --join true${namesMechanism ? '' : ` --protocol-type ${epoch.mechanism}`}`,
+        service !== null
+          ? `Now run systemctl start ${service.unit}. On each other member, set join: true${namesMechanism ? '' : ` and protocol.type: ${epoch.mechanism}`} in node.yaml, run hypersync wipe --force, and start its service.`
+          : `Now start this node, and start the others with empty data directories: hypersync serve --config node.yaml --join true${namesMechanism ? '' : ` --protocol-type ${epoch.mechanism}`}`,
       ].join('\n'),
     );
     return 0;

@@ -15,7 +15,8 @@ export function installedRelease(root: string): ClusterRelease {
   const [manifestFile, licenseFile] = [`${root}/current/manifest.json`, `${root}/license/license.jwt`];
   const { tier, release, evidence } = parseTierManifest(readUserFile(manifestFile, LIMITS.manifestBytes), manifestFile);
   const { channel, pin } = readRecord(`${root}/choice.json`, CHOICE) ?? { channel: STABLE, pin: null };
-  const hasLicense = evidence.license && existsSync(licenseFile);
+  // Another user cannot tell a missing license from one that it may not read, and must report either.
+  const hasLicense = evidence.license && (process.geteuid?.() !== 0 || existsSync(licenseFile));
   const license = hasLicense ? readUserText(licenseFile, LIMITS.licenseBytes).trim() : null;
   return { tier, release, channel: pin === null ? channel : null, license };
 }
@@ -23,7 +24,8 @@ export function installedRelease(root: string): ClusterRelease {
 /** Takes over the cluster's tier, release and channel. A host that has that tier keeps its own license. */
 export async function adoptRelease(context: Context, wanted: ClusterRelease): Promise<void> {
   const own = installedRelease(context.root!);
-  if (own.tier === wanted.tier && own.release === wanted.release && own.channel === wanted.channel) return;
+  const isSame = own.tier === wanted.tier && own.release === wanted.release && own.channel === wanted.channel;
+  if (isSame && (own.license !== null || wanted.license === null)) return;
   context.report.note(`Installing release ${wanted.release} of the tier ${wanted.tier}, which the cluster runs.`);
   const license = own.tier === wanted.tier && own.license !== null ? null : wanted.license;
   const args = [...installerArguments(wanted), '--yes', '--wait', '60'];

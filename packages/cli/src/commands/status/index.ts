@@ -1,6 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { serviceOf } from '@hypersync/base/node-service';
 import type { Unreadiness } from '@hypersync/host';
+import { findConfiguration } from '../../configuration.ts';
 import { readBackupStatus } from '@hypersync/server/configuration';
 import { integerFlag, type Context } from '../../context.ts';
 import { ENROLLMENT_FILE, serviceNames } from '../../host-nodes.ts';
@@ -38,8 +40,16 @@ export async function status(context: Context, flags: StatusFlags): Promise<numb
     ].join('\n'),
   );
   if (problem === null) return 0;
-  context.report.note(`${problem.code}: ${problem.message}\nWhat to do: ${problem.hint}`);
+  const hint = (isHere ? serviceHint(context, flags, problem) : null) ?? problem.hint;
+  context.report.note(`${problem.code}: ${problem.message}\nWhat to do: ${hint}`);
   return problem.exitCode;
+}
+
+/** A service that waits for a mount or a certificate does not listen yet, and says why only to systemd. */
+function serviceHint(context: Context, flags: NodeFlags, { code }: HyperSyncError): string | null {
+  const file = code === codes.connectionLost ? findConfiguration(context, flags) : null;
+  const service = file === null ? null : serviceOf(file, context.environment.systemRoot);
+  return service && `Run systemctl status ${service.unit} to see whether the node runs, or what it waits for.`;
 }
 
 /** A founder has no node to ask until the other founders have joined. */
@@ -122,7 +132,7 @@ function withJoinHint(problem: HyperSyncError): HyperSyncError {
   if (problem.code !== codes.nodeNotRunning || problem.details['isRejoining'] === true) return problem;
   if (serviceNames(ENROLLMENT_FILE).length > 0)
     return new HyperSyncError(codes.nodeNotReady, problem.message, {
-      hint: 'If hypersync join was interrupted, repeat it. A node that is already a member rejoins automatically.',
+      hint: 'If hypersync join was interrupted, repeat it. A node that is already a member rejoins automatically. To found a new cluster here, run sudo hypersync leave --force, and then init.',
     });
   return new HyperSyncError(codes.nodeNotReady, problem.message, {
     hint: 'On the host of a member, run the command that hypersync certs printed: hypersync members add NAME=HOST:PORT --public-key KEY. A node that is already a member rejoins automatically.',

@@ -128,13 +128,15 @@ function releaseLines({ members, upgrade }: Running, style: Style): readonly str
   return [...(isKnown ? [releasesText(releases)] : []), ...upgradeLines(upgrade, style)];
 }
 
+const RUNTIME_PACKAGE = '@hypersync/runtime';
+
 const hasUpdaters = ({ members }: Running): boolean => members.some(({ hasUpdater }) => hasUpdater === true);
 
 function quarantineLines(running: Running, style: Style): readonly string[] {
   const command = hasUpdaters(running) ? 'hypersync upgrade' : 'hyper-install upgrade';
   return running.quarantined.map((one) =>
     style.red(
-      `${describeQuarantine(one)} The node will not start with it again. Run ${command}, or migrate to another mechanism.`,
+      `${describeQuarantine(one)} The node will not start with it again. Run ${command}${one.name === RUNTIME_PACKAGE ? '' : ', or migrate to another mechanism'}.`,
     ),
   );
 }

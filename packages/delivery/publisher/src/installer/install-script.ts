@@ -29,10 +29,11 @@ trap '[ -z "$work" ] || rm -rf "$work"' EXIT
 trap 'exit 130' HUP INT TERM
 for parent in "\${TMPDIR:-}" /var/tmp /tmp "\${HOME:-}" /var/lib; do
   if [ -z "$parent" ] || ! work=$(mktemp -d "$parent/hyper-install.XXXXXXXX" 2>/dev/null); then continue; fi
-  if touch "$work/probe" && chmod 700 "$work/probe" && [ -x "$work/probe" ]; then break; fi
+  free=$(df -Pk "$work" 2>/dev/null | { read -r _ && read -r _ _ _ kib _ && echo "$kib"; }) || free=300000
+  if [ "$free" -ge 300000 ] && touch "$work/probe" && chmod 700 "$work/probe" && [ -x "$work/probe" ]; then break; fi
   rm -rf "$work"; work=
 done
-[ -n "$work" ] || fail 73 'no temporary directory is writable and allows programs to run.' 'set TMPDIR to one with 300 MB free.'
+[ -n "$work" ] || fail 73 'no temporary directory is writable, has 300 MB free and allows programs to run.' 'set TMPDIR to one.'
 
 if [ -n "$ca" ]; then
   cat -- "$ca" >"$work/ca.pem" || fail 78 "cannot read the CA file $ca." 'correct --ca or HYPERSYNC_CA.'

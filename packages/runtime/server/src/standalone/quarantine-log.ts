@@ -10,8 +10,8 @@ export function logQuarantines(host: Host, node: Node, log: Log): () => void {
       const { name, version } = quarantine;
       if (logged.has(name)) continue;
       logged.add(name);
-      const advice =
-        'The node keeps running, but will not start with it again. Upgrade, or migrate to another mechanism.';
+      const remedy = name === host.manifest.runtime.name ? 'Upgrade.' : 'Upgrade, or migrate to another mechanism.';
+      const advice = `The node keeps running, but will not start with it again. ${remedy}`;
       log.error(
         { event: 'package.quarantined', package: name, version },
         `${describeQuarantine(quarantine)} ${advice}`,
