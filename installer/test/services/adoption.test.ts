@@ -73,7 +73,7 @@ it('keeps a mask', async () => {
 it.each([
   ['comments and spacing', '# Mine.\n[Service]\r\nUser = a\nExecStart=x \\\n y\n\nEnvironment=A\n', 'none'],
   ['a removed setting', '[Service]\nExecStart=x  y\nEnvironment=A\n', 'other'],
-  ['an entry before those of a list', '[Service]\nUser=a\nExecStart=x  y\nEnvironment=B\nEnvironment=A\n', 'other'],
+  ['a command before the shipped one', '[Service]\nUser=a\nExecStart=z\nExecStart=x  y\nEnvironment=A\n', 'other'],
   ['another target', '[Service]\nUser=a\nExecStart=x  y\nEnvironment=A\n[Install]\nWantedBy=b\n', 'other'],
   ['another user', '[Service]\nUser=b\nExecStart=x  y\nEnvironment=A\n', 'drop-in'],
 ])('classifies an edit of %s', (_, copy, kind) => {
