@@ -104,7 +104,7 @@ export class IssuerFolder {
     writeRecord(this.file('state.json'), state);
   }
 
-  /** Takes founders off the list of a cluster that is not founded yet, and frees their invitations. Stop the service first. */
+  /** Removes founders before the founding, and frees their invitations. The service must be stopped. */
   dropFounders(names: readonly string[]): void {
     const state = this.readState();
     const stays = ({ id }: Member): boolean => !names.includes(id);

@@ -19,7 +19,7 @@ export interface Enrollment {
   readonly address: string;
   /** The `host:port` of the issuer. */
   readonly issuer: string;
-  /** The command that has set the host up, and the hash of the CA at that time. They make it safe to repeat for good. */
+  /** The command that has set the host up, and the hash of the CA then. They keep it safe to repeat. */
   readonly command: 'init' | 'join';
   readonly firstAuthority: string;
   /** `founding` waits for other founders. `joining` and `left` remain only if a command was cut off. */
