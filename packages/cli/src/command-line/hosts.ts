@@ -127,7 +127,7 @@ Examples:
 `;
 
 const INVITE = `
-Whoever has an invitation can become a member, and so an administrator. Run this command on the host of the issuer.
+Anyone with an invitation can become a member, and so an administrator. Run this command on the host of the issuer.
 
 Examples:
   sudo hypersync invite > invitation.txt

@@ -38,7 +38,7 @@ export async function lockHome({ environment, report }: Context, { home }: Backu
 
 function tryLock(file: string): (() => void) | null {
   const release = nodeLockFiles.acquire(file, 'exclusive');
-  // Whoever can read the file can hold a shared lock on it.
+  // Any user who can read the file can hold a shared lock on it.
   chmodSync(file, 0o600);
   return release;
 }

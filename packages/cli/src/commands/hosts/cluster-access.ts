@@ -82,7 +82,7 @@ async function askAll<T>(
   });
 }
 
-/** Takes the newest view. Where members may lie, it takes the one that most of them report. */
+/** Takes the newest view. Under Byzantine faults, it takes the one that most members report. */
 async function readView(context: Context, contacts: readonly Contact[]): Promise<ClusterView> {
   const answers = await askAll(contacts, async (api) => {
     const [listed, { mechanism }] = await Promise.all([
