@@ -25,3 +25,23 @@ it('does not grow by the bytes that were left out of a message', () => {
   window.acknowledge(mark, 1000);
   expect([window.size, window.acknowledged, window.unmarked]).toEqual([size, 1_001_000, 0]);
 });
+
+/** Returns the window after 100 frames, each of which is acknowledged 30 ms after the one before. */
+function windowAfterSpacedFrames(writeMicros: number): number {
+  const window = new SendWindow();
+  window.acknowledge(window.mark(0), 1000);
+  for (let frame = 1; frame <= 100; frame++) {
+    window.sent += window.frameBytes;
+    window.acknowledge(window.mark(frame * 30_000), (frame + 1) * 30_000, frame * writeMicros);
+  }
+  return window.size;
+}
+
+it('stays small when the link spreads the frames out', () => {
+  expect(windowAfterSpacedFrames(100)).toBe(16_384);
+});
+
+it('grows to a limit when a busy sender spreads the frames out', () => {
+  expect(windowAfterSpacedFrames(30_000)).toBeGreaterThanOrEqual(1_048_576);
+  expect(windowAfterSpacedFrames(30_000)).toBeLessThan(1_300_000);
+});

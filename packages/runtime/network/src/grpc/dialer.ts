@@ -60,6 +60,9 @@ export function dial(options: {
     'grpc.service_config_disable_resolution': 1,
     'grpc.enable_http_proxy': 0,
     'grpc.enable_retries': 0,
+    // Even without retries, grpc-js confirms each write that fits into this buffer, and then sends one in each turn of
+    // the event loop. That would defeat batching, and look like a slow link.
+    'grpc.per_rpc_retry_buffer_size': 0,
     'grpc.enable_channelz': 0,
     'grpc.max_receive_message_length': options.frameBytes,
     'grpc-node.flow_control_window': WINDOW,

@@ -8,6 +8,7 @@ import { Inbox } from './inbox.ts';
 import { Outbox } from './outbox.ts';
 import { SendWindow } from './send-window.ts';
 import type { LaneProgress } from './stall-detector.ts';
+import { WriteTimer } from './write-timer.ts';
 import type { TransportTime } from '../primitives/time.ts';
 
 export interface LaneListener {
@@ -52,6 +53,7 @@ export class LaneStream implements FrameReader {
   readonly #inbox: Inbox;
   readonly #chunks: LaneChunks;
   readonly #window = new SendWindow();
+  readonly #writeTimer = new WriteTimer();
   readonly #duplicates = new DuplicateFilter();
   readonly backlog = new Backlog();
   /** What the next frame carries besides messages. */
@@ -185,7 +187,7 @@ export class LaneStream implements FrameReader {
   ack(number: number): void {
     const now = this.#now();
     const hadBacklog = this.backlog.exists;
-    this.#window.acknowledge(number, now);
+    this.#window.acknowledge(number, now, this.#writeTimer.elapsed);
     this.#duplicates.acknowledge(this.#window.acknowledged, now);
     this.backlog.advance(this.#window, now);
     if (hadBacklog && !this.backlog.exists) this.#listener.backlogChanged();
@@ -248,6 +250,7 @@ export class LaneStream implements FrameReader {
   }
 
   #takeFrame(): Buffer | null {
+    this.#writeTimer.stop();
     const parts = this.#isPaced ? this.#takePacedParts() : this.#outbox.take();
     const signals = this.#signals;
     if (this.#needsMark && this.#peerAcknowledges !== false) signals.mark = this.#window.mark(this.#now());
@@ -255,6 +258,7 @@ export class LaneStream implements FrameReader {
     const hasSignal = (signals.ping ?? signals.pong ?? signals.mark ?? signals.ack ?? signals.flags) !== null;
     if (parts.length === 0 && !hasSignal && (signals.offer ?? signals.held) === null) return null;
     this.#signals = noSignals();
+    if (this.#outbox.length > 0) this.#writeTimer.start();
     return encodeFrame(parts, signals);
   }
 

@@ -6,6 +6,8 @@ const MIN_WINDOW = 2 * MIN_FRAME;
 /** The window of a lane that has not been limited by it lately. */
 const INITIAL_WINDOW = 16 * 1024;
 const FRAMES_PER_WINDOW = 8;
+/** From this window on, frames have their full size. */
+const FULL_FRAME_WINDOW = FRAMES_PER_WINDOW * FRAME_PAYLOAD;
 /** Added to the shortest round trip. A saturated lane keeps about twice this much queued in the network. */
 const SLACK_MICROS = 20_000;
 /** Up to this window the slack is halved, because several lanes may share the short queue of a slow link. */
@@ -30,8 +32,9 @@ interface Mark {
  * heartbeats that share it.
  *
  * As in BBR, the window is twice the most that was recently acknowledged within about one round trip. A slow link
- * spreads the acknowledgements out, so the window stays small. A busy process acknowledges late but all at once, so the
- * window doubles. Times are in microseconds.
+ * spreads the acknowledgements out, so the window stays small. A busy peer acknowledges late but all at once, so the
+ * window doubles. A busy sender spreads them out too, so the time that it takes to write is not counted.
+ * Times are in microseconds.
  */
 export class SendWindow {
   readonly #marks: Mark[] = [];
@@ -41,6 +44,7 @@ export class SendWindow {
   #sample = { since: Number.NEGATIVE_INFINITY, bytes: 0 };
   #peak = { current: 0, previous: 0, samples: 0 };
   #size = INITIAL_WINDOW;
+  #writeTime = 0;
   sent = 0;
   acknowledged = 0;
   /** When the last acknowledged mark was sent. */
@@ -90,8 +94,12 @@ export class SendWindow {
     for (const mark of this.#marks) mark.offset += bytes;
   }
 
-  /** Handles the acknowledgement of a mark and all before it. An unknown number is ignored. */
-  acknowledge(number: number, now: number): void {
+  /**
+   * Handles the acknowledgement of a mark and all before it. An unknown number is ignored.
+   *
+   * @param writeTime The reading of the lane's `WriteTimer`.
+   */
+  acknowledge(number: number, now: number, writeTime = 0): void {
     const index = (number - (this.#marks[0]?.number ?? 0)) >>> 0;
     const mark = this.#marks[index];
     if (mark === undefined) return;
@@ -100,6 +108,8 @@ export class SendWindow {
     this.#marks.splice(0, index + 1);
     this.#minRoundTrip = Math.min(this.#minRoundTrip, now - mark.sentAt);
     const isDelayed = now - mark.sentAt > this.#minRoundTrip + MAX_DELAY_MICROS;
+    if (!isDelayed && this.#sample.bytes < FULL_FRAME_WINDOW) this.#sample.since += writeTime - this.#writeTime;
+    this.#writeTime = writeTime;
     this.#record(mark.offset - this.acknowledged, now, isDelayed ? this.#size / 2 : Number.POSITIVE_INFINITY);
     this.acknowledged = mark.offset;
     this.deliveredUpTo = mark.sentAt;
