@@ -105,7 +105,10 @@ it('a join that the cluster refuses at the last step is taken back', async () =>
   expect(await memberNames()).toEqual(['h1']);
 });
 
-it("two hosts join at once, and a bare one gets the cluster's license, release and channel", async () => {
+it("two hosts join at once, and a bare one gets the cluster's license, release, channel and settings", async () => {
+  await h1.run(`cd /etc/hypersync/h1
+    echo '  audit: { checkpoint_key_file: signing.key, checkpoint_dir: /var/lib/hypersync-nodes/h1/vault }' >>node.yaml
+    systemctl restart hypersync@h1; hypersync status --wait 90`);
   await vendor.publishRuntime(() => {});
   await h2.run('hyper-install upgrade --release 2');
   expect(await h1.run('hypersync invite --uses 2 >invitation.txt; stat -c %a invitation.txt')).toBe('600');
@@ -122,6 +125,8 @@ it("two hosts join at once, and a bare one gets the cluster's license, release a
       pin: null,
     });
   }
+  const checkpoints = '/var/lib/hypersync-nodes/h3/audit-checkpoints/*/h3';
+  await h3.run(`hypersync audit verify --checkpoints ${checkpoints} --public-key /etc/hypersync/h3/audit.pub`);
   expect(await json(h3, `${INSTALLER} --join -`, { input })).toMatchObject({ changed: false });
   const { expires } = await json(h3, 'hypersync renew');
   expect(Date.parse(expires) - Date.now()).toBeGreaterThan(360 * 86_400_000);
@@ -215,14 +220,14 @@ it('a host leaves, is refused by a full license, and joins again', async () => {
   expect((await join(h1, invitation)).stderr).toMatch(/HS-2013[^]*allow 2 members/);
   await expectNoNode(h1);
   await install('3');
-  expect((await join(h1, invitation)).code).toBe(0);
+  expect(await join(h1, invitation)).toMatchObject({ code: 0, stderr: expect.stringContaining('h1/audit.pub') });
   expect(await h1.run('hypersync read color')).toBe('green');
 });
 
 it('the last member leaves only with --force, and takes the CA with it', async () => {
   await h2.run('hypersync members remove h3');
   expect((await join(h3, await invite('', h2))).stderr).toMatch(/no longer a member[^]*hypersync leave/);
-  await h3.run('hypersync leave');
+  await h3.run('hypersync leave; ls /var/lib/hypersync-nodes/h3/audit-checkpoints/*/h3/*.json');
   expect((await join(h3, await invite('--expires 1s', h2))).stderr).toMatch(/HS-2902[^]*expired/);
   await h1.run('hypersync leave');
   expect((await h2.attempt('hypersync leave')).stderr).toContain('--force');

@@ -1,7 +1,7 @@
 /** @file Takes a host from its invitation to membership. */
 import { codes, errorFrom, HyperSyncError, type Clock } from '@hypersync/base';
 import type { ClusterDescription } from '@hypersync/base/enrollment';
-import type { ClusterAccess } from './cluster-access.ts';
+import type { ClusterAccess, ClusterView, RequiredKeys } from './cluster-access.ts';
 import type { IssuerFolder, Use } from './folder.ts';
 import { checkOpen, checkTicket, findInvitation } from './invitations.ts';
 import { apiAddressOf, probe } from './ports.ts';
@@ -9,6 +9,7 @@ import {
   ISSUER_NAME,
   type EnrollRequest,
   type Member,
+  type Place,
   type PlaceAnswer,
   type Standing,
   type Ticket,
@@ -38,6 +39,8 @@ type Turn = { readonly publicKey: string } & (
   | { readonly kind: 'failed'; readonly error: HyperSyncError }
 );
 
+type Terms = Pick<Place, 'members' | 'joins' | 'needsAuditKey'>;
+
 /** How long a host may take to start its node before another one gets the turn. */
 const TURN_MS = 90_000;
 const PROVISIONAL_LIFETIME_MS = 86_400_000;
@@ -62,7 +65,10 @@ export class Admissions {
     const view = registry.isFounded ? await registry.refresh() : null;
     checkTicket(folder, ticket, completed(), clock.now());
     const peers = view === null ? registry.state.founders : view.members.filter(({ id }) => view.up.includes(id));
-    if (view !== null) await cluster.checkSize(registry.contacts, view.members.length + 1);
+    if (view !== null) {
+      await cluster.checkSize(registry.contacts, view.members.length + 1);
+      await this.#checkRequiredKeys(view);
+    }
     return {
       ...(await cluster.release(registry.contacts)),
       peers: peers.map(({ id, address }) => ({ id, address, isListening: view !== null })),
@@ -97,9 +103,9 @@ export class Admissions {
 
   async place(tlsKey: string, publicKey: string): Promise<PlaceAnswer> {
     const { folder, registry, signer } = this.#deps;
-    const granted = (self: Member, members: readonly Member[], joins: boolean, lifetimeMs: number): PlaceAnswer => {
+    const granted = (self: Member, terms: Terms, lifetimeMs: number): PlaceAnswer => {
       const certificate = signer.signMember(self, tlsKey, lifetimeMs);
-      const place = { mechanism: registry.state.mechanism, members, joins, certificate };
+      const place = { mechanism: registry.state.mechanism, ...terms, certificate };
       return { place: { ...place, authorities: folder.readTrusted() }, isFounding: false, message: '' };
     };
     const { expect, founders } = registry.state;
@@ -108,11 +114,16 @@ export class Admissions {
       return { place: null, isFounding: true, message: `${founders.length} of ${expect} founders have joined.` };
     if (!this.#isFounderOrMember(publicKey)) this.#requirePending(publicKey);
 
-    await registry.refreshIfPossible();
+    const view = await registry.refreshIfPossible();
+    const keys = view === null || this.#isFounderOrMember(publicKey) ? null : await this.#checkRequiredKeys(view);
+    const needsAuditKey = keys?.auditCheckpoints ?? false;
     const { members } = registry.state;
     const member = registry.memberWithKey(publicKey);
     const { certificateLifetimeMs } = folder.readSettings();
-    if (member !== undefined) return granted(member, isFounder ? founders : members, !isFounder, certificateLifetimeMs);
+    if (member !== undefined) {
+      const terms = { members: isFounder ? founders : members, joins: !isFounder, needsAuditKey };
+      return granted(member, terms, certificateLifetimeMs);
+    }
 
     const newcomer = this.#requirePending(publicKey);
     const holder = this.#turnHolder();
@@ -120,7 +131,8 @@ export class Admissions {
       return { place: null, isFounding: false, message: 'Another host is joining, so this one waits for its turn.' };
     this.#checkUnique(newcomer);
     if (this.#turn?.kind !== 'adding') this.#turn = { kind: 'starting', publicKey, since: performance.now() };
-    return granted(newcomer, [...members, newcomer], true, Math.min(certificateLifetimeMs, PROVISIONAL_LIFETIME_MS));
+    const terms = { members: [...members, newcomer], joins: true, needsAuditKey };
+    return granted(newcomer, terms, Math.min(certificateLifetimeMs, PROVISIONAL_LIFETIME_MS));
   }
 
   /** Starts adding the caller, or reports how that is going. After a reported failure, it tries anew. */
@@ -184,6 +196,24 @@ export class Admissions {
       this.#turn = { kind: 'failed', publicKey: member.publicKey, error };
       log('issuer.not-admitted', `Node "${member.id}" could not join. ${error.code}: ${error.message}`);
     }
+  }
+
+  /**
+   * Returns the keys that a new member needs.
+   * @throws HS-2627 under multi-signatures. Their members files say whom to trust even if classical signatures are
+   * forged, so the issuer, which is trusted through those, must not add to them.
+   */
+  async #checkRequiredKeys({ up }: ClusterView): Promise<RequiredKeys> {
+    const { registry, cluster } = this.#deps;
+    const keys = await cluster.requiredKeys(registry.contacts.filter(({ id }) => up.includes(id)));
+    if (!keys.multiSignatures) return keys;
+    throw new HyperSyncError(
+      codes.securitySettingUnmet,
+      'The cluster requires multi-signatures, and a joining host cannot add its key to the members file of each node.',
+      {
+        hint: 'Run sudo hypersync access set --multi-signatures off on a member, and repeat this command. Then set this host up with hypersync multisig keygen, add its line to every members file, and turn them on again.',
+      },
+    );
   }
 
   #turnHolder(): string | null {

@@ -10,6 +10,12 @@ export interface ClusterView {
   readonly up: readonly string[];
 }
 
+/** The security settings for which each member needs a key of its own. */
+export interface RequiredKeys {
+  readonly auditCheckpoints: boolean;
+  readonly multiSignatures: boolean;
+}
+
 /** What the issuer needs from the cluster and from its own host. `known` says where to look for the members. */
 export interface ClusterAccess {
   /** @throws If no member answers. */
@@ -17,5 +23,6 @@ export interface ClusterAccess {
   release(known: readonly Member[]): Promise<ClusterRelease>;
   /** @throws HS-2013 and others if the tier or the license does not allow a cluster of this size. */
   checkSize(known: readonly Member[], size: number): Promise<void>;
+  requiredKeys(known: readonly Member[]): Promise<RequiredKeys>;
   add(view: ClusterView, member: Member, onProgress: (message: string) => void): Promise<void>;
 }

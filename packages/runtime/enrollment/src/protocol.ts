@@ -65,6 +65,8 @@ export interface Place {
   readonly members: readonly Member[];
   /** False for a founder. */
   readonly joins: boolean;
+  /** Whether the cluster adds the host only with a key for audit checkpoints. */
+  readonly needsAuditKey: boolean;
   readonly certificate: string;
   readonly authorities: string;
 }
@@ -83,6 +85,7 @@ export const PLACE_ANSWER = record<PlaceAnswer>({
       mechanism: matching(/^[a-z0-9][a-z0-9-]{0,63}$/),
       members: list(MEMBER),
       joins: flag,
+      needsAuditKey: flag,
       certificate: isPem,
       authorities: isPem,
     }),

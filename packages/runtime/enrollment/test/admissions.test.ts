@@ -82,6 +82,30 @@ describe('an invitation', () => {
 });
 
 describe('joining', () => {
+  it('tells a host whether it needs a key for audit checkpoints', async () => {
+    const [fixture] = await Fixture.founded();
+    const b = await fixture.host('b');
+    await b.enroll(fixture.invite());
+    expect((await b.place()).place).toMatchObject({ needsAuditKey: false });
+    fixture.requiredKeys.auditCheckpoints = true;
+    expect((await b.place()).place).toMatchObject({ needsAuditKey: true });
+  });
+
+  it('is refused under multi-signatures before a new host installs anything or gets a certificate', async () => {
+    const [fixture, a] = await Fixture.founded();
+    const [b, invitation] = [await fixture.host('b'), fixture.invite()];
+    await b.enroll(invitation);
+    fixture.requiredKeys.multiSignatures = true;
+    const refusal = { code: 'HS-2627', hint: expect.stringMatching(/--multi-signatures off.*on again\.$/) };
+    await expect(fixture.describe(invitation)).rejects.toMatchObject(refusal);
+    await expect(b.place()).rejects.toMatchObject(refusal);
+    expect((await a.place()).place).not.toBeNull();
+
+    fixture.requiredKeys.multiSignatures = false;
+    await b.place();
+    await b.admit();
+  });
+
   it('gives a certificate for one day until the host is a member', async () => {
     const [fixture, a] = await Fixture.founded();
     const b = await fixture.host('b');

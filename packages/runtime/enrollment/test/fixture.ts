@@ -20,6 +20,7 @@ export class Fixture {
   now = Date.now();
   members: Member[] = [];
   isDown = false;
+  readonly requiredKeys = { auditCheckpoints: false, multiSignatures: false };
   /** Runs before the cluster adds a member, and may throw or wait. */
   beforeAdding: () => Promise<void> = async () => {};
   #issuer: Issuer | null = null;
@@ -97,6 +98,7 @@ export class Fixture {
       },
       release: async () => ({ tier: 'pro', release: 7, channel: 'beta', license: 'license' }),
       checkSize: async () => {},
+      requiredKeys: async () => this.requiredKeys,
       add: async (_view, member) => {
         await this.beforeAdding();
         this.members = [...this.members, member];

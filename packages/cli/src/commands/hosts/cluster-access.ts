@@ -56,6 +56,10 @@ export function clusterAccess(context: Context, root: string, credentials: () =>
         { hint: 'Remove a member, or get a license for more nodes and run hyper-install license FILE on each member.' },
       );
     },
+    async requiredKeys(known) {
+      const { settings } = (await askAll(contactsOf(known), readSecurity))[0]!.answer;
+      return { auditCheckpoints: settings.audit.checkpoints, multiSignatures: settings.multiSignatures };
+    },
     add: (view, member, onProgress) =>
       add(contactsOf(view.members.filter(({ id }) => view.up.includes(id))), view, member, onProgress),
   };

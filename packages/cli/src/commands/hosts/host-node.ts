@@ -8,7 +8,7 @@ import { MemberClient, readRecord, writeOwned, writeRecord, type Place } from '@
 import { API_PORT_OFFSET } from '@hypersync/enrollment/ports';
 import { parseAddress } from '@hypersync/network';
 import { certificatesIn, newTlsKeys, pemOf } from '@hypersync/network/issuing';
-import { newSigningKey } from '@hypersync/server/configuration';
+import { newSigningKey, publicKeyOf } from '@hypersync/server/configuration';
 import { CONFIG_ROOT, ENROLLMENT_FILE, serviceNames } from '../../host-nodes.ts';
 
 export const CLIENT_PORT_OFFSET = 100;
@@ -117,7 +117,23 @@ export class HostNode {
   configure(place: Place): void {
     this.write('ca.crt', place.authorities);
     this.write('node.crt', place.certificate);
+    if (place.needsAuditKey) this.#createAuditKey();
     this.write('node.yaml', configurationText(this, place));
+  }
+
+  /** Keeps the key of an attempt that was cut off, which may have signed checkpoints already. */
+  #createAuditKey(): void {
+    if (!existsSync(this.path('audit.key'))) this.write('audit.key', newSigningKey());
+    this.write('audit.pub', this.#publicHalfOf('audit.key'));
+  }
+
+  /**
+   * The folder for signed audit checkpoints; null without a key for them. Each key has its own, because the checkpoints
+   * of an earlier node on this host stay, and would fail a verification with this key.
+   */
+  get checkpointDir(): string | null {
+    if (!existsSync(this.path('audit.key'))) return null;
+    return `${this.dataDir}/audit-checkpoints/${publicKeyOf(this.read('audit.key')).slice(0, 8)}`;
   }
 
   /** Keeps a founder that later loses both its data and its cluster file from founding a second cluster. */
@@ -128,7 +144,11 @@ export class HostNode {
 
   /** The public half of the node's TLS key, as PEM. */
   get tlsKey(): string {
-    return createPublicKey(this.read('node.key')).export({ type: 'spki', format: 'pem' }) as string;
+    return this.#publicHalfOf('node.key');
+  }
+
+  #publicHalfOf(file: string): string {
+    return createPublicKey(this.read(file)).export({ type: 'spki', format: 'pem' }) as string;
   }
 
   trusts(hash: string): boolean {
@@ -149,6 +169,7 @@ export function listenAddressesOf(address: string): Readonly<Record<'peers' | 'c
 
 function configurationText(node: HostNode, { members, mechanism, joins }: Place): string {
   const { address } = node.enrollment;
+  const { checkpointDir } = node;
   const { peers, clients, api } = listenAddressesOf(address);
   return [
     `# After a change, run: systemctl restart hypersync@${node.name}`,
@@ -173,6 +194,9 @@ function configurationText(node: HostNode, { members, mechanism, joins }: Place)
     '    ca_file: ca.crt',
     '    signing_key_file: signing.key',
     '    api_tokens_file: api.tokens',
+    ...(checkpointDir === null
+      ? []
+      : ['  audit:', '    checkpoint_key_file: audit.key', `    checkpoint_dir: ${checkpointDir}`]),
     '',
   ].join('\n');
 }

@@ -37,6 +37,10 @@ export async function join(context: Context, flags: JoinFlags, file: string | un
     throw usageError(`Node "${node.name}" has not finished joining.`, 'Repeat hypersync join with its invitation.');
   if (outcome === null || (outcome.kind === 'founding' && flags.wait === true))
     outcome = await followFounding(context, node, true);
+  if (changed && node.checkpointDir !== null)
+    context.report.note(
+      `The cluster requires signed audit checkpoints. Give ${node.path('audit.pub')} to your auditor, and copy ${node.checkpointDir} to another host regularly.`,
+    );
   return reportOutcome(context, node, outcome, { changed });
 }
 
