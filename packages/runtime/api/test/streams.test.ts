@@ -18,13 +18,14 @@ async function follow(api: Api, path: string, headers: Record<string, string> = 
   const { signal } = controller;
   const answer = await fetch(`${api.address}${path}`, { headers: { accept: 'text/event-stream', ...headers }, signal });
   expect(answer.headers.get('content-type')).toContain('text/event-stream');
-  return eventsOf(answer.body!, controller);
+  // Piping locks the body at once. Node.js cancels an unlocked body when its response is garbage collected.
+  return eventsOf(answer.body!.pipeThrough(new TextDecoderStream()), controller);
 }
 
-async function* eventsOf(body: ReadableStream<Uint8Array>, controller: AbortController): AsyncGenerator<Received> {
+async function* eventsOf(body: ReadableStream<string>, controller: AbortController): AsyncGenerator<Received> {
   let text = '';
   try {
-    for await (const part of body.pipeThrough(new TextDecoderStream())) {
+    for await (const part of body) {
       const blocks = (text + part).split('\n\n');
       text = blocks.pop()!;
       for (const block of blocks) {
