@@ -1,5 +1,5 @@
 // @module-tag slow
-import { queryObjects } from 'node:v8';
+import { collectGarbage } from '@hypersync/testkit';
 import { expect, it } from 'vitest';
 import plugin from '../src/index.ts';
 import { SHAPES } from './shapes.ts';
@@ -7,7 +7,9 @@ import { SHAPES } from './shapes.ts';
 const QUOTA = 4_194_304;
 
 function liveBytes(): number {
-  queryObjects(WeakRef); // collects garbage
+  // The second collection waits until the buffers that the first one found have been freed.
+  collectGarbage();
+  collectGarbage();
   const { heapUsed, arrayBuffers } = process.memoryUsage();
   return heapUsed + arrayBuffers;
 }
