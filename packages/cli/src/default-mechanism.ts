@@ -9,6 +9,12 @@ export function defaultInstalledMechanism(compiled: Catalog, host: Host, nodes: 
   return defaultMechanism({ ...catalog, mechanisms }, nodes);
 }
 
+/** Like {@link defaultMechanism}, among the installed mechanisms of an active catalog, or among all if it has none. */
+export function defaultActiveMechanism(active: Catalog, nodes: number): string {
+  const mechanisms = active.mechanisms.filter(({ declared }) => declared !== undefined);
+  return defaultMechanism(mechanisms.length === 0 ? active : { ...active, mechanisms }, nodes);
+}
+
 /**
  * Returns the cheapest mechanism with the strongest guarantee for this cluster size. It must tolerate one crash if
  * there are more than two nodes.

@@ -1,14 +1,14 @@
 import { chmodSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { cannotWrite, LIMITS, readUserText } from '@hypersync/base';
-import { offeredMechanism } from '@hypersync/manifest';
+import { GUARANTEE_NAMES, offeredMechanism } from '@hypersync/manifest';
 import { formatAddress, isGeneratedAuthority, loopbackHost, splitAddress } from '@hypersync/network';
 import { ROLES, type ClientIdentity } from '@hypersync/access';
 import { publicKeyOf } from '@hypersync/server/configuration';
 import { activeCatalog } from '../catalog.ts';
 import { clusterFiles, listeningAt, type ClusterFile, type NewMember } from '../cluster-files.ts';
 import { membersIn } from '../stored-members.ts';
-import { defaultMechanism } from '../default-mechanism.ts';
+import { defaultActiveMechanism, defaultMechanism } from '../default-mechanism.ts';
 import { uncheckedOffer } from '../configuration.ts';
 import { absolute, usageError, type Context } from '../context.ts';
 
@@ -90,7 +90,7 @@ function make(context: Context, wanted: CertsRequest): Made & { readonly mechani
     hasAuthority && members.length > 0
       ? membersIn(folder, new Set(members.map(({ id }) => id)), uncheckedOffer(context))
       : { members: [], mechanism: null };
-  const mechanism = wanted.mechanism ?? others.mechanism ?? defaultMechanism(activeCatalog(context), members.length);
+  const mechanism = wanted.mechanism ?? others.mechanism ?? chooseMechanism(context, members);
   const authoritySources = { certificate: join(folder, 'ca.crt'), key: join(folder, 'ca.key') };
   const authority = hasAuthority
     ? { certificate: read(authoritySources.certificate), key: read(authoritySources.key) }
@@ -105,6 +105,20 @@ function make(context: Context, wanted: CertsRequest): Made & { readonly mechani
     clients: clients.map(({ name }) => join(folder, 'clients', name)),
     kept: writeFiles(folder, new Map([...all].filter(([path]) => !isTheirs(path)))),
   };
+}
+
+/** Returns the default mechanism. For a new cluster, it says so if the installation lacks the recommended one. */
+function chooseMechanism(context: Context, members: readonly NewMember[]): string {
+  const catalog = activeCatalog(context);
+  const recommended = defaultMechanism(catalog, members.length);
+  const chosen = defaultActiveMechanism(catalog, members.length);
+  if (chosen !== recommended && members.some(({ joins }) => !joins)) {
+    const guarantee = GUARANTEE_NAMES[offeredMechanism(catalog, chosen).guarantee];
+    context.report.note(
+      `Note: ${recommended} is not installed, so the cluster will run ${chosen} (${guarantee}). For another mechanism, pass --mechanism and an empty --out directory.`,
+    );
+  }
+  return chosen;
 }
 
 /** Returns the command that adds a new node to the cluster once it is running. */

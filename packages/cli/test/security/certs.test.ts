@@ -1,11 +1,13 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { loadCatalog, readNodeConfiguration, type NodeConfiguration } from '@hypersync/manifest';
+import { loadCatalog, offeredMechanism, readNodeConfiguration, type NodeConfiguration } from '@hypersync/manifest';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { publicKeyOf } from '@hypersync/server/configuration';
+import { fixtureHost } from '../../../runtime/host/test/fixture-host.ts';
+import { realMechanism } from '../../../runtime/host/test/real-mechanism.ts';
 import { program } from '../program.ts';
 
 const THREE = 'a=10.0.0.1:7000,b=b.cluster.local:7000,c=127.0.0.1:7003';
@@ -43,6 +45,26 @@ it('writes a folder for every node that can be copied to its host as it is', asy
     expect(publicKeyOf(readFileSync(signingKey!, 'utf8'))).toBe(publicKey);
     for (const secret of [tls!.key, signingKey!]) expect(statSync(secret).mode & 0o777).toBe(0o600);
   }
+});
+
+it.each([
+  ['core', ['gossip', 'crdt'], 'crdt', /raft is not installed.*crdt.*eventual consistency/],
+  ['basic', ['crdt', 'raft'], 'raft', /^$/],
+] as const)('chooses among the installed mechanisms: under %s with %j, %s', async (tier, ids, mechanism, note) => {
+  const plugins = await Promise.all(ids.map((id) => realMechanism(id)));
+  for (const { descriptor } of plugins) {
+    mkdirSync(join(folder, 'current/plugins', descriptor.id), { recursive: true });
+    writeFileSync(join(folder, 'current/plugins', descriptor.id, 'descriptor.json'), JSON.stringify(descriptor));
+  }
+  const { manifest } = await fixtureHost(plugins, { tier, support: 'community' });
+  const entries = manifest.plugins.map((one) => ({
+    ...one,
+    profile: offeredMechanism(catalog, one.mechanism.id).profile,
+  }));
+  writeFileSync(join(folder, 'current/manifest.json'), JSON.stringify({ ...manifest, plugins: entries }));
+  const { err } = await program(null, 'certs', '--nodes', THREE, '--out', folder, '--root', folder);
+  expect(err).toMatch(note);
+  expect(configuration('a').protocol.type).toBe(mechanism);
 });
 
 it('renews certificates and keeps signing keys and configurations', async () => {
