@@ -27,6 +27,7 @@ describe('the schedule', () => {
   it('takes a private backup at once and then daily, without any setting', async () => {
     const member = await startMember();
     expect(await metricsOf(member)).toEqual({});
+    expect(await member.backups()).toEqual([]);
     expect(await member.json('backups run --if-due')).toMatchObject({ backup: { number: 1, entries: 1 } });
     const [file = ''] = globSync(join(member.folder, 'backups/*/a/*.snapshot'));
     expect([file, join(file, '..')].map((path) => statSync(path).mode & 0o077)).toEqual([0, 0]);
@@ -164,13 +165,16 @@ describe('no backup is taken', () => {
     expect(await a.numbers()).toEqual([1]);
   });
 
-  it('into the mount point of a missing volume', async () => {
+  it('into the mount point of a missing volume, which is not reported as empty either', async () => {
     const member = await startMember();
     const volume = join(member.workspace.folder, 'volume');
     await member.succeed(`backups schedule --to ${volume}`);
+    expect(await member.backups()).toEqual([]);
     renameSync(volume, `${volume}.unmounted`);
     mkdirSync(volume);
-    expect(await member.json('backups run --if-due')).toMatchObject({ error: { code: 'HS-2941' } });
+    const error = { code: 'HS-2941', message: expect.stringContaining('not mounted') };
+    for (const command of ['list', `list --from ${volume}`, 'verify latest', 'restore latest', 'run --if-due'])
+      expect(await member.json(`backups ${command}`), command).toMatchObject({ error });
     expect(readdirSync(volume)).toEqual([]);
     expect(await metricsOf(member)).toMatchObject({ last_success_timestamp_seconds: 0, failing: 1 });
   });

@@ -44,12 +44,13 @@ export class FolderDestination implements Destination {
         if (backup !== null) backups.push(backup);
       }
     }
+    // A copy of backups can be read without the marker.
+    if (backups.length === 0) this.#requireMounted();
     return backups;
   }
 
   async begin(series: Series): Promise<string> {
-    if (!this.#isDefault && !existsSync(join(this.location, MARKER)))
-      throw new HyperSyncError(codes.backupFolderMissing, `${this.location} is missing, or lacks the file ${MARKER}.`);
+    this.#requireMounted();
     const file = join(this.location, prefixOf(series), INCOMING);
     await writing(file, async () => {
       await mkdir(dirname(file), { recursive: true, mode: 0o700 });
@@ -73,6 +74,14 @@ export class FolderDestination implements Destination {
   remove(backup: Backup): Promise<void> {
     const path = join(this.location, pathOf(backup));
     return writing(path, () => rm(path, { force: true }));
+  }
+
+  #requireMounted(): void {
+    if (this.#isDefault || existsSync(join(this.location, MARKER))) return;
+    throw new HyperSyncError(
+      codes.backupFolderMissing,
+      `${this.location} is missing, or lacks the file ${MARKER}. Its volume is probably not mounted.`,
+    );
   }
 
   async #prefixes(): Promise<readonly string[]> {

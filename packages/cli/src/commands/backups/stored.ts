@@ -44,8 +44,9 @@ export async function useBackup(
   name: string,
 ): Promise<number> {
   const source = await openSource(context, flags);
+  const backups = await source.list();
   const ownCluster = name === 'latest' ? await askCluster(context, flags) : null;
-  const backup = choose(await source.list(), { name, ownCluster, location: source.location });
+  const backup = choose(backups, { name, ownCluster, location: source.location });
   context.report.note(plain(`Reading backup ${nameOf(backup)} from ${source.location}.`));
   return source.withFile(backup, (file) => snapshot(context, flags, [action, file], nameOf(backup)));
 }
