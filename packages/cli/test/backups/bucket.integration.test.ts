@@ -1,11 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { LIMITS, toUtf8 } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
 import { openStore } from '@hypersync/object-store';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { startAzurite, startSeaweed, type StoreServer } from '../../../delivery/object-store/test/servers.ts';
 import { pathOf } from '../../src/commands/backups/backup.ts';
+import { BucketDestination } from '../../src/commands/backups/bucket.ts';
 import { startMember } from './member.ts';
 
 describe.each([
@@ -73,6 +74,24 @@ describe.each([
     expect(keys).toContain(foreign);
     expect(keys).not.toContain(orphan);
     expect(downloads.map((folder) => existsSync(folder))).toEqual([false, true]);
+  });
+
+  it('are replaced early if they were deleted, and do not fail for an outage between two of them', async () => {
+    const [member, location] = [await startMember(), server.newLocation()];
+    await member.succeed(scheduleIn(location), credentials);
+    await member.succeed('backups run');
+    expect(await member.json('backups run --if-due')).toMatchObject({ backup: null });
+    const store = await openStore({ location, env: server.env });
+    for (const { key } of await store.list('')) await store.delete(key);
+    expect(await member.json('backups run --if-due')).toMatchObject({ backup: { entries: 1 } });
+
+    using list = vi.spyOn(BucketDestination.prototype, 'list');
+    list.mockRejectedValue(new HyperSyncError(codes.connectionLost, 'The bucket is down.'));
+    expect(await member.run('backups run --if-due')).toMatchObject({
+      code: 0,
+      err: expect.stringContaining('is down'),
+    });
+    expect(await member.json('status')).toMatchObject({ backups: { failure: null } });
   });
 
   it('refuse wrong credentials without a change, and never print or share the right ones', async () => {

@@ -1,4 +1,4 @@
-import { errorFrom, formatSize } from '@hypersync/base';
+import { errorFrom, formatSize, isHyperSyncError } from '@hypersync/base';
 import { clip } from '@hypersync/base/shape';
 import { readBackupStatus } from '@hypersync/server/configuration';
 import { integerFlag, type Context } from '../../context.ts';
@@ -73,9 +73,16 @@ async function attempt(context: Context, flags: RunFlags, paths: BackupPaths, wa
   });
   if (series === null) return NOT_DUE;
   const destination = await openDestination(context, settings.target, paths);
-  // A folder is cheap to check for a backup that has been deleted. A bucket is left alone between backups.
-  const isStored = async (): Promise<boolean> =>
-    settings.target.kind === 'bucket' || (await destination.list(series)).some(({ at }) => canWait(Date.parse(at)));
+  const isStored = async (): Promise<boolean> => {
+    try {
+      return (await destination.list(series)).some(({ at }) => canWait(Date.parse(at)));
+    } catch (thrown) {
+      if (settings.target.kind !== 'bucket' || !isHyperSyncError(thrown)) throw thrown;
+      // A failure is reported until the next backup, which would be long after a short outage has ended.
+      context.report.note(plain(`Warning: The last backup could not be looked up. ${thrown.message}`));
+      return true;
+    }
+  };
   if (isFresh && status.last?.cluster === series.cluster && (await isStored())) return NOT_DUE;
   // The backups of an earlier cluster on this host say nothing about this one.
   if (status.last !== null && status.last.cluster !== series.cluster)
