@@ -82,8 +82,19 @@ function configurationText(member: NewMember, mechanism: string, peers: readonly
     ...(apiAddress === null ? [] : [`  api_address: "${apiAddress}"`]),
     '  data_dir: data',
     ...(member.joins ? ['  join: true # wait to be added with hypersync members add'] : []),
+    ...memberSettingLines(peers, mechanism),
+    '',
+  ].join('\n');
+}
+
+/**
+ * Returns the lines of a generated `node.yaml` that name the peers, the mechanism and the member's credentials. They
+ * end inside `security`, so the caller can add to that.
+ */
+export function memberSettingLines(peerLines: readonly string[], mechanism: string): readonly string[] {
+  return [
     '  peers:',
-    ...peers,
+    ...peerLines,
     '  protocol:',
     `    type: ${mechanism}`,
     '  security:',
@@ -92,8 +103,7 @@ function configurationText(member: NewMember, mechanism: string, peers: readonly
     '    key_file: node.key',
     '    ca_file: ca.crt',
     '    signing_key_file: signing.key',
-    '',
-  ].join('\n');
+  ];
 }
 
 /**

@@ -9,6 +9,7 @@ import { API_PORT_OFFSET } from '@hypersync/enrollment/ports';
 import { parseAddress } from '@hypersync/network';
 import { certificatesIn, newTlsKeys, pemOf } from '@hypersync/network/issuing';
 import { newSigningKey, publicKeyOf } from '@hypersync/server/configuration';
+import { memberSettingLines } from '../../cluster-files.ts';
 import { CONFIG_ROOT, ENROLLMENT_FILE, serviceNames } from '../../host-nodes.ts';
 
 export const CLIENT_PORT_OFFSET = 100;
@@ -171,6 +172,9 @@ function configurationText(node: HostNode, { members, mechanism, joins }: Place)
   const { address } = node.enrollment;
   const { checkpointDir } = node;
   const { peers, clients, api } = listenAddressesOf(address);
+  const peerLines = members.map(
+    (one) => `    - { id: "${one.id}", address: "${one.address}", public_key: "${one.publicKey}" }`,
+  );
   return [
     `# After a change, run: systemctl restart hypersync@${node.name}`,
     '# The peers and the protocol matter only for the first start. From then on, the cluster decides them.',
@@ -183,16 +187,7 @@ function configurationText(node: HostNode, { members, mechanism, joins }: Place)
     `  cluster_file: ${node.clusterFile}`,
     '  refound: false',
     joins ? JOINS : FOUNDS,
-    '  peers:',
-    ...members.map((one) => `    - { id: "${one.id}", address: "${one.address}", public_key: "${one.publicKey}" }`),
-    '  protocol:',
-    `    type: ${mechanism}`,
-    '  security:',
-    '    tls_enabled: true',
-    '    cert_file: node.crt',
-    '    key_file: node.key',
-    '    ca_file: ca.crt',
-    '    signing_key_file: signing.key',
+    ...memberSettingLines(peerLines, mechanism),
     '    api_tokens_file: api.tokens',
     ...(checkpointDir === null
       ? []
