@@ -33,6 +33,14 @@ it('passes on its arguments, its standard input and the exit code, and leaves no
   expect(leftOver()).toEqual([]);
 });
 
+it('refuses an argument for standard input before it downloads, if that input is the script', async () => {
+  const stderr = expect.stringMatching(/^install.sh: .*standard input.*\nnext: .*sh install.sh --join - <.*\n$/);
+  for (const args of [['--join', '-'], ['--join=-'], ['--license', '-', '--init'], ['--join', '/dev/stdin']])
+    expect(await piped(args)).toMatchObject({ code: 64, stdout: '', stderr });
+  const inline = await sh(vendor, ['-c', script, 'sh', `--registry=${url}`, '--join', '-'], { input: 'an invitation' });
+  expect(JSON.parse(inline.stdout)).toMatchObject({ input: 'an invitation' });
+});
+
 it('does nothing if it is cut off at any point', async () => {
   const file = writeFile(join(vendor.box, 'install.sh'), script);
   // With an empty PATH, the first command that a part of the script ran would complain.

@@ -72,6 +72,14 @@ ${MIRROR_LINE}
 fail() { printf 'install.sh: %s\\nnext: %s\\n' "$2" "$3" >&2; exit "$1"; }
 has() { command -v "$1" >/dev/null 2>&1; }
 
+# The shell has the option s if it reads this script from standard input.
+for word in "$@"; do
+  case $- in *c*) break ;; *s*) ;; *) break ;; esac
+  case \${word#--*=} in - | /dev/stdin)
+    fail 64 "the argument '$word' names standard input, but that is this script." \\
+      'name a file instead, or save the script first, as in: sudo sh install.sh --join - <invitation' ;;
+  esac
+done
 case $(uname -s)-$(uname -m) in
   Linux-x86_64) platform=linux-x64 ;;
   Linux-aarch64 | Linux-arm64) platform=linux-arm64 ;;
