@@ -13,6 +13,11 @@ export interface ScriptOptions {
   readonly input?: string | Uint8Array;
 }
 
+export interface HostOptions {
+  /** A folder of this machine that the host has at `/volume`. */
+  readonly volume?: string;
+}
+
 /** Quotes a word for the shell. */
 export function quote(word: string): string {
   return `'${word.replaceAll("'", "'\\''")}'`;
@@ -26,13 +31,15 @@ export class Host {
   readonly #number: string;
   readonly #site: string;
   readonly #image: string;
+  readonly #volume: string;
 
-  constructor(site: string, image: string, number: number) {
+  constructor(site: string, image: string, number: number, { volume = '' }: HostOptions = {}) {
     this.name = `h${number}`;
     this.address = `10.0.0.${number}`;
     this.#number = String(number);
     this.#site = site;
     this.#image = image;
+    this.#volume = volume;
   }
 
   /** Runs a Bash script in the user's home, with `set -e -o pipefail`. Resolves whatever its exit code is. */
@@ -98,7 +105,7 @@ export class Host {
 
   /** Boots the host, and resolves when systemd takes commands. Enabled services may still be starting. */
   async start(): Promise<void> {
-    await this.#control('start', this.#image);
+    await this.#control('start', this.#image, this.#volume);
     try {
       await repeat(() => this.run('systemctl is-active basic.target'), 90);
     } catch (cause) {

@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
 # Prints the folder of a minimal Debian system with systemd and without Node.js, and builds it first if it is missing.
 # The build takes its packages from this machine's own Debian source. A change to this script gives a new image.
+# Usage: image.sh [PACKAGES], where a comma-separated list of further packages gives a separate image.
 set -euo pipefail
 
 readonly SUITE=bookworm
-readonly PACKAGES=systemd,systemd-sysv,dbus,iproute2,procps,curl,ca-certificates,sudo
+readonly PACKAGES=systemd,systemd-sysv,dbus,iproute2,procps,curl,ca-certificates,sudo${1:+,$1}
 readonly CACHE="${XDG_CACHE_HOME:-$HOME/.cache}/hypersync-test-tools"
-IMAGE="$CACHE/host-$(sha256sum <"$0" | cut -c 1-12)"
+IMAGE="$CACHE/host-$(printf %s "$PACKAGES" | cat "$0" - | sha256sum | cut -c 1-12)"
 readonly IMAGE
 # These would change the kernel that the hosts share with this machine, or have nothing to do in a container.
 readonly MASKED_UNITS=(

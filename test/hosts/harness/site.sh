@@ -60,7 +60,8 @@ do_on_bridge() {
   exec nsenter --target "$(bridge_pid)" --net "$@"
 }
 
-# start N IMAGE: boots a host in the background. Its disk is an overlay on the image, and outlasts a reboot.
+# start N IMAGE [VOLUME]: boots a host in the background. Its disk is an overlay on the image, and outlasts a reboot.
+# The folder VOLUME of this machine is mounted at /volume.
 do_start() {
   do_cut "$1"
   umask 022
@@ -89,6 +90,10 @@ do_init() {
   echo "h$1" >etc/hostname
   printf '%032x\n' "$1" >etc/machine-id
   grep -qsw "h$1" etc/hosts || printf '127.0.0.1 localhost\n10.0.0.%s h%s\n' "$1" "$1" >etc/hosts
+  if [ -n "${3:-}" ]; then
+    mkdir -p volume
+    mount --bind "$3" volume
+  fi
 
   mount -t tmpfs -o mode=755 tmpfs run
   mount -t tmpfs -o mode=755 tmpfs dev

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { BackgroundProcess, runToCompletion } from '../../harness/process.ts';
-import { Host, SITE_SCRIPT } from './host.ts';
+import { Host, SITE_SCRIPT, type HostOptions } from './host.ts';
 
 /** The address at which the hosts reach the programs of `Site.onBridge`. */
 export const BRIDGE_ADDRESS = '10.0.0.254';
@@ -29,9 +29,10 @@ export class Site implements AsyncDisposable {
     this.#holder = holder;
   }
 
-  static async create(): Promise<Site> {
+  /** Creates a site whose hosts have these Debian packages in addition to the minimal system. */
+  static async create({ packages = [] }: { readonly packages?: readonly string[] } = {}): Promise<Site> {
     if (process.getuid?.() !== 0) throw new Error('The test hosts need root.');
-    const image = await runToCompletion(fileURLToPath(new URL('image.sh', import.meta.url)), []);
+    const image = await runToCompletion(fileURLToPath(new URL('image.sh', import.meta.url)), [packages.join()]);
     if (image.code !== 0) throw new Error(image.stderr);
 
     const folder = mkdtempSync(join(tmpdir(), 'hypersync-site-'));
@@ -47,10 +48,13 @@ export class Site implements AsyncDisposable {
   }
 
   /** Boots further hosts. The first one of a site is h1 at 10.0.0.1. */
-  async boot<N extends number>(count: N): Promise<Hosts<N>> {
+  async boot<N extends number>(count: N, options: HostOptions = {}): Promise<Hosts<N>> {
     const first = this.#hostCount + 1;
     this.#hostCount += count;
-    const hosts = Array.from({ length: count }, (_, index) => new Host(this.folder, this.#image, first + index));
+    const hosts = Array.from(
+      { length: count },
+      (_, index) => new Host(this.folder, this.#image, first + index, options),
+    );
     await Promise.all(hosts.map((host) => host.start()));
     return hosts as Hosts<N>;
   }
