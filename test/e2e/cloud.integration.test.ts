@@ -6,22 +6,19 @@ import {
   readdirSync,
   readFileSync,
   renameSync,
-  statSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { writeSelfExtracting } from '../../packages/delivery/publisher/src/installer/self-extracting.ts';
-import type { BackgroundProcess } from '../harness/process.ts';
-import { IS_LONG } from '../strict.ts';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import type { Host } from '../hosts/harness/host.ts';
+import { Site } from '../hosts/harness/site.ts';
+import { connectBridge, launch, setMocksReachable, untilBooted, type Mocks } from './cloud/instances.ts';
 import { CAN_ISOLATE, Sandbox } from './cloud/sandbox.ts';
 import { copyInstallation } from './harness/installation.ts';
 import { blocksOf } from './harness/manual.ts';
 import { Vendor } from './harness/vendor.ts';
-import { installNodeWrapper } from './node-wrapper.ts';
 import { buildFragileRuntime } from './upgrades/fragile-release.ts';
 
 const PAGE = 'deployment/cloud/README.md';
@@ -30,20 +27,19 @@ const API = '--api https://10.20.0.10:8443 --ca identities/ca.crt --token-file i
 const [MOTO, SERVICES] = ['http://127.0.0.1:5000', 'http://127.0.0.1:5001'];
 const INSTALLER = 'hyper-install-linux-x64';
 const WITH_N4 = 'members = merge(var.cluster.members, { n4 = "10.20.0.11" })';
-const BOOTED = 'The instance has booted.';
 const SSH_KEY = 'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl';
 const beside = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 
+let site: Site;
 let sandbox: Sandbox;
 let vendor: Vendor;
-/** The variables that select a running AWS provider. In the scheduled run, OpenTofu starts its own for each command. */
-let awsProvider: Record<string, string> = {};
-const instances = new Map<string, BackgroundProcess>();
+let mocks: Mocks;
+const instances = new Map<string, Host>();
 const read = (...path: string[]): string => readFileSync(sandbox.path(...path), 'utf8');
 
 /** Runs a script that must succeed, and returns its output. */
 async function succeed(folder: string, script: string): Promise<string> {
-  const { code, stdout, stderr } = await sandbox.run(folder, script, awsProvider);
+  const { code, stdout, stderr } = await sandbox.run(folder, script);
   expect(code, `${stdout.slice(-600)}${stderr}`).toBe(0);
   return stdout;
 }
@@ -62,6 +58,12 @@ function resources(type: string): any[] {
 const hypersync = (folder: string, args: string): Promise<string> =>
   succeed(folder, `node '${sandbox.path('root/current/runtime/runtime.mjs')}' ${args}`);
 
+/** Sends a request to the REST API of the member n1. */
+function request(path: string, options = ''): Promise<string> {
+  const credentials = '--cacert identities/ca.crt --oauth2-bearer "$(cat identities/admin.token)"';
+  return succeed(AWS, `curl --fail-with-body ${credentials} ${options} https://10.20.0.10:8443${path}`);
+}
+
 const releaseOn = (instance: string): number =>
   JSON.parse(read(instance, 'volume/hypersync/current/lock.json')).manifest.release;
 
@@ -69,26 +71,20 @@ const releaseOn = (instance: string): number =>
 const userDataOf = (instance: { user_data_base64: string }): string =>
   gunzipSync(Buffer.from(instance.user_data_base64, 'base64')).toString();
 
-/** Boots an instance with a blank data disk, or with that of the instance `replaced`. */
-function boot(name: string, userData: string, replaced?: string): BackgroundProcess {
+/** Boots an instance with a blank data disk, or with that of the instance `replaced`. Returns the log of its boot. */
+async function boot(name: string, userData: string, replaced?: string): Promise<string> {
+  const volume = sandbox.path(name, 'volume');
   mkdirSync(sandbox.path(name));
-  if (replaced !== undefined) renameSync(sandbox.path(replaced, 'volume'), sandbox.path(name, 'volume'));
-  writeFileSync(sandbox.path(name, 'user-data'), userData);
-  const namespaces = ['--mount', '--pid', '--fork', '--kill-child'];
-  const instance = sandbox.start(
-    'unshare',
-    ...namespaces,
-    'sh',
-    beside('cloud/instance.sh'),
-    sandbox.path(name),
-    SERVICES,
-  );
-  instances.set(name, instance);
-  return instance;
+  if (replaced !== undefined) renameSync(sandbox.path(replaced, 'volume'), volume);
+  const host = await launch(site, mocks, userData, volume);
+  instances.set(name, host);
+  return untilBooted(host);
 }
 
-const stop = (...names: string[]): Promise<unknown> =>
-  Promise.all(names.map((name) => instances.get(name)!.stop('SIGKILL')));
+/** Turns instances off, which frees their addresses. */
+async function stop(...names: string[]): Promise<void> {
+  await Promise.all(names.map((name) => instances.get(name)!.cutPower()));
+}
 
 /**
  * Evaluates the module that both clouds share, which needs no provider, and prints the last member's user data.
@@ -120,26 +116,15 @@ function serveSecretOf(id: string): void {
 }
 
 /** Boots the member n3, or n4, which the manual's cluster does not have yet. */
-async function bootAzure(name: string, id: 'n3' | 'n4', choice = '', replaced?: string): Promise<BackgroundProcess> {
+async function bootAzure(name: string, id: 'n3' | 'n4', choice = '', replaced?: string): Promise<string> {
   const { stdout } = await evaluateShared(id === 'n4' ? WITH_N4 : '', { choice });
   serveSecretOf(id);
   return boot(name, stdout, replaced);
 }
 
-/** Makes the single-file installer. Only in the scheduled run does it contain Node.js. */
-async function makeInstaller(): Promise<unknown> {
-  if (IS_LONG) return vendor.publish('installer', '--platform', 'linux-x64', '--out', vendor.folder);
-  const bundle = vendor.path('hyper-install');
-  const entries = readdirSync(bundle, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
-  const paths = entries.map(({ parentPath, name }) => join(parentPath, name));
-  const files = new Map(paths.map((path) => [relative(bundle, path), readFileSync(path)]));
-  installNodeWrapper(vendor.folder, 'linux-x64', '/node');
-  return writeSelfExtracting(files, { checkout: vendor.folder, platform: 'linux-x64', out: vendor.folder });
-}
-
 /** Follows the manual up to the deployment, with the files that a customer receives. */
 async function prepare(): Promise<void> {
-  await makeInstaller();
+  await vendor.publish('installer', '--platform', 'linux-x64', '--out', vendor.folder);
   cpSync(vendor.path('deployment'), sandbox.path('deployment'), { recursive: true });
   await copyInstallation(sandbox.path('root'));
   const command = `hypersync() { node '${sandbox.path('root/current/runtime/runtime.mjs')}' "$@"; }`;
@@ -165,7 +150,8 @@ async function prepare(): Promise<void> {
 
 async function startServices(): Promise<void> {
   serveSecretOf('n3');
-  await succeed('.', 'for host in 0.10 1.10 2.10 0.11; do ip address add "10.20.$host/32" dev lo; done');
+  mocks = { metadataUrl: SERVICES, ports: [MOTO, SERVICES, vendor.address].map((url) => new URL(url).port) };
+  await connectBridge(site, mocks);
   const services = [beside('cloud/services.ts'), '5001', sandbox.path('secret.json'), vendor.path(INSTALLER)];
   const registry = ['serve', '--tree', vendor.path('vendor/tree'), '--port', new URL(vendor.address).port];
   // The disk image that moto starts an instance from must exist.
@@ -185,12 +171,19 @@ describe('the government cloud modules', { timeout: 600_000 }, () => {
   beforeEach(({ skip }) => skip(!CAN_ISOLATE, 'network and mount namespaces need root'));
   beforeAll(async () => {
     if (!CAN_ISOLATE) return;
-    [sandbox, vendor] = await Promise.all([Sandbox.create(), Vendor.create()]);
+    [site, vendor] = await Promise.all([Site.create({ packages: ['python3'] }), Vendor.create()]);
+    sandbox = await Sandbox.create(site);
     await prepare();
     await startServices();
-    if (!IS_LONG) awsProvider = await sandbox.startAwsProvider(AWS);
   }, 600_000);
-  afterAll(() => Promise.all([sandbox?.close(), vendor?.close()]));
+  afterAll(async () => {
+    try {
+      // The hosts go first, because their volumes are in the sandbox.
+      await site?.close();
+    } finally {
+      await Promise.all([sandbox?.close(), vendor?.close()]);
+    }
+  });
 
   it.each([
     ['registry = "https://r.s3.us-east-1.amazonaws.com"', 'outside the government partition'],
@@ -229,11 +222,7 @@ describe('the government cloud modules', { timeout: 600_000 }, () => {
       'endpoints={kms="https://kms.us-west-2.amazonaws.com"}',
     ];
     const env = { TF_CLI_ARGS_plan: settings.map((one) => `'-var=${one}'`).join(' ') };
-    // The variables validate themselves, so a module with nothing else needs no provider.
-    const folder = IS_LONG ? AWS : 'deployment/cloud/variables';
-    if (!IS_LONG)
-      await succeed(AWS, 'mkdir ../variables; cp terraform.tfvars ../variables; cp variables.tf ../variables/main.tf');
-    const { code, stderr } = await sandbox.run(folder, '../../deploy.sh --cloud . --tier Basic', env);
+    const { code, stderr } = await sandbox.run(AWS, '../../deploy.sh --cloud . --tier Basic', env);
     expect(code).toBe(78);
     for (const message of [
       'region is outside AWS GovCloud',
@@ -242,13 +231,14 @@ describe('the government cloud modules', { timeout: 600_000 }, () => {
       'endpoints must map',
     ])
       expect(stderr).toContain(message);
-    expect(readdirSync(sandbox.path(folder)).filter((name) => /tfstate|release/.test(name))).toEqual([]);
+    expect(readdirSync(sandbox.path(AWS)).filter((name) => /tfstate|release/.test(name))).toEqual([]);
   });
 
   it('do not run an installer that has another digest', async () => {
-    const instance = boot('altered', (await evaluateShared('', { blob: 'altered' })).stdout);
-    await expect(instance.until(BOOTED)).rejects.toThrow('so it was not run');
-    expect(existsSync(sandbox.path('altered/altered-installer-ran'))).toBe(false);
+    onTestFinished(() => stop('altered'));
+    const { stdout } = await evaluateShared('', { blob: 'altered' });
+    await expect(boot('altered', stdout)).rejects.toThrow('so it was not run');
+    expect(await instances.get('altered')!.run('ls /')).not.toContain('altered-installer-ran');
   });
 
   it('deploy to AWS, boot members that form a cluster, and then plan no change', async () => {
@@ -263,14 +253,26 @@ describe('the government cloud modules', { timeout: 600_000 }, () => {
       await succeed('.', 'cp tmp.*/plan plan');
       const [first, second] = resources('aws_instance');
       const scripts: string[] = [userDataOf(first), userDataOf(second), forAzure];
-      await Promise.all(scripts.map((script, index) => boot(`n${index + 1}`, script).until(BOOTED)));
+      await Promise.all(scripts.map((script, index) => boot(`n${index + 1}`, script)));
     };
     const [output] = await Promise.all([deployed, booted()]);
     expect(output).toContain('No changes.');
 
     expect(await hypersync(AWS, `status ${API} --output json`)).toContain('raft');
-    expect(statSync(sandbox.path('n1/etc/hypersync/n1/node.key')).mode & 0o777).toBe(0o640);
+    expect(await instances.get('n1')!.run('stat --format %a /etc/hypersync/n1/node.key')).toBe('640');
     expect(readdirSync(sandbox.path('n1/volume/hypersync-nodes/n1'))).not.toEqual([]);
+  });
+
+  it("bring an instance's node back after a reboot, without the secret store and the registry", async () => {
+    const host = instances.get('n1')!;
+    await request('/v1/proposals', `--json '{"key":"greeting","value":"hello"}'`);
+    await setMocksReachable(host, false);
+    onTestFinished(() => setMocksReachable(host, true));
+    await host.reboot();
+    expect(await untilBooted(host)).toContain('using the files from the previous boot');
+    expect(await host.run('systemctl is-active hypersync@n1 hypersync-updater@n1')).toBe('active\nactive');
+    await host.until('curl --fail --cacert /etc/hypersync/n1/ca.crt https://10.20.0.10:8443/readyz');
+    expect(await request('/v1/values/greeting')).toContain('hello');
   });
 
   describe('after the channel has moved on', () => {
@@ -288,7 +290,7 @@ describe('the government cloud modules', { timeout: 600_000 }, () => {
     it("give a new member the cluster's release, and leave the others current", async () => {
       const fingerprint = (): string => JSON.parse(read(SHARED, 'terraform.tfstate')).outputs.fingerprint.value;
       const before = fingerprint();
-      await (await bootAzure('new', 'n4')).until(BOOTED);
+      await bootAzure('new', 'n4');
       await stop('new');
       expect([releaseOn('new'), fingerprint()]).toEqual([deployed, before]);
       // Without this file, the host follows the channel stable, as the others do.
@@ -300,27 +302,26 @@ describe('the government cloud modules', { timeout: 600_000 }, () => {
       expect(plan).toMatchObject({ release: deployed + 1, problems: [] });
     });
 
-    if (IS_LONG) {
-      it('let "hypersync upgrade" upgrade every host', async () => {
-        await hypersync(AWS, `upgrade ${API} --yes --soak 0`);
-        expect(['n1', 'n2', 'n3'].map(releaseOn)).toEqual([deployed + 1, deployed + 1, deployed + 1]);
-      });
+    it('let "hypersync upgrade" upgrade every host', async () => {
+      await hypersync(AWS, `upgrade ${API} --yes --soak 0`);
+      expect(['n1', 'n2', 'n3'].map(releaseOn)).toEqual([deployed + 1, deployed + 1, deployed + 1]);
+    });
 
-      it('keep that release on a replaced instance', async () => {
-        await stop('n3');
-        await (await bootAzure('replaced', 'n3', '', 'n3')).until(BOOTED);
-        expect(releaseOn('replaced')).toBe(deployed + 1);
-      });
+    it('keep that release on a replaced instance', async () => {
+      await stop('n3');
+      await bootAzure('replaced', 'n3', '', 'n3');
+      expect(releaseOn('replaced')).toBe(deployed + 1);
+    });
 
-      it("prefer the cluster's release to an older pin", async () => {
-        await (await bootAzure('pinned', 'n4', `pin = "${deployed}"`)).until(BOOTED);
-        expect(releaseOn('pinned')).toBe(deployed + 1);
-      });
-    }
+    it("prefer the cluster's release to an older pin", async () => {
+      await bootAzure('pinned', 'n4', `pin = "${deployed}"`);
+      expect(releaseOn('pinned')).toBe(deployed + 1);
+    });
 
     it('install nothing on a joining member until a peer answers', async () => {
       await stop(...instances.keys());
-      await expect((await bootAzure('alone', 'n4')).until(BOOTED)).rejects.toThrow('no member of the cluster answers');
+      onTestFinished(() => stop('alone'));
+      await expect(bootAzure('alone', 'n4')).rejects.toThrow('no member of the cluster answers');
       expect(readdirSync(sandbox.path('alone/volume/hypersync'))).toEqual([]);
     });
 
@@ -328,19 +329,19 @@ describe('the government cloud modules', { timeout: 600_000 }, () => {
       const file = JSON.stringify(beside('cloud/old-installer.sh'));
       const changes = `${WITH_N4}, installer_file = ${file}, installer_sha256 = filesha256(${file})`;
       serveSecretOf('n4');
-      const instance = boot('old', (await evaluateShared(changes, { blob: 'old' })).stdout);
-      await Promise.all([instance.until('this host has no updater'), instance.until(BOOTED)]);
+      const { stdout } = await evaluateShared(changes, { blob: 'old' });
+      expect(await boot('old', stdout)).toContain('this host has no updater');
     });
 
     it('install the pinned release on the first member of a cluster', async () => {
-      await (await bootAzure('first', 'n3', `pin = "${deployed}"`)).until(BOOTED);
+      await bootAzure('first', 'n3', `pin = "${deployed}"`);
       expect(releaseOn('first')).toBe(deployed);
     });
 
     it('pass a channel on to the installer', async () => {
       await stop('first');
-      const instance = await bootAzure('lost', 'n3', 'channel = "nightly"');
-      await expect(instance.until(BOOTED)).rejects.toThrow('The vendor has no channel "nightly"');
+      const booted = bootAzure('lost', 'n3', 'channel = "nightly"');
+      await expect(booted).rejects.toThrow('The vendor has no channel "nightly"');
     });
   });
 

@@ -8,7 +8,8 @@ case $* in
     mkdir -p bin generations/1 license
     ln -s generations/1 current
     cp "$0" bin/hyper-install
-    cp /usr/bin/true bin/hypersync
+    printf '#!/bin/sh\nsystemd-notify --ready\nexec sleep infinity\n' >bin/hypersync
+    chmod +x bin/hypersync
     ;;
   *) exit 64 ;;
 esac

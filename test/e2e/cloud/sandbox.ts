@@ -1,9 +1,10 @@
-/** @file A network namespace with only loopback, in which OpenTofu, the emulators and the instances run. */
+/** @file A network namespace without a route out, in which OpenTofu and the emulators run. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, globSync, mkdtempSync, realpathSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, realpathSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { BackgroundProcess } from '../../harness/process.ts';
+import type { Site } from '../../hosts/harness/site.ts';
 import { removeTree } from '../harness/shared.ts';
 import { run, type Run } from '../harness/vendor.ts';
 
@@ -38,15 +39,18 @@ export class Sandbox {
   };
   #enter: readonly string[] = [];
 
-  static async create(): Promise<Sandbox> {
+  /** Creates a sandbox on the bridge of a site, or else in a network that has only loopback. */
+  static async create(site?: Site): Promise<Sandbox> {
     const sandbox = new Sandbox();
     const mirror = `provider_installation {\n  filesystem_mirror { path = "${providerMirror()}" }\n}\n`;
     writeFileSync(sandbox.path('tofurc'), mirror);
     // The AWS provider puts the account number before the host name of S3 Control.
     writeFileSync(sandbox.path('hosts'), '127.0.0.1 localhost 123456789012.localhost\n');
     const setup = 'ip link set lo up && mount --bind "$0" /etc/hosts && echo isolated && exec sleep infinity';
-    await sandbox.#spawn('unshare', ['--net', '--mount', 'sh', '-c', setup, sandbox.path('hosts')]).until('isolated');
-    sandbox.#enter = ['--target', String(sandbox.#children[0]!.child.pid), '--net', '--mount'];
+    const args = ['--mount', 'sh', '-c', setup, sandbox.path('hosts')];
+    const holder = site?.onBridge('unshare', args) ?? sandbox.#spawn('unshare', ['--net', ...args]);
+    await holder.until('isolated');
+    sandbox.#enter = ['--target', String(holder.child.pid), '--net', '--mount'];
     return sandbox;
   }
 
@@ -63,28 +67,6 @@ export class Sandbox {
   /** Starts a program that runs until the sandbox is closed. */
   start(...command: string[]): BackgroundProcess {
     return this.#spawn('nsenter', [...this.#enter, ...command]);
-  }
-
-  /**
-   * Starts the AWS provider as a server, and returns the variables with which OpenTofu uses it. Otherwise each command
-   * hashes the provider's 1.3 GB and starts it up to four times. It resolves relative paths in `folder`.
-   */
-  async startAwsProvider(folder: string): Promise<Record<string, string>> {
-    const [program] = globSync('registry.terraform.io/hashicorp/aws/*/*/terraform-provider-*', {
-      cwd: providerMirror(),
-    });
-    if (program === undefined) throw new Error(`The AWS provider is not in ${providerMirror()}.`);
-    const variables = ['TF_LOG_SDK=off', 'TF_LOG_PROVIDER_AWS=off', `TMPDIR=${this.folder}`];
-    const provider = this.start(
-      'env',
-      `--chdir=${this.path(folder)}`,
-      ...variables,
-      join(providerMirror(), program),
-      '-debug',
-    );
-    await provider.until("}'");
-    const [, address = ''] = /TF_REATTACH_PROVIDERS='(.*)'/.exec(provider.output()) ?? [];
-    return { TF_REATTACH_PROVIDERS: address };
   }
 
   async close(): Promise<void> {
