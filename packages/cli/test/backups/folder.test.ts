@@ -46,6 +46,20 @@ describe('the schedule', () => {
     });
   });
 
+  it('stops reporting a missing volume as soon as it is back', async () => {
+    const member = await startMember();
+    const volume = join(member.workspace.folder, 'volume');
+    await member.succeed(`backups schedule --to ${volume}`);
+    await member.succeed('backups run');
+    renameSync(volume, `${volume}.unmounted`);
+    await member.run('backups run --if-due');
+    expect(await metricsOf(member)).toMatchObject({ failing: 1 });
+
+    renameSync(`${volume}.unmounted`, volume);
+    expect(await member.json('backups run --if-due')).toMatchObject({ backup: null });
+    expect(await metricsOf(member)).toMatchObject({ failing: 0 });
+  });
+
   it('does not wait for a backup that is dated in the future', async () => {
     const member = await startMember();
     await member.succeed('backups run');

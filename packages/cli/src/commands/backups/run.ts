@@ -1,4 +1,4 @@
-import { errorFrom, formatSize, isHyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, formatSize, isHyperSyncError } from '@hypersync/base';
 import { clip } from '@hypersync/base/shape';
 import { readBackupStatus } from '@hypersync/server/configuration';
 import { integerFlag, type Context } from '../../context.ts';
@@ -83,7 +83,11 @@ async function attempt(context: Context, flags: RunFlags, paths: BackupPaths, wa
       return true;
     }
   };
-  if (isFresh && status.last?.cluster === series.cluster && (await isStored())) return NOT_DUE;
+  if (isFresh && status.last?.cluster === series.cluster && (await isStored())) {
+    // The volume is back. Any other failure stands until a backup succeeds.
+    if (status.failure?.code === codes.backupFolderMissing) await writeStatus(paths, { ...status, failure: null });
+    return NOT_DUE;
+  }
   // The backups of an earlier cluster on this host say nothing about this one.
   if (status.last !== null && status.last.cluster !== series.cluster)
     await writeStatus(paths, { ...status, last: null });
