@@ -19,7 +19,7 @@ export function addNodes(add: Add): void {
     .option('--nodes <list>', 'comma-separated name=host:port of each node')
     .option('--clients <list>', 'comma-separated name=role of each client; roles are read, write and admin')
     .option('--out <dir>', 'output directory', 'cluster')
-    .option('--mechanism <id>', 'initial mechanism (default: the best installed one for the cluster size)');
+    .option('--mechanism <id>', 'initial mechanism (default: the recommended one for the cluster size)');
   add('validate [file]', 'check that a node can start with a configuration file', async (context, _, [file]) =>
     (await import('../commands/online.ts')).validate(context, file),
   );

@@ -107,18 +107,21 @@ function make(context: Context, wanted: CertsRequest): Made & { readonly mechani
   };
 }
 
-/** Returns the default mechanism. For a new cluster, it says so if the installation lacks the recommended one. */
+/**
+ * Returns the recommended mechanism, with a warning if it is not installed. The files may be for hosts of another tier,
+ * so this host's installation must not weaken their guarantee.
+ */
 function chooseMechanism(context: Context, members: readonly NewMember[]): string {
   const catalog = activeCatalog(context);
   const recommended = defaultMechanism(catalog, members.length);
-  const chosen = defaultActiveMechanism(catalog, members.length);
-  if (chosen !== recommended && members.some(({ joins }) => !joins)) {
-    const guarantee = GUARANTEE_NAMES[offeredMechanism(catalog, chosen).guarantee];
+  const installed = defaultActiveMechanism(catalog, members.length);
+  if (installed !== recommended && members.some(({ joins }) => !joins)) {
+    const guarantee = GUARANTEE_NAMES[offeredMechanism(catalog, installed).guarantee];
     context.report.note(
-      `Note: ${recommended} is not installed, so the cluster will run ${chosen} (${guarantee}). For another mechanism, pass --mechanism and an empty --out directory.`,
+      `Warning: The nodes will need ${recommended}, which is not installed here. For this installation, pass --mechanism ${installed} (${guarantee}) and an empty --out directory.`,
     );
   }
-  return chosen;
+  return recommended;
 }
 
 /** Returns the command that adds a new node to the cluster once it is running. */

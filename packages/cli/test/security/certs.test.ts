@@ -48,9 +48,9 @@ it('writes a folder for every node that can be copied to its host as it is', asy
 });
 
 it.each([
-  ['core', ['gossip', 'crdt'], 'crdt', /raft is not installed.*crdt.*eventual consistency/],
-  ['basic', ['crdt', 'raft'], 'raft', /^$/],
-] as const)('chooses among the installed mechanisms: under %s with %j, %s', async (tier, ids, mechanism, note) => {
+  ['core', ['gossip', 'crdt'], /raft, which is not installed.*--mechanism crdt.*eventual consistency/],
+  ['basic', ['crdt', 'raft'], /^$/],
+] as const)('warns only if the default mechanism is not installed: %s with %j', async (tier, ids, note) => {
   const plugins = await Promise.all(ids.map((id) => realMechanism(id)));
   for (const { descriptor } of plugins) {
     mkdirSync(join(folder, 'current/plugins', descriptor.id), { recursive: true });
@@ -64,7 +64,7 @@ it.each([
   writeFileSync(join(folder, 'current/manifest.json'), JSON.stringify({ ...manifest, plugins: entries }));
   const { err } = await program(null, 'certs', '--nodes', THREE, '--out', folder, '--root', folder);
   expect(err).toMatch(note);
-  expect(configuration('a').protocol.type).toBe(mechanism);
+  expect(configuration('a').protocol.type).toBe('raft');
 });
 
 it('renews certificates and keeps signing keys and configurations', async () => {
