@@ -22,7 +22,8 @@ jobs:
     container:
       # The tests use Debian's packages, and create network and mount namespaces as root.
       image: node:20-bookworm
-      options: --privileged --init
+      # The test hosts keep their overlays in /tmp, which therefore must not be on the container's own overlay.
+      options: --privileged --init --volume /tmp
     steps:
       - uses: actions/checkout@v4
         with:
