@@ -43,8 +43,8 @@ job_integration() {
 job_hosts() {
   install_debian iproute2
   install_host_image
-  # Each file boots several hosts, whose self-tests and elections would starve those of another file.
-  HYPERSYNC_WORKERS=1 npm test -s -- hosts
+  # Each file boots several hosts, which keep about one core busy.
+  HYPERSYNC_WORKERS=$(nproc) npm test -s -- hosts
 }
 
 job_coverage() {

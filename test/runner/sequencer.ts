@@ -1,7 +1,8 @@
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** The files that take much longer than their size suggests. */
-const LONGEST = /\/test\/(e2e\/(package|cloud|chain|lifecycle)\.|crash\/|chaos\/minute|compat\/)/;
+const LONGEST =
+  /\/test\/(e2e\/(package|cloud|chain|lifecycle)\.|crash\/|chaos\/minute|compat\/|hosts\/(tutorial|enrollment)\.)/;
 
 /**
  * Starts the longest files first, so that no worker is left alone with one at the end. A fresh clone has no recorded
