@@ -13,7 +13,7 @@ export const BACKUP_ERRORS = {
     title: 'Backup folder missing',
     cause:
       'The folder of the scheduled backups lacks its marker file, usually because its disk is not mounted. Nothing was written to it.',
-    hint: 'Mount the disk. If the folder is new or was emptied on purpose, run hypersync backups schedule --to FOLDER again.',
+    hint: 'Mount the disk. If the folder is new or was emptied on purpose, create the empty file .hypersync-backups in it.',
     exit: 73,
     http: 500,
   },

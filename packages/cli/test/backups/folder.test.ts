@@ -187,10 +187,14 @@ describe('no backup is taken', () => {
     renameSync(volume, `${volume}.unmounted`);
     mkdirSync(volume);
     const error = { code: 'HS-2941', message: expect.stringContaining('not mounted') };
-    for (const command of ['list', `list --from ${volume}`, 'verify latest', 'restore latest', 'run --if-due'])
+    const reading = ['list', `list --from ${volume}`, 'verify latest', 'restore latest'];
+    for (const command of [...reading, `schedule --to ${volume}`, 'run --if-due'])
       expect(await member.json(`backups ${command}`), command).toMatchObject({ error });
     expect(readdirSync(volume)).toEqual([]);
     expect(await metricsOf(member)).toMatchObject({ last_success_timestamp_seconds: 0, failing: 1 });
+
+    writeFileSync(join(volume, '.hypersync-backups'), '');
+    expect(await member.json('backups run --if-due')).toMatchObject({ backup: { number: 1 } });
   });
 });
 

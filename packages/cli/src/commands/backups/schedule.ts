@@ -48,8 +48,12 @@ async function change(context: Context, flags: ScheduleFlags, paths: BackupPaths
   const { target } = settings;
   if (paths.instance !== null && READ_ONLY.test(target.location))
     throw usageError(`The backup service cannot write to ${target.location}.`, 'Choose a folder such as /srv/backups.');
-  if ((flags.to ?? flags.endpoint ?? flags.region ?? flags.credentials) !== undefined)
-    await (await openDestination(context, target, paths)).prepare();
+  if ((flags.to ?? flags.endpoint ?? flags.region ?? flags.credentials) !== undefined) {
+    const destination = await openDestination(context, target, paths);
+    // Listing fails if the volume is not mounted. Preparing would then make its mount point the destination.
+    if (target.kind === 'folder' && target.location === present.target.location) await destination.list();
+    await destination.prepare();
+  }
 
   writeSettings(paths, settings);
   const isNewService =
