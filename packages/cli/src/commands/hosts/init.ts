@@ -163,7 +163,7 @@ const isMemberByNow = (node: HostNode): boolean => HostNode.find() !== null && n
 /** A repeated command keeps the invitation that it has written. */
 function saveInvitation(context: Context, file: string, uses: number): string {
   const { clock, random } = context.environment;
-  const usage = `Copy it to each, and run there: sudo hyper-install --join FILE`;
+  const usage = 'Copy it to each, and run install.sh or hyper-install there with --join FILE.';
   if (holdsOwnInvitation(file)) return `${file} already holds an invitation. For a new one, run sudo hypersync invite.`;
   const invitation = createInvitation(
     HOST_ISSUER,

@@ -51,7 +51,7 @@ export async function invite(context: Context, flags: InviteFlags): Promise<numb
   const created = createInvitation(folder, { uses, now, lifetimeMs }, environment.random);
   const [invitation, expires] = [formatInvitation(created), new Date(now + lifetimeMs).toISOString()];
   report.note(
-    `Invitation ${created.id} admits ${uses === 1 ? 'one host' : `${uses} hosts`} until ${expires}. Keep it secret. On the new host, run: sudo hyper-install --join FILE`,
+    `Invitation ${created.id} admits ${uses === 1 ? 'one host' : `${uses} hosts`} until ${expires}. Keep it secret. On the new host, run install.sh or hyper-install with --join FILE.`,
   );
   report.result({ schemaVersion: 1, kind: 'invitation', id: created.id, uses, expires, invitation }, invitation);
   return 0;
