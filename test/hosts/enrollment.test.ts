@@ -5,6 +5,7 @@ import { formatInvitation, parseInvitation } from '@hypersync/base/enrollment';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { nodeSubject, openAuthority, signLeaf } from '@hypersync/network/issuing';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { blocksOf } from '../e2e/harness/manual.ts';
 import type { Host } from './harness/host.ts';
 import { Site } from './harness/site.ts';
 import { INSTALLER, SiteVendor } from './harness/vendor.ts';
@@ -105,10 +106,16 @@ it('a join that the cluster refuses at the last step is taken back', async () =>
   expect(await memberNames()).toEqual(['h1']);
 });
 
+it("the manual's steps turn on audit checkpoints, and status warns while they cannot be written", async () => {
+  const [steps] = blocksOf('packages/docs/operations/founding-and-joining.md', 'With signed audit checkpoints');
+  const blocked = '/var/lib/hypersync-nodes/h1/audit-checkpoints';
+  await h1.run(`touch ${blocked}\n${steps!.replaceAll('NAME', 'h1')}`);
+  await h1.until(`hypersync status | grep 'checkpoint task fails.*${blocked}'`);
+  await h1.run(`rm ${blocked}`);
+  await expect.poll(() => h1.run('hypersync status'), { interval: 500 }).not.toContain('task fails');
+});
+
 it("two hosts join at once, and a bare one gets the cluster's license, release, channel and settings", async () => {
-  await h1.run(`cd /etc/hypersync/h1
-    echo '  audit: { checkpoint_key_file: signing.key, checkpoint_dir: /var/lib/hypersync-nodes/h1/vault }' >>node.yaml
-    systemctl restart hypersync@h1; hypersync status --wait 90`);
   await vendor.publishRuntime(() => {});
   await h2.run('hyper-install upgrade --release 2');
   expect(await h1.run('hypersync invite --uses 2 >invitation.txt; stat -c %a invitation.txt')).toBe('600');

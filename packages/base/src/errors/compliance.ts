@@ -14,7 +14,7 @@ export const COMPLIANCE_ERRORS = {
     title: 'Invalid audit checkpoint',
     cause:
       'There is no checkpoint at the given path, or a checkpoint is malformed, was modified, or was signed with a key that was not given.',
-    hint: 'Check the path, and pass --public-key once for each key that has signed checkpoints of this node.',
+    hint: 'Check the path: a node writes to the folder with its name below checkpoint_dir. Pass --public-key once for each key that has signed checkpoints of this node.',
     exit: 80,
     http: 500,
   },

@@ -39,7 +39,7 @@ export async function join(context: Context, flags: JoinFlags, file: string | un
     outcome = await followFounding(context, node, true);
   if (changed && node.checkpointDir !== null)
     context.report.note(
-      `The cluster requires signed audit checkpoints. Give ${node.path('audit.pub')} to your auditor, and copy ${node.checkpointDir} to another host regularly.`,
+      `The cluster requires signed audit checkpoints. Give ${node.path('audit.pub')} to your auditor, and copy ${node.checkpointDir}/${node.name} to another host regularly.`,
     );
   return reportOutcome(context, node, outcome, { changed });
 }

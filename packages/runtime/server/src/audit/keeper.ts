@@ -37,7 +37,7 @@ export class AuditKeeper {
   readonly #deps: Required<KeeperDeps>;
   readonly #key: KeyObject | null;
   /** The last failure of each task, so that it is reported once. */
-  readonly #failures = new Map<string, string>();
+  readonly #failures = new Map<string, { readonly code: string; readonly message: string }>();
   #retainedAt = Number.NEGATIVE_INFINITY;
   #signed = { at: Number.NEGATIVE_INFINITY, number: 0 };
 
@@ -48,6 +48,13 @@ export class AuditKeeper {
     const { retentionDays, whenFull, checkpoints } = settings;
     const facts = { retentionDays, whenFull, checkpoints: checkpoints?.directory ?? null };
     deps.audit.note({ by: 'node', event: 'audit.configured', facts });
+  }
+
+  /** Describes each task whose last attempt has failed. The log itself reports that it cannot be written. */
+  get problems(): readonly string[] {
+    return [...this.#failures]
+      .filter(([task]) => task !== 'write')
+      .map(([task, { code, message }]) => `The audit log's ${task} task fails. ${code}: ${message}`);
   }
 
   /** Starts the maintenance. Returns a function that stops it and signs a last checkpoint. */
@@ -84,8 +91,8 @@ export class AuditKeeper {
       this.#failures.delete(task);
     } catch (thrown) {
       const { code, message } = errorFrom(thrown);
-      if (this.#failures.get(task) === code) return;
-      this.#failures.set(task, code);
+      if (this.#failures.get(task)?.code === code) return;
+      this.#failures.set(task, { code, message });
       this.#deps.log.error({ event: 'audit.task-failed', task, code }, `${code}: ${message}`);
       this.#deps.audit.note({ by: 'node', event: 'audit.task-failed', facts: { task, code } });
     }

@@ -4,6 +4,7 @@ import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import type { PersonalDataService } from '@hypersync/compliance/personal-data';
 import type { AuditLog, AuditRequirements, Host, Log, Node, SecurityProblem, SecuritySettings } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/settings';
+import type { AuditKeeper } from '../audit/keeper.ts';
 import type { SecurityServices } from '../security/served-security.ts';
 
 export interface ServiceDeps {
@@ -24,7 +25,8 @@ export class OptionalServices implements SecurityServices, AsyncDisposable {
   readonly #deps: ServiceDeps;
   #personalData: PersonalDataService | null = null;
   #signer: { close(): void | Promise<void> } | null = null;
-  #keeper: { readonly settings: string; readonly stop: () => Promise<void> } | null = null;
+  #auditing: { readonly settings: string; readonly keeper: AuditKeeper; readonly stop: () => Promise<void> } | null =
+    null;
   #settings: SecuritySettings | null = null;
   #failures: readonly HyperSyncError[] = [];
   #retry: NodeJS.Timeout | undefined;
@@ -45,7 +47,8 @@ export class OptionalServices implements SecurityServices, AsyncDisposable {
   get problems(): readonly SecurityProblem[] {
     const unmet = this.#settings === null ? [] : this.#missingKeys(this.#settings);
     const failed = this.#failures.map(({ code, message }) => `A service did not start. ${code}: ${message}`);
-    return [...unmet, ...failed].map((message) => ({ kind: 'setting-unmet', message }));
+    const ofAudit = this.#auditing?.keeper.problems ?? [];
+    return [...unmet, ...failed, ...ofAudit].map((message) => ({ kind: 'setting-unmet', message }));
   }
 
   /** Throws the error of a service that has failed to start. */
@@ -85,7 +88,7 @@ export class OptionalServices implements SecurityServices, AsyncDisposable {
     clearTimeout(this.#retry);
     await this.#stopSigner();
     await this.#personalData?.close();
-    await this.#keeper?.stop();
+    await this.#auditing?.stop();
   }
 
   #enqueue(task: () => Promise<void>): Promise<void> {
@@ -107,11 +110,11 @@ export class OptionalServices implements SecurityServices, AsyncDisposable {
   #missingKeys({ multiSignatures, audit }: SecuritySettings): readonly string[] {
     const { nodeId, multiSignatures: signing, audit: own } = this.#configuration;
     const lacks = (feature: string, setting: string): string =>
-      `The cluster requires ${feature}, but node "${nodeId}" has no key for them. Set ${setting} and restart it.`;
+      `The cluster requires ${feature}, but node "${nodeId}" has no key for them. Set ${setting}, and restart it.`;
     return [
       ...(multiSignatures && signing === undefined ? [lacks('multi-signatures', 'multi_signatures')] : []),
       ...(audit.checkpoints && own?.checkpoints == null
-        ? [lacks('audit checkpoints', 'audit.checkpoint_key_file')]
+        ? [lacks('audit checkpoints', 'audit.checkpoint_key_file and audit.checkpoint_dir')]
         : []),
     ];
   }
@@ -121,12 +124,12 @@ export class OptionalServices implements SecurityServices, AsyncDisposable {
     const { nodeId: node, audit: own } = this.#configuration;
     const isNeeded = own !== undefined || (this.#node.isMember && this.#node.epoch.security !== undefined);
     const settings = { retentionDays, whenFull, checkpoints: signs ? (own?.checkpoints ?? null) : null };
-    if (!isNeeded || JSON.stringify(settings) === this.#keeper?.settings) return;
-    const { AuditKeeper } = await import('../audit/keeper.ts');
+    if (!isNeeded || JSON.stringify(settings) === this.#auditing?.settings) return;
+    const loaded = await import('../audit/keeper.ts');
     const { dataDir, audit, log } = this.#deps;
-    const keeper = new AuditKeeper(settings, { node, directory: `${dataDir}/audit`, audit, log });
-    await this.#keeper?.stop();
-    this.#keeper = { settings: JSON.stringify(settings), stop: keeper.start() };
+    const keeper = new loaded.AuditKeeper(settings, { node, directory: `${dataDir}/audit`, audit, log });
+    await this.#auditing?.stop();
+    this.#auditing = { settings: JSON.stringify(settings), keeper, stop: keeper.start() };
   }
 
   async #openPersonalData(): Promise<void> {
