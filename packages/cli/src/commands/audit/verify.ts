@@ -50,7 +50,7 @@ function describe(summary: AuditSummary, prunedBy: number | null, checkpoints: C
     `The audit log is intact: ${entries} entries from ${from ?? '-'} to ${to ?? '-'}, covering ${decisions} decisions.`,
     checkpoints === null
       ? `Head ${head.number}:${head.hash}. Record it elsewhere and pass it to --head later to detect truncation.`
-      : `It matches ${checkpoints.matched} signed checkpoints, which cover it up to entry ${checkpoints.through} of ${head.number}.`,
+      : `It matches ${checkpoints.matched} signed ${checkpoints.matched === 1 ? 'checkpoint, which covers' : 'checkpoints, which cover'} it up to entry ${checkpoints.through} of ${head.number}.`,
     ...(first <= 1 ? [] : [`Entries 1 to ${first - 1} ${fate}`]),
     ...(torn === 0 ? [] : [`${torn} lines were left incomplete by a crash; they had not been acknowledged.`]),
   ].join('\n');
