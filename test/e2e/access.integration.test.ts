@@ -66,7 +66,9 @@ it('signs, holds, queries and exports the audit log as the manual shows', async 
   await succeeds(prepare);
   await (await host.serve(configuration)).end('SIGTERM');
   const output = await succeeds(use);
-  expect(output).toMatch(/matches \d+ signed checkpoints?[^]*case-17: placed[^]*audit\.configured[^]*Wrote \d+ entries/);
+  expect(output).toMatch(
+    /matches \d+ signed checkpoints?[^]*case-17: placed[^]*audit\.configured[^]*Wrote \d+ entries/,
+  );
   await (await host.serve(configuration)).end('SIGTERM');
   const { json } = await host.hypersync('audit', 'verify', '--config', configuration);
   expect(json).toMatchObject({ events: { 'audit.hold-placed': 1 } });
