@@ -103,6 +103,17 @@ export {
   type ReleasePage,
   type Rollout,
 } from './releases/release-index.ts';
+export { contentDigest } from './releases/contents.ts';
+export {
+  ancestorsOf,
+  isLineage,
+  LINEAGE_FIELD,
+  requiredSteps,
+  SINGLE_LINE,
+  skippedReleases,
+  type Lineage,
+  type RequiredStep,
+} from './releases/lineage.ts';
 export { customerHash, releaseFor, type RolloutHost } from './releases/rollout.ts';
 export {
   filesOfRelease,

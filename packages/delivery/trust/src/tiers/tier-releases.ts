@@ -3,12 +3,16 @@ import { codes, HyperSyncError, isSha512Hex, LIMITS, parseJson } from '@hypersyn
 import { isObject } from '@hypersync/base/shape';
 import {
   checkReleaseIndex,
+  isLineage,
+  LINEAGE_FIELD,
   pageOf,
   parseReleasePage,
   RELEASE_PATHS,
   releaseNumberIn,
+  SINGLE_LINE,
   STABLE,
   type FileDigest,
+  type Lineage,
   type ReleaseEntry,
   type ReleaseIndex,
   type TierId,
@@ -31,6 +35,8 @@ import {
 /** The verified channels and releases of one tier. */
 export interface TierReleases {
   readonly index: ReleaseIndex;
+  /** Where each release comes from, and the required steps. */
+  readonly lineage?: Lineage;
   /** Finds a release by its number or name. A name stands for the newest release that has it. */
   find(release: number | string): Promise<ReleaseEntry | null>;
   /** Lists all releases, oldest first. */
@@ -61,6 +67,7 @@ export async function loadReleases(deps: TierDeps, tier: TierId, floor: number):
   const loaded = { deps, role, index };
   return {
     index,
+    lineage: lineageIn(role),
     find: (release) => find(loaded, release),
     all: async () => {
       const entries: ReleaseEntry[] = [];
@@ -70,6 +77,12 @@ export async function loadReleases(deps: TierDeps, tier: TierId, floor: number):
     manifest: (release) => loadManifest(loaded, release.number),
     notes: (release) => loadNotes(loaded, release),
   };
+}
+
+function lineageIn({ name, document }: TierRole): Lineage {
+  const lineage: unknown = document.signed.unrecognizedFields[LINEAGE_FIELD] ?? SINGLE_LINE;
+  if (isLineage(lineage)) return lineage;
+  throw malformed(`${name}.json`, `has an invalid field "${LINEAGE_FIELD}"`);
 }
 
 /** Returns the digest that the snapshot gives for a tier's index. */
