@@ -79,3 +79,21 @@ it('says that CORE needs no license, and creates no installation', async () => {
   await fresh.run('--tier', 'core');
   expect((await fresh.run('license')).stdout).toContain('CORE needs none');
 });
+
+it('keeps a trial usable after a renewal, and still refuses what the renewal superseded', async () => {
+  const trial = await renewal({ serial: 'trial', tier: 'advanced', sequence: 2, trial: true });
+  const paid = await renewal({ serial: 'L-0001', sequence: 2 });
+  const renewed = await renewal({ trial: false });
+  for (const file of [trial, paid, renewed, trial]) expect((await host.run('license', file)).code).toBe(0);
+  expect((await host.json('license', paid)).json.error.code).toBe('HS-1310');
+  expect((await host.json('--tier', 'pro', '--license', paid)).json.error.code).toBe('HS-1310');
+  expect((await host.run('--tier', 'pro', '--license', renewed)).code).toBe(0);
+});
+
+it('returns from an unmarked trial to the paid license, but to none before it', async () => {
+  await host.run('license', await renewal({ tier: 'advanced', expires: vendor.now + 30 * DAY }));
+  expect(await savedSerial()).toBe('L-0002');
+  expect((await host.json('license', await renewal({ sequence: 1 }))).json.error.code).toBe('HS-1310');
+  await host.run('license', await renewal({ serial: 'L-0001', sequence: 2 }));
+  expect(await savedSerial()).toBe('L-0001');
+});

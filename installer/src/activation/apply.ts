@@ -5,6 +5,7 @@ import { checkInterrupted, type Context } from '../context.ts';
 import type { Obtained } from './fetch-artifacts.ts';
 import { mendInstallation, runningLauncher } from '../launchers.ts';
 import type { Origin } from '../sources/origin.ts';
+import { saveLicense } from '../sources/used-licenses.ts';
 import { refuseStranding } from '../nodes/stranding.ts';
 import { makePlan, targetOf, type Plan, type Planned } from '../planning/plan.ts';
 import { planText } from '../planning/plan-text.ts';
@@ -172,7 +173,11 @@ async function saveSharedFiles(context: Context, session: WriteSession, origin: 
   const { token } = origin;
   const isNew = settings.license !== null && token !== null && store.readLicense() !== token.trim();
   const launcher = runningLauncher(context, runtimeEntry(origin));
-  const kept = [origin.keepMetadata(), session.keepLauncher(launcher), ...(isNew ? [session.keepLicense(token)] : [])];
+  const kept = [
+    origin.keepMetadata(),
+    session.keepLauncher(launcher),
+    ...(isNew ? [saveLicense(context, session, token, origin.licenseKeys)] : []),
+  ];
   // The writes run concurrently to share fsync latency. All of them must settle before the lock is released.
   for (const outcome of await Promise.allSettled(kept)) if (outcome.status === 'rejected') throw outcome.reason;
 }

@@ -12,7 +12,10 @@ export function licenseFinding(license: License, now: number): Finding {
   const left = license.expires - now;
   const dates = licenseDates(license, now);
   if (left > LICENSE_WARNING_MS) return pass('license', `license: active. ${dates}`);
-  const renew = 'Ask your vendor for a renewed license, and run hyper-install license FILE.';
+  const renew =
+    license.trial === true
+      ? 'This is a trial. To use a paid license, run hyper-install --tier TIER --license FILE.'
+      : 'Ask your vendor for a renewed license, and run hyper-install license FILE.';
   if (left > 0) return warning('license', `license: expires ${inDays(left)}. ${dates}`, renew);
   const effect = now < graceEnd(license) ? 'Only upgrades are still possible.' : 'Nothing more can be installed.';
   return warning('license', `license: expired. ${dates}`, `${effect} Running nodes are not affected. ${renew}`);

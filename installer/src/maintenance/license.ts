@@ -5,7 +5,6 @@ import {
   licenseDates,
   licenseState,
   parseLicenseKeys,
-  refuseSuperseded,
   signedLicense,
   verifyLicense,
   type License,
@@ -18,6 +17,7 @@ import { anchorOf, type Context } from '../context.ts';
 import { activeManifest, installedTier } from '../installed.ts';
 import { refuseStranding } from '../nodes/stranding.ts';
 import type { Settings } from '../settings.ts';
+import { refuseOldLicense, saveLicense } from '../sources/used-licenses.ts';
 import { requireInstallation, withRefreshedCatalog } from './refresh.ts';
 
 /** What this host knows from the vendor's signed metadata. */
@@ -47,14 +47,14 @@ export async function license(
       const renewed = await verifyNew(token, known.keys, { refresh, bundle: settings.offline });
       const kept = store.readLicense();
       const before = kept === null ? null : signedLicense(kept, known.keys);
-      if (kept !== null) refuseSuperseded(renewed, kept, known.keys);
+      refuseOldLicense(context, renewed, known.keys);
       if (before !== null && !force) refuseOtherCustomer(renewed, before);
       refuseUnusable(context, renewed, known);
       const manifest = activeManifest(context);
       const lock = session.state.generations.find(({ current }) => current)?.lock ?? null;
       if (manifest !== null && lock !== null)
         await refuseStranding(context, { manifest, mechanisms: Object.keys(lock.plugins), license: renewed });
-      if (kept !== token) await session.keepLicense(token);
+      if (kept !== token) await saveLicense(context, session, token, known.keys);
       for (const message of consequences(context, renewed, before))
         context.report.progress({ event: 'warning', message });
       return print(context, known, renewed, kept !== token);

@@ -2,11 +2,11 @@ import { bytesEqual, codes, HyperSyncError, isHyperSyncError, LIMITS } from '@hy
 import {
   decide,
   parseLicenseKeys,
-  refuseSuperseded,
   verifyLicense,
   type Decision,
   type License,
   type LicenseAction,
+  type LicenseKeySet,
 } from '@hypersync/entitlement';
 import { tierName, TIERS, type TierId } from '@hypersync/manifest';
 import { parseAddress, parseSecret, readSecretFile, type Registry } from '@hypersync/registry-client';
@@ -26,6 +26,7 @@ import { anchorOf, checkInterrupted, type Context } from '../context.ts';
 import { selectRelease, type Selection } from '../releases/select.ts';
 import { explainOutdatedBundle } from './outdated-bundle.ts';
 import { closeRegistries, openRegistries, registryFor, type Registries, type RegistryKind } from './registries.ts';
+import { refuseOldLicense } from './used-licenses.ts';
 import { noteRefresh } from './revocations.ts';
 
 /** A session with the vendor's registry: the verified catalog, the license decision and the source of artifacts. */
@@ -40,6 +41,7 @@ export interface Session {
   readonly decision: Decision;
   /** The license token in use, if any. */
   readonly token: string | null;
+  readonly licenseKeys: LicenseKeySet;
   readonly artifacts: Registry;
   /** Throws HS-1310 if the installation has used a newer license. Call it again after taking the installation lock. */
   refuseOldLicense(): void;
@@ -129,11 +131,10 @@ export async function openSession(
     if (record === null) await noteRefresh(context, catalog);
     const keys = parseLicenseKeys(catalog.licenseKeys, 'license-keys.json');
     const license = token === null ? null : await verifyLicense(token, keys);
-    const refuseOldLicense = (): void => {
-      const kept = license === null ? null : context.store.readLicense();
-      if (license !== null && kept !== null && kept !== token?.trim()) refuseSuperseded(license, kept, keys);
+    const checkLicense = (): void => {
+      if (license !== null) refuseOldLicense(context, license, keys);
     };
-    refuseOldLicense();
+    checkLicense();
     const { latestSignedTime } = catalog;
     const now = environment.clock.now();
     const decision = decideOrRefuse({ license, tier, action, now, latestSignedTime, hasToken: false });
@@ -147,7 +148,8 @@ export async function openSession(
       decision,
       token,
       artifacts: registries.entitled,
-      refuseOldLicense,
+      refuseOldLicense: checkLicense,
+      licenseKeys: keys,
       keepMetadata: flush,
       close: () => closeRegistries(registries),
     };

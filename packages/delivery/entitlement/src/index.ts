@@ -5,7 +5,6 @@
 export { issueLicense, type LicenseTerms, type LicenseSigner } from './issue.ts';
 export {
   parseLicenseKeys,
-  refuseSuperseded,
   signedLicense,
   verifyLicense,
   type License,
@@ -13,6 +12,7 @@ export {
   type LicenseKeySet,
   type TierName,
 } from './license.ts';
+export { looksLikeTrial, refuseSuperseded, supersedes } from './succession.ts';
 export {
   decide,
   graceEnd,

@@ -37,6 +37,8 @@ export interface License {
   readonly sequence: number;
   /** The lowest manifest release number that this customer's hosts accept. */
   readonly floor: number;
+  /** Whether it is a trial, which leaves the paid license valid. Releases up to 0.3.0 did not say. */
+  readonly trial?: boolean;
 }
 
 export const LICENSE_AUDIENCE = 'hypersync';
@@ -94,23 +96,6 @@ export async function verifyLicense(token: string, keys: LicenseKeySet): Promise
     );
   }
   return license;
-}
-
-/**
- * Throws HS-1310 if `kept`, the token that the installation used before, is a newer license of the same customer. This
- * stops an old file from restoring rights that a reissue removed (attack L05).
- *
- * `kept` counts even if it is revoked. It is ignored if no published key signed it, because otherwise a stolen key
- * could be used to lock a customer out.
- */
-export function refuseSuperseded(license: License, kept: string, keys: LicenseKeySet): void {
-  const later = signedLicense(kept, keys);
-  if (later === null || later.customer !== license.customer || later.sequence <= license.sequence) return;
-  throw new HyperSyncError(
-    codes.licenseSuperseded,
-    `License ${license.serial} of ${license.customer} has sequence number ${license.sequence}, but this installation has already used number ${later.sequence} (${later.serial}).`,
-    { details: { serial: license.serial, sequence: license.sequence, later: later.sequence } },
-  );
 }
 
 /** Returns the terms of a license that a published key has signed, even if it is revoked. Otherwise returns null. */
@@ -208,6 +193,7 @@ function licenseFromClaims(payload: Uint8Array, vendor: string): License {
     graceDays: whole('grace'),
     sequence: whole('seq'),
     floor: whole('floor'),
+    ...(typeof claims['trial'] === 'boolean' && { trial: claims['trial'] }),
   };
 }
 
@@ -234,6 +220,7 @@ export function claimsOf(terms: License & { readonly vendor: string }): Uint8Arr
       grace: terms.graceDays,
       seq: terms.sequence,
       floor: terms.floor,
+      trial: terms.trial,
     }),
   );
 }

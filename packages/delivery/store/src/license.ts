@@ -4,18 +4,17 @@ import type { FileSystem } from './file-system.ts';
 import type { Layout } from './layout.ts';
 import { replaceFiles } from './metadata-files.ts';
 
-const NAME = 'license.jwt';
-const pathOf = (layout: Layout): string => `${layout.license}/${NAME}`;
+/** The license in use, or the one with a higher sequence number that a trial has displaced. */
+export type LicenseSlot = 'license' | 'displaced';
 
 /** Reads the saved license token without verifying it. Returns null if there is no such file. */
-export function readLicense(fs: FileSystem, layout: Layout): string | null {
+export function readLicense(fs: FileSystem, layout: Layout, slot: LicenseSlot = 'license'): string | null {
+  const path = `${layout.license}/${slot}.jwt`;
   try {
-    return Buffer.from(fs.readFile(pathOf(layout), LIMITS.licenseBytes))
-      .toString()
-      .trim();
+    return Buffer.from(fs.readFile(path, LIMITS.licenseBytes)).toString().trim();
   } catch (thrown) {
     if (isAbsent(thrown) || isReplaced(thrown)) return null;
-    throw readError(thrown, `Reading the license ${pathOf(layout)}`);
+    throw readError(thrown, `Reading the license ${path}`);
   }
 }
 
@@ -23,7 +22,17 @@ export function readLicense(fs: FileSystem, layout: Layout): string | null {
  * Saves the license, which is also the registry credential. Only its owner can read it, and the group of its directory
  * if that has been given access, as the unit of a node does.
  */
-export async function keepLicense(fs: FileSystem, layout: Layout, token: string): Promise<void> {
+export async function keepLicense(
+  fs: FileSystem,
+  layout: Layout,
+  token: string,
+  slot: LicenseSlot = 'license',
+): Promise<void> {
   const isShared = ((fs.stat(layout.license)?.mode ?? 0) & 0o050) === 0o050;
-  await replaceFiles(fs, layout.license, new Map([[NAME, toUtf8(`${token.trim()}\n`)]]), isShared ? 0o640 : 0o600);
+  await replaceFiles(
+    fs,
+    layout.license,
+    new Map([[`${slot}.jwt`, toUtf8(`${token.trim()}\n`)]]),
+    isShared ? 0o640 : 0o600,
+  );
 }

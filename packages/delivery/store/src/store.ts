@@ -29,7 +29,7 @@ import {
   selectInstaller,
   type Launcher,
 } from './launcher.ts';
-import { keepLicense, readLicense } from './license.ts';
+import { keepLicense, readLicense, type LicenseSlot } from './license.ts';
 import { replaceFiles } from './metadata-files.ts';
 import { isIntact, Staging } from './staging.ts';
 import {
@@ -76,7 +76,7 @@ export interface Store {
   /** Hashes every file of an artifact's tree. Returns false if the tree is missing or damaged. */
   isIntact(entry: ArtifactEntry): boolean;
   /** Returns the saved license token, or null. */
-  readLicense(): string | null;
+  readLicense(slot?: LicenseSlot): string | null;
   /**
    * Takes the installation lock, recovers from any interrupted command, runs `body` and releases the lock.
    * @throws HS-1502 if another process still holds the lock after `waitMs`.
@@ -141,7 +141,7 @@ export interface WriteSession {
   /** Records that the self-test passed, and with which Node.js version. */
   markHealthy(generation: number, node?: string): Promise<void>;
   /** Saves the license token privately, replacing any previous one. */
-  keepLicense(token: string): Promise<void>;
+  keepLicense(token: string, slot?: LicenseSlot): Promise<void>;
   /** Creates or updates the launchers in `<root>/bin` and the copy of the installer. */
   keepLauncher(launcher: Launcher): Promise<void>;
   /** Writes an installer to a temporary directory for as long as `use` runs. */
@@ -180,7 +180,7 @@ export function openStore(options: StoreOptions): Store {
     root,
     state: () => readState(fs, layout, locks, known),
     isIntact: (entry) => isIntact(fs, layout, entry),
-    readLicense: () => readLicense(fs, layout),
+    readLicense: (slot) => readLicense(fs, layout, slot),
     use: (generation) => {
       const release = locks.acquire(layout.use(generation), 'shared');
       if (release !== null) return release;
@@ -284,7 +284,7 @@ function sessionOf(
     switchOff: () => guarded(`Deactivating the generation in ${layout.root}`, () => switchOff(context)),
     markHealthy: (generation, node) => mark(generation, true, node),
     markUnhealthy: (generation) => mark(generation, false),
-    keepLicense: (token) => guarded('Saving the license', () => keepLicense(fs, layout, token)),
+    keepLicense: (token, slot) => guarded('Saving the license', () => keepLicense(fs, layout, token, slot)),
     keepLauncher: (launcher) => guarded('Writing the launcher', () => keepLauncher(fs, layout, launcher)),
     stageInstaller: (files, use) => guarded('Writing the installer', () => withStagedInstaller(fs, layout, files, use)),
     selectInstaller: (launcher, updates) =>

@@ -27,7 +27,7 @@ const ownEntries = (layout: Layout): readonly (readonly [folder: string, names: 
   [layout.trees, /^sha512-[0-9a-f]{128}$/],
   [layout.partial, /./],
   [layout.trust, /\.json$/],
-  [layout.license, /^license\.jwt$/],
+  [layout.license, /^(license|displaced)\.jwt$/],
   [layout.receipts, TEMPORARY],
   [layout.installer, COPY_NAME],
   [layout.bin, /^(hypersync|hyper-install|nodejs)$/],
