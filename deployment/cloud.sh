@@ -17,7 +17,7 @@ tofu init -input=false >/dev/null || die 78 "OpenTofu cannot initialize '$cloud'
 
 # setting FILE NAME DEFAULT
 setting() {
-  value=$(sed -n "/= *null *$/d; s/^$2 *= *//p" "$1" 2>/dev/null | tr -d '"')
+  value=$(sed -n "/= *null *$/d; s/^$2 *= *//p" "$1" 2>/dev/null | tr -d '"\r')
   printf '%s\n' "${value:-$3}"
 }
 

@@ -18,7 +18,7 @@ nodes=$(printf '%s\n' "$services" | grep -vx install | sort)
 
 # setting FILE NAME DEFAULT
 setting() {
-  value=$(sed -n "s/^HYPERSYNC_$2=//p" "$1" 2>/dev/null | tail -n 1 | tr -d "\"'")
+  value=$(sed -n "s/^HYPERSYNC_$2=//p" "$1" 2>/dev/null | tail -n 1 | tr -d "\"'\\r")
   printf '%s\n' "${value:-$3}"
 }
 

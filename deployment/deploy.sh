@@ -8,9 +8,9 @@ here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 usage() {
   cat <<'TEXT'
 deploy.sh --tier T [--license FILE] [--registry URL | --offline BUNDLE] [--root DIR] [--installer PATH] [--config-dir DIR]
-          [--release R | --channel C] [--yes] [--dry-run]
+          [--release R] [--channel C] [--yes] [--dry-run]
 deploy.sh --tier T (--helm RELEASE [--namespace NAME] [--values FILE] | --compose DIR | --cloud DIR)
-          [--release R | --channel C] [--revision N] [--yes] [--dry-run]
+          [--release R] [--channel C] [--revision N] [--yes] [--dry-run]
 
 Installs the tier, or upgrades to its newest release, in one atomic step, and validates the result. If the new
 generation fails its self-test, hyper-install restores the previous one before this script exits. The release's systemd
@@ -21,7 +21,8 @@ hypersync-updater@NODE, unless that unit is masked.
   --license FILE    license file for the tier (not needed for CORE)
   --offline BUNDLE  install from a file created by "hyper-install bundle", without network access
   --release R       install this release, by name or number, and stay on it (default: unchanged)
-  --channel C       follow this channel (default: unchanged, at first stable)
+  --channel C       follow this channel (default: unchanged, at first stable); with --release, install that release
+                    now and follow the channel afterwards
   --yes             do not ask before removing or downgrading plugins, for example after a version is yanked
   --root DIR        installation root            (default /var/lib/hypersync, or HYPERSYNC_ROOT)
   --installer PATH  installer directory or file  (default HYPERSYNC_INSTALLER, hyper-install, or the root's own copy)
@@ -47,7 +48,6 @@ TEXT
 parse_options "$@"
 [ -n "$tier" ] || die 64 "--tier is required." "$program --tier PRO ..."
 case $revision in 0* | *[!0-9]*) die 64 "--revision must be a positive integer, not '$revision'." "$program --help" ;; esac
-[ -z "$wanted_release" ] || [ -z "$wanted_channel" ] || die 64 "--release and --channel exclude each other." "$program --help"
 # These values go into Helm's --set, a .env file and a .tfvars file, each of which has its own special characters.
 case $wanted_release in [!A-Za-z0-9]* | *[!A-Za-z0-9\ ._+-]*) die 64 "--release needs the name or number of a release." "hyper-install releases" ;; esac
 case $wanted_channel in [!a-z]* | *[!a-z0-9-]*) die 64 "--channel needs the name of a channel." "hyper-install releases" ;; esac

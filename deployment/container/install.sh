@@ -1,19 +1,15 @@
 #!/bin/sh
-# Runs before a node starts. It installs once for each combination of tier, revision and release or channel, so a
+# Runs before a node starts. It installs once for each combination of tier, revision, release and channel, so a
 # restart does not need the registry. An earlier combination restores the generation that it last had.
 #
 #   HYPERSYNC_TIER, HYPERSYNC_REVISION     required
-#   HYPERSYNC_RELEASE, HYPERSYNC_CHANNEL   at most one; without either, the host follows stable
+#   HYPERSYNC_RELEASE, HYPERSYNC_CHANNEL   a release alone is a pin; without either, the host follows stable
 #   HYPERSYNC_REVISION_RELEASE             the release that other members installed for this combination
 #   HYPERSYNC_CLUSTER_RELEASE              the release that the other members run; only a blank host takes it
 #   HYPERSYNC_RELEASE_FILE                 receives the number of the active release
 set -eu
 release=${HYPERSYNC_RELEASE:-}
 channel=${HYPERSYNC_CHANNEL:-}
-if [ -n "$release" ] && [ -n "$channel" ]; then
-  echo 'Set either HYPERSYNC_RELEASE or HYPERSYNC_CHANNEL, not both.' >&2
-  exit 64
-fi
 # Lines of "generation:combination". The last line for a combination counts.
 known=$HYPERSYNC_ROOT/container-revisions
 # The combination that is active. An updater may have changed its generation since.
@@ -42,7 +38,7 @@ install_release() {
   # The installers of releases 0.1.0 and 0.2.0 cannot choose a release.
   if [ -n "$shared" ] && hyper_install --help | grep -e '--channel' >/dev/null; then
     set -- --release "$shared"
-    [ -n "$release" ] || set -- "$@" --channel "${channel:-stable}"
+    if [ -n "$channel" ] || [ -z "$release" ]; then set -- "$@" --channel "${channel:-stable}"; fi
     status=0
     install_tier "$@" || status=$?
     # A member on another release is better than none, if the vendor has retired or recalled that of the cluster.
@@ -50,7 +46,7 @@ install_release() {
     echo "The cluster's release $shared cannot be installed, so this member may run another one." >&2
   fi
   if [ -n "$release" ]; then
-    install_tier --release "$release"
+    install_tier --release "$release" ${channel:+--channel "$channel"}
   elif [ -n "$channel" ] || [ -e "$HYPERSYNC_ROOT/choice.json" ]; then
     # Naming the channel removes an earlier pin.
     install_tier --channel "${channel:-stable}"

@@ -9,8 +9,9 @@ replicas: 3
 tier: CORE
 revision: 1
 
-# Set at most one. release is the number or the quoted name of the release that every pod installs. Without it, each
-# revision installs the release that the channel has at that time. An empty channel means stable.
+# release is the number or the quoted name of the release that every pod installs. Without it, each revision installs
+# the release that the channel has at that time. An empty channel means stable. With both, the pods install the release,
+# and their installations follow the channel instead of being pinned.
 release: ""
 channel: ""
 

@@ -1,5 +1,6 @@
 // @module-tag slow
 // With stand-ins. What the scripts make of a real Helm and control plane: kubernetes/main.ts.
+import { readFileSync, writeFileSync } from 'node:fs';
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -21,7 +22,6 @@ it.each([
   '--helm hs --revision 1,a=b',
   '--helm hs --release 1,a=b',
   '--compose . --channel $HOME',
-  '--release 1 --channel beta',
 ])('deploy.sh refuses %s', (words) =>
   expect(run(['deploy.sh', '--tier', 'CORE', ...words.split(' ')])).toEqual({ status: 64, calls: [] }),
 );
@@ -60,6 +60,13 @@ describe('with --compose', () => {
     expect(compose('deploy.sh --tier PRO').calls[0]).toContain('(PRO 1 false release 2027.1)');
     expect(compose('deploy.sh --tier PRO --channel beta').calls[0]).toContain('(PRO 1 false channel beta)');
     expect(compose('rollback.sh').calls[0]).toContain('(PRO 1 false release 2027.1)');
+  });
+
+  it('deploy.sh takes a release together with a channel, and reads them from a file with CRLF line ends', () => {
+    const both = '(PRO 1 false release 7 channel lts)';
+    expect(compose('deploy.sh --tier PRO --release 7 --channel lts').calls[0]).toContain(both);
+    writeFileSync(join(box, '.env'), readFileSync(join(box, '.env'), 'utf8').replaceAll('\n', '\r\n'));
+    expect(compose('deploy.sh --tier PRO').calls[0]).toContain(both);
   });
 
   it('validate.sh checks the installation and every node', () => {

@@ -75,10 +75,12 @@ describe('the Helm chart', () => {
     expect(template({ revision: 20_270_101 })).toContain('HYPERSYNC_REVISION, value: "20270101"');
   });
 
-  it('passes a release or a channel to the install container, and refuses both', () => {
+  it('passes a release, a channel or both to the install container', () => {
     expect(template({ release: 20_270_101 })).toContain('HYPERSYNC_RELEASE, value: "20270101"');
     expect(template({ channel: 'beta' })).toContain('HYPERSYNC_CHANNEL, value: "beta"');
-    expect(() => template({ release: '2027.1', channel: 'beta' })).toThrow('either release or channel');
+    expect(template({ release: '2027.1', channel: 'beta' })).toMatch(
+      /RELEASE, value: "2027.1".*\n.*CHANNEL, value: "beta"/,
+    );
     // Without quotes, the names 2027.1 and 2027.10 would be the same number.
     expect(() => template({ release: 2027.1 })).toThrow(/schema.*release/s);
   });

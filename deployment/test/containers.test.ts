@@ -81,9 +81,9 @@ describe('install.sh', () => {
     expect(run({ HYPERSYNC_REVISION: '2' })).toEqual([0, 'rollback --to 20 --root ROOT']);
   });
 
-  it('refuses a release together with a channel', () => {
-    const env = { HYPERSYNC_ROOT: box, HYPERSYNC_RELEASE: '2', HYPERSYNC_CHANNEL: 'beta' };
-    expect(spawnSync('/bin/sh', [join(PACKAGE_DIR, 'container/install.sh')], { env }).status).toBe(64);
+  it('installs a release and follows a channel if it has both', () => {
+    const env = { HYPERSYNC_RELEASE: '2', HYPERSYNC_CHANNEL: 'beta' };
+    expect(run(env)).toEqual([0, '--tier QM Venture --release 2 --channel beta --root ROOT']);
   });
 
   it('names no release to an installer that cannot choose one', () => {

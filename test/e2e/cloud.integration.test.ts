@@ -199,7 +199,6 @@ describe('the government cloud modules', { timeout: 600_000 }, () => {
   });
 
   it.each([
-    ['pin = "8", channel = "beta"', 'Set release or channel, not both'],
     ['pin = 2027.10', 'release must be the name or number of a release in quotes'],
     ['pin = "8\\nEND_OF_FILE"', 'release must be'],
     ['channel = "$(beta)"', 'channel must be'],

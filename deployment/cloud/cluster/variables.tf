@@ -115,10 +115,6 @@ variable "release" {
     condition     = var.release.channel == null || can(regex("^[a-z][a-z0-9-]{0,31}$", var.release.channel))
     error_message = "channel must be 1 to 32 lowercase letters, digits and hyphens, and start with a letter."
   }
-  validation {
-    condition     = var.release.pin == null || var.release.channel == null
-    error_message = "Set release or channel, not both."
-  }
 }
 
 variable "cloud" {

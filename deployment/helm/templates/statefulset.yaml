@@ -2,7 +2,6 @@
 {{- $release := .Values.release | default "" }}
 {{- if not (kindIs "string" $release) }}{{ $release = $release | int64 | toString }}{{ end }}
 {{- $channel := .Values.channel | default "" }}
-{{- if and $release $channel }}{{ fail "Set either release or channel, not both." }}{{ end }}
 {{- $entry := printf "revision-%d-%s" (int64 .Values.revision) (list .Values.tier $release $channel | toJson | sha256sum | trunc 8) }}
 apiVersion: apps/v1
 kind: StatefulSet
