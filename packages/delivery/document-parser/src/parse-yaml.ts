@@ -1,4 +1,4 @@
-import { codes, fromUtf8, HyperSyncError, type JsonValue } from '@hypersync/base';
+import { codes, decodeUserText, HyperSyncError, type JsonValue } from '@hypersync/base';
 import {
   isAlias,
   isCollection,
@@ -168,11 +168,12 @@ function messageOf(problem: YAMLParseError | YAMLWarning): string {
   return first.replace(/:$/, '.');
 }
 
+/** YAML allows UTF-16 and a lone CR as a line break, but the parser takes a string and knows only LF and CRLF. */
 function decode(bytes: Uint8Array, source: string): string {
   try {
-    return fromUtf8(bytes);
+    return decodeUserText(bytes, source);
   } catch (cause) {
-    throw malformed(source, 'the text is not valid UTF-8.', cause);
+    throw malformed(source, 'the text is not valid UTF-8 or UTF-16.', cause);
   }
 }
 

@@ -1,5 +1,5 @@
 /** @file Reads and checks single files of a `manifests/` directory. */
-import { codes, HyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
+import { codes, decodeUserText, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseYaml, type YamlLimits } from '@hypersync/document-parser';
@@ -17,7 +17,9 @@ export function readSource<S extends SchemaId>(directory: string, file: string, 
     throw new HyperSyncError(codes.manifestMisplaced, `${source} is missing.`, { cause, details: { source } });
   }
   const limits = { maxBytes: LIMITS.manifestBytes, maxDepth: LIMITS.manifestDepth, source };
-  const value = file.endsWith('.json') ? parseJson(bytes, limits) : parseYamlCached(file, bytes, limits);
+  const value = file.endsWith('.json')
+    ? parseJson(toUtf8(decodeUserText(bytes, source)), limits)
+    : parseYamlCached(file, bytes, limits);
   validateDocument(schema, value, source);
   return value as unknown as Documents[S];
 }

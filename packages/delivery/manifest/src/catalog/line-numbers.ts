@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { codes, HyperSyncError, isHyperSyncError, LIMITS } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError, LIMITS, readUserText } from '@hypersync/base';
 import { parsePositionedYaml } from '@hypersync/document-parser';
 
 /** Limits the search for a syntax error, which parses each prefix of the file. */
@@ -40,7 +40,8 @@ function lineOf(source: string, path: unknown): number | null {
 /** Finds the first line that cannot continue a JSON text, because the parser does not always give a position. */
 function lineOfSyntaxError(source: string): number | null {
   let text = '';
-  for (const [index, line] of readFileSync(source, 'utf8').split('\n', MAX_LINES).entries()) {
+  const lines = readUserText(source, LIMITS.manifestBytes).split('\n', MAX_LINES);
+  for (const [index, line] of lines.entries()) {
     text += `${line}\n`;
     try {
       JSON.parse(text);
