@@ -1,5 +1,5 @@
 import { codes, fromUtf8, HyperSyncError } from '@hypersync/base';
-import type { HostReport } from '@hypersync/base/host-report';
+import { isUninstalled, type HostReport } from '@hypersync/base/host-report';
 import { validateDocument } from '@hypersync/manifest';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { createFakeVendor, fakeRegistry, type FakeVendor } from '@hypersync/testkit';
@@ -102,6 +102,34 @@ it('reports failed self-tests, failed verification and rollbacks by their codes 
   ]);
   expect(host.last.release).toBe(1);
   expect(host.sent.map(({ body }) => body).join()).not.toMatch(/decided nothing|\/var\//);
+});
+
+it('records no outcome for a move between releases that have the same contents', async () => {
+  const host = await optedIn();
+  host.vendor.publish();
+  await host.run('upgrade');
+  expect(host.last.release).toBe(2);
+  await host.run('rollback', '--to', '1');
+  expect([host.last.release, host.outcomes]).toEqual([1, ['null>1 installed null']]);
+});
+
+it('reports its removal together with the earlier failures, but not a removal that was refused', async () => {
+  const host = await optedIn();
+  await host.publish('1.1.0');
+  host.selfTest = () => failed;
+  await host.run('upgrade');
+  await host.run('uninstall');
+  expect(isUninstalled(host.last)).toBe(false);
+  expect((await host.json('uninstall', '--yes')).json.kept).toEqual([]);
+  expect(isUninstalled(host.last)).toBe(true);
+  expect(host.outcomes).toContain('1>2 self-test-failed HS-1608');
+});
+
+it('uninstalls even if the registry cannot be told', async () => {
+  const host = await optedIn();
+  host.accept = () => Promise.reject(new HyperSyncError(codes.registryUnreachable, 'No route.'));
+  const { code, stderr } = await host.run('uninstall', '--yes');
+  expect([code, stderr]).toEqual([0, expect.stringContaining('the removal could not be reported')]);
 });
 
 it('reports the channel and the pin, and opens no connection for an offline command', async () => {

@@ -1,6 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { checkInterrupted, type Context } from '../context.ts';
 import { size } from '../report.ts';
+import { hasConsentFile } from '../reports/consent-file.ts';
 import { removeServices } from '../services/apply.ts';
 import { hasServices } from '../services/record.ts';
 
@@ -14,14 +15,19 @@ export async function uninstall(context: Context, { yes }: { readonly yes: boole
   const removed = store.isInstallation();
   if (removed && !yes) await confirmRemoval(context);
   checkInterrupted(context);
-  const beforeRemoval = async (): Promise<void> => {
+  const removeUnits = async (): Promise<void> => {
     if (!hasServices(context)) return;
     await removeServices(context);
     report.progress({ event: 'note', message: 'Removed the systemd units and the links in /usr/local/bin.' });
   };
+  const beforeRemoval = async (): Promise<void> => {
+    await removeUnits();
+    // Nothing can refuse the removal any more, and the consent and the license still exist.
+    if (hasConsentFile(context)) await (await import('../reports/removal.ts')).reportRemoval(context);
+  };
   const { bytes, kept } = await store.uninstall({ waitMs: settings.waitMs, beforeRemoval });
   // Someone may have deleted the installation by hand, and left its services.
-  await beforeRemoval();
+  await removeUnits();
   const head = removed
     ? `Removed the installation in ${root}, freeing ${size(bytes)}.`
     : `Nothing is installed in ${root}.`;

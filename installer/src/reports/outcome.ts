@@ -1,13 +1,20 @@
 import { codes, type ErrorCode } from '@hypersync/base';
 import type { Failure, Outcome } from '@hypersync/base/host-report';
-import type { LockFile } from '@hypersync/manifest';
+
+/** What a host runs at one moment. */
+export interface Active {
+  readonly generation: number;
+  readonly release: number;
+  /** The content digest of the release, or null if its manifest is damaged. */
+  readonly contents: string | null;
+}
 
 /** What a command that installs or rolls back has done. */
 export interface Attempt {
   readonly isRollback: boolean;
   /** The active generation before and after the command. */
-  readonly before: LockFile | null;
-  readonly after: LockFile | null;
+  readonly before: Active | null;
+  readonly after: Active | null;
   /** The release that the command selected, if it got that far. */
   readonly release: number | null;
   /** The code of the command's error, if it failed. */
@@ -36,20 +43,24 @@ const VERIFICATION_ERRORS: readonly ErrorCode[] = [
 ];
 
 /** Returns what an attempt says about a release, or null if it says nothing, as after a network error. */
-export function outcomeOf({ isRollback, before, after, release, code }: Attempt, at: string): Outcome | null {
-  const from = before?.manifest.release ?? null;
+export function outcomeOf(attempt: Attempt, earlier: readonly Outcome[], at: string): Outcome | null {
+  const { isRollback, before, after, release, code } = attempt;
+  const from = before?.release ?? null;
   if (code !== null) {
     const result = failureOf(code);
     return result === null || release === null || isRollback ? null : { release, from, result, code, at };
   }
   if (after === null || after.generation === before?.generation) return null;
-  const active = after.manifest.release;
-  if (isRollback && before !== null && after.generation < before.generation) {
-    // The numbers do not say which release is the later one, because a recall or a copy renumbers `stable`.
-    const left = before.manifest.release;
-    if (active !== left) return { release: left, from, result: 'rolled-back', code, at };
+  const installed: Outcome = { release: after.release, from, result: 'installed', code, at };
+  if (after.contents !== null && after.contents === before?.contents) {
+    // New metadata or another number for what the host already ran says nothing, unless it ends a failure.
+    const last = earlier.findLast((outcome) => outcome.release === after.release);
+    return last === undefined || last.result === 'installed' ? null : installed;
   }
-  return { release: active, from, result: 'installed', code, at };
+  // The release numbers do not say which is the later one, because a recall or a copy renumbers `stable`.
+  if (isRollback && before !== null && after.generation < before.generation && after.release !== before.release)
+    return { release: before.release, from, result: 'rolled-back', code, at };
+  return installed;
 }
 
 function failureOf(code: ErrorCode): Failure | null {

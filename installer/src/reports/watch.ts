@@ -1,9 +1,11 @@
 import { codes, errorFrom, type ErrorCode } from '@hypersync/base';
 import { MAX_OUTCOMES } from '@hypersync/base/host-report';
+import { contentDigest } from '@hypersync/manifest';
 import type { Context } from '../context.ts';
+import { activeManifest } from '../installed.ts';
 import { deliver, digestOf } from './deliver.ts';
 import { activeLock, composeReport } from './host-report.ts';
-import { outcomeOf, type Attempt } from './outcome.ts';
+import { outcomeOf, type Active, type Attempt } from './outcome.ts';
 import { ReportState } from './report-state.ts';
 
 /** An unchanged report is repeated after this time, so that the vendor can tell a quiet host from one that is gone. */
@@ -20,10 +22,10 @@ export type FinishWatch = (release: number | null, code: ErrorCode | null) => Pr
 
 /** Notes what is active before a command, and returns the function that records and reports its outcome. */
 export function watchCommand(context: Context, isRollback: boolean): FinishWatch {
-  const before = activeLock(context);
+  const before = readActive(context);
   return async (release, code) => {
     try {
-      await reportAttempt(context, { isRollback, before, after: activeLock(context), release, code });
+      await reportAttempt(context, { isRollback, before, after: readActive(context), release, code });
     } catch (thrown) {
       const message = `the report to the vendor is left for later (${errorFrom(thrown).code}); see hyper-install reports`;
       // In NDJSON, the result is the last line of the output.
@@ -32,14 +34,21 @@ export function watchCommand(context: Context, isRollback: boolean): FinishWatch
   };
 }
 
+function readActive(context: Context): Active | null {
+  const lock = activeLock(context);
+  if (lock === null) return null;
+  const manifest = activeManifest(context);
+  return { generation: lock.generation, release: lock.manifest.release, contents: manifest && contentDigest(manifest) };
+}
+
 async function reportAttempt(context: Context, attempt: Attempt): Promise<void> {
   const { environment, settings } = context;
   const state = new ReportState(context);
   const consent = await state.consent();
   if (consent === null) return;
   const now = environment.clock.now();
-  const outcome = outcomeOf(attempt, new Date(now).toISOString());
   let outcomes = await state.outcomes();
+  const outcome = outcomeOf(attempt, outcomes, new Date(now).toISOString());
   // A full disk must not keep a failure from being sent, so the error of this write waits until the end.
   let kept: Promise<void> = Promise.resolve();
   if (outcome !== null) {

@@ -33,6 +33,14 @@ export interface HostReport {
   readonly outcomes: readonly Outcome[];
 }
 
+/**
+ * Recognizes the last report of a host, which names the tier that it had but no release. There is no field for this,
+ * because released registries and publishers refuse unknown fields.
+ */
+export function isUninstalled({ tier, release }: HostReport): boolean {
+  return tier !== null && release === null;
+}
+
 /** A report with the facts that the registry has established itself. */
 export interface StoredReport {
   readonly schemaVersion: 1;
