@@ -1,7 +1,6 @@
 // @module-tag slow
 // With stand-ins. What the scripts make of a real Helm and control plane: kubernetes/main.ts.
-import { readFileSync, writeFileSync } from 'node:fs';
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { createStandIns, runWithStandIns } from './stand-ins.ts';
