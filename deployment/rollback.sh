@@ -10,9 +10,9 @@ usage() {
 rollback.sh [--to N] [--root DIR] [--installer PATH] [--config-dir DIR] [--dry-run]
 rollback.sh (--helm RELEASE [--namespace NAME] [--to N] | --compose DIR | --cloud DIR) [--dry-run]
 
-Verifies the previous generation (or generation N), activates it atomically and validates it. The configuration is
-backed up to config-backups in the installation root and is not changed. If the older plugins need an older
-configuration, restore it with: tar -xzf BACKUP -C CONFIG-DIR
+Verifies the last generation that ran something different (or generation N), activates it atomically and validates it.
+The configuration is backed up to config-backups in the installation root and is not changed. If the older plugins need
+an older configuration, restore it with: tar -xzf BACKUP -C CONFIG-DIR
 
   --to N            a generation from "hyper-install generations"; with --helm, a revision from "helm history"
   --root DIR        installation root            (default /var/lib/hypersync, or HYPERSYNC_ROOT)
@@ -38,7 +38,8 @@ check_programs
 if [ "$dry_run" = yes ]; then
   backup_config
   hyper_install generations --root "$root"
-  say "would roll back to generation ${to:-before the current one}"
+  target=${to:+generation $to}
+  say "would roll back to ${target:-the last generation that ran something different}"
   exit 0
 fi
 backup_config

@@ -126,7 +126,11 @@ function addChanging(program: Command, choose: Choose): void {
   ).action((options: Options) =>
     choose({ command: 'upgrade', yes: options['yes'] === true, wanted: wantedIn(options) }, options),
   );
-  common(waiting(program.command('rollback').description('activate the previous generation, or the one given by --to')))
+  common(
+    waiting(
+      program.command('rollback').description('activate the last generation that ran something else, or that of --to'),
+    ),
+  )
     .addOption(abandonNodes())
     .option('--to <generation>', 'generation to activate, as listed by "generations"')
     .action(({ to, ...options }: Options) => choose({ command: 'rollback', to: text(to) }, options));

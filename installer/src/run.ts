@@ -1,4 +1,4 @@
-import { codes, errorFrom, HyperSyncError, type ErrorCode } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
 import { openStore, readError } from '@hypersync/store';
 import type { Context } from './context.ts';
 import type { InstallerEnvironment } from './environment.ts';
@@ -10,6 +10,7 @@ import { hasConsentFile } from './reports/consent-file.ts';
 import type { FinishWatch } from './reports/watch.ts';
 import { hasServices } from './services/record.ts';
 import { resolveSettings, type OutputForm } from './settings.ts';
+import { completeCommands } from './suggest.ts';
 
 /** Runs the installer and resolves to its exit code. It never rejects. */
 export async function runInstaller(environment: InstallerEnvironment): Promise<number> {
@@ -75,12 +76,19 @@ async function runInInstallation(request: InstallationRequest, context: Context)
   } catch (thrown) {
     const chosen =
       request.command === 'verify' ? request.generation : request.command === 'rollback' ? request.to : null;
-    throw withRepairHint(context, thrown, chosen === null ? null : Number(chosen));
+    throw withCompleteHint(context, withRepairHint(context, thrown, chosen === null ? null : Number(chosen)));
   } finally {
     // A failed command may have switched generations too, or have recovered from one that was interrupted.
     if (MENDING.has(request.command) && hasServices(context))
       await (await import('./services/follow.ts')).followActiveGeneration(context);
   }
+}
+
+function withCompleteHint(context: Context, thrown: unknown): unknown {
+  if (!isHyperSyncError(thrown)) return thrown;
+  const { code, message, details, cause, stack } = thrown;
+  const hint = completeCommands(context, thrown.hint);
+  return Object.assign(new HyperSyncError(code, message, { hint, details, cause }), { stack });
 }
 
 /** Prints a command's failure, and returns it as an error with a code. */

@@ -24,6 +24,8 @@ export interface Settings {
   readonly allowWeakerEvidence?: boolean;
   /** The nodes that a change may leave unable to start. It is only a flag, for the same reason. */
   readonly abandonedNodes?: readonly string[];
+  /** What the flags and the environment have set, by flag, for the commands that messages suggest. */
+  readonly given?: ReadonlyMap<string, string>;
 }
 
 /** The limits of requests to the registry. Null selects the registry client's default. */
@@ -69,6 +71,7 @@ const KEYS = {
 type Name = keyof typeof KEYS;
 type Found = { readonly value: string; readonly source: string; readonly base: string };
 
+const PATH_FLAGS: ReadonlySet<string> = new Set(['root', 'config', 'offline', 'license', 'tokenFile', 'ca']);
 const SELF_TEST_SECONDS = 120;
 const MAX_RETRIES = 100;
 
@@ -90,6 +93,7 @@ export async function resolveSettings(environment: InstallerEnvironment, flags: 
   };
   return {
     root: withoutTrailingSlash(path('root') ?? defaultRoot(environment)),
+    given: givenSettings(environment, flags),
     tier: text('tier'),
     ...(flags['allowWeakerEvidence'] !== undefined && { allowWeakerEvidence: true }),
     ...(flags['abandonNodes'] !== undefined && { abandonedNodes: flags['abandonNodes'].split(',') }),
@@ -108,6 +112,19 @@ export async function resolveSettings(environment: InstallerEnvironment, flags: 
       retries: retryCount(find('retries')),
     },
   };
+}
+
+/** Includes the environment, because a launcher or a prefix of the command line may have set it for this run alone. */
+function givenSettings({ env, cwd, machine }: InstallerEnvironment, flags: RawSettings): ReadonlyMap<string, string> {
+  const given = new Map<string, string>();
+  const variables = [...Object.values(KEYS), { flag: 'config', variable: 'HYPERSYNC_CONFIG' }]
+    .map(({ flag, variable }) => [flag, env[variable] ?? ''] as const)
+    .filter(([, value]) => value !== '' && !containsJwt(value));
+  for (const [flag, value] of new Map([...variables, ...Object.entries(flags)])) {
+    if (value === undefined) continue;
+    given.set(`--${kebab(flag)}`, PATH_FLAGS.has(flag) ? absolute(value, cwd, machine.home) : value);
+  }
+  return given;
 }
 
 /** Returns the default installation directory: system-wide for root, and under the XDG data home for other users. */

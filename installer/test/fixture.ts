@@ -1,11 +1,16 @@
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { fixedClock, toUtf8 } from '@hypersync/base';
 import { runInstaller, type InstallerEnvironment, type SelfTestOutcome } from '@hypersync/installer';
 import { capabilityPath } from '@hypersync/manifest/builds';
 import type { Registry, RegistryOptions } from '@hypersync/registry-client';
+import { openStore } from '@hypersync/store';
 import { fakeRegistry, MemoryDisk, memoryLockFiles, type FakeVendor } from '@hypersync/testkit';
 import { runtimeFiles } from '../../packages/sdk/testkit/src/fakes/vendor-artifacts.ts';
+import type { Context } from '../src/context.ts';
+import { createReporter } from '../src/report.ts';
+import { resolveSettings } from '../src/settings.ts';
 
 export interface Run {
   readonly code: number;
@@ -114,4 +119,22 @@ export function writeSecret(text: string): string {
   const path = `${mkdtempSync(`${tmpdir()}/hs-license-`)}/license.jwt`;
   writeFileSync(path, `${text}\n`);
   return path;
+}
+
+/** Returns the context of a long-running command on a host, such as its updater. */
+export async function contextOf(host: Host, errors: string[] = []): Promise<Context> {
+  const environment = host.environment([], [], errors);
+  const { fs, clock, locks } = environment;
+  const store = openStore({ root: ROOT, fs, clock, ...(locks && { locks }) });
+  const settings = await resolveSettings(environment, {});
+  return { environment, settings, report: createReporter(environment, 'text'), store };
+}
+
+/** Lets a shell split the command that follows `lead` in a message, and returns its arguments. */
+export function printedCommand(text: string, lead: string): string[] {
+  const command = text.split(`${lead} hyper-install `)[1]?.split('\n')[0];
+  if (command === undefined) throw new Error(`No command follows "${lead}" in: ${text}`);
+  return execFileSync('sh', ['-c', `printf '%s\\n' ${command}`], { encoding: 'utf8' })
+    .trimEnd()
+    .split('\n');
 }

@@ -85,7 +85,7 @@ it('reports failed self-tests, failed verification and rollbacks by their codes 
   await host.run('upgrade');
   await host.publish('1.2.0');
   host.selfTest = () => failed;
-  for (let tries = 0; tries < 2; tries++) expect((await host.run('upgrade')).code).toBe(83);
+  for (let tries = 0; tries < 2; tries++) expect((await host.run('upgrade', '--channel', 'stable')).code).toBe(83);
   host.selfTest = () => passed;
   await host.publish('1.3.0');
   const name = '@hypersync/mechanism-gossip@1.3.0';

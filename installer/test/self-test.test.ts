@@ -42,7 +42,8 @@ it.each([
     expect(host.current).toBe('generations/1');
     host.selfTest = () => passed;
     expect((await host.run('validate')).code).toBe(0);
-    expect((await host.json('upgrade')).json.generation).toBe(3);
+    expect((await host.json('upgrade')).json.generation).toBe(1);
+    expect((await host.json('upgrade', '--channel', 'stable')).json.generation).toBe(3);
     expect((await host.json('rollback')).json.generation).toBe(1);
   },
 );

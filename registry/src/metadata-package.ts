@@ -2,11 +2,21 @@
  * @file Builds `@hypersync/metadata`, which carries the TUF repository and the signature bundles through npm mirrors.
  * A mirror forwards only packuments and tarballs.
  */
-import { codes, HyperSyncError, LIMITS, sha512Hex, sha512Integrity, toUtf8, type JsonObject } from '@hypersync/base';
+import {
+  codes,
+  fromUtf8,
+  HyperSyncError,
+  LIMITS,
+  sha512Hex,
+  sha512Integrity,
+  toUtf8,
+  type JsonObject,
+} from '@hypersync/base';
 import {
   BUNDLE_KINDS,
   bundleExtension,
   filesOfRelease,
+  lineageOfRole,
   listReleases,
   parseTierManifest,
   TIERS,
@@ -112,7 +122,9 @@ async function addReleases(files: Map<string, Uint8Array>, tree: Tree, tier: Tie
     files.set(`tuf/${withShortDigest(file.path)}`, bytes);
     return bytes;
   };
-  for (const entry of (await listReleases(tier, index, carry)).mirrored) {
+  const { bytes } = tree.roles.find(({ role }) => role === `tier-${tier}`) ?? damaged(`tier-${tier}.json`);
+  const { signed } = JSON.parse(fromUtf8(bytes)) as { readonly signed: JsonObject };
+  for (const entry of (await listReleases(tier, index, carry, lineageOfRole(signed))).mirrored) {
     const [manifest, ...notes] = filesOfRelease(tier, entry);
     addBundles(files, tree, await carry(manifest), manifest.path);
     for (const file of notes) await carry(file);

@@ -1,5 +1,5 @@
-import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import { BUNDLE_KINDS, type LockFile, type TierId } from '@hypersync/manifest';
+import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { BUNDLE_KINDS, contentDigest, type LockFile, type TierId } from '@hypersync/manifest';
 import { bundleName, type GenerationContent, type TransactionEvent, type WriteSession } from '@hypersync/store';
 import { checkInterrupted, type Context } from '../context.ts';
 import type { Obtained } from './fetch-artifacts.ts';
@@ -7,9 +7,11 @@ import { mendInstallation, runningLauncher } from '../launchers.ts';
 import type { Origin } from '../sources/origin.ts';
 import { saveLicense } from '../sources/used-licenses.ts';
 import { refuseStranding } from '../nodes/stranding.ts';
-import { makePlan, targetOf, type Plan, type Planned } from '../planning/plan.ts';
+import { lossesIn, makePlan, targetOf, type Plan, type Planned } from '../planning/plan.ts';
 import { planText } from '../planning/plan-text.ts';
 import { isSaved, withChoice } from '../releases/choice.ts';
+import { findLock } from '../releases/generation.ts';
+import { declineRelease, readHistory, updateHistory, type Decline } from '../releases/history.ts';
 import { refuseOldCatalog } from '../sources/revocations.ts';
 import { runSelfTest, type SelfTestReport } from './self-test.ts';
 import { mechanismsToTest } from './self-test-scope.ts';
@@ -55,8 +57,8 @@ export async function apply(context: Context, origin: Origin, options: ApplyOpti
       for (const message of plan.warnings) context.report.progress({ event: 'warning', message });
       await refuseStranding(context, targetOf(origin, plan));
       if (!plan.pending && lock !== null)
-        return withChoice(context, origin.selection.choice, () => nothingToDo(context, session, origin, plan, lock));
-      context.report.progress({ event: 'note', message: planText(plan, 'will') });
+        return attempt(context, origin, () => nothingToDo(context, session, origin, plan, lock));
+      context.report.progress({ event: 'note', message: planText(plan) });
       await confirmLoss(context, plan, options.yes);
       const artifacts = await fetchAll(context, origin, plan, session);
       const license = store.readLicense();
@@ -66,7 +68,7 @@ export async function apply(context: Context, origin: Origin, options: ApplyOpti
       const base = generations.find(({ id }) => id === previous);
       const mechanisms = mechanismsToTest(context, plan, origin.manifest.manifest, base);
       context.report.progress({ event: 'phase', phase: 'write', message: 'Writing and activating the new generation' });
-      return withChoice(context, origin.selection.choice, async () => {
+      return attempt(context, origin, async () => {
         const generation = await session.commit(contentOf(origin, plan, artifacts), (event) =>
           reportSwitch(context, event),
         );
@@ -98,9 +100,40 @@ export async function prepare(context: Context, session: WriteSession, origin: O
   const base = session.state.generations.find(({ current }) => current);
   const mechanisms = mechanismsToTest(context, plan, origin.manifest.manifest, base);
   const generation = await session.prepare(contentOf(origin, plan, artifacts));
-  await runSelfTest(context, runtimeEntry(origin), mechanisms, generation);
+  await decliningOnFailure(context, origin, () => runSelfTest(context, runtimeEntry(origin), mechanisms, generation));
   await noteHealthy(context, session, generation);
   return generation;
+}
+
+/** Activates the selected release together with its choice, and records the outcome in the host's history. */
+async function attempt(context: Context, origin: Origin, activate: () => Promise<Applied>): Promise<Applied> {
+  const applied = await decliningOnFailure(context, origin, () =>
+    withChoice(context, origin.selection.choice, activate),
+  );
+  await updateHistory(context);
+  return applied;
+}
+
+/** Declines the selected release if `body` fails its self-test, so that no timer tries it again and again. */
+async function decliningOnFailure<T>(context: Context, origin: Origin, body: () => Promise<T>): Promise<T> {
+  try {
+    return await body();
+  } catch (thrown) {
+    const { code } = errorFrom(thrown);
+    const { manifest } = origin.manifest;
+    const hasFailed = code === codes.installSelfTestFailed || code === codes.installSelfTestTimeout;
+    // A change of tier is always asked for, and says nothing about this release of the installed tier.
+    if (!hasFailed || findLock(context)?.tier !== manifest.tier) throw thrown;
+    const decline: Decline = {
+      release: manifest.release,
+      contents: contentDigest(manifest),
+      reason: 'self-test-failed',
+    };
+    await declineRelease(context, decline).catch((cause: unknown) =>
+      context.report.progress({ event: 'warning', message: errorFrom(cause).message }),
+    );
+    throw thrown;
+  }
 }
 
 /** A plan for an empty root remains valid while the root is empty. Any other plan is recomputed under the lock. */
@@ -137,10 +170,11 @@ async function nothingToDo(
     .filter((one) => one.health === 'healthy' && one.lock !== null)
     .map(({ id }) => id);
   if (healthy.includes(generation)) return { plan, changed: false, generation, previous: generation, selfTest: null };
+  const { abandoned } = readHistory(context);
   const selfTest = await selfTestOrRollBack(context, session, {
     generation,
     previous: generation,
-    instead: healthy.findLast((id) => id < generation) ?? generation,
+    instead: healthy.findLast((id) => id < generation && !abandoned.includes(id)) ?? generation,
     entry: runtimeEntry(origin),
   });
   return { plan, changed: false, generation, previous: generation, selfTest };
@@ -218,13 +252,7 @@ function contentOf(origin: Origin, plan: Plan, artifacts: readonly Obtained[]): 
 
 /** Asks for confirmation before removing or downgrading packages. Without a terminal, `--yes` is required. */
 async function confirmLoss({ environment, report }: Context, plan: Plan, yes: boolean): Promise<void> {
-  // The runtime already refuses a quarantined plugin, so removing it loses nothing.
-  const unusable = new Set(
-    plan.withdrawn.filter(({ installed, level }) => installed && level === 'quarantine').map(({ id }) => id),
-  );
-  const lossy = plan.changes.filter(
-    ({ id, action }) => action === 'downgrade' || (action === 'remove' && !unusable.has(id)),
-  );
+  const lossy = lossesIn(plan);
   if (lossy.length === 0 || yes) return;
   const names = lossy.map((change) => change.name).join(', ');
   const ask = report.form === 'text' ? environment.confirm : null;

@@ -10,6 +10,10 @@ export interface Wanted {
   readonly isAsked?: boolean;
   /** Whether an updater asks on behalf of its cluster. */
   readonly isForCluster?: boolean;
+  /** The generation that the updater's node runs. Only running a required step passes it. */
+  readonly running?: number;
+  /** A required step that other members have yet to take. A host that is on it waits there. */
+  readonly clusterStep?: number;
   /** The release of a saved plan that is being applied. */
   readonly planned?: number;
 }

@@ -2,7 +2,7 @@ import { ERRORS, isHyperSyncError } from '@hypersync/base';
 import { parseTier, TIERS, type TierId } from '@hypersync/manifest';
 import type { Context } from '../context.ts';
 import { licenseFinding, metadataFinding } from '../diagnosis/expiry.ts';
-import { exitCodeOf, failure, findingsText, pass, type Finding } from '../diagnosis/findings.ts';
+import { completeFinding, exitCodeOf, failure, findingsText, pass, type Finding } from '../diagnosis/findings.ts';
 import { installationFindings, rootFindings } from '../diagnosis/health.ts';
 import { installedTier, licenseAction } from '../installed.ts';
 import { openOrigin, type Origin } from '../sources/origin.ts';
@@ -17,9 +17,10 @@ import { newestRevocations } from '../sources/revocations.ts';
 export async function doctor(context: Context): Promise<number> {
   const { settings, store, report } = context;
   const tier = settings.tier === null ? (installedTier(context) ?? TIERS[0] ?? 'core') : parseTier(settings.tier);
-  const findings = [...rootFindings(context), ...(await catalogFindings(context, tier))];
+  const found = [...rootFindings(context), ...(await catalogFindings(context, tier))];
   if (store.state().current !== null)
-    findings.push(...(await installationFindings(context, await newestRevocations(context))));
+    found.push(...(await installationFindings(context, await newestRevocations(context))));
+  const findings = found.map((finding) => completeFinding(context, finding));
   const exitCode = exitCodeOf(findings);
   report.result(
     { schemaVersion: 1, kind: 'doctor', ok: exitCode === 0, tier, findings } as const,

@@ -1,6 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { tierName, yankOf, type LockFile, type RevocationList } from '@hypersync/manifest';
 import { notePending, type Context } from '../context.ts';
+import { rollbackTargets } from '../releases/rollback-targets.ts';
 import { size } from '../report.ts';
 import { newestRevocations } from '../sources/revocations.ts';
 
@@ -40,13 +41,24 @@ function quarantinedIn(lock: LockFile | null, revocations: RevocationList | null
     .map(({ name, version }) => `${name} ${version}`);
 }
 
+/** Lists the generations that one rollback after another would activate. */
+function worthKeeping(context: Context, revocations: RevocationList | null): readonly number[] {
+  return rollbackTargets(context)
+    .filter(({ lock, runs }) => runs !== null && quarantinedIn(lock, revocations).length === 0)
+    .filter(({ runs }, index, all) => all.findIndex((other) => other.runs === runs) === index)
+    .map(({ id }) => id);
+}
+
 /** `hyper-install gc`: removes old generations and the package trees that no remaining generation uses. */
 export async function collectGarbage(context: Context, keep: number): Promise<number> {
   const { store, settings, report, environment } = context;
   if (environment.fs.stat(settings.root) === null) {
     throw new HyperSyncError(codes.notInstalled, `There is no installation in ${settings.root}.`);
   }
-  const done = await store.write('gc', (session) => session.collectGarbage(keep), { waitMs: settings.waitMs });
+  const revocations = await newestRevocations(context);
+  const done = await store.write('gc', (session) => session.collectGarbage(keep, worthKeeping(context, revocations)), {
+    waitMs: settings.waitMs,
+  });
   const { generations: removed, trees, bytes, inUse } = done;
   const busy = inUse.length === 0 ? '' : ` Kept because they are in use: ${inUse.join(', ')}.`;
   report.result(

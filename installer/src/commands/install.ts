@@ -5,13 +5,15 @@ import type { Wanted } from '../command-line/request.ts';
 import { notePending, type Context } from '../context.ts';
 import { installedTier, licenseAction } from '../installed.ts';
 import { noexecProblem } from '../launchers.ts';
-import { openOrigin } from '../sources/origin.ts';
+import { openOrigin, type Origin } from '../sources/origin.ts';
 import { checkNodes } from '../nodes/stranding.ts';
-import { makePlan, targetOf } from '../planning/plan.ts';
-import { choiceLines, planText } from '../planning/plan-text.ts';
+import { lossesIn, makePlan, targetOf, type Plan } from '../planning/plan.ts';
+import { choiceLines, labelOf, planText } from '../planning/plan-text.ts';
 import { loadPlan, savePlan } from '../planning/plan-file.ts';
 import { size } from '../report.ts';
 import { describeWithdrawal } from '../planning/withdrawals.ts';
+import { rollbackTargets } from '../releases/rollback-targets.ts';
+import { shellWord, suggest } from '../suggest.ts';
 
 export interface InstallFlags {
   readonly yes: boolean;
@@ -75,13 +77,35 @@ export async function plan(context: Context, flags: PlanFlags): Promise<number> 
     for (const message of warnings)
       if (!shown.includes(message)) context.report.progress({ event: 'warning', message });
     if (flags.out !== null) savePlan(context, flags.out, made);
-    const saved = flags.out === null ? '' : `\nSaved the plan. To apply it, run: hyper-install apply ${flags.out}`;
-    const fetched = made.downloadBytes > 0 ? `\nDownload size: ${size(made.downloadBytes)}.` : '';
-    context.report.result({ ...made, warnings }, `${planText(made, 'would')}${fetched}${saved}`);
+    const consent = context.settings.allowWeakerEvidence === true ? ['--allow-weaker-evidence'] : [];
+    const command = suggest(context, ...applyWords(origin, made, flags.wanted), ...consent);
+    const lines = [
+      planText(made),
+      ...made.withdrawn.map(describeWithdrawal),
+      ...choiceLines(context, made, 'would'),
+      made.pending
+        ? `Nothing was changed. To make these changes, run: ${command}`
+        : 'Nothing to do: this release is already installed.',
+    ];
+    if (made.downloadBytes > 0) lines.push(`Download size: ${size(made.downloadBytes)}.`);
+    if (flags.out !== null)
+      lines.push(`Saved the plan. To apply it, run: ${suggest(context, 'apply', flags.out, ...consent)}`);
+    context.report.result({ ...made, warnings }, lines.join('\n'));
     return flags.detailedExitcode && made.pending ? 2 : 0;
   } finally {
     await origin.close();
   }
+}
+
+/** Returns the command that makes exactly the changes of a plan. */
+function applyWords({ selection }: Origin, made: Plan, { channel }: Wanted = {}): readonly string[] {
+  return [
+    // Naming the tier would ask for the release that the plan has left alone.
+    ...(selection.isHeld === true ? ['upgrade'] : ['apply', '--tier', made.tier]),
+    ...(made.pinned ? ['--release', String(made.release)] : []),
+    ...(channel === undefined ? [] : ['--channel', channel]),
+    ...(lossesIn(made).length > 0 ? ['--yes'] : []),
+  ];
 }
 
 async function applyTier(
@@ -101,7 +125,7 @@ async function applyTier(
     const noexec = noexecProblem(context);
     if (noexec !== null) context.report.progress({ event: 'warning', message: noexec });
     const { plan, changed, generation, previous, selfTest } = applied;
-    const { changes, withdrawn, release, channel, pinned } = plan;
+    const { changes, withdrawn, release, channel, pinned, target } = plan;
     context.report.result(
       {
         schemaVersion: 1,
@@ -116,6 +140,7 @@ async function applyTier(
         selfTest,
         channel,
         pinned,
+        ...(target !== undefined && { target }),
       },
       appliedText(context, tier, applied),
     );
@@ -125,26 +150,26 @@ async function applyTier(
   }
 }
 
-function appliedText({ report, settings }: Context, tier: TierId, applied: Applied): string {
+function appliedText(context: Context, tier: TierId, applied: Applied): string {
+  const { report, settings } = context;
   const { plan, changed, generation, previous, selfTest } = applied;
   if (!changed) {
     const tested = selfTest === null ? '' : ' Its self-test passed.';
     const installed = `Nothing to do: ${tierName(tier)} release ${plan.release} is installed as generation ${generation}.${tested}`;
-    return [installed, ...choiceLines(plan)].join('\n');
+    return [installed, ...choiceLines(context, plan)].join('\n');
   }
   const plugins = plan.changes.filter(({ id, action }) => id !== 'runtime' && action !== 'remove').length;
   const test = selfTest === null ? '' : ` Self-test passed in ${selfTest.milliseconds} ms.`;
-  // Without --to, a rollback takes the newest earlier generation, which differs after an earlier rollback.
-  const target = previous === generation - 1 ? '' : ` --to ${previous}`;
-  const back =
-    previous === null || plan.damage !== undefined
-      ? ''
-      : `\nTo roll back to generation ${previous}: hyper-install rollback${target}`;
+  const hasReplaced = rollbackTargets(context)[0]?.id === previous && plan.damage === undefined;
+  const back = hasReplaced ? `\nTo roll back to generation ${previous}: ${suggest(context, 'rollback')}` : '';
+  const onward =
+    plan.target &&
+    `Release ${labelOf(plan.target)} is not installed yet, because release ${plan.release} is a required step. Restart the nodes of every host with it, and then run: ${suggest(context, 'upgrade')}`;
   return [
     `${report.style.green('Installed')} ${tierName(tier)} release ${plan.release}: ${plugins} plugins and the runtime, generation ${generation} in ${settings.root}.${test}`,
-    ...choiceLines(plan),
-    `To see each package's signing key and provenance: hyper-install verify${back}`,
-    `To start a demo cluster: ${settings.root}/bin/hypersync demo`,
+    ...choiceLines(context, plan),
+    `To see each package's signing key and provenance: ${suggest(context, 'verify')}${back}`,
+    onward ?? `To start a demo cluster: ${shellWord(`${settings.root}/bin/hypersync`)} demo`,
   ].join('\n');
 }
 

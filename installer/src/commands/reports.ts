@@ -6,6 +6,7 @@ import { hasConsentFile } from '../reports/consent-file.ts';
 import { deliver, destinationOf, digestOf } from '../reports/deliver.ts';
 import { composeReport, reportText } from '../reports/host-report.ts';
 import { ReportState, type Consent } from '../reports/report-state.ts';
+import { completeCommands } from '../suggest.ts';
 
 /** Stands for the random ID until the operator opts in. */
 const NO_INSTALLATION = '0'.repeat(32);
@@ -22,7 +23,7 @@ export async function reports(context: Context, action: string, to: string | nul
   if (consent === null && hasConsentFile(context)) {
     const message =
       'the saved consent is damaged, so nothing is sent; run hyper-install reports enable to give it again';
-    context.report.progress({ event: 'warning', message });
+    context.report.progress({ event: 'warning', message: completeCommands(context, message) });
   }
   const outcomes = consent === null ? [] : await state.outcomes();
   const report = composeReport(context, consent?.installation ?? NO_INSTALLATION, outcomes);
@@ -37,7 +38,10 @@ export async function reports(context: Context, action: string, to: string | nul
     pending: consent !== null && delivery?.sha256 !== digestOf(report),
   };
   const text = action === 'show' ? reportText(report) : statusText(status);
-  context.report.result({ schemaVersion: 1, kind: 'reports', ...status, report }, text);
+  context.report.result(
+    { schemaVersion: 1, kind: 'reports', ...status, report },
+    action === 'show' ? text : completeCommands(context, text),
+  );
   return 0;
 }
 
@@ -79,7 +83,7 @@ async function sendFirst(context: Context, consent: Consent | null, report: Host
     await deliver(context, consent, report, 'brief');
   } catch (thrown) {
     const message = `the first report is left for later (${errorFrom(thrown).code}); hyper-install reports send tries again and explains`;
-    context.report.progress({ event: 'warning', message });
+    context.report.progress({ event: 'warning', message: completeCommands(context, message) });
   }
 }
 

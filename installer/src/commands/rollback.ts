@@ -1,5 +1,5 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import { tierName } from '@hypersync/manifest';
+import { contentDigest, tierName } from '@hypersync/manifest';
 import type { StoreState, VerifiedGeneration } from '@hypersync/store';
 import { selfTestOrRollBack } from '../activation/apply.ts';
 import type { SelfTestReport } from '../activation/self-test.ts';
@@ -8,17 +8,19 @@ import { activeManifest } from '../installed.ts';
 import { refuseStranding } from '../nodes/stranding.ts';
 import { featureVersionWarning } from '../planning/runtime-downgrade.ts';
 import { afterRollback, intactChoice, withChoice } from '../releases/choice.ts';
+import { declineOf, readHistory, updateHistory, withoutContents } from '../releases/history.ts';
+import { rollbackTargets } from '../releases/rollback-targets.ts';
 import { verifyGeneration } from './verify.ts';
 
 /**
- * `hyper-install rollback`: activates the previous generation, or generation `to`. The target is verified before the
- * switch and self-tested after it. No license is required.
+ * `hyper-install rollback`: activates the last generation that ran something else, or generation `to`. The target is
+ * verified before the switch and self-tested after it. No license is required.
  */
 export async function rollback(context: Context, to: number | null): Promise<number> {
   const { store, settings, report } = context;
   anchorOf(context);
   const targetsIn = (state: StoreState): Targets =>
-    to === null ? earlierIn(state, settings.root) : [requireGeneration(state, settings.root, to)];
+    to === null ? earlierIn(context, state) : [requireGeneration(state, settings.root, to)];
   // Check before locking, because taking the lock would create an installation in an empty root.
   targetsIn(store.state());
   return store.write(
@@ -42,9 +44,14 @@ export async function rollback(context: Context, to: number | null): Promise<num
       };
       // A damaged choice must not block a rollback. It stays as it is, so that the next upgrade asks for a new one.
       const saved = intactChoice(context);
-      const from = active !== null && active.generation > target ? active.manifest.release : null;
-      const choice = saved && afterRollback(saved, { from, to: release });
+      const contents = contentDigest(verified.manifest);
+      const left = active !== null && active.generation > target ? declineOf(context, active, 'rolled-back') : null;
+      const from = left !== null && left.contents !== contents && active?.tier === tier ? left.release : null;
+      const declined = withoutContents(saved?.declined ?? [], readHistory(context).declined, contents);
+      const choice = saved && afterRollback({ ...saved, declined }, { from, to: release });
       const selfTest = await (choice === null ? activate() : withChoice(context, choice, activate));
+      const abandoned = before.generations.map(({ id }) => id).filter((id) => id > target);
+      await updateHistory(context, { declined: left === null ? [] : [left], abandoned });
       if (choice !== null && from !== null && from !== release) {
         const message =
           choice.pin === null
@@ -93,16 +100,13 @@ function requireGeneration({ generations }: StoreState, root: string, id: number
   throw new HyperSyncError(codes.generationNotFound, `There is no generation ${id} in ${root}.`);
 }
 
-/** Lists the generations older than the current one that are not known to be broken, newest first. */
-function earlierIn({ current, generations }: StoreState, root: string): Targets {
+function earlierIn(context: Context, { current, generations }: StoreState): Targets {
+  const { root } = context.settings;
   if (generations.length === 0) throw new HyperSyncError(codes.notInstalled, `There is no installation in ${root}.`);
-  const [newest, ...others] = generations
-    .filter(({ id, healthy, lock }) => healthy && lock !== null && (current === null || id < current))
-    .map(({ id }) => id)
-    .toReversed();
+  const [newest, ...others] = rollbackTargets(context).map(({ id }) => id);
   if (newest !== undefined) return [newest, ...others];
   throw new HyperSyncError(
     codes.noRollbackTarget,
-    `${root} has no healthy generation older than ${current ?? 'the current one'}.`,
+    `${root} has no healthy generation older than ${current ?? 'the current one'} that ran something different and was not rolled back.`,
   );
 }

@@ -12,6 +12,7 @@ import { refuseUnusableRoot, servicesRoot } from '../services/root.ts';
 import { isSystemdRunning, runningUnits, systemctl } from '../services/systemd.ts';
 import { refuseDuringUpgrade } from '../updater/journal.ts';
 import { generationNumber } from './verify.ts';
+import { completeCommands } from '../suggest.ts';
 
 export interface ServicesFlags {
   readonly action: 'status' | 'install' | 'remove';
@@ -41,7 +42,8 @@ export async function services(context: Context, flags: ServicesFlags): Promise<
   const files = installed ? (readRecord(context.environment.fs)?.files ?? []) : [];
   const units = [...new Set(files.map(({ name }) => name))].filter((name) => name !== USERS_FILE);
   for (const copy of shadowed)
-    if (copy.edits.kind === 'other') context.report.progress({ event: 'warning', message: describeShadow(copy) });
+    if (copy.edits.kind === 'other')
+      context.report.progress({ event: 'warning', message: completeCommands(context, describeShadow(copy)) });
   const lines = [
     text,
     ...(action === 'status' ? units.map((name) => `  ${name}`) : []),
@@ -52,7 +54,7 @@ export async function services(context: Context, flags: ServicesFlags): Promise<
   const { root } = context.store;
   context.report.result(
     { schemaVersion: 1, kind: 'services', action, root, installed, current, changed, units, ...paths },
-    lines.join('\n'),
+    completeCommands(context, lines.join('\n')),
   );
   return 0;
 }

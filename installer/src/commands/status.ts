@@ -1,15 +1,25 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { graceEnd, parseLicenseKeys, verifyLicense, type License } from '@hypersync/entitlement';
-import { STABLE, tierName, TIERS, type LockFile } from '@hypersync/manifest';
+import { releaseLabel, STABLE, tierName, TIERS, type LockFile } from '@hypersync/manifest';
 import { newestCatalog } from '@hypersync/store';
 import type { TrustedCatalog } from '@hypersync/trust';
 import { anchorOf, type Context } from '../context.ts';
 import { licenseFinding, metadataFinding } from '../diagnosis/expiry.ts';
-import { exitCodeOf, failure, findingsText, pass, warning, type Finding } from '../diagnosis/findings.ts';
+import {
+  completeFinding,
+  exitCodeOf,
+  failure,
+  findingsText,
+  pass,
+  warning,
+  type Finding,
+} from '../diagnosis/findings.ts';
 import { installationFindings, nextUpgrade, rootFindings, withdrawnIn } from '../diagnosis/health.ts';
 import { withRepairHint } from '../diagnosis/repair-hint.ts';
 import { describeRevokedSigners } from '../diagnosis/revoked-signers.ts';
 import { intactChoice, readChoice } from '../releases/choice.ts';
+import { findReleaseName } from '../releases/generation.ts';
+import { describeDecline, readHistory } from '../releases/history.ts';
 
 /**
  * `hyper-install status`: shows what is installed, its health, withdrawn versions and expiry dates, from what is stored
@@ -30,14 +40,19 @@ export async function status(context: Context): Promise<number> {
   if (lock !== null) await catalog?.tierManifest(lock.tier).catch(() => null);
   const saved = lock === null || catalog === null ? null : await savedLicense(context, lock, catalog);
   const signers = lock === null || catalog === null ? null : describeRevokedSigners(lock, catalog.policy);
+  const declines = readHistory(context).declined;
+  const name = lock && (await findReleaseName(context, lock));
   const findings = [
     ...rootFindings(context),
     ...choiceFindings(context),
+    ...declines.map((one) =>
+      pass('declined', `release ${one.release} ${describeDecline(one)}, and is not tried again unasked`),
+    ),
     ...(await installationFindings(context, revocations)),
     ...(signers === null ? [] : [warning('signers', signers, nextUpgrade(context))]),
     ...(saved === null ? [] : [saved.finding]),
     ...(catalog === null ? [] : [metadataFinding(catalog, 'host', now)]),
-  ];
+  ].map((finding) => completeFinding(context, finding));
   const packages = (lock === null ? [] : [lock.runtime, ...Object.values(lock.plugins)]).map(({ name, version }) => ({
     name,
     version,
@@ -51,9 +66,11 @@ export async function status(context: Context): Promise<number> {
     generation: current,
     tier: lock?.tier ?? null,
     release: lock?.manifest.release ?? null,
+    name,
     channel: choice?.channel ?? null,
     pin: choice?.pin ?? null,
-    declined: choice?.declined ?? [],
+    declined: [...new Set(declines.map(({ release }) => release))],
+    declines,
     created: lock?.created ?? null,
     health: active?.health ?? null,
     packages,
@@ -63,7 +80,11 @@ export async function status(context: Context): Promise<number> {
     findings,
   } as const;
   const head =
-    lock === null ? [] : [`${tierName(lock.tier)} release ${lock.manifest.release}, installed ${lock.created}:`];
+    lock === null
+      ? []
+      : [
+          `${tierName(lock.tier)} release ${releaseLabel({ number: lock.manifest.release, name })}, installed ${lock.created}:`,
+        ];
   const lines = [...head, ...packages.map(({ name, version }) => `  ${name} ${version}`), findingsText(findings)];
   context.report.result(result, lines.join('\n'));
   return exitCodeOf(findings);
@@ -72,12 +93,9 @@ export async function status(context: Context): Promise<number> {
 /** Reports a choice of release that is not the default, or that cannot be read. */
 function choiceFindings(context: Context): readonly Finding[] {
   try {
-    const { channel, pin, declined } = readChoice(context);
+    const { channel, pin } = readChoice(context);
     if (pin !== null) return [pass('release', `release: pinned to ${pin}`)];
-    const skipped = declined.length === 0 ? '' : `, except ${declined.join(', ')}, which this host rolled back`;
-    return channel === STABLE && skipped === ''
-      ? []
-      : [pass('release', `release: follows the channel ${channel}${skipped}`)];
+    return channel === STABLE ? [] : [pass('release', `release: follows the channel ${channel}`)];
   } catch (thrown) {
     return [failure('release', thrown)];
   }

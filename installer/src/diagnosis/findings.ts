@@ -1,4 +1,6 @@
 import { errorFrom, ERRORS, type ErrorCode } from '@hypersync/base';
+import type { Context } from '../context.ts';
+import { completeCommands } from '../suggest.ts';
 
 /** The result of one check of `doctor` or `status`. */
 export interface Finding {
@@ -40,4 +42,9 @@ export function exitCodeOf(findings: readonly Finding[]): number {
   const failed = findings.find(({ status }) => status === 'fail');
   if (failed === undefined) return 0;
   return failed.code === null ? 1 : ERRORS[failed.code].exit;
+}
+
+/** Makes the commands that a finding suggests work for this installation. */
+export function completeFinding(context: Context, finding: Finding): Finding {
+  return { ...finding, fix: finding.fix && completeCommands(context, finding.fix) };
 }

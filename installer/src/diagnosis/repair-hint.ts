@@ -1,9 +1,10 @@
 import { codes, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
 import { TIERS } from '@hypersync/manifest';
-import { parseAddress } from '@hypersync/registry-client';
 import type { Context } from '../context.ts';
 import { installedTier } from '../installed.ts';
 import { expectedLauncher } from '../launchers.ts';
+import { readHistory } from '../releases/history.ts';
+import { printableAddress, shellWord } from '../suggest.ts';
 
 const DAMAGE: ReadonlySet<ErrorCode> = new Set([codes.installedFileModified, codes.generationRecordModified]);
 const NO_LICENSE: ReadonlySet<ErrorCode> = new Set([codes.notEntitled, codes.invalidLicense]);
@@ -18,8 +19,8 @@ export function repairCommand(context: Context, needsLicense = hasLostLicense(co
   const tier = installedTier(context) ?? 'TIER';
   const words = [
     isKeptUsable ? kept : 'hyper-install',
-    '--tier',
-    tier,
+    // Naming the tier would ask for a release that this host has declined.
+    ...(readHistory(context).declined.length > 0 ? ['upgrade'] : ['--tier', tier]),
     '--root',
     store.root,
     ...sourceOptions(context),
@@ -79,16 +80,3 @@ function sourceOptions({ environment, settings, store }: Context): readonly stri
     ? []
     : ['--registry', registry];
 }
-
-/** Removes the credentials from an address. Returns null if the rest is invalid, because it may still contain some. */
-function printableAddress(address: string | undefined): string | null {
-  try {
-    const url = Object.assign(new URL(address ?? ''), { username: '', password: '' });
-    return parseAddress(url.href).href.replace(/\/$/, '');
-  } catch {
-    return null;
-  }
-}
-
-const shellWord = (word: string): string =>
-  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;

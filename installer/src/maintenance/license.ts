@@ -19,6 +19,7 @@ import { refuseStranding } from '../nodes/stranding.ts';
 import type { Settings } from '../settings.ts';
 import { refuseOldLicense, saveLicense } from '../sources/used-licenses.ts';
 import { requireInstallation, withRefreshedCatalog } from './refresh.ts';
+import { suggest } from '../suggest.ts';
 
 /** What this host knows from the vendor's signed metadata. */
 interface Known {
@@ -149,7 +150,8 @@ function consequences(context: Context, renewed: License, before: License | null
   return found;
 }
 
-function print({ environment, store, report }: Context, known: Known, saved: License | null, changed: boolean): number {
+function print(context: Context, known: Known, saved: License | null, changed: boolean): number {
+  const { environment, store, report } = context;
   const head = { schemaVersion: 1, kind: 'installed-license', root: store.root, changed } as const;
   if (saved === null) {
     report.result({ ...head, license: null }, `There is no saved license, and ${tierName(known.tier)} needs none.`);
@@ -163,7 +165,7 @@ function print({ environment, store, report }: Context, known: Known, saved: Lic
   const lines = [
     `License ${serial} ${changed ? 'is saved. It covers' : 'covers'} ${tierName(parseTier(tier))}, with ${limit}.`,
     licenseDates(saved, now),
-    ...(changed && tier !== known.tier ? [`To install that tier, run: hyper-install --tier ${tier}`] : []),
+    ...(changed && tier !== known.tier ? [`To install that tier, run: ${suggest(context, '--tier', tier)}`] : []),
   ];
   report.result({ ...head, license: { customer, serial, tier, nodes, state, ...dates } }, lines.join('\n'));
   return 0;

@@ -7,6 +7,7 @@ import { expectedLauncher } from '../launchers.ts';
 import { fetchInstallerFiles, fetchInstallerList, hasFiles, type PublishedInstaller } from './published-installer.ts';
 import { requireInstallation, withRefreshedCatalog } from './refresh.ts';
 import { tryInstaller } from './trial.ts';
+import { completeCommands } from '../suggest.ts';
 
 type Outcome =
   | 'updated'
@@ -123,7 +124,8 @@ function select(
   return session.selectInstaller({ ...expectedLauncher(context), installer }, updates);
 }
 
-function print({ store, report }: Context, outcome: Outcome, published: PublishedInstaller | null): number {
+function print(context: Context, outcome: Outcome, published: PublishedInstaller | null): number {
+  const { store, report } = context;
   const { active } = store.installers();
   const launcher = `${store.root}/bin/hyper-install`;
   const texts: Readonly<Record<Outcome, string>> = {
@@ -136,7 +138,10 @@ function print({ store, report }: Context, outcome: Outcome, published: Publishe
     'not-published': 'The vendor publishes no installer.',
   };
   const versions = { installer: identityOf(active), published: identityOf(published) };
-  report.result({ schemaVersion: 1, kind: 'self-update', outcome, ...versions }, texts[outcome]);
+  report.result(
+    { schemaVersion: 1, kind: 'self-update', outcome, ...versions },
+    completeCommands(context, texts[outcome]),
+  );
   return outcome === 'available' ? EXIT_UPDATE_AVAILABLE : 0;
 }
 

@@ -1,4 +1,5 @@
 import { canonicalJson, codes, HyperSyncError, LIMITS, parseJson, toUtf8, type JsonValue } from '@hypersync/base';
+import { isObject } from '@hypersync/base/shape';
 import type { Wanted } from '../command-line/request.ts';
 import type { Context } from '../context.ts';
 import { readInputText } from '../input-file.ts';
@@ -44,10 +45,11 @@ export function loadPlan(
 }
 
 /** Returns the choice that a plan was made with. Plans of releases 0.1.0 and 0.2.0 have none. */
-function wantedBy({ release, channel, pinned }: Saved): Wanted {
+function wantedBy({ release, channel, pinned, target }: Saved): Wanted {
   if (typeof release !== 'number') return {};
   if (pinned === true) return { release: String(release) };
-  return { planned: release, ...(typeof channel === 'string' && { channel }) };
+  const planned = isObject(target) && typeof target['release'] === 'number' ? target['release'] : release;
+  return { planned, ...(typeof channel === 'string' && { channel }) };
 }
 
 function readSaved(environment: Context['environment'], path: string): Saved {
@@ -67,7 +69,8 @@ function differences(saved: Saved, now: Readonly<Record<string, unknown>>): read
   const keys = new Set([...Object.keys(saved), ...Object.keys(now)]);
   keys.delete('warnings');
   // Plans saved by earlier releases lack these fields.
-  for (const key of ['withdrawn', 'channel', 'pinned', 'name', 'notes']) if (!(key in saved)) keys.delete(key);
+  for (const key of ['withdrawn', 'channel', 'pinned', 'name', 'notes', 'skipped', 'settings'])
+    if (!(key in saved)) keys.delete(key);
   const text = (value: unknown): string => (value === undefined ? '' : canonicalJson(value as JsonValue));
   return [...keys].filter((key) => text(saved[key]) !== text(now[key]));
 }

@@ -8,6 +8,7 @@ import {
   type TierManifest,
 } from '@hypersync/manifest';
 import { loadGeneration } from '@hypersync/store';
+import { loadSkippedNotes, type SkippedNotes } from '@hypersync/trust';
 import { anchorOf, type Context } from '../context.ts';
 import { describeRevokedSigners } from '../diagnosis/revoked-signers.ts';
 import { activeManifest } from '../installed.ts';
@@ -15,7 +16,7 @@ import type { Target } from '../nodes/stranding.ts';
 import type { Origin } from '../sources/origin.ts';
 import { preflight, throwFirstFailure } from './preflight.ts';
 import { featureVersionWarning } from './runtime-downgrade.ts';
-import { describeTierChanges } from './tier-changes.ts';
+import { changedSettings, describeTierChanges, type SettingChange } from './tier-changes.ts';
 import { describeWithdrawal, findWithdrawals, withoutLeftOut, type Withdrawal } from './withdrawals.ts';
 
 /**
@@ -36,12 +37,18 @@ export interface Plan {
   readonly name: string | null;
   /** The vendor's notes, unless the release is already installed. */
   readonly notes: string | null;
+  /** The notes of the releases between the installed one and this one, if there are any. */
+  readonly skipped?: SkippedNotes;
+  /** Set if this release is a required step. It is the release that the host is on its way to. */
+  readonly target?: { readonly release: number; readonly name: string | null };
   /** The channel that the host follows while it is not pinned. */
   readonly channel: string;
   /** Whether the host stays on this release. */
   readonly pinned: boolean;
   readonly manifestSha512: string;
   readonly changes: readonly Change[];
+  /** The settings and limits that change, if there are any. */
+  readonly settings?: readonly SettingChange[];
   readonly withdrawn: readonly Withdrawal[];
   /** Signed metadata files (revocations, license keys, signer policy, manifest) that differ from the installed ones. */
   readonly records: readonly string[];
@@ -86,6 +93,9 @@ export async function makePlan(context: Context, origin: Origin): Promise<Planne
   const untested = !pending && current?.health !== 'healthy';
   const active = lock && activeManifest(context);
   const downgrade = featureVersionWarning(active?.runtime, manifest.runtime);
+  const settings = changedSettings(active, manifest);
+  const skipped = await skippedNotes(origin, lock);
+  const { target } = selection;
   return {
     lock,
     plan: {
@@ -97,10 +107,13 @@ export async function makePlan(context: Context, origin: Origin): Promise<Planne
       release: manifest.release,
       name: selection.name,
       notes: lock?.manifest.release === manifest.release ? null : await selection.notes(),
+      ...(skipped !== null && { skipped }),
+      ...(target !== undefined && { target: { release: target.number, name: target.name } }),
       channel: selection.choice.channel,
       pinned: selection.choice.pin !== null,
       manifestSha512: origin.manifest.sha512,
       changes,
+      ...(settings.length > 0 && { settings }),
       withdrawn,
       records,
       ...(damage === null ? {} : { damage: damage.message }),
@@ -120,6 +133,26 @@ export async function makePlan(context: Context, origin: Origin): Promise<Planne
   };
 }
 
+async function skippedNotes(
+  { selection: { releases }, manifest: { manifest } }: Origin,
+  lock: LockFile | null,
+): Promise<SkippedNotes | null> {
+  if (releases === null || lock === null || lock.manifest.release === manifest.release) return null;
+  const entry = await releases.find(manifest.release);
+  if (entry === null) return null;
+  const skipped = await loadSkippedNotes(releases, lock.manifest.release, entry);
+  return skipped.notes.length + skipped.unavailable.length + skipped.omitted.length > 0 ? skipped : null;
+}
+
+/** Lists the changes that need the operator's consent. */
+export function lossesIn({ changes, withdrawn }: Plan): readonly Change[] {
+  // The runtime already refuses a quarantined plugin, so removing it loses nothing.
+  const unusable = new Set(
+    withdrawn.filter(({ installed, level }) => installed && level === 'quarantine').map(({ id }) => id),
+  );
+  return changes.filter(({ id, action }) => action === 'downgrade' || (action === 'remove' && !unusable.has(id)));
+}
+
 /** Describes what the nodes would start with once the plan is applied. */
 export function targetOf({ manifest, license, catalog }: Origin, { changes }: Plan): Target {
   const mechanisms = changes.filter(({ id, action }) => id !== 'runtime' && action !== 'remove').map(({ id }) => id);
@@ -130,8 +163,8 @@ function cannotRewrite(release: number, damage: HyperSyncError | null): HyperSyn
   const why = damage?.message ?? 'One of its packages is recalled or damaged.';
   return new HyperSyncError(
     codes.releaseUnavailable,
-    `Release ${release} is no longer offered, so its generation cannot be written again. ${why}`,
-    { hint: 'Move to another release with hyper-install upgrade --channel or --release.' },
+    `Release ${release} is no longer offered by this source, so its generation cannot be written again. ${why}`,
+    { hint: `Use a bundle of release ${release}, or move to another release with --channel or --release.` },
   );
 }
 

@@ -2,13 +2,13 @@
 import { codes, HyperSyncError, parseJson, toUtf8 } from '@hypersync/base';
 import { STABLE } from '@hypersync/manifest';
 import { fileMetadataStore } from '@hypersync/store';
-import type { Context } from '../context.ts';
+import type { Place } from './generation.ts';
 
 export interface Choice {
   readonly channel: string;
   /** The release that the installation stays on, whatever its channel has. */
   readonly pin: number | null;
-  /** The releases that were rolled back. `upgrade` does not offer them. */
+  /** The numbers of the latest declined releases. The history has all of them, by their contents. */
   readonly declined: readonly number[];
 }
 
@@ -17,8 +17,6 @@ export const DEFAULT_CHOICE: Choice = { channel: STABLE, pin: null, declined: []
 const FILE = 'choice.json';
 const MAX_BYTES = 4096;
 const MAX_DECLINED = 50;
-
-type Place = Pick<Context, 'environment' | 'store'>;
 
 /**
  * Reads the choice.
@@ -84,7 +82,8 @@ export function afterRollback(
 
 /** Removes what a command that was killed while it saved a choice has left behind. */
 function removeTemporaryFiles({ environment: { fs }, store: { root } }: Place): void {
-  for (const name of fs.readDirectory(root)) if (/^\.new-\d+-choice\.json$/.test(name)) fs.remove(`${root}/${name}`);
+  for (const name of fs.readDirectory(root))
+    if (/^\.new-\d+-(choice|history)\.json$/.test(name)) fs.remove(`${root}/${name}`);
 }
 
 function serialize({ channel, pin, declined }: Choice): string {

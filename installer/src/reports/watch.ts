@@ -7,6 +7,7 @@ import { deliver, digestOf } from './deliver.ts';
 import { activeLock, composeReport } from './host-report.ts';
 import { outcomeOf, type Active, type Attempt } from './outcome.ts';
 import { ReportState } from './report-state.ts';
+import { suggest } from '../suggest.ts';
 
 /** An unchanged report is repeated after this time, so that the vendor can tell a quiet host from one that is gone. */
 const REPEAT_MS = 20 * 3_600_000;
@@ -27,7 +28,7 @@ export function watchCommand(context: Context, isRollback: boolean): FinishWatch
     try {
       await reportAttempt(context, { isRollback, before, after: readActive(context), release, code });
     } catch (thrown) {
-      const message = `the report to the vendor is left for later (${errorFrom(thrown).code}); see hyper-install reports`;
+      const message = `the report to the vendor is left for later (${errorFrom(thrown).code}); see ${suggest(context, 'reports')}`;
       // In NDJSON, the result is the last line of the output.
       context.environment.stderr.write(`note: ${message}\n`);
     }

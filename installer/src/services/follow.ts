@@ -5,6 +5,7 @@ import { describeShadow, findHandCopies } from './adopt.ts';
 import { applyUnits, needsRoot } from './apply.ts';
 import { hasServices, hasUnitsOf } from './record.ts';
 import { releaseUnits } from './release-units.ts';
+import { completeCommands, suggest } from '../suggest.ts';
 
 /** The updaters of several nodes may share an installation, and each holds its lock for a download and a self-test. */
 export const LOCK_WAIT_MS = 10 * 60_000;
@@ -19,7 +20,7 @@ export function followGeneration(context: Context, generation: number | null, wa
     const units = await releaseUnits(context, target);
     await applyUnits(context, units, []);
     for (const copy of findHandCopies(context, units))
-      report.progress({ event: 'warning', message: describeShadow(copy) });
+      report.progress({ event: 'warning', message: completeCommands(context, describeShadow(copy)) });
     return true;
   };
   return store.write('services', (session) => follow(session.state.current), { waitMs });
@@ -39,7 +40,7 @@ export async function followActiveGeneration(context: Context): Promise<void> {
     if (code === codes.installationLocked) return;
     report.progress({
       event: 'warning',
-      message: `the systemd units are not those of the active generation. ${message} To update them, run: sudo hyper-install services install`,
+      message: `the systemd units are not those of the active generation. ${message} To update them, run: sudo ${suggest(context, 'services', 'install')}`,
     });
   }
 }

@@ -57,7 +57,7 @@ export function openOfflineBundle({ environment }: Context, path: string, addres
     address,
     kind: 'hypersync',
     metadata: async (wanted, maxBytes) => {
-      const bytes = files.get(OFFLINE_PATHS.metadata(wanted)) ?? null;
+      const bytes = files.get(OFFLINE_PATHS.earlier(wanted)) ?? files.get(OFFLINE_PATHS.metadata(wanted)) ?? null;
       if (bytes !== null && bytes.length > maxBytes) {
         throw new HyperSyncError(codes.limitExceeded, `${wanted} in ${path} is larger than ${maxBytes} bytes.`);
       }

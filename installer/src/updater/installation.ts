@@ -8,8 +8,12 @@ import { verifyGeneration } from '../commands/verify.ts';
 import type { Context } from '../context.ts';
 import { installedTier } from '../installed.ts';
 import { makePlan, type Plan } from '../planning/plan.ts';
+import { skippedLines } from '../planning/plan-text.ts';
 import { describeWithdrawal } from '../planning/withdrawals.ts';
 import { afterRollback, intactChoice, isSaved, withChoice, type Choice } from '../releases/choice.ts';
+import { contentsOf, findLock } from '../releases/generation.ts';
+import { declineRelease, updateHistory } from '../releases/history.ts';
+import type { Selection } from '../releases/select.ts';
 import { hasConsentFile } from '../reports/consent-file.ts';
 import { watchCommand } from '../reports/watch.ts';
 import { LOCK_WAIT_MS } from '../services/follow.ts';
@@ -23,8 +27,11 @@ import type { Installation, Prepared } from './updater.ts';
 export class HostInstallation implements Installation {
   readonly #context: Context;
   readonly #node: NodePaths;
+  readonly #running: () => number | null;
 
-  constructor(context: Context, node: NodePaths) {
+  /** @param running Returns the generation that the node runs, or null if that is unknown. */
+  constructor(context: Context, node: NodePaths, running: () => number | null = () => null) {
+    this.#running = running;
     this.#context = context;
     this.#node = node;
   }
@@ -37,7 +44,9 @@ export class HostInstallation implements Installation {
       return {
         release: plan.release,
         name: plan.name,
-        notes: plan.notes === null ? null : shape.clip(plan.notes.replaceAll('\r', ''), MAX_NOTES_LENGTH),
+        notes: notesOf(plan),
+        target: plan.target?.release,
+        isBehind: await origin.selection.isBehind(),
         channel: plan.pinned ? null : plan.channel,
         changesChoice: !isSaved(this.#context, origin.selection.choice),
         generation: installedGeneration(plan),
@@ -58,11 +67,13 @@ export class HostInstallation implements Installation {
       if (installed === null) await onWrite(Math.max(0, ...session.state.generations.map(({ id }) => id)) + 1);
       const generation = installed ?? (await prepare(context, session, origin, plan));
       await checkNode(context, this.#node, generation, origin.manifest.manifest.runtime.entry);
-      const choice = choiceAfter(order.selector, plan, origin.selection.choice);
+      const choice = await choiceAfter(order.selector, plan, origin.selection);
       return { generation, isOwnGeneration: installed === null, choice, previousChoice: intactChoice(context) };
     };
     return this.#reporting(order.release, false, () =>
-      this.#withOrigin(order.selector, (origin) => this.#write((session) => write(origin, session))),
+      this.#withOrigin({ ...order.selector, step: order.release }, (origin) =>
+        this.#write((session) => write(origin, session)),
+      ),
     );
   }
 
@@ -108,12 +119,10 @@ export class HostInstallation implements Installation {
 
   discard({ release, generation, isOwnGeneration }: Job, { declines }: { readonly declines: boolean }): Promise<void> {
     return this.#write(async (session) => {
+      const lock = findLock(this.#context, generation);
+      const contents = lock?.manifest.release === release ? contentsOf(this.#context, lock) : null;
       if (isOwnGeneration && generation !== null) await session.discard(generation);
-      const choice = intactChoice(this.#context);
-      const to = session.state.generations.find(({ current }) => current)?.lock?.manifest.release;
-      if (!declines || choice === null || to === undefined) return;
-      const { declined } = afterRollback(choice, { from: release, to });
-      await withChoice(this.#context, { ...choice, declined }, async () => {});
+      if (declines) await declineRelease(this.#context, { release, contents, reason: 'rolled-back' });
     });
   }
 
@@ -124,13 +133,19 @@ export class HostInstallation implements Installation {
     return (await makePlan(this.#context, origin)).plan;
   }
 
-  async #withOrigin<T>({ release, channel, isAsked }: Selector, body: (origin: Origin) => Promise<T>): Promise<T> {
+  async #withOrigin<T>(
+    { release, channel, isAsked, step }: Selector,
+    body: (origin: Origin) => Promise<T>,
+  ): Promise<T> {
     const tier = installedTier(this.#context);
     if (tier === null)
       throw new HyperSyncError(codes.notInstalled, `Nothing is installed in ${this.#context.store.root}.`);
+    const running = this.#running();
     const wanted = {
       ...(release !== null && { release }),
       ...(channel !== null && { channel }),
+      ...(running !== null && { running }),
+      ...(step !== undefined && { clusterStep: step }),
       isAsked,
       isForCluster: true,
     };
@@ -152,6 +167,7 @@ export class HostInstallation implements Installation {
       if (session.state.current !== generation) await session.switchTo(generation);
     };
     await (choice === null ? activate() : withChoice(this.#context, choice, activate));
+    await updateHistory(this.#context);
   }
 
   /** Tells the vendor about an outcome if the operator has opted in. A restart never waits for that. */
@@ -176,9 +192,17 @@ function installedGeneration({ base, release, changes, damage }: Plan): number |
 }
 
 /** Going back to a named release declines the one that it leaves, so that unattended upgrades do not return to it. */
-function choiceAfter(selector: Selector, { base, release }: Plan, choice: Choice): Choice {
-  const from = base?.release ?? release;
-  return selector.release !== null && from > release ? afterRollback(choice, { from, to: release }) : choice;
+async function choiceAfter(selector: Selector, { base, release }: Plan, selection: Selection): Promise<Choice> {
+  const goesBack = selector.release !== null && (await selection.isBehind());
+  return goesBack ? afterRollback(selection.choice, { from: base?.release ?? null, to: release }) : selection.choice;
+}
+
+/** Joins the notes of a release and of those that it skips, as far as a message has room for them. */
+function notesOf(plan: Plan): string | null {
+  const text = [...(plan.notes === null ? [] : [plan.notes]), ...skippedLines(plan)].join('\n').replaceAll('\r', '');
+  if (text.length <= MAX_NOTES_LENGTH) return text === '' ? null : shape.clip(text, MAX_NOTES_LENGTH);
+  const ending = '\nThe notes are cut off here. On a host, hyper-install plan shows the rest.';
+  return `${shape.clip(text, MAX_NOTES_LENGTH - ending.length)}${ending}`;
 }
 
 const refusal = (message: string): HyperSyncError => new HyperSyncError(codes.upgradeNotPossible, message);

@@ -62,7 +62,7 @@ async function runUntilReplaced(context: Context, flags: UpdaterFlags): Promise<
   using journal = await openJournal(context, node);
   await journal.save(journal.job);
   const log = (message: string): void => report.progress({ event: 'note', message });
-  const installation = new HostInstallation(context, node);
+  const installation: HostInstallation = new HostInstallation(context, node, () => updater.runningGeneration);
   const restart = (): Promise<string | null> => runRestartCommand(context, flags.restart);
   const now = (): number => performance.now();
   const updater = new Updater(

@@ -78,6 +78,11 @@ export class Updater {
     return { upgrade, state, generation, previous, problem, isEnded };
   }
 
+  /** The generation that the node runs; null while it is not connected. */
+  get runningGeneration(): number | null {
+    return this.#node?.generation ?? null;
+  }
+
   receive(node: NodeState): void {
     const last = this.#node;
     this.#node = node;

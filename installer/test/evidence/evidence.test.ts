@@ -15,7 +15,7 @@ describe('additional evidence', () => {
     expect(await outcome('upgrade')).toBe('ok');
     expect(await proven()).toMatchObject({ mlDsaKey: 'plugins-ml-dsa-1' });
     expect((await host.json('upgrade')).json.changed).toBe(false);
-    expect(await outcome('rollback')).toBe('ok');
+    expect(await outcome('rollback', '--to', '1')).toBe('ok');
   });
 
   it('is reused by an upgrade until the vendor rotates its key', async () => {
@@ -38,7 +38,7 @@ describe('additional evidence', () => {
     evidence.publish();
     expect(await outcome('upgrade')).toBe('ok');
     evidence.compileAnchor();
-    expect(await outcome('rollback')).toBe('ok');
+    expect(await outcome('rollback', '--to', '1')).toBe('ok');
   });
 
   it('is refused in a generation whose anchor key this host has never trusted', async () => {

@@ -1,26 +1,14 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { codes, HyperSyncError } from '@hypersync/base';
-import { openStore } from '@hypersync/store';
 import { expect, it } from 'vitest';
-import type { Context } from '../../src/context.ts';
-import { createReporter } from '../../src/report.ts';
-import { resolveSettings } from '../../src/settings.ts';
 import { newestRevocations } from '../../src/sources/revocations.ts';
 import { HostInstallation } from '../../src/updater/installation.ts';
 import type { Job } from '../../src/updater/journal.ts';
 import { Upkeep } from '../../src/updater/upkeep.ts';
-import { ROOT } from '../fixture.ts';
+import { contextOf, ROOT } from '../fixture.ts';
 import { ETC, NODE, nodeUnit, ServiceHost, TIMER, UNITS } from './service-host.ts';
 
 const INTERVAL_MS = 900_000;
-
-async function contextOf(host: ServiceHost, errors: string[] = []): Promise<Context> {
-  const environment = host.environment([], [], errors);
-  const { fs, clock, locks } = environment;
-  const store = openStore({ root: ROOT, fs, clock, ...(locks && { locks }) });
-  const settings = await resolveSettings(environment, {});
-  return { environment, settings, report: createReporter(environment, 'text'), store };
-}
 
 /** Returns an installation at generation 2, which lacks the enabled timer of generation 1, and a job that goes to 1. */
 async function goingBack(host: ServiceHost): Promise<{ installation: HostInstallation; job: Job }> {

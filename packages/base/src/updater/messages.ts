@@ -2,7 +2,7 @@
  * @file The messages between a node and its updater, one JSON object per line. Each side repeats its whole state, so
  * a restart of either loses nothing. A node can name a release or a channel and say when, and nothing else.
  */
-import { count, flag, list, nullable, oneOf, record, text, textUpTo } from '../shape.ts';
+import { count, flag, list, nullable, oneOf, optional, record, text, textUpTo } from '../shape.ts';
 
 export const MAX_NOTES_LENGTH = 16_000;
 
@@ -12,6 +12,8 @@ export interface Selector {
   readonly channel: string | null;
   /** Whether an operator has named the channel, and so asks for its release even if the host has rolled it back. */
   readonly isAsked: boolean;
+  /** A required step that some members have yet to take. A host that is on it offers to stay there. */
+  readonly step?: number | undefined;
 }
 
 /** What a node wants its updater to do for an upgrade. */
@@ -80,6 +82,10 @@ export interface Offer {
   readonly release: number;
   readonly name: string | null;
   readonly notes: string | null;
+  /** Set if the release is a required step. It is the release that the host is on its way to. */
+  readonly target?: number | undefined;
+  /** Whether the release would take the node back. Updaters of 0.3.0 do not say. */
+  readonly isBehind?: boolean | undefined;
   /** The channel that the host would follow; null if it would be pinned. */
   readonly channel: string | null;
   /** Whether that channel or pin differs from the saved one. */
@@ -113,6 +119,7 @@ export const isSelector = record<Selector>({
   release: nullable(textUpTo(80)),
   channel: nullable(textUpTo(80)),
   isAsked: flag,
+  step: optional(count),
 });
 
 export const isNodeState = record<NodeState>({
@@ -150,6 +157,8 @@ export const isOffer = record<Offer>({
   name: nullable(text),
   notes: nullable(textUpTo(MAX_NOTES_LENGTH)),
   channel: nullable(text),
+  target: optional(count),
+  isBehind: optional(flag),
   changesChoice: flag,
   generation: nullable(count),
   changes: list(record<Offer['changes'][number]>({ id: text, from: nullable(text), to: nullable(text) })),

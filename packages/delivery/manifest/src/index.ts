@@ -114,10 +114,11 @@ export {
   type Lineage,
   type RequiredStep,
 } from './releases/lineage.ts';
-export { customerHash, releaseFor, type RolloutHost } from './releases/rollout.ts';
+export { customerHash, hasJoined, releaseFor, type RolloutHost } from './releases/rollout.ts';
 export {
   filesOfRelease,
   indexesIn,
+  lineageOfRole,
   listReleases,
   MIRRORED_RELEASES,
   type ReleaseFile,

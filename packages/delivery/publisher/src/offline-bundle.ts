@@ -28,6 +28,8 @@ export interface BundleRequest extends WantedRelease {
 
 /** An offline bundle that was written. */
 export interface SignedBundle extends PlannedBundle {
+  /** The required steps that precede the release, if there are any. */
+  readonly steps?: readonly number[];
   readonly bytes: number;
   readonly sha512: string;
 }
@@ -45,7 +47,7 @@ export async function makeOfflineBundle(
 ): Promise<SignedBundle> {
   if (!Number.isInteger(days) || days < 1 || days > MAX_PERMIT_DAYS)
     throw new HyperSyncError(codes.invalidUsage, `--days must be from 1 to ${MAX_PERMIT_DAYS}, but it is ${days}.`);
-  const { catalog, manifest, metadata, artifacts } = await readRelease(workspace, tier, wanted);
+  const { catalog, manifest, metadata, steps, ...carried } = await readRelease(workspace, tier, wanted);
   const now = workspace.clock.now();
   const permit: OfflinePermit = {
     _type: 'offline-permit',
@@ -58,10 +60,17 @@ export async function makeOfflineBundle(
   };
   const signed = await signDocument(signablePermit(permit), openKeyring(workspace, passphrase).signersOf('targets'));
   const { release } = manifest.manifest;
-  const contents = { tier, release, artifacts, metadata: new Map([...metadata, [OFFLINE_PERMIT, signed]]) };
+  const contents = { ...carried, tier, release, metadata: new Map([...metadata, [OFFLINE_PERMIT, signed]]) };
   const file = resolve(out ?? `hypersync-${tier}-${release}.tgz`);
   const expires = new Date(permit.expires).toISOString();
-  const planned = { tier, release, file, artifacts: artifacts.length, expires };
+  const planned = {
+    tier,
+    release,
+    file,
+    artifacts: carried.artifacts.length,
+    expires,
+    ...(steps.length > 0 && { steps }),
+  };
   const files = offlineFiles(contents);
   const deferral = deferralOf(workspace);
   if (deferral === undefined) return writeBundle(planned, files);

@@ -4,6 +4,7 @@ import {
   BUNDLE_KINDS,
   bundleExtension,
   filesOfRelease,
+  lineageOfRole,
   listReleases,
   TIERS,
   withShortDigest,
@@ -86,7 +87,7 @@ const TAGS = { stable: 'earlier', candidate: 'candidate' } as const;
 export async function mirroredContent(
   workspace: Workspace,
   state: CatalogState,
-  { snapshot }: TufHeads,
+  { snapshot, tiers }: TufHeads,
 ): Promise<{ artifacts: readonly PublishedArtifact[]; files: ReadonlyMap<string, Uint8Array> }> {
   const source = { tree: workspace.paths.tree, artifacts: [] };
   const files = new Map<string, Uint8Array>();
@@ -99,7 +100,8 @@ export async function mirroredContent(
   for (const tier of TIERS) {
     const index = indexDigestsIn(snapshot)[tier];
     if (index === undefined) continue;
-    for (const entry of (await listReleases(tier, index.sha512, carry)).mirrored) {
+    const lineage = lineageOfRole(tiers.get(tier)?.unrecognizedFields);
+    for (const entry of (await listReleases(tier, index.sha512, carry, lineage)).mirrored) {
       for (const file of filesOfRelease(tier, entry)) await carry(file);
       for (const [name, [version]] of Object.entries(requireRelease(state, entry.number).packages))
         released.add(`${name}@${version}`);

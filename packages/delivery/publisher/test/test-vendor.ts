@@ -55,7 +55,7 @@ export async function makeVendorBox(mechanisms: readonly string[] = CORE): Promi
   const entries = { runtime: 'src/main.ts' };
   const hypersync = {
     kind: 'runtime',
-    capabilities: ['release-index'],
+    capabilities: ['release-index', 'updater'],
     entries,
     selfContained: [],
     interfaceRange: '^1.0.0',

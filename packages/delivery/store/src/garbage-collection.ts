@@ -18,7 +18,7 @@ export interface Collected {
 
 /**
  * Removes all generations except `current`, those in use (attack C07) and `keep` others, then all unreferenced trees.
- * It prefers to keep rollback targets: the newest `sound` generations older than `current`. Generations are removed
+ * It keeps the `preferred` ones first, and then the newest `sound` ones older than `current`. Generations are removed
  * before trees, each in one atomic step, so no visible generation ever lacks a tree.
  */
 export async function collectGarbage(
@@ -26,14 +26,16 @@ export async function collectGarbage(
   locks: LockFiles,
   keep: number,
   sound: (generation: number) => boolean,
+  preferred: readonly number[],
 ): Promise<Collected> {
   const { fs, layout } = context;
   const current = readCurrent(fs, layout);
   const ids = generationIds(fs, layout);
   const isRollbackTarget = (id: number): boolean => (current === null || id < current) && sound(id);
+  const rank = (id: number): number => preferred.toReversed().indexOf(id);
   const others = ids
     .filter((id) => id !== current)
-    .toSorted((a, b) => Number(isRollbackTarget(a)) - Number(isRollbackTarget(b)) || a - b);
+    .toSorted((a, b) => rank(a) - rank(b) || Number(isRollbackTarget(a)) - Number(isRollbackTarget(b)) || a - b);
   const held = others
     .slice(0, Math.max(0, others.length - keep))
     .map((id) => ({ id, release: locks.acquire(layout.use(id), 'exclusive') }));

@@ -152,10 +152,10 @@ export interface WriteSession {
     updates: Omit<InstallerUpdates, 'active'>,
   ): Promise<void>;
   /**
-   * Removes all generations except the current one, those in use and `keep` others (preferring rollback targets), then
-   * all unreferenced trees.
+   * Removes all generations except the current one, those in use and `keep` others (first the `preferred` ones, in
+   * their order), then all unreferenced trees.
    */
-  collectGarbage(keep: number): Promise<Collected>;
+  collectGarbage(keep: number, preferred?: readonly number[]): Promise<Collected>;
 }
 
 export interface StoreOptions {
@@ -289,11 +289,11 @@ function sessionOf(
     stageInstaller: (files, use) => guarded('Writing the installer', () => withStagedInstaller(fs, layout, files, use)),
     selectInstaller: (launcher, updates) =>
       guarded('Switching installers', () => selectInstaller(fs, layout, launcher, updates)),
-    collectGarbage: (keep) => {
+    collectGarbage: (keep, preferred = []) => {
       const sound = (id: number): boolean =>
         readHealth(fs, layout, id).health !== 'unhealthy' && readLock(fs, layout, id, new Map()) !== null;
       return guarded(`Removing unused generations in ${layout.root} (the active one is not affected)`, () =>
-        collectGarbage(context, locks, keep, sound),
+        collectGarbage(context, locks, keep, sound, preferred),
       );
     },
   };

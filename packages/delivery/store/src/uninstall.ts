@@ -20,7 +20,7 @@ const TEMPORARY = /^\.(new|old|gone|removing)-/;
  * starts from a partial installation. The installer and the lock go last, so that an interrupted run can be repeated.
  */
 const ownEntries = (layout: Layout): readonly (readonly [folder: string, names: RegExp])[] => [
-  [layout.root, /^((\.new-\d+-)?choice\.json|current|\.current-new|container-revisions)$/],
+  [layout.root, /^((\.new-\d+-)?(choice|history)\.json|current|\.current-new|container-revisions)$/],
   [layout.journal, /^pending\.json$/],
   [`${layout.root}/updaters`, /^[0-9a-f]{16}\.(json|lock)$/],
   [layout.generations, /^[1-9]\d*(\.health\.json)?$/],

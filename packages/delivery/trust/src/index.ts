@@ -40,3 +40,10 @@ export type { AdditionalBundles, AdditionalEvidence, AdditionalRules, Witnesses 
 export { signable } from './signed-document.ts';
 export type { TierReleases } from './tiers/tier-releases.ts';
 export { storedManifest } from './tiers/stored-manifest.ts';
+export {
+  fetchEarlierReleases,
+  findContents,
+  loadSkippedNotes,
+  unlessAbsent,
+  type SkippedNotes,
+} from './tiers/earlier-releases.ts';

@@ -4,6 +4,7 @@ import {
   parseRevocationList,
   parseSignerPolicy,
   TIERS,
+  type Lineage,
   type RevocationList,
   type SignerPolicy,
   type TierId,
@@ -16,8 +17,14 @@ import { refreshedRules, storedRules, type TopTargets, type WeakerEvidence } fro
 import { readHighWaterMarks, sameKeys, writeHighWaterMarks, type HighWaterMarks } from './high-water-marks.ts';
 import type { MetadataSource, MetadataStore } from './metadata-store.ts';
 import { permittedFetcher, verifyPermit } from './offline-permit.ts';
-import { loadTarget, loadTierManifest, type TierDeps, type VerifiedTierManifest } from './tiers/tier-manifest.ts';
-import { loadReleases, type TierReleases } from './tiers/tier-releases.ts';
+import {
+  loadTarget,
+  loadTierManifest,
+  loadTierRole,
+  type TierDeps,
+  type VerifiedTierManifest,
+} from './tiers/tier-manifest.ts';
+import { lineageIn, loadReleases, type TierReleases } from './tiers/tier-releases.ts';
 import { withTrustError } from './trust-error.ts';
 import { replayRoots, rootsBefore } from './root-chain.ts';
 import { storedFetcher, remoteFetcher } from './metadata-fetcher.ts';
@@ -48,6 +55,8 @@ export interface TrustedCatalog {
    * @throws HS-1209 if the tier is not published, HS-1219 if the metadata is too old, or another HS-12xx code.
    */
   releases?(tier: TierId, options?: { readonly floor?: number }): Promise<TierReleases | null>;
+  /** Returns the lineage in a tier's role, which a source cannot withhold as it can the index. */
+  lineage?(tier: TierId): Promise<Lineage>;
   /**
    * Fetches and verifies `evidence.json`, and returns what a tier demands beyond its manifest. Returns undefined if the
    * vendor has never published the file, or if a stored catalog does not include it.
@@ -190,6 +199,7 @@ async function catalogOf(deps: CatalogDeps): Promise<TrustedCatalog> {
     tiers: TIERS.filter((tier) => Object.hasOwn(roles, `tier-${tier}`)),
     tierManifest: (tier, options) => loadTierManifest(deps, tier, options?.floor ?? 0),
     releases: (tier, options) => loadReleases(deps, tier, options?.floor ?? 0),
+    lineage: async (tier) => lineageIn(await loadTierRole(deps, tier)),
     additionalRules: (tier, options) => deps.additionalRules(top, tier, options?.weaker ?? 'refuse'),
     target: async (name, maxBytes) =>
       top.has(name) ? loadTarget(targets, name, name, maxBytes, { ...fetcher, keep: async () => {} }, new Map()) : null,

@@ -1,6 +1,6 @@
 import type { Offer } from '@hypersync/base/updater';
 import { expect, it } from 'vitest';
-import { planOf, selectorOf, upgradeFrom } from '../src/upgrade/plan.ts';
+import { collectAnswers, planOf, selectorOf, upgradeFrom, type Answer } from '../src/upgrade/plan.ts';
 import type { ClusterView } from '../src/upgrade/turn.ts';
 
 const CLUSTER: ClusterView = {
@@ -52,4 +52,30 @@ it('records which members do not run the release at the start', () => {
   const members = [member('a', 2), member('b', 3)];
   const plan = { ...planOf(new Map(), CLUSTER, 'raft'), release: 3, members, isPending: true, problems: [] };
   expect(upgradeFrom(plan, { by: 'admin' }, { number: 1, cluster: '', startedAt: 0 }).outdated).toEqual(['a']);
+});
+
+function answerOf(running: number, offered: Pick<Offer, 'release' | 'target' | 'isBehind'>): Answer {
+  const about = { name: null, notes: null, channel: 'stable', changesChoice: false, generation: null };
+  const offer = { ...about, changes: [], recalls: [], warnings: [], ...offered };
+  return { offer, problem: null, running: { generation: 1, release: running } };
+}
+
+it('goes by the numbers only for an updater that does not say whether a release is behind', () => {
+  const offers = [{ release: 4, isBehind: false }, { release: 6, isBehind: true }, { release: 4 }];
+  const plans = offers.map((offer) => planOf(new Map([['a', answerOf(5, offer)]]), CLUSTER, 'raft'));
+  expect(plans.map(({ isBehind = false }) => isBehind)).toEqual([false, true, true]);
+});
+
+it('keeps a member on a required step until the others have passed it', async () => {
+  const toStep = { release: 2, target: 3 };
+  const answers = await collectAnswers(
+    selectorOf({}),
+    async ({ step }) =>
+      new Map([
+        ['a', answerOf(2, step === 2 ? toStep : { release: 3 })],
+        ['b', answerOf(1, toStep)],
+      ]),
+  );
+  const cluster = { ...CLUSTER, members: ['a', 'b'], up: ['a', 'b'] };
+  expect(planOf(answers, cluster, 'raft')).toMatchObject({ ...toStep, problems: [] });
 });

@@ -63,7 +63,7 @@ export const INSTALLER_ERRORS = {
   'HS-1609': {
     title: 'Self-test timed out',
     cause: 'The installed runtime did not finish its self-test within the timeout.',
-    hint: 'If this happened during an installation, the previous generation was restored. On a slow machine, raise --self-test-timeout SECONDS.',
+    hint: 'If this happened during an installation, the previous generation was restored. On a slow machine, raise --self-test-timeout SECONDS, and ask for the release again with --channel or --release.',
     exit: 83,
     http: 504,
   },
@@ -77,7 +77,7 @@ export const INSTALLER_ERRORS = {
   },
   'HS-1611': {
     title: 'No generation to roll back to',
-    cause: 'There is no earlier generation that passed its self-test.',
+    cause: 'There is no earlier generation that ran something different, passed its self-test and was not rolled back.',
     hint: 'Run hyper-install generations to list the generations, then choose one with hyper-install rollback --to N.',
     exit: 78,
     http: 404,
@@ -120,6 +120,13 @@ export const INSTALLER_ERRORS = {
     exit: 78,
     http: 500,
   },
+  'HS-1624': {
+    title: 'Required release would be skipped',
+    cause: 'The vendor requires hosts to run another release before the one that was chosen.',
+    hint: 'Install the release that the message names, restart the nodes with it, and then upgrade again.',
+    exit: 78,
+    http: 409,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -140,4 +147,5 @@ export const INSTALLER_CODES = {
   installedVersionChanged: 'HS-1614',
   invalidOfflineBundle: 'HS-1615',
   unsupportedPlatform: 'HS-1620',
+  stepRequired: 'HS-1624',
 } as const satisfies Record<string, keyof typeof INSTALLER_ERRORS>;

@@ -76,6 +76,7 @@ export function planText(plan: UpgradePlan): string {
     release === null
       ? 'No host could tell which release it is offered.'
       : `Upgrade to ${releaseText(plan)}. ${afterwards}`,
+    ...(plan.target === undefined ? [] : [`This is a required step on the way to release ${plan.target}.`]),
     ...(notes === null ? [] : [notes]),
     ...(recall === null ? [] : [recall]),
     '',

@@ -63,7 +63,24 @@ export async function upgrade(context: Context, flags: UpgradeFlags): Promise<nu
     const started = await start(watcher, authorizers, status, { ...target, ...options, expected: plan.release });
     return watcher.follow(started);
   });
-  return finish(context, { status: last, plan, error: failureOf(last) }, statusText(last));
+  const error = failureOf(last);
+  const lines = [statusText(last)];
+  if (error === null && plan.target !== undefined) {
+    const { config, api, tokenFile, cert, key, ca, partial } = flags;
+    const again = shellCommand(command.words, {
+      config,
+      api,
+      tokenFile,
+      cert,
+      key,
+      ca,
+      partial,
+      ...command.flags,
+      yes: flags.yes,
+    });
+    lines.push(`This was a required step, so release ${plan.target} is not installed yet. To go on, run: ${again}`);
+  }
+  return finish(context, { status: last, plan, error }, lines.join('\n'));
 }
 
 /** Shows the latest upgrade and the release of each member. Exits with 0 whatever the state of that upgrade. */

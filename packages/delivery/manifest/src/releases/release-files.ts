@@ -1,6 +1,7 @@
 /** @file Walks the files of a tier's releases for programs that copy or check a tree. It verifies no signature. */
 import { LIMITS, parseJson, type JsonObject } from '@hypersync/base';
 import { TIERS, type TierId } from '../tier.ts';
+import { isLineage, LINEAGE_FIELD, SINGLE_LINE, type Lineage } from './lineage.ts';
 import {
   checkReleaseIndex,
   parseReleasePage,
@@ -23,7 +24,7 @@ export interface ReleaseListing {
   readonly lists: readonly ReleaseFile[];
   /** All releases, oldest first. */
   readonly releases: readonly ReleaseEntry[];
-  /** The releases that an npm mirror carries: those of the channels, and the newest that can be installed. */
+  /** The releases that an npm mirror carries: those of the channels and the required steps, and the newest that can be installed. */
   readonly mirrored: readonly ReleaseEntry[];
 }
 
@@ -43,8 +44,19 @@ export function indexesIn(snapshot: Uint8Array): ReadonlyMap<TierId, string> {
   );
 }
 
+/** Returns the lineage in the signed part of a tier's role. */
+export function lineageOfRole(signed: Readonly<Record<string, unknown>> | undefined): Lineage {
+  const lineage = signed?.[LINEAGE_FIELD];
+  return isLineage(lineage) ? lineage : SINGLE_LINE;
+}
+
 /** Reads a tier's index and its pages. */
-export async function listReleases(tier: TierId, sha512: string, read: ReadReleaseFile): Promise<ReleaseListing> {
+export async function listReleases(
+  tier: TierId,
+  sha512: string,
+  read: ReadReleaseFile,
+  { steps }: Lineage = SINGLE_LINE,
+): Promise<ReleaseListing> {
   const head = { path: RELEASE_PATHS.index(tier, sha512), sha512 };
   const { signed } = parseJson(await read(head), limitsOf(head.path)) as JsonObject;
   const index = checkReleaseIndex(signed, head.path);
@@ -56,6 +68,7 @@ export async function listReleases(tier: TierId, sha512: string, read: ReadRelea
   for (const page of pages) releases.push(...parseReleasePage(await read(page), page.path).releases);
   const newest = releases.filter(({ state }) => state === 'available').slice(-MIRRORED_RELEASES);
   const numbers = new Set([...index.current, ...newest].map(({ number }) => number));
+  for (const { install } of steps) numbers.add(install);
   return { lists: [head, ...pages], releases, mirrored: releases.filter(({ number }) => numbers.has(number)) };
 }
 

@@ -21,8 +21,12 @@ export function customerHash(salt: string, customer: string): string {
 export function releaseFor({ release, rollout }: Channel, host: RolloutHost): number {
   if (rollout === null) return release;
   // Only aborting a rollout takes the release away from a host that has it.
-  const hasJoined = [...rollout.earlier, rollout.release].some((number) => number === host.installed);
-  return hasJoined || (!rollout.paused && includes(rollout, host)) ? rollout.release : release;
+  return hasJoined(rollout, host.installed) || (!rollout.paused && includes(rollout, host)) ? rollout.release : release;
+}
+
+/** Whether a release is the one that is being rolled out, or one that it has replaced. */
+export function hasJoined({ release, earlier }: Rollout, installed: number | null): boolean {
+  return [...earlier, release].some((number) => number === installed);
 }
 
 function includes(rollout: Rollout, { customer, installation }: RolloutHost): boolean {

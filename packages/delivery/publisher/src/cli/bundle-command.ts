@@ -39,13 +39,17 @@ export function addBundleCommand(program: Command, add: AddCommand): void {
 
 /** Prints a bundle that was written. */
 export function reportBundle(context: CommandContext, bundle: SignedBundle): void {
-  const { tier, release, artifacts, file, expires } = bundle;
+  const { tier, release, artifacts, file, expires, steps = [] } = bundle;
   const license = tier === TIERS[0] ? '' : ' --license FILE';
   context.console.result(
     { kind: 'bundle', ...bundle },
     [
       `Wrote ${tierName(tier)} release ${release} (${artifacts - 1} plugins and the runtime) to ${file}.`,
       `The bundle expires on ${expires.slice(0, 10)}. To install it, run: hyper-install --tier ${tier} --offline ${file}${license}`,
+      ...steps.map(
+        (step) =>
+          `A host that has not passed the required release ${step} first needs a bundle made with --release ${step}.`,
+      ),
     ].join('\n'),
   );
 }

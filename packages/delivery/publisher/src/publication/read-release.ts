@@ -10,6 +10,7 @@ import {
   type TierId,
 } from '@hypersync/manifest';
 import {
+  fetchEarlierReleases,
   memoryMetadataStore,
   openTrustedCatalog,
   verifyArtifact,
@@ -37,7 +38,9 @@ export interface WantedRelease {
 }
 
 /** One tier of a release, with everything that a host needs to install it. */
-export interface VerifiedRelease extends Pick<OfflineContents, 'metadata' | 'artifacts'> {
+export interface VerifiedRelease extends Pick<OfflineContents, 'metadata' | 'earlier' | 'artifacts'> {
+  /** The required steps that precede it. */
+  readonly steps: readonly number[];
   readonly catalog: TrustedCatalog;
   readonly manifest: VerifiedTierManifest;
 }
@@ -57,10 +60,10 @@ export async function readRelease(
       });
     requirePublished(readHeads(tree));
     const anchor = anchorFrom(tree, workspace, 1, 0);
-    const metadata = new Map<string, Uint8Array>();
+    const fetched = new Map<string, Uint8Array>();
     const fetch = async (path: string, maxBytes: number): Promise<Uint8Array | null> => {
       const bytes = readBounded(join(tree, 'tuf', path), maxBytes);
-      if (bytes !== null) metadata.set(path, bytes);
+      if (bytes !== null) fetched.set(path, bytes);
       return bytes;
     };
     // The anchor is not fetched, but a generation stores every root.
@@ -69,7 +72,11 @@ export async function readRelease(
     const catalog = await openTrustedCatalog({ anchor, source: { fetch }, store: memoryMetadataStore(), clock });
     const manifest = await wantedManifest(catalog, tier, wanted);
     const additional = await catalog.additionalRules?.(tier);
-    return { catalog, manifest, metadata, artifacts: readArtifacts(workspace, catalog, manifest, additional) };
+    const artifacts = readArtifacts(workspace, catalog, manifest, additional);
+    const metadata = new Map(fetched);
+    const releases = await catalog.releases?.(tier);
+    const steps = releases == null ? [] : await fetchEarlierReleases(releases, manifest.manifest.release);
+    return { catalog, manifest, metadata, earlier: fetched, artifacts, steps };
   } catch (cause) {
     if (!(cause instanceof HyperSyncError) || cause.code !== codes.metadataExpired) throw cause;
     throw new HyperSyncError(cause.code, cause.message, { hint: RENEW_FIRST, details: cause.details, cause });

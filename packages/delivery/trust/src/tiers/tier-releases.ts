@@ -7,6 +7,7 @@ import {
   LINEAGE_FIELD,
   pageOf,
   parseReleasePage,
+  parseTierManifest,
   RELEASE_PATHS,
   releaseNumberIn,
   SINGLE_LINE,
@@ -16,6 +17,7 @@ import {
   type ReleaseEntry,
   type ReleaseIndex,
   type TierId,
+  type TierManifest,
 } from '@hypersync/manifest';
 import { isCounter } from '../high-water-marks.ts';
 import { parseSignedDocument } from '../signed-document.ts';
@@ -43,6 +45,8 @@ export interface TierReleases {
   all(): Promise<readonly ReleaseEntry[]>;
   /** Fetches and verifies the manifest of a release that `find` or `all` has returned. */
   manifest(release: ReleaseEntry): Promise<VerifiedTierManifest>;
+  /** Reads a manifest for comparison only. Unlike `manifest`, it adds nothing to the files of the catalog. */
+  preview?(release: ReleaseEntry): Promise<TierManifest>;
   notes(release: ReleaseEntry): Promise<string | null>;
 }
 
@@ -75,11 +79,12 @@ export async function loadReleases(deps: TierDeps, tier: TierId, floor: number):
       return entries;
     },
     manifest: (release) => loadManifest(loaded, release.number),
+    preview: (release) => previewManifest(loaded, release),
     notes: (release) => loadNotes(loaded, release),
   };
 }
 
-function lineageIn({ name, document }: TierRole): Lineage {
+export function lineageIn({ name, document }: TierRole): Lineage {
   const lineage: unknown = document.signed.unrecognizedFields[LINEAGE_FIELD] ?? SINGLE_LINE;
   if (isLineage(lineage)) return lineage;
   throw malformed(`${name}.json`, `has an invalid field "${LINEAGE_FIELD}"`);
@@ -180,6 +185,13 @@ async function loadManifest(loaded: Loaded, number: number): Promise<VerifiedTie
     throw malformed(name, `is the manifest of release ${verified.manifest.release}, not of ${number}`);
   await keep(deps, name, bytes);
   return verified;
+}
+
+async function previewManifest({ deps, index }: Loaded, { number, manifest }: ReleaseEntry): Promise<TierManifest> {
+  const { tier, channels } = index;
+  const name = number === channels[STABLE]?.release ? `${tier}.manifest.json` : indexedManifestName(tier);
+  const bytes = await fetchFile(deps, name, RELEASE_PATHS.manifest(tier, manifest.sha512), manifest);
+  return withTrustError(codes.malformedMetadata, name, () => parseTierManifest(bytes, name));
 }
 
 async function loadNotes({ deps, index: { tier } }: Loaded, { notes }: ReleaseEntry): Promise<string | null> {

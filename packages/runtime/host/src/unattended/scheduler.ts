@@ -236,7 +236,7 @@ function isOutdated(last: Planned, next: Planned): boolean {
 /** Returns why a plan is not carried out without an operator, or null if it is. */
 function findObjection(
   { channel, allowDowntime }: UpgradePolicy,
-  { release, members, problems, recall, needsDowntime }: UpgradePlan,
+  { release, members, problems, recall, needsDowntime, isBehind }: UpgradePlan,
   last: UpgradeProgress | null,
 ): Hold | null {
   if (problems.length > 0) {
@@ -254,7 +254,7 @@ function findObjection(
   }
   if (last?.release === release && (last.state === 'rolled-back' || last.state === 'stopped'))
     return problem(`The upgrade to release ${release} ended as ${last.state}, and is not tried again.`);
-  if (recall === null && members.some(({ from }) => from !== null && from > release))
+  if (recall === null && isBehind === true)
     return problem(`Release ${release} of channel "${channel}" is older than one that the cluster runs.`);
   if (needsDowntime && !allowDowntime)
     return blocker('The cluster would lose its quorum while a member restarts, and the policy allows no downtime.');

@@ -66,6 +66,10 @@ export interface UpgradePlan {
   readonly release: number | null;
   readonly name: string | null;
   readonly notes: string | null;
+  /** Set if the release is a required step. It is the release that the cluster is on its way to. */
+  readonly target?: number;
+  /** Set if the release would take a member back, whatever its number is. */
+  readonly isBehind?: boolean;
   /** The channel that the hosts will follow; null if they will be pinned. */
   readonly channel: string | null;
   /** In the order of their restarts. */

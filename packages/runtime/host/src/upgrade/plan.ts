@@ -39,6 +39,8 @@ export function planOf(answers: ReadonlyMap<NodeId, Answer>, cluster: ClusterVie
     release: first?.release ?? null,
     name: first?.name ?? null,
     notes: offers.find(({ notes }) => notes !== null)?.notes ?? null,
+    ...(first?.target !== undefined && { target: first.target }),
+    ...([...answers.values()].some(goesBack) && { isBehind: true }),
     channel: first?.channel ?? null,
     members,
     isPending: members.some(({ restarts }) => restarts) || offers.some(({ changesChoice }) => changesChoice),
@@ -50,6 +52,32 @@ export function planOf(answers: ReadonlyMap<NodeId, Answer>, cluster: ClusterVie
       ...removalProblem(offers, mechanism),
     ],
   };
+}
+
+/** An updater of 0.3.0 knows no lineage, so for its host the numbers are all that there is to go by. */
+function goesBack({ offer, running }: Answer): boolean {
+  return offer !== null && (offer.isBehind ?? (running !== null && running.release > offer.release));
+}
+
+/**
+ * Asks every host what it would install. If only some have a required step before them, it asks the others to wait on
+ * that step, so that all members pass it before any goes beyond it.
+ */
+export async function collectAnswers(
+  selector: Selector,
+  askAll: (selector: Selector) => Promise<ReadonlyMap<NodeId, Answer>>,
+): Promise<ReadonlyMap<NodeId, Answer>> {
+  const answers = await askAll(selector);
+  if (disagreement(answers).length === 0) return answers;
+  for (const step of stepsIn(answers)) {
+    const atStep = await askAll({ ...selector, step });
+    if (disagreement(atStep).length === 0) return atStep;
+  }
+  return answers;
+}
+
+function stepsIn(answers: ReadonlyMap<NodeId, Answer>): ReadonlySet<number> {
+  return new Set([...answers.values()].flatMap(({ offer }) => (offer?.target === undefined ? [] : [offer.release])));
 }
 
 /**
@@ -103,7 +131,12 @@ function disagreement(answers: ReadonlyMap<NodeId, Answer>): readonly string[] {
   const groups = [...Map.groupBy(offered, ([, { release }]) => release)];
   if (groups.length < 2) return [];
   const list = groups.map(([release, hosts]) => `release ${release} to ${quoted(hosts.map(([id]) => id))}`).join('; ');
-  return [`The hosts are offered different releases: ${list}. Choose one with --release or --channel.`];
+  const steps = [...stepsIn(answers)].join(' and ');
+  const advice =
+    steps === ''
+      ? 'Choose one with --release or --channel.'
+      : `Every member must first pass the required release ${steps}. Choose it with --release, or install it by hand on the hosts that lack it.`;
+  return [`The hosts are offered different releases: ${list}. ${advice}`];
 }
 
 /** Returns the settings of a request with their defaults. @throws HS-1002 if one is out of range. */

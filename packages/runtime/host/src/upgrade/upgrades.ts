@@ -8,7 +8,7 @@ import type { UpgradePlan, UpgradeProgress, UpgradeRequest, Upgrades, UpgradeSta
 import { UpgradeExchange } from './exchange.ts';
 import { UpgradeMember, type MemberDeps } from './member.ts';
 import { abortReason, stopped, stoppedInPlace, UNATTENDED, type Part, type Upgrade } from './part.ts';
-import { planOf, selectorOf, settingsOf, upgradeFrom, type Answer } from './plan.ts';
+import { collectAnswers, planOf, selectorOf, settingsOf, upgradeFrom, type Answer } from './plan.ts';
 import type { ClusterView } from './turn.ts';
 import type { UpdaterLink } from './updater-link.ts';
 
@@ -57,15 +57,18 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
   }
 
   async plan(target: UpgradeTarget): Promise<UpgradePlan> {
-    const selector = selectorOf(target);
+    const wanted = selectorOf(target);
     const { self, mechanism } = this.#deps;
-    const ask = async (id: NodeId): Promise<readonly [NodeId, Answer]> => {
+    const ask = async (id: NodeId, selector: Selector): Promise<readonly [NodeId, Answer]> => {
       if (id === self) return [id, await this.#answer(selector)];
       const [answer] = await Promise.all([this.#exchange.ask(id, selector), this.#exchange.sync(id)]);
       return [id, answer];
     };
     this.requireIdle();
-    const answers = new Map(await Promise.all(this.#cluster().members.map(ask)));
+    const answers = await collectAnswers(
+      wanted,
+      async (selector) => new Map(await Promise.all(this.#cluster().members.map((id) => ask(id, selector)))),
+    );
     await this.#outwaitRenewal();
     this.requireIdle();
     return planOf(answers, this.#cluster(), mechanism());

@@ -121,7 +121,7 @@ it.each<[Partial<UpgradePlan>, RegExp]>([
   [{ release: null }, /^warn .*No host can tell/],
   [{ members: [{ id: 'n1', from: 7, changes: [], restarts: false, warnings: [] }] }, /^info .*changes nothing/],
   [{ members: [], recall: RECALL }, /^warn .*does not resolve this recall/],
-  [{ release: 6 }, /^warn .*is older/],
+  [{ release: 9, isBehind: true }, /^warn .*is older/],
   [{ needsDowntime: true }, /^warn .*allows no downtime/],
 ])('declines the plan %j, says so once, and plans every ten minutes', async (plan, message) => {
   const scene = new Scene(OPENS);

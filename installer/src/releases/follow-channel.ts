@@ -1,0 +1,131 @@
+/** @file Finds the release for a host that is not pinned, from its channel, its bundle and what it has declined. */
+import { codes, HyperSyncError } from '@hypersync/base';
+import { hasJoined, releaseFor, type Channel, type LockFile } from '@hypersync/manifest';
+import { findContents, unlessAbsent, type TierReleases } from '@hypersync/trust';
+import { isBehind } from './direction.ts';
+import { contentsOf } from './generation.ts';
+import { describeDecline, type Decline } from './history.ts';
+import { installationId } from './installation-id.ts';
+import { upgradeCommand, type Situation } from './situation.ts';
+import { describeRecall, findNextStep, openSteps } from './steps.ts';
+
+export type Course =
+  | { readonly kind: 'move'; readonly target: number | string; readonly warnings: readonly string[] }
+  | { readonly kind: 'stay'; readonly lock: LockFile; readonly reason: string };
+
+export async function followChannel(situation: Situation, releases: TierReleases): Promise<Course> {
+  const { choice, bundled, lock, tier } = situation;
+  const { channels } = releases.index;
+  const channel = Object.hasOwn(channels, choice.channel) ? channels[choice.channel] : undefined;
+  if (channel === undefined) throw noChannel(choice.channel, Object.keys(channels));
+  const isInRollout = await hasRolloutRelease(situation, releases, channel);
+  const own =
+    channel.rollout !== null && isInRollout ? channel.rollout.release : await channelRelease(situation, channel);
+
+  let target = own;
+  if (bundled !== null && bundled !== own) {
+    const objection = rolloutObjection(situation, channel, bundled, isInRollout);
+    if (objection !== null && lock?.tier === tier) return { kind: 'stay', lock, reason: objection };
+    if (objection === null && (await leadsForward(situation, releases, bundled, own))) target = bundled;
+  }
+  const reason = await findObjection(situation, releases, target);
+  if (reason !== null && lock?.tier === tier) return { kind: 'stay', lock, reason };
+  const warnings =
+    target === own ? [] : [`the bundle holds release ${target}, but the channel ${choice.channel} has release ${own}`];
+  return { kind: 'move', target, warnings };
+}
+
+/** Whether the host has the release that is being rolled out, under any number. */
+async function hasRolloutRelease(
+  { context, lock }: Situation,
+  releases: TierReleases,
+  { release, rollout }: Channel,
+): Promise<boolean> {
+  if (rollout === null || lock === null || lock.manifest.release === release) return false;
+  if (hasJoined(rollout, lock.manifest.release)) return true;
+  const contents = contentsOf(context, lock);
+  if (contents === null || contents !== (await findContents(releases, rollout.release))) return false;
+  return contents !== (await findContents(releases, release));
+}
+
+async function channelRelease({ license, metadata, wanted }: Situation, channel: Channel): Promise<number> {
+  const host = { customer: license?.customer ?? null, installation: null, installed: null };
+  if (channel.rollout === null || license !== null || metadata === null) return releaseFor(channel, host);
+  const installation = await installationId(metadata);
+  // A plan for an empty root was made with an ID that was not kept, so the plan's own result stands.
+  if (installation?.isNew === true && wanted.planned !== undefined)
+    return releaseFor(channel, { ...host, installed: wanted.planned });
+  return releaseFor(channel, { ...host, installation: installation?.id ?? null });
+}
+
+/** A bundle takes no host out of an open rollout, and none into a paused one. */
+function rolloutObjection(
+  situation: Situation,
+  { release, rollout }: Channel,
+  bundled: number,
+  isInRollout: boolean,
+): string | null {
+  if (rollout === null) return null;
+  if (isInRollout && bundled === release)
+    return `the bundle holds release ${bundled}, but this host is part of the rollout of release ${rollout.release} and keeps what it has; its bundles are made with --release ${rollout.release}`;
+  if (isInRollout || !rollout.paused || !hasJoined(rollout, bundled)) return null;
+  return `the bundle holds release ${bundled}, whose rollout the vendor has paused; to take it anyway, run: ${upgradeCommand(situation, '--release', bundled)}`;
+}
+
+/** The label of a bundle is unsigned, so it cannot take a host back unless the operator names the release. */
+async function leadsForward(
+  situation: Situation,
+  releases: TierReleases,
+  bundled: number,
+  own: number,
+): Promise<boolean> {
+  if (situation.start === null || openSteps(situation, own).some(({ install }) => install === bundled)) return true;
+  const entry = await releases.find(bundled);
+  const manifest = entry && (await unlessAbsent(releases.preview?.(entry)));
+  return manifest !== null && !(await isBehind(situation, releases, manifest));
+}
+
+/** Says why the host stays where it is, because of the target or of the next step towards it. */
+async function findObjection(situation: Situation, releases: TierReleases, target: number): Promise<string | null> {
+  const explainIfDeclined = async (release: number): Promise<string | null> => {
+    if (!heedsDeclines(situation, target)) return null;
+    const original = (await releases.find(release))?.copyOf ?? release;
+    const decline = findDecline(situation, [release, original], await findContents(releases, release));
+    return decline && explainDecline(situation, release, decline);
+  };
+  const ofTarget = await explainIfDeclined(target);
+  if (ofTarget !== null) return ofTarget;
+  const step = await findNextStep(situation, releases, target);
+  if (step === null) return null;
+  const ofStep = (await describeRecall(situation, releases, step)) ?? (await explainIfDeclined(step.number));
+  return ofStep && `release ${target} waits until the vendor corrects a required step: ${ofStep}`;
+}
+
+/** Whether a release is left alone if the host has declined it, because nobody has asked for it. */
+export function heedsDeclines({ declined, wanted, lock, tier }: Situation, release: number): boolean {
+  if (declined.length === 0 || lock?.tier !== tier || lock.manifest.release === release) return false;
+  return wanted.isAsked !== true && wanted.planned !== release;
+}
+
+/** Finds the decline of a release by its contents, or by one of its numbers where the contents are unknown. */
+export function findDecline(
+  { declined }: Situation,
+  numbers: readonly number[],
+  contents: string | null,
+): Decline | null {
+  const matches = (decline: Decline): boolean =>
+    contents === null || decline.contents === null ? numbers.includes(decline.release) : decline.contents === contents;
+  return declined.findLast(matches) ?? null;
+}
+
+export function explainDecline(situation: Situation, release: number, decline: Decline): string {
+  const twin = decline.release === release ? '' : `, or release ${decline.release} with the same contents,`;
+  const command = upgradeCommand(situation, '--channel', situation.choice.channel);
+  return `release ${release}${twin} ${describeDecline(decline)}, so it is not offered; to take it, run ${command}`;
+}
+
+export function noChannel(name: string, known: readonly string[]): HyperSyncError {
+  return new HyperSyncError(codes.channelNotFound, `The vendor has no channel ${JSON.stringify(name.slice(0, 40))}.`, {
+    hint: `Choose one with --channel: ${known.join(', ')}.`,
+  });
+}

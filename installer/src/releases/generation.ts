@@ -1,0 +1,56 @@
+/** @file Reads which release a generation holds. */
+import { LIMITS, sha512Hex } from '@hypersync/base';
+import { contentDigest, parseTierManifest, type LockFile } from '@hypersync/manifest';
+import { openStoredCatalog, type TrustedCatalog } from '@hypersync/trust';
+import { anchorOf, type Context } from '../context.ts';
+
+export type Place = Pick<Context, 'environment' | 'store'>;
+
+/** Returns the lock file of a generation, by default of the active one, or null if it is missing or damaged. */
+export function findLock({ store }: Place, generation?: number | null): LockFile | null {
+  const { current, generations } = store.state();
+  const wanted = generation === undefined ? current : generation;
+  return generations.find(({ id }) => id === wanted)?.lock ?? null;
+}
+
+/** Returns the content digest of a generation's release, or null if its records are damaged. */
+export function contentsOf({ environment, store }: Place, lock: LockFile | null): string | null {
+  if (lock === null) return null;
+  const path = `${store.root}/generations/${lock.generation}/manifest.json`;
+  try {
+    const bytes = environment.fs.readFile(path, LIMITS.manifestBytes);
+    return sha512Hex(bytes) === lock.manifest.sha512 ? contentDigest(parseTierManifest(bytes, path)) : null;
+  } catch {
+    // Verification reports the damage, which must not keep the host from being repaired or rolled back.
+    return null;
+  }
+}
+
+/** Whether all of `stable` had a generation's release when it was written. Others are stored through the index. */
+export function wasStable({ environment, store }: Place, { generation, tier }: LockFile): boolean {
+  return environment.fs.stat(`${store.root}/generations/${generation}/metadata/${tier}.release.json`) === null;
+}
+
+/** Verifies the metadata that a generation stores. */
+export async function openGenerationCatalog(
+  place: Place,
+  { generation }: LockFile,
+): Promise<{ readonly catalog: TrustedCatalog; readonly files: ReadonlyMap<string, Uint8Array> }> {
+  const { fs } = place.environment;
+  const folder = `${place.store.root}/generations/${generation}/metadata`;
+  const files = new Map(
+    fs.readDirectory(folder).map((name) => [name, fs.readFile(`${folder}/${name}`, LIMITS.tufTargetsBytes)]),
+  );
+  return { catalog: await openStoredCatalog({ anchor: { ...anchorOf(place), floor: 0 }, files }), files };
+}
+
+/** Returns the name of a generation's release, or null if it has none or the generation stores no intact index. */
+export async function findReleaseName(place: Place, lock: LockFile): Promise<string | null> {
+  try {
+    const { catalog } = await openGenerationCatalog(place, lock);
+    const releases = await catalog.releases?.(lock.tier);
+    return (await releases?.find(lock.manifest.release))?.name ?? null;
+  } catch {
+    return null;
+  }
+}

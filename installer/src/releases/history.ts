@@ -1,0 +1,124 @@
+/**
+ * @file What this host has gone back from, in `<root>/history.json`. The choice also lists the numbers of the latest
+ * declined releases, for installers of 0.3.0, but their limit on its size leaves no room for digests.
+ */
+import { errorFrom, parseJson } from '@hypersync/base';
+import * as shape from '@hypersync/base/shape';
+import type { LockFile } from '@hypersync/manifest';
+import { fileMetadataStore } from '@hypersync/store';
+import type { Context } from '../context.ts';
+import { afterRollback, intactChoice, withChoice } from './choice.ts';
+import { contentsOf, findLock, type Place } from './generation.ts';
+
+/** A release that is not installed again unless the operator asks for it. */
+export interface Decline {
+  /** The number that it had on this host. */
+  readonly release: number;
+  /** Its content digest, or null if only the number is known. */
+  readonly contents: string | null;
+  readonly reason: 'rolled-back' | 'self-test-failed';
+}
+
+export interface History {
+  readonly declined: readonly Decline[];
+  /** The generations that a rollback has left or passed over. */
+  readonly abandoned: readonly number[];
+}
+
+const FILE = 'history.json';
+/** Enough for more than 100,000 releases. */
+const MAX_BYTES = 16 * 2 ** 20;
+const EMPTY: History = { declined: [], abandoned: [] };
+
+const isHistory = shape.record<History>({
+  declined: shape.list(
+    shape.record<Decline>({
+      release: shape.count,
+      contents: shape.nullable(shape.text),
+      reason: shape.oneOf('rolled-back', 'self-test-failed'),
+    }),
+  ),
+  abandoned: shape.list(shape.count),
+});
+
+/** Reads the history, and adds the releases that only the choice declines. What is active is never declined. */
+export function readHistory(place: Place): History {
+  const stored = readStored(place);
+  const { current, generations } = place.store.state();
+  const byNumber = (intactChoice(place)?.declined ?? [])
+    .filter((number) => !stored.declined.some(({ release }) => release === number))
+    .map((release): Decline => {
+      const lock = generations.findLast((one) => one.lock?.manifest.release === release)?.lock ?? null;
+      return { release, contents: contentsOf(place, lock), reason: 'rolled-back' };
+    });
+  const declined = [...stored.declined, ...byNumber];
+  const active = declined.length === 0 ? null : contentsOf(place, findLock(place));
+  return {
+    declined: declined.filter(({ contents }) => contents === null || contents !== active),
+    abandoned: stored.abandoned.filter((id) => id !== current && generations.some((one) => one.id === id)),
+  };
+}
+
+/** If the file is missing or damaged, the numbers in the choice still hold. */
+function readStored({ environment: { fs }, store }: Place): History {
+  const path = `${store.root}/${FILE}`;
+  try {
+    const value: unknown = parseJson(fs.readFile(path, MAX_BYTES), { maxBytes: MAX_BYTES, maxDepth: 8, source: path });
+    return isHistory(value) ? value : EMPTY;
+  } catch {
+    return EMPTY;
+  }
+}
+
+export function declineOf(place: Place, lock: LockFile, reason: Decline['reason']): Decline {
+  return { release: lock.manifest.release, contents: contentsOf(place, lock), reason };
+}
+
+export function describeDecline({ reason }: Decline): string {
+  return reason === 'rolled-back' ? 'was rolled back on this host' : 'failed its self-test on this host';
+}
+
+/**
+ * Brings the history up to date with the active generation, and adds to it. The caller holds the installation lock. A
+ * failure is only a warning, because the switch has already happened.
+ */
+export async function updateHistory(context: Context, added: Partial<History> = {}): Promise<void> {
+  const { environment, store, report } = context;
+  const known = readHistory(context);
+  const active = contentsOf(context, findLock(context));
+  const declined = [...known.declined, ...(added.declined ?? [])]
+    .filter(({ contents }) => contents !== null && contents !== active)
+    .map((decline) => [`${decline.release} ${decline.contents}`, decline] as const);
+  const abandoned = [...new Set([...known.abandoned, ...(added.abandoned ?? [])])];
+  const history = { schemaVersion: 1, kind: 'history', declined: [...new Map(declined).values()], abandoned };
+  try {
+    if (declined.length + abandoned.length === 0 && environment.fs.stat(`${store.root}/${FILE}`) === null) return;
+    await fileMetadataStore(store.root, environment.fs).write(FILE, shape.encode(history));
+  } catch (thrown) {
+    report.progress({
+      event: 'warning',
+      message: `could not save the declined releases: ${errorFrom(thrown).message}`,
+    });
+  }
+}
+
+/** Declines a release of the installed tier that is not active. The caller holds the installation lock. */
+export async function declineRelease(context: Context, decline: Decline): Promise<void> {
+  const active = findLock(context);
+  if (active === null || decline.contents === contentsOf(context, active)) return;
+  await updateHistory(context, { declined: [decline] });
+  const choice = intactChoice(context);
+  if (choice === null) return;
+  const { declined } = afterRollback(choice, { from: decline.release, to: active.manifest.release });
+  await withChoice(context, { ...choice, declined }, async () => {});
+}
+
+/** Removes the releases with these contents from the declined numbers of a choice. */
+export function withoutContents(
+  numbers: readonly number[],
+  declined: readonly Decline[],
+  contents: string | null,
+): readonly number[] {
+  const accepted = declined.filter((decline) => contents !== null && decline.contents === contents);
+  return numbers.filter((number) => !accepted.some(({ release }) => release === number));
+}

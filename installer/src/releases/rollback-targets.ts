@@ -1,0 +1,33 @@
+import type { LockFile } from '@hypersync/manifest';
+import { contentsOf, findLock, type Place } from './generation.ts';
+import { readHistory } from './history.ts';
+
+export interface RollbackTarget {
+  readonly id: number;
+  readonly lock: LockFile;
+  /** Equal for generations that run the same; null if the generation is damaged. */
+  readonly runs: string | null;
+}
+
+/**
+ * Lists the generations that a rollback tries, in order: the earlier ones that ran something else than the active one,
+ * unless they failed or the host has gone back from them.
+ */
+export function rollbackTargets(place: Place): readonly RollbackTarget[] {
+  const { current, generations } = place.store.state();
+  const { declined, abandoned } = readHistory(place);
+  const activeLock = findLock(place);
+  const active = activeLock && identify(activeLock, contentsOf(place, activeLock));
+  return generations.toReversed().flatMap(({ id, healthy, lock }) => {
+    if (!healthy || lock === null || id >= (current ?? Infinity) || abandoned.includes(id)) return [];
+    const contents = contentsOf(place, lock);
+    const runs = identify(lock, contents);
+    const isExcluded = runs !== null && (runs === active || declined.some((one) => one.contents === contents));
+    return isExcluded ? [] : [{ id, lock, runs }];
+  });
+}
+
+/** A generation can lack recalled mechanisms of its release. */
+function identify({ plugins }: LockFile, contents: string | null): string | null {
+  return contents && [contents, ...Object.keys(plugins).sort()].join(' ');
+}

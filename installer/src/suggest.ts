@@ -1,0 +1,88 @@
+/** @file Writes the commands that messages suggest, so that they reach the same installation from the same source. */
+import { containsJwt } from '@hypersync/base';
+import { parseAddress } from '@hypersync/registry-client';
+import type { Settings } from './settings.ts';
+
+interface Invocation {
+  readonly settings: Settings;
+}
+
+const PLACE = ['--root', '--config'];
+const REGISTRY = [
+  ...PLACE,
+  '--registry',
+  '--registry-kind',
+  '--token-file',
+  '--ca',
+  '--connect-timeout',
+  '--timeout',
+  '--retries',
+];
+const SOURCE = [...REGISTRY, '--offline', '--license'];
+const INSTALL = [...SOURCE, '--self-test-timeout'];
+
+/** The flags that a command takes over, by its first word. `bundle` takes none, because it runs on another host. */
+const CARRIED: Readonly<Record<string, readonly string[]>> = {
+  '--tier': INSTALL,
+  apply: INSTALL,
+  upgrade: INSTALL,
+  plan: [...SOURCE, '--tier', '--release', '--channel'],
+  releases: [...SOURCE, '--tier'],
+  doctor: [...SOURCE, '--tier'],
+  license: REGISTRY,
+  'self-update': REGISTRY,
+  rollback: [...PLACE, '--self-test-timeout'],
+  validate: [...PLACE, '--self-test-timeout'],
+  reports: [...PLACE, '--ca'],
+  services: PLACE,
+  status: PLACE,
+  verify: PLACE,
+  generations: PLACE,
+  gc: PLACE,
+};
+
+/** Matches the start of a command in a sentence, and looks ahead at the text before the next one. */
+const MENTION =
+  /\bhyper-install (--tier [\w-]+|(?:services|reports) (?:status|install|remove|show|enable|disable|send)|[a-z][a-z-]+)(?=(.*?)(?:hyper-install |$))/gm;
+
+/** Returns a `hyper-install` command for a POSIX shell, with those settings of the running command that it needs. */
+export function suggest(invocation: Invocation, ...words: readonly (string | number)[]): string {
+  const given = words.map(String);
+  return ['hyper-install', ...given, ...carriedFlags(invocation, given)].map(shellWord).join(' ');
+}
+
+/** Completes the commands in a text that was written without knowing the settings, such as the hint of an error code. */
+export function completeCommands(invocation: Invocation, advice: string): string {
+  return advice.replaceAll(MENTION, (mention, start: string, rest: string) => {
+    const flags = carriedFlags(invocation, `${start} ${rest}`.split(' '));
+    return [mention, ...flags.map(shellWord)].join(' ');
+  });
+}
+
+function carriedFlags({ settings }: Invocation, words: readonly string[]): readonly string[] {
+  return (CARRIED[words[0] ?? ''] ?? []).flatMap((flag) => {
+    const value = settings.given?.get(flag);
+    const printable = value === undefined || words.includes(flag) ? null : printableValue(flag, value);
+    return printable === null ? [] : [flag, printable];
+  });
+}
+
+/** A secret must not be printed, and a pipe cannot be read a second time. */
+function printableValue(flag: string, value: string): string | null {
+  if (flag === '--registry') return printableAddress(value);
+  return containsJwt(value) || /^\/(dev\/(stdin|fd\/)|proc\/self\/)/.test(value) ? 'FILE' : value;
+}
+
+/** Removes the credentials from an address. Returns null if the rest is invalid, because it may still contain some. */
+export function printableAddress(address: string | undefined): string | null {
+  try {
+    const url = Object.assign(new URL(address ?? ''), { username: '', password: '' });
+    return parseAddress(url.href).href.replace(/\/$/, '');
+  } catch {
+    return null;
+  }
+}
+
+export function shellWord(word: string): string {
+  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
+}
