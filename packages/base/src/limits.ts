@@ -6,6 +6,7 @@ export const LIMITS = {
   manifestBytes: 1 * MIB,
   manifestDepth: 32,
   licenseBytes: 8 * KIB,
+  licenseLedgerBytes: 64 * MIB,
   policyBytes: 256 * KIB,
   trustedRootBytes: 512 * KIB,
   tufRootBytes: 512 * KIB,

@@ -19,6 +19,7 @@ import { SERVICE_ERRORS } from './delivery/services.ts';
 import { STRANDED_NODE_ERRORS } from './delivery/stranded-nodes.ts';
 import { STORE_ERRORS } from './delivery/store.ts';
 import { TRUST_ERRORS } from './delivery/trust.ts';
+import { VENDOR_LICENSE_ERRORS } from './delivery/vendor-licenses.ts';
 import type { ErrorEntry } from './entry.ts';
 import { AGENT_ERRORS } from './federation/agent.ts';
 import { CONTAINER_ERRORS } from './federation/containers.ts';
@@ -48,6 +49,7 @@ export const ERRORS = {
   ...STORE_ERRORS,
   ...INSTALLER_ERRORS,
   ...PUBLISHER_ERRORS,
+  ...VENDOR_LICENSE_ERRORS,
   ...FLEET_ERRORS,
   ...RELEASE_ERRORS,
   ...SDK_ERRORS,

@@ -3,18 +3,26 @@ import { join } from 'node:path';
 import { cannotWrite, LIMITS } from '@hypersync/base';
 import { readBounded } from './durable-files.ts';
 
-const HEADING = '# Signing keys, licenses, passphrases and tokens must never be committed.';
-const PATTERNS = ['/keys/', '/licenses/', '/reports/', '*.jwt', '/pass', '/passphrase', '/passphrase.txt', '/token'];
+const SECRETS = ['/keys/', '/licenses/', '/reports/', '*.jwt', '/pass', '/passphrase', '/passphrase.txt', '/token'];
+const VERBATIM = ['/tree/** -text', '/builds/** -text'];
 
-/** Adds the patterns for secrets that a workspace's `.gitignore` lacks, and keeps whatever else the file contains. */
+/** Adds the rules that a workspace's `.gitignore` and `.gitattributes` lack, and keeps whatever else they contain. */
 export function ignoreSecrets(directory: string): void {
-  const path = join(directory, '.gitignore');
+  addLines(
+    join(directory, '.gitignore'),
+    '# Signing keys, licenses, passphrases and tokens must never be committed.',
+    SECRETS,
+  );
+  addLines(join(directory, '.gitattributes'), '# Signed files must keep their line ends.', VERBATIM);
+}
+
+function addLines(path: string, heading: string, lines: readonly string[]): void {
   const text = Buffer.from(readBounded(path, LIMITS.configBytes) ?? []).toString('utf8');
   const present = new Set(text.split('\n').map((line) => line.trim()));
-  const missing = PATTERNS.filter((pattern) => !present.has(pattern));
+  const missing = lines.filter((line) => !present.has(line));
   if (missing.length === 0) return;
   try {
-    appendFileSync(path, [...(text === '' ? [] : ['']), HEADING, ...missing, ''].join('\n'));
+    appendFileSync(path, [...(text === '' ? [] : ['']), heading, ...missing, ''].join('\n'));
   } catch (cause) {
     throw cannotWrite(path, cause);
   }

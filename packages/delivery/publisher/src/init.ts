@@ -9,6 +9,7 @@ import { checkTokenSupport } from './keys/token-keys.ts';
 import {
   algorithmOf,
   checkPassphrase,
+  hasKeyList,
   type KeyRole,
   KEY_ROLES,
   makeKey,
@@ -18,6 +19,7 @@ import {
   writeKeys,
   type KeyRecord,
 } from './keyring.ts';
+import { LEDGER_PATH, ledgerFile } from './licenses/records.ts';
 import { rootDocument, signDocument } from './tree/tuf-author.ts';
 import {
   checkNewFacts,
@@ -64,10 +66,10 @@ export async function initWorkspace(options: InitOptions): Promise<Workspace> {
   const rootPath = join(paths.tree, 'tuf', 'metadata', '1.root.json');
   const hasRoot = existsSync(rootPath);
   // If a root exists, so did its keys. A missing key list must fail with HS-1705 instead of creating new keys.
-  const keys =
-    hasRoot || existsSync(join(paths.keys, 'keys.json')) ? readKeys({ paths }) : makeKeys(paths, options, tokenRoles);
+  const keys = hasRoot || hasKeyList({ paths }) ? readKeys({ paths }) : makeKeys(paths, options, tokenRoles);
   if (!hasRoot) {
     const signers = openKeyring({ paths }, options.passphrase, keys).signersOf('root');
+    if (!existsSync(join(paths.tree, LEDGER_PATH))) writeDurably(join(paths.tree, LEDGER_PATH), ledgerFile([]).bytes);
     writeDurably(rootPath, await signDocument(rootDocument(1, keys, options.clock.now()), signers));
   }
   makeTreeReadable(paths.tree);

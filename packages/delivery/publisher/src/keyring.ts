@@ -100,12 +100,19 @@ export function isTufRole(role: KeyRole): role is TufRole {
 const INDEX = 'keys.json';
 const NEXT = 'keys.next.json';
 
+/** Checks whether the key list is there. A clone has none until it gets its secrets. */
+export function hasKeyList(workspace: Pick<Workspace, 'paths'>): boolean {
+  return existsSync(join(workspace.paths.keys, INDEX));
+}
+
 /** Reads the public records of a workspace's keys. It needs no passphrase. */
 export function readKeys(workspace: Pick<Workspace, 'paths'>): readonly KeyRecord[] {
   const path = join(workspace.paths.keys, INDEX);
   const bytes = readBounded(path, LIMITS.policyBytes);
   if (bytes === null)
-    throw new HyperSyncError(codes.keyFileUnreadable, `The workspace’s key list, ${path}, is missing.`);
+    throw new HyperSyncError(codes.keyFileUnreadable, `The workspace’s key list, ${path}, is missing.`, {
+      hint: 'Git ignores keys/. Restore that folder, with keys.json, from your secrets or from a backup.',
+    });
   const value = parseJson(bytes, { maxBytes: LIMITS.policyBytes, maxDepth: 6, source: path }) as { keys?: unknown };
   if (!Array.isArray(value.keys) || !value.keys.every(isKeyRecord)) {
     throw new HyperSyncError(codes.keyFileUnreadable, `${path} is not the key list of a workspace.`);

@@ -15,6 +15,7 @@ import { readState, STATE_PATH } from '../src/tree/catalog-state.ts';
 import { moveTree, publish, readKeys, rotateKeys } from '../src/index.ts';
 import { anchorFrom } from '../src/publication/self-check.ts';
 import { isInterrupted } from '../src/tree/tree-transaction.ts';
+import { cloneOf } from './licenses/clones.ts';
 import { runCli, runSigning } from './run-cli.ts';
 import { type VendorBox } from './test-vendor.ts';
 import { deprecate, publishedVendor, workingCopy } from './published-vendor.ts';
@@ -98,6 +99,26 @@ describe('a tree on SeaweedFS', () => {
     const store = await openStore({ location, env: server.env });
     expect(await download(store)).toEqual(workingCopy(vendor));
     expect(await releaseIn(store, vendor)).toBe(2);
+  });
+
+  it('refuses a clone that lacks the license of an uncommitted job, until it recovers', async () => {
+    const { vendor } = await movedVendor();
+    const issue = ['license', 'issue', '--customer', 'Globex', '--tier', 'basic'];
+    expect((await runSigning(cloneOf(vendor), ...issue)).code).toBe(0);
+    const second = cloneOf(vendor);
+    for (const args of [issue, ['publish']]) expect((await runSigning(second, ...args)).stderr).toContain('HS-1824');
+    expect((await runSigning(second, 'recover')).code).toBe(0);
+    expect((await runSigning(second, ...issue, '--output', 'json')).json()).toMatchObject({ sequence: 2 });
+  });
+
+  it('issues a license without credentials only outside Git, and syncs it later', async () => {
+    const { vendor } = await movedVendor();
+    const env = { ...server.env, AWS_SECRET_ACCESS_KEY: 'expired' };
+    const locked = { ...vendor, workspace: { ...vendor.workspace, env } };
+    const issue = ['license', 'issue', '--customer', 'Globex', '--tier', 'basic', '--serial', 'L-1'];
+    expect(await runSigning(locked, ...issue)).toMatchObject({ code: 0, stderr: expect.stringContaining('sync') });
+    expect((await runSigning(cloneOf(locked), ...issue)).stderr).toContain('error HS-182');
+    expect((await runCli(vendor, ['license', 'sync', '--output', 'json'])).json()).toMatchObject({ added: ['L-1'] });
   });
 
   it('holds the old or the new release if the publisher is killed at any request, and a rerun completes it', async () => {

@@ -1,5 +1,6 @@
 /** @file A vendor with a published tree, for the tests of buckets. */
 import { onTestFinished } from 'vitest';
+import { LEDGER_PATH } from '../src/licenses/records.ts';
 import { STATE_PATH } from '../src/tree/catalog-state.ts';
 import { yank, type Workspace } from '../src/index.ts';
 import { readTree, vendorThat, type VendorBox } from './test-vendor.ts';
@@ -13,7 +14,7 @@ export async function publishedVendor(env: Workspace['env']): Promise<VendorBox>
 }
 
 export function workingCopy({ workspace }: VendorBox): Map<string, string> {
-  return readTree(workspace.paths.tree, (path) => path.startsWith('.') && path !== STATE_PATH);
+  return readTree(workspace.paths.tree, (path) => path.startsWith('.') && ![STATE_PATH, LEDGER_PATH].includes(path));
 }
 
 export function deprecate({ workspace, passphrase }: VendorBox, reason: string): ReturnType<typeof yank> {

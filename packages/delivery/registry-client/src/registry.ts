@@ -33,11 +33,25 @@ export async function openRegistry(options: RegistryOptions, unpack: Unpack): Pr
   }
 }
 
+/** Fetches the TUF timestamp that a HyperSync registry serves. The caller must verify it. */
+export async function fetchTimestamp(options: ConnectionOptions): Promise<Uint8Array> {
+  const connection = createConnection(options);
+  try {
+    return await readTimestamp(connection);
+  } finally {
+    connection.transport.close();
+  }
+}
+
+function readTimestamp(connection: Connection): Promise<Uint8Array> {
+  const url = appendPath(connection.base, '-/hypersync/tuf/metadata/timestamp.json');
+  return fetchBytes(connection, url, LIMITS.tufTimestampBytes);
+}
+
 /** Detects the kind of registry: only a HyperSync registry serves a TUF timestamp at this path. */
 async function detectKind(connection: Connection): Promise<'hypersync' | 'npm'> {
-  const timestamp = appendPath(connection.base, '-/hypersync/tuf/metadata/timestamp.json');
   try {
-    await fetchBytes(connection, timestamp, LIMITS.tufTimestampBytes);
+    await readTimestamp(connection);
     return 'hypersync';
   } catch (error) {
     if (!isUnknownPath(error)) throw error;

@@ -9,6 +9,7 @@ import { requireRelease, releasesOf } from '../releases/history.ts';
 import { artifactsIn, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
 import { packagePath } from '../tree/npm-metadata.ts';
 import { deferralOf } from '../ceremony/deferral.ts';
+import { isJobCheckout } from '../clone/git.ts';
 import { ML_DSA_ROLES, openKeyring, type KeyRole, type Keyring } from '../keyring.ts';
 import { addMlDsaKeys } from '../keys/ml-dsa.ts';
 import type { Signer } from '../signer.ts';
@@ -49,7 +50,8 @@ export async function withEvidence<T extends Change>(
   const current = change.keyring ?? context.keyring;
   const keyring = withMlDsaKeys(workspace, passphrase, current, context.now);
   if (keyring === null) {
-    const detail = 'there are no ML-DSA keys yet: mount the targets keys and publish with the passphrase to add them';
+    const detail =
+      'there are no ML-DSA keys yet: mount the targets keys and publish with the passphrase, outside CI, to add them';
     workspace.onProgress({ step: 'note', detail });
     return change;
   }
@@ -98,6 +100,8 @@ function needsCheck(
 function withMlDsaKeys(workspace: Workspace, passphrase: Secret | null, keyring: Keyring, now: number): Keyring | null {
   const present = ML_DSA_ROLES.filter((role) => keyring.records.some((key) => key.role === role));
   if (present.length === ML_DSA_ROLES.length) return keyring;
+  // The root-ml-dsa key cannot be replaced, so it must not vanish with a job.
+  if (present.length === 0 && isJobCheckout(workspace)) return null;
   const canSignTargets = keyring.missingOf('targets').length === 0 || deferralOf(workspace) !== undefined;
   if (passphrase === null || (present.length === 0 && !canSignTargets)) return null;
   return openKeyring(workspace, passphrase, addMlDsaKeys(workspace, keyring.records, { passphrase, now }));

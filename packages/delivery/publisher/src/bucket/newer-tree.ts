@@ -35,7 +35,7 @@ async function readIfIntact(store: ObjectStore, path: string): Promise<Uint8Arra
 }
 
 /** Returns the version of a document that the role's keys have signed, and 0 for anything else. */
-function signedVersion(root: Metadata<Root>, role: 'root' | 'timestamp', bytes: Uint8Array | null): number {
+export function signedVersion(root: Metadata<Root>, role: 'root' | 'timestamp', bytes: Uint8Array | null): number {
   try {
     const json = JSON.parse(fromUtf8(bytes ?? new Uint8Array())) as Parameters<typeof Metadata.fromJSON>[1];
     const document =

@@ -10,6 +10,7 @@ import { join, relative, sep } from 'node:path';
 import { codes, HyperSyncError, isHyperSyncError, sha512Hex } from '@hypersync/base';
 import { commitChange, openStore, readObject, readVersion } from '@hypersync/object-store';
 import type { ObjectStore, TreeIndex } from '@hypersync/object-store';
+import { LEDGER_PATH } from '../licenses/records.ts';
 import { STATE_PATH } from '../tree/catalog-state.ts';
 import { commitFiles, forgetUpload, readUpload, recordUpload, type TreeFile } from '../tree/tree-transaction.ts';
 import type { Workspace } from '../workspace.ts';
@@ -77,7 +78,7 @@ export function workingFiles(tree: string): readonly { readonly path: string; re
   return readdirSync(tree, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => relative(tree, join(entry.parentPath, entry.name)).replaceAll(sep, '/'))
-    .filter((path) => path === STATE_PATH || !path.startsWith('.'))
+    .filter((path) => path === STATE_PATH || path === LEDGER_PATH || !path.startsWith('.'))
     .map((path) => ({ path, read: () => readFileSync(join(tree, path)) }));
 }
 
@@ -116,8 +117,8 @@ function foreignHead({ location }: ObjectStore, path: string): HyperSyncError {
   const message = `This workspace did not write the tree in ${location}: ${path} differs. Nothing was published.`;
   return new HyperSyncError(codes.storedTreeConflict, message, {
     hint:
-      'If another copy of the workspace has published, continue in that copy. ' +
-      'If this one was restored from a backup, run hyper-publish recover. ' +
+      'If another copy of the workspace has published or issued a license, pull its commit or continue in that copy. ' +
+      'If that copy is gone, or this one was restored from a backup, run hyper-publish recover. ' +
       `Otherwise, overwrite the bucket with this working copy: hyper-publish tree move --to ${location} --replace`,
   });
 }

@@ -20,7 +20,7 @@ export interface CommonFlags {
 export interface CommandContext {
   readonly environment: PublisherEnvironment;
   readonly console: Console;
-  /** Opens the workspace, with progress going to stderr. A command that writes also completes its `.gitignore`. */
+  /** Opens the workspace, with progress going to stderr. A command that writes also completes its rules for Git. */
   workspace(options?: { readonly readOnly: boolean }): Promise<Workspace>;
   /** Reads the passphrase, or returns null if none was given. `neededPassphrase` throws HS-1706 instead. */
   passphrase(): Promise<Secret | null>;

@@ -1,8 +1,10 @@
-import { isHyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { parseTier, tierName } from '@hypersync/manifest';
 import { Option, type Command } from 'commander';
-import { readKeys } from '../keyring.ts';
+import { openKeyring, readKeys } from '../keyring.ts';
 import type { IssuedLicense } from '../licenses.ts';
+import { cleanName } from '../licenses/customers.ts';
+import { requireRecords } from '../licenses/records.ts';
 import type { Workspace } from '../workspace.ts';
 import { report } from './catalog-commands.ts';
 import { wholeNumber, type AddCommand, type CommandContext } from './command.ts';
@@ -16,11 +18,20 @@ interface IssueFlags {
   readonly serial?: string;
   readonly floor?: string;
   readonly out?: string;
+  readonly trial?: boolean;
 }
 
-/** Adds the `license issue`, `license show` and `license revoke` commands. */
+interface RenewFlags extends Partial<Pick<IssueFlags, 'customer' | 'days' | 'serial' | 'out'>> {
+  readonly force?: boolean;
+}
+
+/** Adds the `license` commands. */
 export function addLicenseCommands(program: Command, add: AddCommand): void {
-  const license = program.command('license').description('issue, show and revoke licenses');
+  const license = program.command('license').description('issue, renew, show and revoke licenses');
+  for (const addCommand of [addIssue, addRenew, addShow, addExport, addRevoke, addSync]) addCommand(license, add);
+}
+
+function addIssue(license: Command, add: AddCommand): void {
   add<IssueFlags>(
     license,
     'issue',
@@ -41,10 +52,12 @@ export function addLicenseCommands(program: Command, add: AddCommand): void {
         ...(flags.serial === undefined ? {} : { serial: flags.serial }),
         ...floor,
         out: flags.out,
+        trial: flags.trial,
       });
-      const file = flags.out ?? issued.file;
+      if (issued.terms.trial === true && flags.trial === undefined)
+        context.console.note('This is a trial, so the paid license stays valid. With --no-trial, it would replace it.');
       await warnAboutNodes(context, workspace, issued);
-      context.console.result({ kind: 'license', ...shown(issued), file }, `${describe(issued)}\n${file}`);
+      printLicense(context, issued, flags.out);
     },
   )
     .requiredOption('--customer <name>', 'name of the customer')
@@ -54,8 +67,77 @@ export function addLicenseCommands(program: Command, add: AddCommand): void {
     .option('--grace <number>', 'days after expiry during which upgrades still work (default: 14)')
     .option('--serial <text>', 'serial number (default: random)')
     .option('--floor <number>', 'lowest release number that the customer’s hosts accept (default: the current release)')
+    .option('--trial', 'leave the paid license valid (default: for a short license of a higher tier)')
+    .option('--no-trial', 'supersede the customer’s earlier licenses')
     .option('--out <file>', 'also write the token to this new file; a copy is always kept in the workspace');
-  addShow(license, add);
+}
+
+function addRenew(license: Command, add: AddCommand): void {
+  add<RenewFlags>(
+    license,
+    'renew [serial]',
+    'issue a license with the same terms that continues from the expiry date; safe to repeat',
+    [
+      'hyper-publish license renew --customer "Globex" --passphrase-file ~/passphrase --out ~/globex-renewed.jwt',
+      'hyper-publish license renew L-0a1b2c3d4e5f6071 --days 90 --passphrase-file ~/passphrase',
+    ],
+    async (context, flags, [named]) => {
+      const { renewLicense } = await import('../licenses.ts');
+      const { serial, force, out } = flags;
+      const days = flags.days === undefined ? undefined : wholeNumber('--days', flags.days, 0);
+      const request = { of: renewalSubject(named, flags.customer), days, serial, force, out };
+      const workspace = await context.workspace();
+      const { license: renewed, changed } = await renewLicense(workspace, await context.neededPassphrase(), request);
+      if (!changed)
+        context.console.note(`Already renewed, so nothing was issued. To add a term, renew ${renewed.terms.serial}.`);
+      printLicense(context, renewed, out, { changed });
+    },
+  )
+    .option('--customer <name>', 'renew the paid license of this customer')
+    .option('--days <number>', 'days to add (default: the term of the license)')
+    .option('--serial <text>', 'serial number of the new license (default: random)')
+    .option('--force', 'renew a license although a later one has superseded it')
+    .option('--out <file>', 'also write the token to this new file');
+}
+
+function renewalSubject(serial?: string, customer?: string): { serial: string } | { customer: string } {
+  if (serial !== undefined && customer === undefined) return { serial };
+  if (customer !== undefined && serial === undefined) return { customer };
+  throw new HyperSyncError(codes.invalidUsage, 'Give either a serial number as the argument, or --customer.');
+}
+
+function addExport(license: Command, add: AddCommand): void {
+  add<{ out?: string }>(
+    license,
+    'export <serial>',
+    'write the token of an issued license to a file; a clone needs the passphrase for that',
+    ['hyper-publish license export L-0a1b2c3d4e5f6071 --out ~/globex.jwt --passphrase-file ~/passphrase'],
+    async (context, { out }, [serial = '']) => {
+      const { exportToken, showLicense } = await import('../licenses.ts');
+      const workspace = await context.workspace();
+      const issued = showLicense(workspace, serial);
+      await exportToken(workspace, openKeyring(workspace, await context.passphrase()), issued, out);
+      printLicense(context, issued, out);
+    },
+  ).option('--out <file>', 'also write the token to this new file');
+}
+
+function addSync(license: Command, add: AddCommand): void {
+  add<{ noneIssued?: boolean }>(
+    license,
+    'sync',
+    'copy the records in licenses/ to the ledger in the tree, where clones find them',
+    ['hyper-publish license sync'],
+    async (context, flags) => {
+      const { syncLedger } = await import('../licenses.ts');
+      const added = await syncLedger(await context.workspace(), flags);
+      const text = `The ledger is up to date. Licenses added: ${added.length}.`;
+      context.console.result({ kind: 'license-sync', added }, text);
+    },
+  ).option('--none-issued', 'start an empty ledger, because no copy of the workspace has issued a license');
+}
+
+function addRevoke(license: Command, add: AddCommand): void {
   add<{ dryRun?: boolean }>(
     license,
     'revoke <serial>',
@@ -83,6 +165,7 @@ function addShow(license: Command, add: AddCommand): void {
     async (context, _flags, [serial]) => {
       const { hasRevokedKey, listLicenses, showLicense } = await import('../licenses.ts');
       const workspace = await context.workspace({ readOnly: true });
+      requireRecords(workspace);
       const licenses = serial === undefined ? listLicenses(workspace) : [showLicense(workspace, serial)];
       const keys = readKeys(workspace);
       const lines = licenses.map(
@@ -112,13 +195,25 @@ async function warnAboutNodes(context: CommandContext, workspace: Workspace, { t
   }
 }
 
-function shown({ terms, key, revoked, file }: IssuedLicense): Readonly<Record<string, unknown>> {
+function printLicense(context: CommandContext, issued: IssuedLicense, file = issued.file, more: object = {}): void {
+  context.console.result({ kind: 'license', ...shown(issued), file, ...more }, `${describe(issued)}\n${file}`);
+}
+
+function shown({
+  terms: { trial, ...terms },
+  key,
+  revoked,
+  file,
+  renews,
+}: IssuedLicense): Readonly<Record<string, unknown>> {
   const time = (value: number): string => new Date(value).toISOString();
   return {
     ...terms,
     issuedAt: time(terms.issuedAt),
     notBefore: time(terms.notBefore),
     expires: time(terms.expires),
+    ...(trial === true && { trial }),
+    ...(renews && { renews: renews.serial }),
     key,
     revoked,
     file,
@@ -129,5 +224,6 @@ function describe({ terms, revoked }: IssuedLicense): string {
   const nodes = terms.nodes === 0 ? 'node limit of the tier' : `${terms.nodes} nodes`;
   const until = new Date(terms.expires).toISOString().slice(0, 10);
   const tier = tierName(parseTier(terms.tier));
-  return `${terms.serial}  ${tier}  ${terms.customer}, ${nodes}, until ${until}${revoked ? ', REVOKED' : ''}`;
+  const marks = `${terms.trial === true ? ', trial' : ''}${revoked ? ', REVOKED' : ''}`;
+  return `${terms.serial}  ${tier}  ${cleanName(terms.customer)}, ${nodes}, until ${until}${marks}`;
 }

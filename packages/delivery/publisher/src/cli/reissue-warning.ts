@@ -8,7 +8,9 @@ export async function warnAboutReissues(
   workspace: Workspace,
   keys?: readonly KeyRecord[],
 ): Promise<readonly string[]> {
-  const licenses = (await import('../licenses.ts')).licensesToReissue(workspace, keys);
+  const { ledgerWarnings, licensesToReissue } = await import('../licenses.ts');
+  for (const warning of ledgerWarnings(workspace)) context.console.warning(warning);
+  const licenses = licensesToReissue(workspace, keys);
   for (const { terms, key } of licenses) {
     context.console.warning(
       `License ${terms.serial} of ${terms.customer} is invalid without ${key}. Send the customer a new one from hyper-publish license issue.`,

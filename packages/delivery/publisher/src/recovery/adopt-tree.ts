@@ -7,6 +7,7 @@ import { writeBucketLocation, type BucketLocation } from '../bucket/location.ts'
 import { workingFiles } from '../bucket/working-copy.ts';
 import { readBounded } from '../durable-files.ts';
 import { adoptKeys, algorithmOf, readKeys, type KeyRecord } from '../keyring.ts';
+import { preserveRecords } from '../licenses/records.ts';
 import { readState, STATE_PATH } from '../tree/catalog-state.ts';
 import { lockTree } from '../tree/tree-lock.ts';
 import { commitFiles, forgetUpload, recoverTree, type TreeFile } from '../tree/tree-transaction.ts';
@@ -52,6 +53,7 @@ export async function adoptTree(
     const adopted = { seen, records, files: files.length };
     beforeImport(adopted);
     if (!dryRun) {
+      preserveRecords(workspace, copy);
       if (files.length > 0) commitFiles(tree, files);
       forgetUpload(tree);
       if (typeof source !== 'string') writeBucketLocation(workspace.directory, source);

@@ -34,12 +34,14 @@ export function addRecoverCommand(program: Command, add: AddCommand): void {
     async (context, flags) => {
       const { recoverWorkspace } = await import('./recover.ts');
       const { importLicenses } = await import('./licenses.ts');
+      const { catalogWarnings } = await import('./catalog-gaps.ts');
       const { revoke, token, allowWeakerEvidence, dryRun = false } = flags;
       const workspace = await context.workspace();
       const request = { source: await sourceOf(workspace, flags), revoke, token, allowWeakerEvidence };
       const onPlan = (plan: Parameters<typeof formatPlan>[0]): void => context.console.note(formatPlan(plan));
       const recovery = await recoverWorkspace(workspace, await context.passphrase(), request, { dryRun, onPlan });
-      const licenses = await importLicenses(workspace, flags.license ?? []);
+      const licenses = dryRun ? [] : await importLicenses(workspace, flags.license ?? []);
+      for (const warning of catalogWarnings(workspace)) context.console.warning(warning);
       context.console.result({ kind: 'recovery', dryRun, ...recovery, licenses }, describe(recovery, licenses, dryRun));
     },
   )

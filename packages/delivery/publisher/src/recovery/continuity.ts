@@ -1,6 +1,7 @@
 /** @file Refuses to sign in a workspace whose parts were restored from different times. */
 import { join } from 'node:path';
 import { codes, fromUtf8, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
+import { isTracked } from '../clone/git.ts';
 import { readBounded, writeDurably } from '../durable-files.ts';
 import { keyListDigest, type KeyRecord } from '../keyring.ts';
 import { artifactsIn, type CatalogState } from '../tree/catalog-state.ts';
@@ -12,6 +13,8 @@ import { publishedKeys, rolesAhead, withPublishedKeys } from './published-keys.t
 export type LostVersions = Readonly<Record<string, string>>;
 
 const LOST_VERSIONS = 'lost-versions.json';
+const CLONE_HINT =
+  'Nothing was changed. Pull the latest commit, and use keys/ as the last rotation left it. If either is lost, run hyper-publish recover, with --from and the tree that hosts were served last.';
 
 /**
  * Checks that the key list is the one that the tree was signed with. An older list would put revoked keys back into
@@ -19,11 +22,12 @@ const LOST_VERSIONS = 'lost-versions.json';
  * @throws HS-1745 if it is not.
  */
 export function checkKeysMatchTree(
-  { paths }: Workspace,
+  workspace: Workspace,
   records: readonly KeyRecord[],
   { heads, state, now }: { readonly heads: TufHeads; readonly state: CatalogState; readonly now: number },
 ): void {
   if (heads.root === null) return;
+  const { paths } = workspace;
   const target = (name: string): Uint8Array | undefined => {
     const path = join(paths.tree, 'tuf', 'targets', `${heads.targets?.targets[name]?.hashes['sha512']}.${name}`);
     return readBounded(path, LIMITS.policyBytes) ?? undefined;
@@ -47,6 +51,7 @@ export function checkKeysMatchTree(
   throw new HyperSyncError(
     codes.workspaceOutdated,
     `The key list in ${paths.keys} is ${age} than the tree in ${paths.tree}. The keys of these roles differ: ${roles}.`,
+    isTracked(workspace) ? { hint: CLONE_HINT } : {},
   );
 }
 

@@ -1,10 +1,9 @@
 /** @file Records the licenses that were issued after a backup, from the tokens that their customers hold. */
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
-import { canonicalJsonBytes, LIMITS, readUserText, toUtf8 } from '@hypersync/base';
+import { canonicalJsonBytes, LIMITS, readUserText } from '@hypersync/base';
 import { parseLicenseKeys, verifyLicense } from '@hypersync/entitlement';
-import { writeDurably } from '../durable-files.ts';
 import { readKeys } from '../keyring.ts';
+import { syncLedger } from '../licenses/ledger.ts';
+import { isSerial, readToken, readRecords, storeLocally, unsharedRecords } from '../licenses/records.ts';
 import { licenseKeys } from '../publication/release.ts';
 import type { Workspace } from '../workspace.ts';
 import { recoveryRefused } from './seen-metadata.ts';
@@ -19,17 +18,17 @@ export async function importLicenses(workspace: Workspace, files: readonly strin
   for (const file of files) {
     const token = readUserText(file, LIMITS.licenseBytes).trim();
     const terms = { ...(await verifyLicense(token, keys)), vendor: workspace.vendor };
-    if (!/^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$/.test(terms.serial))
+    if (!isSerial(terms.serial))
       throw recoveryRefused(
         `The serial number in ${file} is not one that hyper-publish issues.`,
         'Leave this file out.',
       );
-    const path = join(workspace.paths.licenses, terms.serial);
-    if (existsSync(`${path}.json`)) continue;
+    const known = readRecords(workspace).find((record) => record.terms.serial === terms.serial);
+    if (known !== undefined && readToken(workspace, terms.serial) !== null) continue;
     const { kid } = JSON.parse(Buffer.from(token.split('.')[0] ?? '', 'base64url').toString()) as { kid: string };
-    writeDurably(`${path}.jwt`, toUtf8(`${token}\n`), 0o600);
-    writeDurably(`${path}.json`, canonicalJsonBytes({ terms, key: kid }));
+    storeLocally(workspace, { ...known, terms, key: kid }, token);
     serials.push(terms.serial);
   }
+  if (unsharedRecords(workspace).length > 0) await syncLedger(workspace);
   return serials;
 }

@@ -6,6 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { buildPackages, ownCheckout, publish, readBuilds, type ProgressEvent } from '../../src/index.ts';
 import { cycloneDxViolations } from './cyclonedx.ts';
 import { replaceIn, writeSequencer } from '../mechanism-folder.ts';
+import { runCli } from '../run-cli.ts';
 import { vendorThat, type VendorBox } from '../test-vendor.ts';
 
 let vendor: VendorBox;
@@ -42,6 +43,13 @@ describe('a mechanism in a folder outside the checkout', () => {
     await publish(vendor.workspace, vendor.passphrase);
     const { manifest } = await (await vendor.client()).tierManifest('core');
     expect(manifest.plugins.map(({ name }) => name)).toContain('@hypersync/mechanism-sequencer');
+  });
+
+  it('is pointed out by a recovery if its catalog entry was lost', async () => {
+    await build();
+    await publish(vendor.workspace, vendor.passphrase);
+    rmSync(join(vendor.workspace.directory, 'catalog'), { recursive: true });
+    expect((await runCli(vendor, ['recover'])).stderr.match(/catalog\/\S+/g)).toEqual(['catalog/sequencer.json']);
   });
 
   it('asks for a new runtime only when its entry changes', async () => {

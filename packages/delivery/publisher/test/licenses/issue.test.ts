@@ -2,10 +2,10 @@ import { readFileSync, statSync } from 'node:fs';
 import { seededRandom } from '@hypersync/base';
 import { parseLicenseKeys, verifyLicense } from '@hypersync/entitlement';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { issueWorkspaceLicense, licenseToken, listLicenses, revokeLicense, showLicense } from '../src/index.ts';
-import { licensesToReissue } from '../src/licenses.ts';
-import { runCli, runSigning } from './run-cli.ts';
-import { NOW, vendorThat, type VendorBox } from './test-vendor.ts';
+import { issueWorkspaceLicense, licenseToken, listLicenses, revokeLicense, showLicense } from '../../src/index.ts';
+import { licensesToReissue } from '../../src/licenses.ts';
+import { runCli, runSigning } from '../run-cli.ts';
+import { NOW, vendorThat, type VendorBox } from '../test-vendor.ts';
 
 let vendor: VendorBox;
 beforeEach(async () => {

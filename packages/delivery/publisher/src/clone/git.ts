@@ -1,0 +1,34 @@
+/** @file What Git knows about a workspace. */
+import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { Workspace } from '../workspace.ts';
+
+const NOT_TRACKED = 1;
+
+/** Checks whether a workspace is kept in Git, and so may be one of several copies. If Git cannot say, it may be. */
+export function isTracked({ directory }: Workspace): boolean {
+  return isInWorkTree(directory) && listFiles(directory, '--error-unmatch', 'vendor.json').status !== NOT_TRACKED;
+}
+
+/** Checks whether the workspace is the checkout of a CI job, whose ignored files are lost when the job ends. */
+export function isJobCheckout(workspace: Workspace): boolean {
+  const { env = process.env } = workspace;
+  return Boolean(env['CI']) && isTracked(workspace);
+}
+
+/** Finds a file of the tree that was committed with LF and checked out with CRLF. */
+export function findConvertedFile({ directory }: Workspace): string | undefined {
+  if (!isInWorkTree(directory)) return undefined;
+  const { status, stdout } = listFiles(directory, '--eol', '--', 'tree', ':!*.tgz');
+  return status === 0 ? /^i\/lf +w\/crlf .*\t(.+)$/m.exec(stdout)?.[1] : undefined;
+}
+
+function isInWorkTree(directory: string): boolean {
+  const parent = dirname(directory);
+  return existsSync(join(directory, '.git')) || (parent !== directory && isInWorkTree(parent));
+}
+
+function listFiles(cwd: string, ...args: readonly string[]): SpawnSyncReturns<string> {
+  return spawnSync('git', ['ls-files', ...args], { cwd, encoding: 'utf8', maxBuffer: Infinity });
+}

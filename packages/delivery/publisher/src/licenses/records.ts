@@ -1,0 +1,143 @@
+/**
+ * @file Stores what is known about issued licenses.
+ *
+ * The ledger lies beside the publisher's state, so it reaches every clone and the bucket. It holds no tokens. Those are
+ * in `licenses/`, which Git ignores, each with a copy of its record. Releases up to 0.3.0 wrote only that folder.
+ */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import {
+  canonicalJsonBytes,
+  codes,
+  fromUtf8,
+  HyperSyncError,
+  LIMITS,
+  parseJson,
+  sha512Hex,
+  toUtf8,
+  type JsonValue,
+} from '@hypersync/base';
+import type { LicenseTerms } from '@hypersync/entitlement';
+import { isTracked } from '../clone/git.ts';
+import { readBounded, writeDurably } from '../durable-files.ts';
+import { namesIn, type TreeFile } from '../tree/tree-transaction.ts';
+import type { Workspace } from '../workspace.ts';
+
+export interface LicenseRecord {
+  readonly terms: LicenseTerms;
+  /** The ID of the key that signed it. */
+  readonly key: string;
+  /** The SHA-512 of the token. Nobody can compute it for other terms without the key. */
+  readonly digest?: string;
+  /** For a renewal, the license that it continues, and the time from which its days were counted. */
+  readonly renews?: { readonly serial: string; readonly from: number };
+}
+
+export const LEDGER_PATH = '.publish/licenses.json';
+
+const NUMBERS = ['nodes', 'issuedAt', 'notBefore', 'expires', 'graceDays', 'sequence', 'floor'] as const;
+
+/** Reads the records of the ledger and of `licenses/`, oldest first. */
+export function readRecords(workspace: Workspace): readonly LicenseRecord[] {
+  const all = [...readLedger(workspace), ...readLocalRecords(workspace)];
+  const bySerial = new Map(all.map((record) => [record.terms.serial, record]));
+  return [...bySerial.values()].sort(
+    (a, b) => a.terms.issuedAt - b.terms.issuedAt || a.terms.sequence - b.terms.sequence,
+  );
+}
+
+/** Lists the records that the ledger lacks, and that a clone would not see. */
+export function unsharedRecords(workspace: Workspace): readonly LicenseRecord[] {
+  const shared = new Set(readLedger(workspace).map(({ terms }) => terms.serial));
+  return readLocalRecords(workspace).filter(({ terms }) => !shared.has(terms.serial));
+}
+
+/** Checks whether this may be a clone that has left its records behind. */
+export function lacksRecords(workspace: Workspace): boolean {
+  if (existsSync(join(workspace.paths.tree, LEDGER_PATH))) return false;
+  return readLocalRecords(workspace).length === 0 && isTracked(workspace);
+}
+
+/** Throws HS-1750 if the workspace cannot tell which licenses have been issued. */
+export function requireRecords(workspace: Workspace): void {
+  if (!lacksRecords(workspace)) return;
+  const message = `${workspace.directory} cannot tell which licenses have been issued: it has neither tree/${LEDGER_PATH} nor records in licenses/.`;
+  throw new HyperSyncError(codes.licenseRecordsMissing, message);
+}
+
+/** Encodes the ledger. It is one line, so Git never merges two copies that have used the same sequence number. */
+export function ledgerFile(licenses: readonly LicenseRecord[]): TreeFile {
+  const ledger = { schemaVersion: 1, kind: 'license-ledger', licenses };
+  return { path: LEDGER_PATH, bytes: canonicalJsonBytes(ledger as unknown as JsonValue) };
+}
+
+/** Writes a record to `licenses/`, with its token if that is known. */
+export function storeLocally(workspace: Workspace, record: LicenseRecord, token?: string): void {
+  const { serial } = record.terms;
+  if (token !== undefined) writeDurably(tokenPath(workspace, serial), toUtf8(`${token}\n`), 0o600);
+  writeDurably(join(workspace.paths.licenses, `${serial}.json`), canonicalJsonBytes(record as unknown as JsonValue));
+}
+
+/** Copies to `licenses/` the records that would be lost if the ledger of another tree replaced the workspace's. */
+export function preserveRecords(workspace: Workspace, tree: string): void {
+  const incoming = new Set(readLedger({ paths: { ...workspace.paths, tree } }).map(({ terms }) => terms.serial));
+  for (const record of readRecords(workspace)) {
+    if (!incoming.has(record.terms.serial)) storeLocally(workspace, record);
+  }
+}
+
+export function tokenPath({ paths }: Workspace, serial: string): string {
+  return join(paths.licenses, `${serial}.jwt`);
+}
+
+export function readToken(workspace: Workspace, serial: string): string | null {
+  const bytes = readBounded(tokenPath(workspace, serial), LIMITS.licenseBytes);
+  return bytes === null ? null : fromUtf8(bytes).trim();
+}
+
+export function tokenDigest(token: string): string {
+  return sha512Hex(toUtf8(token));
+}
+
+export function isSerial(text: string): boolean {
+  return /^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$/.test(text);
+}
+
+function readLedger({ paths }: Pick<Workspace, 'paths'>): readonly LicenseRecord[] {
+  const path = join(paths.tree, LEDGER_PATH);
+  if (!existsSync(path)) return [];
+  const ledger = readJson(path, LIMITS.licenseLedgerBytes) as { readonly licenses?: unknown } | null;
+  if (!Array.isArray(ledger?.licenses) || !ledger.licenses.every(isRecord)) throw damaged(path);
+  return ledger.licenses;
+}
+
+function readLocalRecords(workspace: Workspace): readonly LicenseRecord[] {
+  const names = namesIn(workspace.paths.licenses).filter((name) => name.endsWith('.json'));
+  return names.map((name) => {
+    const path = join(workspace.paths.licenses, name);
+    const record = readJson(path, LIMITS.licenseBytes);
+    if (!isRecord(record)) throw damaged(path);
+    if (record.digest !== undefined) return record;
+    const token = readToken(workspace, record.terms.serial);
+    return token === null ? record : { ...record, digest: tokenDigest(token) };
+  });
+}
+
+function readJson(source: string, maxBytes: number): unknown {
+  return parseJson(readBounded(source, maxBytes) ?? new Uint8Array(), { maxBytes, maxDepth: 6, source });
+}
+
+function isRecord(value: unknown): value is LicenseRecord {
+  const { terms, key, renews } = (value ?? {}) as Partial<LicenseRecord>;
+  if (typeof terms !== 'object' || terms === null) return false;
+  return (
+    [key, terms.vendor, terms.customer, terms.serial, terms.tier].every((text) => typeof text === 'string') &&
+    isSerial(terms.serial) &&
+    NUMBERS.every((name) => Number.isSafeInteger(terms[name])) &&
+    (renews === undefined || Number.isSafeInteger(renews?.from))
+  );
+}
+
+function damaged(path: string): HyperSyncError {
+  return new HyperSyncError(codes.licenseRecordDamaged, `${path} has a malformed license record.`);
+}

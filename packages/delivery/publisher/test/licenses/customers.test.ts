@@ -1,0 +1,129 @@
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { supersedes } from '@hypersync/entitlement';
+import { TIERS } from '@hypersync/manifest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { licensesToReissue, listLicenses, resolveCustomers, showLicense } from '../../src/licenses.ts';
+import { LEDGER_PATH, storeLocally } from '../../src/licenses/records.ts';
+import { DAY } from '../../src/tree/tuf-author.ts';
+import { runCli, runSigning } from '../run-cli.ts';
+import { NOW, vendorThat, type VendorBox } from '../test-vendor.ts';
+
+type Run = ReturnType<typeof runCli>;
+
+const CUSTOMER = 'Café Globex';
+
+let vendor: VendorBox;
+beforeEach(async () => {
+  vendor = await vendorThat('published');
+  await issue('paid', 'basic', '--nodes', '3', '--grace', '7');
+});
+afterEach(() => vendor.remove());
+
+const license = (...args: string[]): Run => runSigning(vendor, 'license', ...args, '--output', 'json');
+const issue = (serial: string, tier: string, ...flags: string[]): Run =>
+  license('issue', '--customer', CUSTOMER, '--serial', serial, '--tier', tier, ...flags);
+const renew = (...flags: string[]): Run => license('renew', '--customer', CUSTOMER, ...flags);
+const day = (count: number): string => new Date(NOW + count * DAY).toISOString();
+
+async function refusal(run: Run): Promise<string> {
+  const { code, stdout, stderr } = await run;
+  expect(code).not.toBe(0);
+  return stdout + stderr;
+}
+
+function isRefusedAfter(serial: string, used: string): boolean {
+  return supersedes(showLicense(vendor.workspace, used).terms, showLicense(vendor.workspace, serial).terms, TIERS);
+}
+
+describe('license renew', () => {
+  it.for([
+    { when: 'before the expiry', today: 300, expires: 730 },
+    { when: 'in the grace period', today: 370, expires: 730 },
+    { when: 'after a lapse', today: 900, expires: 1265 },
+  ])('keeps the terms and adds one term $when, however often it runs', async ({ today, expires }) => {
+    vendor.clock.set(NOW + today * DAY);
+    const out = ['--out', join(vendor.box, 'renewed.jwt')];
+    const first = (await renew(...out)).json();
+    expect(first).toMatchObject({ tier: 'basic', nodes: 3, graceDays: 7, sequence: 2, renews: 'paid', changed: true });
+    expect(first).toMatchObject({ notBefore: day(today), expires: day(expires) });
+    vendor.clock.set(NOW + (today + 3) * DAY);
+    expect((await renew(...out)).json()).toEqual({ ...first, changed: false });
+    expect((await license('renew', 'paid', ...out)).json()).toEqual({ ...first, changed: false });
+    expect(await refusal(renew('--days', '30'))).toContain('already renewed');
+    vendor.clock.set(NOW + (expires - 20) * DAY);
+    expect((await renew()).json()).toMatchObject({ expires: day(expires + 365), sequence: 3 });
+  });
+
+  it('refuses an ambiguous, a superseded and a revoked license', async () => {
+    await issue('smaller', 'basic', '--nodes', '1');
+    expect(await refusal(renew())).toMatch(/HS-1752[^]*paid.*smaller/);
+    expect(await refusal(license('renew', 'paid'))).toContain('superseded by smaller');
+    expect((await license('renew', 'paid', '--force', '--serial', 'forced')).code).toBe(0);
+    await license('revoke', 'forced');
+    expect(await refusal(renew())).toContain('is revoked');
+    expect(await refusal(license('renew', 'forced'))).toContain('is revoked');
+  });
+
+  it('signs no terms that were edited in the ledger', async () => {
+    const ledger = join(vendor.workspace.paths.tree, LEDGER_PATH);
+    writeFileSync(ledger, readFileSync(ledger, 'utf8').replace('"basic"', '"pro"'));
+    rmSync(vendor.workspace.paths.licenses, { recursive: true });
+    expect(await refusal(renew())).toContain('HS-1753');
+    expect(await refusal(license('export', 'paid'))).toContain('HS-1753');
+  });
+});
+
+describe('a trial', () => {
+  it('leaves the paid license valid even if it outlasts it, and survives its renewal', async () => {
+    vendor.clock.set(NOW + 350 * DAY);
+    expect((await issue('trial', 'pro', '--days', '30')).json()).toMatchObject({ trial: true, sequence: 1 });
+    const states = async (): Promise<unknown> =>
+      (await runCli(vendor, ['status', '--output', 'json'])).json()['licenses'];
+    expect(await states()).toMatchObject([{ state: 'due' }, { state: 'valid', trial: true }]);
+    expect((await renew('--serial', 'renewed')).json()).toMatchObject({ tier: 'basic', expires: day(730) });
+    expect(await states()).toMatchObject([{ state: 'superseded' }, { state: 'valid' }, { state: 'valid' }]);
+    expect([isRefusedAfter('trial', 'renewed'), isRefusedAfter('paid', 'renewed')]).toEqual([false, true]);
+  });
+
+  it.for([['pro'], ['core', '--days', '30'], ['pro', '--days', '30', '--no-trial']])(
+    'is not assumed for a change of the paid tier (%#)',
+    async ([tier = '', ...flags]) => {
+      await issue('next', tier, ...flags);
+      expect(isRefusedAfter('paid', 'next')).toBe(true);
+    },
+  );
+
+  it('does not hide the paid license when their key is revoked', async () => {
+    const toReissue = (): string[] => licensesToReissue(vendor.workspace).map(({ terms }) => terms.serial);
+    await issue('trial', 'pro', '--days', '30');
+    await runSigning(vendor, 'keys', 'rotate', '--role', 'licenses', '--revoke', 'licenses-1');
+    expect(toReissue()).toEqual(['paid', 'trial']);
+    await issue('again', 'pro', '--days', '30');
+    expect(toReissue()).toEqual(['paid']);
+  });
+});
+
+describe('the name of a customer', () => {
+  const issueTo = (name: string): Run => license('issue', '--customer', name, '--tier', 'basic');
+
+  it('is the same with stray characters or in another normal form', async () => {
+    const names = [' Café  Globex\r\n', '\ufeffCafé\u00a0Glo\u200bbex\u0007', 'Cafe\u0301\t\uff27lobex'];
+    for (const name of names) expect((await issueTo(name)).json()).toMatchObject({ customer: CUSTOMER });
+    expect(resolveCustomers(vendor.workspace, names)).toEqual([CUSTOMER]);
+    expect((await issueTo(' Initech\u200b ')).json()).toMatchObject({ customer: 'Initech' });
+    expect(await refusal(issueTo('\u200b'))).toContain('HS-1308');
+  });
+
+  it('keeps a spelling that an earlier release stored', async () => {
+    const { terms, key } = listLicenses(vendor.workspace)[0]!;
+    storeLocally(vendor.workspace, { terms: { ...terms, serial: 'old', customer: 'Hooli ' }, key });
+    expect((await issueTo('Hooli')).json()).toMatchObject({ customer: 'Hooli ', sequence: 2 });
+    expect(resolveCustomers(vendor.workspace, ['Hooli'])).toEqual(['Hooli ']);
+  });
+
+  it('is pointed out if it differs only by case', async () => {
+    expect(await refusal(license('renew', '--customer', 'CAFÉ globex'))).toMatch(/Did you mean .*Café Globex/);
+    expect((await issueTo('CAFÉ globex')).stderr).toContain('only by case');
+  });
+});
