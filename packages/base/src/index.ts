@@ -36,3 +36,4 @@ export { containsJwt, redact } from './redact.ts';
 export { decodeUserText, readUserFile, readUserText, tokenIn } from './user-file.ts';
 export { parseInstant } from './encoding/instant.ts';
 export { formatSize, parseSize } from './encoding/size.ts';
+export { shellWord } from './shell-word.ts';

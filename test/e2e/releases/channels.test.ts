@@ -85,7 +85,7 @@ test('a rollout is started, paused, widened and aborted with the online keys alo
   expect([await first.upgrade(), await first.versionOf(RAFT)]).toEqual([3, '1.0.0']);
   expect((await world.run('release', 'list')).channels).toEqual({
     stable: { release: 3, rollout: null },
-    beta: { release: 2, rollout: null },
+    beta: { release: 2, name: 'next', rollout: null },
   });
 });
 

@@ -103,7 +103,7 @@ test('only publish applies the vendor’s own tiers, and its plan shows them', a
   expect((await world.run('status')).tiers[0].packages).toBe(6);
   const { text } = await world.run('publish');
   expect((await host.ok('plan')).warnings).toContainEqual(expect.stringMatching(/node limit goes from \d+ to 4/));
-  expect(text).toMatch(/CORE +changed, 5 packages\n +maxNodes: \d+ -> 4\n +\S+gossip 1.1.0 leaves the tier/);
+  expect(text).toMatch(/CORE\n +maxNodes: \d+ -> 4\n +\S+gossip 1.1.0 leaves the tier/);
   expect(text).toContain(`CORE can still install ${GOSSIP} from earlier releases`);
   expect(await host.upgrade()).toBe(3);
   expect(await host.versionOf(GOSSIP)).toBeUndefined();

@@ -20,6 +20,8 @@ export {
   type RolloutRequest,
 } from './releases/channels.ts';
 export { readHistory, type ChannelStatus, type ReleaseHistory } from './releases/history.ts';
+export { diffReleases, type ReleaseDiff } from './releases/diff.ts';
+export { requireStep, type StepRequest } from './releases/require-step.ts';
 export { retireReleases, type RetireRequest } from './releases/retire.ts';
 export { rotateKeys, type RotateRequest, type RotateResult } from './rotate-keys.ts';
 export { exportPublicKey, KEY_ROLES, readKeys, type KeyRecord, type KeyRole, type KeyState } from './keyring.ts';

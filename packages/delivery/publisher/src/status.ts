@@ -1,17 +1,17 @@
 import type { Revocation, TierId } from '@hypersync/manifest';
 import { listBuilds } from './builds.ts';
 import { readState, type CatalogState } from './tree/catalog-state.ts';
-import { daysUntil, expiryPhrase, expiryWarnings, roleExpiries, type RoleExpiry } from './expiry.ts';
-import { licensesToReissue, listLicenses, type IssuedLicense } from './licenses.ts';
+import { expiryWarnings, roleExpiries, type RoleExpiry } from './expiry.ts';
+import { licenseExpiries, licenseWarnings, type LicenseExpiry } from './licenses/status.ts';
 import { readManifests } from './releases/draft.ts';
+import { readHistory, type ReleaseHistory } from './releases/history.ts';
 import { tierContents } from './tree/tier-contents.ts';
 import { isInterrupted } from './tree/tree-transaction.ts';
 import { listedManifests, readHeads } from './tree/tuf-author.ts';
 import { catalogOf } from './workspace-catalog.ts';
 import type { Workspace } from './workspace.ts';
 
-/** How long before its expiry a license is reported as due, in days. */
-const LICENSE_WARNING_DAYS = 30;
+export type { LicenseExpiry };
 
 export interface TierStatus {
   readonly tier: TierId;
@@ -23,20 +23,13 @@ export interface TierStatus {
   readonly missing: readonly string[];
 }
 
-/** When a license expires. One in its grace period is `expired`; `superseded` means that a newer one outlasts it. */
-export interface LicenseExpiry extends Pick<RoleExpiry, 'expires' | 'daysLeft'> {
-  readonly serial: string;
-  readonly customer: string;
-  readonly tier: string;
-  readonly state: RoleExpiry['state'] | 'revoked' | 'superseded';
-}
-
 /** What a workspace has published and what needs attention. Versions are written as `name@version`. */
 export interface WorkspaceStatus {
   readonly vendor: string;
   readonly registry: string;
-  /** The published release number, or 0 before the first publication. */
+  /** The highest release number, or 0 before the first publication. */
   readonly release: number;
+  readonly channels?: ReleaseHistory['channels'];
   readonly tiers: readonly TierStatus[];
   readonly unpublished: readonly string[];
   readonly candidates: readonly string[];
@@ -53,7 +46,7 @@ export function workspaceStatus(workspace: Workspace): WorkspaceStatus {
   const state = readState(paths.tree, vendor);
   const heads = readHeads(paths.tree);
   const expiries = roleExpiries(heads, now);
-  const licenses = listLicenses(workspace).map((license, _, all) => licenseExpiry(license, all, now));
+  const licenses = licenseExpiries(workspace);
   const released = new Map(
     readManifests({ tree: paths.tree, artifacts: [] }, { manifests: listedManifests(heads) }).map((manifest) => [
       manifest.tier,
@@ -71,19 +64,15 @@ export function workspaceStatus(workspace: Workspace): WorkspaceStatus {
   const warnings = [
     ...(isInterrupted(paths.tree) ? ['A publication is running or was interrupted. The next one completes it.'] : []),
     ...expiryWarnings(expiries),
-    ...licensesToReissue(workspace).map(
-      ({ terms }) => `The license ${terms.serial} of ${terms.customer} is signed by a revoked key. Issue a new one.`,
-    ),
     ...Object.entries(state.channels ?? {}).flatMap(([name, { rollout }]) =>
       rollout?.paused === true ? [`The rollout of release ${rollout.release} to ${name} is paused.`] : [],
     ),
-    ...licenses
-      .filter((license) => license.state === 'due' || license.state === 'expired')
-      .map((license) => `The license ${license.serial} of ${license.customer} ${expiryPhrase(license)}.`),
+    ...licenseWarnings(workspace, licenses),
   ];
   const { release, yanked } = state;
   const candidates = candidatesOf(state);
-  return { vendor, registry, release, tiers, unpublished, candidates, yanked, expiries, licenses, warnings };
+  const { channels } = readHistory(workspace);
+  return { vendor, registry, release, channels, tiers, unpublished, candidates, yanked, expiries, licenses, warnings };
 }
 
 function candidatesOf(state: CatalogState): readonly string[] {
@@ -91,18 +80,4 @@ function candidatesOf(state: CatalogState): readonly string[] {
     .flatMap((versions) => Object.values(versions))
     .filter(({ stage }) => stage === 'candidate')
     .map(({ entry }) => `${entry.name}@${entry.version}`);
-}
-
-function licenseExpiry(license: IssuedLicense, all: readonly IssuedLicense[], now: number): LicenseExpiry {
-  const { serial, customer, tier, expires, sequence } = license.terms;
-  const daysLeft = daysUntil(expires, now);
-  const facts = { serial, customer, tier, expires: new Date(expires).toISOString(), daysLeft };
-  if (license.revoked) return { ...facts, state: 'revoked' };
-  const isRenewed = all.some(
-    ({ terms, revoked }) =>
-      !revoked && terms.customer === customer && terms.sequence > sequence && terms.expires > expires,
-  );
-  if (isRenewed) return { ...facts, state: 'superseded' };
-  if (expires <= now) return { ...facts, state: 'expired' };
-  return { ...facts, state: daysLeft < LICENSE_WARNING_DAYS ? 'due' : 'valid' };
 }

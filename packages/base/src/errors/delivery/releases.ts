@@ -45,6 +45,14 @@ export const RELEASE_ERRORS = {
     exit: 65,
     http: 422,
   },
+  'HS-1793': {
+    title: 'Release lacks a fix of the channel',
+    cause:
+      'The channel would lose a version that replaced a recalled one, or its hosts could skip a required release. Nothing was written.',
+    hint: 'Add --keep-fixes to promote the release together with the fixes, or --drop-fixes to go on without them.',
+    exit: 65,
+    http: 409,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -55,4 +63,5 @@ export const RELEASE_CODES = {
   releaseNotFound: 'HS-1790',
   releaseRefused: 'HS-1791',
   settingsRejected: 'HS-1792',
+  fixDropped: 'HS-1793',
 } as const satisfies Record<string, keyof typeof RELEASE_ERRORS>;

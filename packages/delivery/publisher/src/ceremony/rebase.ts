@@ -40,8 +40,9 @@ export async function rebase(prepared: readonly TreeFile[], { heads, keyring, no
       Math.max(versionOf(file), (head?.version ?? 0) + 1);
     if (role?.startsWith('tier-') === true) {
       const version = after(meta[`${role}.json`]);
-      const { targets } = Metadata.fromJSON(MetadataKind.Targets, parse(file)).signed;
+      const { targets, unrecognizedFields } = Metadata.fromJSON(MetadataKind.Targets, parse(file)).signed;
       const document = targetsDocument(version, new Map(), 'tier', now);
+      Object.assign(document.unrecognizedFields, unrecognizedFields);
       for (const target of Object.values(targets)) document.addTarget(target);
       const bytes = await signDocument(document, signersOf(file, keyring));
       meta[`${role}.json`] = metaOf(version, bytes);

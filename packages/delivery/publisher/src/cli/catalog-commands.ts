@@ -72,6 +72,10 @@ function addInit(program: Command, add: AddCommand): void {
 interface PublishFlags extends ChangeFlags {
   readonly stage?: 'stable' | 'candidate';
   readonly channel?: string;
+  readonly from?: string;
+  readonly withSettings?: boolean;
+  readonly dropFixes?: boolean;
+  readonly required?: boolean;
   readonly name?: string;
   readonly notes?: string;
   readonly renew?: boolean;
@@ -83,11 +87,12 @@ function addPublish(program: Command, add: AddCommand): void {
   const command = add<PublishFlags>(
     program,
     'publish [packages...]',
-    'sign and publish the builds as a release, and renew expiring metadata',
+    'sign and release all new builds, or only the named packages, and renew expiring metadata',
     [
       'hyper-publish publish --dry-run',
       'hyper-publish publish --passphrase-file ~/passphrase',
       'hyper-publish publish --channel beta --name 2027.1 --notes NOTES.md --passphrase-file ~/passphrase',
+      'hyper-publish publish raft@1.0.9 --channel lts --name 2026.4.1 --passphrase-file ~/passphrase',
       'hyper-publish publish raft@1.1.0 --stage candidate --passphrase-file ~/passphrase',
       'hyper-publish publish --renew --passphrase-file ~/passphrase',
       'hyper-publish publish --to-npm https://npm.corp.example --token-file ~/npm-token',
@@ -117,29 +122,35 @@ function addPublish(program: Command, add: AddCommand): void {
       ]),
     )
     .option('--channel <name>', 'channel that gets the release (default: stable, which takes no pre-release versions)')
+    .option('--from <release>', 'release on top of which the named packages change (default: that of the channel)')
+    .option('--with-settings', 'also apply the tiers and settings that manifests/ has for the named packages')
+    .option('--drop-fixes', 'consent to a --from that lacks a fix which replaced a recalled version')
+    .option('--required', 'make hosts install this release before any release that descends from it')
     .option('--name <name>', 'name of the release')
     .option('--notes <file>', 'text file with the release notes, which hosts show in their plans')
     .addOption(
       new Option('--renew', 'only renew expiring metadata; intended for scheduled jobs').conflicts([
         'toNpm',
+        'stage',
         ...RELEASE_FLAGS,
       ]),
     )
     .addOption(
-      new Option('--to-npm <url>', 'mirror the published releases to a standard npm registry').conflicts([
-        'channel',
-        'name',
-        'notes',
-      ]),
+      new Option('--to-npm <url>', 'mirror the published releases to a standard npm registry').conflicts(RELEASE_FLAGS),
     )
     .option('--token-file <file>', 'file with the access token for that registry');
   withDryRun(command);
 }
 
-const RELEASE_FLAGS = ['stage', 'channel', 'name', 'notes'];
+const RELEASE_FLAGS = ['channel', 'from', 'withSettings', 'dropFixes', 'required', 'name', 'notes'];
 
-function releaseOptions({ stage, channel, name, notes }: PublishFlags): PublishOptions {
+function releaseOptions(flags: PublishFlags): PublishOptions {
+  const { stage, channel, from, name, notes, withSettings = false, dropFixes = false, required = false } = flags;
   return {
+    withSettings,
+    dropFixes,
+    required,
+    ...(from !== undefined && { from }),
     ...(stage !== undefined && { stage }),
     ...(channel !== undefined && { channel }),
     ...(name !== undefined && { name }),
@@ -199,7 +210,7 @@ function addYank(program: Command, add: AddCommand): void {
 }
 
 export function withDryRun(command: Command): void {
-  command.option('--dry-run', 'show what each tier would contain, without writing anything');
+  command.option('--dry-run', 'show what would change, without writing anything');
 }
 
 export function changeOptions(context: CommandContext, flags: ChangeFlags): ChangeOptions {
@@ -220,11 +231,13 @@ export function report(
   context.console.note(summarizeExpiries(expiries));
   const body = { kind: 'publication', dryRun, written, files, recovered, expiries, ...plan, ...more };
   context.console.result(body, dryRun ? 'Dry run: nothing was written.' : outcomeOf(result));
-  for (const warning of expiryWarnings(expiries)) context.console.warning(warning);
+  for (const warning of [...expiryWarnings(expiries), ...(plan.warnings ?? [])]) context.console.warning(warning);
 }
 
 function outcomeOf({ plan, written, files, expiries }: ChangeResult): string {
   if (written && plan.release.to === 0) return 'The keys are changed. Nothing is published yet.';
+  if (written && plan.release.to > plan.release.from + 1)
+    return `Releases ${plan.release.from + 1} to ${plan.release.to} are published (${files} files).`;
   if (written && plan.release.to > plan.release.from)
     return `Release ${plan.release.to} is published (${files} files).`;
   if (written) return `The change is published (${files} files). It makes no new release.`;

@@ -26,25 +26,31 @@ export interface Console {
   error(error: HyperSyncError): void;
 }
 
-export function createConsole(environment: PublisherEnvironment, form: OutputForm): Console {
+/** @param complete Completes the commands that a text for people suggests. */
+export function createConsole(
+  environment: PublisherEnvironment,
+  form: OutputForm,
+  complete: (text: string) => string,
+): Console {
   const { stdout, stderr } = environment;
   // Names come from files, so strip escape sequences that could control the terminal.
   const clean = (text: string): string => text.split('\n').map(stripVTControlCharacters).join('\n');
   const json = (value: object): void =>
     void stdout.write(`${JSON.stringify({ schemaVersion: 1, ...value }, null, 2)}\n`);
-  const note = (text: string): void => void stderr.write(`${redact(clean(text))}\n`);
+  const note = (text: string): void => void stderr.write(`${redact(clean(complete(text)))}\n`);
   return {
     form,
     note,
     warning: (text) => note(`warning: ${text}`),
     result: (value, text) => {
       if (form === 'json') json(value);
-      else if (text !== '') stdout.write(`${clean(text)}\n`);
+      else if (text !== '') stdout.write(`${clean(value.kind === 'completion' ? text : complete(text))}\n`);
     },
     error: (error) => {
       const { code, title, message, hint } = error.toJSON();
-      if (form === 'json') json({ kind: 'error', error: { ...error.toJSON(), exitCode: error.exitCode } });
-      stderr.write(clean(`error ${code} ${title}\n  ${message}\n  What to do: ${hint}\n`));
+      if (form === 'json')
+        json({ kind: 'error', error: { ...error.toJSON(), hint: complete(hint), exitCode: error.exitCode } });
+      stderr.write(clean(`error ${code} ${title}\n  ${complete(message)}\n  What to do: ${complete(hint)}\n`));
     },
   };
 }

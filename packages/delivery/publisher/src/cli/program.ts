@@ -5,12 +5,14 @@ import type { Secret } from '@hypersync/registry-client';
 import about from '../../package.json' with { type: 'json' };
 import { ignoreSecrets } from '../gitignore.ts';
 import type { CommonFlags, CommandContext, AddCommand } from './command.ts';
+import { commandCompleter } from './suggested-commands.ts';
 
 /** Runs `hyper-publish` and resolves to its exit code. Errors of a command are printed instead of thrown. */
 export async function runPublisher(argv: readonly string[], environment: PublisherEnvironment): Promise<number> {
   let exitCode = 0;
-  const program = await createProgram(environment, async (flags, action) => {
-    const console = createConsole(environment, flags.output);
+  const program: Command = await createProgram(environment, async (flags, action) => {
+    const complete = commandCompleter(program, flags, defaultWorkspace(environment));
+    const console = createConsole(environment, flags.output, complete);
     try {
       const [{ readPin }, { withPin }] = [await import('./pin.ts'), await import('../keys/token-pin.ts')];
       await withPin(await readPin(environment, flags), () => action(contextFor(environment, console, flags)));
@@ -40,9 +42,7 @@ async function createProgram(
       .command(usage)
       .description(summary)
       .addOption(
-        new Option('-w, --workspace <dir>', 'vendor workspace directory').default(
-          environment.env['HYPERSYNC_WORKSPACE'] ?? '.',
-        ),
+        new Option('-w, --workspace <dir>', 'vendor workspace directory').default(defaultWorkspace(environment)),
       )
       .addOption(new Option('--output <form>', 'output format').choices(['text', 'json']).default('text'))
       .option('--passphrase-file <file>', 'file whose first line is the passphrase of the key files')
@@ -73,6 +73,10 @@ async function createProgram(
   const { addCommands } = await import('./commands.ts');
   addCommands(program, add);
   return program;
+}
+
+function defaultWorkspace({ env }: PublisherEnvironment): string {
+  return env['HYPERSYNC_WORKSPACE'] ?? '.';
 }
 
 /** Removes what commander quotes from a mistaken command line, such as `--passphrase=...` or an unquoted passphrase. */

@@ -1,6 +1,7 @@
 import { parseTier, tierName } from '@hypersync/manifest';
 import type { Command } from 'commander';
 import { expiryPhrase, formatExpiries } from '../expiry.ts';
+import { describeChannels } from '../publication/publication-plan.ts';
 import type { WorkspaceStatus } from '../status.ts';
 import type { AddCommand } from './command.ts';
 
@@ -33,7 +34,8 @@ function formatStatus(status: WorkspaceStatus): string {
     return `${serial}  ${tierName(parseTier(tier))}  ${customer}, ${expiryPhrase(license)}${mark}`;
   });
   return [
-    `${vendor} at ${registry}: ${release === 0 ? 'nothing is published yet' : `release ${release}`}.`,
+    `${vendor} at ${registry}: ${release === 0 ? 'nothing is published yet' : `the newest is release ${release}`}.`,
+    ...describeChannels(status.channels ?? {}),
     section('Tiers', tiers),
     section('Unpublished builds', status.unpublished),
     section('Candidates', status.candidates),

@@ -4,8 +4,11 @@ import { join } from 'node:path';
 import { readUserText, LIMITS } from '@hypersync/base';
 import { tierCovers, type Catalog } from '@hypersync/manifest';
 import type { BuildFacts } from '../builds.ts';
+import { entryInLine, NOTHING_OPEN, type OpenParts } from '../releases/lines/line-entry.ts';
+import type { Lineup } from '../releases/lineup.ts';
 import type { NextRelease } from '../releases/next-release.ts';
 import { placementIn, type Placement } from '../releases/placement.ts';
+import type { PublishedArtifact } from '../tree/catalog-state.ts';
 import { loadWorkspaceCatalog, manifestsOf } from '../workspace-catalog.ts';
 import type { Workspace } from '../workspace.ts';
 
@@ -13,6 +16,10 @@ export interface CatalogEntries extends NonNullable<NextRelease['entries']> {
   readonly catalog: Catalog;
   /** Returns the entry that a new version is bound to, or null if it is in no tier. */
   ofBuild(build: BuildFacts): Placement | null;
+  /** Returns the entry that a version has by the workspace as it is now. */
+  inWorkspace(artifact: PublishedArtifact): Placement | null;
+  /** Returns the entry of a version on top of `base`, without the edits that `manifests/` has had since. */
+  inLine(artifact: PublishedArtifact, base: Lineup): Placement | null;
 }
 
 /** Returns a mechanism's entry, given the one that its version is bound to. */
@@ -28,8 +35,17 @@ export function catalogEntries(
   builds: readonly BuildFacts[],
   given: Catalog | undefined,
 ): CatalogEntries {
-  const { catalog, decide } = decider(workspace, given);
+  const { catalog, decide, openParts } = decider(workspace, given);
   const built = new Map(builds.map(({ sha512, placement }) => [sha512, placement]));
+  const placementOf: CatalogEntries['placementOf'] = ({ entry, facts, placement }) => {
+    if (facts.kind !== 'plugin' || !catalog.mechanisms.some(({ id }) => id === facts.mechanism)) return null;
+    const bound = built.get(entry.tarball.sha512);
+    return decide === null ? bound : decide(facts.mechanism, bound ?? placement);
+  };
+  const inWorkspace = (artifact: PublishedArtifact): Placement | null => {
+    const decided = placementOf(artifact);
+    return decided === undefined ? (artifact.placement ?? null) : decided;
+  };
   return {
     catalog,
     ownTiers: decide !== null,
@@ -37,15 +53,25 @@ export function catalogEntries(
       if (mechanism === null) return null;
       return decide === null ? (placement ?? placementIn(catalog, mechanism)) : decide(mechanism, placement);
     },
-    placementOf: ({ entry, facts, placement }) => {
-      if (facts.kind !== 'plugin' || !catalog.mechanisms.some(({ id }) => id === facts.mechanism)) return null;
-      const bound = built.get(entry.tarball.sha512);
-      return decide === null ? bound : decide(facts.mechanism, bound ?? placement);
+    placementOf,
+    inWorkspace,
+    inLine: (artifact, base) => {
+      const line = base.plugins.get(artifact.entry.name)?.placement;
+      if (line === undefined || given !== undefined) return inWorkspace(artifact);
+      const own = built.get(artifact.entry.tarball.sha512) ?? artifact.placement ?? line;
+      if (decide === null && !base.ownTiers) return own;
+      return entryInLine(line, own, openParts?.(line.mechanism.id) ?? NOTHING_OPEN);
     },
   };
 }
 
-function decider(workspace: Workspace, given: Catalog | undefined): { catalog: Catalog; decide: Decide | null } {
+interface Decider {
+  readonly catalog: Catalog;
+  readonly decide: Decide | null;
+  readonly openParts?: (id: string) => OpenParts;
+}
+
+function decider(workspace: Workspace, given: Catalog | undefined): Decider {
   if (given !== undefined) return { catalog: given, decide: (id) => placementIn(given, id) };
   const { catalog, inheritedSettings, notes } = loadWorkspaceCatalog(workspace);
   const folder = manifestsOf(workspace);
@@ -55,18 +81,26 @@ function decider(workspace: Workspace, given: Catalog | undefined): { catalog: C
   const mapping = JSON.parse(readUserText(join(folder, 'tier-mapping.json'), LIMITS.manifestBytes)) as {
     readonly mechanisms: readonly { readonly id: string }[];
   };
+  const isOverridden = (id: string, key: string): boolean =>
+    Object.values(catalog.overrides).some((ofTier) => ofTier[id]?.[key] !== undefined);
+  const openParts = (id: string): OpenParts => ({
+    tiers: !mapping.mechanisms.some((row) => row.id === id),
+    profile: !existsSync(join(folder, 'profiles', `${id}.yaml`)),
+    settings: (inheritedSettings[id] ?? []).filter((key) => !isOverridden(id, key)),
+  });
   const decide: Decide = (id, bound) => {
     const source = catalog.mechanisms.find((mechanism) => mechanism.id === id);
     if (source === undefined || bound === undefined) return placementIn(catalog, id);
     // What the folder leaves open comes from the entry of this version, not from that of the newest build.
     const stated = Object.entries(source.defaults).filter(([key]) => inheritedSettings[id]?.includes(key) !== true);
-    const facts = mapping.mechanisms.some((row) => row.id === id) ? {} : bound.mechanism;
-    const profile = existsSync(join(folder, 'profiles', `${id}.yaml`)) ? source.profile : bound.profile;
+    const open = openParts(id);
+    const facts = open.tiers ? bound.mechanism : {};
+    const profile = open.profile ? bound.profile : source.profile;
     const mechanism = { ...source, ...facts, profile, defaults: { ...bound.defaults, ...Object.fromEntries(stated) } };
     const tiers = catalog.tiers
       .filter((tier) => tierCovers(tier.id, mechanism.firstTier))
       .map((tier) => ({ ...tier, mechanisms: [id] }));
     return placementIn({ ...catalog, tiers, mechanisms: [mechanism] }, id);
   };
-  return { catalog, decide };
+  return { catalog, decide, openParts };
 }

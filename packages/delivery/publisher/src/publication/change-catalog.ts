@@ -8,6 +8,9 @@ import type { Bucket } from '../bucket/working-copy.ts';
 import { withEvidence } from '../additional-evidence/update.ts';
 import { readState, STATE_PATH, stateBytes, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
 import { deferralOf } from '../ceremony/deferral.ts';
+import { isTracked } from '../clone/git.ts';
+import { checkTreeIntact } from '../clone/intact-tree.ts';
+import { checkNotBehindRegistry } from '../clone/served-tree.ts';
 import { readBounded } from '../durable-files.ts';
 import { roleExpiries, type RoleExpiry } from '../expiry.ts';
 import { adoptKeys, keyListDigest, openKeyring, writeKeys, type KeyRole, type Keyring } from '../keyring.ts';
@@ -34,6 +37,8 @@ export interface CatalogChange {
   readonly state: CatalogState;
   /** New tarballs, bundles, manifests and notes, by path. */
   readonly artifacts: readonly TreeFile[];
+  /** See `Draft.warnings`. */
+  readonly warnings?: readonly string[];
   /** The catalog, if the change has read it. The plan then says what each tier lacks of it. */
   readonly catalog?: Catalog;
   /** See `ReleaseRequest.resign`. */
@@ -114,6 +119,7 @@ export async function changeCatalog(
   const unlock = await lockTree(tree, options.waitMs);
   try {
     const wasJournaled = !dryRun && recoverTree(tree, options.onStep);
+    checkTreeIntact(workspace);
     const bucket = dryRun ? null : await bucketOf(workspace, options);
     const recovered = wasJournaled || bucket?.recovered === true;
     if (dryRun && isInterrupted(tree)) {
@@ -129,11 +135,13 @@ export async function changeCatalog(
     const context = { heads, draft, keyring, now, dryRun };
     const asked = await change(draft.state, context);
     checkContinuity(workspace, asked, context);
+    if (!dryRun && asked.signed === undefined) await checkNotBehindRegistry(workspace, heads);
     const changed = asked.keepsEvidence === true ? asked : await withEvidence(workspace, passphrase, asked, context);
     const { state, artifacts } =
       changed.signed === undefined ? withReplacedSignatures({ ...draft, ...changed }, draft.state) : changed;
     const complete = { ...changed, state, artifacts };
-    const plan = planPublication(draft, outlookOf(draft, complete, catalog), changed.catalog ?? catalog);
+    const outlook = { ...outlookOf(draft, complete, catalog), warnings: asked.warnings ?? [] };
+    const plan = planPublication(draft, outlook, changed.catalog ?? catalog);
     options.onPlan?.(plan);
     // A renewal does not start the history of an older tree, because it signs no index.
     const isRenewal = changed.renewal === true && state === draft.state;
@@ -213,6 +221,11 @@ async function writeChange(
   if (bucket === null) commitFiles(tree, files, options.onStep);
   else await bucket.commit(files);
   adoptKeys(workspace, made.state.keys);
+  if (wanted.keyring !== undefined && isTracked(workspace))
+    workspace.onProgress({
+      step: 'warning:',
+      detail: 'keys/ has changed, and Git ignores it; save it to your secrets',
+    });
   return files.length;
 }
 

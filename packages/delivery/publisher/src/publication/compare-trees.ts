@@ -1,6 +1,7 @@
 /** @file Compares the tree before and after a change. The comparison is of the manifests that are signed. */
 import { isDeepStrictEqual } from 'node:util';
 import { STABLE, TIERS, type Catalog, type TierManifest } from '@hypersync/manifest';
+import { mistypedChannels } from '../releases/channel-names.ts';
 import { readManifests, type Draft } from '../releases/draft.ts';
 import { findChannel, channelStatus, requireRelease, stableRelease } from '../releases/history.ts';
 import { artifactsIn, yankLevel, type CatalogState } from '../tree/catalog-state.ts';
@@ -25,27 +26,29 @@ export function planPublication(before: Draft, after: Draft, catalog: Catalog | 
   const added = artifactsIn(after.state)
     .filter(({ entry }) => before.state.packages[entry.name]?.[entry.version] === undefined)
     .map(({ entry }) => `${entry.name}@${entry.version}`);
+  const warnings = [...(after.warnings ?? []), ...mistypedChannels(before.state, after.state)];
   return {
     release: { from: before.state.release, to: after.state.release },
     added: added.sort(),
     tiers,
     channels: [...names].sort().flatMap((name) => channelOutlook(before, after, name)),
     details: otherChanges(before.state, after.state),
+    ...(warnings.length > 0 && { warnings }),
   };
 }
 
 function channelOutlook(before: Draft, after: Draft, channel: string): readonly ChannelOutlook[] {
   const [from = null, to = null] = [before, after].map(({ state }) => {
     const record = findChannel(state, channel);
-    return record && channelStatus(record);
+    return record && channelStatus(state, record);
   });
   if (isDeepStrictEqual(from, to)) return [];
-  const start = from?.release ?? findChannel(before.state, STABLE)?.release;
+  const start = from?.release ?? startOf(before.state, after.state, to?.release);
   if (to === null || start === undefined) return [{ channel, from, to, moves: [] }];
   const pairs: (readonly [number, number])[] = [[start, to.release]];
   const [was, is] = [from?.rollout?.release, to.rollout?.release];
   if (was !== undefined && was !== is) pairs.push([was, is ?? to.release]);
-  else if (is !== undefined && to.rollout?.paused === false) pairs.push([to.release, is]);
+  else if (is !== undefined && to.rollout?.paused === false && start === to.release) pairs.push([to.release, is]);
   const moves = pairs
     .filter(([a, b]) => a !== b)
     .map(([a, b]) => ({
@@ -56,14 +59,29 @@ function channelOutlook(before: Draft, after: Draft, channel: string): readonly 
   return [{ channel, from, to, moves }];
 }
 
+/** A new channel is compared with the base of its release if that is new too, and otherwise with `stable`. */
+function startOf(before: CatalogState, after: CatalogState, release = 0): number | undefined {
+  const base = release > before.release ? requireRelease(after, release).parents?.[0] : undefined;
+  return base ?? findChannel(before, STABLE)?.release;
+}
+
 function compareReleases(before: Draft, from: number | null, after: Draft, to: number | null): readonly TierOutlook[] {
   const read = (draft: Draft, number: number | null): readonly TierManifest[] =>
     number === null ? [] : readManifests(draft, requireRelease(draft.state, number));
   const earlier = read(before, from);
-  return (from === to ? earlier : read(after, to)).map((manifest) =>
+  return compareManifests(after.state, earlier, from === to ? earlier : read(after, to));
+}
+
+/** Compares each tier of `to` with the same tier of `from`. */
+export function compareManifests(
+  state: CatalogState,
+  from: readonly TierManifest[],
+  to: readonly TierManifest[],
+): readonly TierOutlook[] {
+  return to.map((manifest) =>
     tierOutlook(
-      after.state,
-      earlier.find(({ tier }) => tier === manifest.tier),
+      state,
+      from.find(({ tier }) => tier === manifest.tier),
       manifest,
     ),
   );

@@ -1,4 +1,4 @@
-/** @file Describes, one line each, the parts of a change that are not versions of packages. */
+/** @file Describes the differences between releases and between states, one line each. */
 import { canonicalJson, type JsonValue } from '@hypersync/base';
 import {
   releaseLabel,
@@ -9,7 +9,11 @@ import {
   type TierManifest,
 } from '@hypersync/manifest';
 import { accessOf } from '../releases/access.ts';
+import { releasesOf, requireRelease } from '../releases/history.ts';
+import { versionIn } from '../releases/lines/ancestry.ts';
+import type { ReleaseRecord } from '../releases/records.ts';
 import { artifactsIn, type CatalogState } from '../tree/catalog-state.ts';
+import { shortName } from './package-names.ts';
 
 /** Lists the packages that leave a tier, and its limits and settings that change. */
 export function manifestDifferences(before: TierManifest, after: TierManifest): readonly string[] {
@@ -26,6 +30,16 @@ export function manifestDifferences(before: TierManifest, after: TierManifest): 
     else lines.push(...pluginDifferences(old, plugin));
   }
   return lines;
+}
+
+/** Lists the packages that are added, removed or replaced in any tier. */
+export function packageChanges(before: ReleaseRecord, after: ReleaseRecord): readonly string[] {
+  return Object.keys({ ...before.packages, ...after.packages }).flatMap((name) => {
+    const [from, to] = [versionIn(before, name), versionIn(after, name)];
+    if (to === undefined) return [`${shortName(name)} removed`];
+    if (from === undefined) return [`${shortName(name)} ${to} added`];
+    return from === to ? [] : [`${shortName(name)} ${from} -> ${to}`];
+  });
 }
 
 function pluginDifferences(before: PluginEntry, after: PluginEntry): readonly string[] {
@@ -54,6 +68,7 @@ export function otherChanges(before: CatalogState, after: CatalogState): readonl
   const targets = Object.keys(after.targets ?? {}).filter((name) => after.targets?.[name] !== before.targets?.[name]);
   return [
     ...releaseChanges(before, after),
+    ...stepChanges(before, after),
     ...versionChanges(before, after),
     ...yankChanges(before.yanked, after.yanked),
     ...serials.map((serial) => `The license ${serial} is revoked.`),
@@ -75,9 +90,31 @@ function releaseChanges(before: CatalogState, after: CatalogState): readonly str
         ? []
         : [`Release ${label} is ${record.retired ? 'retired' : 'installable again'}.`];
     if (record.copyOf !== null) return [`Release ${label} has the contents of release ${record.copyOf}.`];
+    const [base] = record.parents ?? [];
+    // The plan of a channel shows the changes of the other releases.
+    if (
+      base !== undefined &&
+      !Object.values(after.channels ?? {})
+        .flatMap(releasesOf)
+        .includes(record.number)
+    ) {
+      const changes = packageChanges(requireRelease(after, base), record).join(', ') || 'the same packages';
+      return [`Release ${label} is made from release ${base}: ${changes}.`];
+    }
     if (record.name === null && record.notes === null) return [];
     return [`Release ${label} is new${record.notes === null ? '' : ', with notes'}.`];
   });
+}
+
+function stepChanges(before: CatalogState, after: CatalogState): readonly string[] {
+  const known = new Map(before.releases?.map(({ number, step }) => [number, step]));
+  return (after.releases ?? [])
+    .filter(({ number, step }) => known.get(number) !== step)
+    .map((record) => {
+      const label = releaseLabel(record);
+      if (record.step === undefined) return `Hosts may skip release ${label}.`;
+      return `Hosts must pass through release ${label}${record.step === record.number ? '' : `, for which they install release ${record.step}`}.`;
+    });
 }
 
 function versionChanges(before: CatalogState, after: CatalogState): readonly string[] {
@@ -97,7 +134,7 @@ function versionChanges(before: CatalogState, after: CatalogState): readonly str
 }
 
 function isReleased({ releases = [] }: CatalogState, { name, version }: { name: string; version: string }): boolean {
-  return releases.at(-1)?.packages[name]?.[0] === version;
+  return releases.some(({ packages }) => packages[name]?.[0] === version);
 }
 
 function yankChanges(before: readonly Revocation[], after: readonly Revocation[]): readonly string[] {

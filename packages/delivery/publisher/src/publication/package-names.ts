@@ -1,7 +1,30 @@
 /** @file Resolves the names by which users refer to builds and published versions. */
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { BuildFacts } from '../builds.ts';
-import { artifactOf, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
+import { artifactOf, artifactsIn, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
+
+export interface PackageVersion {
+  readonly name: string;
+  readonly version: string;
+}
+
+/** Returns the name that commands accept for a package, such as `raft`. */
+export function shortName(name: string): string {
+  return name.replace(/^@hypersync\/(mechanism-)?/, '');
+}
+
+export function shortId({ name, version }: PackageVersion): string {
+  return `${shortName(name)}@${version}`;
+}
+
+export function hasVersion(id: string): boolean {
+  return id.lastIndexOf('@') > 0;
+}
+
+/** Like {@link named}, but returns undefined if there is no such version. */
+export function findPublished(state: CatalogState, id: string): PublishedArtifact | undefined {
+  return artifactsIn(state).find(({ entry }) => id === shortId(entry) || id === `${entry.name}@${entry.version}`);
+}
 
 /** Looks up a published `name@version`. @throws HS-1711. */
 export function named(state: CatalogState, id: string): PublishedArtifact {
@@ -29,7 +52,7 @@ export function chosen(builds: readonly BuildFacts[], only: readonly string[]): 
   for (const id of only) {
     const matching = builds.filter((build) => {
       const name = packageName(id.replace(/(?!^)@.*$/, ''), [build.name]);
-      return build.name === name && (!/(?!^)@/.test(id) || id.endsWith(`@${build.version}`));
+      return build.name === name && (!hasVersion(id) || id.endsWith(`@${build.version}`));
     });
     if (matching.length === 0) {
       const known = builds.map((build) => `${build.name}@${build.version}`);

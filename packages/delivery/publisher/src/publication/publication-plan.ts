@@ -1,13 +1,14 @@
 /** @file The plan of a change, and its text for people. */
 import { STABLE, type TierId } from '@hypersync/manifest';
-import type { ChannelStatus } from '../releases/history.ts';
+import type { ChannelStatus, NamedRelease } from '../releases/history.ts';
+import { shortName } from './package-names.ts';
 
 /** A package's version in one tier, before and after a publication. */
 export interface TierChange {
   readonly package: string;
   readonly from: string | null;
   readonly to: string;
-  /** Whether `to` is yanked, which happens only if every stable version is. */
+  /** Whether `to` is yanked, which happens only if its line has no other version. */
   readonly withdrawn: boolean;
 }
 
@@ -44,53 +45,76 @@ export interface PublicationPlan {
   readonly channels?: readonly ChannelOutlook[];
   /** All other changes, such as yanks and revoked licenses, one line each. */
   readonly details?: readonly string[];
+  /** What the vendor may not have intended, such as a fix that a channel loses. `formatPlan` leaves them out. */
+  readonly warnings?: readonly string[];
 }
 
-/** Formats a plan as a table. The packages of new tiers are listed once, because tiers share them. */
+/** Formats what a plan changes. The packages of new tiers are listed once, because tiers share them. */
 export function formatPlan(plan: PublicationPlan): string {
   const { release, tiers, channels = [], details = [] } = plan;
-  const lines = [`Release ${release.from} -> ${release.to}`, ...tiers.flatMap(tierLines), ...summarizeNewTiers(plan)];
-  return [...lines, ...channels.flatMap(channelLines), ...details].join('\n');
+  const changed = formatTiers(tiers.filter(({ status }) => status === 'new' || status === 'changed'));
+  // The first publication has no earlier release of stable to compare with.
+  const isInChannel = channels.some(({ channel, from }) => channel === STABLE && from !== null);
+  const first = isInChannel || changed.length === 0 ? [] : [`Release ${release.from} -> ${release.to}`, ...changed];
+  const lines = [...first, ...channels.flatMap(channelLines), ...summarizeNewTiers(plan), ...details];
+  const unpublished = tiers
+    .filter(({ status }) => status === 'unclaimed')
+    .map(({ title, missing }) => `  ${title.padEnd(12)} not published: lacks ${missing.join(', ')}`);
+  return [...(lines.length > 0 ? lines : ['No release or channel changes.']), ...unpublished].join('\n');
+}
+
+export function describeChannels(channels: Readonly<Record<string, ChannelStatus>>): readonly string[] {
+  return Object.entries(channels).map(([name, channel]) => `Channel ${name}: ${describeChannel(channel)}`);
 }
 
 /** Describes what the hosts of a channel get. */
-export function describeChannel({ release, rollout }: ChannelStatus): string {
-  if (rollout === null) return `release ${release}`;
+function describeChannel(channel: ChannelStatus): string {
+  const { rollout } = channel;
+  if (rollout === null) return describeRelease(channel);
   const { percent, customers, paused, reason } = rollout;
   const names = customers.length > 5 ? `${customers.length} named customers` : customers.join(', ');
   const reach = [...(percent > 0 || names === '' ? [`${percent} %`] : []), ...(names === '' ? [] : [names])].join(
     ' and ',
   );
   const pause = reason === null ? ', paused' : `, paused: ${reason}`;
-  return `release ${release}, and release ${rollout.release} for ${reach}${paused ? pause : ''}`;
+  return `${describeRelease(channel)}, and ${describeRelease(rollout)} for ${reach}${paused ? pause : ''}`;
 }
 
-function tierLines(tier: TierOutlook): readonly string[] {
-  if (tier.status === 'unclaimed')
-    return [`  ${tier.title.padEnd(12)} not published: lacks ${tier.missing.join(', ')}`];
-  const listed = tier.packages.filter(({ withdrawn, from, to }) => withdrawn || (tier.status !== 'new' && from !== to));
+function describeRelease({ release, name, basedOn }: NamedRelease): string {
+  if (name !== undefined) return `release ${release} (${name})`;
+  return basedOn === undefined ? `release ${release}` : `release ${release} (based on ${basedOn})`;
+}
+
+/** Formats what changes in each tier. Tiers with the same changes share their rows. */
+export function formatTiers(tiers: readonly TierOutlook[]): readonly string[] {
+  const groups = Map.groupBy(
+    tiers.filter(({ status }) => status !== 'new'),
+    (tier) => tierRows(tier).join('\n'),
+  );
+  const added = tiers.filter(({ status }) => status === 'new');
+  return [
+    ...[...groups].flatMap(([rows, same]) => [`  ${same.map(({ title }) => title).join(', ')}`, rows]),
+    ...added.flatMap((tier) => [`  ${tier.title.padEnd(12)} new, ${tier.packages.length} packages`, ...tierRows(tier)]),
+  ];
+}
+
+function tierRows({ status, packages, details = [] }: TierOutlook): readonly string[] {
+  const listed = packages.filter(({ withdrawn, from, to }) => (status === 'new' ? withdrawn : from !== to));
   const width = Math.max(...listed.map((change) => change.package.length));
   const changes = listed.map((change) => {
     const move = change.from === null ? `+ ${change.to}` : `${change.from} -> ${change.to}`;
-    const end = change.withdrawn ? '  (yanked, and no other version is available)' : '';
-    return `${change.package.padEnd(width)} ${move}${end}`;
+    return `${change.package.padEnd(width)} ${move}${change.withdrawn ? '  (yanked)' : ''}`;
   });
-  const heading = `  ${tier.title.padEnd(12)} ${tier.status}, ${tier.packages.length} packages`;
-  return [heading, ...[...changes, ...(tier.details ?? [])].map((line) => `      ${line}`)];
+  return [...changes, ...details].map((line) => `      ${line}`);
 }
 
 function channelLines({ channel, from, to, moves }: ChannelOutlook): readonly string[] {
   if (to === null) return [`The channel ${channel} is removed.`];
-  const lines = [
-    `Channel ${channel}: ${describeChannel(to)}${from === null ? ' (a new channel)' : ` (was ${describeChannel(from)})`}`,
-  ];
-  for (const move of moves) {
-    // The table above already shows what changes for all of stable.
-    if (move.tiers.length === 0 || (channel === STABLE && move.from === from?.release && move.to === to.release))
-      continue;
-    lines.push(`From release ${move.from} to release ${move.to} in ${channel}`, ...move.tiers.flatMap(tierLines));
-  }
-  return lines;
+  const earlier = from === null ? ' (a new channel)' : `; it had ${describeChannel(from)}`;
+  const rows = moves
+    .filter(({ tiers }) => tiers.length > 0)
+    .flatMap((move) => [`From release ${move.from} to release ${move.to} in ${channel}`, ...formatTiers(move.tiers)]);
+  return [`Channel ${channel}: ${describeChannel(to)}${earlier}`, ...rows];
 }
 
 /** Names the packages of all new tiers, with one line for each version. */
@@ -98,7 +122,7 @@ function summarizeNewTiers({ tiers }: PublicationPlan): readonly string[] {
   const changes = tiers.filter(({ status }) => status === 'new').flatMap(({ packages }) => packages);
   if (changes.length === 0) return [];
   const lines = [...Map.groupBy(changes, ({ to }) => to)].map(([version, sameVersion]) => {
-    const names = new Set(sameVersion.map((change) => change.package.replace(/^@hypersync\/(mechanism-)?/, '')));
+    const names = new Set(sameVersion.map((change) => shortName(change.package)));
     return `  ${version.padEnd(12)} ${[...names].join(', ')}`;
   });
   return ['Packages of the new tiers', ...lines];

@@ -3,9 +3,10 @@ import { STABLE, type Catalog } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
 import { evidencePolicy, unconfiguredEvidence } from '../additional-evidence/policy.ts';
 import { listBuilds, withTarball, type BuildFacts } from '../builds.ts';
-import { checkChannel } from '../releases/advance-channel.ts';
+import { checkChannel } from '../releases/channel-names.ts';
 import { tiersOf, type Draft } from '../releases/draft.ts';
-import { stableRelease } from '../releases/history.ts';
+import { findChannel, refusal, requireRelease, stableRelease } from '../releases/history.ts';
+import { withStep } from '../releases/lines/steps.ts';
 import { withNextRelease } from '../releases/next-release.ts';
 import { readSigstore } from '../sigstore/settings.ts';
 import {
@@ -21,16 +22,28 @@ import {
 } from '../tree/catalog-state.ts';
 import { tierContents } from '../tree/tier-contents.ts';
 import type { TufHeads } from '../tree/tuf-author.ts';
-import { catalogOf } from '../workspace-catalog.ts';
 import type { Workspace } from '../workspace.ts';
 import { catalogEntries } from './catalog-entries.ts';
 import { changeCatalog, type ChangeOptions, type ChangeResult } from './change-catalog.ts';
+import { namedVersions } from './named-versions.ts';
 import { chosen, named } from './package-names.ts';
+import { withNamedRelease } from './publish-named.ts';
 import { checkFileNames, signVersion, unsignedVersion } from './sign-build.ts';
 
 export interface PublishOptions extends ChangeOptions {
-  /** The builds to publish, each as `name`, `name@version` or a mechanism ID. Defaults to all builds. */
+  /**
+   * The packages to publish, each as `name`, `name@version` or a mechanism ID. The release differs from its base only
+   * by them. Without any, it takes everything that is new in the workspace.
+   */
   readonly only?: readonly string[];
+  /** The name or number of the base for `only`. The default is the channel's release, and also that of its rollout. */
+  readonly from?: string;
+  /** Gives the packages in `only` the tiers and settings of the workspace, instead of those of the base. */
+  readonly withSettings?: boolean;
+  /** Consents to a `from` that lacks a fix of the channel which replaced a recalled version. */
+  readonly dropFixes?: boolean;
+  /** Makes hosts install the release before any release that descends from it. */
+  readonly required?: boolean;
   /**
    * The stage of the new versions. A `candidate` is served, but makes no release. By default, only pre-release versions
    * are candidates.
@@ -58,15 +71,18 @@ export async function publish(
   options: PublishOptions = {},
 ): Promise<ChangeResult> {
   const { only = [], channel = STABLE, name, notes } = options;
-  if (options.stage === 'candidate' && (options.channel ?? name ?? notes) !== undefined)
-    throw new HyperSyncError(
-      codes.invalidUsage,
-      'A candidate is in no release, so it takes no channel, name or notes.',
-    );
-  const builds = chosen(listBuilds(workspace), only);
+  checkOptions(options);
+  const stored = listBuilds(workspace);
   const note = (detail: string): void => workspace.onProgress({ step: 'note', detail });
   return changeCatalog(workspace, passphrase, options, async (before, { draft: start, keyring, now, dryRun }) => {
     checkChannel(before, channel);
+    const hasBase =
+      only.length > 0 && options.stage !== 'candidate' && (options.from ?? stableRelease(before)) !== null;
+    const versions = hasBase ? namedVersions(before, stored, only, options) : null;
+    const builds =
+      versions === null
+        ? chosen(stored, only)
+        : stored.filter((build) => versions.some((one) => one.name === build.name && one.version === build.version));
     const entries = catalogEntries(workspace, builds, options.catalog);
     const { catalog } = entries;
     const fresh = builds
@@ -85,7 +101,9 @@ export async function publish(
       const { artifact, files } = dryRun ? unsigned : await signVersion(unsigned, build, workspace, keyring);
       draft = { ...draft, state: withArtifact(draft.state, artifact), artifacts: [...draft.artifacts, ...files] };
     }
-    if (options.stage !== 'candidate') {
+    if (versions !== null) {
+      draft = withNamedRelease(draft, { ...options, versions, entries, before, note });
+    } else if (options.stage !== 'candidate') {
       const released = options.channel !== undefined && only.length > 0 ? builds : fresh;
       const state = withReleased(draft.state, released, options, note);
       draft = withNextRelease({ ...draft, state }, { channel, name, notes, catalog, entries });
@@ -93,10 +111,38 @@ export async function publish(
     const stable = stableRelease(draft.state);
     // A dry run shows what the tiers lack instead, unless nothing is built at all.
     if (stable === null && (!dryRun || builds.length === 0)) throw noCompleteTier(draft, catalog);
+    if (options.required === true && stable !== null) draft = withRequiredRelease(draft, before, options);
     const policy = evidencePolicy(keyring.records, readSigstore(workspace.directory)?.settings ?? null);
     for (const detail of unconfiguredEvidence(policy, stable === null ? [] : tiersOf(stable))) note(detail);
     return { ...draft, catalog, isRoutine: true };
   });
+}
+
+function checkOptions({ only = [], stage, channel, name, notes, from, required, withSettings }: PublishOptions): void {
+  if (stage === 'candidate' && ((channel ?? name ?? notes ?? from) !== undefined || required === true))
+    throw new HyperSyncError(
+      codes.invalidUsage,
+      'A candidate is in no release, so it takes no channel, base, name or notes, and cannot be required.',
+    );
+  if (only.length === 0 && (from !== undefined || withSettings === true))
+    throw new HyperSyncError(
+      codes.invalidUsage,
+      '--from and --with-settings need the names of the packages to change.',
+      { hint: 'Name each package, as in raft@1.1.1.' },
+    );
+}
+
+/** Marks the release that the publication has made, or that an earlier run of the same command has made. */
+function withRequiredRelease(draft: Draft, before: CatalogState, options: PublishOptions): Draft {
+  const { state } = draft;
+  const channel = findChannel(state, options.channel ?? STABLE);
+  const isForChannel = options.from === undefined || options.channel !== undefined;
+  if (isForChannel && channel?.rollout === null) return withStep(draft, requireRelease(state, channel.release));
+  if (state.release === before.release + 1) return withStep(draft, requireRelease(state, state.release));
+  throw refusal(
+    'This publication does not make exactly one release, so --required is ambiguous.',
+    'Publish without it, and then mark a release with the command release require.',
+  );
 }
 
 /** Adds the builds' versions to the channel. A pre-release version enters `stable` only if that was asked for. */
@@ -171,9 +217,18 @@ export async function promote(
         hint: 'Name a pre-release as name@version. Promote the release of a channel with hyper-publish channel set.',
       });
     }
-    const state = wanted.reduce((next, artifact) => withArtifact(next, { ...artifact, stage: 'stable' }), before);
-    const catalog = options.catalog ?? catalogOf(workspace);
-    return { ...withNextRelease({ ...draft, state }, { channel: STABLE, catalog }), catalog };
+    if (what.packages.length === 0 && findChannel(before, STABLE)?.rollout != null)
+      throw refusal(
+        `A release is being rolled out to ${STABLE}, so it takes only named packages.`,
+        'Name the versions, or complete or abort the rollout first.',
+      );
+    const entries = catalogEntries(workspace, [], options.catalog);
+    const versions = wanted.map(({ entry }) => entry);
+    const note = (detail: string): void => workspace.onProgress({ step: 'note', detail });
+    return {
+      ...withNamedRelease(draft, { stage: 'stable', versions, entries, before, note }),
+      catalog: entries.catalog,
+    };
   });
 }
 

@@ -11,7 +11,9 @@ import {
 } from '@hypersync/base';
 import {
   EVIDENCE_TARGET,
+  LINEAGE_FIELD,
   SIGSTORE_ROOT_TARGET,
+  SINGLE_LINE,
   type FileDigest,
   type SignerPolicy,
   type TierId,
@@ -24,6 +26,7 @@ import type { Signer } from '../signer.ts';
 import { manifestBytes, tiersOf } from '../releases/draft.ts';
 import { stableRelease } from '../releases/history.ts';
 import { indexFiles } from '../releases/index-files.ts';
+import { lineageOf } from '../releases/lines/ancestry.ts';
 import {
   delegationsTo,
   indexDigestsIn,
@@ -106,10 +109,15 @@ async function addTier(
   const role = `tier-${slug}` as KeyRole;
   const old = heads.tiers.get(slug);
   const listed = old?.targets[`${slug}/manifest.json`]?.hashes['sha512'];
-  const same = old !== undefined && listed === sha512Hex(bytes) && !resign.has(role);
+  const published = old?.unrecognizedFields[LINEAGE_FIELD] ?? SINGLE_LINE;
+  const lineage = request.renewal ? published : lineageOf(request.state);
+  const same =
+    old !== undefined && listed === sha512Hex(bytes) && isDeepStrictEqual(lineage, published) && !resign.has(role);
   if (same && !isRenewed(role, old, request)) return;
   const version = (old?.version ?? 0) + 1;
   const document = targetsDocument(version, new Map([[`${slug}/manifest.json`, bytes]]), 'tier', now);
+  if (!isDeepStrictEqual(lineage, SINGLE_LINE))
+    Object.assign(document.unrecognizedFields, { [LINEAGE_FIELD]: lineage });
   const signed = await signDocument(document, [...keyring.signersOf(role), ...(resign.get(role) ?? [])]);
   files.push({ path: `tuf/metadata/${version}.${role}.json`, bytes: signed });
   meta[`${role}.json`] = metaOf(version, signed);

@@ -1,6 +1,6 @@
 /** @file Derives from the releases which tier may download each version. */
 import { tierCovers, type TierId } from '@hypersync/manifest';
-import { selectedVersion, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
+import { selectedVersion, versionsOf, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
 import { isStableOnly, stableRelease } from './history.ts';
 
 export interface Access {
@@ -27,7 +27,7 @@ export function accessOf(state: CatalogState): Access {
   const packages = new Map<string, TierId>();
   const versions: Record<string, Record<string, TierId>> = {};
   for (const name of Object.keys(state.packages).sort()) {
-    const artifacts = Object.values(state.packages[name] ?? {});
+    const artifacts = versionsOf(state, name);
     const selected = selectedVersion(state, name);
     const ofPackage =
       stable?.packages[name]?.[1] ??

@@ -1,4 +1,4 @@
-/** @file Moves all hosts of a channel to a release. */
+/** @file Points a channel or its rollout at a release. */
 import { codes, HyperSyncError } from '@hypersync/base';
 import { releaseLabel, STABLE, tierName } from '@hypersync/manifest';
 import {
@@ -11,25 +11,9 @@ import {
 } from '../tree/catalog-state.ts';
 import { readLineup, tiersOf, withChannel, withCopy, type Draft } from './draft.ts';
 import { findChannel, isStableOnly, requireRelease, stableRelease } from './history.ts';
+import { lineOf } from './lines/ancestry.ts';
 import type { Lineup } from './lineup.ts';
 import type { ReleaseRecord } from './records.ts';
-
-const MAX_CHANNELS = 16;
-
-/** Checks the name of a channel, and that there is room for it. @throws HS-1002 or HS-1791. */
-export function checkChannel(state: CatalogState, name: string): void {
-  if (!/^[a-z][a-z0-9-]{0,31}$/.test(name)) {
-    throw new HyperSyncError(
-      codes.invalidUsage,
-      `${JSON.stringify(name.slice(0, 40))} is not a valid name for a channel.`,
-      { hint: 'Use up to 32 lower-case letters, digits and hyphens, starting with a letter.' },
-    );
-  }
-  if (findChannel(state, name) !== null || Object.keys(state.channels ?? {}).length < MAX_CHANNELS) return;
-  throw new HyperSyncError(codes.releaseRefused, `There are already ${MAX_CHANNELS} channels, which is the limit.`, {
-    hint: 'Remove one with hyper-publish channel remove.',
-  });
-}
 
 /** Throws HS-1791 unless a host can install the release while another one is the release of all of `stable`. */
 export function requireIndexSupport(state: CatalogState, record: ReleaseRecord): void {
@@ -63,17 +47,28 @@ export function withChannelAt(draft: Draft, name: string, record: ReleaseRecord)
   const next = isBehind ? withCopy(draft, record) : draft;
   const release = isBehind ? next.state.release : record.number;
   const lineup = readLineup(draft, record);
+  const line = lineOf(state, record.number);
   let marked = next.state;
   for (const id of new Set([...Object.keys(old.packages), ...Object.keys(record.packages)])) {
     for (const artifact of Object.values(state.packages[id] ?? {})) {
-      // A later release lacks a package because the catalog has dropped it, and an earlier one because it is newer.
-      const isDropped = record.packages[id] === undefined && record.number > old.number;
+      // A release lacks a package because the catalog has dropped it from its line, or because the package is newer.
+      const isDropped = record.packages[id] === undefined && line.some(({ packages }) => id in packages);
       const inChannel = isDropped ? artifact : withMembership(state, artifact, name, record);
       const changed = name === STABLE ? withStablePlacement(inChannel, lineup, isDropped) : inChannel;
       if (changed !== artifact) marked = withArtifact(marked, changed);
     }
   }
   return withChannel({ ...next, state: marked }, name, { release, rollout: null });
+}
+
+/** Replaces the release of an open rollout. The same hosts stay included, and a pause stays. */
+export function withRolloutAt(draft: Draft, name: string, record: ReleaseRecord): Draft {
+  const channel = findChannel(draft.state, name);
+  if (channel?.rollout == null || channel.rollout.release === record.number) return draft;
+  requireIndexSupport(draft.state, record);
+  const { release, earlier } = channel.rollout;
+  const rollout = { ...channel.rollout, release: record.number, earlier: [...earlier, release] };
+  return withChannel(draft, name, { ...channel, rollout });
 }
 
 /** Adds a release's version to the channel, and takes higher ones out, so that going back lasts. */

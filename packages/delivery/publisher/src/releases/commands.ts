@@ -2,70 +2,31 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { Command } from 'commander';
 import { changeOptions, report, withDryRun } from '../cli/catalog-commands.ts';
-import { wholeNumber, type Action, type AddCommand } from '../cli/command.ts';
-import { describeChannel } from '../publication/publication-plan.ts';
+import { wholeNumber, type AddCommand } from '../cli/command.ts';
 import type { Workspace } from '../workspace.ts';
-import { readHistory, type ReleaseHistory } from './history.ts';
+import { addListCommands } from './list-commands.ts';
 
 const SIGNING = '--passphrase-file ~/passphrase';
 
 export function addReleaseCommands(program: Command, add: AddCommand): void {
   const channel = program.command('channel').description('promote releases to channels, and steer rollouts');
-  add(channel, 'list', 'list the channels and their rollouts', ['hyper-publish channel list'], list(channelsText));
+  const release = program.command('release').description('list, compare, require and retire releases');
+  addListCommands(channel, release, add);
   addSet(channel, add);
   addRolloutCommands(channel, add);
-  const release = program.command('release').description('list and retire releases');
-  add(
-    release,
-    'list',
-    'list the releases and the channels that point to them',
-    ['hyper-publish release list'],
-    list(releasesText),
-  );
+  addRequire(release, add);
   addRetire(release, add);
 }
 
-function list(format: (history: ReleaseHistory) => readonly string[]): Action<unknown> {
-  return async (context) => {
-    const history = readHistory(await context.workspace({ readOnly: true }));
-    context.console.result(
-      { kind: 'release-history', ...history },
-      format(history).join('\n') || 'Nothing is published yet.',
-    );
-  };
-}
-
-function channelsText({ channels }: ReleaseHistory): readonly string[] {
-  return Object.entries(channels).map(([name, channel]) => `Channel ${name}: ${describeChannel(channel)}`);
-}
-
-function releasesText(history: ReleaseHistory): readonly string[] {
-  const width = Math.max(0, ...history.releases.map(({ name }) => name?.length ?? 0));
-  const lines = history.releases.map(({ number, name, issued, copyOf, retired, packages }, index) => {
-    const earlier = history.releases[index - 1]?.packages;
-    const changed = Object.entries(packages)
-      .filter(([id, version]) => earlier?.[id] !== version)
-      .map(([id, version]) => `${id.replace(/^@hypersync\/(mechanism-)?/, '')} ${version}`);
-    const contents = changed.length > 4 ? `${changed.length} packages` : changed.join(', ');
-    const since = earlier === undefined ? '' : `against release ${history.releases[index - 1]?.number}: `;
-    const remarks = [
-      copyOf === null ? since + (contents || 'other limits or settings') : `the contents of release ${copyOf}`,
-      retired ? '(retired)' : '',
-    ];
-    return `${String(number).padStart(5)}  ${(name ?? '').padEnd(width)}  ${issued.slice(0, 10)}  ${remarks.join(' ').trim()}`.trimEnd();
-  });
-  return [...lines, ...channelsText(history)];
-}
-
 function addSet(channel: Command, add: AddCommand): void {
-  const command = add<{ percent?: string; customer?: string[] }>(
+  const command = add<{ percent?: string; customer?: string[]; keepFixes?: true | string; dropFixes?: true }>(
     channel,
     'set <channel> <release>',
     'give a release to everybody in a channel, or start or widen a rollout',
     [
       `hyper-publish channel set stable 2027.1 --customer Globex --customer Initech ${SIGNING}`,
       `hyper-publish channel set stable 2027.1 --percent 10 ${SIGNING}`,
-      `hyper-publish channel set stable 2027.1 ${SIGNING}`,
+      `hyper-publish channel set stable 2027.1 --keep-fixes ${SIGNING}`,
     ],
     async (context, flags, [name = '', release = '']) => {
       const { setChannel } = await import('./channels.ts');
@@ -73,7 +34,8 @@ function addSet(channel: Command, add: AddCommand): void {
       const customers = flags.customer ?? [];
       await checkCustomers(workspace, customers);
       const share = flags.percent === undefined ? {} : { percent: wholeNumber('--percent', flags.percent, 0) };
-      const request = { channel: name, release, customers, ...share };
+      const { keepFixes = false, dropFixes = false } = flags;
+      const request = { channel: name, release, customers, ...share, keepFixes, dropFixes };
       report(
         context,
         await setChannel(workspace, await context.passphrase(), request, changeOptions(context, flags)),
@@ -81,6 +43,11 @@ function addSet(channel: Command, add: AddCommand): void {
       );
     },
   )
+    .option(
+      '--keep-fixes [release]',
+      'promote a new release that also has the later fixes of the channel, or of this release',
+    )
+    .option('--drop-fixes', 'consent to dropping a fix that replaced a recalled version, or a required release')
     .option('--percent <share>', 'share of the customers that get the release, from 0 to 100')
     .option(
       '--customer <name>',
@@ -121,7 +88,10 @@ function addRolloutCommands(channel: Command, add: AddCommand): void {
         const { changeRollout } = await import('./channels.ts');
         const request = { channel: name, action, ...(flags.reason !== undefined && { reason: flags.reason }) };
         const [workspace, passphrase] = [await context.workspace(), await context.passphrase()];
-        report(context, await changeRollout(workspace, passphrase, request, changeOptions(context, flags)), flags);
+        const result = await changeRollout(workspace, passphrase, request, changeOptions(context, flags));
+        if (action === 'resume' && flags.dryRun !== true)
+          (await import('../fleet/rollout-log.ts')).recordResumptions(workspace);
+        report(context, result, flags);
       },
     );
     if (action === 'pause') command.option('--reason <text>', 'reason to show to your colleagues; it is not published');
@@ -140,6 +110,22 @@ function addRolloutCommands(channel: Command, add: AddCommand): void {
       },
     ),
   );
+}
+
+function addRequire(release: Command, add: AddCommand): void {
+  const command = add<{ undo?: boolean }>(
+    release,
+    'require <release>',
+    'make hosts install a release before any release that descends from it',
+    [`hyper-publish release require 2027.1 ${SIGNING}`],
+    async (context, flags, [name = '']) => {
+      const { requireStep } = await import('./require-step.ts');
+      const request = { release: name, undo: flags.undo };
+      const [workspace, passphrase] = [await context.workspace(), await context.passphrase()];
+      report(context, await requireStep(workspace, passphrase, request, changeOptions(context, flags)), flags);
+    },
+  ).option('--undo', 'let hosts skip the release again');
+  withDryRun(command);
 }
 
 function addRetire(release: Command, add: AddCommand): void {

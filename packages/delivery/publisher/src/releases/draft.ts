@@ -13,6 +13,7 @@ import { readBounded } from '../durable-files.ts';
 import type { CatalogState } from '../tree/catalog-state.ts';
 import type { TreeFile } from '../tree/tree-transaction.ts';
 import { isoSeconds } from '../tree/tuf-author.ts';
+import { requireRelease } from './history.ts';
 import { rebuildLineup, manifestsOf, type Lineup } from './lineup.ts';
 import type { ChannelRecord, ReleaseRecord } from './records.ts';
 
@@ -22,6 +23,8 @@ export interface Draft {
   readonly now: number;
   readonly state: CatalogState;
   readonly artifacts: readonly TreeFile[];
+  /** What the vendor may not have intended. */
+  readonly warnings?: readonly string[];
 }
 
 type Source = Pick<Draft, 'tree' | 'artifacts'>;
@@ -88,13 +91,14 @@ export interface ReleaseLabels {
   /** The notes as they are stored. */
   readonly notes?: Uint8Array | null;
   readonly copyOf?: number;
+  readonly parents?: readonly number[];
 }
 
 /** Adds a release with the next number, which becomes `state.release`. No channel points to it yet. */
 export function withRelease(
   draft: Draft,
   lineup: Lineup,
-  { name = null, notes = null, copyOf }: ReleaseLabels = {},
+  { name = null, notes = null, copyOf, parents = [] }: ReleaseLabels = {},
 ): Draft {
   const number = draft.state.release + 1;
   const issued = isoSeconds(draft.now);
@@ -106,6 +110,7 @@ export function withRelease(
     issued,
     notes: notes && digestOf(notes),
     copyOf: copyOf ?? null,
+    parents,
     retired: false,
     ownTiers: lineup.ownTiers,
     packages: packagesIn(made),
@@ -121,9 +126,18 @@ export function withRelease(
 }
 
 /** Adds a release that has the contents, the name and the notes of an earlier one. */
-export function withCopy(draft: Draft, record: ReleaseRecord): Draft {
+export function withCopy(draft: Draft, record: ReleaseRecord, parent: number = record.number): Draft {
   const labels = { name: record.name, notes: readNotes(draft, record), copyOf: record.copyOf ?? record.number };
-  return withRelease(draft, readLineup(draft, record), labels);
+  return withRelease(draft, readLineup(draft, record), { ...labels, parents: [parent] });
+}
+
+/** Returns the release that was added last. */
+export function newestRelease({ state }: Draft): ReleaseRecord {
+  return requireRelease(state, state.release);
+}
+
+export function withWarning(draft: Draft, warning: string): Draft {
+  return { ...draft, warnings: [...new Set([...(draft.warnings ?? []), warning])] };
 }
 
 /** Writes a release's manifests again if the signatures of its packages have been replaced. Its number stays. */

@@ -7,37 +7,59 @@ import type { ChannelRecord, ReleaseRecord, RolloutRecord } from './records.ts';
 
 /** The releases and channels of a workspace. */
 export interface ReleaseHistory {
-  readonly releases: readonly (Pick<ReleaseRecord, 'number' | 'name' | 'issued' | 'copyOf' | 'retired'> & {
+  readonly releases: readonly (Pick<ReleaseRecord, 'number' | 'name' | 'issued' | 'copyOf' | 'retired' | 'step'> & {
     /** The version of each package, by name. */
     readonly packages: Readonly<Record<string, string>>;
   })[];
   readonly channels: Readonly<Record<string, ChannelStatus>>;
 }
 
-/** What a channel points to. */
-export interface ChannelStatus {
+/** A release as people know it. */
+export interface NamedRelease {
   readonly release: number;
-  readonly rollout: Omit<RolloutRecord, 'salt'> | null;
+  readonly name?: string;
+  /** For a release without a name, the name of the nearest base that has one. */
+  readonly basedOn?: string;
+}
+
+/** What a channel points to. */
+export interface ChannelStatus extends NamedRelease {
+  readonly rollout: (Omit<RolloutRecord, 'salt' | 'dropped'> & NamedRelease) | null;
 }
 
 /** Reads the releases and channels. It needs no passphrase, takes no lock and writes nothing. */
 export function readHistory({ paths, vendor }: Pick<Workspace, 'paths' | 'vendor'>): ReleaseHistory {
   const state = readState(paths.tree, vendor);
-  const releases = (state.releases ?? []).map(({ number, name, issued, copyOf, retired, packages }) => {
+  const releases = (state.releases ?? []).map(({ number, name, issued, copyOf, retired, step, packages }) => {
     const versions = Object.entries(packages).map(([id, [version]]) => [id, version] as const);
-    return { number, name, issued, copyOf, retired, packages: Object.fromEntries(versions) };
+    return {
+      number,
+      name,
+      issued,
+      copyOf,
+      retired,
+      ...(step !== undefined && { step }),
+      packages: Object.fromEntries(versions),
+    };
   });
   const channels = Object.entries(state.channels ?? {}).map(
-    ([name, channel]) => [name, channelStatus(channel)] as const,
+    ([name, channel]) => [name, channelStatus(state, channel)] as const,
   );
   const unrecorded = state.release === 0 ? {} : { [STABLE]: { release: state.release, rollout: null } };
   return { releases, channels: { ...unrecorded, ...Object.fromEntries(channels) } };
 }
 
-export function channelStatus({ release, rollout }: ChannelRecord): ChannelStatus {
-  if (rollout === null) return { release, rollout };
-  const { salt: _salt, ...shown } = rollout;
-  return { release, rollout: shown };
+export function channelStatus(state: CatalogState, { release, rollout }: ChannelRecord): ChannelStatus {
+  if (rollout === null) return { ...namedRelease(state, release), rollout };
+  const { salt: _salt, dropped: _dropped, ...shown } = rollout;
+  return { ...namedRelease(state, release), rollout: { ...shown, ...namedRelease(state, rollout.release) } };
+}
+
+function namedRelease(state: CatalogState, release: number): NamedRelease {
+  let record = requireRelease(state, release);
+  if (record.name !== null) return { release, name: record.name };
+  while (record.name === null && record.parents?.[0] !== undefined) record = requireRelease(state, record.parents[0]);
+  return record.name === null ? { release } : { release, basedOn: record.name };
 }
 
 export function findChannel({ channels = {} }: CatalogState, name: string): ChannelRecord | null {
@@ -74,4 +96,9 @@ export function releasesOf({ release, rollout }: ChannelRecord): readonly number
 /** Checks whether a release's runtime can load only the manifest in the tier's TUF role. */
 export function isStableOnly(state: CatalogState, { packages }: ReleaseRecord): boolean {
   return Object.entries(packages).some(([name, [version]]) => state.packages[name]?.[version]?.stableOnly === true);
+}
+
+/** Returns HS-1791. */
+export function refusal(message: string, hint: string): HyperSyncError {
+  return new HyperSyncError(codes.releaseRefused, message, { hint });
 }

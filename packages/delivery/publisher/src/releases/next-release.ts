@@ -1,20 +1,20 @@
 /** @file Makes a channel's next release from the versions that the channel may contain. */
-import { codes, HyperSyncError, sha512Hex, toUtf8 } from '@hypersync/base';
-import { MAX_NOTES_BYTES, releaseLabel, STABLE, type Catalog } from '@hypersync/manifest';
+import { codes, HyperSyncError } from '@hypersync/base';
+import { releaseLabel, STABLE, type Catalog } from '@hypersync/manifest';
 import { bestVersion, isInChannel, type PublishedArtifact } from '../tree/catalog-state.ts';
 import { RUNTIME, tierContents } from '../tree/tier-contents.ts';
 import { withChannelAt } from './advance-channel.ts';
-import { readLineup, tiersOf, withRelease, type Draft } from './draft.ts';
-import { findChannel, requireRelease, stableRelease } from './history.ts';
+import { newestRelease, readLineup, tiersOf, withRelease, type Draft } from './draft.ts';
+import { findChannel, requireRelease, stableNumber, stableRelease } from './history.ts';
+import { checkedLabels, hasLabels, requireUnusedName, type GivenLabels } from './labels.ts';
+import { descendsFrom } from './lines/ancestry.ts';
+import { guardFixes } from './lines/guard-fixes.ts';
 import { isSameLineup, tierFacts, type Lineup, type PlacedPlugin, type TierFacts } from './lineup.ts';
 import type { Placement } from './placement.ts';
-import type { ReleaseRecord } from './records.ts';
 import { checkSettings } from './settings-check.ts';
 
-export interface NextRelease {
+export interface NextRelease extends GivenLabels {
   readonly channel: string;
-  readonly name?: string | undefined;
-  readonly notes?: string | undefined;
   /** It decides which tiers are complete, and gives the limits of a tier that is published for the first time. */
   readonly catalog: Catalog;
   /** If set, the catalog's limits replace the published ones, and these entries replace those of the plugins. */
@@ -40,36 +40,43 @@ export function withNextRelease(draft: Draft, request: NextRelease): Draft {
       { hint: 'Publish without --channel first.' },
     );
   }
-  const name = checkedName(request.name);
-  const notes = storedNotes(request.notes);
+  const labels = checkedLabels(request);
   const base = current && readLineup(draft, current);
   const lineup = nextLineup(draft, request, base);
   if (lineup === null) return draft;
-  if (current !== null && base !== null && isSameLineup(lineup, base) && hasLabels(current, name, notes))
+  if (current !== null && base !== null && isSameLineup(lineup, base) && hasLabels(current, labels))
     return channel === null ? withChannelAt(draft, request.channel, current) : draft;
   if (channel?.rollout != null) {
     const rolling = releaseLabel(requireRelease(state, channel.rollout.release));
     throw new HyperSyncError(
       codes.releaseRefused,
-      `Release ${rolling} is being rolled out to ${request.channel}, so the channel takes no new release.`,
+      `Release ${rolling} is being rolled out to ${request.channel}, so the channel takes only named packages.`,
       {
-        hint: `Complete the rollout with hyper-publish channel set, end it with hyper-publish channel abort ${request.channel}, or publish to another channel.`,
+        hint: `Name the packages of a hotfix, which reaches both sides of the rollout. Otherwise, publish to another channel, or complete or abort the rollout first.`,
       },
     );
   }
-  const namesake = name === null ? undefined : state.releases?.find((record) => record.name === name);
-  if (namesake !== undefined) {
-    throw new HyperSyncError(
-      codes.releaseRefused,
-      `Release ${namesake.number} already has the name ${name}, and a release never changes.`,
-      {
-        hint: `Choose another --name, or promote that release with hyper-publish channel set ${request.channel} ${namesake.number}.`,
-      },
-    );
-  }
+  requireUnusedName(state, labels.name, request.channel);
   checkSettings(draft, lineup, base);
-  const next = withRelease(draft, lineup, { name, notes });
-  return withChannelAt(next, request.channel, requireRelease(next.state, next.state.release));
+  // Another channel's release also takes the versions of stable.
+  const stable = stableNumber(state);
+  const parents =
+    current === null ? [] : [current.number, ...(descendsFrom(state, current.number, stable) ? [] : [stable])];
+  const next = withRelease(draft, lineup, { ...labels, parents });
+  const record = newestRelease(next);
+  const checked =
+    current === null ? next : guardFixes(next, { channel: request.channel, current, record, hasConsent: true }).draft;
+  return withChannelAt(checked, request.channel, record);
+}
+
+/** Adds the tiers that are complete in `stable` for the first time, and the plugins that only they have. */
+export function withCompletedTiers(draft: Draft, lineup: Lineup, catalog: Catalog): Lineup {
+  const next = nextLineup(draft, { channel: STABLE, catalog }, lineup);
+  if (next === null || next.tiers.length === lineup.tiers.length) return lineup;
+  const added = [...next.plugins].filter(
+    ([, { placement }]) => !lineup.tiers.some(({ tier }) => placement.tiers.includes(tier)),
+  );
+  return { ...lineup, tiers: next.tiers, plugins: new Map([...added, ...lineup.plugins]) };
 }
 
 /** Returns null if there is no runtime or no complete tier yet. */
@@ -111,33 +118,4 @@ function nextTiers(
       const kept = entries === undefined ? base?.tiers.find((facts) => facts.tier === tier.id) : undefined;
       return kept ?? tierFacts({ ...tier, tier: tier.id });
     });
-}
-
-function hasLabels(record: ReleaseRecord, name: string | null, notes: Uint8Array | null): boolean {
-  return (name === null || name === record.name) && (notes === null || sha512Hex(notes) === record.notes?.sha512);
-}
-
-function checkedName(name: string | undefined): string | null {
-  if (name === undefined) return null;
-  if (/^[A-Za-z0-9][A-Za-z0-9 ._+-]{0,63}$/.test(name) && !/^\d+$| $/.test(name)) return name;
-  throw new HyperSyncError(
-    codes.invalidUsage,
-    `${JSON.stringify(name.slice(0, 80))} is not a valid name for a release.`,
-    {
-      hint: 'Use up to 64 letters, digits, spaces, ".", "_", "+" and "-", and not digits alone, which stand for a number.',
-    },
-  );
-}
-
-function storedNotes(notes: string | undefined): Uint8Array | null {
-  const text = notes?.replaceAll('\r\n', '\n').trimEnd() ?? '';
-  if (toUtf8(text).length > MAX_NOTES_BYTES)
-    throw new HyperSyncError(codes.limitExceeded, `The notes are longer than ${MAX_NOTES_BYTES} bytes.`, {
-      hint: 'Shorten them, and link to the rest.',
-    });
-  if (/[^\P{Cc}\n\t]/u.test(text))
-    throw new HyperSyncError(codes.invalidUsage, 'The notes contain control characters.', {
-      hint: 'Save them as plain text.',
-    });
-  return text === '' ? null : toUtf8(JSON.stringify(text));
 }

@@ -1,7 +1,7 @@
 /** @file What the publisher's state records about releases and channels. */
 import type { FileDigest, TierId } from '@hypersync/manifest';
 
-/** One release. Only `retired` ever changes, and `manifests` when a revoked key's signatures are replaced. */
+/** One release. Only `retired` and `step` change, and `manifests` when a revoked key's signatures are replaced. */
 export interface ReleaseRecord {
   readonly number: number;
   readonly name: string | null;
@@ -9,6 +9,10 @@ export interface ReleaseRecord {
   readonly notes: FileDigest | null;
   /** The earlier release that has the same contents. */
   readonly copyOf: number | null;
+  /** The base, and then the release whose changes were merged into it. Release 0.3.0 did not record them. */
+  readonly parents?: readonly number[];
+  /** Set for a required release: what hosts install for it, which is this release or a corrected successor. */
+  readonly step?: number;
   readonly retired: boolean;
   /** Whether the vendor's `manifests/` decided the tiers, rather than the catalog entry of each version. */
   readonly ownTiers: boolean;
@@ -19,7 +23,7 @@ export interface ReleaseRecord {
 
 export interface RolloutRecord {
   readonly release: number;
-  /** The releases that recalls have replaced in this rollout, oldest first. */
+  /** The releases that recalls and hotfixes have replaced in this rollout, oldest first. */
   readonly earlier: readonly number[];
   readonly percent: number;
   /** The names of the customers that are included. Only their salted hashes are published. */
@@ -28,6 +32,8 @@ export interface RolloutRecord {
   readonly paused: boolean;
   /** Why the rollout is paused. It is not published. */
   readonly reason: string | null;
+  /** The fixes of the channel's release that the vendor has agreed to drop. */
+  readonly dropped?: readonly string[];
   /** The time of the last step. */
   readonly changed: string;
 }

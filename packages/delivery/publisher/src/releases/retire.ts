@@ -5,12 +5,13 @@ import type { ChangeOptions, ChangeResult } from '../publication/change-catalog.
 import type { Workspace } from '../workspace.ts';
 import { changeReleases } from './change-releases.ts';
 import { withCurrentSignatures, withRecord } from './draft.ts';
-import { requireRelease, releasesOf } from './history.ts';
+import { refusal, requireRelease, releasesOf } from './history.ts';
+import { lineageOf } from './lines/ancestry.ts';
 
 export interface RetireRequest {
   /** The names or numbers of the releases. A name stands for every release that has it. */
   readonly releases: readonly string[];
-  /** Also selects every release before this one that no channel points to. */
+  /** Also selects every release before this one that no channel points to and that is not required. */
   readonly before?: string | undefined;
   /** Makes the releases installable again. */
   readonly undo?: boolean | undefined;
@@ -18,7 +19,7 @@ export interface RetireRequest {
 
 /**
  * Retires releases, so that they can no longer be installed. Hosts that have one keep it.
- * @throws HS-1790 if a release does not exist, or HS-1791 if a channel points to it.
+ * @throws HS-1790 if a release does not exist, or HS-1791 if a channel points to it or it is required.
  */
 export async function retireReleases(
   workspace: Workspace,
@@ -32,13 +33,14 @@ export async function retireReleases(
         releasesOf(channel).map((number) => [number, name] as const),
       ),
     );
+    const steps = new Set(lineageOf(state).steps.map(({ install }) => install));
     const named = new Set(request.releases.map((release) => requireRelease(state, release).number));
     const limit = request.before === undefined ? 0 : requireRelease(state, request.before).number;
     const chosen = (state.releases ?? []).filter(
       ({ number, name }) =>
         named.has(number) ||
         (name !== null && request.releases.includes(name)) ||
-        (number < limit && !channelOf.has(number)),
+        (number < limit && !channelOf.has(number) && !steps.has(number)),
     );
     if (request.undo === true) {
       const restored = chosen.filter(({ retired }) => retired).map((record) => ({ ...record, retired: false }));
@@ -52,6 +54,12 @@ export async function retireReleases(
         { hint: 'Point the channel at another release first, with hyper-publish channel set.' },
       );
     }
+    const step = chosen.find(({ number }) => steps.has(number));
+    if (step !== undefined)
+      throw refusal(
+        `Hosts must pass through release ${releaseLabel(step)}.`,
+        `If they may skip it, first run: hyper-publish release require ${step.number} --undo`,
+      );
     return chosen.reduce((next, record) => withRecord(next, { ...record, retired: true }), draft);
   });
 }

@@ -117,6 +117,11 @@ export function yankLevel(state: CatalogState, name: string, version: string): n
   return LEVELS.indexOf(yank?.level ?? 'none');
 }
 
+/** Checks whether hosts refuse to install a version. */
+export function isBlocked(state: CatalogState, name: string, version: string): boolean {
+  return yankLevel(state, name, version) >= LEVELS.indexOf('block');
+}
+
 export function isQuarantined(state: CatalogState, name: string, version: string): boolean {
   return LEVELS[yankLevel(state, name, version)] === 'quarantine';
 }
@@ -152,6 +157,11 @@ export function isInChannel({ stage, channels = [] }: PublishedArtifact, channel
 
 export function isPreRelease(version: string): boolean {
   return version.includes('-');
+}
+
+/** Lists a package's versions in their stored order, so that derived files stay the same after the state is saved. */
+export function versionsOf(state: CatalogState, name: string): readonly PublishedArtifact[] {
+  return Object.values(state.packages[name] ?? {}).sort((a, b) => (a.entry.version < b.entry.version ? -1 : 1));
 }
 
 /** Lists every published version. */

@@ -5,6 +5,7 @@ import { tierCovers, TIERS } from '@hypersync/manifest';
 import {
   compareVersions,
   selectedVersion,
+  versionsOf,
   yankLevel,
   type CatalogState,
   type PublishedArtifact,
@@ -104,9 +105,7 @@ function packument(
   const candidate = sorted.findLast((artifact) => artifact.stage === 'candidate');
   if (latest !== null && artifacts.includes(latest)) tags['latest'] = latest.entry.version;
   if (candidate !== undefined) tags['candidate'] = candidate.entry.version;
-  const times = Object.values(state.packages[name] ?? {}).map(
-    ({ entry, published }) => [entry.version, published] as const,
-  );
+  const times = versionsOf(state, name).map(({ entry, published }) => [entry.version, published] as const);
   const moments = times.map(([, time]) => time).sort();
   return {
     name,

@@ -1,0 +1,69 @@
+/** @file Decides which releases a publication of named packages builds on, and which version each of them gets. */
+import { releaseLabel, STABLE } from '@hypersync/manifest';
+import { compareVersions, yankLevel, type CatalogState } from '../../tree/catalog-state.ts';
+import { findChannel, refusal, requireRelease, stableNumber } from '../history.ts';
+import type { ReleaseRecord } from '../records.ts';
+import { sharedNumbers, versionIn } from './ancestry.ts';
+
+export interface Destination {
+  readonly channel?: string | undefined;
+  /** The name or number of the base. */
+  readonly from?: string | undefined;
+}
+
+/** A release to build on, and what will point to its successor. */
+export interface Target {
+  readonly base: ReleaseRecord;
+  readonly pointer: 'channel' | 'rollout' | 'none';
+}
+
+/**
+ * Lists the targets, the channel's own release first. Without `from`, they are both sides of an open rollout.
+ * @throws HS-1790 if `from` does not exist, or HS-1791 if it is neither side of the channel's rollout.
+ */
+export function targetsOf(state: CatalogState, { channel, from }: Destination): readonly Target[] {
+  const { release, rollout } = findChannel(state, channel ?? STABLE) ?? { release: stableNumber(state), rollout: null };
+  const sides: Target[] = [{ base: requireRelease(state, release), pointer: 'channel' }];
+  if (rollout !== null) sides.push({ base: requireRelease(state, rollout.release), pointer: 'rollout' });
+  if (from === undefined) return sides;
+  const base = requireRelease(state, from);
+  const original = ({ copyOf, number }: ReleaseRecord): number => copyOf ?? number;
+  const side = sides.find((one) => one.base === base) ?? sides.find((one) => original(one.base) === original(base));
+  if (side !== undefined) return [side];
+  if (channel === undefined) return [{ base, pointer: 'none' }];
+  if (rollout === null) return [{ base, pointer: 'channel' }];
+  throw refusal(
+    `${channel} has an open rollout, and release ${releaseLabel(base)} is on neither side of it.`,
+    `Leave out --from to correct both sides, or pass --from ${release} or --from ${rollout.release}.`,
+  );
+}
+
+/** The versions of one package that are offered to the targets. */
+export interface Offer {
+  readonly name: string;
+  readonly versions: readonly string[];
+  /** Whether the vendor has named the base, and so accepts a lower version than it has. */
+  readonly allowsLower: boolean;
+}
+
+/** Returns the version that a target gets, or undefined if it keeps its own. */
+export function versionFor(
+  state: CatalogState,
+  target: Target,
+  targets: readonly Target[],
+  { name, versions, allowsLower }: Offer,
+): string | undefined {
+  const own = versionIn(target.base, name);
+  const other = versionIn((targets.find((one) => one !== target) ?? target).base, name);
+  // A package that only the other side has is a part of what is being rolled out.
+  if (own === undefined) return other === undefined ? versions.toSorted(compareVersions).at(-1) : undefined;
+  const fitting = versions.filter((version) => {
+    if (compareVersions(version, own) < 0) return allowsLower || (other === own && yankLevel(state, name, own) > 0);
+    // Between two sides, a version succeeds the higher of the versions that it does not precede.
+    return other === undefined || compareVersions(other, own) <= 0 || compareVersions(version, other) < 0;
+  });
+  const ofStable = versionIn(requireRelease(state, stableNumber(state)), name) ?? own;
+  const isOlderLine = compareVersions(own, ofStable) < 0;
+  const nearness = (version: string): number => (isOlderLine ? sharedNumbers(version, own) : 0);
+  return fitting.sort((a, b) => nearness(a) - nearness(b) || compareVersions(a, b)).at(-1);
+}

@@ -1,0 +1,69 @@
+/** @file The commands that show releases and channels. */
+import { releaseLabel } from '@hypersync/manifest';
+import type { Command } from 'commander';
+import type { AddCommand } from '../cli/command.ts';
+import { describeChannels, formatTiers } from '../publication/publication-plan.ts';
+import type { ReleaseSummary } from './diff.ts';
+import { readHistory, type ReleaseHistory } from './history.ts';
+
+const EMPTY = 'Nothing is published yet.';
+const MAX_LISTED_CHANGES = 4;
+
+export function addListCommands(channel: Command, release: Command, add: AddCommand): void {
+  add(channel, 'list', 'list the channels and their rollouts', ['hyper-publish channel list'], async (context) => {
+    const history = readHistory(await context.workspace({ readOnly: true }));
+    context.console.result(
+      { kind: 'release-history', ...history },
+      describeChannels(history.channels).join('\n') || EMPTY,
+    );
+  });
+  add(
+    release,
+    'list',
+    'list the releases, what each one changes, and the channels',
+    ['hyper-publish release list'],
+    async (context) => {
+      const { summarizeReleases } = await import('./diff.ts');
+      const workspace = await context.workspace({ readOnly: true });
+      const [history, summaries] = [readHistory(workspace), summarizeReleases(workspace)];
+      const releases = history.releases.map((one) => ({ ...one, ...summaries.get(one.number) }));
+      const width = Math.max(0, ...releases.map(({ name }) => name?.length ?? 0));
+      const lines = releases.map(
+        (one) =>
+          `${String(one.number).padStart(5)}  ${(one.name ?? '').padEnd(width)}  ${one.issued.slice(0, 10)}  ${describeRelease(one)}`,
+      );
+      context.console.result(
+        { kind: 'release-history', ...history, releases },
+        [...lines, ...describeChannels(history.channels)].join('\n') || EMPTY,
+      );
+    },
+  );
+  add(
+    release,
+    'diff <from> <to>',
+    'show the packages, settings and limits in which two releases differ',
+    ['hyper-publish release diff 2026.4 2027.1'],
+    async (context, _flags, [from = '', to = '']) => {
+      const { diffReleases } = await import('./diff.ts');
+      const diff = diffReleases(await context.workspace({ readOnly: true }), from, to);
+      const [a, b] = [releaseLabel(diff.from), releaseLabel(diff.to)];
+      const lines =
+        diff.tiers.length === 0
+          ? [`Releases ${a} and ${b} have the same packages, settings and limits.`]
+          : [`From release ${a} to release ${b}`, ...formatTiers(diff.tiers)];
+      context.console.result({ kind: 'release-diff', ...diff }, lines.join('\n'));
+    },
+  );
+}
+
+function describeRelease(release: ReleaseHistory['releases'][number] & Partial<ReleaseSummary>): string {
+  const { number, base = null, changes = [], copyOf, retired, step } = release;
+  const more = changes.length > MAX_LISTED_CHANGES ? [`and ${changes.length - MAX_LISTED_CHANGES} more changes`] : [];
+  const listed = [...changes.slice(0, MAX_LISTED_CHANGES), ...more].join(', ');
+  const parts: string[] = [];
+  if (base === null) parts.push(listed);
+  else if (changes.length > 0) parts.push(`against release ${base}: ${listed}`);
+  if (copyOf !== null || changes.length === 0) parts.push(`the contents of release ${copyOf ?? base}`);
+  const required = step === number ? ' (required)' : ` (required, as release ${step})`;
+  return `${parts.join('; ')}${step === undefined ? '' : required}${retired ? ' (retired)' : ''}`;
+}

@@ -1,0 +1,164 @@
+/** @file Gives an existing release to a channel, or to a part of its hosts. */
+import { shellWord, systemRandom, toHex } from '@hypersync/base';
+import { releaseLabel, STABLE } from '@hypersync/manifest';
+import { shortId } from '../publication/package-names.ts';
+import { compareVersions, isBlocked, yankLevel, type CatalogState } from '../tree/catalog-state.ts';
+import { requireAllTiers, requireIndexSupport, withChannelAt, withRolloutAt } from './advance-channel.ts';
+import { readLineup, withChannel, type Draft } from './draft.ts';
+import { findChannel, refusal, requireRelease, stableNumber } from './history.ts';
+import { versionIn } from './lines/ancestry.ts';
+import { guardFixes, keepingCommand, withFixesOf, type Move } from './lines/guard-fixes.ts';
+import { isSameLineup } from './lineup.ts';
+import type { ReleaseRecord, RolloutRecord } from './records.ts';
+
+const MAX_CUSTOMERS = 2000;
+
+export interface Promotion {
+  readonly channel: string;
+  /** The name or number of the release. */
+  readonly release: string;
+  /** The share of the customers that get it. Without it and without `customers`, everybody does. */
+  readonly percent?: number;
+  /** The customers that get it, as their licenses name them, in addition to those named before. */
+  readonly customers?: readonly string[];
+  /** Promotes a new release that also has the later fixes of the channel's release, or of the release with this name. */
+  readonly keepFixes?: boolean | string;
+  /** Consents to dropping a fix that replaced a recalled version, and to bypassing a required release. */
+  readonly dropFixes?: boolean;
+}
+
+/** Points the channel at the release, or starts, widens or completes its rollout. */
+export function withPromotion(start: Draft, request: Promotion): Draft {
+  const { state } = start;
+  const { channel: name, percent, customers = [], keepFixes = false } = request;
+  const channel = findChannel(state, name);
+  const rollout = channel?.rollout ?? null;
+  const current = requireRelease(state, channel?.release ?? stableNumber(state));
+  const isForAll = percent === 100 || (percent === undefined && customers.length === 0);
+  const named = requireRelease(state, request.release);
+  const wanted = rollout === null ? named : continuedRelease(start, request, rollout, named);
+  if (wanted.retired && !isSameRelease(current, wanted))
+    throw refusal(
+      `Release ${releaseLabel(wanted)} is retired.`,
+      `Run hyper-publish release retire ${wanted.number} --undo first.`,
+    );
+  const source = typeof keepFixes === 'string' ? requireRelease(state, keepFixes) : current;
+  const { draft, record } = keepFixes === false ? { draft: start, record: wanted } : withFixesOf(start, source, wanted);
+  // A recall can leave a rollout with the contents that the channel already has. It is completed like any other.
+  if (rollout === null && isSameRelease(current, record)) {
+    if (!isForAll)
+      throw refusal(`Every host of ${name} already gets release ${releaseLabel(record)}.`, 'Roll out another release.');
+    return channel === null ? withChannelAt(draft, name, current) : draft;
+  }
+  const reach = isForAll ? [] : reachOf(request);
+  const move = {
+    channel: name,
+    current,
+    record,
+    named: wanted,
+    reach,
+    hasConsent: request.dropFixes === true,
+    accepted: rollout?.dropped,
+  };
+  checkYanked(state, move);
+  const checked = channel === null ? { draft, accepted: [] } : guardFixes(draft, move);
+  if (isForAll) return withChannelAt(checked.draft, name, record);
+  requireIndexSupport(state, record);
+  if (name === STABLE) requireAllTiers(state, record);
+  else requireIndexSupport(state, current);
+  const next = {
+    ...widened(rollout ?? newRollout(wanted, draft.now), request, draft.now),
+    ...(checked.accepted.length > 0 && { dropped: checked.accepted }),
+  };
+  return withRolloutAt(withChannel(checked.draft, name, { release: current.number, rollout: next }), name, record);
+}
+
+function newRollout({ number }: ReleaseRecord, now: number): RolloutRecord {
+  return {
+    release: number,
+    earlier: [],
+    percent: 0,
+    customers: [],
+    salt: toHex(systemRandom.bytes(16)),
+    paused: false,
+    reason: null,
+    changed: new Date(now).toISOString(),
+  };
+}
+
+function widened(old: RolloutRecord, request: Promotion, now: number): RolloutRecord {
+  const customers = [...new Set([...old.customers, ...(request.customers ?? [])])].sort();
+  if (customers.length > MAX_CUSTOMERS)
+    throw refusal(`A rollout can name at most ${MAX_CUSTOMERS} customers.`, 'Use --percent instead.');
+  const percent = request.percent ?? old.percent;
+  if (percent === old.percent && customers.length === old.customers.length) return old;
+  return { ...old, percent, customers, changed: new Date(now).toISOString() };
+}
+
+function reachOf({ percent, customers = [] }: Promotion): readonly string[] {
+  return [
+    ...(percent === undefined ? [] : [`--percent ${percent}`]),
+    ...customers.map((customer) => `--customer ${shellWord(customer)}`),
+  ];
+}
+
+function isSameRelease(a: ReleaseRecord, b: ReleaseRecord): boolean {
+  return (a.copyOf ?? a.number) === (b.copyOf ?? b.number);
+}
+
+/**
+ * Returns the release of an open rollout if `named` stands for it, as the release before a hotfix does. It refuses to
+ * replace the rollout in passing, or to widen a paused one.
+ */
+function continuedRelease(
+  draft: Draft,
+  request: Promotion,
+  rollout: RolloutRecord,
+  named: ReleaseRecord,
+): ReleaseRecord {
+  const { state } = draft;
+  const { channel } = request;
+  const rolling = requireRelease(state, rollout.release);
+  const subject = `The rollout of release ${releaseLabel(rolling)} to ${channel}`;
+  const command = [`hyper-publish channel set ${channel} ${rolling.number}`, ...reachOf(request)].join(' ');
+  if (rollout.earlier.includes(named.number)) {
+    const hasLost = Object.entries(named.packages).some(
+      ([name, [version]]) =>
+        compareVersions(versionIn(rolling, name) ?? version, version) < 0 && yankLevel(state, name, version) > 0,
+    );
+    if (hasLost)
+      throw refusal(
+        `A recall has replaced release ${releaseLabel(named)} by release ${rolling.number} in ${channel}.`,
+        `Continue the rollout with that release: ${command}`,
+      );
+  } else if (!isSameLineup(readLineup(draft, rolling), readLineup(draft, named))) {
+    throw refusal(
+      `${subject} is still open.`,
+      `Complete it, or abort it first: hyper-publish channel abort ${channel}`,
+    );
+  }
+  if (rollout.paused)
+    throw refusal(
+      `${subject} is paused${rollout.reason === null ? '' : ` (${rollout.reason})`}.`,
+      `To continue it, first run: hyper-publish channel resume ${channel}`,
+    );
+  return rolling;
+}
+
+/** Refuses to bring a yanked version to the channel. Consent covers the levels at which hosts can still install it. */
+function checkYanked(state: CatalogState, move: Move): void {
+  const { current, record, hasConsent, accepted = [] } = move;
+  for (const [name, [version]] of Object.entries(record.packages)) {
+    const own = versionIn(current, name);
+    if (own === version || yankLevel(state, name, version) === 0) continue;
+    const hasFix = own !== undefined && yankLevel(state, name, own) === 0;
+    const canConsent = hasFix && !isBlocked(state, name, version);
+    if (canConsent && (hasConsent || accepted.includes(shortId({ name, version: own })))) continue;
+    const consent = canConsent ? 'To go on with the yanked version, add --drop-fixes. ' : '';
+    const hint =
+      hasFix && findChannel(state, move.channel) !== null
+        ? `${consent}To keep ${shortId({ name, version: own })} instead, run:\n  ${keepingCommand(state, move)}`
+        : `Choose another release, or publish a fix by name with --from ${record.number} --channel ${move.channel}.`;
+    throw refusal(`Release ${releaseLabel(record)} contains ${name}@${version}, which is yanked.`, hint);
+  }
+}
