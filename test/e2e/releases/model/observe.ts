@@ -1,7 +1,8 @@
 /** @file Reads everything that a client can learn from a tree, without the publisher's state or its plans. */
+import { isDeepStrictEqual } from 'node:util';
 import { fromUtf8 } from '@hypersync/base';
 import type { Channel, TierId, TierManifest } from '@hypersync/manifest';
-import type { World } from './world.ts';
+import type { World } from '../world.ts';
 
 export const OBSERVED_TIERS: readonly TierId[] = ['core', 'pro', 'qm-imperium'];
 
@@ -48,4 +49,12 @@ function contentsOf({ runtime, plugins, maxNodes, support, evidence }: TierManif
     versions: Object.fromEntries([runtime, ...plugins].map(({ name, version }) => [name, version])),
     facts: { limits: { maxNodes, support, evidence }, ...Object.fromEntries(entries) },
   };
+}
+
+export function changedKeys(
+  before: Readonly<Record<string, unknown>>,
+  after: Readonly<Record<string, unknown>>,
+): string[] {
+  const keys = new Set([...Object.keys(before), ...Object.keys(after)]);
+  return [...keys].filter((key) => !isDeepStrictEqual(before[key], after[key])).sort();
 }

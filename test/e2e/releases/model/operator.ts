@@ -1,0 +1,71 @@
+/** @file A PRO host that follows a channel, and what its operator expects of upgrades and rollbacks. */
+import { releaseFor } from '@hypersync/manifest';
+import { expect } from 'vitest';
+import type { Customer } from '../world.ts';
+import type { Observation } from './observe.ts';
+
+/** Describes what a release runs on the host. A mechanism's title and lowest tier are no part of that. */
+function runs(seen: Observation, release: number): string {
+  return JSON.stringify(seen.releases.get(release)!['pro'], (key, value) => {
+    if (key === 'mechanism') return undefined;
+    return value?.constructor === Object
+      ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => a.localeCompare(b)))
+      : value;
+  });
+}
+
+export class Operator {
+  rollbacks = 0;
+  readonly #host: Customer;
+  readonly #channel: string;
+  readonly #declined = new Set<string>();
+  #release = 1;
+  #hasChosen = false;
+  /** The last release that ran something else. */
+  #previous: number | null = null;
+
+  /** @param host It has release 1. */
+  constructor(host: Customer, channel: string) {
+    this.#host = host;
+    this.#channel = channel;
+  }
+
+  /** Upgrades as a timer does. The host gets what its channel offers, unless it has rolled that back. */
+  async upgrade(seen: Observation): Promise<void> {
+    const channel = seen.channels[this.#channel];
+    if (channel === undefined) return;
+    const offered = releaseFor(channel, { customer: 'pro', installation: null, installed: this.#release });
+    const expected = this.#declined.has(runs(seen, offered)) ? this.#release : offered;
+    const release = await this.#host.upgrade(...(this.#hasChosen ? [] : ['--channel', this.#channel]));
+    this.#hasChosen = true;
+    expect(
+      runs(seen, release) === runs(seen, expected),
+      `a host of ${this.#channel} runs release ${expected}, not ${release}`,
+    ).toBe(true);
+    if (runs(seen, release) !== runs(seen, this.#release)) this.#previous = this.#release;
+    this.#release = release;
+    // A host leaves out blocked plugins, so its generations then differ by more than their releases.
+    const versions = [release, this.#previous ?? release].flatMap((one) =>
+      Object.entries(seen.releases.get(one)!['pro']!.versions),
+    );
+    if (versions.some((entry) => /block|quarantine/.test(seen.yanked[entry.join('@')] ?? ''))) this.#previous = null;
+  }
+
+  /** The generations that a revoked key has signed cannot be activated again. */
+  forgetEarlierGenerations(): void {
+    this.#previous = null;
+  }
+
+  async rollBack(seen: Observation): Promise<void> {
+    if (this.#previous === null || seen.channels[this.#channel] === undefined) return;
+    const { release } = await this.#host.ok('rollback');
+    expect(
+      runs(seen, release) === runs(seen, this.#previous),
+      `a rollback goes back to release ${this.#previous}, not to ${release}`,
+    ).toBe(true);
+    this.#declined.add(runs(seen, this.#release));
+    this.#declined.delete(runs(seen, release));
+    [this.#release, this.#previous] = [release, null];
+    this.rollbacks++;
+  }
+}
