@@ -8,7 +8,10 @@ import { PACKAGE_DIR } from './programs.ts';
 const read = (name: string): string => readFileSync(join(PACKAGE_DIR, 'registry', name), 'utf8');
 const analyze = (...args: string[]) => spawnSync('systemd-analyze', args, { encoding: 'utf8' });
 
-it('the units for reports and rollouts are valid, and have an exposure score of at most 2.0', () => {
+it.each([
+  ['without', ''],
+  ['with', read('fleet/notify.conf')],
+])('the units of the fleet are valid %s notifications, and have an exposure score of at most 2.0', (_, notify) => {
   const folder = mkdtempSync(join(tmpdir(), 'units-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const write = (name: string, dropIn = ''): string => {
@@ -17,7 +20,7 @@ it('the units for reports and rollouts are valid, and have an exposure score of 
     return join(folder, name);
   };
   const services = [
-    write('hyper-publish-advance.service'),
+    write('hyper-publish-advance.service', notify),
     write('hyper-registry.service', read('fleet/reports.conf')),
   ];
   const verified = analyze('verify', '--man=no', ...services, write('hyper-publish-advance.timer'));

@@ -2,7 +2,7 @@
  * @file Clients for HyperSync registries and standard npm registries, with size limits, credentials, proxies and
  * retries. Callers must verify everything that these clients return.
  */
-export { openRegistry, type RegistryOptions } from './registry.ts';
+export { fetchTimestamp, openRegistry, type RegistryOptions } from './registry.ts';
 export type { Registry } from './registry-interface.ts';
 export type { NetworkLimits } from './connection.ts';
 export type { DownloadProgress } from './download.ts';
@@ -10,6 +10,7 @@ export { METADATA_PACKAGE, type Unpack } from './npm-registry.ts';
 export { parseSecret, readSecretFile, secretOf, type Secret } from './http/secret.ts';
 export { readCredentialFile } from './http/credentials.ts';
 export { publishPackage, type PublishRequest } from './publish-package.ts';
+export { isWebhookUrl, postWebhook } from './webhook.ts';
 export { parseAddress } from './http/address.ts';
 export { createAgents } from './http/agents.ts';
 export { parseCertificates, withTrustedCertificates } from './http/authorities.ts';

@@ -31,6 +31,21 @@ export const FLEET_ERRORS = {
     exit: 65,
     http: 500,
   },
+  'HS-1787': {
+    title: 'Notification of a halt failed',
+    cause: 'The rollout is halted, but the webhook did not accept the notice, or the command failed or took too long.',
+    hint: 'Check the receiver, and HTTPS_PROXY and SSL_CERT_FILE. Under systemd, install the drop-in fleet/notify.conf. The next run tries again.',
+    exit: 69,
+    http: 502,
+  },
+  'HS-1788': {
+    title: 'Webhook URL is not usable',
+    cause:
+      'The URL for notices of halts is missing, malformed, or uses plain HTTP to a remote host. Rollouts are still halted.',
+    hint: 'Put the https:// URL alone into a file, and pass its path to --notify-webhook-file, or set HYPERSYNC_NOTIFY_WEBHOOK to the URL.',
+    exit: 78,
+    http: 500,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -39,4 +54,6 @@ export const FLEET_CODES = {
   reportsDisabled: 'HS-1641',
   reportsUnreadable: 'HS-1785',
   reportsDamaged: 'HS-1786',
+  notificationFailed: 'HS-1787',
+  webhookInvalid: 'HS-1788',
 } as const satisfies Record<string, keyof typeof FLEET_ERRORS>;

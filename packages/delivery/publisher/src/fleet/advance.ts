@@ -1,22 +1,26 @@
-import { codes, HyperSyncError } from '@hypersync/base';
-import { LICENSED_PREFIX, reportName, type StoredReport } from '@hypersync/base/host-report';
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { LICENSED_PREFIX, type StoredReport } from '@hypersync/base/host-report';
 import type { Secret } from '@hypersync/registry-client';
 import { changeReleases } from '../releases/change-releases.ts';
-import { changeRollout, setChannel } from '../releases/channels.ts';
-import { readHistory, type ReleaseHistory } from '../releases/history.ts';
+import { setChannel } from '../releases/channels.ts';
+import { readHistory } from '../releases/history.ts';
 import { readState } from '../tree/catalog-state.ts';
 import { isInterrupted } from '../tree/tree-transaction.ts';
 import type { Workspace } from '../workspace.ts';
-import { customersOf, failuresIn } from './failures.ts';
-import { readHalts, writeHalts, type Halt } from './halts.ts';
+import { haltRollout, isHalted, notifyOfHalt } from './halt.ts';
 import { checkPolicy, nextStep, type NextStep, type RolloutPolicy } from './next-step.ts';
+import type { Notifier } from './notifiers.ts';
 import { readReports } from './read-reports.ts';
+import { openRollouts, type OpenRollout } from './release-contents.ts';
+import { recordResumptions, updateLog, withSuccesses } from './rollout-log.ts';
+import { tallyReports, tallySources, type Tally } from './tally.ts';
 
 export interface AdvanceRequest extends RolloutPolicy {
   /** The only channel to advance. The default is every channel. */
   readonly channel?: string | undefined;
   /** The folder or object store in which the registry keeps reports. */
   readonly reports?: string | undefined;
+  readonly notifiers?: readonly Notifier[];
   readonly dryRun?: boolean;
 }
 
@@ -27,19 +31,21 @@ export type AdvancedRollout = NextStep & {
   readonly percent: number;
   /** The customers whose failures count towards a halt. */
   readonly failedCustomers: readonly string[];
+  /** The customers whose successes count for this step. */
+  readonly succeededCustomers: readonly string[];
 };
 
-type Rollout = NonNullable<ReleaseHistory['channels'][string]['rollout']> & { readonly channel: string };
-
 interface Decision {
-  readonly rollout: Rollout;
+  readonly rollout: OpenRollout;
+  readonly tally: Tally;
   readonly step: NextStep;
-  readonly failed: readonly StoredReport[];
-  readonly failedCustomers: readonly string[];
 }
 
+type Task = () => Promise<void> | void;
+
 /**
- * Halts each rollout for which enough licensed customers report failures, and widens the others if their step is due.
+ * Halts each rollout for which enough licensed customers report failures, sends the notifications, and widens the other
+ * rollouts if their step is due. If one of these fails, the rest is still done before its error is thrown.
  * @throws HS-1785 if the reports cannot be read, or HS-1786 if some are damaged. No rollout is widened then.
  */
 export async function advanceRollouts(
@@ -48,83 +54,88 @@ export async function advanceRollouts(
   request: AdvanceRequest,
 ): Promise<readonly AdvancedRollout[]> {
   checkPolicy(request);
-  const isLive = request.dryRun !== true;
+  checkChannelExists(workspace, request.channel);
+  const { dryRun = false, notifiers = [] } = request;
   // A halt that was interrupted may be in the publisher's state without having reached the hosts.
-  if (isLive && isInterrupted(workspace.paths.tree))
+  if (!dryRun && isInterrupted(workspace.paths.tree))
     await changeReleases(workspace, passphrase, {}, (_state, { draft }) => draft);
   const { location, reports, damaged } = await readReports(workspace, request.reports, LICENSED_PREFIX);
   // Reading the reports may have taken long, so the rollouts are read after them.
-  const history = readHistory(workspace);
-  const rollouts = rolloutsIn(history, request.channel);
-  const revoked = new Set(readState(workspace.paths.tree, workspace.vendor).revokedSerials);
-  const licensed = reports.filter(({ license }) => license !== null && !revoked.has(license.serial));
-  const recorded = readHalts(workspace);
-  let halts = recorded.filter(({ channel, release }) => history.channels[channel]?.rollout?.release === release);
-  const decisions = rollouts.map((rollout) => decide(rollout, licensed, halts, request, workspace.clock.now()));
-  for (const decision of decisions) {
-    if (!isLive || decision.step.action !== 'halt') continue;
-    await halt(workspace, passphrase, decision);
-    halts = [...halts, haltOf(decision)];
-    writeHalts(workspace, halts);
-  }
-  if (isLive && halts.length < recorded.length) writeHalts(workspace, halts);
-  for (const { rollout, step } of decisions) {
-    if (step.action !== 'widen') continue;
+  const decisions = decide(workspace, reports, request);
+
+  const halted = dryRun ? [] : decisions.filter(({ rollout, step }) => step.action === 'halt' || isHalted(rollout));
+  const halts = halted.map(
+    ({ rollout, tally }): Task =>
+      () =>
+        haltRollout(workspace, passphrase, rollout, tally),
+  );
+  const notifications = notifiers.flatMap((notifier): Task[] => [
+    ...halted.map(
+      ({ rollout, tally }): Task =>
+        () =>
+          notifyOfHalt(workspace, rollout, tally, notifier),
+    ),
+    () => notifier.check?.(),
+  ]);
+  const widenings = decisions.map(({ rollout, tally, step }): Task => async () => {
+    // The successes are recorded first, so that they cannot count for the next step too.
+    if (!dryRun) updateLog(workspace, (log) => withSuccesses(log, rollout, tally.succeededCustomers));
+    if (step.action !== 'widen') return;
     if (damaged.length > 0) throw damagedReports(location, damaged);
-    if (isLive) await widen(workspace, passphrase, rollout, step.to);
-  }
-  return decisions.map(({ rollout: { channel, release, percent }, step, failedCustomers }) => ({
+    if (!dryRun) await widen(workspace, passphrase, rollout, step.to);
+  });
+  const resumptions = dryRun ? [] : [(): void => recordResumptions(workspace)];
+  await runAll(workspace, [...resumptions, ...halts, ...notifications, ...widenings]);
+
+  return decisions.map(({ rollout: { channel, release, percent }, step, tally }) => ({
     channel,
     release,
     percent,
     ...step,
-    failedCustomers,
+    failedCustomers: tally.failedCustomers,
+    succeededCustomers: tally.succeededCustomers,
   }));
 }
 
-function rolloutsIn({ channels }: ReleaseHistory, only: string | undefined): readonly Rollout[] {
-  if (only !== undefined && !Object.hasOwn(channels, only)) {
-    throw new HyperSyncError(codes.invalidUsage, `There is no channel ${JSON.stringify(only.slice(0, 80))}.`, {
-      hint: `Pass one of these to --channel, or leave it out: ${Object.keys(channels).join(', ')}.`,
+function checkChannelExists(workspace: Workspace, name: string | undefined): void {
+  if (name === undefined) return;
+  const { channels } = readHistory(workspace);
+  if (Object.hasOwn(channels, name)) return;
+  throw new HyperSyncError(codes.invalidUsage, `There is no channel ${JSON.stringify(name.slice(0, 80))}.`, {
+    hint: `Pass one of these to --channel, or leave it out: ${Object.keys(channels).join(', ')}.`,
+  });
+}
+
+function decide(workspace: Workspace, reports: readonly StoredReport[], request: AdvanceRequest): readonly Decision[] {
+  const state = readState(workspace.paths.tree, workspace.vendor);
+  const sources = tallySources(workspace, state, reports);
+  return openRollouts(state)
+    .filter(({ channel }) => request.channel === undefined || channel === request.channel)
+    .map((rollout) => {
+      const tally = tallyReports(rollout, sources);
+      return { rollout, tally, step: nextStep(rollout, tally, request, sources.now) };
     });
+}
+
+/** Runs every task in order. It then throws the first error, and reports the others as progress. */
+async function runAll({ onProgress }: Workspace, tasks: readonly Task[]): Promise<void> {
+  let first: HyperSyncError | undefined;
+  for (const task of tasks) {
+    try {
+      await task();
+    } catch (thrown) {
+      const error = errorFrom(thrown);
+      first ??= error;
+      if (error.message !== first.message) onProgress({ step: 'failed', detail: `${error.code} ${error.message}` });
+    }
   }
-  return Object.entries(channels).flatMap(([channel, { rollout }]) =>
-    rollout === null || (only !== undefined && channel !== only) ? [] : [{ ...rollout, channel }],
-  );
-}
-
-function decide(
-  rollout: Rollout,
-  reports: readonly StoredReport[],
-  halts: readonly Halt[],
-  policy: RolloutPolicy,
-  now: number,
-): Decision {
-  const accepted = new Set(halts.filter(({ channel }) => channel === rollout.channel).flatMap((one) => one.reports));
-  const failed = reports.filter(
-    (stored) =>
-      failuresIn(stored).some(({ release, recovered }) => release === rollout.release && !recovered) &&
-      !accepted.has(reportName(stored)),
-  );
-  const failedCustomers = customersOf(failed.flatMap(({ license }) => license ?? []));
-  return { rollout, step: nextStep(rollout, failedCustomers.length, policy, now), failed, failedCustomers };
-}
-
-async function halt(
-  workspace: Workspace,
-  passphrase: Secret | null,
-  { rollout, failedCustomers }: Decision,
-): Promise<void> {
-  const { channel, release } = rollout;
-  const reason = `halted after failures at ${failedCustomers.length} customer(s)`;
-  await changeRollout(workspace, passphrase, { channel, action: 'pause', reason, expected: release });
-  workspace.onProgress({ step: 'halted', detail: `release ${release} on ${channel}` });
+  if (first !== undefined) throw first;
 }
 
 async function widen(
   workspace: Workspace,
   passphrase: Secret | null,
-  rollout: Rollout,
+  rollout: OpenRollout,
   percent: number,
 ): Promise<void> {
   const { channel, release } = rollout;
@@ -136,16 +147,17 @@ async function widen(
       hint: 'Run the command again.',
     });
   };
-  await setChannel(
-    workspace,
-    passphrase,
-    { channel, release: String(release), expected: release, percent },
-    { onPlan },
-  );
-}
-
-function haltOf({ rollout: { channel, release }, failed }: Decision): Halt {
-  return { channel, release, reports: failed.map(reportName) };
+  const request = { channel, release: String(release), expected: release, percent };
+  try {
+    await setChannel(workspace, passphrase, request, { onPlan });
+  } catch (thrown) {
+    const { code, message } = errorFrom(thrown);
+    if (code !== codes.fixDropped) throw thrown;
+    // The original hint names a flag that only `channel set` has.
+    const command = `hyper-publish channel set ${channel} ${release} --percent ${percent}`;
+    throw new HyperSyncError(code, message, { hint: `To see how to keep or drop the fixes, run:\n  ${command}` });
+  }
+  workspace.onProgress({ step: 'widened', detail: `release ${release} on ${channel} to ${percent}%` });
 }
 
 function damagedReports(location: string, damaged: readonly string[]): HyperSyncError {

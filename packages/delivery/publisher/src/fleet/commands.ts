@@ -1,11 +1,12 @@
-import { cannotWrite, toUtf8 } from '@hypersync/base';
-import { parseDuration } from '@hypersync/base/duration';
+import { resolve } from 'node:path';
+import { cannotWrite, codes, HyperSyncError, toUtf8 } from '@hypersync/base';
+import { MAX_TIMER_MS, parseDuration } from '@hypersync/base/duration';
 import { SILENT_DAYS } from '@hypersync/base/host-report';
 import type { Command } from 'commander';
-import { wholeNumber, type Action, type AddCommand } from '../cli/command.ts';
+import { wholeNumber, type Action, type AddCommand, type CommonFlags } from '../cli/command.ts';
 import { writeDurably } from '../durable-files.ts';
-import type { AdvancedRollout } from './advance.ts';
-import { fleetText, printable } from './tables.ts';
+import { describeStep } from './step-text.ts';
+import { fleetText } from './tables.ts';
 
 interface ViewFlags {
   readonly reports?: string;
@@ -19,6 +20,10 @@ interface AdvanceFlags {
   readonly steps: string;
   readonly stepTime: string;
   readonly haltAfter: string;
+  readonly minSuccesses: string;
+  readonly notifyWebhookFile?: string;
+  readonly notifyCommand?: string;
+  readonly notifyTimeout: string;
 }
 
 const REPORTS_HELP =
@@ -48,6 +53,7 @@ export function addFleetCommands(program: Command, add: AddCommand): void {
     [
       'hyper-publish fleet advance --dry-run',
       'hyper-publish fleet advance --steps 10,50,100 --step-time 12h --halt-after 3 --passphrase-file ~/passphrase',
+      'hyper-publish fleet advance --min-successes 2 --notify-webhook-file ~/webhook --passphrase-file ~/passphrase',
     ],
     advance,
   )
@@ -56,6 +62,20 @@ export function addFleetCommands(program: Command, add: AddCommand): void {
     .option('--steps <percentages>', 'the percentages to go through', '5,25,50,100')
     .option('--step-time <duration>', 'the least time for each step, such as 90m, 24h or 2d', '24h')
     .option('--halt-after <customers>', 'the number of distinct licensed customers whose failures halt a rollout', '2')
+    .option(
+      '--min-successes <customers>',
+      'the number of licensed customers who must newly report success before each step',
+      '0',
+    )
+    .option(
+      '--notify-webhook-file <file>',
+      'file with a URL to which a halt is posted (default: the URL in HYPERSYNC_NOTIFY_WEBHOOK)',
+    )
+    .option(
+      '--notify-command <command>',
+      'shell command that gets a halt as JSON on standard input (default: HYPERSYNC_NOTIFY_COMMAND)',
+    )
+    .option('--notify-timeout <duration>', 'the time limit for each notification', '30s')
     .option('--dry-run', 'show what would happen, without changing anything');
 }
 
@@ -84,40 +104,49 @@ const showFleet: Action<ViewFlags> = async (context, { reports, days, html }) =>
 
 const advance: Action<AdvanceFlags> = async (context, flags) => {
   const { advanceRollouts } = await import('./advance.ts');
+  const { createNotifiers } = await import('./notifiers.ts');
   const { channel, reports, dryRun = false } = flags;
   const policy = {
     steps: flags.steps.split(',').map(Number),
     // The check of the policy refuses NaN.
     stepMs: parseDuration(flags.stepTime) ?? NaN,
     haltAfter: wholeNumber('--halt-after', flags.haltAfter, 0),
+    minSuccesses: wholeNumber('--min-successes', flags.minSuccesses, 0),
   };
+  const notifiers = createNotifiers({
+    webhookFile: flags.notifyWebhookFile,
+    command: flags.notifyCommand,
+    timeoutMs: parseTimeout(flags.notifyTimeout),
+    env: context.environment.env,
+  });
   // A scheduled run without a passphrase must fail now, and not when a rollout has to be halted.
   const passphrase = dryRun ? null : await context.neededPassphrase();
   const rollouts = await advanceRollouts(await context.workspace(), passphrase, {
     ...policy,
     channel,
     reports,
+    notifiers,
     dryRun,
   });
-  const lines = rollouts.map((rollout) => describeStep(rollout, dryRun));
+  const wording = { dryRun, steps: policy.steps, signingFlags: signingFlags(flags) };
+  const lines = rollouts.map((rollout) => describeStep(rollout, wording));
   context.console.result({ kind: 'fleet-advance', dryRun, rollouts }, lines.join('\n') || 'No rollout is in progress.');
 };
 
-function describeStep(rollout: AdvancedRollout, dryRun: boolean): string {
-  const { channel, release, percent, failedCustomers } = rollout;
-  const head = `Release ${release} on ${channel}`;
-  const verb = dryRun ? 'would be' : 'was';
-  const failures = failedCustomers.length === 0 ? '' : ` Failures: ${printable(failedCustomers.join(', '))}.`;
-  switch (rollout.action) {
-    case 'halt':
-      return `${head} ${verb} halted at ${percent}%.${failures}`;
-    case 'widen':
-      return `${head} ${verb} widened from ${percent}% to ${rollout.to}%.${failures}`;
-    case 'wait':
-      return `${head} stays at ${percent}% until ${rollout.until}.${failures}`;
-    case 'hold':
-      return `${head} stays at ${percent}% until you widen it with hyper-publish channel set.${failures}`;
-    case 'paused':
-      return `${head} is paused at ${percent}%, and only you can resume it.${failures}`;
-  }
+function parseTimeout(text: string): number {
+  const ms = parseDuration(text) ?? 0;
+  if (ms > 0 && ms <= MAX_TIMER_MS) return Math.ceil(ms);
+  throw new HyperSyncError(codes.invalidUsage, '--notify-timeout must be a positive number and a unit, such as 30s.');
+}
+
+function signingFlags({ workspace, passphraseFile, pinFile }: CommonFlags): readonly string[] {
+  // A pipe or a credential of systemd is gone when this run has ended.
+  const lasts = (file: string | undefined): file is string =>
+    file !== undefined && !/^\/(dev|proc|run\/credentials)\//.test(file);
+  return [
+    '--workspace',
+    resolve(workspace),
+    ...(lasts(passphraseFile) ? ['--passphrase-file', resolve(passphraseFile)] : ['--passphrase-stdin']),
+    ...(lasts(pinFile) ? ['--pin-file', resolve(pinFile)] : []),
+  ];
 }

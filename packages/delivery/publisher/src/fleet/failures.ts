@@ -1,4 +1,5 @@
-import type { Failure, StoredReport } from '@hypersync/base/host-report';
+import type { Failure, Outcome, StoredReport } from '@hypersync/base/host-report';
+import type { OpenRollout, ReleaseContents } from './release-contents.ts';
 
 /** A failure of one release on one host. */
 export interface HostFailure {
@@ -10,21 +11,63 @@ export interface HostFailure {
   readonly code: string | null;
   /** The time according to the host. */
   readonly at: string;
-  /** Whether the host has since installed that release after all. */
+  /** Whether the host has since installed those contents after all. */
   readonly recovered: boolean;
 }
 
-/** Lists the last failure of each release that a host has reported. It goes by their order, not by the host's clock. */
-export function failuresIn({ license, report: { installation, outcomes } }: StoredReport): readonly HostFailure[] {
-  const customer = license?.customer ?? null;
-  const failures = new Map<number, HostFailure>();
-  for (const { release, result, code, at } of outcomes) {
-    const earlier = failures.get(release);
-    if (result !== 'installed')
-      failures.set(release, { release, customer, installation, result, code, at, recovered: false });
-    else if (earlier !== undefined) failures.set(release, { ...earlier, recovered: true });
-  }
-  return [...failures.values()];
+/** Lists a host's last failure with each distinct contents. */
+export function failuresIn(stored: StoredReport, contents: ReleaseContents): readonly HostFailure[] {
+  const releases = new Set(stored.report.outcomes.map(({ release }) => release));
+  return [...releases].flatMap((release) => {
+    const failure = releaseFailure(stored, release, contents);
+    return failure?.release === release ? [failure] : [];
+  });
+}
+
+/** Returns a host's last failure with the contents of a release, under any number. */
+export function releaseFailure(stored: StoredReport, release: number, contents: ReleaseContents): HostFailure | null {
+  return lastFailure(stored, contents, (outcome) => contents.areSame(stored.report.tier, outcome.release, release));
+}
+
+/** Returns a host's last failure with what a rollout changes for its tier. */
+export function rolloutFailure(
+  stored: StoredReport,
+  rollout: OpenRollout,
+  contents: ReleaseContents,
+): HostFailure | null {
+  return lastFailure(stored, contents, ({ release, result }) => {
+    // A release has signed files of its own, which can be bad even in a tier whose contents stay the same.
+    const isAboutFiles = release === rollout.release && (result === 'verification-failed' || result === 'installed');
+    return isAboutFiles || contents.hasChange(rollout, stored.report.tier, release);
+  });
+}
+
+/** Goes by the order of the outcomes, not by the host's clock. */
+function lastFailure(
+  { license, report }: StoredReport,
+  contents: ReleaseContents,
+  isRelevant: (outcome: Outcome) => boolean,
+): HostFailure | null {
+  const outcomes = report.outcomes.filter(isRelevant);
+  const last = outcomes.findLast((outcome): outcome is Outcome & { result: Failure } => outcome.result !== 'installed');
+  if (last === undefined) return null;
+  const { release, result, code, at } = last;
+  // The installer of 0.3.0 also reports a rollback between two numbers of the same contents.
+  const stillRuns =
+    result === 'rolled-back' &&
+    report.release !== null &&
+    report.release !== release &&
+    contents.areSame(report.tier, report.release, release);
+  const recovered = stillRuns || last !== outcomes.at(-1);
+  return {
+    release,
+    customer: license?.customer ?? null,
+    installation: report.installation,
+    result,
+    code,
+    at,
+    recovered,
+  };
 }
 
 /** Lists the distinct customers of hosts or failures, in order. Hosts without a license have none. */

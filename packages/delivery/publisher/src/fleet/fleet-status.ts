@@ -1,11 +1,13 @@
-import { SILENT_DAYS, type StoredReport } from '@hypersync/base/host-report';
+import { isUninstalled, SILENT_DAYS, type StoredReport } from '@hypersync/base/host-report';
 import type { Revocation, YankLevel } from '@hypersync/manifest';
-import { readHistory, type ReleaseHistory } from '../releases/history.ts';
-import { readState } from '../tree/catalog-state.ts';
+import { listLicenses } from '../licenses.ts';
+import { readState, type CatalogState } from '../tree/catalog-state.ts';
 import { DAY } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
-import { customersOf, failuresIn, type HostFailure } from './failures.ts';
+import { customersOf, failuresIn, releaseFailure, rolloutFailure, type HostFailure } from './failures.ts';
 import { readReports } from './read-reports.ts';
+import { openRollouts, type ReleaseContents } from './release-contents.ts';
+import { tallyReports, tallySources } from './tally.ts';
 
 /** A host as it last reported itself. */
 export interface FleetHost {
@@ -23,7 +25,10 @@ export interface FleetHost {
   readonly recalled: readonly { readonly package: string; readonly version: string; readonly level: YankLevel }[];
 }
 
-/** How one release fares. Failures from which a host has recovered are counted only in `recoveredHosts`. */
+/**
+ * How one release fares. Its failures include those of the same contents under other numbers. Failures from which a
+ * host has recovered are counted only in `recoveredHosts`.
+ */
 export interface FleetRelease {
   readonly number: number;
   readonly name: string | null;
@@ -41,6 +46,10 @@ export interface FleetRollout {
   readonly percent: number;
   readonly paused: boolean;
   readonly reason: string | null;
+  /** The customers whose failures count towards a halt. */
+  readonly failedCustomers: readonly string[];
+  /** The customers whose successes count for the current step. */
+  readonly succeededCustomers: readonly string[];
 }
 
 /** What the hosts that report to a vendor run, and how their upgrades went. */
@@ -55,7 +64,10 @@ export interface FleetStatus {
   /** The published releases that a host runs or has failed to install, newest first. */
   readonly releases: readonly FleetRelease[];
   readonly hosts: readonly FleetHost[];
+  /** These include the failures of hosts that have since been uninstalled. */
   readonly failures: readonly HostFailure[];
+  /** The customers who have a valid license, but no stored report. */
+  readonly neverReported: readonly string[];
   /** The files that are not valid reports. */
   readonly damaged: readonly string[];
 }
@@ -76,29 +88,38 @@ export async function fleetStatus(workspace: Workspace, options: FleetOptions = 
   const { location, reports, damaged } = await readReports(workspace, options.reports);
   const { vendor } = workspace;
   const state = readState(workspace.paths.tree, vendor);
-  const history = readHistory(workspace);
-  const now = workspace.clock.now();
+  const sources = tallySources(workspace, state, reports);
+  const { contents, now } = sources;
   const isRecent = ({ received }: StoredReport): boolean => Date.parse(received) > now - days * DAY;
+  const isInstalled = ({ report }: StoredReport): boolean => !isUninstalled(report);
   const recent = withoutDuplicates(reports.filter(isRecent)).toSorted(bySender);
-  const hosts = recent.map((stored) => describeHost(stored, state.yanked));
-  const failures = recent.flatMap(failuresIn).toSorted((a, b) => b.release - a.release);
+  const hosts = recent.filter(isInstalled).map((stored) => describeHost(stored, state.yanked));
+  const failures = recent.flatMap((stored) => failuresIn(stored, contents)).toSorted((a, b) => b.release - a.release);
   return {
     vendor,
     location,
     at: new Date(now).toISOString(),
     days,
-    silentHosts: reports.filter((stored) => !isRecent(stored)).length,
-    rollouts: Object.entries(history.channels).flatMap(([channel, { rollout }]) => {
-      if (rollout === null) return [];
-      const { release, percent, paused, reason } = rollout;
-      return [{ channel, release, percent, paused, reason }];
+    silentHosts: reports.filter((stored) => isInstalled(stored) && !isRecent(stored)).length,
+    rollouts: openRollouts(state).map((rollout) => {
+      const { channel, release, percent, paused, reason } = rollout;
+      const { failedCustomers, succeededCustomers } = tallyReports(rollout, sources);
+      return { channel, release, percent, paused, reason, failedCustomers, succeededCustomers };
     }),
-    // A host can claim any number.
-    releases: describeReleases(hosts, failures, history).filter(({ number }) => number <= state.release),
+    releases: describeReleases({ hosts, failures }, recent, state, contents),
     hosts,
     failures,
+    neverReported: neverReported(workspace, reports, now),
     damaged,
   };
+}
+
+function neverReported(workspace: Workspace, reports: readonly StoredReport[], now: number): readonly string[] {
+  const reported = new Set(reports.map(({ license }) => license?.customer));
+  const valid = listLicenses(workspace)
+    .flatMap(({ terms, revoked }) => (revoked ? [] : [terms]))
+    .filter(({ notBefore, expires, graceDays }) => notBefore <= now && now < expires + graceDays * DAY);
+  return customersOf(valid).filter((customer) => !reported.has(customer));
 }
 
 /** Drops what a host reported before it had a license. A report without a license never hides one with a license. */
@@ -125,19 +146,31 @@ function describeHost({ license, received, report }: StoredReport, yanked: reado
 }
 
 function describeReleases(
-  hosts: readonly FleetHost[],
-  failures: readonly HostFailure[],
-  history: ReleaseHistory,
+  { hosts, failures }: Pick<FleetStatus, 'hosts' | 'failures'>,
+  reports: readonly StoredReport[],
+  state: CatalogState,
+  contents: ReleaseContents,
 ): readonly FleetRelease[] {
-  const names = new Map(history.releases.map(({ number, name }) => [number, name]));
+  const names = new Map(state.releases?.map(({ number, name }) => [number, name]));
+  const rollouts = openRollouts(state);
   const hostsByRelease = Map.groupBy(hosts, ({ release }) => release);
-  const failuresByRelease = Map.groupBy(failures, ({ release }) => release);
-  const numbers = new Set([...hostsByRelease.keys(), ...failuresByRelease.keys()].filter((number) => number !== null));
-  return [...numbers]
+  const withFailures = reports.filter(({ report }) => report.outcomes.some(({ result }) => result !== 'installed'));
+  const failuresOf = (number: number): readonly HostFailure[] => {
+    const rollout = rollouts.find(({ release }) => release === number);
+    return withFailures.flatMap(
+      (stored) =>
+        (rollout && rolloutFailure(stored, rollout, contents)) ?? releaseFailure(stored, number, contents) ?? [],
+    );
+  };
+  const failing = rollouts.filter(({ release }) => failuresOf(release).length > 0);
+  const claimed = new Set([...hosts, ...failures, ...failing].flatMap(({ release }) => release ?? []));
+  // A host can claim any number.
+  return [...claimed]
+    .filter((number) => number <= state.release)
     .sort((a, b) => b - a)
     .map((number) => {
       const running = hostsByRelease.get(number) ?? [];
-      const all = failuresByRelease.get(number) ?? [];
+      const all = failuresOf(number);
       const failed = all.filter(({ recovered }) => !recovered);
       return {
         number,

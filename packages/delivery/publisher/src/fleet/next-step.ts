@@ -1,4 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
+import type { Tally } from './tally.ts';
 
 /** How rollouts advance. */
 export interface RolloutPolicy {
@@ -8,12 +9,18 @@ export interface RolloutPolicy {
   readonly stepMs: number;
   /** The number of distinct licensed customers whose failures halt a rollout. */
   readonly haltAfter: number;
+  /**
+   * The number of distinct licensed customers who must newly report success at each step.
+   * @default 0
+   */
+  readonly minSuccesses?: number;
 }
 
 /** What to do with a rollout. `until` is when a rollout that waits can be widened, and `to` is its next percentage. */
 export type NextStep =
   | { readonly action: 'paused' | 'halt' | 'hold' }
   | { readonly action: 'wait'; readonly until: string }
+  | { readonly action: 'unconfirmed'; readonly missing: number; readonly awaitedCustomers: readonly string[] }
   | { readonly action: 'widen'; readonly to: number };
 
 interface Progress {
@@ -36,13 +43,16 @@ export function checkPolicy({ steps, stepMs, haltAfter }: RolloutPolicy): void {
     throw new HyperSyncError(codes.invalidUsage, '--halt-after must be a number of customers, 1 or more.');
 }
 
-/** Decides the next step. Reports can only stop a rollout: the time alone widens it, and by one step at most. */
-export function nextStep(rollout: Progress, failedCustomers: number, policy: RolloutPolicy, now: number): NextStep {
+/** Decides the next step. Reports can only hold a rollout back: it widens when a step is due, and by one at most. */
+export function nextStep(rollout: Progress, tally: Tally, policy: RolloutPolicy, now: number): NextStep {
   if (rollout.paused) return { action: 'paused' };
-  if (failedCustomers >= policy.haltAfter) return { action: 'halt' };
+  if (tally.failedCustomers.length >= policy.haltAfter) return { action: 'halt' };
   const to = policy.steps.find((step) => step > rollout.percent);
   // A release for named customers reaches others only when the vendor gives it a percentage.
   if (to === undefined || rollout.percent === 0) return { action: 'hold' };
   const due = Date.parse(rollout.changed) + policy.stepMs;
-  return now < due ? { action: 'wait', until: new Date(due).toISOString() } : { action: 'widen', to };
+  if (now < due) return { action: 'wait', until: new Date(due).toISOString() };
+  const missing = (policy.minSuccesses ?? 0) - tally.succeededCustomers.length;
+  if (missing > 0) return { action: 'unconfirmed', missing, awaitedCustomers: tally.awaitedCustomers };
+  return { action: 'widen', to };
 }

@@ -29,10 +29,17 @@ export function tablesOf(status: FleetStatus): readonly Table[] {
   return [
     {
       title: 'Rollouts',
-      columns: ['Channel', 'Release', 'Percent', 'State'],
-      rows: rollouts.map(({ channel, release, percent, paused, reason }) => {
+      columns: ['Channel', 'Release', 'Percent', 'State', 'Failed customers', 'Successes at this step'],
+      rows: rollouts.map(({ channel, release, percent, paused, reason, failedCustomers, succeededCustomers }) => {
         const why = reason === null ? '' : `: ${reason}`;
-        return [channel, label(release), percent, paused ? `paused${why}` : 'running'];
+        return [
+          channel,
+          label(release),
+          percent,
+          paused ? `paused${why}` : 'running',
+          failedCustomers.length,
+          succeededCustomers.length,
+        ];
       }),
     },
     {
@@ -75,6 +82,11 @@ export function tablesOf(status: FleetStatus): readonly Table[] {
       rows: counted(
         hosts.map((host) => [sender(host.customer), host.tier ?? 'none', follows(host), label(host.release)]),
       ),
+    },
+    {
+      title: 'Licensed customers who have never reported',
+      columns: ['Customer'],
+      rows: status.neverReported.map((customer) => [customer]),
     },
   ];
 }

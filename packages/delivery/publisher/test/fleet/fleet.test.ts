@@ -1,52 +1,29 @@
 // @module-tag slow
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { execSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { codes } from '@hypersync/base';
-import { reportName, REPORTS_MARKER, type HostReport, type StoredReport } from '@hypersync/base/host-report';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { REPORTS_MARKER, type HostReport } from '@hypersync/base/host-report';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { advanceRollouts } from '../../src/fleet/advance.ts';
-import { issueWorkspaceLicense, openWorkspace, revokeLicense } from '../../src/index.ts';
+import { issueWorkspaceLicense, revokeLicense } from '../../src/index.ts';
 import { changeRollout, setChannel } from '../../src/releases/channels.ts';
 import { readHistory } from '../../src/releases/history.ts';
 import { isInterrupted } from '../../src/tree/tree-transaction.ts';
 import { runCli, runSigning } from '../run-cli.ts';
 import { NOW, readTree, type VendorBox } from '../test-vendor.ts';
-import { HOUR, reportAfter, vendorWithRollout } from './rollout-vendor.ts';
+import { collectingVendor, HOUR, reportAfter, storeReport, type Receipt } from './rollout-vendor.ts';
 
-let template: VendorBox;
 let vendor: VendorBox;
 let folder: string;
 
-beforeAll(async () => void (template = await vendorWithRollout()));
-beforeEach(() => {
-  const directory = mkdtempSync(join(tmpdir(), 'fleet-'));
-  cpSync(template.workspace.directory, directory, { recursive: true });
-  template.clock.set(NOW);
-  vendor = { ...template, workspace: openWorkspace({ directory, clock: template.clock }) };
-  folder = join(directory, 'reports');
-  mkdirSync(folder);
-  writeFileSync(join(folder, REPORTS_MARKER), '{}');
-});
-afterEach(() => rmSync(vendor.workspace.directory, { recursive: true }));
-afterAll(() => {
-  template.remove();
+beforeEach(async () => {
+  vendor = await collectingVendor();
+  folder = join(vendor.workspace.directory, 'reports');
 });
 
-/** Stores a report as a registry does, and returns its file. */
-function store(customer: string | null, report: HostReport, { serial = 'L-1', received = NOW } = {}): string {
-  const license = customer === null ? null : { customer, serial };
-  const stored: StoredReport = {
-    schemaVersion: 1,
-    kind: 'stored-report',
-    license,
-    received: new Date(received).toISOString(),
-    report,
-  };
-  writeFileSync(join(folder, reportName(stored)), JSON.stringify(stored));
-  return join(folder, reportName(stored));
-}
-
+const store = (customer: string | null, report: HostReport, receipt?: Receipt): string =>
+  storeReport(vendor, customer, report, receipt);
 const rollout = () => readHistory(vendor.workspace).channels['stable']?.rollout;
 const files = () => readTree(vendor.workspace.directory);
 
@@ -77,6 +54,21 @@ describe('hyper-publish fleet', () => {
     expect(stdout).toMatch(/^ +Initech +@hypersync\/mechanism-gossip@1\.0\.0 +warn +1$/m);
     expect(stdout).toMatch(/^ +2 +Initech +rolled-back +no +1$/m);
     expect(stdout).toMatch(/^ +Globex +core +stable +2 +2$/m);
+  });
+
+  it('drops uninstalled hosts but not their failures, and lists the customers who have never reported', async () => {
+    const { workspace, passphrase } = vendor;
+    for (const [customer, days] of Object.entries({ Globex: 9, Quiet: 9, Expired: 1 }))
+      await issueWorkspaceLicense(workspace, passphrase, { customer, tier: 'core', days, graceDays: 0 });
+    vendor.clock.set(NOW + 48 * HOUR);
+    store(null, reportAfter(1));
+    store('Globex', { ...reportAfter(1, 'self-test-failed'), release: null, packages: {} });
+    const file = join(workspace.directory, 'fleet.html');
+    const status = (await runCli(vendor, ['fleet', '--html', file, '--output', 'json'])).json();
+    expect(status).toMatchObject({ hosts: [], failures: [{ customer: 'Globex' }], neverReported: ['Quiet'] });
+    for (const text of [readFileSync(file, 'utf8'), (await runCli(vendor, ['fleet'])).stdout])
+      expect(text).toMatch(/never reported.*Quiet/s);
+    expect(await advance('--halt-after', '1', '--dry-run')).toBe('halt');
   });
 
   it("keeps a customer's name as text in the table and on the page, and names damaged files", async () => {
@@ -162,6 +154,37 @@ describe('hyper-publish fleet advance', () => {
     expect(await advance('--halt-after', '1')).toBe('halt');
   });
 
+  it('demands the success of new licensed customers at each step, and still keeps to the schedule', async () => {
+    const demand = ['--min-successes', '2', '--step-time', '0s'];
+    for (const host of [1, 2]) store('Globex', reportAfter(host, 'installed'));
+    store(null, reportAfter(3, 'installed'));
+    store('Gone', { ...reportAfter(4, 'installed'), release: null });
+    store('Mixed', reportAfter(5, 'installed'));
+    store('Mixed', reportAfter(6, 'self-test-failed'));
+    expect(await advance(...demand)).toBe('unconfirmed');
+    store('Initech', reportAfter(7, 'installed'));
+    expect(await advance('--min-successes', '2')).toBe('wait');
+    expect(await advance(...demand)).toBe('widen');
+    store('Globex', reportAfter(8, 'installed'));
+    store('Hooli', reportAfter(9, 'installed'));
+    expect(await advance(...demand)).toBe('unconfirmed');
+    store('Umbrella', reportAfter(10, 'installed'));
+    expect(await advance(...demand, '--dry-run')).toBe('widen');
+  });
+
+  it('says whom a step waits for, or that it reaches nobody, and prints a command that widens it', async () => {
+    const explain = async (): Promise<string> =>
+      (await runCli(vendor, ['fleet', 'advance', '--min-successes=1', '--step-time=0s', '--dry-run'])).stdout;
+    store('Globex', reportAfter(1));
+    expect(await explain()).toContain('nobody new');
+    await setChannel(vendor.workspace, vendor.passphrase, { channel: 'stable', release: '2', customers: ['Globex'] });
+    const text = await explain();
+    expect(text).toContain('Yet to upgrade: Globex.');
+    const words = execSync(`printf '%s\\n' ${/: hyper-publish (.*)/.exec(text)![1]}`, { encoding: 'utf8' });
+    await runCli(vendor, words.trim().split('\n'), vendor.passphrase.reveal());
+    expect(rollout()).toMatchObject({ percent: 25 });
+  });
+
   it('completes a halt that was interrupted', async () => {
     const { workspace, passphrase } = vendor;
     const onStep = (step: string): void => {
@@ -226,9 +249,12 @@ describe('hyper-publish fleet advance', () => {
     const command = /^ExecStart=\S+ \S+ (.*)$/m
       .exec(unit)![1]!
       .replace('$OPTIONS', /OPTIONS=(.*)"/.exec(unit)![1]!)
-      .replaceAll(/\/var\/lib\/hypersync-vendor|\$\{CREDENTIALS_DIRECTORY\}/g, directory);
-    expect((await runCli(vendor, command.split(' '))).stdout).toBe(
+      .split(' ')
+      .map((word) => word.replace(/\/var\/lib\/hypersync-vendor|\$\{CREDENTIALS_DIRECTORY\}/, directory));
+    expect((await runCli(vendor, command)).stdout).toBe(
       'Release 2 on stable stays at 5% until 2030-01-02T00:00:00.000Z.\n',
     );
+    vendor.clock.set(NOW + 25 * HOUR);
+    expect((await runCli(vendor, command)).stdout).toContain('until 1 more customer(s) report success');
   });
 });

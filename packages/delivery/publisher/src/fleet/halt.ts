@@ -1,0 +1,70 @@
+/** @file Halts a rollout, and tells the vendor once. */
+import type { Secret } from '@hypersync/registry-client';
+import { changeRollout } from '../releases/channels.ts';
+import type { Workspace } from '../workspace.ts';
+import type { Notifier } from './notifiers.ts';
+import type { OpenRollout } from './release-contents.ts';
+import { isOpenHalt, readLog, updateLog, type Halt } from './rollout-log.ts';
+import { printable } from './tables.ts';
+import type { Tally } from './tally.ts';
+
+const REASON = 'halted after failures';
+
+/** Tells a halted rollout from one that the vendor has paused. */
+export function isHalted({ paused, reason }: OpenRollout): boolean {
+  return paused && reason?.startsWith(REASON) === true;
+}
+
+/** Pauses a rollout and records why. It also completes a halt that was interrupted between the two. */
+export async function haltRollout(
+  workspace: Workspace,
+  passphrase: Secret | null,
+  rollout: OpenRollout,
+  tally: Tally,
+): Promise<void> {
+  const { channel, release, salt } = rollout;
+  if (!rollout.paused) {
+    const reason = `${REASON} at ${tally.failedCustomers.length} customer(s)`;
+    await changeRollout(workspace, passphrase, { channel, action: 'pause', reason, expected: release });
+    workspace.onProgress({ step: 'halted', detail: `release ${release} on ${channel}` });
+  }
+  const halt: Halt = { channel, release, salt, reports: tally.failedReports, customers: tally.failedCustomers };
+  updateLog(workspace, (log) =>
+    log.halts.some((one) => isOpenHalt(one, rollout)) ? log : { ...log, halts: [...log.halts, halt] },
+  );
+}
+
+/** Sends the notice of a rollout's halt, if there is one that this notifier has not delivered. */
+export async function notifyOfHalt(
+  workspace: Workspace,
+  rollout: OpenRollout,
+  tally: Tally,
+  notifier: Notifier,
+): Promise<void> {
+  const halt = readLog(workspace).halts.findLast((one) => isOpenHalt(one, rollout));
+  if (halt === undefined || halt.notified?.includes(notifier.kind) === true) return;
+  const { vendor } = workspace;
+  const { channel, release, percent } = rollout;
+  const failedCustomers = halt.customers ?? tally.failedCustomers;
+  const text = printable(
+    `${vendor}: the rollout of release ${release} on ${channel} was halted at ${percent}%. ` +
+      `Failures: ${failedCustomers.join(', ')}.`,
+  );
+  await notifier.send({
+    schemaVersion: 1,
+    kind: 'fleet-halt',
+    text,
+    vendor,
+    channel,
+    release,
+    percent,
+    failedCustomers,
+  });
+
+  const notified = [...(halt.notified ?? []), notifier.kind];
+  updateLog(workspace, (log) => ({
+    ...log,
+    halts: log.halts.map((one) => (isOpenHalt(one, rollout) ? { ...one, notified } : one)),
+  }));
+  workspace.onProgress({ step: 'notified', detail: `the ${notifier.kind} of the halt on ${channel}` });
+}
