@@ -4,9 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { JsonTestResults } from 'vitest/node';
-import { mechanismPath } from '../sim/simulations.ts';
 import type { DirectedTest } from './overrides.ts';
-import type { PlantedBug } from './plant.ts';
+import type { Edit } from './plant.ts';
 import type { Finding } from './search.ts';
 
 /** The name under which a directed test appears among the checks. */
@@ -17,13 +16,13 @@ const CONFIG = fileURLToPath(new URL('../vitest.config.ts', import.meta.url));
 const LOAD_HOOK = new URL('load-hook.ts', import.meta.url).href;
 
 /**
- * Runs one test of a mechanism with `bug` planted, or on the unmodified code if it is null. The bug counts as caught
+ * Runs one test with `bug` planted, or on the unmodified code if it is null. The bug counts as caught
  * only if that test ran and failed, and not if its file failed to load.
  * @throws Unless exactly one test ran.
  */
-export function runDirectedTest(mechanism: string, test: DirectedTest, bug: PlantedBug | null): Finding {
+export function runDirectedTest(test: DirectedTest, bug: Edit | null): Finding {
   const start = performance.now();
-  const files = runVitest(mechanismPath(mechanism, test.file), test.name, bug).testResults;
+  const files = runVitest(test.file, test.name, bug).testResults;
   const ran = files.flatMap((file) => file.assertionResults).filter(({ status }) => /^(passed|failed)$/.test(status));
   const [result] = ran;
   if (result === undefined || ran.length > 1) {
@@ -36,7 +35,7 @@ export function runDirectedTest(mechanism: string, test: DirectedTest, bug: Plan
   return { caught, seeds: 1, cpuSeconds: (performance.now() - start) / 1000, events: 0 };
 }
 
-function runVitest(file: string, name: string, bug: PlantedBug | null): JsonTestResults {
+function runVitest(file: string, name: string, bug: Edit | null): JsonTestResults {
   const directory = mkdtempSync(join(tmpdir(), 'hypersync-directed-test-'));
   const report = join(directory, 'report.json');
   const pattern = name.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&');
@@ -52,7 +51,7 @@ function runVitest(file: string, name: string, bug: PlantedBug | null): JsonTest
 }
 
 /** Returns a value of `NODE_OPTIONS` that plants the bug in a process and its children, such as Vitest's workers. */
-function nodeOptionsWith(bug: PlantedBug): string {
+function nodeOptionsWith(bug: Edit): string {
   const preload = `import { disableAssertions, plantOnLoad } from ${JSON.stringify(LOAD_HOOK)};
     disableAssertions();
     plantOnLoad(${JSON.stringify(bug)});`;

@@ -20,13 +20,13 @@ if (job.bug !== null && job.keepsAssertions !== true) disableAssertions();
 // Import these after registering the hook, so that it applies to the mechanism and its libraries.
 const { search } = await import('./search.ts');
 const { DIRECTED_TEST, runDirectedTest } = await import('./directed-test.ts');
-const { simulationOfMechanism } = await import('../sim/simulations.ts');
+const { mechanismPath, simulationOfMechanism } = await import('../sim/simulations.ts');
 const simulation = await simulationOfMechanism(job.mechanism);
 if (!isPlanted())
   throw new Error(`The simulation of mechanism "${job.mechanism}" does not load ${job.bug?.file ?? ''}.`);
 const findings: Finding[] = job.searches.map((one) => {
   const { test } = one.run;
   if (test === undefined || one.ignore?.includes(DIRECTED_TEST) === true) return search(simulation, one);
-  return runDirectedTest(job.mechanism, test, job.bug);
+  return runDirectedTest({ ...test, file: mechanismPath(job.mechanism, test.file) }, job.bug);
 });
 process.stdout.write(`${JSON.stringify(findings)}\n`);

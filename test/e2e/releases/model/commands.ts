@@ -24,7 +24,7 @@ export class Commands {
     return items[Buffer.from(this.#random.bytes(4)).readUInt32BE() % items.length]!;
   }
 
-  /** Yields the commands that open the three lines, each with versions and tiers of its own, and then random ones. */
+  /** Opens three lines with versions and tiers of their own, recalls a hotfix, and then yields random commands. */
   async *sequence(steps: number, seen: () => Observation): AsyncGenerator<string[]> {
     yield ['channel', 'set', 'lts', '1'];
     for (const id of ['gossip', 'raft']) await this.#build(id, '2.0.0');
@@ -34,6 +34,9 @@ export class Commands {
       for (const row of mapping.mechanisms) if (row.id === 'gossip' || row.id === 'raft') row.firstTier = 'pro';
     });
     yield ['publish', '--channel', 'beta'];
+    const fix = await this.#build('gossip', '1.0.100');
+    yield ['publish', fix, '--channel', 'lts'];
+    yield ['yank', fix, '--reason', 'first recall', '--level', 'warn'];
     for (let step = 0; step < steps; step++) yield await this.#next(seen());
   }
 
