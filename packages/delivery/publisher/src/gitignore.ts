@@ -7,7 +7,7 @@ const SECRETS = ['/keys/', '/licenses/', '/reports/', '*.jwt', '/pass', '/passph
 const VERBATIM = ['/tree/** -text', '/builds/** -text'];
 
 /** Adds the rules that a workspace's `.gitignore` and `.gitattributes` lack, and keeps whatever else they contain. */
-export function ignoreSecrets(directory: string): void {
+export function writeGitRules(directory: string): void {
   addLines(
     join(directory, '.gitignore'),
     '# Signing keys, licenses, passphrases and tokens must never be committed.',

@@ -4,7 +4,7 @@ import { codes, HyperSyncError, type Clock } from '@hypersync/base';
 import type { Secret } from '@hypersync/registry-client';
 import { makeTreeReadable } from './tree/tree-modes.ts';
 import { diskError, writeDurably } from './durable-files.ts';
-import { ignoreSecrets } from './gitignore.ts';
+import { writeGitRules } from './gitignore.ts';
 import { checkTokenSupport } from './keys/token-keys.ts';
 import {
   algorithmOf,
@@ -62,7 +62,7 @@ export async function initWorkspace(options: InitOptions): Promise<Workspace> {
   } catch (cause) {
     throw diskError(paths.keys, cause);
   }
-  ignoreSecrets(directory);
+  writeGitRules(directory);
   const rootPath = join(paths.tree, 'tuf', 'metadata', '1.root.json');
   const hasRoot = existsSync(rootPath);
   // If a root exists, so did its keys. A missing key list must fail with HS-1705 instead of creating new keys.

@@ -3,7 +3,7 @@ import { Command, CommanderError, Option } from 'commander';
 import { createConsole, type Console, type PublisherEnvironment } from './console.ts';
 import type { Secret } from '@hypersync/registry-client';
 import about from '../../package.json' with { type: 'json' };
-import { ignoreSecrets } from '../gitignore.ts';
+import { writeGitRules } from '../gitignore.ts';
 import type { CommonFlags, CommandContext, AddCommand } from './command.ts';
 import { commandCompleter } from './suggested-commands.ts';
 
@@ -111,7 +111,7 @@ function contextFor(environment: PublisherEnvironment, console: Console, flags: 
       const { clock, env } = environment;
       const workspace = openWorkspace({ directory: flags.workspace, clock, env, onProgress });
       try {
-        if (!readOnly) ignoreSecrets(workspace.directory);
+        if (!readOnly) writeGitRules(workspace.directory);
       } catch (thrown) {
         // A scheduled renewal may be allowed to write only to the tree.
         console.warning(errorFrom(thrown).message);
