@@ -1,5 +1,5 @@
 /** @file Writes the commands that messages suggest, so that they reach the same installation from the same source. */
-import { containsJwt } from '@hypersync/base';
+import { containsJwt, shellWord } from '@hypersync/base';
 import { parseAddress } from '@hypersync/registry-client';
 import type { Settings } from './settings.ts';
 
@@ -81,8 +81,4 @@ export function printableAddress(address: string | undefined): string | null {
   } catch {
     return null;
   }
-}
-
-export function shellWord(word: string): string {
-  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }

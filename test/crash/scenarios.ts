@@ -74,7 +74,9 @@ export async function makeScenarios(
     {
       name: 'failing upgrade',
       before: [install],
-      ...upgrade,
+      release: second,
+      // Without the channel, the next command would leave the failed release alone.
+      argv: ['upgrade', '--channel', 'stable'],
       old: 1,
       new: [2, 3],
       selfTest: 'fails',

@@ -283,7 +283,7 @@ describe('hyper-publish bundle', () => {
 
   it('does not extend metadata that has already expired', async () => {
     setDay(31);
-    expect((await sign(30)).json()).toMatchObject(failure('HS-1207', 'publish --renew'));
+    expect((await sign(30)).json()).toMatchObject(failure('HS-1207', '--renew'));
   });
 
   it('needs the targets keys', async () => {

@@ -1,4 +1,4 @@
-import { codes, HyperSyncError, sha512Hex } from '@hypersync/base';
+import { codes, HyperSyncError, sha512Hex, shellWord } from '@hypersync/base';
 import { parseTier, tierName, type TierId } from '@hypersync/manifest';
 import { fetchEarlierReleases } from '@hypersync/trust';
 import type { Wanted } from '../command-line/request.ts';
@@ -8,7 +8,6 @@ import { packOfflineBundle } from '../sources/offline-bundle.ts';
 import { openOrigin } from '../sources/origin.ts';
 import { writeOutput } from '../output-file.ts';
 import { size } from '../report.ts';
-import { shellWord } from '../suggest.ts';
 
 /** `hyper-install bundle`: writes an offline bundle from which another host can install or upgrade a tier. */
 export async function bundle(context: Context, out: string | null, wanted: Wanted = {}): Promise<number> {

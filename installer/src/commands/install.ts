@@ -1,4 +1,4 @@
-import { codes, HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, shellWord } from '@hypersync/base';
 import { parseTier, tierName, type TierId } from '@hypersync/manifest';
 import { apply, type Applied } from '../activation/apply.ts';
 import type { Wanted } from '../command-line/request.ts';
@@ -13,7 +13,7 @@ import { loadPlan, savePlan } from '../planning/plan-file.ts';
 import { size } from '../report.ts';
 import { describeWithdrawal } from '../planning/withdrawals.ts';
 import { rollbackTargets } from '../releases/rollback-targets.ts';
-import { shellWord, suggest } from '../suggest.ts';
+import { suggest } from '../suggest.ts';
 
 export interface InstallFlags {
   readonly yes: boolean;

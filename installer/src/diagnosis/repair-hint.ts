@@ -1,10 +1,10 @@
-import { codes, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError, type ErrorCode, shellWord } from '@hypersync/base';
 import { TIERS } from '@hypersync/manifest';
 import type { Context } from '../context.ts';
 import { installedTier } from '../installed.ts';
 import { expectedLauncher } from '../launchers.ts';
 import { readHistory } from '../releases/history.ts';
-import { printableAddress, shellWord } from '../suggest.ts';
+import { printableAddress } from '../suggest.ts';
 
 const DAMAGE: ReadonlySet<ErrorCode> = new Set([codes.installedFileModified, codes.generationRecordModified]);
 const NO_LICENSE: ReadonlySet<ErrorCode> = new Set([codes.notEntitled, codes.invalidLicense]);

@@ -28,7 +28,7 @@ describe('publish', () => {
     expect(await run({ channel: 'beta' })).toMatchObject({ written: true });
 
     const source = join(vendor.checkout, 'packages/cli/package.json');
-    writeFileSync(source, readFileSync(source, 'utf8').replace('release-index', 'updater'));
+    writeFileSync(source, readFileSync(source, 'utf8').replace('"release-index",', ''));
     await vendor.build('7.0.0', ['runtime']);
     await expect(run({ channel: 'beta' })).rejects.toMatchObject({ code: 'HS-1791' });
   });

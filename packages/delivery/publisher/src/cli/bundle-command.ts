@@ -1,3 +1,4 @@
+import { shellWord } from '@hypersync/base';
 import { parseTier, tierName, TIERS } from '@hypersync/manifest';
 import { Option, type Command } from 'commander';
 import type { SignedBundle } from '../offline-bundle.ts';
@@ -45,7 +46,7 @@ export function reportBundle(context: CommandContext, bundle: SignedBundle): voi
     { kind: 'bundle', ...bundle },
     [
       `Wrote ${tierName(tier)} release ${release} (${artifacts - 1} plugins and the runtime) to ${file}.`,
-      `The bundle expires on ${expires.slice(0, 10)}. To install it, run: hyper-install --tier ${tier} --offline ${file}${license}`,
+      `The bundle expires on ${expires.slice(0, 10)}. To install it, run: hyper-install --tier ${tier} --offline ${shellWord(file)}${license}`,
       ...steps.map(
         (step) =>
           `A host that has not passed the required release ${step} first needs a bundle made with --release ${step}.`,
