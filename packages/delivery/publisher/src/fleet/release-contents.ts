@@ -75,13 +75,13 @@ export class ReleaseContents {
     if (candidate.digest === target.digest) return target.digest !== base?.digest;
     if (base === null) return false;
 
-    const change = differingParts(base, target);
-    if (!change.isDisjointFrom(differingParts(candidate, target))) return false;
+    const change = new Set(differingParts(base, target));
+    if (differingParts(candidate, target).some((part) => change.has(part))) return false;
     // The candidate must have changed nothing else in its time. If it did, a suspect has been withdrawn since.
     return [...ancestorsOf(lineageOf(this.#state), rollout.base)].some((number) => {
       const formerBase = this.#read(tier, number);
       if (formerBase === null || formerBase.digest === candidate.digest) return false;
-      return differingParts(formerBase, candidate).isSubsetOf(change);
+      return differingParts(formerBase, candidate).every((part) => change.has(part));
     });
   }
 
@@ -126,6 +126,6 @@ function partsOf({ maxNodes, evidence, runtime, plugins }: TierManifest): Conten
   return parts;
 }
 
-function differingParts({ parts: a }: Contents, { parts: b }: Contents): ReadonlySet<string> {
-  return new Set([...a.keys(), ...b.keys()].filter((name) => !isDeepStrictEqual(a.get(name), b.get(name))));
+function differingParts({ parts: a }: Contents, { parts: b }: Contents): readonly string[] {
+  return [...new Set([...a.keys(), ...b.keys()])].filter((name) => !isDeepStrictEqual(a.get(name), b.get(name)));
 }

@@ -68,8 +68,8 @@ export function tallyReports(rollout: OpenRollout, { licensed, contents, log, no
   return {
     failedReports: failed.map(reportName),
     failedCustomers: [...sendersOf(failed)],
-    succeededCustomers: [...running.difference(excluded)],
-    awaitedCustomers: [...offered.difference(running).difference(excluded)],
+    succeededCustomers: [...running].filter((customer) => !excluded.has(customer)),
+    awaitedCustomers: [...offered].filter((customer) => !running.has(customer) && !excluded.has(customer)),
   };
 }
 

@@ -12,7 +12,7 @@ import { runCli, runSigning } from '../run-cli.ts';
 import { vendorThat, type VendorBox } from '../test-vendor.ts';
 import { collectingVendor, storeReport } from './rollout-vendor.ts';
 
-/** Release 2 of `stable` has a new crdt. Release 3 adds a new vector-clock, and 4, which is rolling out, a new gossip. */
+/** Release 2 of `stable` has a new crdt, 3 adds a new vector-clock, and 4, which is rolling out, a new gossip. */
 async function vendorWithTwoSuspects(): Promise<VendorBox> {
   const made = await vendorThat('published');
   for (const [id, channel] of Object.entries({ crdt: 'stable', 'vector-clock': 'beta', gossip: 'beta' })) {

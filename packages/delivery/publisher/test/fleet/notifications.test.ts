@@ -36,10 +36,12 @@ function advance(env: Record<string, string>, ...flags: readonly string[]): Retu
 it('retries a webhook until it accepts the notice, repeats no delivery, and never prints the URL', async () => {
   const received: Record<string, never>[] = [];
   let status: number | null = 500;
-  const server = createServer(async (request, response) => {
-    if (status === null) return;
-    if (request.url === '/s3cret?key=s3cret') received.push((await json(request)) as Record<string, never>);
-    response.writeHead(status).end(JSON.stringify({ error: request.url }));
+  const server = createServer((request, response) => {
+    void json(request).then((body) => {
+      if (status === null) return;
+      if (request.url === '/s3cret?key=s3cret') received.push(body as Record<string, never>);
+      response.writeHead(status).end(JSON.stringify({ error: request.url }));
+    });
   }).listen(0, '127.0.0.1');
   onTestFinished(() => void server.close());
   await once(server, 'listening');
