@@ -1,3 +1,5 @@
+import { shellWord } from '@hypersync/base';
+
 /** A command's flags under commander's camelCase names. */
 export type Flags = Readonly<Record<string, string | boolean | undefined>>;
 
@@ -10,6 +12,3 @@ export function shellCommand(words: readonly string[], flags: Flags = {}): strin
   });
   return ['hypersync', ...words, ...options].map(shellWord).join(' ');
 }
-
-export const shellWord = (word: string): string =>
-  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;

@@ -37,7 +37,7 @@ test('dropping the replacement of a recalled version needs consent, once for eac
   expect((await world.run('channel', 'set', 'stable', 'next', '--percent', '9')).text).toContain('raft@1.0.2, which');
   await world.run('channel', 'abort', 'stable');
 
-  const refused = await runSigning(world.vendor, 'channel', 'set', 'stable', 'next', '--customer', "O'Neil & Sons");
+  const refused = await runSigning(world.vendor, 'channel', 'set', 'stable', 'next', '--customer', " O'Neil  & Sons");
   expect(refused.stderr).toMatch(/HS-1793[^]*raft@1.0.2, which replaced the recalled 1.0.1/);
   await runSuggested(world, refused.stderr);
   expect([await changesIn(world, 'stable'), await changesIn(world, 'stable/rollout')]).toEqual([

@@ -1,9 +1,8 @@
 import { existsSync, readdirSync } from 'node:fs';
-import { codes, HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, shellWord } from '@hypersync/base';
 import { dataDirOf, hasEpochs } from '@hypersync/server/configuration';
 import { readConfiguration, uncheckedOffer, type ConfigurationFlags } from '../../configuration.ts';
 import type { Context } from '../../context.ts';
-import { shellWord } from '../../shell-command.ts';
 import { isSameDirectory, type LocatedNode } from './locate.ts';
 
 /**

@@ -31,7 +31,7 @@ function formatStatus(status: WorkspaceStatus): string {
   const licenses = status.licenses.map((license) => {
     const { serial, tier, customer, state } = license;
     const mark = state === 'revoked' || state === 'superseded' ? ` (${state})` : '';
-    return `${serial}  ${tierName(parseTier(tier))}  ${customer}, ${expiryPhrase(license)}${mark}`;
+    return `${serial}  ${tierName(parseTier(tier))}  ${customer}, ${license.trial === true ? 'trial, ' : ''}${expiryPhrase(license)}${mark}`;
   });
   return [
     `${vendor} at ${registry}: ${release === 0 ? 'nothing is published yet' : `the newest is release ${release}`}.`,

@@ -3,7 +3,6 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { Command } from 'commander';
 import { changeOptions, report, withDryRun } from '../cli/catalog-commands.ts';
 import { wholeNumber, type AddCommand } from '../cli/command.ts';
-import type { Workspace } from '../workspace.ts';
 import { addListCommands } from './list-commands.ts';
 
 const SIGNING = '--passphrase-file ~/passphrase';
@@ -31,8 +30,8 @@ function addSet(channel: Command, add: AddCommand): void {
     async (context, flags, [name = '', release = '']) => {
       const { setChannel } = await import('./channels.ts');
       const workspace = await context.workspace();
-      const customers = flags.customer ?? [];
-      await checkCustomers(workspace, customers);
+      const { resolveCustomers } = await import('../licenses/customers.ts');
+      const customers = flags.customer === undefined ? [] : resolveCustomers(workspace, flags.customer);
       const share = flags.percent === undefined ? {} : { percent: wholeNumber('--percent', flags.percent, 0) };
       const { keepFixes = false, dropFixes = false } = flags;
       const request = { channel: name, release, customers, ...share, keepFixes, dropFixes };
@@ -55,20 +54,6 @@ function addSet(channel: Command, add: AddCommand): void {
       (name: string, names: string[] | undefined) => [...(names ?? []), name],
     );
   withDryRun(command);
-}
-
-/** Refuses a misspelled name, which would silently match no host. */
-async function checkCustomers(workspace: Workspace, customers: readonly string[]): Promise<void> {
-  if (customers.length === 0) return;
-  const { listLicenses } = await import('../licenses.ts');
-  const known = new Set(listLicenses(workspace).map(({ terms }) => terms.customer));
-  const unknown = customers.find((name) => !known.has(name));
-  if (unknown === undefined) return;
-  throw new HyperSyncError(
-    codes.licenseNotFound,
-    `No license was issued to ${JSON.stringify(unknown.slice(0, 200))}.`,
-    { hint: 'Spell the name as hyper-publish license show prints it.' },
-  );
 }
 
 const ROLLOUT_ACTIONS = [

@@ -21,7 +21,7 @@ export interface Promotion {
   readonly percent?: number;
   /** The customers that get it, as their licenses name them, in addition to those named before. */
   readonly customers?: readonly string[];
-  /** Promotes a new release that also has the later fixes of the channel's release, or of the release with this name. */
+  /** Promotes a new release that also has the later fixes of the channel's release, or of the named one. */
   readonly keepFixes?: boolean | string;
   /** Consents to dropping a fix that replaced a recalled version, and to bypassing a required release. */
   readonly dropFixes?: boolean;

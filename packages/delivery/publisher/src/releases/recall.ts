@@ -43,6 +43,10 @@ export function withRecall(start: Draft, recalled: PublishedArtifact): Draft {
   for (const { release, install } of lineageOf(start.state).steps) {
     const successor = successorOf({ channel: null, release: install, earlier: [release] });
     draft = withStepSuccessor(draft, install, successor);
+    if (successor !== install && yankLevel(draft.state, recalled.entry.name, recalled.entry.version) > 0) {
+      const lost = `The required release ${release} no longer has ${shortId(recalled.entry)}.`;
+      draft = withWarning(draft, `${lost} If that version was its purpose, publish the fix with --required.`);
+    }
   }
   return unreplaced(draft.state, recalled).reduce(withWarning, draft);
 }
