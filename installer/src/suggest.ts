@@ -51,7 +51,7 @@ export function suggest(invocation: Invocation, ...words: readonly (string | num
   return ['hyper-install', ...given, ...carriedFlags(invocation, given)].map(shellWord).join(' ');
 }
 
-/** Completes the commands in a text that was written without knowing the settings, such as the hint of an error code. */
+/** Completes the commands in a text written without knowing the settings, such as the hint of an error code. */
 export function completeCommands(invocation: Invocation, advice: string): string {
   return advice.replaceAll(MENTION, (mention, start: string, rest: string) => {
     const flags = carriedFlags(invocation, `${start} ${rest}`.split(' '));

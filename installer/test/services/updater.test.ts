@@ -5,7 +5,7 @@ import { newestRevocations } from '../../src/sources/revocations.ts';
 import { HostInstallation } from '../../src/updater/installation.ts';
 import type { Job } from '../../src/updater/journal.ts';
 import { Upkeep } from '../../src/updater/upkeep.ts';
-import { contextOf, ROOT } from '../fixture.ts';
+import { contextOf } from '../fixture.ts';
 import { ETC, NODE, nodeUnit, ServiceHost, TIMER, UNITS } from './service-host.ts';
 
 const INTERVAL_MS = 900_000;

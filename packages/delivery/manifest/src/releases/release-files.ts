@@ -24,7 +24,7 @@ export interface ReleaseListing {
   readonly lists: readonly ReleaseFile[];
   /** All releases, oldest first. */
   readonly releases: readonly ReleaseEntry[];
-  /** The releases that an npm mirror carries: those of the channels and the required steps, and the newest that can be installed. */
+  /** What an npm mirror carries: the releases of the channels and the required steps, and the newest available. */
   readonly mirrored: readonly ReleaseEntry[];
 }
 
