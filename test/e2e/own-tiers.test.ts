@@ -74,7 +74,7 @@ it('the installer updates to one with a newer root, which rolls back to an older
   expect((await kept('self-update', ...registry)).json).toMatchObject({ outcome: 'updated' });
   expect(readFileSync(vendor.path('host/bin/hyper-install'), 'utf8')).not.toBe(before);
   expect((await kept('upgrade', ...registry)).json).toMatchObject({ generation: 2 });
-  expect((await kept('rollback')).json).toMatchObject({ generation: 1 });
+  expect((await kept('rollback', '--to', '1')).json).toMatchObject({ generation: 1 });
   expect((await kept('self-update', '--rollback')).json).toMatchObject({ outcome: 'rolled-back' });
   expect(readFileSync(vendor.path('host/bin/hyper-install'), 'utf8')).toBe(before);
 });
