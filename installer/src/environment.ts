@@ -105,6 +105,8 @@ export interface InstallerEnvironment {
   readonly spawnSelfTest: (request: SelfTestRequest) => Promise<SelfTestOutcome>;
   /** Returns the data directories of the installation's running nodes. */
   readonly runningDataDirs?: (root: string) => Promise<readonly string[]>;
+  /** Returns how long each of those nodes has been running, in ms. */
+  readonly nodeUptimes?: (root: string) => Promise<readonly number[]>;
   /** Runs one of systemd's programs. Without it, the installer leaves the host's services alone. */
   readonly runProgram?: (program: string, args: readonly string[]) => Promise<ProgramOutcome>;
   /** `--init` and `--join` need these two. */

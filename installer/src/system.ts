@@ -45,6 +45,7 @@ export function runOnThisMachine(line: CommandLine): Promise<number> {
       openRegistry: async (options, unpack) =>
         (await import('@hypersync/registry-client')).openRegistry(options, unpack),
       spawnSelfTest: async (request) => (await import('./activation/spawn-self-test.ts')).spawnSelfTest(request),
+      nodeUptimes: async (root) => (await import('./nodes/processes.ts')).nodeUptimes(root),
       runningDataDirs: async (root) => (await import('./nodes/processes.ts')).runningDataDirs(root),
       runProgram: async (program, args) => (await import('./services/run-program.ts')).runProgram(program, args),
       runRuntime: async (request) => (await import('./setup/run-runtime.ts')).runRuntime(request),

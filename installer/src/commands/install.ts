@@ -153,18 +153,18 @@ async function applyTier(
 function appliedText(context: Context, tier: TierId, applied: Applied): string {
   const { report, settings } = context;
   const { plan, changed, generation, previous, selfTest } = applied;
+  const onward =
+    plan.target &&
+    `Release ${labelOf(plan.target)} is not installed yet, because release ${plan.release} is a required step. Restart the nodes of every host with it, and then run: ${suggest(context, 'upgrade')}`;
   if (!changed) {
     const tested = selfTest === null ? '' : ' Its self-test passed.';
     const installed = `Nothing to do: ${tierName(tier)} release ${plan.release} is installed as generation ${generation}.${tested}`;
-    return [installed, ...choiceLines(context, plan)].join('\n');
+    return [installed, ...choiceLines(context, plan), ...(onward === undefined ? [] : [onward])].join('\n');
   }
   const plugins = plan.changes.filter(({ id, action }) => id !== 'runtime' && action !== 'remove').length;
   const test = selfTest === null ? '' : ` Self-test passed in ${selfTest.milliseconds} ms.`;
   const hasReplaced = rollbackTargets(context)[0]?.id === previous && plan.damage === undefined;
   const back = hasReplaced ? `\nTo roll back to generation ${previous}: ${suggest(context, 'rollback')}` : '';
-  const onward =
-    plan.target &&
-    `Release ${labelOf(plan.target)} is not installed yet, because release ${plan.release} is a required step. Restart the nodes of every host with it, and then run: ${suggest(context, 'upgrade')}`;
   return [
     `${report.style.green('Installed')} ${tierName(tier)} release ${plan.release}: ${plugins} plugins and the runtime, generation ${generation} in ${settings.root}.${test}`,
     ...choiceLines(context, plan),

@@ -29,7 +29,17 @@ export async function followChannel(situation: Situation, releases: TierReleases
     if (objection === null && (await leadsForward(situation, releases, bundled, own))) target = bundled;
   }
   const reason = await findObjection(situation, releases, target);
-  if (reason !== null && lock?.tier === tier) return { kind: 'stay', lock, reason };
+  if (reason !== null && lock?.tier === tier) {
+    // A host that declines the release of a rollout still gets the fixes for the other side.
+    const isOutside = target === channel.rollout?.release && !isInRollout && bundled === null;
+    const takesOtherSide =
+      isOutside &&
+      lock.manifest.release !== channel.release &&
+      (await findObjection(situation, releases, channel.release)) === null;
+    return takesOtherSide
+      ? { kind: 'move', target: channel.release, warnings: [reason] }
+      : { kind: 'stay', lock, reason };
+  }
   const warnings =
     target === own ? [] : [`the bundle holds release ${target}, but the channel ${choice.channel} has release ${own}`];
   return { kind: 'move', target, warnings };

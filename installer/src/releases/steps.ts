@@ -34,10 +34,33 @@ export async function findNextStep(
     if (await isAtStep(situation, releases, step)) break;
     next = (await releases.find(step.install)) ?? next;
   }
+  next = (await findStepAwaitingRestart(situation, releases, target)) ?? next;
   if (next === null) return null;
   // For this tier, the target may be the step under another number.
   const contents = await findContents(releases, next.number);
   return contents !== null && contents === (await findContents(releases, target)) ? null : next;
+}
+
+/** Returns the step that is installed if a node has been running since before that. An updater knows this itself. */
+async function findStepAwaitingRestart(
+  situation: Situation,
+  releases: TierReleases,
+  target: number,
+): Promise<ReleaseEntry | null> {
+  const { context, lineage, start, wanted } = situation;
+  if (lineage.steps.length === 0 || start === null || wanted.isForCluster === true) return null;
+  const { environment, store } = context;
+  const contents = contentsOf(context, start);
+  const first = store.state().generations.find(({ lock }) => contentsOf(context, lock) === contents)?.lock ?? start;
+  const age = environment.clock.now() - Date.parse(first.created);
+  const uptimes = (await environment.nodeUptimes?.(store.root)) ?? [];
+  if (age < 0 || !uptimes.some((uptime) => uptime > age)) return null;
+
+  const ancestors = ancestorsOf(lineage, target);
+  for (const step of lineage.steps) {
+    if (ancestors.has(step.release) && (await isAtStep(situation, releases, step))) return releases.find(step.install);
+  }
+  return null;
 }
 
 async function isAtStep(
@@ -75,10 +98,12 @@ export function stepRefusal(situation: Situation, step: ReleaseEntry, target: Re
   const { bundled, tier, wanted } = situation;
   const problem = `The vendor requires this host to run release ${releaseLabel(step)} before release ${releaseLabel(target)}.`;
   const channel = wanted.channel === undefined ? [] : ['--channel', wanted.channel];
-  const hint =
+  const installing =
     bundled === null || bundled === step.number
       ? `Let the nodes run that release first, and then repeat this command. To install it, run: ${upgradeCommand(situation, '--release', step.number, ...channel)}`
       : `Install a bundle of that release and restart the nodes first. Ask the vendor for it, or on a connected host run: hyper-install bundle --tier ${tier} --release ${step.number}`;
+  const isInstalled = situation.start?.manifest.release === step.number;
+  const hint = isInstalled ? 'It is installed. Restart the nodes with it, and then repeat this command.' : installing;
   // An updater passes on only the message.
   const message = wanted.isForCluster === true ? `${problem} ${hint}` : problem;
   return new HyperSyncError(codes.stepRequired, message, {

@@ -70,6 +70,11 @@ test('a host passes through a required step, whatever it asks for and whatever i
   expect(await notRestarted.offer(FOLLOW)).toMatchObject({ release: 3, target: 4, generation: 2 });
   expect(await restarted.offer({ ...FOLLOW, step: 3 })).toMatchObject({ release: 3, target: 4 });
   expect(await restarted.offer(FOLLOW)).toMatchObject({ release: 4 });
+  world.vendor.clock.set(world.vendor.clock.now() + 60_000);
+  host.overrides = { ...host.overrides, nodeUptimes: async () => [1000, 61_000] };
+  expect((await host.run('upgrade')).stdout).toMatch(/^Nothing to do[^]*Restart the nodes/);
+  expect((await host.run('upgrade', '--release', 'r4')).stderr).toContain('It is installed. Restart the nodes');
+  host.overrides = { ...host.overrides, nodeUptimes: async () => [1000, 59_000] };
   expect(await host.ok(...printedCommand(stdout, 'then run:'))).toMatchObject({ release: 4 });
 });
 
@@ -167,4 +172,15 @@ test('a mirror carries an old step, and a plan names the notes that it lacks and
   expect(await host.ok('plan', ...npm)).toMatchObject({ release: 3, skipped: { unavailable: [2] } });
   expect(await host.upgrade(...npm)).toBe(3);
   expect((await host.run('plan')).stdout.match(/About \d/g)).toEqual(['About 4']);
+});
+
+test('a host that has rolled back the release of a rollout gets the hotfix for the other side', async () => {
+  await using world = await World.create();
+  const host = await world.installed(await world.license('Globex'));
+  await world.release('raft', '2.0.0', '--channel', 'beta');
+  await world.run('channel', 'set', 'stable', '2', '--customer', 'Globex');
+  await host.upgrade();
+  await host.ok('rollback');
+  await world.release('raft', '1.0.1', 'raft');
+  expect([await host.upgrade(), await host.upgrade(), await host.versionOf(RAFT)]).toEqual([3, 3, '1.0.1']);
 });

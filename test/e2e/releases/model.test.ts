@@ -59,7 +59,6 @@ test.for(SEEDS)(
         }
         for (const operator of operators) {
           await operator.upgrade(after);
-          if (args.includes('--revoke')) operator.forgetEarlierGenerations();
           // After a recall, the newest generation of most hosts differs only in its metadata.
           if (args[0] === 'yank' || commands.pick([1, 2, 3, 4, 5, 6]) === 1) await operator.rollBack(after);
         }

@@ -13,7 +13,7 @@ export class Commands {
   readonly #world: World;
   readonly #random;
   readonly #usedKinds = new Set<number>();
-  #count = 0;
+  #count = 1;
 
   constructor(world: World, seed: number) {
     this.#world = world;
@@ -34,7 +34,7 @@ export class Commands {
       for (const row of mapping.mechanisms) if (row.id === 'gossip' || row.id === 'raft') row.firstTier = 'pro';
     });
     yield ['publish', '--channel', 'beta'];
-    const fix = await this.#build('gossip', '1.0.100');
+    const fix = await this.#build('gossip', '1.0.1');
     yield ['publish', fix, '--channel', 'lts'];
     yield ['yank', fix, '--reason', 'first recall', '--level', 'warn'];
     for (let step = 0; step < steps; step++) yield await this.#next(seen());

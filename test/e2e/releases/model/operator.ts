@@ -1,5 +1,5 @@
 /** @file A PRO host that follows a channel, and what its operator expects of upgrades and rollbacks. */
-import { releaseFor } from '@hypersync/manifest';
+import { hasJoined, releaseFor } from '@hypersync/manifest';
 import { expect } from 'vitest';
 import type { Customer } from '../world.ts';
 import type { Observation } from './observe.ts';
@@ -35,7 +35,9 @@ export class Operator {
     const channel = seen.channels[this.#channel];
     if (channel === undefined) return;
     const offered = releaseFor(channel, { customer: 'pro', installation: null, installed: this.#release });
-    const expected = this.#declined.has(runs(seen, offered)) ? this.#release : offered;
+    const isInRollout = channel.rollout !== null && hasJoined(channel.rollout, this.#release);
+    const choices = isInRollout ? [offered] : [offered, channel.release];
+    const expected = choices.find((one) => !this.#declined.has(runs(seen, one))) ?? this.#release;
     const release = await this.#host.upgrade(...(this.#hasChosen ? [] : ['--channel', this.#channel]));
     this.#hasChosen = true;
     expect(
@@ -49,11 +51,6 @@ export class Operator {
       Object.entries(seen.releases.get(one)!['pro']!.versions),
     );
     if (versions.some((entry) => /block|quarantine/.test(seen.yanked[entry.join('@')] ?? ''))) this.#previous = null;
-  }
-
-  /** The generations that a revoked key has signed cannot be activated again. */
-  forgetEarlierGenerations(): void {
-    this.#previous = null;
   }
 
   async rollBack(seen: Observation): Promise<void> {
