@@ -55,9 +55,13 @@ describe.for(RELEASES)('the programs of $version', (release) => {
   beforeAll(async () => void (released = await releasedDeployment(release)));
 
   it('its installer upgrades to what the current publisher published, and rolls back', async () => {
-    const { tree } = await upgradedDeployment(release);
+    using vendor = (await upgradedDeployment(release)).copy();
+    // This puts a lineage into the tiers' roles.
+    await vendor.publish(CURRENT, 'release', 'require', '2');
     using copy = released.copy();
-    await copy.shell.withRegistry(CURRENT, tree, (url) => copy.install(copy.installer, 'upgrade', '--registry', url));
+    await copy.shell.withRegistry(CURRENT, vendor.tree, (url) =>
+      copy.install(copy.installer, 'upgrade', '--registry', url),
+    );
     expect(versionsByName(installedPackages(copy.root))).toEqual(currentVersions());
     await copy.install(copy.installer, 'verify');
     await output(runtimeOf(copy.root), 'list');
@@ -158,6 +162,24 @@ describe.for(RELEASES.filter((one) => !isSince030(one)))(
           warnings: expect.arrayContaining([expect.stringContaining('list of releases')]),
         });
       }
+    });
+  },
+);
+
+it.for(RELEASES.filter(isSince030))(
+  'the installer and runtime of $version take a hotfix of their line',
+  async (release) => {
+    using vendor = (await upgradedDeployment(release)).copy();
+    using copy = (await releasedDeployment(release)).copy();
+    await vendor.publish(CURRENT, 'build', 'gossip', '--version', '1.0.99', '--source', (await checkOut(release)).root);
+    await vendor.publish(CURRENT, 'publish', 'gossip@1.0.99', '--from', '1', '--channel', 'lts');
+    const before = versionsByName(installedPackages(copy.root));
+    await copy.shell.withRegistry(CURRENT, vendor.tree, (url) =>
+      copy.install(copy.installer, 'upgrade', '--channel', 'lts', '--registry', url),
+    );
+    expect(versionsByName(installedPackages(copy.root))).toEqual({
+      ...before,
+      '@hypersync/mechanism-gossip': '1.0.99',
     });
   },
 );
