@@ -1,5 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import { STABLE, tierName, yankOf, type ReleaseEntry, type ReleaseIndex } from '@hypersync/manifest';
+import { STABLE, tierName, yankOf, type ReleaseEntry } from '@hypersync/manifest';
 import type { TierReleases } from '@hypersync/trust';
 import type { Context } from '../context.ts';
 import { licenseAction } from '../installed.ts';
@@ -14,6 +14,8 @@ interface Row extends Pick<ReleaseEntry, 'number' | 'name' | 'issued'> {
   /** The channels that give it to everybody. */
   readonly channels: readonly string[];
   readonly rollouts: readonly { readonly channel: string; readonly percent: number; readonly paused: boolean }[];
+  /** Set if hosts must pass through it. */
+  readonly required?: true;
   readonly notes?: string | null;
   readonly packages?: readonly { readonly name: string; readonly version: string; readonly withdrawn: string | null }[];
 }
@@ -32,7 +34,7 @@ export async function releases(context: Context, release: string | null): Promis
       rows = [{ number, name: null, issued, state: 'available', channels: [STABLE], rollouts: [] } as const].filter(
         () => release === null || release === String(number),
       );
-    } else if (release === null) rows = (await signed.all()).map((entry) => rowOf(signed.index, entry));
+    } else if (release === null) rows = (await signed.all()).map((entry) => rowOf(signed, entry));
     else
       rows = await detailsOf(
         signed,
@@ -57,14 +59,23 @@ export async function releases(context: Context, release: string | null): Promis
   }
 }
 
-function rowOf(index: ReleaseIndex, { number, name, issued, state }: ReleaseEntry): Row {
+function rowOf({ index, lineage }: TierReleases, { number, name, issued, state }: ReleaseEntry): Row {
   const all = Object.entries(index.channels);
   const channels = all.filter(([, { release }]) => release === number).map(([channel]) => channel);
   const rollouts = all.flatMap(([channel, { rollout }]) =>
     rollout?.release === number ? [{ channel, percent: rollout.percent, paused: rollout.paused }] : [],
   );
   const ofOldRuntime = channels.includes(STABLE) ? 'available' : 'unavailable';
-  return { number, name, issued, state: state === 'stable-only' ? ofOldRuntime : state, channels, rollouts };
+  const required = lineage?.steps.some(({ install }) => install === number) === true;
+  return {
+    number,
+    name,
+    issued,
+    ...(required && { required }),
+    state: state === 'stable-only' ? ofOldRuntime : state,
+    channels,
+    rollouts,
+  };
 }
 
 async function detailsOf(
@@ -80,7 +91,7 @@ async function detailsOf(
     version,
     withdrawn: levelOf(name, version),
   }));
-  return [{ ...rowOf(signed.index, entry), packages, notes: await signed.notes(entry) }];
+  return [{ ...rowOf(signed, entry), packages, notes: await signed.notes(entry) }];
 }
 
 function summaryLine(row: Row, width: number, host: { installed: number | null; pin: number | null }): string {
@@ -90,6 +101,7 @@ function summaryLine(row: Row, width: number, host: { installed: number | null; 
       ({ channel, percent, paused }) => `${channel} (rollout${paused ? ' paused' : ''} at ${percent} %)`,
     ),
     ...(row.state === 'available' ? [] : [row.state]),
+    ...(row.required === true ? ['required'] : []),
     ...(row.number === host.installed ? ['installed'] : []),
     ...(row.number === host.pin ? ['pinned'] : []),
   ];

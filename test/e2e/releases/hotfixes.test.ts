@@ -1,7 +1,7 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { runCli } from '../../../packages/delivery/publisher/test/run-cli.ts';
+import { runCli, runSigning } from '../../../packages/delivery/publisher/test/run-cli.ts';
 import { changesIn, manifestOf, runSuggested } from './vendor-view.ts';
 import { GOSSIP, LEDGER, World } from './world.ts';
 
@@ -17,6 +17,9 @@ test('a hotfix and its recall stay within an older line', async () => {
   await world.release('gossip', '1.1.1', 'gossip', '--channel', 'lts');
   expect(await world.errorOf('publish', 'gossip@1.1.1', '--channel', 'stable')).toContain('higher than 1.1.1');
   expect((await world.run('publish', 'gossip@1.1.1', '--channel', 'lts')).written).toBe(false);
+  expect((await runSigning(world.vendor, 'publish', 'gossip@1.1.1', '--channel', 'ltss')).stderr).toContain(
+    'Did you mean lts?',
+  );
   await world.run('publish');
   expect([await changesIn(world, 'lts'), await changesIn(world, 'stable')]).toEqual([
     'gossip@1.1.1',
@@ -89,9 +92,11 @@ test('a hotfix reaches both sides of a paused rollout, and the rollout continues
   expect(await changesIn(world, 'stable')).toBe('gossip@1.0.2 raft@1.0.1');
   expect(await world.errorOf('promote')).toContain('no candidate');
 
+  await world.release('raft', '1.0.2', 'raft', '--from', 'next');
   await world.run('channel', 'resume', 'stable');
   expect((await world.run('channel', 'set', 'stable', 'next')).warnings).toBeUndefined();
-  expect(await changesIn(world, 'stable')).toBe('gossip@2.0.1 raft@1.0.1');
+  expect((await world.run('channel', 'set', 'stable', 'next')).written).toBe(false);
+  expect(await changesIn(world, 'stable')).toBe('gossip@2.0.1 raft@1.0.2');
 });
 
 test('--from corrects a release that only pinned hosts have, and a published version needs no build', async () => {
@@ -131,4 +136,22 @@ test('a required release follows recalls and hotfixes, and cannot be retired', a
   expect(await steps()).toEqual([{ release: 2, install: 6 }]);
   await world.run('release', 'require', '6', '--undo');
   expect(await steps()).toEqual([]);
+});
+
+test('a hotfix prints the command that corrects a required release, and corrections add up', async () => {
+  await using world = await World.create();
+  const host = await world.installed(await world.license('Globex'));
+  await world.release('raft', '2.0.0', '--required');
+  await runSuggested(world, (await world.release('raft', '2.0.1', 'raft')).text);
+  await world.release('raft', '3.0.0');
+  await runSuggested(world, (await world.release('gossip', '1.0.1', 'gossip')).text);
+  await world.release('crdt', '1.0.1', 'crdt', '--from', '2');
+  expect(await changesIn(world, await host.upgrade())).toBe('crdt@1.0.1 gossip@1.0.1 raft@2.0.1');
+  expect((await host.run('releases')).stdout).toMatch(/ 7 .* required, installed/);
+
+  const recall = ['yank', 'crdt@1.0.0', '--level', 'warn', '--reason', 'slow', '--use', '1.0.1'];
+  await runSuggested(world, (await world.run(...recall)).text);
+  expect(await changesIn(world, 'stable')).toContain('crdt@1.0.1');
+  world.vendor.clock.set(world.vendor.clock.now() + 1000);
+  expect((await world.run(...recall)).written).toBe(false);
 });

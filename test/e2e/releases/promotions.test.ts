@@ -72,6 +72,14 @@ test('a promotion cannot bypass a required release without consent', async () =>
   ]);
   expect(await world.errorOf('channel', 'set', 'stable', '2')).toMatch(/HS-1793[^]*skip the required release 3/);
   expect((await world.run('channel', 'set', 'stable', '2', '--keep-fixes')).warnings).toBeUndefined();
+
+  const host = await world.installed(await world.license('Globex'), '--release', '1');
+  await world.release('raft', '1.2.0');
+  await runSuggested(world, (await world.run('channel', 'set', 'stable', '1')).text);
+  expect(await changesIn(world, 'stable')).toBe('gossip@2.0.0');
+  expect(await world.errorOf('publish', 'raft@1.2.0')).toMatch(/HS-1793[^]*skip the required release 3/);
+  await runSuggested(world, (await world.release('raft', '1.2.1')).text);
+  expect(await host.upgrade('--channel', 'stable')).toBe(3);
 });
 
 test('a mistyped channel is pointed out, and suggested commands name the workspace', async () => {

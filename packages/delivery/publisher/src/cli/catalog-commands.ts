@@ -8,6 +8,8 @@ import { formatPlan } from '../publication/publication-plan.ts';
 import type { PublishOptions } from '../publication/publish.ts';
 import type { AddCommand, CommandContext } from './command.ts';
 
+export const DROP_FIXES = 'consent to dropping a fix that replaced a recalled version, or a required release';
+
 interface ChangeFlags {
   readonly dryRun?: boolean;
 }
@@ -124,7 +126,7 @@ function addPublish(program: Command, add: AddCommand): void {
     .option('--channel <name>', 'channel that gets the release (default: stable, which takes no pre-release versions)')
     .option('--from <release>', 'release on top of which the named packages change (default: that of the channel)')
     .option('--with-settings', 'also apply the tiers and settings that manifests/ has for the named packages')
-    .option('--drop-fixes', 'consent to a --from that lacks a fix which replaced a recalled version')
+    .option('--drop-fixes', DROP_FIXES)
     .option('--required', 'make hosts install this release before any release that descends from it')
     .option('--name <name>', 'name of the release')
     .option('--notes <file>', 'text file with the release notes, which hosts show in their plans')
@@ -160,7 +162,7 @@ function releaseOptions(flags: PublishFlags): PublishOptions {
 }
 
 function addPromote(program: Command, add: AddCommand): void {
-  const command = add<ChangeFlags>(
+  const command = add<ChangeFlags & { dropFixes?: boolean }>(
     program,
     'promote [packages...]',
     'promote candidates (all, or each name@version) so that tiers install them',
@@ -170,11 +172,16 @@ function addPromote(program: Command, add: AddCommand): void {
       const options = changeOptions(context, flags);
       report(
         context,
-        await promote(await context.workspace(), await context.passphrase(), { packages }, options),
+        await promote(
+          await context.workspace(),
+          await context.passphrase(),
+          { packages, dropFixes: flags.dropFixes },
+          options,
+        ),
         flags,
       );
     },
-  );
+  ).option('--drop-fixes', DROP_FIXES);
   withDryRun(command);
 }
 

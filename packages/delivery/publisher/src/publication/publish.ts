@@ -40,7 +40,7 @@ export interface PublishOptions extends ChangeOptions {
   readonly from?: string;
   /** Gives the packages in `only` the tiers and settings of the workspace, instead of those of the base. */
   readonly withSettings?: boolean;
-  /** Consents to a `from` that lacks a fix of the channel which replaced a recalled version. */
+  /** See `ChannelRequest.dropFixes`. */
   readonly dropFixes?: boolean;
   /** Makes hosts install the release before any release that descends from it. */
   readonly required?: boolean;
@@ -206,7 +206,7 @@ export function requirePublished({ timestamp }: TufHeads): void {
 export async function promote(
   workspace: Workspace,
   passphrase: Secret | null,
-  what: { readonly packages: readonly string[] },
+  what: { readonly packages: readonly string[]; readonly dropFixes?: boolean | undefined },
   options: ChangeOptions = {},
 ): Promise<ChangeResult> {
   return changeCatalog(workspace, passphrase, options, async (before, { draft }) => {
@@ -226,7 +226,7 @@ export async function promote(
     const versions = wanted.map(({ entry }) => entry);
     const note = (detail: string): void => workspace.onProgress({ step: 'note', detail });
     return {
-      ...withNamedRelease(draft, { stage: 'stable', versions, entries, before, note }),
+      ...withNamedRelease(draft, { stage: 'stable', dropFixes: what.dropFixes, versions, entries, before, note }),
       catalog: entries.catalog,
     };
   });

@@ -33,6 +33,9 @@ export async function yank(
     const { name, version } = recalled.entry;
     const { level, reason, replacement } = request;
     if (replacement !== null) checkReplacement(before, name, version, replacement);
+    const known = before.yanked.find((entry) => entry.package === name && entry.version === version);
+    if (known?.level === level && known.reason === reason && known.replacement === replacement)
+      return withRecall(draft, recalled);
     const others = before.yanked.filter((entry) => entry.package !== name || entry.version !== version);
     const at = new Date(now).toISOString();
     const yanked = level === 'none' ? others : [...others, { package: name, version, level, reason, replacement, at }];

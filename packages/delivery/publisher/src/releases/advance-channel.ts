@@ -9,7 +9,7 @@ import {
   type CatalogState,
   type PublishedArtifact,
 } from '../tree/catalog-state.ts';
-import { readLineup, tiersOf, withChannel, withCopy, type Draft } from './draft.ts';
+import { readLineup, tiersOf, withChannel, withCopy, withRecord, type Draft } from './draft.ts';
 import { findChannel, isStableOnly, requireRelease, stableRelease } from './history.ts';
 import { lineOf } from './lines/ancestry.ts';
 import type { Lineup } from './lineup.ts';
@@ -68,7 +68,8 @@ export function withRolloutAt(draft: Draft, name: string, record: ReleaseRecord)
   requireIndexSupport(draft.state, record);
   const { release, earlier } = channel.rollout;
   const rollout = { ...channel.rollout, release: record.number, earlier: [...earlier, release] };
-  return withChannel(draft, name, { ...channel, rollout });
+  const corrected = withRecord(draft, { ...requireRelease(draft.state, record.number), corrects: rollout.earlier });
+  return withChannel(corrected, name, { ...channel, rollout });
 }
 
 /** Adds a release's version to the channel, and takes higher ones out, so that going back lasts. */

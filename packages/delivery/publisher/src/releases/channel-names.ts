@@ -22,12 +22,16 @@ export function checkChannel(state: CatalogState, name: string): void {
   });
 }
 
+export function similarChannel({ channels = {} }: CatalogState, name: string): string | null {
+  return nearestOf(name, Object.keys(channels));
+}
+
 /** Looks up a channel. @throws HS-1790 if it does not exist. */
 export function requireChannel(state: CatalogState, name: string): ChannelRecord {
   const channel = findChannel(state, name);
   if (channel !== null) return channel;
   const known = Object.keys(state.channels ?? {});
-  const similar = nearestOf(name, known);
+  const similar = similarChannel(state, name);
   const hint = similar === null ? `The channels are: ${known.join(', ')}.` : `Did you mean ${similar}?`;
   throw new HyperSyncError(codes.releaseNotFound, `There is no channel ${JSON.stringify(name.slice(0, 40))}.`, {
     hint,
@@ -39,7 +43,7 @@ export function mistypedChannels(before: CatalogState, after: CatalogState): rea
   const known = Object.keys(before.channels ?? {});
   const pattern = (name: string): string => name.replaceAll(/\d+/g, '0');
   return Object.keys(after.channels ?? {}).flatMap((name) => {
-    const similar = known.some((other) => pattern(other) === pattern(name)) ? null : nearestOf(name, known);
+    const similar = known.some((other) => pattern(other) === pattern(name)) ? null : similarChannel(before, name);
     if (similar === null) return [];
     return [
       `${name} is a new channel, which no host follows. Did you mean ${similar}? It does not change. To remove the new channel, run:\n  hyper-publish channel remove ${name}`,

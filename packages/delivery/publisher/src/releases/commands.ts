@@ -1,7 +1,7 @@
 /** @file The `channel` and `release` commands. */
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { Command } from 'commander';
-import { changeOptions, report, withDryRun } from '../cli/catalog-commands.ts';
+import { changeOptions, DROP_FIXES, report, withDryRun } from '../cli/catalog-commands.ts';
 import { wholeNumber, type AddCommand } from '../cli/command.ts';
 import { addListCommands } from './list-commands.ts';
 
@@ -46,7 +46,7 @@ function addSet(channel: Command, add: AddCommand): void {
       '--keep-fixes [release]',
       'promote a new release that also has the later fixes of the channel, or of this release',
     )
-    .option('--drop-fixes', 'consent to dropping a fix that replaced a recalled version, or a required release')
+    .option('--drop-fixes', DROP_FIXES)
     .option('--percent <share>', 'share of the customers that get the release, from 0 to 100')
     .option(
       '--customer <name>',
@@ -98,18 +98,20 @@ function addRolloutCommands(channel: Command, add: AddCommand): void {
 }
 
 function addRequire(release: Command, add: AddCommand): void {
-  const command = add<{ undo?: boolean }>(
+  const command = add<{ as?: string; undo?: boolean }>(
     release,
     'require <release>',
     'make hosts install a release before any release that descends from it',
     [`hyper-publish release require 2027.1 ${SIGNING}`],
     async (context, flags, [name = '']) => {
       const { requireStep } = await import('./require-step.ts');
-      const request = { release: name, undo: flags.undo };
+      const request = { release: name, as: flags.as, undo: flags.undo };
       const [workspace, passphrase] = [await context.workspace(), await context.passphrase()];
       report(context, await requireStep(workspace, passphrase, request, changeOptions(context, flags)), flags);
     },
-  ).option('--undo', 'let hosts skip the release again');
+  )
+    .option('--as <release>', 'correction of the release, which hosts install in its place')
+    .option('--undo', 'let hosts skip the release again');
   withDryRun(command);
 }
 

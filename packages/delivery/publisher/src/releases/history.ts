@@ -55,7 +55,7 @@ export function channelStatus(state: CatalogState, { release, rollout }: Channel
   return { ...namedRelease(state, release), rollout: { ...shown, ...namedRelease(state, rollout.release) } };
 }
 
-function namedRelease(state: CatalogState, release: number): NamedRelease {
+export function namedRelease(state: CatalogState, release: number): NamedRelease {
   let record = requireRelease(state, release);
   if (record.name !== null) return { release, name: record.name };
   while (record.name === null && record.parents?.[0] !== undefined) record = requireRelease(state, record.parents[0]);
@@ -86,6 +86,16 @@ export function requireRelease({ releases = [] }: CatalogState, release: number 
   const found = releases.findLast((record) => (number === null ? record.name === release : record.number === number));
   if (found !== undefined) return found;
   throw new HyperSyncError(codes.releaseNotFound, `There is no release ${JSON.stringify(release).slice(0, 80)}.`);
+}
+
+/** Like {@link requireRelease}, but a name follows the hotfixes that its release has had during a rollout. */
+export function requireCorrected(state: CatalogState, release: string): ReleaseRecord {
+  let found = requireRelease(state, release);
+  if (releaseNumberIn(release) !== null) return found;
+  for (const record of state.releases ?? []) {
+    if (!record.retired && record.corrects?.includes(found.number) === true) found = record;
+  }
+  return found;
 }
 
 /** Lists the releases that a channel points to. */

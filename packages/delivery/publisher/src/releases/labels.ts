@@ -2,7 +2,7 @@
 import { codes, HyperSyncError, sha512Hex, toUtf8 } from '@hypersync/base';
 import { MAX_NOTES_BYTES } from '@hypersync/manifest';
 import type { CatalogState } from '../tree/catalog-state.ts';
-import { refusal } from './history.ts';
+import { namedRelease, refusal } from './history.ts';
 import type { ReleaseRecord } from './records.ts';
 
 const MAX_NAME_LENGTH = 64;
@@ -35,7 +35,8 @@ export function requireUnusedName(state: CatalogState, name: string | null, chan
 
 /** Names a release after its base and a fix, as in `2027.1+cve-17`. Returns null if that name cannot be used. */
 export function derivedName(state: CatalogState, base: ReleaseRecord, fix: string): string | null {
-  const name = `${base.name?.split('+')[0] ?? base.number}+${fix}`;
+  const known = namedRelease(state, base.number);
+  const name = `${(known.name ?? known.basedOn)?.split('+')[0] ?? base.number}+${fix}`;
   return name.length > MAX_NAME_LENGTH || state.releases?.some((record) => record.name === name) === true ? null : name;
 }
 

@@ -5,7 +5,7 @@ import { shortId } from '../publication/package-names.ts';
 import { compareVersions, isBlocked, yankLevel, type CatalogState } from '../tree/catalog-state.ts';
 import { requireAllTiers, requireIndexSupport, withChannelAt, withRolloutAt } from './advance-channel.ts';
 import { readLineup, withChannel, type Draft } from './draft.ts';
-import { findChannel, refusal, requireRelease, stableNumber } from './history.ts';
+import { findChannel, refusal, requireCorrected, requireRelease, stableNumber } from './history.ts';
 import { versionIn } from './lines/ancestry.ts';
 import { guardFixes, keepingCommand, withFixesOf, type Move } from './lines/guard-fixes.ts';
 import { isSameLineup } from './lineup.ts';
@@ -35,7 +35,7 @@ export function withPromotion(start: Draft, request: Promotion): Draft {
   const rollout = channel?.rollout ?? null;
   const current = requireRelease(state, channel?.release ?? stableNumber(state));
   const isForAll = percent === 100 || (percent === undefined && customers.length === 0);
-  const named = requireRelease(state, request.release);
+  const named = requireCorrected(state, request.release);
   const wanted = rollout === null ? named : continuedRelease(start, request, rollout, named);
   if (wanted.retired && !isSameRelease(current, wanted))
     throw refusal(

@@ -2,11 +2,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import { fromUtf8, toUtf8 } from '@hypersync/base';
 import { MAX_NOTES_BYTES, releaseLabel, STABLE } from '@hypersync/manifest';
-import { shortId } from '../publication/package-names.ts';
+import { shortId, type PackageVersion } from '../publication/package-names.ts';
 import { compareVersions, yankLevel, type CatalogState, type PublishedArtifact } from '../tree/catalog-state.ts';
 import { readLineup, readNotes, withChannel, withCopy, withRelease, withWarning, type Draft } from './draft.ts';
 import { releasesOf, requireRelease } from './history.ts';
-import { lineageOf, versionIn } from './lines/ancestry.ts';
+import { lineageOf, lineOf, sharedNumbers, versionIn } from './lines/ancestry.ts';
 import { lineupWith, replacementFor, type Pointer } from './lines/replacement.ts';
 import { withStepSuccessor } from './lines/steps.ts';
 import { isSameLineup } from './lineup.ts';
@@ -43,12 +43,36 @@ export function withRecall(start: Draft, recalled: PublishedArtifact): Draft {
   for (const { release, install } of lineageOf(start.state).steps) {
     const successor = successorOf({ channel: null, release: install, earlier: [release] });
     draft = withStepSuccessor(draft, install, successor);
-    if (successor !== install && yankLevel(draft.state, recalled.entry.name, recalled.entry.version) > 0) {
+    if (successor !== install && hasLowerVersion(draft.state, successor, recalled.entry)) {
       const lost = `The required release ${release} no longer has ${shortId(recalled.entry)}.`;
       draft = withWarning(draft, `${lost} If that version was its purpose, publish the fix with --required.`);
     }
   }
-  return unreplaced(draft.state, recalled).reduce(withWarning, draft);
+  return [...unreplaced(draft.state, recalled), ...unusedAdvice(start.state, draft.state, recalled)].reduce(
+    withWarning,
+    draft,
+  );
+}
+
+function hasLowerVersion(state: CatalogState, release: number, { name, version }: PackageVersion): boolean {
+  return compareVersions(versionIn(requireRelease(state, release), name) ?? version, version) < 0;
+}
+
+/** Names the channels that had the yanked version, and whose lines lack the patch that the yank recommends. */
+function unusedAdvice(before: CatalogState, after: CatalogState, { entry }: PublishedArtifact): readonly string[] {
+  const { name } = entry;
+  const version = after.yanked.find((yank) => yank.package === name && yank.version === entry.version)?.replacement;
+  if (version == null || sharedNumbers(version, entry.version) < 2) return [];
+  const id = shortId({ name, version });
+  return Object.entries(before.channels ?? {})
+    .filter(([, { release }]) => versionIn(requireRelease(before, release), name) === entry.version)
+    .filter(([channel, { release }]) =>
+      hasLowerVersion(after, after.channels?.[channel]?.release ?? release, { name, version }),
+    )
+    .map(
+      ([channel]) =>
+        `${channel} does not get ${id}, which is not in its line. To add it, run:\n  hyper-publish publish ${id} --channel ${channel}`,
+    );
 }
 
 /** A step keeps its version while a channel has a higher one, which may need hosts to have run it. */
@@ -92,7 +116,8 @@ function withSuccessor(draft: Draft, pointer: Pointer, replacement: PublishedArt
       .map(([id, [listed]]) => `${id}@${listed}`)
       .sort();
   const wanted = versions({ ...old.packages, [name]: [version, 'core'] });
-  const same = draft.state.releases?.findLast(
+  // A release of its own line is preferred, because a copy also takes the name.
+  const same = [...(draft.state.releases ?? []), ...lineOf(draft.state, old.number)].findLast(
     (record) => record.packages[name]?.[0] === version && isDeepStrictEqual(versions(record.packages), wanted),
   );
   if (same !== undefined && same.ownTiers === lineup.ownTiers && isSameLineup(readLineup(draft, same), lineup))

@@ -1,7 +1,7 @@
 /** @file What the publisher's state records about releases and channels. */
 import type { FileDigest, TierId } from '@hypersync/manifest';
 
-/** One release. Only `retired` and `step` change, and `manifests` when a revoked key's signatures are replaced. */
+/** One release. Its contents never change, and `manifests` only when a revoked key's signatures are replaced. */
 export interface ReleaseRecord {
   readonly number: number;
   readonly name: string | null;
@@ -11,6 +11,8 @@ export interface ReleaseRecord {
   readonly copyOf: number | null;
   /** The base, and then the release whose changes were merged into it. Release 0.3.0 did not record them. */
   readonly parents?: readonly number[];
+  /** The releases that it has corrected during a rollout. Their names then stand for it. */
+  readonly corrects?: readonly number[];
   /** Set for a required release: what hosts install for it, which is this release or a corrected successor. */
   readonly step?: number;
   readonly retired: boolean;

@@ -8,6 +8,8 @@ import { withoutStep, withStep } from './lines/steps.ts';
 export interface StepRequest {
   /** The name or number of the release. */
   readonly release: string;
+  /** A correction of that release, which hosts install in its place. */
+  readonly as?: string | undefined;
   /** Lets hosts skip the release again. */
   readonly undo?: boolean | undefined;
 }
@@ -24,6 +26,7 @@ export function requireStep(
 ): Promise<ChangeResult> {
   return changeReleases(workspace, passphrase, options, (state, { draft }) => {
     const record = requireRelease(state, request.release);
-    return request.undo === true ? withoutStep(draft, record) : withStep(draft, record);
+    const correction = request.as === undefined ? undefined : requireRelease(state, request.as);
+    return request.undo === true ? withoutStep(draft, record) : withStep(draft, record, correction);
   });
 }

@@ -10,6 +10,7 @@ import { isSameLineup, manifestsOf } from '../lineup.ts';
 import type { ReleaseRecord } from '../records.ts';
 import { checkSettings } from '../settings-check.ts';
 import { commonAncestor, descendsFrom, lineOf } from './ancestry.ts';
+import { bypassedSteps } from './bypassed-steps.ts';
 import { laterFixes, mergeFixes, type LaterFix } from './later-fixes.ts';
 
 /** A move of a channel's hosts from one release to another. */
@@ -43,15 +44,16 @@ const MAX_LISTED = 20;
 export function guardFixes(draft: Draft, move: Move): { readonly draft: Draft; readonly accepted: readonly string[] } {
   const { channel, current, record, named = record, accepted = [] } = move;
   const fixes = laterFixes(draft.state, current, record);
-  const losses = [
-    ...fixes.map(versionLoss),
-    ...stepLosses(draft.state, current, record),
-    ...settingLosses(draft, move),
-  ];
+  const steps = bypassedSteps(draft.state, current, record);
+  const losses = [...fixes.map(versionLoss), ...steps.map(stepLoss), ...settingLosses(draft, move)];
   if (losses.length === 0) return { draft, accepted };
   const lines = losses.slice(0, MAX_LISTED).map(({ text }) => text);
   if (losses.length > MAX_LISTED) lines.push(`${losses.length - MAX_LISTED} more changes.`);
-  const heading = `Release ${releaseLabel(record)} lacks changes that ${channel} has in release ${releaseLabel(current)}:`;
+  const lacking =
+    steps.length === losses.length
+      ? 'a required release in its line'
+      : `changes that ${channel} has in release ${releaseLabel(current)}`;
+  const heading = `Release ${releaseLabel(record)} lacks ${lacking}:`;
   const message = [heading, ...lines].join('\n  ');
   const unported = fixes.filter(({ isMergeable }) => !isMergeable).map(({ name }) => shortName(name));
   const advice = [
@@ -65,19 +67,26 @@ export function guardFixes(draft: Draft, move: Move): { readonly draft: Draft; r
   const open = losses.filter(({ id, needsConsent }) => needsConsent && !accepted.includes(id)).map(({ id }) => id);
   if (open.length === 0 || move.hasConsent)
     return { draft: withWarning(draft, `${message}\n  ${advice}`), accepted: [...accepted, ...open] };
-  const keeping = move.isNew === true ? 'To keep them, leave out --from, or name their versions too.' : advice;
+  const otherBase = `To keep them, publish with --from ${steps.at(-1)?.step ?? current.number}, and name only versions that have the fixes.`;
+  const keeping = move.isNew === true ? otherBase : advice;
   throw new HyperSyncError(codes.fixDropped, message, { hint: `To go on without them, add --drop-fixes. ${keeping}` });
 }
 
 /** Returns the command that makes the move together with the channel's fixes. It also works after the move. */
 export function keepingCommand(state: CatalogState, move: Move): string {
   const { channel, current, record, named = record, reach = [] } = move;
-  const fixes = laterFixes(state, current, record).filter(({ isMergeable }) => isMergeable);
+  // A version that needs a required release cannot be kept without that release.
+  const needsStep = ({ name, version }: LaterFix): boolean =>
+    bypassedSteps(state, record, { ...record, packages: { [name]: [version, 'core'] } }).length > 0;
+  const fixes = laterFixes(state, current, record).filter((fix) => fix.isMergeable && !needsStep(fix));
   const isGoingBack = commonAncestor(state, current.number, record.number)?.number === record.number;
-  if (!isGoingBack || reach.length > 0 || fixes.length === 0)
-    return [`hyper-publish channel set ${channel} ${named.number}`, ...reach, `--keep-fixes ${current.number}`].join(
-      ' ',
+  if (!isGoingBack || reach.length > 0 || fixes.length === 0) {
+    const step = bypassedSteps(state, current, record).findLast(
+      ({ number }) => !descendsFrom(state, current.number, number),
     );
+    const flags = [...reach, `--keep-fixes ${step?.step ?? current.number}`];
+    return `hyper-publish channel set ${channel} ${named.number} ${flags.join(' ')}`;
+  }
   // Keeping everything would undo the move, so the command names versions, from which the vendor can choose.
   const urgent = fixes.filter(({ recalled }) => recalled !== undefined);
   const ids = (urgent.length > 0 ? urgent : fixes).map(shortId).join(' ');
@@ -93,20 +102,12 @@ function versionLoss(fix: LaterFix): Loss {
   return { id, text, needsConsent: recalled !== undefined };
 }
 
-/** Lists the required steps that hosts would bypass. Going back to a release before a step does not bypass it. */
-function stepLosses(state: CatalogState, current: ReleaseRecord, record: ReleaseRecord): readonly Loss[] {
-  return lineOf(state, current.number)
-    .filter(
-      ({ number, step }) =>
-        step !== undefined &&
-        !descendsFrom(state, record.number, number) &&
-        !descendsFrom(state, number, record.copyOf ?? record.number),
-    )
-    .map((step) => ({
-      id: `step ${step.number}`,
-      text: `Hosts can skip the required release ${releaseLabel(step)}.`,
-      needsConsent: true,
-    }));
+function stepLoss(step: ReleaseRecord): Loss {
+  return {
+    id: `step ${step.number}`,
+    text: `Hosts can skip the required release ${releaseLabel(step)}.`,
+    needsConsent: true,
+  };
 }
 
 function settingLosses(draft: Draft, { current, record }: Move): readonly Loss[] {
@@ -138,7 +139,10 @@ export function withFixesOf(
   record: ReleaseRecord,
 ): { readonly draft: Draft; readonly record: ReleaseRecord } {
   const [base, lineup] = [readLineup(draft, record), mergeFixes(draft, source, record)];
-  if (isSameLineup(lineup, base) && stepLosses(draft.state, source, record).length === 0) return { draft, record };
+  const hasSteps = lineOf(draft.state, source.number).every(
+    ({ number, step }) => step === undefined || descendsFrom(draft.state, record.number, number),
+  );
+  if (isSameLineup(lineup, base) && hasSteps) return { draft, record };
   const parents = [record.number, source.number];
   const made = draft.state.releases?.findLast(
     (one) =>

@@ -1,13 +1,15 @@
 /** @file Says where the named versions have not arrived. */
+import type { HyperSyncError } from '@hypersync/base';
 import { releaseLabel, STABLE } from '@hypersync/manifest';
-import { shortId } from '../../publication/package-names.ts';
+import { shortId, type PackageVersion } from '../../publication/package-names.ts';
 import { compareVersions, type CatalogState } from '../../tree/catalog-state.ts';
-import { findChannel, refusal, requireRelease } from '../history.ts';
-import { sharedNumbers, versionIn } from './ancestry.ts';
+import { similarChannel } from '../channel-names.ts';
+import { findChannel, refusal, releasesOf, requireRelease } from '../history.ts';
+import { lineageOf, sharedNumbers, versionIn } from './ancestry.ts';
 import { versionFor, type Destination, type Offer, type Target } from './targets.ts';
 
 /**
- * Lists the targets that keep their version of a named package, and the other channels that have a replaced one.
+ * Lists the targets that keep their version of a named package, and the channels and steps that have a replaced one.
  * @throws HS-1791 if the channel was named and gets no version of a package.
  */
 export function hotfixWarnings(
@@ -26,11 +28,19 @@ export function hotfixWarnings(
       const own = versionIn(target.base, name);
       const version = versionFor(before, target, targets, offer);
       if (own === undefined || version === own) return [];
-      if (version !== undefined) return channelsLeftBehind(after, channel, { name, version }, own);
+      if (version !== undefined) {
+        // Only a patch version is suggested to other lines. They are not meant to follow a new feature.
+        const isPatch = sharedNumbers(version, own) === 2 && compareVersions(version, own) > 0;
+        const fix = { name, version };
+        return isPatch
+          ? [...stepsLeftBehind(after, channel, fix, own), ...channelsLeftBehind(after, channel, fix, own)]
+          : [];
+      }
       const kept = shortId({ name, version: own });
       if (isTaken) return [unfixedSide(after, channel, target, { id, kept })];
+      if (findChannel(before, channel) === null) throw newChannelRefusal(before, channel, kept);
       const problem = `${channel} has ${kept}, which is higher than ${named}.`;
-      const advice = `Name the older line with --channel. To take ${channel} back to the lower version, run:\n  hyper-publish publish ${id} --from ${target.base.number} --channel ${channel}`;
+      const advice = `If it is for an older line, publish it by name to that channel. To take ${channel} back to the lower version, run:\n  hyper-publish publish ${id} --from ${target.base.number} --channel ${channel}`;
       if (request.channel !== undefined) throw refusal(problem, advice);
       return [`${problem} It keeps that version. ${advice}`];
     });
@@ -49,14 +59,43 @@ function unfixedSide(
   return `${hosts} keep ${kept} in release ${releaseLabel(requireRelease(state, number))}, and do not get ${id}. If they need the fix, build it for their version, and publish that with --from ${number} --channel ${channel}.`;
 }
 
-/** Only a patch version is suggested to other channels. They are not meant to follow a new feature. */
+function newChannelRefusal(state: CatalogState, channel: string, kept: string): HyperSyncError {
+  const similar = similarChannel(state, channel);
+  return refusal(
+    `There is no channel ${channel}. A new one starts from ${STABLE}, which has the higher version ${kept}.`,
+    `${similar === null ? '' : `Did you mean ${similar}? `}To start a channel from an older release, name that with --from.`,
+  );
+}
+
+/** Only the vendor knows whether a release corrects a step or depends on it, so no step moves by itself. */
+function stepsLeftBehind(
+  state: CatalogState,
+  channel: string,
+  fix: PackageVersion,
+  replaced: string,
+): readonly string[] {
+  const pointers = findChannel(state, channel);
+  const sides = (pointers === null ? [] : releasesOf(pointers)).map((number) => requireRelease(state, number));
+  return lineageOf(state)
+    .steps.filter(({ install }) => versionIn(requireRelease(state, install), fix.name) === replaced)
+    .map(({ release, install }) => {
+      const successor = sides.find(
+        (side) => side.parents?.[0] === install && versionIn(side, fix.name) === fix.version,
+      );
+      const command =
+        successor === undefined
+          ? `publish ${shortId(fix)} --from ${install}`
+          : `release require ${release} --as ${successor.number}`;
+      return `Hosts still pass through the required release ${releaseLabel(requireRelease(state, install))}, which has ${shortId({ ...fix, version: replaced })}. If they may take ${fix.version} instead, run:\n  hyper-publish ${command}`;
+    });
+}
+
 function channelsLeftBehind(
   state: CatalogState,
   channel: string,
-  fix: { readonly name: string; readonly version: string },
+  fix: PackageVersion,
   replaced: string,
 ): readonly string[] {
-  if (sharedNumbers(fix.version, replaced) < 2 || compareVersions(fix.version, replaced) < 0) return [];
   return Object.entries(state.channels ?? {})
     .filter(
       ([name, { release }]) => name !== channel && versionIn(requireRelease(state, release), fix.name) === replaced,

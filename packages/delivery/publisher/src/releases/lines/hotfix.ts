@@ -11,7 +11,7 @@ import { withCompletedTiers } from '../next-release.ts';
 import type { Placement } from '../placement.ts';
 import type { ReleaseRecord } from '../records.ts';
 import { checkSettings } from '../settings-check.ts';
-import { versionIn } from './ancestry.ts';
+import { lineageOf, versionIn } from './ancestry.ts';
 import { guardFixes } from './guard-fixes.ts';
 import { hotfixWarnings } from './hotfix-warnings.ts';
 import { withStepSuccessor } from './steps.ts';
@@ -145,17 +145,18 @@ function withPointer(draft: Draft, { base, pointer }: Target, record: ReleaseRec
   if (pointer === 'rollout') return withRolloutAt(withoutStaging(draft, record), name, record);
   if (pointer === 'none') {
     requireIndexSupport(draft.state, record);
-    const text = `No channel points to release ${releaseLabel(record)}. Hosts get it with --release ${record.number}. To give it to a channel, repeat this command with --channel.`;
-    return withWarning(withStepSuccessor(withoutStaging(draft, record), base.number, record.number), text);
+    const next = withStepSuccessor(withoutStaging(draft, record), base.number, record.number);
+    if (lineageOf(next.state).steps.some(({ install }) => install === record.number)) return next;
+    const text = `No channel points to release ${releaseLabel(record)}. Hosts get it with --release ${record.number}. To correct a channel, name it with --channel, and leave out --from.`;
+    return withWarning(next, text);
   }
   const channel = findChannel(draft.state, name);
-  if (channel === null) return withChannelAt(draft, name, record);
-  const current = requireRelease(draft.state, channel.release);
-  if (current.number === record.number || current.copyOf === record.number) return draft;
+  const current = requireRelease(draft.state, channel?.release ?? base.number);
+  if (channel !== null && (current.number === record.number || current.copyOf === record.number)) return draft;
   const move = { channel: name, current, record, hasConsent: request.dropFixes === true, isNew: true };
-  const moved = withChannelAt(current.number === base.number ? draft : guardFixes(draft, move).draft, name, record);
+  const moved = withChannelAt(guardFixes(draft, move).draft, name, record);
   const release = findChannel(moved.state, name)?.release ?? record.number;
-  return withChannel(moved, name, { release, rollout: channel.rollout });
+  return withChannel(moved, name, { release, rollout: channel?.rollout ?? null });
 }
 
 /** Records that a release's versions have been released, so that `promote` does not take them for staged ones. */

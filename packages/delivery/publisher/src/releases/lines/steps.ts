@@ -9,18 +9,27 @@ import { descendsFrom, lineageOf } from './ancestry.ts';
 /** Every npm mirror carries the release of each step. */
 const MAX_STEPS = 50;
 
-/** Makes a release a required step. @throws HS-1791 if hosts could not install it. */
-export function withStep(draft: Draft, named: ReleaseRecord): Draft {
+/**
+ * Makes a release a required step, for which hosts install `correction` if it is given.
+ * @throws HS-1791 if hosts could not install it.
+ */
+export function withStep(draft: Draft, required: ReleaseRecord, correction?: ReleaseRecord): Draft {
   const { state } = draft;
-  const record = originalOf(draft, named);
-  if (record.step !== undefined) return draft;
+  const record = originalOf(draft, required);
+  if (record.step !== undefined && correction === undefined) return draft;
+  const named = correction ?? required;
+  if (!descendsFrom(state, named.number, record.number))
+    throw refusal(
+      `Release ${releaseLabel(named)} does not descend from release ${releaseLabel(record)}.`,
+      `Publish the correction with --from ${record.number}.`,
+    );
   if (named.retired)
     throw refusal(
       `Release ${releaseLabel(named)} is retired.`,
       `Run hyper-publish release retire ${named.number} --undo first.`,
     );
   requireIndexSupport(state, named);
-  if (lineageOf(state).steps.length >= MAX_STEPS)
+  if (record.step === undefined && lineageOf(state).steps.length >= MAX_STEPS)
     throw refusal(
       `There are already ${MAX_STEPS} required releases, which is the limit.`,
       'Remove the mark of an old one with --undo.',
@@ -52,7 +61,7 @@ export function withoutStep(draft: Draft, named: ReleaseRecord): Draft {
 export function withStepSuccessor(draft: Draft, release: number, successor: number): Draft {
   if (successor === release) return draft;
   return (draft.state.releases ?? [])
-    .filter(({ number, step }) => step === release || (step !== undefined && number === release))
+    .filter(({ step }) => step === release)
     .reduce((next, record) => withRecord(next, { ...record, step: successor }), draft);
 }
 

@@ -1,7 +1,7 @@
 /** @file Decides which releases a publication of named packages builds on, and which version each of them gets. */
 import { releaseLabel, STABLE } from '@hypersync/manifest';
 import { compareVersions, yankLevel, type CatalogState } from '../../tree/catalog-state.ts';
-import { findChannel, refusal, requireRelease, stableNumber } from '../history.ts';
+import { findChannel, refusal, requireCorrected, requireRelease, stableNumber } from '../history.ts';
 import type { ReleaseRecord } from '../records.ts';
 import { sharedNumbers, versionIn } from './ancestry.ts';
 
@@ -26,11 +26,13 @@ export function targetsOf(state: CatalogState, { channel, from }: Destination): 
   const sides: Target[] = [{ base: requireRelease(state, release), pointer: 'channel' }];
   if (rollout !== null) sides.push({ base: requireRelease(state, rollout.release), pointer: 'rollout' });
   if (from === undefined) return sides;
-  const base = requireRelease(state, from);
+  const base = requireCorrected(state, from);
   const original = ({ copyOf, number }: ReleaseRecord): number => copyOf ?? number;
   const side = sides.find((one) => one.base === base) ?? sides.find((one) => original(one.base) === original(base));
   if (side !== undefined) return [side];
-  if (channel === undefined) return [{ base, pointer: 'none' }];
+  if (rollout?.earlier.includes(base.number) === true) return sides.slice(1);
+  // The corrections of a required release build on each other.
+  if (channel === undefined) return [{ base: requireRelease(state, base.step ?? base.number), pointer: 'none' }];
   if (rollout === null) return [{ base, pointer: 'channel' }];
   throw refusal(
     `${channel} has an open rollout, and release ${releaseLabel(base)} is on neither side of it.`,
