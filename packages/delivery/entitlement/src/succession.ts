@@ -7,13 +7,13 @@ type Grant = Pick<License, 'tier' | 'notBefore' | 'expires'>;
 const SHORT_TERM_MS = 90 * 86_400_000;
 
 /**
- * Checks whether terms look like a trial beside a paid license. They do if they grant a higher tier, and either end
- * first or last at most 90 days and less long than the paid license.
+ * Checks whether terms look like a trial beside a paid license. They do if they grant a higher tier, and last
+ * at most 90 days and less long than the paid license.
  */
 export function looksLikeTrial(grant: Grant, paid: Grant, tiers: readonly string[]): boolean {
   const term = grant.expires - grant.notBefore;
   const isShort = term <= SHORT_TERM_MS && term < paid.expires - paid.notBefore;
-  return hasHigherTier(grant, paid, tiers) && (grant.expires < paid.expires || isShort);
+  return hasHigherTier(grant, paid, tiers) && isShort;
 }
 
 /**

@@ -5,6 +5,6 @@ export { syncLedger } from './licenses/ledger.ts';
 export { listLicenses, showLicense, type IssuedLicense } from './licenses/list.ts';
 export { renewLicense } from './licenses/renew.ts';
 export { revokeLicense } from './licenses/revoke.ts';
-export { hasRevokedKey, licensesToReissue } from './licenses/standing.ts';
+export { hasRevokedKey, licensesToReissue, reissueAdvice, successorsOf } from './licenses/standing.ts';
 export { ledgerWarnings } from './licenses/status.ts';
 export { exportToken, licenseToken } from './licenses/tokens.ts';

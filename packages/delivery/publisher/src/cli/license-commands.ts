@@ -8,6 +8,7 @@ import { requireRecords } from '../licenses/records.ts';
 import type { Workspace } from '../workspace.ts';
 import { report } from './catalog-commands.ts';
 import { wholeNumber, type AddCommand, type CommandContext } from './command.ts';
+import { warnIfRefused } from './reissue-warning.ts';
 
 interface IssueFlags {
   readonly customer: string;
@@ -94,7 +95,7 @@ function addRenew(license: Command, add: AddCommand): void {
     },
   )
     .option('--customer <name>', 'renew the paid license of this customer')
-    .option('--days <number>', 'days to add (default: the term of the license)')
+    .option('--days <number>', 'days to add; 0 signs the same terms again (default: the term that was first issued)')
     .option('--serial <text>', 'serial number of the new license (default: random)')
     .option('--force', 'renew a license although a later one has superseded it')
     .option('--out <file>', 'also write the token to this new file');
@@ -117,6 +118,7 @@ function addExport(license: Command, add: AddCommand): void {
       const workspace = await context.workspace();
       const issued = showLicense(workspace, serial);
       await exportToken(workspace, openKeyring(workspace, await context.passphrase()), issued, out);
+      await warnIfRefused(context, workspace, issued);
       printLicense(context, issued, out);
     },
   ).option('--out <file>', 'also write the token to this new file');

@@ -1,4 +1,5 @@
-import type { KeyRecord } from '../keyring.ts';
+import { readKeys, type KeyRecord } from '../keyring.ts';
+import type { IssuedLicense } from '../licenses.ts';
 import type { Workspace } from '../workspace.ts';
 import type { CommandContext } from './command.ts';
 
@@ -8,13 +9,34 @@ export async function warnAboutReissues(
   workspace: Workspace,
   keys?: readonly KeyRecord[],
 ): Promise<readonly string[]> {
-  const { ledgerWarnings, licensesToReissue } = await import('../licenses.ts');
+  const { ledgerWarnings, licensesToReissue, reissueAdvice } = await import('../licenses.ts');
   for (const warning of ledgerWarnings(workspace)) context.console.warning(warning);
   const licenses = licensesToReissue(workspace, keys);
-  for (const { terms, key } of licenses) {
+  for (const license of licenses) {
+    const { terms, key } = license;
     context.console.warning(
-      `License ${terms.serial} of ${terms.customer} is invalid without ${key}. Send the customer a new one from hyper-publish license issue.`,
+      `License ${terms.serial} of ${terms.customer} is invalid without ${key}. ${reissueAdvice(license)}`,
     );
   }
   return licenses.map(({ terms }) => terms.serial);
+}
+
+/** Warns if hosts refuse a token that is handed out, because it or its key is revoked. */
+export async function warnIfRefused(
+  context: CommandContext,
+  workspace: Workspace,
+  license: IssuedLicense,
+): Promise<void> {
+  const { hasRevokedKey, listLicenses, reissueAdvice, successorsOf } = await import('../licenses.ts');
+  const refused = `Hosts refuse the token of ${license.terms.serial}, because`;
+  if (license.revoked) {
+    context.console.warning(`${refused} the license is revoked.`);
+  } else if (hasRevokedKey(license, readKeys(workspace))) {
+    const successor = successorsOf(license, listLicenses(workspace)).at(-1)?.terms.serial;
+    const advice =
+      successor === undefined
+        ? reissueAdvice(license)
+        : `Export its successor: hyper-publish license export ${successor}`;
+    context.console.warning(`${refused} its key ${license.key} is revoked. ${advice}`);
+  }
 }

@@ -3,11 +3,25 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { Workspace } from '../workspace.ts';
 import { readRecords, requireRecords } from './records.ts';
 
-const INVISIBLE = /[\p{Cc}\p{Cf}\p{Default_Ignorable_Code_Point}]/gu;
+const INVISIBLE = /(?!\p{Join_Control})[\p{Cc}\p{Cf}\p{Default_Ignorable_Code_Point}]/gu;
+const JOINERS = /\p{Join_Control}+/gu;
 
-/** Returns a name in NFC, with single plain spaces and no invisible characters. */
+/** The ISO 15924 codes of the cursive and Brahmic scripts, in which a zero-width joiner or non-joiner is spelling. */
+const JOINING_SCRIPTS = 'Arab Syrc Nkoo Mong Adlm Deva Beng Guru Gujr Orya Taml Telu Knda Mlym Sinh Tibt Mymr Khmr';
+const IN_JOINING_SCRIPT = JOINING_SCRIPTS.split(' ').map((script) => `\\p{Script_Extensions=${script}}`);
+const JOINING_LETTER = `(?=[\\p{L}\\p{M}])[${IN_JOINING_SCRIPT.join('')}]`;
+/** Matches a run of joiners, and captures its first one if it stands between two such letters. */
+const JOINER_RUN = new RegExp(
+  `(?<=${JOINING_LETTER})(\\p{Join_Control})\\p{Join_Control}*(?=${JOINING_LETTER})|${JOINERS.source}`,
+  'gu',
+);
+
+/** Returns a name in NFC, with single plain spaces and no invisible characters but the joiners of its spelling. */
 export function cleanName(name: string): string {
-  const visible = name.replace(/\p{White_Space}/gu, ' ').replace(INVISIBLE, '');
+  const visible = name
+    .replace(/\p{White_Space}/gu, ' ')
+    .replace(INVISIBLE, '')
+    .replace(JOINER_RUN, '$1');
   return visible.replace(/ +/g, ' ').trim().normalize('NFC');
 }
 
@@ -61,7 +75,7 @@ function findSimilar(known: readonly string[], name: string): string | undefined
 }
 
 function identityOf(name: string): string {
-  return cleanName(name.normalize('NFKC'));
+  return cleanName(name.normalize('NFKC').replace(JOINERS, ''));
 }
 
 function quote(name: string): string {

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { codes, HyperSyncError, systemRandom, toHex, type Random } from '@hypersync/base';
-import { looksLikeTrial, type LicenseTerms } from '@hypersync/entitlement';
+import { graceEnd, looksLikeTrial, type LicenseTerms } from '@hypersync/entitlement';
 import { TIERS, type TierId } from '@hypersync/manifest';
 import type { Secret } from '@hypersync/registry-client';
 import { newestSigner, openKeyring, type Keyring } from '../keyring.ts';
@@ -13,6 +13,7 @@ import { withLedger, type AddRecord } from './ledger.ts';
 import { checkSerial, listLicenses, type IssuedLicense } from './list.ts';
 import { storeLocally, tokenDigest, tokenPath, type LicenseRecord } from './records.ts';
 import { isTrial } from './standing.ts';
+import { contractOf, termOf } from './terms.ts';
 import { copyToken, refuseOverwrite, signToken } from './tokens.ts';
 
 export interface LicenseRequest {
@@ -45,7 +46,11 @@ export interface LicenseRequest {
 /** A license that has yet to be numbered and signed. */
 interface LicenseDraft extends Pick<LicenseRecord, 'renews'>, Pick<LicenseRequest, 'trial' | 'out'> {
   readonly grant: Omit<LicenseTerms, 'vendor' | 'issuedAt' | 'sequence' | 'trial'>;
+  /** For a reissue, the place of the original, so that both supersede the same licenses. */
+  readonly place?: Place;
 }
+
+type Place = Pick<LicenseTerms, 'sequence' | 'trial'>;
 
 type NewLicense = IssuedLicense & { readonly token: Secret };
 
@@ -91,7 +96,8 @@ export async function issueDraft(
     throw new HyperSyncError(codes.invalidLicenseTerms, 'Cannot issue a license: it must expire before the year 9999.');
 
   const issuedAt = wholeSeconds(workspace.clock.now());
-  const terms = { ...grant, ...placeAmong(listLicenses(workspace), draft), vendor: workspace.vendor, issuedAt };
+  const place = draft.place ?? placeAmong(listLicenses(workspace), draft);
+  const terms = { ...grant, ...place, vendor: workspace.vendor, issuedAt };
   const signer = newestSigner(keyring, 'licenses');
   const token = await signToken(terms, signer);
   const record = { terms, key: signer.id, digest: tokenDigest(token), ...(renews && { renews }) };
@@ -105,14 +111,21 @@ export async function issueDraft(
 }
 
 /** A trial shares the number of the paid license, so that installers of every release accept either after the other. */
-function placeAmong(all: readonly IssuedLicense[], draft: LicenseDraft): { sequence: number; trial: boolean } {
+function placeAmong(all: readonly IssuedLicense[], draft: LicenseDraft): Place {
   const { grant } = draft;
   const own = all.filter(({ terms }) => terms.customer === grant.customer);
-  const paid = own.findLast((license) => !license.revoked && !isTrial(license, own))?.terms;
-  const isBesidePaid = paid !== undefined && paid.expires + paid.graceDays * DAY > grant.notBefore;
-  const trial = draft.trial ?? (isBesidePaid && looksLikeTrial(grant, paid, TIERS));
   const next = Math.max(0, ...own.map(({ terms }) => terms.sequence)) + 1;
-  return { trial, sequence: trial && isBesidePaid ? paid.sequence : next };
+  const paid = own
+    .toSorted((a, b) => a.terms.sequence - b.terms.sequence)
+    .findLast((license) => !license.revoked && !isTrial(license, own));
+  if (paid === undefined || graceEnd(paid.terms) <= grant.notBefore)
+    return { trial: draft.trial ?? false, sequence: next };
+
+  // The dates of a renewal also span its overlap with the license before it.
+  const term = Math.max(termOf(paid), termOf(contractOf(paid, own)));
+  const sold = { ...paid.terms, notBefore: paid.terms.expires - term };
+  const trial = draft.trial ?? looksLikeTrial(grant, sold, TIERS);
+  return { trial, sequence: trial ? paid.terms.sequence : next };
 }
 
 function checkUnused(workspace: Workspace, serial: string): void {

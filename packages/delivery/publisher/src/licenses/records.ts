@@ -35,6 +35,7 @@ export interface LicenseRecord {
 
 export const LEDGER_PATH = '.publish/licenses.json';
 
+const CONFLICT_MARKER = /^(<{7}|={7}|>{7})/m;
 const NUMBERS = ['nodes', 'issuedAt', 'notBefore', 'expires', 'graceDays', 'sequence', 'floor'] as const;
 
 /** Reads the records of the ledger and of `licenses/`, oldest first. */
@@ -124,7 +125,14 @@ function readLocalRecords(workspace: Workspace): readonly LicenseRecord[] {
 }
 
 function readJson(source: string, maxBytes: number): unknown {
-  return parseJson(readBounded(source, maxBytes) ?? new Uint8Array(), { maxBytes, maxDepth: 6, source });
+  const bytes = readBounded(source, maxBytes) ?? new Uint8Array();
+  if (CONFLICT_MARKER.test(Buffer.from(bytes).toString('latin1'))) {
+    const message = `${source} has Git conflict markers, because two copies of the workspace have issued licenses.`;
+    throw new HyperSyncError(codes.licenseRecordDamaged, message, {
+      hint: 'Do not merge the file. Discard this clone and the tokens that it has issued, and repeat the job in a fresh clone. If the markers were pushed, revert that commit first.',
+    });
+  }
+  return parseJson(bytes, { maxBytes, maxDepth: 6, source });
 }
 
 function isRecord(value: unknown): value is LicenseRecord {

@@ -1,19 +1,20 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { graceEnd } from '@hypersync/entitlement';
 import type { Secret } from '@hypersync/registry-client';
-import { openKeyring } from '../keyring.ts';
+import { newestSigner, openKeyring, type Keyring } from '../keyring.ts';
 import { DAY } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
-import { cleanName, resolveCustomers } from './customers.ts';
 import { issueDraft, randomSerial, wholeSeconds } from './issue.ts';
-import { withLedger } from './ledger.ts';
+import { withLedger, type AddRecord } from './ledger.ts';
 import { listLicenses, showLicense, type IssuedLicense } from './list.ts';
+import { requirePaidLicense, revokedError } from './paid-license.ts';
 import { hasRevokedKey, isTrial, successorsOf } from './standing.ts';
+import { contractOf, expiryDay, latestIssue, lineageOf, termOf } from './terms.ts';
 import { exportToken, recoverToken } from './tokens.ts';
 
 export interface RenewalRequest {
   readonly of: { readonly serial: string } | { readonly customer: string };
-  /** The days to add. Defaults to the license's own term. */
+  /** The days to add, or 0 to sign the same terms again. Defaults to the term that was first issued. */
   readonly days?: number | undefined;
   /** The serial number of the new license. Defaults to a random one. */
   readonly serial?: string | undefined;
@@ -29,6 +30,15 @@ export interface Renewal {
   readonly changed: boolean;
 }
 
+/** A request, with the open ledger and keys. */
+interface Job {
+  readonly workspace: Workspace;
+  readonly keyring: Keyring;
+  readonly add: AddRecord;
+  readonly all: readonly IssuedLicense[];
+  readonly request: RenewalRequest;
+}
+
 /**
  * Issues a license with the terms of another. It is valid at once, and its days count from the other's expiry. A
  * repeated request returns the same license.
@@ -39,69 +49,91 @@ export async function renewLicense(
   passphrase: Secret,
   request: RenewalRequest,
 ): Promise<Renewal> {
-  if (request.days !== undefined && request.days < 1)
-    throw new HyperSyncError(codes.invalidLicenseTerms, 'A renewal must add at least 1 day.');
+  const { of, days } = request;
+  if (days !== undefined && days < 0)
+    throw new HyperSyncError(codes.invalidLicenseTerms, 'A renewal cannot shorten a license.');
   return withLedger(workspace, async (add) => {
-    const { of, out } = request;
     const keyring = openKeyring(workspace, passphrase);
     const all = listLicenses(workspace);
-    const old = showLicense(workspace, 'serial' in of ? of.serial : serialToRenew(workspace, of.customer, all));
-    const done = all.findLast(({ renews, revoked }) => !revoked && renews?.serial === old.terms.serial);
-    if (request.force !== true) refuseReplaced(done ?? old, all);
-    if (done !== undefined && !hasRevokedKey(done, keyring.records)) {
-      refuseDifferent(done, request);
-      await exportToken(workspace, keyring, done, out);
-      return { license: done, changed: false };
-    }
-    if (old.revoked) throw revokedError(old);
-    // Whoever can write to the ledger must not be able to choose the terms that are signed.
-    await recoverToken(workspace, keyring, old);
+    const job = { workspace, keyring, add, all, request };
+    const named =
+      'serial' in of
+        ? latestIssue(showLicense(workspace, of.serial), all)
+        : requirePaidLicense(workspace, of.customer, all);
+    const term = days === undefined ? termOf(contractOf(named, all)) : days * DAY;
+    const done = findRepeated(job, named, term);
+    const current = done !== undefined && 'serial' in of ? latestIssue(done, all) : named;
+    if (current.revoked) throw revokedError(current, all);
+    if (request.force !== true) refuseReplaced(current, all);
+    if (done === undefined) return term === 0 ? reissue(job, current) : extend(job, current, term);
 
-    const now = wholeSeconds(workspace.clock.now());
-    const term = request.days === undefined ? termOf(done ?? old) : request.days * DAY;
-    const from = done?.renews?.from ?? continuation(workspace, old, term);
-    const dates = { notBefore: Math.max(now, old.terms.notBefore), expires: from + term };
-    const grant = { ...old.terms, ...dates, serial: request.serial ?? randomSerial() };
-    const draft = { grant, trial: isTrial(old, all), renews: { serial: old.terms.serial, from }, out };
-    return { license: await issueDraft(workspace, keyring, add, draft), changed: true };
+    if (hasRevokedKey(current, keyring.records)) {
+      refuseDifferent(done, current, { days });
+      return reissue(job, current);
+    }
+    refuseDifferent(done, current, request);
+    await exportToken(workspace, keyring, current, request.out);
+    return { license: current, changed: false };
   });
 }
 
-/** Returns the time from which a renewal counts. A customer is not charged for a lapse beyond the grace period. */
-function continuation(workspace: Workspace, { terms }: IssuedLicense, term: number): number {
-  const now = workspace.clock.now();
-  if (now < graceEnd(terms) && now < terms.expires + term) return terms.expires;
-  const detail = `${terms.serial} lapsed on ${day(terms.expires)}, so its renewal counts from today`;
-  workspace.onProgress({ step: 'note', detail });
-  return wholeSeconds(now);
+/**
+ * Finds the renewal that has already answered a request, so that a repeated job adds no second term. For a customer,
+ * that is one of at least this term, until half of it has passed.
+ */
+function findRepeated(job: Job, license: IssuedLicense, term: number): IssuedLicense | undefined {
+  const { workspace, keyring, all, request } = job;
+  if (term === 0) {
+    const isReissued = termOf(license) === 0 && license.key === newestSigner(keyring, 'licenses').id;
+    return isReissued ? license : undefined;
+  }
+  if ('serial' in request.of)
+    return all.findLast(({ renews, revoked }) => !revoked && renews?.serial === license.terms.serial);
+  const last = lineageOf(license, all).find((one) => termOf(one) >= term);
+  return last?.renews !== undefined && workspace.clock.now() < last.renews.from + termOf(last) / 2 ? last : undefined;
 }
 
-/**
- * Chooses a customer's paid license. Until half of a renewal's term has passed, it chooses the license that was
- * renewed, so that a repeated job adds no second term.
- */
-function serialToRenew(workspace: Workspace, customer: string, all: readonly IssuedLicense[]): string {
-  const now = workspace.clock.now();
-  const names = resolveCustomers(workspace, [customer]);
-  const paid = all.filter((license) => names.includes(license.terms.customer) && !isTrial(license, all));
-  const newest = paid.at(-1);
-  if (newest === undefined) {
-    throw new HyperSyncError(codes.licenseNotRenewable, `${cleanName(customer)} has only had trials.`, {
-      hint: 'To extend a trial, name it by its serial number, which hyper-publish license show lists.',
-    });
-  }
-  if (newest.revoked) throw revokedError(newest);
+/** Signs the terms of a license with the current key, under a new serial number. */
+async function reissue({ workspace, keyring, add, request }: Job, old: IssuedLicense): Promise<Renewal> {
+  // Whoever can write to the ledger must not be able to choose the terms that are signed.
+  await recoverToken(workspace, keyring, old);
+  const { serial, expires, sequence, trial } = old.terms;
+  const grant = { ...old.terms, serial: request.serial ?? randomSerial() };
+  const place = { sequence, ...(trial !== undefined && { trial }) };
+  const draft = { grant, place, renews: { serial, from: expires }, out: request.out };
+  return { license: await issueDraft(workspace, keyring, add, draft), changed: true };
+}
 
-  const rivals = paid.filter((other) => !other.revoked && other.terms.expires > now && !hasSameRights(other, newest));
-  if (rivals.length > 0) {
-    const listed = [...rivals, newest].map(
-      ({ terms }) => `${terms.serial} (${terms.tier}, until ${day(terms.expires)})`,
-    );
-    const message = `${cleanName(customer)} has licenses with different terms: ${listed.join(', ')}.`;
-    throw new HyperSyncError(codes.licenseAmbiguous, message);
+async function extend(
+  { workspace, keyring, add, all, request }: Job,
+  old: IssuedLicense,
+  term: number,
+): Promise<Renewal> {
+  // As for a reissue, the recorded terms must be those that were signed.
+  await recoverToken(workspace, keyring, old);
+  if (request.days === undefined) {
+    const contract = contractOf(old, all);
+    await recoverToken(workspace, keyring, contract);
+    const detail = `adding the ${Math.round(term / DAY)}-day term of ${contract.terms.serial}; --days sets another`;
+    workspace.onProgress({ step: 'note', detail });
   }
-  const { renews, terms } = newest;
-  return renews !== undefined && now < renews.from + termOf(newest) / 2 ? renews.serial : terms.serial;
+
+  const now = wholeSeconds(workspace.clock.now());
+  const from = continuation(workspace, old, term);
+  const dates = { notBefore: Math.max(now, old.terms.notBefore), expires: from + term };
+  const grant = { ...old.terms, ...dates, serial: request.serial ?? randomSerial() };
+  const draft = { grant, trial: isTrial(old, all), renews: { serial: old.terms.serial, from }, out: request.out };
+  return { license: await issueDraft(workspace, keyring, add, draft), changed: true };
+}
+
+/** Returns the time from which a renewal counts. A customer is not charged for a lapse beyond the grace period. */
+function continuation(workspace: Workspace, old: IssuedLicense, term: number): number {
+  const { terms } = old;
+  const now = workspace.clock.now();
+  if (now < graceEnd(terms) && now < terms.expires + term) return terms.expires;
+  const detail = `${terms.serial} lapsed on ${expiryDay(old)}, so its renewal counts from today`;
+  workspace.onProgress({ step: 'note', detail });
+  return wholeSeconds(now);
 }
 
 /** The renewal of a superseded license would restore the rights that its successor removed. */
@@ -113,32 +145,12 @@ function refuseReplaced(license: IssuedLicense, all: readonly IssuedLicense[]): 
   });
 }
 
-function refuseDifferent(done: IssuedLicense, { days, serial }: RenewalRequest): void {
-  const { terms } = done;
+function refuseDifferent(done: IssuedLicense, current: IssuedLicense, { days, serial }: Partial<RenewalRequest>): void {
+  const { terms } = current;
   const isSameTerm = days === undefined || days * DAY === termOf(done);
-  if (isSameTerm && (serial === undefined || serial === terms.serial)) return;
-  const message = `The license was already renewed as ${terms.serial}, until ${day(terms.expires)}.`;
+  if (isSameTerm && (serial === undefined || [done.terms.serial, terms.serial].includes(serial))) return;
+  const message = `The license was already renewed as ${terms.serial}, until ${expiryDay(current)}.`;
   throw new HyperSyncError(codes.licenseNotRenewable, message, {
     hint: `To add another term, name ${terms.serial} as the license to renew.`,
   });
-}
-
-function revokedError({ terms }: IssuedLicense): HyperSyncError {
-  const message = `License ${terms.serial} of ${cleanName(terms.customer)} is revoked.`;
-  return new HyperSyncError(codes.licenseNotRenewable, message, {
-    hint: 'Issue a new license, or name one that is not revoked by its serial number.',
-  });
-}
-
-function hasSameRights({ terms: a }: IssuedLicense, { terms: b }: IssuedLicense): boolean {
-  return a.customer === b.customer && a.tier === b.tier && a.nodes === b.nodes;
-}
-
-/** Returns the time that a license was sold for, in ms. It excludes the overlap with the license that it renews. */
-function termOf({ terms, renews }: IssuedLicense): number {
-  return terms.expires - (renews?.from ?? terms.notBefore);
-}
-
-function day(time: number): string {
-  return new Date(time).toISOString().slice(0, 10);
 }

@@ -4,6 +4,7 @@ import { TIERS } from '@hypersync/manifest';
 import { readKeys, type KeyRecord } from '../keyring.ts';
 import type { Workspace } from '../workspace.ts';
 import { listLicenses, type IssuedLicense } from './list.ts';
+import { isReissueOf } from './terms.ts';
 
 /** Checks whether a license is a trial. One that does not say is compared with those that were in force before it. */
 export function isTrial({ terms }: IssuedLicense, all: readonly IssuedLicense[]): boolean {
@@ -25,6 +26,7 @@ export function successorsOf(license: IssuedLicense, all: readonly IssuedLicense
   const position = own.findIndex((other) => other.terms.serial === terms.serial);
   return own.filter((other, index) => {
     if (other.revoked) return false;
+    if (isReissueOf(other, license)) return true;
     if (!isTrial(other, own)) return supersedes(other.terms, terms, TIERS);
     return index > position && other.terms.tier === terms.tier && isTrial(license, own);
   });
@@ -38,6 +40,11 @@ export function licensesToReissue(workspace: Workspace, keys = readKeys(workspac
     .filter((license) => !license.revoked && hasRevokedKey(license, keys))
     .filter((license) => license.terms.expires > workspace.clock.now() || !isTrial(license, all))
     .filter((license) => successorsOf(license, all).length === 0);
+}
+
+/** Says how to replace a license whose key is revoked. It omits `--out`, which could put the token into a commit. */
+export function reissueAdvice({ terms }: IssuedLicense): string {
+  return `Send the customer a new token with the same terms: hyper-publish license renew ${terms.serial} --days 0`;
 }
 
 /** Checks whether the key that signed a license is revoked, so that registries and hosts refuse the license. */

@@ -6,12 +6,13 @@ import type { Workspace } from '../workspace.ts';
 import { cleanName } from './customers.ts';
 import { listLicenses, type IssuedLicense } from './list.ts';
 import { lacksRecords, unsharedRecords } from './records.ts';
-import { isTrial, licensesToReissue, successorsOf } from './standing.ts';
+import { isTrial, licensesToReissue, reissueAdvice, successorsOf } from './standing.ts';
+import { isReissueOf } from './terms.ts';
 
 /** How long before its expiry a license is reported as due, in days. */
 const WARNING_DAYS = 30;
 
-/** When a license expires. One in its grace period is `expired`; `superseded` means that a newer one outlasts it. */
+/** When a license expires. One in its grace period is `expired`; `superseded` means that a newer one takes over. */
 export interface LicenseExpiry extends Pick<RoleExpiry, 'expires' | 'daysLeft'> {
   readonly serial: string;
   readonly customer: string;
@@ -29,7 +30,7 @@ export function licenseWarnings(workspace: Workspace, expiries: readonly License
   const invalid = hasKeyList(workspace) ? licensesToReissue(workspace) : [];
   return [
     ...ledgerWarnings(workspace),
-    ...invalid.map(({ terms }) => `${subject(terms)} is signed by a revoked key. Issue a new one.`),
+    ...invalid.map((license) => `${subject(license.terms)} is signed by a revoked key. ${reissueAdvice(license)}`),
     ...expiries
       .filter(({ state, trial }) => state === 'due' || (state === 'expired' && trial !== true))
       .map((license) => `${subject(license)} ${expiryPhrase(license)}.`),
@@ -56,7 +57,8 @@ function licenseExpiry(license: IssuedLicense, all: readonly IssuedLicense[], no
   const kind = isTrial(license, all) ? ({ trial: true } as const) : {};
   const facts = { serial, customer, tier, expires: new Date(expires).toISOString(), daysLeft, ...kind };
   if (license.revoked) return { ...facts, state: 'revoked' };
-  if (successorsOf(license, all).some(({ terms }) => terms.expires > expires)) return { ...facts, state: 'superseded' };
+  if (successorsOf(license, all).some((next) => next.terms.expires > expires || isReissueOf(next, license)))
+    return { ...facts, state: 'superseded' };
   if (expires <= now) return { ...facts, state: 'expired' };
   return { ...facts, state: daysLeft < WARNING_DAYS ? 'due' : 'valid' };
 }

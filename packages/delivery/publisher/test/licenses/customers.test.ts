@@ -32,6 +32,12 @@ async function refusal(run: Run): Promise<string> {
   return stdout + stderr;
 }
 
+/** Returns the arguments of each `license` command that a text suggests. */
+function suggested(text: string): string[][] {
+  const commands = text.replaceAll(' --passphrase-stdin', '').matchAll(/: hyper-publish license (.*)/g);
+  return [...commands].map(([, words = '']) => words.split(' '));
+}
+
 function isRefusedAfter(serial: string, used: string): boolean {
   return supersedes(showLicense(vendor.workspace, used).terms, showLicense(vendor.workspace, serial).terms, TIERS);
 }
@@ -65,6 +71,49 @@ describe('license renew', () => {
     expect(await refusal(license('renew', 'forced'))).toContain('is revoked');
   });
 
+  it('adds the term of the contract after a short extension, once', async () => {
+    await license('renew', 'paid', '--days', '7');
+    const renewed = await renew('--serial', 'year');
+    expect(renewed.stderr).toContain('365-day term of paid');
+    expect(renewed.json()).toMatchObject({ expires: day(737) });
+    await license('renew', 'year', '--days', '7');
+    expect((await renew()).json()).toMatchObject({ expires: day(744), changed: false });
+  });
+
+  it('renews the higher tier that a customer has moved to, and names what remains if that is revoked', async () => {
+    await issue('larger', 'pro', '--days', '334');
+    const renewed = await renew('--serial', 'renewed');
+    expect(renewed.json()).toMatchObject({ tier: 'pro', renews: 'larger' });
+    expect(renewed.stderr).toMatch(/paid .* is superseded by larger/);
+    for (const serial of ['larger', 'renewed']) await license('revoke', serial);
+    const [command = []] = suggested((await renew()).stderr);
+    expect((await license(...command)).json()).toMatchObject({ tier: 'basic', expires: day(730) });
+  });
+
+  it('replaces the tokens of a revoked key as advised, also in a clone, and adds no term', async () => {
+    await issue('trial', 'pro', '--days', '30');
+    expect((await renew('--serial', 'renewed')).stderr).toMatch(/the trial trial .* is still running/);
+    const rotation = await runSigning(vendor, 'keys', 'rotate', '--role', 'licenses', '--revoke', 'licenses-1');
+    const [ofTrial = [], ofPaid = []] = suggested(rotation.stderr);
+    expect(suggested((await runCli(vendor, ['status'])).stderr)).toEqual([ofTrial, ofPaid]);
+    expect(suggested((await license('export', 'renewed')).stderr)).toEqual([ofPaid]);
+
+    rmSync(vendor.workspace.paths.licenses, { recursive: true });
+    const paid = (await license(...ofPaid)).json();
+    expect(paid).toMatchObject({ tier: 'basic', nodes: 3, expires: day(730), key: 'licenses-2' });
+    expect((await license(...ofTrial)).json()).toMatchObject({ tier: 'pro', trial: true, expires: day(30) });
+    expect(licensesToReissue(vendor.workspace)).toEqual([]);
+    expect((await license(...ofPaid)).json()).toEqual({ ...paid, changed: false });
+    expect((await renew()).json()).toEqual({ ...paid, changed: false });
+    expect((await license('renew', 'renewed')).json()).toMatchObject({ expires: day(1095) });
+  });
+
+  it('asks for a fresh clone if the ledger has conflict markers', async () => {
+    const conflict = ['<<<<<<< HEAD', '{}', '=======', '{}', '>>>>>>> job'];
+    writeFileSync(join(vendor.workspace.paths.tree, LEDGER_PATH), conflict.join('\n'));
+    expect(await refusal(renew())).toContain('repeat the job in a fresh clone');
+  });
+
   it('signs no terms that were edited in the ledger', async () => {
     const ledger = join(vendor.workspace.paths.tree, LEDGER_PATH);
     writeFileSync(ledger, readFileSync(ledger, 'utf8').replace('"basic"', '"pro"'));
@@ -94,6 +143,11 @@ describe('a trial', () => {
     },
   );
 
+  it('is not assumed for a year that ends before an early renewal', async () => {
+    await renew();
+    expect((await issue('next', 'pro')).json()).not.toHaveProperty('trial');
+  });
+
   it('does not hide the paid license when their key is revoked', async () => {
     const toReissue = (): string[] => licensesToReissue(vendor.workspace).map(({ terms }) => terms.serial);
     await issue('trial', 'pro', '--days', '30');
@@ -113,6 +167,14 @@ describe('the name of a customer', () => {
     expect(resolveCustomers(vendor.workspace, names)).toEqual([CUSTOMER]);
     expect((await issueTo(' Initech\u200b ')).json()).toMatchObject({ customer: 'Initech' });
     expect(await refusal(issueTo('\u200b'))).toContain('HS-1308');
+  });
+
+  it('keeps the joiners of its script, and is the same without them', async () => {
+    for (const customer of ['می\u200cخواهم', 'ශ්\u200dරී']) {
+      expect((await issueTo(`\u200c${customer}\u200d`)).json()).toMatchObject({ customer });
+      expect(resolveCustomers(vendor.workspace, [customer.replace(/\p{Join_Control}/u, '')])).toEqual([customer]);
+    }
+    expect((await issueTo('Ini\u200ctech')).json()).toMatchObject({ customer: 'Initech' });
   });
 
   it('keeps a spelling that an earlier release stored', async () => {

@@ -1,0 +1,78 @@
+/** @file Finds the license that a customer's name stands for. `all` is ordered as `listLicenses` returns it. */
+import { codes, HyperSyncError } from '@hypersync/base';
+import { parseTier, tierCovers, tierName } from '@hypersync/manifest';
+import type { Workspace } from '../workspace.ts';
+import { cleanName, resolveCustomers } from './customers.ts';
+import type { IssuedLicense } from './list.ts';
+import { isTrial, successorsOf } from './standing.ts';
+import { expiryDay } from './terms.ts';
+
+/**
+ * Returns a customer's newest paid license, and notes the other licenses in force that a renewal leaves out.
+ * @throws HS-1751 if there is none or it is revoked, or HS-1752 if an older one in force grants more.
+ */
+export function requirePaidLicense(
+  workspace: Workspace,
+  customer: string,
+  all: readonly IssuedLicense[],
+): IssuedLicense {
+  const names = resolveCustomers(workspace, [customer]);
+  const own = all.filter(({ terms }) => names.includes(terms.customer));
+  const newest = own.findLast((license) => isCurrentPaid(license, own));
+  if (newest === undefined) {
+    throw new HyperSyncError(codes.licenseNotRenewable, `${cleanName(customer)} has only had trials.`, {
+      hint: 'To extend a trial, name it by its serial number, which hyper-publish license show lists.',
+    });
+  }
+  if (newest.revoked) throw revokedError(newest, own);
+
+  const inForce = own.filter(({ revoked, terms }) => !revoked && terms.expires > workspace.clock.now());
+  const paid = inForce.filter((other) => !isTrial(other, own));
+  const rivals = paid.filter((other) => !covers(newest, other));
+  if (rivals.length > 0) {
+    const listed = [...rivals, newest].map(label).join(', ');
+    throw new HyperSyncError(
+      codes.licenseAmbiguous,
+      `${cleanName(customer)} has licenses with different terms: ${listed}.`,
+      {
+        hint: `Name the license by its serial number. For the newest: hyper-publish license renew ${newest.terms.serial}`,
+      },
+    );
+  }
+
+  const note = (detail: string): void => workspace.onProgress({ step: 'note', detail });
+  for (const smaller of paid.filter((other) => !covers(other, newest)))
+    note(`${label(smaller)} is superseded by ${label(newest)}, and is not renewed`);
+  for (const trial of inForce.filter((other) => isTrial(other, own) && successorsOf(other, own).length === 0))
+    note(`the trial ${label(trial)} is still running, and is not renewed`);
+  return newest;
+}
+
+/** Returns the refusal to renew a revoked license, which names the paid license that remains. */
+export function revokedError({ terms }: IssuedLicense, all: readonly IssuedLicense[]): HyperSyncError {
+  const own = all.filter((other) => other.terms.customer === terms.customer);
+  const remaining = own.findLast((other) => !other.revoked && isCurrentPaid(other, own));
+  const hint =
+    remaining === undefined
+      ? 'The customer has no other paid license, so issue a new one.'
+      : `The customer still has ${label(remaining)}. To renew that: hyper-publish license renew ${remaining.terms.serial}`;
+  const message = `License ${terms.serial} of ${cleanName(terms.customer)} is revoked.`;
+  return new HyperSyncError(codes.licenseNotRenewable, message, { hint });
+}
+
+function isCurrentPaid(license: IssuedLicense, all: readonly IssuedLicense[]): boolean {
+  return !isTrial(license, all) && successorsOf(license, all).length === 0;
+}
+
+/** Checks whether a license has a higher tier than another, or the same tier and at least as many nodes. */
+function covers({ terms: a }: IssuedLicense, { terms: b }: IssuedLicense): boolean {
+  if (a.customer !== b.customer) return false;
+  if (a.tier !== b.tier) return tierCovers(parseTier(a.tier), parseTier(b.tier));
+  return a.nodes === 0 || (b.nodes !== 0 && a.nodes >= b.nodes);
+}
+
+function label(license: IssuedLicense): string {
+  const { serial, tier, nodes } = license.terms;
+  const limit = nodes === 0 ? '' : `, ${nodes} nodes`;
+  return `${serial} (${tierName(parseTier(tier))}${limit}, until ${expiryDay(license)})`;
+}
