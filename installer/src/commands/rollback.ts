@@ -4,6 +4,7 @@ import type { StoreState, VerifiedGeneration } from '@hypersync/store';
 import { selfTestOrRollBack } from '../activation/apply.ts';
 import type { SelfTestReport } from '../activation/self-test.ts';
 import { anchorOf, checkInterrupted, type Context } from '../context.ts';
+import { warnIfUnlicensed } from '../diagnosis/saved-license.ts';
 import { activeManifest } from '../installed.ts';
 import { refuseStranding } from '../nodes/stranding.ts';
 import { featureVersionWarning } from '../planning/runtime-downgrade.ts';
@@ -59,6 +60,7 @@ export async function rollback(context: Context, to: number | null): Promise<num
             : `this host now stays on release ${release}`;
         report.progress({ event: 'note', message: `note: ${message}` });
       }
+      await warnIfUnlicensed(context, tier);
       report.result(
         {
           schemaVersion: 1,

@@ -1,10 +1,8 @@
-import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import { graceEnd, parseLicenseKeys, verifyLicense, type License } from '@hypersync/entitlement';
-import { releaseLabel, STABLE, tierName, TIERS, type LockFile } from '@hypersync/manifest';
+import { graceEnd, type License } from '@hypersync/entitlement';
+import { releaseLabel, STABLE, tierName } from '@hypersync/manifest';
 import { newestCatalog } from '@hypersync/store';
-import type { TrustedCatalog } from '@hypersync/trust';
 import { anchorOf, type Context } from '../context.ts';
-import { licenseFinding, metadataFinding } from '../diagnosis/expiry.ts';
+import { metadataFinding } from '../diagnosis/expiry.ts';
 import {
   completeFinding,
   exitCodeOf,
@@ -15,11 +13,11 @@ import {
   type Finding,
 } from '../diagnosis/findings.ts';
 import { installationFindings, nextUpgrade, rootFindings, withdrawnIn } from '../diagnosis/health.ts';
-import { withRepairHint } from '../diagnosis/repair-hint.ts';
 import { describeRevokedSigners } from '../diagnosis/revoked-signers.ts';
+import { savedLicense } from '../diagnosis/saved-license.ts';
 import { intactChoice, readChoice } from '../releases/choice.ts';
 import { findReleaseName } from '../releases/generation.ts';
-import { describeDecline, readHistory } from '../releases/history.ts';
+import { declinesInForce, describeDecline } from '../releases/history.ts';
 
 /**
  * `hyper-install status`: shows what is installed, its health, withdrawn versions and expiry dates, from what is stored
@@ -38,9 +36,9 @@ export async function status(context: Context): Promise<number> {
   const revocations = catalog?.revocations ?? null;
   // Loading the manifest adds the tier's role to the catalog. It is absent if the last refresh was for another tier.
   if (lock !== null) await catalog?.tierManifest(lock.tier).catch(() => null);
-  const saved = lock === null || catalog === null ? null : await savedLicense(context, lock, catalog);
+  const saved = lock === null || catalog === null ? null : await savedLicense(context, lock.tier, catalog);
   const signers = lock === null || catalog === null ? null : describeRevokedSigners(lock, catalog.policy);
-  const declines = readHistory(context).declined;
+  const declines = declinesInForce(context);
   const name = lock && (await findReleaseName(context, lock));
   const findings = [
     ...rootFindings(context),
@@ -70,7 +68,7 @@ export async function status(context: Context): Promise<number> {
     channel: choice?.channel ?? null,
     pin: choice?.pin ?? null,
     declined: [...new Set(declines.map(({ release }) => release))],
-    declines,
+    declines: declines.map(({ release, contents, reason }) => ({ release, contents, reason })),
     created: lock?.created ?? null,
     health: active?.health ?? null,
     packages,
@@ -98,27 +96,6 @@ function choiceFindings(context: Context): readonly Finding[] {
     return channel === STABLE ? [] : [pass('release', `release: follows the channel ${channel}`)];
   } catch (thrown) {
     return [failure('release', thrown)];
-  }
-}
-
-/** Verifies the saved license, if the installed tier needs one. */
-async function savedLicense(
-  context: Context,
-  { tier }: LockFile,
-  catalog: TrustedCatalog,
-): Promise<{ readonly license: License | null; readonly finding: Finding }> {
-  if (tier === TIERS[0]) return { license: null, finding: pass('license', `license: ${tierName(tier)} needs none`) };
-  try {
-    const token = context.store.readLicense();
-    if (token === null)
-      throw new HyperSyncError(codes.notEntitled, `There is no saved license in ${context.store.root}.`);
-    const license = await verifyLicense(token, parseLicenseKeys(catalog.licenseKeys, 'license-keys.json'));
-    return { license, finding: licenseFinding(license, context.environment.clock.now()) };
-  } catch (thrown) {
-    const finding = failure('license', withRepairHint(context, thrown));
-    const isPrivate = isHyperSyncError(thrown) && thrown.code === codes.fileUnreadable;
-    const fix = 'To see the license, run this command as the owner of the installation.';
-    return { license: null, finding: isPrivate ? { ...finding, status: 'warn', fix } : finding };
   }
 }
 

@@ -1,6 +1,7 @@
 import { graceEnd, licenseDates, type License } from '@hypersync/entitlement';
 import type { TrustedCatalog } from '@hypersync/trust';
 import { pass, warning, type Finding } from './findings.ts';
+import { AFTER_TRIAL } from './license-advice.ts';
 
 const DAY_MS = 86_400_000;
 const LICENSE_WARNING_MS = 30 * DAY_MS;
@@ -13,9 +14,7 @@ export function licenseFinding(license: License, now: number): Finding {
   const dates = licenseDates(license, now);
   if (left > LICENSE_WARNING_MS) return pass('license', `license: active. ${dates}`);
   const renew =
-    license.trial === true
-      ? 'This is a trial. To use a paid license, run hyper-install --tier TIER --license FILE.'
-      : 'Ask your vendor for a renewed license, and run hyper-install license FILE.';
+    license.trial === true ? AFTER_TRIAL : 'Ask your vendor for a renewed license, and run hyper-install license FILE.';
   if (left > 0) return warning('license', `license: expires ${inDays(left)}. ${dates}`, renew);
   const effect = now < graceEnd(license) ? 'Only upgrades are still possible.' : 'Nothing more can be installed.';
   return warning('license', `license: expired. ${dates}`, `${effect} Running nodes are not affected. ${renew}`);

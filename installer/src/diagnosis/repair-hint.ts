@@ -48,6 +48,8 @@ export function withRepairHint(context: Context, thrown: unknown, generation: nu
 function repairHint(context: Context, { code, details }: HyperSyncError, generation: number | null): string | null {
   const { settings, store } = context;
   if (NO_LICENSE.has(code)) {
+    // A license that has a state is intact, and only for another tier.
+    if ((details['state'] ?? 'none') !== 'none') return null;
     const tier = installedTier(context);
     const isSavedOne =
       settings.license === null && tier !== null && tier !== TIERS[0] && (details['tier'] ?? tier) === tier;
@@ -72,7 +74,7 @@ function hasLostLicense(context: Context): boolean {
 }
 
 /** Returns the options that select the source of this command or of the installation, unless it is the default. */
-function sourceOptions({ environment, settings, store }: Context): readonly string[] {
+export function sourceOptions({ environment, settings, store }: Context): readonly string[] {
   if (settings.offline !== null) return ['--offline', settings.offline];
   const used = store.state().generations.findLast(({ lock }) => lock !== null)?.lock?.registry;
   const registry = printableAddress(settings.registry ?? used);

@@ -6,7 +6,6 @@ import {
   licenseState,
   parseLicenseKeys,
   signedLicense,
-  verifyLicense,
   type License,
   type LicenseKeySet,
 } from '@hypersync/entitlement';
@@ -14,6 +13,8 @@ import { parseTier, tierCovers, tierName, TIERS, type TierId } from '@hypersync/
 import { parseSecret, readSecretFile } from '@hypersync/registry-client';
 import { newestCatalog } from '@hypersync/store';
 import { anchorOf, type Context } from '../context.ts';
+import { AFTER_TRIAL, describeMismatch, downgradeAdvice, verifyWithAdvice } from '../diagnosis/license-advice.ts';
+import { warnIfUnlicensed } from '../diagnosis/saved-license.ts';
 import { activeManifest, installedTier } from '../installed.ts';
 import { refuseStranding } from '../nodes/stranding.ts';
 import type { Settings } from '../settings.ts';
@@ -84,7 +85,11 @@ async function readKnown(context: Context): Promise<Known> {
 
 async function show(context: Context, known: Known): Promise<number> {
   const token = context.store.readLicense();
-  if (token !== null) return print(context, known, await verifyLicense(token, known.keys), false);
+  if (token !== null) {
+    const saved = await verifyWithAdvice(token, known.keys);
+    await warnIfUnlicensed(context, known.tier);
+    return print(context, known, saved, false);
+  }
   if (known.tier === TIERS[0]) return print(context, known, null, false);
   throw new HyperSyncError(codes.notEntitled, `There is no saved license in ${context.store.root}.`);
 }
@@ -95,7 +100,7 @@ async function verifyNew(
   { refresh, bundle }: { readonly refresh: boolean; readonly bundle: string | null },
 ): Promise<License> {
   try {
-    return await verifyLicense(token, keys);
+    return await verifyWithAdvice(token, keys);
   } catch (thrown) {
     if (!isHyperSyncError(thrown) || thrown.details['reason'] !== 'unknown-key') throw thrown;
     if (refresh && bundle === null) throw thrown;
@@ -123,16 +128,17 @@ function refuseOtherCustomer(renewed: License, before: License): void {
 }
 
 /** Refuses a license with which the installed tier could not be upgraded now. */
-function refuseUnusable({ environment }: Context, renewed: License, { tier, latestSignedTime }: Known): void {
+function refuseUnusable(context: Context, renewed: License, { tier, latestSignedTime }: Known): void {
   const licensed = parseTier(renewed.tier);
   if (!tierCovers(licensed, tier)) {
-    const message = `License ${renewed.serial} is for ${tierName(licensed)}, but ${tierName(tier)} is installed.`;
-    const hint = `To move to that tier, run: hyper-install --tier ${licensed} --license FILE`;
-    throw new HyperSyncError(codes.notEntitled, message, { hint });
+    const hint = downgradeAdvice(context, renewed);
+    throw new HyperSyncError(codes.notEntitled, describeMismatch(renewed, tier), { hint });
   }
-  const now = environment.clock.now();
+  const now = context.environment.clock.now();
   const decision = decide({ license: renewed, tier: licensed, action: 'upgrade', now, latestSignedTime, tiers: TIERS });
-  if (decision.code !== null) throw new HyperSyncError(decision.code, decision.reason);
+  if (decision.code === null) return;
+  const isEndedTrial = renewed.trial === true && decision.state === 'expired';
+  throw new HyperSyncError(decision.code, decision.reason, isEndedTrial ? { hint: AFTER_TRIAL } : {});
 }
 
 function consequences(context: Context, renewed: License, before: License | null): readonly string[] {

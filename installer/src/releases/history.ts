@@ -17,6 +17,8 @@ export interface Decline {
   /** Its content digest, or null if only the number is known. */
   readonly contents: string | null;
   readonly reason: 'rolled-back' | 'self-test-failed';
+  /** The tier that it was installed as, if that is known. */
+  readonly tier?: string;
 }
 
 export interface History {
@@ -36,6 +38,7 @@ const isHistory = shape.record<History>({
       release: shape.count,
       contents: shape.nullable(shape.text),
       reason: shape.oneOf('rolled-back', 'self-test-failed'),
+      tier: shape.optional(shape.text),
     }),
   ),
   abandoned: shape.list(shape.count),
@@ -49,7 +52,7 @@ export function readHistory(place: Place): History {
     .filter((number) => !stored.declined.some(({ release }) => release === number))
     .map((release): Decline => {
       const lock = generations.findLast((one) => one.lock?.manifest.release === release)?.lock ?? null;
-      return { release, contents: contentsOf(place, lock), reason: 'rolled-back' };
+      return lock === null ? { release, contents: null, reason: 'rolled-back' } : declineOf(place, lock, 'rolled-back');
     });
   const declined = [...stored.declined, ...byNumber];
   const active = declined.length === 0 ? null : contentsOf(place, findLock(place));
@@ -57,6 +60,15 @@ export function readHistory(place: Place): History {
     declined: declined.filter(({ contents }) => contents === null || contents !== active),
     abandoned: stored.abandoned.filter((id) => id !== current && generations.some((one) => one.id === id)),
   };
+}
+
+/** Lists the releases that an upgrade leaves alone, each once. Declines of other tiers do not affect it. */
+export function declinesInForce(place: Place): readonly Decline[] {
+  const active = findLock(place);
+  const applies = ({ release, tier }: Decline): boolean =>
+    active === null || ((tier ?? active.tier) === active.tier && release !== active.manifest.release);
+  const declines = readHistory(place).declined.filter(applies);
+  return [...new Map(declines.map((decline) => [decline.release, decline])).values()];
 }
 
 /** If the file is missing or damaged, the numbers in the choice still hold. */
@@ -71,7 +83,7 @@ function readStored({ environment: { fs }, store }: Place): History {
 }
 
 export function declineOf(place: Place, lock: LockFile, reason: Decline['reason']): Decline {
-  return { release: lock.manifest.release, contents: contentsOf(place, lock), reason };
+  return { release: lock.manifest.release, contents: contentsOf(place, lock), reason, tier: lock.tier };
 }
 
 export function describeDecline({ reason }: Decline): string {
@@ -106,7 +118,7 @@ export async function updateHistory(context: Context, added: Partial<History> = 
 export async function declineRelease(context: Context, decline: Decline): Promise<void> {
   const active = findLock(context);
   if (active === null || decline.contents === contentsOf(context, active)) return;
-  await updateHistory(context, { declined: [decline] });
+  await updateHistory(context, { declined: [{ tier: active.tier, ...decline }] });
   const choice = intactChoice(context);
   if (choice === null) return;
   const { declined } = afterRollback(choice, { from: decline.release, to: active.manifest.release });

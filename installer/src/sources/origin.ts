@@ -2,7 +2,6 @@ import { bytesEqual, codes, HyperSyncError, isHyperSyncError, LIMITS } from '@hy
 import {
   decide,
   parseLicenseKeys,
-  verifyLicense,
   type Decision,
   type License,
   type LicenseAction,
@@ -23,7 +22,10 @@ import {
 } from '@hypersync/trust';
 import type { Wanted } from '../command-line/request.ts';
 import { anchorOf, checkInterrupted, type Context } from '../context.ts';
+import { AFTER_TRIAL, downgradeAdvice, verifyWithAdvice } from '../diagnosis/license-advice.ts';
+import { installedTier, licenseAction } from '../installed.ts';
 import { selectRelease, type Selection } from '../releases/select.ts';
+import { completeCommands } from '../suggest.ts';
 import { explainOutdatedBundle } from './outdated-bundle.ts';
 import { closeRegistries, openRegistries, registryFor, type Registries, type RegistryKind } from './registries.ts';
 import { refuseOldLicense } from './used-licenses.ts';
@@ -89,7 +91,7 @@ export async function openOrigin(
       metadata: record === null ? metadata : null,
     });
     const { manifest } = selection;
-    if (context.attempt !== undefined) context.attempt.release = manifest.manifest.release;
+    if (context.attempt !== undefined) Object.assign(context.attempt, { tier, release: manifest.manifest.release });
     const weaker = settings.allowWeakerEvidence === true ? 'allow' : 'refuse';
     const additional = await catalog.additionalRules?.(tier, { weaker });
     checkInterrupted(context);
@@ -116,7 +118,7 @@ export async function openSession(
   const anchor = anchorOf(context);
   // The lowest tier needs no license. Do not send one, so that an expired license cannot block it.
   const token = tier === TIERS[0] ? null : await readToken(context);
-  decideOrRefuse({ license: null, tier, action, now: 0, latestSignedTime: 0, hasToken: token !== null });
+  decideOrRefuse(context, { license: null, tier, action, now: 0, latestSignedTime: 0, hasToken: token !== null });
   const address = settings.registry ?? anchor.registry;
   // The address is printed and recorded below, so one that contains credentials must be refused first.
   if (settings.offline === null || settings.registry !== null) parseAddress(address);
@@ -130,14 +132,14 @@ export async function openSession(
   try {
     if (record === null) await noteRefresh(context, catalog);
     const keys = parseLicenseKeys(catalog.licenseKeys, 'license-keys.json');
-    const license = token === null ? null : await verifyLicense(token, keys);
+    const license = token === null ? null : await verifyWithAdvice(token, keys);
     const checkLicense = (): void => {
       if (license !== null) refuseOldLicense(context, license, keys);
     };
     checkLicense();
     const { latestSignedTime } = catalog;
     const now = environment.clock.now();
-    const decision = decideOrRefuse({ license, tier, action, now, latestSignedTime, hasToken: false });
+    const decision = decideOrRefuse(context, { license, tier, action, now, latestSignedTime, hasToken: false });
     checkInterrupted(context);
     return {
       registry: registries.open.address,
@@ -209,19 +211,37 @@ async function openCatalog(
  * Returns the license decision, or throws if it is a denial. `hasToken` suppresses the throw for the first check, which
  * runs before any network access and only detects a missing license.
  */
-function decideOrRefuse(question: {
-  license: License | null;
-  tier: TierId;
-  action: LicenseAction;
-  now: number;
-  latestSignedTime: number;
-  hasToken: boolean;
-}): Decision {
+function decideOrRefuse(
+  context: Context,
+  question: {
+    license: License | null;
+    tier: TierId;
+    action: LicenseAction;
+    now: number;
+    latestSignedTime: number;
+    hasToken: boolean;
+  },
+): Decision {
   const decision = decide({ ...question, tiers: TIERS });
-  if (decision.allowed || question.hasToken || decision.code === null) return decision;
+  const { license, tier, action } = question;
+  const { code, reason, state } = decision;
+  const isEndedTrial = license?.trial === true && (state === 'grace' || state === 'expired');
+  if (question.hasToken || code === null)
+    return isEndedTrial ? { ...decision, reason: `${reason} ${completeCommands(context, AFTER_TRIAL)}` } : decision;
+
+  const available = TIERS.filter((other) => {
+    const needed = action === 'install' && other !== tier ? licenseAction(context, other) : action;
+    return decide({ ...question, tier: other, action: needed, tiers: TIERS }).allowed;
+  });
+  const isBelowInstalled =
+    license !== null && code === codes.notEntitled && action === 'upgrade' && tier === installedTier(context);
   const covers = decision.covers.map((slug) => tierName(slug as TierId));
-  throw new HyperSyncError(decision.code, `${decision.reason} Available tiers: ${covers.join(', ')}.`, {
-    details: { tier: question.tier, covers, state: decision.state },
+  throw new HyperSyncError(code, `${reason} Available tiers: ${available.map(tierName).join(', ')}.`, {
+    details: { tier, covers, state },
+    ...(isBelowInstalled && {
+      hint: `To keep ${tierName(tier)}, pass a license for it with --license FILE. ${downgradeAdvice(context, license)}`,
+    }),
+    ...(isEndedTrial && { hint: AFTER_TRIAL }),
   });
 }
 

@@ -1,0 +1,35 @@
+/** @file What to do when a trial has ended, or a license is for a lower tier than the installed one. */
+import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { signedLicense, verifyLicense, type License, type LicenseKeySet } from '@hypersync/entitlement';
+import { parseTier, tierName, type TierId } from '@hypersync/manifest';
+import type { Context } from '../context.ts';
+import { suggest } from '../suggest.ts';
+import { sourceOptions } from './repair-hint.ts';
+
+/** A host keeps no record of the paid license, so its tier and file are left to fill in. */
+export const AFTER_TRIAL =
+  'This license is a trial. To return to your paid license, name its tier and file: hyper-install --tier TIER --license FILE';
+
+/** Like `verifyLicense`, but the error for a revoked trial points to the paid license. */
+export async function verifyWithAdvice(token: string, keys: LicenseKeySet): Promise<License> {
+  try {
+    return await verifyLicense(token, keys);
+  } catch (thrown) {
+    const isRevoked = isHyperSyncError(thrown) && thrown.code === codes.licenseRevoked;
+    if (!isRevoked || signedLicense(token, keys)?.trial !== true) throw thrown;
+    const hint = `Running nodes are not affected. ${AFTER_TRIAL}`;
+    throw new HyperSyncError(thrown.code, thrown.message, { hint, details: thrown.details });
+  }
+}
+
+export function describeMismatch({ serial, tier }: License, installed: TierId): string {
+  return `License ${serial} is for ${tierName(parseTier(tier))}, but ${tierName(installed)} is installed.`;
+}
+
+/** Says how to install the tier of a license in place of a higher one. */
+export function downgradeAdvice(context: Context, license: License): string {
+  const tier = parseTier(license.tier);
+  const command = suggest(context, '--tier', tier, ...sourceOptions(context), '--yes');
+  const offline = context.settings.offline === null ? ' (with --offline BUNDLE if there is no network)' : '';
+  return `To move to ${tierName(tier)} and remove the mechanisms that it lacks${offline}, run: ${command}`;
+}
