@@ -2,6 +2,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { hasJoined, releaseFor, type Channel, type LockFile } from '@hypersync/manifest';
 import { findContents, unlessAbsent, type TierReleases } from '@hypersync/trust';
+import { findDeclinedChange } from './declined-rollout.ts';
 import { isBehind } from './direction.ts';
 import { contentsOf } from './generation.ts';
 import { describeDecline, type Decline } from './history.ts';
@@ -10,7 +11,12 @@ import { upgradeCommand, type Situation } from './situation.ts';
 import { describeRecall, findNextStep, openSteps } from './steps.ts';
 
 export type Course =
-  | { readonly kind: 'move'; readonly target: number | string; readonly warnings: readonly string[] }
+  | {
+      readonly kind: 'move';
+      readonly target: number | string;
+      readonly warnings: readonly string[];
+      readonly isHeld?: boolean;
+    }
   | { readonly kind: 'stay'; readonly lock: LockFile; readonly reason: string };
 
 export async function followChannel(situation: Situation, releases: TierReleases): Promise<Course> {
@@ -28,16 +34,22 @@ export async function followChannel(situation: Situation, releases: TierReleases
     if (objection !== null && lock?.tier === tier) return { kind: 'stay', lock, reason: objection };
     if (objection === null && (await leadsForward(situation, releases, bundled, own))) target = bundled;
   }
-  const reason = await findObjection(situation, releases, target);
+  // A host that runs the rollout's change has not declined it, even if it has rolled back a later fix.
+  const wouldJoin = target === channel.rollout?.release && !isInRollout;
+  let reason = await findObjection(situation, releases, target);
+  if (reason === null && wouldJoin && heedsDeclines(situation, target)) {
+    const decline = await findDeclinedChange(situation, releases, channel);
+    reason = decline && explainDecline(situation, target, decline, 'change');
+  }
   if (reason !== null && lock?.tier === tier) {
     // A host that declines the release of a rollout still gets the fixes for the other side.
-    const isOutside = target === channel.rollout?.release && !isInRollout && bundled === null;
     const takesOtherSide =
-      isOutside &&
+      wouldJoin &&
+      bundled === null &&
       lock.manifest.release !== channel.release &&
       (await findObjection(situation, releases, channel.release)) === null;
     return takesOtherSide
-      ? { kind: 'move', target: channel.release, warnings: [reason] }
+      ? { kind: 'move', target: channel.release, warnings: [reason], isHeld: true }
       : { kind: 'stay', lock, reason };
   }
   const warnings =
@@ -128,8 +140,13 @@ export function findDecline(
   return declined.findLast(matches) ?? null;
 }
 
-export function explainDecline(situation: Situation, release: number, decline: Decline): string {
-  const twin = decline.release === release ? '' : `, or release ${decline.release} with the same contents,`;
+export function explainDecline(
+  situation: Situation,
+  release: number,
+  decline: Decline,
+  shared: 'contents' | 'change' = 'contents',
+): string {
+  const twin = decline.release === release ? '' : `, or release ${decline.release} with the same ${shared},`;
   const command = upgradeCommand(situation, '--channel', situation.choice.channel);
   return `release ${release}${twin} ${describeDecline(decline)}, so it is not offered; to take it, run ${command}`;
 }

@@ -1,6 +1,6 @@
 /** @file Reads which release a generation holds. */
 import { LIMITS, sha512Hex } from '@hypersync/base';
-import { contentDigest, parseTierManifest, type LockFile } from '@hypersync/manifest';
+import { contentDigest, parseTierManifest, type LockFile, type TierManifest } from '@hypersync/manifest';
 import { openStoredCatalog, type TrustedCatalog } from '@hypersync/trust';
 import { anchorOf, type Context } from '../context.ts';
 
@@ -14,12 +14,18 @@ export function findLock({ store }: Place, generation?: number | null): LockFile
 }
 
 /** Returns the content digest of a generation's release, or null if its records are damaged. */
-export function contentsOf({ environment, store }: Place, lock: LockFile | null): string | null {
+export function contentsOf(place: Place, lock: LockFile | null): string | null {
+  const manifest = findManifest(place, lock);
+  return manifest && contentDigest(manifest);
+}
+
+/** Returns the manifest of a generation's release, or null if its records are damaged. */
+export function findManifest({ environment, store }: Place, lock: LockFile | null): TierManifest | null {
   if (lock === null) return null;
   const path = `${store.root}/generations/${lock.generation}/manifest.json`;
   try {
     const bytes = environment.fs.readFile(path, LIMITS.manifestBytes);
-    return sha512Hex(bytes) === lock.manifest.sha512 ? contentDigest(parseTierManifest(bytes, path)) : null;
+    return sha512Hex(bytes) === lock.manifest.sha512 ? parseTierManifest(bytes, path) : null;
   } catch {
     // Verification reports the damage, which must not keep the host from being repaired or rolled back.
     return null;

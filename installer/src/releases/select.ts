@@ -39,7 +39,7 @@ export interface Selection {
   notes(): Promise<string | null>;
   /** Whether the current metadata does not offer this release, so that its generation can be kept but not rewritten. */
   readonly isFrozen: boolean;
-  /** Whether the host keeps its release although the source has another, which the operator would have to ask for. */
+  /** Whether the source has another release for this host, which the operator would have to ask for. */
   readonly isHeld?: boolean;
   /** Set if this release is a required step. It is the release that the host is on its way to. */
   readonly target?: ReleaseEntry;
@@ -167,7 +167,8 @@ async function withIndex(situation: Situation, releases: TierReleases): Promise<
     bundled !== null && bundled !== entry.number
       ? [`the bundle holds release ${bundled}, which is not installed; to install it, pass --release ${bundled}`]
       : [];
-  return listed(releases, entry, await manifestOf(situation, releases, entry), [...warnings, ...unused]);
+  const manifest = await manifestOf(situation, releases, entry);
+  return { ...listed(releases, entry, manifest, [...warnings, ...unused]), isHeld: course.isHeld === true };
 }
 
 function isInstallable({ index }: TierReleases, { state, number }: ReleaseEntry): boolean {

@@ -103,7 +103,7 @@ export {
   type ReleasePage,
   type Rollout,
 } from './releases/release-index.ts';
-export { contentDigest } from './releases/contents.ts';
+export { basesAround, contentDigest, hasRolloutChange, tierContents, type TierContents } from './releases/contents.ts';
 export {
   ancestorsOf,
   isLineage,

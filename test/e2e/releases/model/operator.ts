@@ -37,12 +37,17 @@ export class Operator {
     const offered = releaseFor(channel, { customer: 'pro', installation: null, installed: this.#release });
     const isInRollout = channel.rollout !== null && hasJoined(channel.rollout, this.#release);
     const choices = isInRollout ? [offered] : [offered, channel.release];
-    const expected = choices.find((one) => !this.#declined.has(runs(seen, one))) ?? this.#release;
+    const firstAccepted = (releases: readonly number[]): number =>
+      releases.find((one) => !this.#declined.has(runs(seen, one))) ?? this.#release;
+    const expected = [firstAccepted(choices)];
+    // Whether a declined rollout still makes the same change is checked in declined-rollout.test.ts.
+    if (!isInRollout && channel.rollout?.earlier.some((one) => this.#declined.has(runs(seen, one))))
+      expected.push(firstAccepted([channel.release]));
     const release = await this.#host.upgrade(...(this.#hasChosen ? [] : ['--channel', this.#channel]));
     this.#hasChosen = true;
     expect(
-      runs(seen, release) === runs(seen, expected),
-      `a host of ${this.#channel} runs release ${expected}, not ${release}`,
+      expected.some((one) => runs(seen, release) === runs(seen, one)),
+      `a host of ${this.#channel} runs release ${expected.join(' or ')}, not ${release}`,
     ).toBe(true);
     if (runs(seen, release) !== runs(seen, this.#release)) this.#previous = this.#release;
     this.#release = release;

@@ -3,11 +3,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { codes, isHyperSyncError } from '@hypersync/base';
 import {
   ancestorsOf,
-  contentDigest,
+  hasRolloutChange,
   parseTierManifest,
+  tierContents,
   TIERS,
+  type TierContents,
   type TierId,
-  type TierManifest,
 } from '@hypersync/manifest';
 import { manifestBytes } from '../releases/draft.ts';
 import { lineageOf } from '../releases/lines/ancestry.ts';
@@ -20,13 +21,6 @@ export interface OpenRollout extends RolloutRecord {
   readonly base: number;
 }
 
-/** What one release gives to one tier. */
-interface Contents {
-  readonly digest: string;
-  /** Each package, setting and limit, by name. */
-  readonly parts: ReadonlyMap<string, unknown>;
-}
-
 export function openRollouts({ channels = {} }: CatalogState): readonly OpenRollout[] {
   return Object.entries(channels).flatMap(([channel, { release: base, rollout }]) =>
     rollout === null ? [] : [{ ...rollout, channel, base }],
@@ -37,7 +31,7 @@ export function openRollouts({ channels = {} }: CatalogState): readonly OpenRoll
 export class ReleaseContents {
   readonly #tree: string;
   readonly #state: CatalogState;
-  readonly #contents = new Map<string, Contents | null>();
+  readonly #contents = new Map<string, TierContents | null>();
   readonly #verdicts = new Map<string, boolean>();
 
   constructor(tree: string, state: CatalogState) {
@@ -54,10 +48,7 @@ export class ReleaseContents {
     return first.length > 0 && isDeepStrictEqual(first, digests(b));
   }
 
-  /**
-   * Checks whether a release has the change that a rollout makes to a tier, or without one, to any tier. It does if it
-   * has the rollout's contents, or if it differs from them only by what has since changed on both sides of the rollout.
-   */
+  /** Checks whether a release has the change that a rollout makes to a tier, or without one, to any tier. */
   hasChange(rollout: OpenRollout, tier: string | null, release: number): boolean {
     const tiers = tiersFor(tier).filter((one) => this.#read(one, rollout.release) !== null);
     if (tiers.length === 0) return hasHadNumber(rollout, release);
@@ -72,32 +63,23 @@ export class ReleaseContents {
     const target = this.#read(tier, rollout.release);
     const candidate = this.#read(tier, release);
     if (target === null || candidate === null) return hasHadNumber(rollout, release);
-    if (candidate.digest === target.digest) return target.digest !== base?.digest;
-    if (base === null) return false;
-
-    const change = new Set(differingParts(base, target));
-    if (differingParts(candidate, target).some((part) => change.has(part))) return false;
-    // The candidate must have changed nothing else in its time. If it did, a suspect has been withdrawn since.
-    return [...ancestorsOf(lineageOf(this.#state), rollout.base)].some((number) => {
-      const formerBase = this.#read(tier, number);
-      if (formerBase === null || formerBase.digest === candidate.digest) return false;
-      return differingParts(formerBase, candidate).every((part) => change.has(part));
-    });
+    const ancestors = ancestorsOf(lineageOf(this.#state), rollout.base);
+    const formerBases = ancestors.values().map((number) => this.#read(tier, number));
+    return hasRolloutChange(candidate, { base, target }, formerBases);
   }
 
-  #read(tier: TierId, release: number): Contents | null {
+  #read(tier: TierId, release: number): TierContents | null {
     const key = `${tier} ${release}`;
     if (!this.#contents.has(key)) this.#contents.set(key, this.#load(tier, release));
     return this.#contents.get(key) ?? null;
   }
 
-  #load(tier: TierId, release: number): Contents | null {
+  #load(tier: TierId, release: number): TierContents | null {
     const file = this.#state.releases?.find(({ number }) => number === release)?.manifests[tier];
     if (file === undefined) return null;
     try {
       const bytes = manifestBytes({ tree: this.#tree, artifacts: [] }, tier, file.sha512);
-      const manifest = parseTierManifest(bytes, `${tier}/manifest.json`);
-      return { digest: contentDigest(manifest), parts: partsOf(manifest) };
+      return tierContents(parseTierManifest(bytes, `${tier}/manifest.json`));
     } catch (thrown) {
       // A host can name any release, and one whose manifest is lost must not prevent a halt.
       if (isHyperSyncError(thrown) && thrown.code === codes.treeInconsistent) return null;
@@ -113,19 +95,4 @@ export function hasHadNumber({ release, earlier }: OpenRollout, number: number):
 
 function tiersFor(tier: string | null): readonly TierId[] {
   return TIERS.filter((one) => tier === null || one === tier);
-}
-
-/** Splits what `contentDigest` covers into the parts that a vendor can change separately. */
-function partsOf({ maxNodes, evidence, runtime, plugins }: TierManifest): Contents['parts'] {
-  const parts = new Map<string, unknown>(Object.entries({ maxNodes, evidence }));
-  for (const { name, version, tarball } of [runtime, ...plugins]) parts.set(name, [version, tarball.sha512]);
-  for (const { name, profile, config } of plugins) {
-    for (const [key, value] of Object.entries(profile)) parts.set(`${name} profile ${key}`, value);
-    for (const [key, value] of Object.entries(config)) parts.set(`${name} config ${key}`, value);
-  }
-  return parts;
-}
-
-function differingParts({ parts: a }: Contents, { parts: b }: Contents): readonly string[] {
-  return [...new Set([...a.keys(), ...b.keys()])].filter((name) => !isDeepStrictEqual(a.get(name), b.get(name)));
 }

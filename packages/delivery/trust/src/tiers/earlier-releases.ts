@@ -1,6 +1,13 @@
 /** @file Reads about the releases that precede the one to install. A mirror or a bundle may lack their files. */
 import { codes, isHyperSyncError, type ErrorCode } from '@hypersync/base';
-import { contentDigest, requiredSteps, SINGLE_LINE, skippedReleases, type ReleaseEntry } from '@hypersync/manifest';
+import {
+  basesAround,
+  contentDigest,
+  requiredSteps,
+  SINGLE_LINE,
+  skippedReleases,
+  type ReleaseEntry,
+} from '@hypersync/manifest';
 import type { TierReleases } from './tier-releases.ts';
 
 /** Mirrors and bundles answer a request for a file that they lack with that of another release, or not at all. */
@@ -14,6 +21,7 @@ const ABSENT: readonly ErrorCode[] = [
   codes.metadataRollback,
 ];
 
+const MAX_ROLLOUT_RELEASES = 8;
 const MAX_NOTES = 100;
 const MAX_TOTAL_BYTES = 256 * 1024;
 /** Stands for a host that has passed no release. */
@@ -85,12 +93,13 @@ function repeats(later: string, text: string): boolean {
 
 /**
  * Fetches what any host may need to know about the releases before `target`, so that a recording source can put it
- * into a bundle: their notes, and the manifests of the required steps.
+ * into a bundle: their notes, and the manifests of the required steps and of its rollout.
  * @returns The releases to install for those steps, in order.
  */
 export async function fetchEarlierReleases(releases: TierReleases, target: number): Promise<readonly number[]> {
   const entry = await releases.find(target);
   if (entry !== null) await loadSkippedNotes(releases, NO_RELEASE, entry);
+  for (const number of rolloutHistory(releases, target)) await findContents(releases, number);
   const steps: number[] = [];
   for (const { release, install } of requiredSteps(releases.lineage ?? SINGLE_LINE, NO_RELEASE, target)) {
     if ((await releases.find(install)) === null) continue;
@@ -98,4 +107,13 @@ export async function fetchEarlierReleases(releases: TierReleases, target: numbe
     steps.push(install);
   }
   return steps;
+}
+
+/** Lists the releases by which a host tells whether it has declined the change that the rollout of `target` makes. */
+function rolloutHistory({ index, lineage = SINGLE_LINE }: TierReleases, target: number): ReadonlySet<number> {
+  const numbers = Object.values(index.channels).flatMap(({ release: base, rollout }) => {
+    const earlier = rollout?.release === target ? rollout.earlier.slice(-MAX_ROLLOUT_RELEASES) : [];
+    return earlier.flatMap((number) => [base, number, ...basesAround(lineage, base, number)]);
+  });
+  return new Set(numbers);
 }
