@@ -2,13 +2,13 @@ import { Option, type Command } from 'commander';
 import { common, text, vendor } from './options.ts';
 import type { Choose, Options, Wanted } from './request.ts';
 
-/** Adds the flags that choose a release. A saved plan and a bundle cannot record both, so there they are exclusive. */
+/** Adds the flags that choose a release. A bundle cannot record both, so there they are exclusive. */
 export function choosing(command: Command): Command {
   const release = new Option(
     '--release <release>',
     'name or number of a release to install; the host stays on it unless you also pass --channel',
   );
-  if (['plan', 'bundle'].includes(command.name())) {
+  if (command.name() === 'bundle') {
     release.description = 'name or number of a release to install and stay on';
     release.conflicts('channel');
   }

@@ -9,7 +9,7 @@ import { openOrigin, type Origin } from '../sources/origin.ts';
 import { checkNodes } from '../nodes/stranding.ts';
 import { lossesIn, makePlan, targetOf, type Plan } from '../planning/plan.ts';
 import { choiceLines, labelOf, planText } from '../planning/plan-text.ts';
-import { loadPlan, savePlan } from '../planning/plan-file.ts';
+import { loadPlan, savePlan, withRequest } from '../planning/plan-file.ts';
 import { size } from '../report.ts';
 import { describeWithdrawal } from '../planning/withdrawals.ts';
 import { rollbackTargets } from '../releases/rollback-targets.ts';
@@ -67,7 +67,7 @@ export async function plan(context: Context, flags: PlanFlags): Promise<number> 
   const tier = context.settings.tier === null ? (installedTier(context) ?? wantedTier(context)) : wantedTier(context);
   const origin = await openOrigin(context, tier, licenseAction(context, tier), { wanted: flags.wanted ?? {} });
   try {
-    const { plan: made } = await makePlan(context, origin);
+    const made = withRequest((await makePlan(context, origin)).plan, flags.wanted);
     // The text of the plan shows the withdrawals itself.
     const shown = context.report.form === 'text' ? made.withdrawn.map(describeWithdrawal) : [];
     const { refusal, warnings: ofNodes } = await checkNodes(context, targetOf(origin, made));
@@ -98,11 +98,11 @@ export async function plan(context: Context, flags: PlanFlags): Promise<number> 
 }
 
 /** Returns the command that makes exactly the changes of a plan. */
-function applyWords({ selection }: Origin, made: Plan, { channel }: Wanted = {}): readonly string[] {
+function applyWords({ selection }: Origin, made: Plan, { release, channel }: Wanted = {}): readonly string[] {
   return [
     // Naming the tier would ask for the release that the plan has left alone.
     ...(selection.isHeld === true ? ['upgrade'] : ['apply', '--tier', made.tier]),
-    ...(made.pinned ? ['--release', String(made.release)] : []),
+    ...(made.pinned || release !== undefined ? ['--release', String(made.release)] : []),
     ...(channel === undefined ? [] : ['--channel', channel]),
     ...(lossesIn(made).length > 0 ? ['--yes'] : []),
   ];

@@ -9,6 +9,11 @@ import type { Plan } from './plan.ts';
 /** A plan file as read from disk. Only its kind, version and tier field have been checked. */
 type Saved = Readonly<Record<string, JsonValue>> & { readonly tier: string };
 
+/** Marks a plan whose release was named without pinning the host, so that `apply` does not take the channel's. */
+export function withRequest(plan: Plan, { release }: Wanted = {}): Plan & { readonly releaseNamed?: true } {
+  return release === undefined || plan.pinned ? plan : { ...plan, releaseNamed: true };
+}
+
 export function savePlan(context: Context, path: string, plan: Plan): void {
   const saved = { ...plan, root: context.settings.root };
   writeOutput(context, path, toUtf8(`${JSON.stringify(saved, null, 2)}\n`));
@@ -45,9 +50,10 @@ export function loadPlan(
 }
 
 /** Returns the choice that a plan was made with. Plans of releases 0.1.0 and 0.2.0 have none. */
-function wantedBy({ release, channel, pinned, target }: Saved): Wanted {
+function wantedBy({ release, channel, pinned, target, releaseNamed }: Saved): Wanted {
   if (typeof release !== 'number') return {};
   if (pinned === true) return { release: String(release) };
+  if (releaseNamed === true && typeof channel === 'string') return { release: String(release), channel };
   const planned = isObject(target) && typeof target['release'] === 'number' ? target['release'] : release;
   return { planned, ...(typeof channel === 'string' && { channel }) };
 }
@@ -68,6 +74,7 @@ function readSaved(environment: Context['environment'], path: string): Saved {
 function differences(saved: Saved, now: Readonly<Record<string, unknown>>): readonly string[] {
   const keys = new Set([...Object.keys(saved), ...Object.keys(now)]);
   keys.delete('warnings');
+  keys.delete('releaseNamed');
   // Plans saved by earlier releases lack these fields.
   for (const key of ['withdrawn', 'channel', 'pinned', 'name', 'notes', 'skipped', 'settings'])
     if (!(key in saved)) keys.delete(key);

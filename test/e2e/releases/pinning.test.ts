@@ -50,7 +50,10 @@ test('a host installs a named release and then follows a channel, if it is given
   const host = await world.installed(await world.license('Globex'), '--release', 'one', '--channel', 'stable');
   expect(await host.ok('status')).toMatchObject({ release: 2, pin: null, channel: 'stable' });
   expect(await host.errorOf('upgrade', '--release', '1', '--channel', 'betta')).toBe('HS-1622');
-  expect((await host.run('plan', '--release', '1', '--channel', 'stable')).code).toBe(64);
+  const both = ['--release', '1', '--channel', 'stable'];
+  expect((await host.run('plan', ...both)).stdout).toContain(both.join(' '));
+  await host.ok('plan', ...both, '--out', 'plan.json');
+  expect(await host.ok('apply', 'plan.json')).toMatchObject({ release: 1, pinned: false, channel: 'stable' });
   expect(await host.upgrade()).toBe(3);
 });
 
