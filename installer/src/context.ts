@@ -1,3 +1,4 @@
+import type { TierId } from '@hypersync/manifest';
 import type { Store } from '@hypersync/store';
 import { requireAnchor, type TrustAnchor } from '@hypersync/trust';
 import { codes, HyperSyncError } from '@hypersync/base';
@@ -12,7 +13,7 @@ export interface Context {
   readonly report: Reporter;
   readonly store: Store;
   /** Receives the release that a command selects, so that its outcome can be reported even if it fails. */
-  readonly attempt?: { release: number | null };
+  readonly attempt?: { release: number | null; tier?: TierId };
 }
 
 /**

@@ -61,9 +61,11 @@ function refuseUnsupportedPlatform({ machine }: InstallerEnvironment, { command 
   );
 }
 
-/** Returns null unless the command can change the release and the operator has opted in to reports. */
-async function watchForReport({ command }: Request, context: Context): Promise<FinishWatch | null> {
-  if (!(INSTALLING.has(command) || command === 'rollback') || !hasConsentFile(context)) return null;
+/** Returns null unless the command can change the release or the license, and the operator has opted in to reports. */
+async function watchForReport(request: Request, context: Context): Promise<FinishWatch | null> {
+  const { command } = request;
+  const changesLicense = command === 'deferred' && request.changesLicense === true;
+  if (!(INSTALLING.has(command) || command === 'rollback' || changesLicense) || !hasConsentFile(context)) return null;
   return (await import('./reports/watch.ts')).watchCommand(context, command === 'rollback');
 }
 

@@ -125,6 +125,24 @@ it('reports its removal together with the earlier failures, but not a removal th
   expect(host.outcomes).toContain('1>2 self-test-failed HS-1608');
 });
 
+it('reports a change of license, and keeps a failure with the tier in which it occurred', async () => {
+  const host = await optedIn();
+  await host.run('--tier', 'pro', '--license', writeSecret(await host.vendor.license('pro')));
+  await host.publish('1.1.0');
+  await host.run('upgrade');
+  await host.run('rollback');
+  const renewed = await host.vendor.license('pro', { serial: 'renewed', sequence: 9 });
+  await host.run('license', writeSecret(renewed));
+  expect(host.sent.at(-1)?.token).toBe(renewed);
+
+  await host.run('--tier', 'core', '--yes');
+  expect(host.outcomes.slice(3)).toEqual(['2>2 rolled-back null', '1>2 installed null']);
+  expect(host.last.packages['@outcome-tier/3']).toBe('0.0.0-pro');
+  expect(host.last.packages['@outcome-tier/4']).toBeUndefined();
+  await host.run('uninstall', '--yes');
+  expect(host.last.packages['@outcome-tier/3']).toBe('0.0.0-pro');
+});
+
 it('uninstalls even if the registry cannot be told', async () => {
   const host = await optedIn();
   host.accept = () => Promise.reject(new HyperSyncError(codes.registryUnreachable, 'No route.'));

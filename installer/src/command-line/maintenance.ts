@@ -44,6 +44,7 @@ function addLicense(program: Command, choose: Choose): void {
         {
           command: 'deferred',
           name: 'license',
+          changesLicense: flags.replace,
           run: async (context) => (await import('../maintenance/license.ts')).license(context, flags),
         },
         { ...options, license: file },

@@ -45,7 +45,12 @@ export type Request =
   | { readonly command: 'completion'; readonly shell: string; readonly program: Command }
   | { readonly command: 'bundle'; readonly out: string | null; readonly wanted?: Wanted }
   /** A command that loads its own code. `name` is the command as typed. */
-  | { readonly command: 'deferred'; readonly name: string; readonly run: (context: Context) => Promise<number> };
+  | {
+      readonly command: 'deferred';
+      readonly name: string;
+      readonly changesLicense?: boolean;
+      readonly run: (context: Context) => Promise<number>;
+    };
 
 export type Options = Readonly<Record<string, string | boolean | undefined>>;
 export type Choose = (request: Request, options: Options) => void;

@@ -17,6 +17,15 @@ export function digestOf(report: HostReport): string {
   return sha256Hex(toUtf8(reportText(report)));
 }
 
+/** Identifies the license that a report would be sent with now. */
+export async function currentLicenseDigest(context: Context): Promise<string | null> {
+  return licenseDigest(await licenseOf(context));
+}
+
+function licenseDigest(license: Secret | null): string | null {
+  return license && sha256Hex(toUtf8(license.reveal()));
+}
+
 /**
  * Sends a report, and records that the registry has accepted it.
  * @param patience `brief` makes one attempt with a short deadline. `normal` applies the settings for the network.
@@ -59,6 +68,7 @@ export async function deliver(
   }
   await new ReportState(context).keepDelivery({
     sha256: digestOf(report),
+    license: licenseDigest(options.token),
     at: new Date(environment.clock.now()).toISOString(),
   });
 }

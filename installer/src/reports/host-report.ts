@@ -1,8 +1,9 @@
-import type { HostReport, Outcome } from '@hypersync/base/host-report';
+import { outcomeTierEntry, type HostReport } from '@hypersync/base/host-report';
 import type { LockFile } from '@hypersync/manifest';
 import about from '../../package.json' with { type: 'json' };
 import type { Context } from '../context.ts';
 import { DEFAULT_CHOICE, intactChoice } from '../releases/choice.ts';
+import type { RecordedOutcome } from './outcome.ts';
 
 /** Returns the lock file of the active generation, or null if there is none or it is damaged. */
 export function activeLock({ store }: Context): LockFile | null {
@@ -10,7 +11,11 @@ export function activeLock({ store }: Context): LockFile | null {
 }
 
 /** Describes this host. The result has no time of its own, so what the operator is shown is exactly what is sent. */
-export function composeReport(context: Context, installation: string, outcomes: readonly Outcome[]): HostReport {
+export function composeReport(
+  context: Context,
+  installation: string,
+  outcomes: readonly RecordedOutcome[],
+): HostReport {
   const lock = activeLock(context);
   // A damaged choice stops upgrades, which makes the rest of the report more important.
   const { channel, pin } = intactChoice(context) ?? DEFAULT_CHOICE;
@@ -24,9 +29,20 @@ export function composeReport(context: Context, installation: string, outcomes: 
     channel,
     pinned: pin !== null,
     release: lock?.manifest.release ?? null,
-    packages: Object.fromEntries(artifacts.map(({ name, version }) => [name, version])),
-    outcomes,
+    packages: {
+      ...Object.fromEntries(artifacts.map(({ name, version }) => [name, version])),
+      ...(lock !== null && otherTierEntries(outcomes, lock.tier)),
+    },
+    outcomes: outcomes.map(({ tier: _tier, ...outcome }) => outcome),
   };
+}
+
+/** Names the tier of each outcome that occurred in another one. Without a failure, the vendor has no use for that. */
+export function otherTierEntries(outcomes: readonly RecordedOutcome[], installed: string): HostReport['packages'] {
+  if (outcomes.every(({ result }) => result === 'installed')) return {};
+  return Object.fromEntries(
+    outcomes.flatMap(({ tier }, index) => (tier === null || tier === installed ? [] : [outcomeTierEntry(index, tier)])),
+  );
 }
 
 /** Returns the body of the request that carries a report. */

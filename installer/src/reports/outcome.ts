@@ -1,9 +1,16 @@
 import { codes, type ErrorCode } from '@hypersync/base';
 import type { Failure, Outcome } from '@hypersync/base/host-report';
+import type { TierId } from '@hypersync/manifest';
+
+/** An outcome as the host keeps it. Installers of 0.3.0 recorded no tier. */
+export interface RecordedOutcome extends Outcome {
+  readonly tier: TierId | null;
+}
 
 /** What a host runs at one moment. */
 export interface Active {
   readonly generation: number;
+  readonly tier: TierId;
   readonly release: number;
   /** The content digest of the release, or null if its manifest is damaged. */
   readonly contents: string | null;
@@ -17,6 +24,8 @@ export interface Attempt {
   readonly after: Active | null;
   /** The release that the command selected, if it got that far. */
   readonly release: number | null;
+  /** The tier of that release. */
+  readonly tier: TierId | null;
   /** The code of the command's error, if it failed. */
   readonly code: ErrorCode | null;
 }
@@ -43,23 +52,23 @@ const VERIFICATION_ERRORS: readonly ErrorCode[] = [
 ];
 
 /** Returns what an attempt says about a release, or null if it says nothing, as after a network error. */
-export function outcomeOf(attempt: Attempt, earlier: readonly Outcome[], at: string): Outcome | null {
-  const { isRollback, before, after, release, code } = attempt;
+export function outcomeOf(attempt: Attempt, earlier: readonly RecordedOutcome[], at: string): RecordedOutcome | null {
+  const { isRollback, before, after, release, tier, code } = attempt;
   const from = before?.release ?? null;
   if (code !== null) {
     const result = failureOf(code);
-    return result === null || release === null || isRollback ? null : { release, from, result, code, at };
+    return result === null || release === null || isRollback ? null : { tier, release, from, result, code, at };
   }
   if (after === null || after.generation === before?.generation) return null;
-  const installed: Outcome = { release: after.release, from, result: 'installed', code, at };
+  const installed: RecordedOutcome = { tier: after.tier, release: after.release, from, result: 'installed', code, at };
   if (after.contents !== null && after.contents === before?.contents) {
     // New metadata or another number for what the host already ran says nothing, unless it ends a failure.
-    const last = earlier.findLast((outcome) => outcome.release === after.release);
+    const last = earlier.findLast((outcome) => outcome.tier === after.tier && outcome.release === after.release);
     return last === undefined || last.result === 'installed' ? null : installed;
   }
   // The release numbers do not say which is the later one, because a recall or a copy renumbers `stable`.
   if (isRollback && before !== null && after.generation < before.generation && after.release !== before.release)
-    return { release: before.release, from, result: 'rolled-back', code, at };
+    return { tier: before.tier, release: before.release, from, result: 'rolled-back', code, at };
   return installed;
 }
 

@@ -2,7 +2,7 @@ import { errorFrom } from '@hypersync/base';
 import type { Context } from '../context.ts';
 import { installedTier } from '../installed.ts';
 import { deliver } from './deliver.ts';
-import { composeReport } from './host-report.ts';
+import { composeReport, otherTierEntries } from './host-report.ts';
 import { ReportState } from './report-state.ts';
 
 /** Tells the vendor that this installation is being removed, if the operator has opted in. It never rejects. */
@@ -13,8 +13,10 @@ export async function reportRemoval(context: Context): Promise<void> {
     const tier = installedTier(context);
     if (consent === null || tier === null || context.settings.offline !== null) return;
     // This report replaces the stored one, so it repeats the outcomes. A failure may be the reason for the removal.
-    const report = composeReport(context, consent.installation, await state.outcomes());
-    await deliver(context, consent, { ...report, tier, release: null, packages: {} }, 'brief');
+    const outcomes = await state.outcomes();
+    const packages = otherTierEntries(outcomes, tier);
+    const report = composeReport(context, consent.installation, outcomes);
+    await deliver(context, consent, { ...report, tier, release: null, packages }, 'brief');
   } catch (thrown) {
     const message = `the removal could not be reported (${errorFrom(thrown).code}), so the vendor may still list this host`;
     context.report.progress({ event: 'warning', message });

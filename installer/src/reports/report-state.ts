@@ -3,10 +3,12 @@
  * rollbacks. The consent has a file of its own, so that a running upgrade cannot undo its withdrawal.
  */
 import { parseJson, toUtf8 } from '@hypersync/base';
-import { FAILURES, MAX_OUTCOMES, MAX_REPORT_BYTES, type Outcome } from '@hypersync/base/host-report';
+import { FAILURES, MAX_OUTCOMES, MAX_REPORT_BYTES } from '@hypersync/base/host-report';
+import { TIERS } from '@hypersync/manifest';
 import { fileMetadataStore, type FileMetadataStore } from '@hypersync/store';
 import type { Context } from '../context.ts';
 import { CONSENT_FILE } from './consent-file.ts';
+import type { RecordedOutcome } from './outcome.ts';
 
 export interface Consent {
   readonly installation: string;
@@ -18,6 +20,8 @@ export interface Consent {
 /** The last report that the registry accepted. */
 export interface Delivery {
   readonly sha256: string;
+  /** The SHA-256 of the license that it was sent with, if any. */
+  readonly license: string | null;
   readonly at: string;
 }
 
@@ -51,18 +55,19 @@ export class ReportState {
     for (const name of [CONSENT_FILE, OUTCOMES_FILE, DELIVERY_FILE]) await this.#files.remove(name);
   }
 
-  async outcomes(): Promise<readonly Outcome[]> {
+  async outcomes(): Promise<readonly RecordedOutcome[]> {
     const { outcomes } = await this.#read(OUTCOMES_FILE);
     return Array.isArray(outcomes) ? outcomes.flatMap(parseOutcome).slice(-MAX_OUTCOMES) : [];
   }
 
-  keepOutcomes(outcomes: readonly Outcome[]): Promise<void> {
+  keepOutcomes(outcomes: readonly RecordedOutcome[]): Promise<void> {
     return this.#write(OUTCOMES_FILE, { outcomes });
   }
 
   async delivery(): Promise<Delivery | null> {
-    const { sha256, at } = await this.#read(DELIVERY_FILE);
-    return typeof sha256 === 'string' && matches(at, INSTANT) ? { sha256, at } : null;
+    const { sha256, license, at } = await this.#read(DELIVERY_FILE);
+    if (typeof sha256 !== 'string' || !matches(at, INSTANT)) return null;
+    return { sha256, license: typeof license === 'string' ? license : null, at };
   }
 
   keepDelivery(delivery: Delivery): Promise<void> {
@@ -85,12 +90,13 @@ export class ReportState {
 }
 
 /** Copies only well-formed fields, so that nothing else in the file can reach a report. */
-function parseOutcome(value: unknown): readonly Outcome[] {
-  const { release, from, result, code, at } = (value ?? {}) as Fields;
+function parseOutcome(value: unknown): readonly RecordedOutcome[] {
+  const { tier, release, from, result, code, at } = (value ?? {}) as Fields;
   const known = (['installed', ...FAILURES] as const).find((one) => one === result);
   if (known === undefined || !isRelease(release) || !matches(at, INSTANT)) return [];
   return [
     {
+      tier: TIERS.find((one) => one === tier) ?? null,
       release,
       from: isRelease(from) ? from : null,
       result: known,

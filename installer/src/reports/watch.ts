@@ -3,7 +3,7 @@ import { MAX_OUTCOMES } from '@hypersync/base/host-report';
 import { contentDigest } from '@hypersync/manifest';
 import type { Context } from '../context.ts';
 import { activeManifest } from '../installed.ts';
-import { deliver, digestOf } from './deliver.ts';
+import { currentLicenseDigest, deliver, digestOf } from './deliver.ts';
 import { activeLock, composeReport } from './host-report.ts';
 import { outcomeOf, type Active, type Attempt } from './outcome.ts';
 import { ReportState } from './report-state.ts';
@@ -26,7 +26,8 @@ export function watchCommand(context: Context, isRollback: boolean): FinishWatch
   const before = readActive(context);
   return async (release, code) => {
     try {
-      await reportAttempt(context, { isRollback, before, after: readActive(context), release, code });
+      const tier = context.attempt?.tier ?? before?.tier ?? null;
+      await reportAttempt(context, { isRollback, before, after: readActive(context), release, tier, code });
     } catch (thrown) {
       const message = `the report to the vendor is left for later (${errorFrom(thrown).code}); see ${suggest(context, 'reports')}`;
       // In NDJSON, the result is the last line of the output.
@@ -39,7 +40,12 @@ function readActive(context: Context): Active | null {
   const lock = activeLock(context);
   if (lock === null) return null;
   const manifest = activeManifest(context);
-  return { generation: lock.generation, release: lock.manifest.release, contents: manifest && contentDigest(manifest) };
+  return {
+    generation: lock.generation,
+    tier: lock.tier,
+    release: lock.manifest.release,
+    contents: manifest && contentDigest(manifest),
+  };
 }
 
 async function reportAttempt(context: Context, attempt: Attempt): Promise<void> {
@@ -48,13 +54,16 @@ async function reportAttempt(context: Context, attempt: Attempt): Promise<void> 
   const consent = await state.consent();
   if (consent === null) return;
   const now = environment.clock.now();
-  let outcomes = await state.outcomes();
+  const formerTier = attempt.before?.tier ?? null;
+  let outcomes = (await state.outcomes()).map((one) => ({ ...one, tier: one.tier ?? formerTier }));
   const outcome = outcomeOf(attempt, outcomes, new Date(now).toISOString());
   // A full disk must not keep a failure from being sent, so the error of this write waits until the end.
   let kept: Promise<void> = Promise.resolve();
   if (outcome !== null) {
     // A timer that keeps retrying one release must not push out the outcomes of the others.
-    const others = outcomes.filter(({ release, result }) => release !== outcome.release || result !== outcome.result);
+    const others = outcomes.filter(
+      ({ tier, release, result }) => tier !== outcome.tier || release !== outcome.release || result !== outcome.result,
+    );
     outcomes = [...others, outcome].slice(-MAX_OUTCOMES);
     kept = state.keepOutcomes(outcomes);
     await Promise.allSettled([kept]);
@@ -63,6 +72,7 @@ async function reportAttempt(context: Context, attempt: Attempt): Promise<void> 
   const last = await state.delivery();
   const isKnown = last?.sha256 === digestOf(report) && Math.abs(now - Date.parse(last.at)) < REPEAT_MS;
   const canSend = settings.offline === null && !environment.interrupted.aborted && !UNREACHABLE.includes(attempt.code);
-  if (canSend && !isKnown) await deliver(context, consent, report, 'brief');
+  if (canSend && (!isKnown || last.license !== (await currentLicenseDigest(context))))
+    await deliver(context, consent, report, 'brief');
   await kept;
 }

@@ -41,6 +41,14 @@ export function isUninstalled({ tier, release }: HostReport): boolean {
   return tier !== null && release === null;
 }
 
+/**
+ * Returns the entry of `packages` which says that an outcome occurred in another tier than the report's. It has the
+ * form of a package, because released registries and publishers refuse unknown fields.
+ */
+export function outcomeTierEntry(index: number, tier: string): readonly [name: string, version: string] {
+  return [`@outcome-tier/${index}`, `0.0.0-${tier}`];
+}
+
 /** A report with the facts that the registry has established itself. */
 export interface StoredReport {
   readonly schemaVersion: 1;
