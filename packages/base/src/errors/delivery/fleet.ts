@@ -34,7 +34,7 @@ export const FLEET_ERRORS = {
   'HS-1787': {
     title: 'Notification of a halt failed',
     cause: 'The rollout is halted, but the webhook did not accept the notice, or the command failed or took too long.',
-    hint: 'Check the receiver, and HTTPS_PROXY and SSL_CERT_FILE. Under systemd, install the drop-in fleet/notify.conf. The next run tries again.',
+    hint: 'Correct the webhook or the command, as the message says. Under systemd, install the drop-in fleet/notify.conf. The next run tries again.',
     exit: 69,
     http: 502,
   },

@@ -7,6 +7,7 @@ import { readHistory } from '../releases/history.ts';
 import { readState } from '../tree/catalog-state.ts';
 import { isInterrupted } from '../tree/tree-transaction.ts';
 import type { Workspace } from '../workspace.ts';
+import { checkWorkspaceCurrent } from './current-workspace.ts';
 import { haltRollout, isHalted, notifyOfHalt } from './halt.ts';
 import { checkPolicy, nextStep, type NextStep, type RolloutPolicy } from './next-step.ts';
 import type { Notifier } from './notifiers.ts';
@@ -47,6 +48,7 @@ type Task = () => Promise<void> | void;
  * Halts each rollout for which enough licensed customers report failures, sends the notifications, and widens the other
  * rollouts if their step is due. If one of these fails, the rest is still done before its error is thrown.
  * @throws HS-1785 if the reports cannot be read, or HS-1786 if some are damaged. No rollout is widened then.
+ * @throws HS-1745 or HS-1824 if this copy of the workspace is outdated.
  */
 export async function advanceRollouts(
   workspace: Workspace,
@@ -54,11 +56,12 @@ export async function advanceRollouts(
   request: AdvanceRequest,
 ): Promise<readonly AdvancedRollout[]> {
   checkPolicy(request);
-  checkChannelExists(workspace, request.channel);
   const { dryRun = false, notifiers = [] } = request;
   // A halt that was interrupted may be in the publisher's state without having reached the hosts.
   if (!dryRun && isInterrupted(workspace.paths.tree))
     await changeReleases(workspace, passphrase, {}, (_state, { draft }) => draft);
+  await checkWorkspaceCurrent(workspace, dryRun);
+  checkChannelExists(workspace, request.channel);
   const { location, reports, damaged } = await readReports(workspace, request.reports, LICENSED_PREFIX);
   // Reading the reports may have taken long, so the rollouts are read after them.
   const decisions = decide(workspace, reports, request);

@@ -1,4 +1,5 @@
-import type { Failure, Outcome, StoredReport } from '@hypersync/base/host-report';
+import { outcomeTierEntry, type Failure, type Outcome, type StoredReport } from '@hypersync/base/host-report';
+import { TIERS } from '@hypersync/manifest';
 import type { OpenRollout, ReleaseContents } from './release-contents.ts';
 
 /** A failure of one release on one host. */
@@ -13,6 +14,23 @@ export interface HostFailure {
   readonly at: string;
   /** Whether the host has since installed those contents after all. */
   readonly recovered: boolean;
+}
+
+/** Splits a report into one for each tier. A tier that the host has left is like an uninstalled host. */
+export function splitByTier(stored: StoredReport): readonly StoredReport[] {
+  const { report } = stored;
+  const occurredIn = (tier: string, index: number): boolean => {
+    const [name, version] = outcomeTierEntry(index, tier);
+    return report.packages[name] === version;
+  };
+  const byTier = Map.groupBy(
+    report.outcomes,
+    (_, index) => TIERS.find((tier) => occurredIn(tier, index)) ?? report.tier,
+  );
+  return [...new Set([report.tier, ...byTier.keys()])].map((tier) => {
+    const release = tier === report.tier ? report.release : null;
+    return { ...stored, report: { ...report, tier, release, outcomes: byTier.get(tier) ?? [] } };
+  });
 }
 
 /** Lists a host's last failure with each distinct contents. */

@@ -4,7 +4,7 @@ import { listLicenses } from '../licenses.ts';
 import { readState, type CatalogState } from '../tree/catalog-state.ts';
 import { DAY } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
-import { customersOf, failuresIn, releaseFailure, rolloutFailure, type HostFailure } from './failures.ts';
+import { customersOf, failuresIn, releaseFailure, rolloutFailure, splitByTier, type HostFailure } from './failures.ts';
 import { readReports } from './read-reports.ts';
 import { openRollouts, type ReleaseContents } from './release-contents.ts';
 import { tallyReports, tallySources } from './tally.ts';
@@ -94,7 +94,10 @@ export async function fleetStatus(workspace: Workspace, options: FleetOptions = 
   const isInstalled = ({ report }: StoredReport): boolean => !isUninstalled(report);
   const recent = withoutDuplicates(reports.filter(isRecent)).toSorted(bySender);
   const hosts = recent.filter(isInstalled).map((stored) => describeHost(stored, state.yanked));
-  const failures = recent.flatMap((stored) => failuresIn(stored, contents)).toSorted((a, b) => b.release - a.release);
+  const failures = recent
+    .flatMap(splitByTier)
+    .flatMap((stored) => failuresIn(stored, contents))
+    .toSorted((a, b) => b.release - a.release);
   return {
     vendor,
     location,
@@ -154,13 +157,18 @@ function describeReleases(
   const names = new Map(state.releases?.map(({ number, name }) => [number, name]));
   const rollouts = openRollouts(state);
   const hostsByRelease = Map.groupBy(hosts, ({ release }) => release);
-  const withFailures = reports.filter(({ report }) => report.outcomes.some(({ result }) => result !== 'installed'));
+  const withFailures = reports
+    .filter(({ report }) => report.outcomes.some(({ result }) => result !== 'installed'))
+    .map(splitByTier);
   const failuresOf = (number: number): readonly HostFailure[] => {
     const rollout = rollouts.find(({ release }) => release === number);
-    return withFailures.flatMap(
-      (stored) =>
-        (rollout && rolloutFailure(stored, rollout, contents)) ?? releaseFailure(stored, number, contents) ?? [],
-    );
+    return withFailures.flatMap((tiers) => {
+      const ofHost = tiers.flatMap(
+        (stored) =>
+          (rollout && rolloutFailure(stored, rollout, contents)) ?? releaseFailure(stored, number, contents) ?? [],
+      );
+      return ofHost.find(({ recovered }) => !recovered) ?? ofHost.slice(0, 1);
+    });
   };
   const failing = rollouts.filter(({ release }) => failuresOf(release).length > 0);
   const claimed = new Set([...hosts, ...failures, ...failing].flatMap(({ release }) => release ?? []));

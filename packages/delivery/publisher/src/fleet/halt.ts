@@ -5,7 +5,7 @@ import type { Workspace } from '../workspace.ts';
 import type { Notifier } from './notifiers.ts';
 import type { OpenRollout } from './release-contents.ts';
 import { isOpenHalt, readLog, updateLog, type Halt } from './rollout-log.ts';
-import { printable } from './tables.ts';
+import { nameList, printable } from './tables.ts';
 import type { Tally } from './tally.ts';
 
 const REASON = 'halted after failures';
@@ -48,7 +48,7 @@ export async function notifyOfHalt(
   const failedCustomers = halt.customers ?? tally.failedCustomers;
   const text = printable(
     `${vendor}: the rollout of release ${release} on ${channel} was halted at ${percent}%. ` +
-      `Failures: ${failedCustomers.join(', ')}.`,
+      `Failures: ${nameList(failedCustomers)}.`,
   );
   await notifier.send({
     schemaVersion: 1,

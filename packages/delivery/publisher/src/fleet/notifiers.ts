@@ -37,6 +37,14 @@ export interface NotifierSettings {
 
 const WEBHOOK_VARIABLE = 'HYPERSYNC_NOTIFY_WEBHOOK';
 
+const ADVICE = {
+  url: `Put the https:// URL into a readable file for --notify-webhook-file, or into ${WEBHOOK_VARIABLE}.`,
+  request:
+    'Check the receiver, and HTTPS_PROXY and SSL_CERT_FILE. Under systemd, install the drop-in fleet/notify.conf.',
+  command: 'Correct the command, whose own output is on standard error. It runs in /bin/sh and inherits few variables.',
+  slowCommand: 'Find out what the command waits for, or raise --notify-timeout.',
+} as const;
+
 /** What a command inherits. A job may keep its signing secrets under any name, so the harmless ones are listed. */
 const INHERITED =
   /^(PATH|HOME|USER|LOGNAME|LANG|LC_\w+|TZ|TMPDIR|(HTTPS?|NO)_PROXY|SSL_CERT_(FILE|DIR)|CURL_CA_BUNDLE)$/i;
@@ -63,7 +71,7 @@ function webhookNotifier(file: string | null, { env, timeoutMs }: NotifierSettin
       try {
         await postWebhook(url(), toUtf8(JSON.stringify(notice)), { environment: env, timeoutMs });
       } catch (thrown) {
-        throw undelivered(notice, errorFrom(thrown).message);
+        throw undelivered(notice, cached === undefined ? 'url' : 'request', errorFrom(thrown).message);
       }
     },
   };
@@ -95,15 +103,21 @@ async function runCommand(command: string, notice: HaltNotice, { env, timeoutMs 
   try {
     await once(child, 'exit', { signal: AbortSignal.timeout(timeoutMs) });
   } catch (thrown) {
-    if (child.pid === undefined) throw undelivered(notice, `The command did not start: ${(thrown as Error).message}.`);
+    if (child.pid === undefined)
+      throw undelivered(notice, 'command', `The command did not start: ${(thrown as Error).message}.`);
     process.kill(-child.pid, 'SIGKILL');
-    throw undelivered(notice, `The command did not finish within ${timeoutMs / 1000} s.`);
+    throw undelivered(notice, 'slowCommand', `The command did not finish within ${timeoutMs / 1000} s.`);
   }
   if (child.exitCode !== 0)
-    throw undelivered(notice, `The command ended with ${child.signalCode ?? `exit code ${child.exitCode}`}.`);
+    throw undelivered(
+      notice,
+      'command',
+      `The command ended with ${child.signalCode ?? `exit code ${child.exitCode}`}.`,
+    );
 }
 
-function undelivered({ release, channel }: HaltNotice, reason: string): HyperSyncError {
+function undelivered({ release, channel }: HaltNotice, fault: keyof typeof ADVICE, reason: string): HyperSyncError {
   const message = `Release ${release} on ${channel} is halted, but the notification failed. ${reason}`;
-  return new HyperSyncError(codes.notificationFailed, message, { details: { channel, release } });
+  const hint = `${ADVICE[fault]} The next run tries again.`;
+  return new HyperSyncError(codes.notificationFailed, message, { hint, details: { channel, release } });
 }

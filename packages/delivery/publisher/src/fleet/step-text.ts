@@ -1,7 +1,7 @@
 /** @file Words the decisions of `fleet advance`. */
 import { shellWord } from '@hypersync/base';
 import type { AdvancedRollout } from './advance.ts';
-import { printable } from './tables.ts';
+import { nameList } from './tables.ts';
 
 export interface StepWording {
   readonly dryRun: boolean;
@@ -16,7 +16,7 @@ export function describeStep(rollout: AdvancedRollout, wording: StepWording): st
   const { channel, release, percent, failedCustomers } = rollout;
   const head = `Release ${release} on ${channel}`;
   const verb = wording.dryRun ? 'would be' : 'was';
-  const failures = failedCustomers.length === 0 ? '' : ` Failures: ${printable(failedCustomers.join(', '))}.`;
+  const failures = failedCustomers.length === 0 ? '' : ` Failures: ${nameList(failedCustomers)}.`;
   switch (rollout.action) {
     case 'halt':
       return `${head} ${verb} halted at ${percent}%.${failures}`;
@@ -41,7 +41,7 @@ export function describeStep(rollout: AdvancedRollout, wording: StepWording): st
 
 function outlook(awaited: readonly string[], missing: number): string {
   const rest = awaited.length > MAX_NAMES ? ` and ${awaited.length - MAX_NAMES} more` : '';
-  const names = printable(awaited.slice(0, MAX_NAMES).join(', ')) + rest;
+  const names = nameList(awaited.slice(0, MAX_NAMES)) + rest;
   if (awaited.length >= missing) return `Yet to upgrade: ${names}.`;
   const reached = awaited.length === 0 ? 'nobody new' : `only ${names}`;
   return `Of the licensed customers who send reports, this step brings a change to ${reached}, so it may wait forever.`;

@@ -104,6 +104,14 @@ export function printable(cell: Cell): string {
   return String(cell).replaceAll(/[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu, '\uFFFD');
 }
 
+/** Joins the names of customers, and quotes those that could be read as several. */
+export function nameList(names: readonly string[]): string {
+  return names
+    .map(printable)
+    .map((name) => (/[,"]| and /.test(name) ? JSON.stringify(name) : name))
+    .join(', ');
+}
+
 export function fleetText(status: FleetStatus): string {
   return [summaryOf(status), ...tablesOf(status).map(tableText)].join('\n\n');
 }

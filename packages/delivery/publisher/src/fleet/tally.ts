@@ -1,16 +1,23 @@
 /** @file Counts what licensed customers report about a rollout. */
+import { isHyperSyncError } from '@hypersync/base';
 import { reportName, SILENT_DAYS, type StoredReport } from '@hypersync/base/host-report';
 import { releaseFor } from '@hypersync/manifest';
+import { listLicenses } from '../licenses.ts';
 import type { CatalogState } from '../tree/catalog-state.ts';
 import { DAY } from '../tree/tuf-author.ts';
 import type { Workspace } from '../workspace.ts';
-import { customersOf, rolloutFailure } from './failures.ts';
+import { customersOf, rolloutFailure, splitByTier } from './failures.ts';
 import { openRollouts, ReleaseContents, type OpenRollout } from './release-contents.ts';
 import { readLog, withResumptions, type RolloutLog } from './rollout-log.ts';
 
 export interface TallySources {
-  /** The reports that came with a license that is not revoked. */
+  /** The reports that came with a license that is not revoked, split by tier. */
   readonly licensed: readonly StoredReport[];
+  /**
+   * Those whose license is revoked, while the customer has another. Only their failures count, because the license may
+   * have been stolen, and a forged success would widen a rollout.
+   */
+  readonly superseded: readonly StoredReport[];
   readonly contents: ReleaseContents;
   readonly log: RolloutLog;
   readonly now: number;
@@ -32,15 +39,35 @@ export function tallySources(
   reports: readonly StoredReport[],
 ): TallySources {
   const revoked = new Set(state.revokedSerials);
+  const withRevoked = reports.filter(({ license }) => license !== null && revoked.has(license.serial));
   return {
-    licensed: reports.filter(({ license }) => license !== null && !revoked.has(license.serial)),
+    licensed: reports.filter(({ license }) => license !== null && !revoked.has(license.serial)).flatMap(splitByTier),
+    superseded: ofCurrentCustomers(workspace, withRevoked).flatMap(splitByTier),
     contents: new ReleaseContents(workspace.paths.tree, state),
     log: withResumptions(readLog(workspace), openRollouts(state)),
     now: workspace.clock.now(),
   };
 }
 
-export function tallyReports(rollout: OpenRollout, { licensed, contents, log, now }: TallySources): Tally {
+/** Keeps the reports of customers who have a license that is neither revoked nor past its grace period. */
+function ofCurrentCustomers(workspace: Workspace, reports: readonly StoredReport[]): readonly StoredReport[] {
+  if (reports.length === 0) return [];
+  const now = workspace.clock.now();
+  try {
+    const current = listLicenses(workspace).filter(
+      ({ revoked, terms }) => !revoked && now < terms.expires + terms.graceDays * DAY,
+    );
+    const customers = new Set(current.map(({ terms }) => terms.customer));
+    return reports.filter(({ license }) => license !== null && customers.has(license.customer));
+  } catch (thrown) {
+    // A damaged license record must not prevent a halt.
+    if (!isHyperSyncError(thrown)) throw thrown;
+    workspace.onProgress({ step: 'note', detail: `failures under every revoked license count. ${thrown.message}` });
+    return reports;
+  }
+}
+
+export function tallyReports(rollout: OpenRollout, { licensed, superseded, contents, log, now }: TallySources): Tally {
   const accepted = log.halts.filter((halt) => halt.channel === rollout.channel && halt.accepted === true);
   const earlierSteps = log.steps.filter((step) => step.channel === rollout.channel && step.percent < rollout.percent);
 
@@ -56,7 +83,7 @@ export function tallyReports(rollout: OpenRollout, { licensed, contents, log, no
       .filter(({ release }) => hasChange(stored, release))
       .some(({ customers }) => customers.some((customer) => customer === stored.license?.customer));
 
-  const failed = licensed.filter((stored) => hasFailed(stored) && !isAccepted(stored));
+  const failed = [...licensed, ...superseded].filter((stored) => hasFailed(stored) && !isAccepted(stored));
   const excluded = sendersOf([...failed, ...licensed.filter(hasCounted)]);
   const healthy = licensed.filter(
     (stored) => Date.parse(stored.received) > now - SILENT_DAYS * DAY && !hasFailed(stored),
@@ -66,7 +93,7 @@ export function tallyReports(rollout: OpenRollout, { licensed, contents, log, no
     healthy.filter((stored) => isOffered(rollout, stored) && hasChange(stored, rollout.release)),
   );
   return {
-    failedReports: failed.map(reportName),
+    failedReports: [...new Set(failed.map(reportName))],
     failedCustomers: [...sendersOf(failed)],
     succeededCustomers: [...running].filter((customer) => !excluded.has(customer)),
     awaitedCustomers: [...offered].filter((customer) => !running.has(customer) && !excluded.has(customer)),

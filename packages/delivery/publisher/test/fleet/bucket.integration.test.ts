@@ -6,6 +6,7 @@ import { postReport } from '../../../../../registry/test/host-reports.ts';
 import { IS_LONG } from '../../../../../test/strict.ts';
 import { startAzurite, startSeaweed } from '../../../object-store/test/servers.ts';
 import { issueWorkspaceLicense, licenseToken, moveTree } from '../../src/index.ts';
+import { cloneOf } from '../licenses/clones.ts';
 import { runCli, runSigning } from '../run-cli.ts';
 import { NOW } from '../test-vendor.ts';
 import { HOUR, reportAfter, vendorWithRollout } from './rollout-vendor.ts';
@@ -28,6 +29,7 @@ it.for(IS_LONG ? STORES : STORES.slice(0, 1))(
     const { workspace, passphrase, clock } = vendor;
     const location = service.newLocation();
     await moveTree(workspace, { location });
+    const stale = cloneOf(vendor);
     const advance = async () => (await runSigning(vendor, 'fleet', 'advance', '--output', 'json')).json();
     clock.set(NOW + 25 * HOUR);
     expect(await advance()).toMatchObject({ error: { code: codes.reportsUnreadable } });
@@ -44,6 +46,7 @@ it.for(IS_LONG ? STORES : STORES.slice(0, 1))(
     };
     await reportFailure('Globex');
     expect(await advance()).toMatchObject({ rollouts: [{ action: 'widen', to: 25, failedCustomers: ['Globex'] }] });
+    expect((await runSigning(stale, 'fleet', 'advance', '--steps=5')).stderr).toContain(codes.storedTreeConflict);
     await reportFailure('Initech');
 
     const output = { write: () => {} };

@@ -112,6 +112,27 @@ describe('hyper-publish fleet advance', () => {
     expect(await advance()).toBeUndefined();
   });
 
+  it('counts the failures under a replaced license, but not the successes', async () => {
+    const { workspace, passphrase } = vendor;
+    for (const serial of ['old', 'new'])
+      await issueWorkspaceLicense(workspace, passphrase, { customer: 'Globex', tier: 'core', days: 9, serial });
+    await revokeLicense(workspace, passphrase, 'old');
+    store('Globex', reportAfter(1, 'installed'), { serial: 'old' });
+    expect(await advance('--step-time=0s', '--min-successes=1', '--dry-run')).toBe('unconfirmed');
+    store('Globex', reportAfter(1, 'rolled-back'), { serial: 'old' });
+    expect(await advance('--halt-after=1', '--dry-run')).toBe('halt');
+  });
+
+  it('counts a failure for its own tier, and an installation in another tier as no recovery', async () => {
+    const packages = { '@outcome-tier/0': '0.0.0-core' };
+    store('Globex', { ...reportAfter(1, 'rolled-back', 'installed'), tier: 'basic', packages });
+    expect((await runCli(vendor, ['fleet', '--output=json'])).json()).toMatchObject({
+      rollouts: [{ failedCustomers: ['Globex'], succeededCustomers: [] }],
+      releases: [{ hosts: 1, failedHosts: 1 }],
+      failures: [{ recovered: false }],
+    });
+  });
+
   it('counts each licensed customer once, and no unlicensed, revoked, recovered or unrelated failure', async () => {
     const { workspace, passphrase } = vendor;
     await issueWorkspaceLicense(workspace, passphrase, { customer: 'Thief', tier: 'core', days: 9, serial: 'L-9' });

@@ -13,7 +13,7 @@ import { runSigning } from '../run-cli.ts';
 import type { VendorBox } from '../test-vendor.ts';
 import { collectingVendor, reportAfter, storeReport } from './rollout-vendor.ts';
 
-const CUSTOMER = "O'Brien $(exit 1)";
+const CUSTOMER = "O'Brien, $(exit 1)";
 let vendor: VendorBox;
 
 beforeEach(async () => {
@@ -60,11 +60,14 @@ it('retries a webhook until it accepts the notice, repeats no delivery, and neve
   for (let runs = 0; runs < 2; runs++) expect((await advance({}, ...flags)).code).toBe(0);
   expect([received.length, readFileSync(calls, 'utf8')]).toEqual([2, 'called\n']);
   checkOutput(received[1]!);
-  expect(received[1]).toMatchObject({ release: 2, text: expect.stringContaining('halted at 5%') });
+  expect(received[1]).toMatchObject({
+    release: 2,
+    text: expect.stringContaining(`halted at 5%. Failures: "${CUSTOMER}".`),
+  });
 });
 
 it('gives a command the notice as data and no secrets, also after a halt that was not recorded', async () => {
-  expect((await advance({}, '--notify-command', 'exit 3')).stderr).toContain('exit code 3');
+  expect((await advance({}, '--notify-command', 'exit 3')).stderr).toMatch(/exit code 3[^]*Correct the command/);
   expect((await advance({}, '--notify-command', 'sleep 9', '--notify-timeout=50ms')).stderr).toContain(
     'did not finish',
   );
@@ -82,5 +85,6 @@ it('points out an unusable URL without quoting it, and halts all the same', asyn
   const early = await advance({}, '--dry-run', '--notify-webhook-file', 'https://127.0.0.1/s3cret');
   const late = await advance({ HYPERSYNC_NOTIFY_WEBHOOK: 'ftp://127.0.0.1/s3cret' });
   expect([early.code, late.code, isPaused()]).toEqual([78, 69, true]);
+  expect(late.stderr).not.toContain('PROXY');
   expect(early.stderr + late.stderr).not.toContain('s3cret');
 });

@@ -4,7 +4,6 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { parseLicenseKeys, verifyLicense } from '@hypersync/entitlement';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
@@ -15,7 +14,7 @@ import { DAY } from '../../src/tree/tuf-author.ts';
 import { readFacts, writeFacts } from '../../src/workspace.ts';
 import { runSigning } from '../run-cli.ts';
 import { NOW, vendorThat, type VendorBox } from '../test-vendor.ts';
-import { cloneOf, git, GIT_ENV } from './clones.ts';
+import { cloneOf, git, GIT_ENV, PROGRAM } from './clones.ts';
 
 const ISSUE = ['license', 'issue', '--customer', 'Globex', '--tier', 'basic'];
 const RENEW = ['license', 'renew', '--customer', 'Globex'];
@@ -51,10 +50,6 @@ async function expectRefused(copy: VendorBox, code: string, commands: readonly s
 
 const sequences = ({ workspace }: VendorBox): number[] => listLicenses(workspace).map(({ terms }) => terms.sequence);
 
-const MAIN = fileURLToPath(new URL('../../src/main.ts', import.meta.url));
-/** A `hyper-publish` whose clock is the variable NOW, because the toy vendor lives in the future. */
-const PROGRAM = `#!/bin/sh\nexec '${process.execPath}' "--import=data:text/javascript,Date.now=()=>$NOW" '${MAIN}' "$@"`;
-
 it('the jobs of the manual publish, renew and revoke, and commit no secret', { timeout: 120_000 }, async () => {
   const page = readFileSync(new URL('../../../../docs/publishing/ci.md', import.meta.url), 'utf8');
   const [setUp = '', start, ...tasks] = [...page.matchAll(/^```sh\n([^]*?)^```/gm)].map(([, code]) => code);
@@ -77,7 +72,7 @@ it('the jobs of the manual publish, renew and revoke, and commit no secret', { t
   await shell(setUp, workspace.directory);
 
   const runner = mkdtempSync(join(box, 'runner-'));
-  for (const task of tasks) {
+  for (const task of tasks.filter((code) => !code?.includes('fleet advance'))) {
     clock.set(clock.now() + 20 * DAY);
     await shell(`${start}${task}`, runner, { VENDOR_KEYS: readFileSync(join(box, 'vendor-keys.txt'), 'utf8') });
     rmSync(join(runner, 'workspace'), { recursive: true });
@@ -118,7 +113,7 @@ it('a clone that is behind the registry is refused, and recovers without losing 
   await succeed(first, ...ISSUE);
   const clone = cloneOf(first);
   await succeed(vendor, ...REVOKE);
-  await expectRefused(clone, 'HS-1745', [ISSUE, ['publish'], ['publish', '--renew']]);
+  await expectRefused(clone, 'HS-1745', [ISSUE, ['fleet', 'advance'], ['publish'], ['publish', '--renew']]);
   await succeed(clone, 'recover', '--from', vendor.workspace.paths.tree);
   expect(sequences(cloneOf(clone))).toEqual([1, 2]);
   await succeed(clone, 'publish');

@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { openWorkspace } from '../../src/index.ts';
 import type { VendorBox } from '../test-vendor.ts';
 
@@ -27,3 +28,7 @@ export function cloneOf(vendor: VendorBox, ...flags: readonly string[]): VendorB
   cpSync(paths.keys, join(directory, 'keys'), { recursive: true });
   return { ...vendor, workspace: openWorkspace({ directory, clock, env }) };
 }
+
+const MAIN = fileURLToPath(new URL('../../src/main.ts', import.meta.url));
+/** A `hyper-publish` whose clock is the variable NOW, because the toy vendor lives in the future. */
+export const PROGRAM = `#!/bin/sh\nexec '${process.execPath}' "--import=data:text/javascript,Date.now=()=>$NOW" '${MAIN}' "$@"`;
