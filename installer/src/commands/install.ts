@@ -163,10 +163,11 @@ function appliedText(context: Context, tier: TierId, applied: Applied): string {
   }
   const plugins = plan.changes.filter(({ id, action }) => id !== 'runtime' && action !== 'remove').length;
   const test = selfTest === null ? '' : ` Self-test passed in ${selfTest.milliseconds} ms.`;
-  const hasReplaced = rollbackTargets(context)[0]?.id === previous && plan.damage === undefined;
+  const leftQuarantine = plan.withdrawn.some(({ installed, level }) => installed && level === 'quarantine');
+  const hasReplaced = rollbackTargets(context)[0]?.id === previous && !leftQuarantine && plan.damage === undefined;
   const back = hasReplaced ? `\nTo roll back to generation ${previous}: ${suggest(context, 'rollback')}` : '';
   return [
-    `${report.style.green('Installed')} ${tierName(tier)} release ${plan.release}: ${plugins} plugins and the runtime, generation ${generation} in ${settings.root}.${test}`,
+    `${report.style.green('Installed')} ${tierName(tier)} release ${plan.release}: ${plugins} ${plugins === 1 ? 'plugin' : 'plugins'} and the runtime, generation ${generation} in ${settings.root}.${test}`,
     ...choiceLines(context, plan),
     `To see each package's signing key and provenance: ${suggest(context, 'verify')}${back}`,
     onward ?? `To start a demo cluster: ${shellWord(`${settings.root}/bin/hypersync`)} demo`,

@@ -1,9 +1,10 @@
-import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { contentDigest, tierName } from '@hypersync/manifest';
 import type { StoreState, VerifiedGeneration } from '@hypersync/store';
 import { selfTestOrRollBack } from '../activation/apply.ts';
 import type { SelfTestReport } from '../activation/self-test.ts';
 import { anchorOf, checkInterrupted, type Context } from '../context.ts';
+import { rollbackWarnings } from '../diagnosis/after-rollback.ts';
 import { warnIfUnlicensed } from '../diagnosis/saved-license.ts';
 import { activeManifest } from '../installed.ts';
 import { refuseStranding } from '../nodes/stranding.ts';
@@ -60,6 +61,11 @@ export async function rollback(context: Context, to: number | null): Promise<num
             : `this host now stays on release ${release}`;
         report.progress({ event: 'note', message: `note: ${message}` });
       }
+      // The switch has happened, so metadata that cannot be read must not fail the command.
+      const warnings = await rollbackWarnings(context, verified.lock, choice).catch((thrown: unknown) => [
+        errorFrom(thrown).message,
+      ]);
+      for (const message of warnings) report.progress({ event: 'warning', message });
       await warnIfUnlicensed(context, tier);
       report.result(
         {

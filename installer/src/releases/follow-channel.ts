@@ -1,6 +1,6 @@
 /** @file Finds the release for a host that is not pinned, from its channel, its bundle and what it has declined. */
 import { codes, HyperSyncError } from '@hypersync/base';
-import { hasJoined, releaseFor, type Channel, type LockFile } from '@hypersync/manifest';
+import { ancestorsOf, hasJoined, releaseFor, STABLE, type Channel, type LockFile } from '@hypersync/manifest';
 import { findContents, unlessAbsent, type TierReleases } from '@hypersync/trust';
 import { findDeclinedChange } from './declined-rollout.ts';
 import { isBehind } from './direction.ts';
@@ -101,7 +101,11 @@ async function leadsForward(
   bundled: number,
   own: number,
 ): Promise<boolean> {
-  if (situation.start === null || openSteps(situation, own).some(({ install }) => install === bundled)) return true;
+  if (openSteps(situation, own).some(({ install }) => install === bundled)) return true;
+  // A bundle holds the release of `stable` by default, which must not take a host off the line that it has chosen.
+  const isDefault = bundled === releases.index.channels[STABLE]?.release && situation.choice.channel !== STABLE;
+  if (isDefault && !ancestorsOf(situation.lineage, own).has(bundled)) return false;
+  if (situation.start === null) return true;
   const entry = await releases.find(bundled);
   const manifest = entry && (await unlessAbsent(releases.preview?.(entry)));
   return manifest !== null && !(await isBehind(situation, releases, manifest));

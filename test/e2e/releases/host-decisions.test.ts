@@ -144,6 +144,17 @@ test('the hotfix of an old line is behind a newer line, although it has the high
   });
   await carry(world, 'hyper-install', [current], '--channel', 'lts');
   expect(await current.upgrade(...OFFLINE)).toBe(2);
+  await carry(world, 'hyper-install', [old]);
+  expect(await old.upgrade(...OFFLINE)).toBe(3);
+
+  await world.run('keys', 'rotate', '--role', 'plugins', '--revoke', 'plugins-1');
+  await old.upgrade('--channel', 'stable');
+  const { stderr } = await old.run('rollback');
+  expect(stderr).toContain('plugins-1, which the vendor has revoked');
+  expect(await old.ok(...printedCommand(stderr, 'had this release, run:'))).toMatchObject({
+    release: 3,
+    channel: 'lts',
+  });
 });
 
 test('a host that declines a release gets recalls, and the release that corrects only a limit', async () => {

@@ -5,7 +5,7 @@ import type { Workspace } from '../workspace.ts';
 import type { Notifier } from './notifiers.ts';
 import type { OpenRollout } from './release-contents.ts';
 import { isOpenHalt, readLog, updateLog, type Halt } from './rollout-log.ts';
-import { nameList, printable } from './tables.ts';
+import { nameList, printable } from '../licenses/name-text.ts';
 import type { Tally } from './tally.ts';
 
 const REASON = 'halted after failures';

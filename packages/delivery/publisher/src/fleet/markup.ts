@@ -1,4 +1,5 @@
-import { printable, type Cell } from './tables.ts';
+import { printable } from '../licenses/name-text.ts';
+import type { Cell } from './tables.ts';
 
 /** HTML that is safe to insert as it is. Only {@link markup} creates it. */
 export interface Markup {

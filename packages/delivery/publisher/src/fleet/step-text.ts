@@ -1,7 +1,7 @@
 /** @file Words the decisions of `fleet advance`. */
 import { shellWord } from '@hypersync/base';
 import type { AdvancedRollout } from './advance.ts';
-import { nameList } from './tables.ts';
+import { nameList } from '../licenses/name-text.ts';
 
 export interface StepWording {
   readonly dryRun: boolean;

@@ -1,4 +1,5 @@
 /** @file The tables that the terminal and the page both show. */
+import { nameList, printable } from '../licenses/name-text.ts';
 import type { FleetHost, FleetRelease, FleetStatus } from './fleet-status.ts';
 import { customersOf } from './failures.ts';
 
@@ -97,19 +98,6 @@ const sender = (customer: string | null): string => customer ?? '(no license)';
 function counted(rows: readonly (readonly string[])[]): readonly (readonly Cell[])[] {
   const groups = Map.groupBy(rows, (row) => JSON.stringify(row));
   return [...groups.values()].map((same) => [...(same[0] ?? []), same.length]);
-}
-
-/** Replaces the characters with which a name could start a new line or reverse the text around it. */
-export function printable(cell: Cell): string {
-  return String(cell).replaceAll(/[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu, '\uFFFD');
-}
-
-/** Joins the names of customers, and quotes those that could be read as several. */
-export function nameList(names: readonly string[]): string {
-  return names
-    .map(printable)
-    .map((name) => (/[,"]| and /.test(name) ? JSON.stringify(name) : name))
-    .join(', ');
 }
 
 export function fleetText(status: FleetStatus): string {

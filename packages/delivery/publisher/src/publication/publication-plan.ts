@@ -1,5 +1,6 @@
 /** @file The plan of a change, and its text for people. */
 import { STABLE, type TierId } from '@hypersync/manifest';
+import { nameList } from '../licenses/name-text.ts';
 import type { ChannelStatus, NamedRelease } from '../releases/history.ts';
 import { shortName } from './package-names.ts';
 
@@ -72,7 +73,7 @@ function describeChannel(channel: ChannelStatus): string {
   const { rollout } = channel;
   if (rollout === null) return describeRelease(channel);
   const { percent, customers, paused, reason } = rollout;
-  const names = customers.length > 5 ? `${customers.length} named customers` : customers.join(', ');
+  const names = customers.length > 5 ? `${customers.length} named customers` : nameList(customers);
   const reach = [...(percent > 0 || names === '' ? [`${percent} %`] : []), ...(names === '' ? [] : [names])].join(
     ' and ',
   );
