@@ -9,7 +9,7 @@ import { saveLicense } from '../sources/used-licenses.ts';
 import { refuseStranding } from '../nodes/stranding.ts';
 import { lossesIn, makePlan, targetOf, type Plan, type Planned } from '../planning/plan.ts';
 import { planText } from '../planning/plan-text.ts';
-import { isSaved, withChoice } from '../releases/choice.ts';
+import { intactChoice, isSaved, withChoice } from '../releases/choice.ts';
 import { findLock } from '../releases/generation.ts';
 import { declineRelease, readHistory, updateHistory, type Decline } from '../releases/history.ts';
 import { refuseOldCatalog } from '../sources/revocations.ts';
@@ -107,10 +107,13 @@ export async function prepare(context: Context, session: WriteSession, origin: O
 
 /** Activates the selected release together with its choice, and records the outcome in the host's history. */
 async function attempt(context: Context, origin: Origin, activate: () => Promise<Applied>): Promise<Applied> {
+  const channel = intactChoice(context)?.channel;
   const applied = await decliningOnFailure(context, origin, () =>
     withChoice(context, origin.selection.choice, activate),
   );
-  await updateHistory(context);
+  const { changed, previous } = applied;
+  const hasLeft = changed && previous !== null && channel !== undefined && channel !== origin.selection.choice.channel;
+  await updateHistory(context, { channels: hasLeft ? [{ channel, generation: previous }] : [] });
   return applied;
 }
 

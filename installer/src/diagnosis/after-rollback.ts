@@ -1,10 +1,9 @@
 /** @file Says what a rollback has not put back, or has brought back unasked. */
-import type { Channel, LockFile } from '@hypersync/manifest';
+import type { LockFile } from '@hypersync/manifest';
 import { newestCatalog } from '@hypersync/store';
-import { unlessAbsent } from '@hypersync/trust';
 import { anchorOf, type Context } from '../context.ts';
 import type { Choice } from '../releases/choice.ts';
-import { openGenerationCatalog } from '../releases/generation.ts';
+import { readHistory } from '../releases/history.ts';
 import { suggest } from '../suggest.ts';
 import { describeRevokedSigners } from './revoked-signers.ts';
 
@@ -20,22 +19,12 @@ export async function rollbackWarnings(
     fs: context.environment.fs,
   });
   const signers = catalog && describeRevokedSigners(lock, catalog.policy);
-  const channels = choice === null || choice.pin !== null ? [] : await channelsOf(context, lock);
   const warnings = signers === null ? [] : [`${signers}; to get new signatures, run: ${suggest(context, 'upgrade')}`];
-  const [former] = channels;
-  if (choice === null || former === undefined || channels.includes(choice.channel)) return warnings;
+  const former = readHistory(context).channels.find(({ generation }) => generation >= lock.generation)?.channel;
+  if (choice?.pin !== null || former === undefined || former === choice.channel) return warnings;
   const command = suggest(context, 'upgrade', '--channel', former);
   return [
     ...warnings,
-    `this host still follows the channel ${choice.channel}; to follow ${former}, which had this release, run: ${command}`,
+    `this host still follows the channel ${choice.channel}; to follow ${former} again, run: ${command}`,
   ];
-}
-
-/** Lists the channels that offered a generation's release when it was written. */
-async function channelsOf(context: Context, lock: LockFile): Promise<readonly string[]> {
-  const { catalog, files } = await openGenerationCatalog(context, lock);
-  const releases = files.has(`${lock.tier}.releases.json`) ? await unlessAbsent(catalog.releases?.(lock.tier)) : null;
-  const offers = ({ release, rollout }: Channel): boolean =>
-    [release, rollout?.release].includes(lock.manifest.release);
-  return Object.entries(releases?.index.channels ?? {}).flatMap(([name, channel]) => (offers(channel) ? [name] : []));
 }

@@ -1,5 +1,6 @@
 import { releaseLabel, STABLE, tierName } from '@hypersync/manifest';
 import type { Context } from '../context.ts';
+import { intactChoice } from '../releases/choice.ts';
 import { suggest } from '../suggest.ts';
 import type { Change, Plan } from './plan.ts';
 
@@ -57,7 +58,7 @@ export function skippedLines({ skipped }: Plan): readonly string[] {
   ];
 }
 
-/** Says that a host is pinned or follows another channel than the default. */
+/** Says that a host is pinned, changes its channel or follows another one than the default. */
 export function choiceLines(
   context: Context,
   { channel, pinned, release }: Pick<Plan, 'channel' | 'pinned' | 'release'>,
@@ -68,7 +69,8 @@ export function choiceLines(
     return [
       `This host ${stays} on release ${release}. To follow its channel again: ${suggest(context, 'upgrade', '--channel', channel)}`,
     ];
-  return channel === STABLE ? [] : [`This host ${follows} the channel ${channel}.`];
+  const isDefault = channel === STABLE && (intactChoice(context)?.channel ?? STABLE) === STABLE;
+  return isDefault ? [] : [`This host ${follows} the channel ${channel}.`];
 }
 
 /** Indents the vendor's notes, and removes what a terminal would interpret. */

@@ -21,16 +21,24 @@ export interface Decline {
   readonly tier?: string;
 }
 
+/** A channel that the host has left, and the last generation that it had there. */
+interface FormerChannel {
+  readonly channel: string;
+  readonly generation: number;
+}
+
 export interface History {
   readonly declined: readonly Decline[];
   /** The generations that a rollback has left or passed over. */
   readonly abandoned: readonly number[];
+  /** Oldest first. */
+  readonly channels: readonly FormerChannel[];
 }
 
 const FILE = 'history.json';
 /** Enough for more than 100,000 releases. */
 const MAX_BYTES = 16 * 2 ** 20;
-const EMPTY: History = { declined: [], abandoned: [] };
+const EMPTY: History = { declined: [], abandoned: [], channels: [] };
 
 const isHistory = shape.record<History>({
   declined: shape.list(
@@ -42,6 +50,7 @@ const isHistory = shape.record<History>({
     }),
   ),
   abandoned: shape.list(shape.count),
+  channels: shape.list(shape.record<FormerChannel>({ channel: shape.text, generation: shape.count })),
 });
 
 /** Reads the history, and adds the releases that only the choice declines. What is active is never declined. */
@@ -59,6 +68,7 @@ export function readHistory(place: Place): History {
   return {
     declined: declined.filter(({ contents }) => contents === null || contents !== active),
     abandoned: stored.abandoned.filter((id) => id !== current && generations.some((one) => one.id === id)),
+    channels: stored.channels.filter(({ generation }) => generations.some(({ id }) => id <= generation)),
   };
 }
 
@@ -102,9 +112,14 @@ export async function updateHistory(context: Context, added: Partial<History> = 
     .filter(({ contents }) => contents !== null && contents !== active)
     .map((decline) => [`${decline.release} ${decline.contents}`, decline] as const);
   const abandoned = [...new Set([...known.abandoned, ...(added.abandoned ?? [])])];
-  const history = { schemaVersion: 1, kind: 'history', declined: [...new Map(declined).values()], abandoned };
+  const channels = [...known.channels, ...(added.channels ?? [])];
+  const history = { schemaVersion: 1, kind: 'history', declined: [...new Map(declined).values()], abandoned, channels };
   try {
-    if (declined.length + abandoned.length === 0 && environment.fs.stat(`${store.root}/${FILE}`) === null) return;
+    if (
+      declined.length + abandoned.length + channels.length === 0 &&
+      environment.fs.stat(`${store.root}/${FILE}`) === null
+    )
+      return;
     await fileMetadataStore(store.root, environment.fs).write(FILE, shape.encode(history));
   } catch (thrown) {
     report.progress({

@@ -151,7 +151,7 @@ test('the hotfix of an old line is behind a newer line, although it has the high
   await old.upgrade('--channel', 'stable');
   const { stderr } = await old.run('rollback');
   expect(stderr).toContain('plugins-1, which the vendor has revoked');
-  expect(await old.ok(...printedCommand(stderr, 'had this release, run:'))).toMatchObject({
+  expect(await old.ok(...printedCommand(stderr, 'lts again, run:'))).toMatchObject({
     release: 3,
     channel: 'lts',
   });

@@ -27,7 +27,10 @@ test('a hotfix and its recall stay within an older line', async () => {
   ]);
 
   const { warnings } = await world.run('yank', 'raft@1.0.0', '--level', 'warn', '--reason', 'slow', '--use', '2.0.0');
-  expect(warnings).toEqual([expect.stringContaining('The channel lts keeps the yanked raft@1.0.0')]);
+  expect(warnings).toEqual([
+    expect.stringContaining('The channel lts keeps the yanked raft@1.0.0'),
+    expect.stringContaining('lts does not get raft@2.0.0'),
+  ]);
   await world.run('channel', 'set', 'stable', '1', '--drop-fixes');
   await world.run('yank', 'gossip@1.1.1', '--level', 'block', '--reason', 'loses writes');
   expect(await changesIn(world, 'lts')).toBe('gossip@1.1.0');

@@ -46,7 +46,7 @@ export const RELEASE_ERRORS = {
     http: 422,
   },
   'HS-1793': {
-    title: 'Release lacks a fix of the channel',
+    title: 'Release lacks a fix or a required step',
     cause:
       'The channel would lose a version that replaced a recalled one, or its hosts could skip a required release. Nothing was written.',
     hint: 'Add --keep-fixes to promote the release together with the fixes, or --drop-fixes to go on without them.',

@@ -32,11 +32,12 @@ export async function warnIfRefused(
   if (license.revoked) {
     context.console.warning(`${refused} the license is revoked.`);
   } else if (hasRevokedKey(license, readKeys(workspace))) {
-    const successor = successorsOf(license, listLicenses(workspace)).at(-1)?.terms.serial;
-    const advice =
-      successor === undefined
-        ? reissueAdvice(license)
-        : `Export its successor: hyper-publish license export ${successor}`;
+    const newest = successorsOf(license, listLicenses(workspace)).at(-1) ?? license;
+    const superseded = newest === license ? '' : `It is superseded by ${newest.terms.serial}. `;
+    const remedy = hasRevokedKey(newest, readKeys(workspace))
+      ? reissueAdvice(newest)
+      : `Export its successor: hyper-publish license export ${newest.terms.serial}`;
+    const advice = superseded + remedy;
     context.console.warning(`${refused} its key ${license.key} is revoked. ${advice}`);
   }
 }

@@ -1,5 +1,5 @@
 /** @file The tables that the terminal and the page both show. */
-import { nameList, printable } from '../licenses/name-text.ts';
+import { printable } from '../licenses/name-text.ts';
 import type { FleetHost, FleetRelease, FleetStatus } from './fleet-status.ts';
 import { customersOf } from './failures.ts';
 

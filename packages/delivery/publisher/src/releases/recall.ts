@@ -58,21 +58,22 @@ function hasLowerVersion(state: CatalogState, release: number, { name, version }
   return compareVersions(versionIn(requireRelease(state, release), name) ?? version, version) < 0;
 }
 
-/** Names the channels that had the yanked version, and whose lines lack the patch that the yank recommends. */
+/** Names the channels that had the yanked version, and whose lines lack the one that the yank recommends. */
 function unusedAdvice(before: CatalogState, after: CatalogState, { entry }: PublishedArtifact): readonly string[] {
   const { name } = entry;
   const version = after.yanked.find((yank) => yank.package === name && yank.version === entry.version)?.replacement;
-  if (version == null || sharedNumbers(version, entry.version) < 2) return [];
+  if (version == null) return [];
   const id = shortId({ name, version });
+  const remedy = (channel: string): string =>
+    sharedNumbers(version, entry.version) === 2
+      ? `To add it, run:\n  hyper-publish publish ${id} --channel ${channel}`
+      : 'Build the fix for that line, and publish it by name.';
   return Object.entries(before.channels ?? {})
     .filter(([, { release }]) => versionIn(requireRelease(before, release), name) === entry.version)
     .filter(([channel, { release }]) =>
       hasLowerVersion(after, after.channels?.[channel]?.release ?? release, { name, version }),
     )
-    .map(
-      ([channel]) =>
-        `${channel} does not get ${id}, which is not in its line. To add it, run:\n  hyper-publish publish ${id} --channel ${channel}`,
-    );
+    .map(([channel]) => `${channel} does not get ${id}, which is not in its line. ${remedy(channel)}`);
 }
 
 /** A step keeps its version while a channel has a higher one, which may need hosts to have run it. */

@@ -67,9 +67,9 @@ export function guardFixes(draft: Draft, move: Move): { readonly draft: Draft; r
   const open = losses.filter(({ id, needsConsent }) => needsConsent && !accepted.includes(id)).map(({ id }) => id);
   if (open.length === 0 || move.hasConsent)
     return { draft: withWarning(draft, `${message}\n  ${advice}`), accepted: [...accepted, ...open] };
-  const otherBase = `To keep them, publish with --from ${steps.at(-1)?.step ?? current.number}, and name only versions that have the fixes.`;
+  const otherBase = `Otherwise, publish with --from ${steps.at(-1)?.step ?? current.number}, and name only versions that have the fixes.`;
   const keeping = move.isNew === true ? otherBase : advice;
-  throw new HyperSyncError(codes.fixDropped, message, { hint: `To go on without them, add --drop-fixes. ${keeping}` });
+  throw new HyperSyncError(codes.fixDropped, message, { hint: `To go on anyway, add --drop-fixes. ${keeping}` });
 }
 
 /** Returns the command that makes the move together with the channel's fixes. It also works after the move. */
