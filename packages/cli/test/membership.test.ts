@@ -1,9 +1,10 @@
 // @module-tag slow
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { IS_LONG, IS_STRICT } from '../../../test/strict.ts';
 import { hostWith } from '../../runtime/api/test/running.ts';
+import { CatchUp } from '../../runtime/host/src/lifecycle/catch-up.ts';
 import { Workspace } from './served-nodes.ts';
 
 const addCommandsIn = (text: string): readonly string[] => text.match(/hypersync members add.*/g) ?? [];
@@ -42,6 +43,25 @@ it.each(CRASH_TOLERANT)(
   },
   90_000,
 );
+
+it('a crdt member that is still switching epochs does not count as lost', { timeout: 90_000 }, async () => {
+  const { receive } = CatchUp.prototype;
+  let firstDigest = '';
+  let switchedAt: number | undefined;
+  // Between two epochs, b has stopped one mechanism and has not announced the next.
+  using _ = vi.spyOn(CatchUp.prototype, 'receive').mockImplementation(function (this: CatchUp, from, message) {
+    const isAnnouncement = from === 'b' && message.t === 'at';
+    if (isAnnouncement && message.epoch === 1) firstDigest = message.digest;
+    if (!isAnnouncement || message.epoch !== 2) return receive.call(this, from, message);
+    switchedAt ??= performance.now() + 1500;
+    if (performance.now() >= switchedAt) return receive.call(this, from, message);
+    receive.call(this, from, { t: 'at', epoch: 1, digest: firstDigest, runs: false });
+    setTimeout(() => receive.call(this, from, message), switchedAt - performance.now() + 10);
+  });
+  const { space } = await startedCluster(['a', 'b', 'c'], 'crdt');
+  await space.succeed(space.on('c'), 'members remove a');
+  expect(await space.run(space.on('c'), 'members remove b')).toMatchObject({ code: 0 });
+});
 
 it('a single gossip node accepts a broadcast, which has an empty key', { tags: ['slow'] }, async () => {
   const { space } = await startedCluster(['a'], 'gossip');

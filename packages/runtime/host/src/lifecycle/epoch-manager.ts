@@ -284,7 +284,10 @@ export class EpochManager {
       reports: this.#reports,
       migration: this.#events.peerMessage,
       call: this.#events.peerCall,
-      epochAnnounced: () => this.#dropPreviousSoon(),
+      epochAnnounced: () => {
+        this.#dropPreviousSoon();
+        this.#events.notifier.notify();
+      },
     });
   }
 

@@ -81,6 +81,8 @@ const TIMEOUT_MS = 30_000;
 const RETRY_MS = 100;
 /** How long to wait for a scheduled epoch that has begun elsewhere to begin on this node. */
 const RENEWAL_MS = 5_000;
+/** How long a plan waits for members that answer but have not entered the current epoch yet. */
+const ENTERING_MS = 5_000;
 /** How long the coordinator waits for new members to fetch the state, so that they serve when it reports success. */
 const NEWCOMER_MS = 10_000;
 
@@ -262,6 +264,10 @@ export class Migration {
   ): Promise<MigrationPlan> {
     const current = member.genesis.epoch;
     const results = new Map(await this.#exchange.askAll(requested, current, until));
+    // A member that is still entering this epoch has stopped its previous mechanism, but has lost no writes.
+    const isEntering = (id: NodeId): boolean => results.get(id)?.kind === 'ready' && !this.#deps.isWithoutData(id);
+    if (needsAllToSeal(member.descriptor))
+      await this.#until(() => !this.behind.some(isEntering), Math.min(ENTERING_MS, (until - performance.now()) / 2));
     const to = this.#deps.identify(current, requested);
     for (const { id } of current.members) {
       // A member whose mechanism is stopped or ignored cannot contribute its writes, even if its host answers.
