@@ -284,10 +284,8 @@ export class EpochManager {
       reports: this.#reports,
       migration: this.#events.peerMessage,
       call: this.#events.peerCall,
-      epochAnnounced: () => {
-        this.#dropPreviousSoon();
-        this.#events.notifier.notify();
-      },
+      epochAnnounced: () => this.#dropPreviousSoon(),
+      notifier: this.#events.notifier,
     });
   }
 

@@ -6,6 +6,7 @@ import { decodePeerMessage, isProgressMessage, PEER_CHANNEL, type MigrationMessa
 import { isTransferMessage, type TransferMessage } from '../epoch/transfer-messages.ts';
 import type { HealthMonitor } from '../health/health-monitor.ts';
 import type { Identity } from '../identity/identity.ts';
+import type { ChangeNotifier } from '../primitives/notifier.ts';
 import { GRACE_MS, type CatchUp } from './catch-up.ts';
 import type { EpochReports } from './epoch-reports.ts';
 
@@ -27,6 +28,8 @@ export interface PeerRoutes {
   readonly transfer: (from: NodeId, message: TransferMessage) => void;
   /** Called after a peer has announced which epoch it is in. */
   readonly epochAnnounced: () => void;
+  /** Wakes whoever waits for a peer to enter an epoch. */
+  readonly notifier: ChangeNotifier;
 }
 
 /**
@@ -117,6 +120,7 @@ export class PeerRouter {
     if (message.t !== 'at') return;
     this.#setRunning(from, message.runs);
     epochAnnounced();
+    this.#routes.notifier.notify();
   }
 
   #setRunning(peer: NodeId, isRunning: boolean): void {
