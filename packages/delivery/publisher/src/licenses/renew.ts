@@ -95,7 +95,7 @@ function findRepeated(job: Job, license: IssuedLicense, term: number): IssuedLic
 
 /** Signs the terms of a license with the current key, under a new serial number. */
 async function reissue({ workspace, keyring, add, request }: Job, old: IssuedLicense): Promise<Renewal> {
-  // Whoever can write to the ledger must not be able to choose the terms that are signed.
+  // Write access to the license records must not be enough to choose the terms that are signed.
   await recoverToken(workspace, keyring, old);
   const { serial, expires, sequence, trial } = old.terms;
   const grant = { ...old.terms, serial: request.serial ?? randomSerial() };

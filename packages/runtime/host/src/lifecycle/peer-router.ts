@@ -28,7 +28,7 @@ export interface PeerRoutes {
   readonly transfer: (from: NodeId, message: TransferMessage) => void;
   /** Called after a peer has announced which epoch it is in. */
   readonly epochAnnounced: () => void;
-  /** Wakes whoever waits for a peer to enter an epoch. */
+  /** Notifies the callers that wait for a peer to enter an epoch. */
   readonly notifier: ChangeNotifier;
 }
 
