@@ -73,16 +73,21 @@ async function runInInstallation(request: InstallationRequest, context: Context)
   if (SWITCHING.has(request.command) && context.environment.fs.stat(`${context.store.root}/updaters`) !== null)
     (await import('./updater/journal.ts')).refuseDuringUpgrade(context);
   if (MENDING.has(request.command)) await mendInstallation(context);
+  let hasSucceeded = false;
   try {
-    return await dispatch(request, context);
+    const exitCode = await dispatch(request, context);
+    hasSucceeded = exitCode === 0;
+    return exitCode;
   } catch (thrown) {
     const chosen =
       request.command === 'verify' ? request.generation : request.command === 'rollback' ? request.to : null;
     throw withCompleteHint(context, withRepairHint(context, thrown, chosen === null ? null : Number(chosen)));
   } finally {
     // A failed command may have switched generations too, or have recovered from one that was interrupted.
-    if (MENDING.has(request.command) && hasServices(context))
-      await (await import('./services/follow.ts')).followActiveGeneration(context);
+    if (MENDING.has(request.command) && hasServices(context)) {
+      const { followActiveGeneration } = await import('./services/follow.ts');
+      await followActiveGeneration(context, hasSucceeded && SWITCHING.has(request.command));
+    }
   }
 }
 

@@ -26,18 +26,22 @@ export function followGeneration(context: Context, generation: number | null, wa
   return store.write('services', (session) => follow(session.state.current), { waitMs });
 }
 
-/** Runs after a command that may have switched generations. Its result has been reported, so this only warns. */
-export async function followActiveGeneration(context: Context): Promise<void> {
+/**
+ * Runs after a command that may have switched generations. Its result has been reported, so this only warns.
+ * @param mustFinish Waits for a process that has taken the lock since, because the caller may restart a node next.
+ */
+export async function followActiveGeneration(context: Context, mustFinish: boolean): Promise<void> {
   const { store, settings, report } = context;
+  const waitMs = Math.max(settings.waitMs, mustFinish ? LOCK_WAIT_MS : 0);
   try {
     const { current } = store.state();
     if (current === null || hasUnitsOf(context, current)) return;
-    if (!(await followGeneration(context, null, settings.waitMs))) return;
+    if (!(await followGeneration(context, null, waitMs))) return;
     report.progress({ event: 'note', message: 'Updated the systemd units. A service uses them from its next start.' });
   } catch (thrown) {
     const { code, message } = errorFrom(thrown);
     // The command that holds the lock does the same when it ends.
-    if (code === codes.installationLocked) return;
+    if (code === codes.installationLocked && !mustFinish) return;
     report.progress({
       event: 'warning',
       message: `the systemd units are not those of the active generation. ${message} To update them, run: sudo ${suggest(context, 'services', 'install')}`,

@@ -11,10 +11,9 @@ import { isSystemdRunning, runSystemdProgram } from '../services/systemd.ts';
  * @throws HS-1661.
  */
 export async function ensureUnits(context: Context, generation: number | null = null): Promise<void> {
-  if (!hasServices(context)) return;
   const { root } = context.store;
-  const target = generation ?? context.store.state().current;
-  if (target === null || hasUnitsOf(context, target)) return;
+  const target = lackingUnits(context, generation);
+  if (target === null) return;
   context.report.progress({ event: 'note', message: `Installing the units of generation ${target}.` });
   if (!isSystemdRunning(context)) {
     await followGeneration(context, generation, LOCK_WAIT_MS);
@@ -26,4 +25,11 @@ export async function ensureUnits(context: Context, generation: number | null = 
   const command = [`${root}/bin/hyper-install`, 'services', 'install', '--root', root];
   const follow = ['--follow', String(generation ?? 'active')];
   await runSystemdProgram(context, 'systemd-run', ...unit, ...options, '/bin/sh', ...command, ...follow);
+}
+
+/** Returns a generation, by default the active one, if its units have yet to be installed. Otherwise returns null. */
+export function lackingUnits(context: Context, generation: number | null = null): number | null {
+  if (!hasServices(context)) return null;
+  const target = generation ?? context.store.state().current;
+  return target === null || hasUnitsOf(context, target) ? null : target;
 }

@@ -3,7 +3,7 @@ import { errorFrom } from '@hypersync/base';
 import type { Context } from '../context.ts';
 import { withRefreshedCatalog } from '../maintenance/refresh.ts';
 import { upgradingUpdater } from './journal.ts';
-import { ensureUnits } from './units.ts';
+import { ensureUnits, lackingUnits } from './units.ts';
 
 const UNITS_INTERVAL_MS = 3000;
 const RETRY_MS = 60_000;
@@ -115,7 +115,9 @@ export class Upkeep {
 
 async function correctUnits(context: Context): Promise<void> {
   // The updater of another node may have installed the units of a generation that it is about to activate.
-  if (upgradingUpdater(context) === null) await ensureUnits(context);
+  if (upgradingUpdater(context) !== null || lackingUnits(context) === null) return;
+  // A command installs the units when it ends. Queueing behind it would take the lock from the operator's next one.
+  if (!context.store.isLocked()) await ensureUnits(context);
 }
 
 /** Stores the vendor's newest metadata in the installation, where running nodes look for recalls. */

@@ -89,6 +89,8 @@ export interface Store {
   use(generation: number): () => void;
   /** Checks whether the root holds an installation, even a damaged or unfinished one. */
   isInstallation(): boolean;
+  /** Checks whether a command holds the installation lock. The check itself holds it for a moment. */
+  isLocked(): boolean;
   /** Returns the Node.js that the launchers use, or null if they are damaged or that binary is gone. */
   launcherNode(): LauncherNode | null;
   /** Returns the name of the installer that `bin/hyper-install` starts, or null. It is cheap enough to poll. */
@@ -187,6 +189,7 @@ export function openStore(options: StoreOptions): Store {
       throw new HyperSyncError(codes.installationLocked, `Generation ${generation} in ${root} is being removed.`);
     },
     isInstallation: () => isInstallation(fs, layout),
+    isLocked: () => isRunning(fs, layout, locks),
     launcherNode: () => launcherNode(fs, layout),
     launchedInstaller: () => launchedInstaller(fs, layout),
     installers: () => keptInstallers(fs, layout),
