@@ -1,3 +1,4 @@
+import { readFileSync, writeFileSync } from 'node:fs';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { NodeHost, type Served } from './harness/nodes.ts';
@@ -68,4 +69,14 @@ describe('a host that has learned of a quarantine', () => {
     const read = await host.hypersync('read', 'color', '--config', configurations[2]!);
     expect(read.stdout).toContain('blue');
   });
+});
+
+it('refuses a migration to a mechanism that was uninstalled after the nodes had started', async () => {
+  await vendor.publish('tiers', 'export');
+  const mapping = vendor.path('vendor/manifests/tier-mapping.json');
+  writeFileSync(mapping, readFileSync(mapping, 'utf8').replace(/("id": "quorum".*)"basic"/, '$1"qm-imperium"'));
+  await vendor.publish('publish');
+  expect(await install('--tier', 'pro', '--yes')).toMatchObject({ code: 0 });
+  const { json } = await command('migrate', 'start', '--to', 'quorum', '--allow-weaker');
+  expect(json.error.message).toContain('has no plugin for quorum, so the node could not restart');
 });

@@ -18,9 +18,9 @@ function requireTier({ catalog, host: { tier, manifest } }: ApiContext, id: stri
   if (tierCovers(tier, firstTier)) return;
   throw new HyperSyncError(
     codes.mechanismNotInTier,
-    `The installed tier, ${tierName(tier)}, does not include ${title}. When this runtime was built, it required the ${tierName(firstTier)} tier.`,
+    `This node was started with the tier ${tierName(tier)}, which does not include ${title}. When this runtime was built, it required the ${tierName(firstTier)} tier.`,
     {
-      hint: `Run hyper-install --tier "${tierName(firstTier)}" with a license for that tier.`,
+      hint: `On each host that lacks it, run hyper-install --tier "${tierName(firstTier)}" with a license for that tier. Then restart the nodes one at a time.`,
       details: { mechanism: id, tier: firstTier, installed: tier },
     },
   );

@@ -161,7 +161,7 @@ function advice({ desired, installed, running }: States, style: Style): readonly
 function restartAdvice({ generation, mechanisms }: Installed, running: Running): string {
   const { id } = running.mechanism;
   if (!Object.hasOwn(mechanisms, id))
-    return `Do not restart it: generation ${generation} has no ${id}, so it could not start again. First run hyper-install rollback --to ${running.generation}, or install a release with ${id}.`;
+    return `Do not restart it: generation ${generation} has no ${id}, so it could not start again. First run hyper-install rollback --to ${running.generation}, install a release with ${id}, or migrate to an installed mechanism.`;
   if (isInProgress(running.upgrade)) return `Leave generation ${generation} to the upgrade in progress.`;
   if (!hasUpdaters(running)) return `Restart it to run generation ${generation}.`;
   return `Generation ${generation} is installed. Run hypersync upgrade, which restarts members one at a time and rolls back a failure.`;

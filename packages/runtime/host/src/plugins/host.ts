@@ -37,10 +37,17 @@ export interface Host {
   readonly limits: NodeLimits;
   /** The vendor's recalls as this host knows them, including those that it learns of while the process runs. */
   readonly quarantines?: Quarantines;
+  /** Reads which generation a restart would open, without verifying it. Returns null if it is damaged. */
+  activeGeneration?(): ActiveGeneration | null;
   /** Releases the generation so that `hyper-install gc` may remove it. Running clusters are not affected. */
   close(): void;
   /** The verified code of the sandbox. */
   readonly parts: SandboxCode;
+}
+
+interface ActiveGeneration {
+  readonly id: number;
+  readonly mechanisms: readonly string[];
 }
 
 /** A summary of an installed mechanism plugin. */
@@ -90,11 +97,18 @@ export async function openHost(options: {
     get limits() {
       return license.limits();
     },
+    activeGeneration: () => readActiveGeneration(root),
     close: () => {
       license.stop();
       unpin();
     },
   };
+}
+
+function readActiveGeneration(root: string): ActiveGeneration | null {
+  const { generations } = openStore({ root, fs: nodeFileSystem, clock: systemClock }).state();
+  const lock = generations.find(({ current }) => current)?.lock ?? null;
+  return lock && { id: lock.generation, mechanisms: Object.keys(lock.plugins) };
 }
 
 /**

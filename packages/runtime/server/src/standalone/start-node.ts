@@ -32,6 +32,7 @@ import { listenersOf, nodeOptions, openTraces, type Variables } from './options.
 import { openSecurity } from './own-settings.ts';
 import { pendingSelection, type PendingSelection } from './pending-selection.ts';
 import { logQuarantines } from './quarantine-log.ts';
+import { keepRestartable } from './restartable.ts';
 import { joinUpgrades, openUpdaterLink } from './upgrades.ts';
 
 /**
@@ -131,6 +132,7 @@ export async function startStandaloneNode(
   });
   node = opened.adopt(await created.start().catch(link.failStart), (started) => started.stop());
 
+  opened.defer(keepRestartable(host, node));
   const services = opened.use(new OptionalServices(node, configuration, { host, dataDir, api, audit, log }));
   await security.attach(node, services);
   services.requireStarted();
