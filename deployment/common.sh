@@ -194,6 +194,14 @@ is_current() {
   [ -n "$started" ] && [ "$(date -d "$started" +%s)" -gt "$switched" ]
 }
 
+# Fails if the saved license is revoked or does not cover the tier. A node that was stopped could not start again.
+require_license() {
+  [ -n "$(local_units)" ] || return 0
+  hyper_install status --root "$root" >/dev/null 2>&1 || [ "$?" != 77 ] ||
+    die 77 "no node was restarted, because none could start with the saved license." \
+      "save a valid one with 'hyper-install license FILE --root $root', and restart the nodes one at a time"
+}
+
 # Rolling restart of the nodes that are stopped or run an older generation. Waits for each node to become ready.
 restart_nodes() {
   for unit in $(local_units); do

@@ -24,7 +24,8 @@ an older configuration, restore it with: tar -xzf BACKUP -C CONFIG-DIR
   --cloud DIR       target the cluster of the OpenTofu module in DIR, such as deployment/cloud/aws
   --dry-run         list the generations and exit
 
-Exit codes are those of hyper-install: 0 done, 64 usage, 75 locked, 78 no such generation, 80 trust failure, 81 yanked.
+Exit codes are those of hyper-install: 0 done, 64 usage, 75 locked, 77 the nodes need a license,
+78 no such generation, 80 trust failure, 81 yanked.
 TEXT
 }
 
@@ -49,5 +50,6 @@ if [ -n "$to" ]; then
 else
   hyper_install rollback --root "$root"
 fi
+require_license
 restart_nodes
 say "rolled back and validated; configuration backups are in $root/config-backups"

@@ -17,7 +17,7 @@ export async function verifyWithAdvice(token: string, keys: LicenseKeySet): Prom
   } catch (thrown) {
     const isRevoked = isHyperSyncError(thrown) && thrown.code === codes.licenseRevoked;
     if (!isRevoked || signedLicense(token, keys)?.trial !== true) throw thrown;
-    const hint = `Running nodes are not affected. ${AFTER_TRIAL}`;
+    const hint = `Running nodes keep running, but cannot start again with this license. ${AFTER_TRIAL}`;
     throw new HyperSyncError(thrown.code, thrown.message, { hint, details: thrown.details });
   }
 }
