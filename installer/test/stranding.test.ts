@@ -157,3 +157,12 @@ it('refuses a tier for fewer nodes than a cluster has', async () => {
   expect((await host.run('--tier', 'core', '--yes')).stderr).toMatch(/HS-1652.*4 members, but the limit would be 3/s);
   expect(host.current).toBe('generations/1');
 });
+
+it('mentions the running nodes after a change of tier, and suggests no rollback that would strand them', async () => {
+  const host = await licensedHost(1);
+  host.overrides = { nodeUptimes: async () => [1000] };
+  const basic = writeSecret(await host.vendor.license('basic', { serial: 'L-0002', sequence: 3 }));
+  const { stdout } = await host.run('--tier', 'basic', '--license', basic, '--yes');
+  expect(stdout).toContain('from their next start');
+  expect(stdout).not.toContain('rollback');
+});

@@ -1,5 +1,5 @@
 import { codes, HyperSyncError, shellWord } from '@hypersync/base';
-import { parseTier, tierName, type TierId } from '@hypersync/manifest';
+import { parseTier, tierCovers, tierName, type TierId } from '@hypersync/manifest';
 import { apply, type Applied } from '../activation/apply.ts';
 import type { Wanted } from '../command-line/request.ts';
 import { notePending, type Context } from '../context.ts';
@@ -142,7 +142,7 @@ async function applyTier(
         pinned,
         ...(target !== undefined && { target }),
       },
-      appliedText(context, tier, applied),
+      await appliedText(context, origin, applied),
     );
     return 0;
   } finally {
@@ -150,8 +150,9 @@ async function applyTier(
   }
 }
 
-function appliedText(context: Context, tier: TierId, applied: Applied): string {
+async function appliedText(context: Context, origin: Origin, applied: Applied): Promise<string> {
   const { report, settings } = context;
+  const { tier } = origin.manifest.manifest;
   const { plan, changed, generation, previous, selfTest } = applied;
   const onward =
     plan.target &&
@@ -164,14 +165,24 @@ function appliedText(context: Context, tier: TierId, applied: Applied): string {
   const plugins = plan.changes.filter(({ id, action }) => id !== 'runtime' && action !== 'remove').length;
   const test = selfTest === null ? '' : ` Self-test passed in ${selfTest.milliseconds} ms.`;
   const leftQuarantine = plan.withdrawn.some(({ installed, level }) => installed && level === 'quarantine');
-  const hasReplaced = rollbackTargets(context)[0]?.id === previous && !leftQuarantine && plan.damage === undefined;
-  const back = hasReplaced ? `\nTo roll back to generation ${previous}: ${suggest(context, 'rollback')}` : '';
+  const [earlier] = rollbackTargets(context);
+  const hasReplaced = earlier?.id === previous && !leftQuarantine && plan.damage === undefined;
+  const canReturn =
+    hasReplaced && (origin.license === null || tierCovers(parseTier(origin.license.tier), earlier.lock.tier));
+  const back = canReturn ? `\nTo roll back to generation ${previous}: ${suggest(context, 'rollback')}` : '';
   return [
     `${report.style.green('Installed')} ${tierName(tier)} release ${plan.release}: ${plugins} ${plugins === 1 ? 'plugin' : 'plugins'} and the runtime, generation ${generation} in ${settings.root}.${test}`,
     ...choiceLines(context, plan),
     `To see each package's signing key and provenance: ${suggest(context, 'verify')}${back}`,
-    onward ?? `To start a demo cluster: ${shellWord(`${settings.root}/bin/hypersync`)} demo`,
+    onward ?? (await nextStep(context, previous)),
   ].join('\n');
+}
+
+async function nextStep({ environment, settings, store }: Context, previous: number | null): Promise<string> {
+  const uptimes = previous === null ? [] : ((await environment.nodeUptimes?.(store.root)) ?? []);
+  return uptimes.length > 0
+    ? 'The running nodes of this host use this generation from their next start.'
+    : `To start a demo cluster: ${shellWord(`${settings.root}/bin/hypersync`)} demo`;
 }
 
 function wantedTier({ settings }: Context): TierId {

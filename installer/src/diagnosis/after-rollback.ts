@@ -22,7 +22,8 @@ export async function rollbackWarnings(
   const warnings = signers === null ? [] : [`${signers}; to get new signatures, run: ${suggest(context, 'upgrade')}`];
   const former = readHistory(context).channels.find(({ generation }) => generation >= lock.generation)?.channel;
   if (choice?.pin !== null || former === undefined || former === choice.channel) return warnings;
-  const command = suggest(context, 'upgrade', '--channel', former);
+  // Naming only the channel would ask for its release, which may be the one that the host has just left.
+  const command = suggest(context, 'upgrade', '--release', lock.manifest.release, '--channel', former);
   return [
     ...warnings,
     `this host still follows the channel ${choice.channel}; to follow ${former} again, run: ${command}`,

@@ -28,7 +28,7 @@ import { explainDecline, findDecline, followChannel, heedsDeclines, noChannel, t
 import { contentsOf, findLock, findReleaseName, openGenerationCatalog, wasStable } from './generation.ts';
 import { readHistory, withoutContents, type Decline } from './history.ts';
 import type { SelectionRequest, Situation } from './situation.ts';
-import { findNextStep, openSteps, stepRefusal } from './steps.ts';
+import { describeRecall, findNextStep, openSteps, recalledStep, stepRefusal } from './steps.ts';
 
 export interface Selection {
   readonly manifest: VerifiedTierManifest;
@@ -160,6 +160,8 @@ async function withIndex(situation: Situation, releases: TierReleases): Promise<
   if (step !== null) {
     if (!isInstallable(releases, step))
       throw unavailableStep(problemWith(step, step.number, tier), step.number, entry.number);
+    const recall = await describeRecall(situation, releases, step);
+    if (recall !== null) throw recalledStep(recall, step, entry);
     if (pinned !== null || bundled !== null) throw stepRefusal(situation, step, entry);
     return { ...listed(releases, step, await manifestOf(situation, releases, step), warnings), target: entry };
   }

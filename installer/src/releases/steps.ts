@@ -93,6 +93,18 @@ export async function describeRecall(
   return recalled === undefined ? null : `release ${step.number} has the recalled ${recalled.name} ${recalled.version}`;
 }
 
+/** Returns the error for a release beyond a step that {@link describeRecall} objects to. */
+export function recalledStep(recall: string, step: ReleaseEntry, target: ReleaseEntry): HyperSyncError {
+  return new HyperSyncError(
+    codes.stepRequired,
+    `Release ${releaseLabel(target)} waits until the vendor corrects a required step: ${recall}.`,
+    {
+      hint: `Stay on the installed release, and ask the vendor for a corrected release ${step.number}.`,
+      details: { step: step.number, target: target.number },
+    },
+  );
+}
+
 /** Returns the error for a named release or a bundle that would skip a step. */
 export function stepRefusal(situation: Situation, step: ReleaseEntry, target: ReleaseEntry): HyperSyncError {
   const { bundled, tier, wanted } = situation;

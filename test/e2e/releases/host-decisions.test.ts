@@ -195,3 +195,27 @@ test('a host that has rolled back the release of a rollout gets the hotfix for t
   await world.release('raft', '1.0.1', 'raft');
   expect([await host.upgrade(), await host.upgrade(), await host.versionOf(RAFT)]).toEqual([3, 3, '1.0.1']);
 });
+
+test('returning to the former channel after a rollback does not install the release again', async () => {
+  await using world = await World.create();
+  const host = await world.installed();
+  await world.release('gossip', '2.0.0');
+  await world.run('channel', 'set', 'beta', '2');
+  await host.upgrade('--channel', 'beta');
+  const command = printedCommand((await host.run('rollback')).stderr, 'stable again, run:');
+  expect(await host.ok(...command)).toMatchObject({ release: 1, channel: 'stable', pinned: false });
+  expect(await host.upgrade()).toBe(1);
+});
+
+test('a host waits before a required step with a recalled package, also if it names a release or a tier', async () => {
+  await using world = await World.create();
+  const host = await world.installed();
+  await world.release('gossip', '2.0.0', '--required');
+  await world.release('gossip', '3.0.0');
+  await world.run('yank', 'gossip@2.0.0', '--level', 'block', '--reason', 'loses writes');
+  expect(await host.upgrade()).toBe(1);
+  const refusal = { code: 78, stderr: expect.stringContaining('waits until the vendor corrects a required step') };
+  expect(await host.run('upgrade', '--release', '3', '--yes')).toMatchObject(refusal);
+  const license = await world.license('Globex');
+  expect(await host.run('--tier', 'basic', '--license', license, '--yes')).toMatchObject(refusal);
+});

@@ -91,15 +91,15 @@ function voidsStep(state: CatalogState, { channel, release }: Pointer, { entry }
 function unreplaced(state: CatalogState, { entry }: PublishedArtifact): readonly string[] {
   if (yankLevel(state, entry.name, entry.version) === 0) return [];
   const hasIt = (number: number): boolean => versionIn(requireRelease(state, number), entry.name) === entry.version;
-  const advice = (flag: string): string =>
-    `keeps the yanked ${shortId(entry)}, because its line has no replacement. Publish a fix by name with ${flag}.`;
+  const advice = (flag: string, lacking: string): string =>
+    `keeps the yanked ${shortId(entry)}, because its line has no ${lacking}. Publish a fix by name with ${flag}.`;
   const channels = Object.entries(state.channels ?? {}).filter(([, channel]) => releasesOf(channel).some(hasIt));
   const steps = lineageOf(state).steps.filter(({ install }) => hasIt(install));
   return [
-    ...channels.map(([name]) => `The channel ${name} ${advice(`--channel ${name}`)}`),
+    ...channels.map(([name]) => `The channel ${name} ${advice(`--channel ${name}`, 'replacement')}`),
     ...steps.map(
       ({ install }) =>
-        `The required release ${releaseLabel(requireRelease(state, install))} ${advice(`--from ${install}`)}`,
+        `The required release ${releaseLabel(requireRelease(state, install))} ${advice(`--from ${install}`, 'later version')}`,
     ),
   ];
 }
