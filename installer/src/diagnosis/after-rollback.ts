@@ -26,6 +26,6 @@ export async function rollbackWarnings(
   const command = suggest(context, 'upgrade', '--release', lock.manifest.release, '--channel', former);
   return [
     ...warnings,
-    `this host still follows the channel ${choice.channel}; to follow ${former} again, run: ${command}`,
+    `this host still follows the channel ${choice.channel}; to follow ${former} again (with --offline BUNDLE if there is no network), run: ${command}`,
   ];
 }

@@ -169,6 +169,10 @@ async function withIndex(situation: Situation, releases: TierReleases): Promise<
     bundled !== null && bundled !== entry.number
       ? [`the bundle holds release ${bundled}, which is not installed; to install it, pass --release ${bundled}`]
       : [];
+  const isInstalled = lock?.tier === tier && lock.manifest.release === entry.number;
+  // Any bundle serves a host that names its own release only to change its channel.
+  if (isInstalled && unused.length > 0 && wanted.release !== undefined && wanted.channel !== undefined)
+    return stay(situation, releases, lock, warnings);
   const manifest = await manifestOf(situation, releases, entry);
   return { ...listed(releases, entry, manifest, [...warnings, ...unused]), isHeld: course.isHeld === true };
 }

@@ -151,7 +151,7 @@ test('the hotfix of an old line is behind a newer line, although it has the high
   await old.upgrade('--channel', 'stable');
   const { stderr } = await old.run('rollback');
   expect(stderr).toContain('plugins-1, which the vendor has revoked');
-  expect(await old.ok(...printedCommand(stderr, 'lts again, run:'))).toMatchObject({
+  expect(await old.ok(...printedCommand(stderr, 'no network), run:'))).toMatchObject({
     release: 3,
     channel: 'lts',
   });
@@ -196,15 +196,16 @@ test('a host that has rolled back the release of a rollout gets the hotfix for t
   expect([await host.upgrade(), await host.upgrade(), await host.versionOf(RAFT)]).toEqual([3, 3, '1.0.1']);
 });
 
-test('returning to the former channel after a rollback does not install the release again', async () => {
+test.each([[[]], [OFFLINE]])('returning to the former channel keeps a rollback, with the flags %j', async (source) => {
   await using world = await World.create();
   const host = await world.installed();
   await world.release('gossip', '2.0.0');
   await world.run('channel', 'set', 'beta', '2');
-  await host.upgrade('--channel', 'beta');
-  const command = printedCommand((await host.run('rollback')).stderr, 'stable again, run:');
-  expect(await host.ok(...command)).toMatchObject({ release: 1, channel: 'stable', pinned: false });
-  expect(await host.upgrade()).toBe(1);
+  await carry(world, 'hyper-publish', [host]);
+  await host.upgrade('--channel', 'beta', ...source);
+  const command = printedCommand((await host.run('rollback')).stderr, 'no network), run:');
+  expect(await host.ok(...command, ...source)).toMatchObject({ release: 1, channel: 'stable', pinned: false });
+  expect(await host.upgrade(...source)).toBe(1);
 });
 
 test('a host waits before a required step with a recalled package, also if it names a release or a tier', async () => {
