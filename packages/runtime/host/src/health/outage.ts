@@ -7,6 +7,8 @@ export type Patience = Readonly<Partial<Record<Unreadiness['kind'], number>>>;
 export const PATIENCE = {
   /** The client library repeats a call safely and unnoticed, so this need only outlast an election. */
   retriedCall: { stalled: 0, behind: 5000, 'no-quorum': 1500, waiting: 1500, 'not-running': 1500, removed: 1500 },
+  /** The client library does not repeat a write of personal data, so this must also outlast a change of epoch. */
+  personalWrite: { stalled: 0, behind: 5000, 'no-quorum': 5000, waiting: 5000, 'not-running': 5000, removed: 1500 },
   /** The application sees the failure of any other call. */
   call: { stalled: 0, 'no-quorum': 5000 },
   /** The caller has chosen to wait. */

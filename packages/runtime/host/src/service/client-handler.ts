@@ -49,6 +49,7 @@ export function clientHandler(
   personalData: () => PersonalDataSource | null = () => null,
 ): ClientHandler {
   const watchdog = new ReadinessWatchdog(() => node.unreadiness, PATIENCE.retriedCall);
+  const personalWatchdog = new ReadinessWatchdog(() => node.unreadiness, PATIENCE.personalWrite);
   const streamWatchdog = new ReadinessWatchdog(() => node.unreadiness, PATIENCE.stream);
   const sessions = new SessionBinder(node);
   return {
@@ -86,8 +87,9 @@ export function clientHandler(
     restore: (part, { name: by }, guard) => restoreFor({ by, guard, audit }, node, part),
     async personalData(request, { name }, guard) {
       const source = personalData();
-      if (source !== null && !source.isClosed) return watchdog.guard(source.perform(request, { name, guard, audit }));
-      throw await node.personalData.disabledError();
+      if (source === null || source.isClosed) throw await node.personalData.disabledError();
+      const isWrite = request.operation === 'put' || request.operation === 'delete';
+      return (isWrite ? personalWatchdog : watchdog).guard(source.perform(request, { name, guard, audit }));
     },
     status: async () => plain({ ...(await reportOf(node)), forwardsTo: forwardsTo(node) }),
     admin: (command, body, { name: by }) => administer(node, command, body, { by, audit }),

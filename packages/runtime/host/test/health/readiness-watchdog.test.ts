@@ -64,6 +64,18 @@ describe('a node without a quorum', () => {
     expect(ends).toEqual(['HS-2059', '2', 'HS-2059', 'HS-2059']);
   });
 
+  it('keeps a write of personal data, which no client repeats, through an outage that ends a read', async () => {
+    const node = { unreadiness: { kind: 'waiting', message: 'It is waiting for a leader.' } };
+    const result = Promise.withResolvers<never>();
+    const handler = clientHandler(node as never, null, () => ({ isClosed: false, perform: () => result.promise }));
+    const ask = (operation: 'put' | 'delete' | 'get') =>
+      handler.personalData!({ operation, subject: 'a' }, { name: 'app' } as never, {} as never);
+    const writes = Promise.allSettled([ask('put'), ask('delete')]);
+    await expect(ask('get')).rejects.toMatchObject({ code: 'HS-2059' });
+    result.resolve('done' as never);
+    expect(await writes).toMatchObject([{ value: 'done' }, { value: 'done' }]);
+  });
+
   it('reports the loss of its peers to clients', async () => {
     const host = await fixtureHost([await realMechanism('raft')]);
     await using running = await startNodes({ host, mechanism: 'raft', nodes: 3 });
