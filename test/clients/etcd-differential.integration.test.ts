@@ -215,10 +215,14 @@ describe('HyperSync and real etcd', () => {
     const revision = await revisionAfter('KV.Put', { key, value: '2' });
     await compare('KV.Put', { key, value: '3' });
     await compare('KV.Compact', { revision, physical: true });
-    const from = async (start_revision: number) =>
-      (await compareStream('Watch.Watch', [[{ create_request: { key, start_revision, prev_kv: true } }, 2]]))[1]!;
-    expect(eventsOf(await from(revision)).map(({ kv }) => kv.value)).toEqual(['2', '3']);
-    expect((await from(revision - 1)).replies[1]).toMatchObject({ canceled: true, compact_revision: `${revision}` });
+    // How past revisions are grouped into responses is unspecified. Here it depends on where a log segment ends.
+    const served = await openWatch({ key, start_revision: revision, prev_kv: true });
+    await vi.waitUntil(() => served.every((stream) => eventsOf(stream).length >= 2), POLLING);
+    expect(eventsOf(served[1]!)).toEqual(eventsOf(served[0]!));
+    expect(eventsOf(served[1]!).map(({ kv }) => kv.value)).toEqual(['2', '3']);
+    expect(served[1]!.replies.at(-1)!['header']).toEqual(served[0]!.replies.at(-1)!['header']);
+    const tooOld = await compareReplies(await openWatch({ key, start_revision: revision - 1, prev_kv: true }), 2);
+    expect(tooOld[1]).toMatchObject({ canceled: true, compact_revision: `${revision}` });
     await compare('KV.Put', { key: 'idle' });
     expect((await compareReplies(idle, 2))[1]!['events']).toHaveLength(1);
   });
