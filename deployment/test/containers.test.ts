@@ -23,8 +23,10 @@ describe('install.sh', () => {
     // Revision 1 becomes generation 10, and so on.
     const node = `#!/bin/sh
       shift
+      [ "$1" != gc ] || exit 0
       echo "$*" >> '${box}/calls'
       [ -z "$FAKE_EXIT" ] || exit "$FAKE_EXIT"
+      mkdir -p "${box}/generations/$((HYPERSYNC_REVISION * 10))"
       [ "$1" = verify ] || ln -sfn "generations/$((HYPERSYNC_REVISION * 10))" '${box}/current'`;
     writeFileSync(join(box, 'bin/node'), node, { mode: 0o755 });
   });
@@ -43,7 +45,14 @@ describe('install.sh', () => {
     });
     expect(stderr).toBe('');
     const calls = existsSync(join(box, 'calls')) ? readFileSync(join(box, 'calls'), 'utf8') : '';
-    return [status, calls.replaceAll(box, 'ROOT').trim()];
+    // A change begins by verifying the generation that it leaves.
+    return [
+      status,
+      calls
+        .replaceAll(box, 'ROOT')
+        .trim()
+        .replace(/^verify.*\n/, ''),
+    ];
   };
 
   it('installs once for a revision; later it verifies, without a registry', () => {
@@ -67,6 +76,7 @@ describe('install.sh', () => {
   it('keeps a generation that an updater has activated, and returns to it after another revision', () => {
     run();
     rmSync(join(box, 'current'));
+    mkdirSync(join(box, 'generations/15'));
     symlinkSync('generations/15', join(box, 'current'));
     expect(run()).toEqual([0, 'verify --root ROOT']);
     run({ HYPERSYNC_REVISION: '2' });
@@ -90,9 +100,9 @@ describe('install.sh', () => {
     expect(run({ HYPERSYNC_CLUSTER_RELEASE: '2' })).toEqual([0, '--help --root ROOT\n--tier QM Venture --root ROOT']);
   });
 
-  it('fails if installation or verification fails, so that no node starts', () => {
+  it('fails if installation fails or a package is quarantined, so that no node starts', () => {
     expect(run({ FAKE_EXIT: '69' })).toEqual([69, '--tier QM Venture --root ROOT']);
     expect(run()).toEqual([0, '--tier QM Venture --root ROOT']);
-    expect(run({ FAKE_EXIT: '80' })).toEqual([80, 'verify --root ROOT']);
+    expect(run({ FAKE_EXIT: '81' })).toEqual([81, 'verify --root ROOT']);
   });
 });

@@ -1,7 +1,7 @@
 /** @file The install script of containers and cloud hosts, with the real installer and registry. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { run, Vendor } from '../harness/vendor.ts';
 
 const SCRIPT = fileURLToPath(new URL('../../../deployment/container/install.sh', import.meta.url));
@@ -53,4 +53,45 @@ it('installs the release of the channel with a warning, if that of the cluster i
   const { release, stderr } = await start('late', { HYPERSYNC_CLUSTER_RELEASE: '99' });
   expect(release).toBe(3);
   expect(stderr).toContain("The cluster's release 99 cannot be installed");
+});
+
+const NO_REGISTRY = { HYPERSYNC_REGISTRY: 'http://127.0.0.1:1', HYPERSYNC_RETRIES: '0' };
+
+async function damage(volume: string, command: string): Promise<void> {
+  const { code, stderr } = await run('sh', ['-ec', `cd "$0"; ${command}`, vendor.path(volume)], {});
+  expect(code, stderr).toBe(0);
+}
+
+describe('a volume whose channel has moved on', () => {
+  beforeAll(() => start('old', { HYPERSYNC_REVISION_RELEASE: '2' }));
+
+  it.each([
+    ['a plugin', 'f=current/plugins/raft/package.json; chmod u+w $f; echo >$f'],
+    ['its generations and trust metadata', 'chmod -R u+w generations; rm -r generations trust'],
+  ])('fetches its release again after damage to %s', async (_, command) => {
+    await damage('old', command);
+    expect(await start('old', { HYPERSYNC_LICENSE: SCRIPT })).toMatchObject({ release: 2, pin: null });
+  });
+
+  it.each([
+    ['the link to the active generation', 'rm current'],
+    ['the launcher and the records', 'for f in bin/hypersync container-*; do echo damaged >$f; done'],
+  ])('restores %s without a registry', async (_, command) => {
+    await damage('old', command);
+    expect(await start('old', NO_REGISTRY)).toMatchObject({ release: 2 });
+    expect((await run(vendor.path('old/bin/hypersync'), ['--version'], {})).code).toBe(0);
+  });
+
+  it('saves a renewed license without a registry, and starts despite an unusable one', async () => {
+    const renewed = readFileSync(await vendor.license('QM Venture'), 'utf8').trim();
+    await start('old', { ...NO_REGISTRY, HYPERSYNC_LICENSE: renewed });
+    expect((await start('old', { ...NO_REGISTRY, HYPERSYNC_LICENSE: SCRIPT })).stderr).toContain('was not saved');
+    expect(readFileSync(vendor.path('old/license/license.jwt'), 'utf8').trim()).toBe(renewed);
+  });
+
+  it('rolls back to a generation that was collected', async () => {
+    expect(await start('old', { HYPERSYNC_REVISION: '2', HYPERSYNC_LICENSE: '' })).toMatchObject({ release: 3 });
+    await vendor.install('old', 'gc', '--keep', '0');
+    expect(await start('old', {})).toMatchObject({ release: 2 });
+  });
 });
