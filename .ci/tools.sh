@@ -10,11 +10,15 @@ readonly DEBIAN_PACKAGES=(
 )
 # These are unpacked, not installed, so that they neither start a service nor replace the machine's own Docker.
 readonly ENGINE_PACKAGES=(busybox-static containerd docker.io runc)
+readonly NETWORK_PACKAGES=(
+  containernetworking-plugins iptables libip4tc2 libip6tc2 libnetfilter-conntrack3 libnfnetlink0 libxtables12
+)
 # Debian has none of these, or only old ones.
 readonly LINT_PACKAGES=(actionlint=1.7.12)
 readonly KUBERNETES_PACKAGES=(
   kubernetes-helm=4.2.0 kubernetes-server=1.34.3 kubernetes-client=1.34.3 docker-compose=5.5.1 cosign=3.0.4 grpcurl=1.9.3
 )
+readonly DNS_PACKAGES=(coredns=1.8.4)
 readonly CLOUD_PACKAGES=(
   opentofu=1.11.5 terraform-provider-aws=6.46.0 terraform-provider-azurerm=4.74.0 moto=5.1.22 flask flask-cors seaweedfs=4.18
 )
@@ -53,19 +57,30 @@ install_conda() {
   echo "$*" >"$prefix/.packages"
 }
 
-# Unpacks a Docker engine into $TOOLS/engine. Without root or apt, its programs must already be on the PATH.
-install_engine() {
+# Unpacks Debian packages into $TOOLS/NAME/root, and moves their programs to $TOOLS/NAME/bin. Without root or apt, the
+# programs must already be on the PATH.
+unpack_debian() {
   if ! command -v apt-get >/dev/null || [ "$(id -u)" != 0 ]; then return; fi
-  local prefix="$TOOLS/engine" archive
-  if [ "$(cat "$prefix/.packages" 2>/dev/null)" = "${ENGINE_PACKAGES[*]}" ]; then return; fi
+  local prefix="$TOOLS/$1" archive
+  shift
+  if [ "$(cat "$prefix/.packages" 2>/dev/null)" = "$*" ]; then return; fi
   rm -rf "$prefix"
   mkdir -p "$prefix/bin" "$prefix/archives"
   apt-get update -qq
-  (cd "$prefix/archives" && apt-get download -qq "${ENGINE_PACKAGES[@]}")
-  for archive in "$prefix"/archives/*.deb; do dpkg-deb --extract "$archive" "$prefix/archives/root"; done
-  find "$prefix/archives/root" -type f -regex '.*/s?bin/[^/]+' -exec mv -t "$prefix/bin" {} +
+  (cd "$prefix/archives" && apt-get download -qq "$@")
+  for archive in "$prefix"/archives/*.deb; do dpkg-deb --extract "$archive" "$prefix/root"; done
+  find "$prefix/root" -type f -regex '.*/s?bin/[^/]+' -exec mv -t "$prefix/bin" {} +
   rm -rf "$prefix/archives"
-  echo "${ENGINE_PACKAGES[*]}" >"$prefix/.packages"
+  echo "$*" >"$prefix/.packages"
+}
+
+# Installs a Docker engine and the parts of a Kubernetes node.
+install_container_programs() {
+  install_debian curl etcd-server iproute2 jq libdevmapper1.02.1 libseccomp2 openssl
+  unpack_debian engine "${ENGINE_PACKAGES[@]}"
+  unpack_debian network "${NETWORK_PACKAGES[@]}"
+  install_conda kubernetes "${KUBERNETES_PACKAGES[@]}"
+  install_conda dns "${DNS_PACKAGES[@]}"
 }
 
 # Builds the image of the systemd hosts. A second call waits for the first.
@@ -73,8 +88,7 @@ install_host_image() { test/hosts/harness/image.sh >/dev/null; }
 
 install_programs() {
   install_debian "${DEBIAN_PACKAGES[@]}"
-  install_engine
-  install_conda kubernetes "${KUBERNETES_PACKAGES[@]}"
+  install_container_programs
   install_conda cloud "${CLOUD_PACKAGES[@]}"
 }
 

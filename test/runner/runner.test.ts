@@ -14,9 +14,9 @@ describe('the arguments of npm test', () => {
 
   it('select the checks and every suite with "all", and those that need outside programs only if they are named too', () => {
     const names = SUITES.map(({ name }) => name);
-    const suites = names.filter((name) => name !== 'integration' && name !== 'hosts');
+    const suites = names.filter((name) => !['integration', 'hosts', 'containers'].includes(name));
     expect(select(['all'], false)).toMatchObject({ hasChecks: true, isQuick: false, suites, vitestArgs: [] });
-    expect(select(['all', 'integration', 'hosts'], false).suites).toEqual(names);
+    expect(select(['all', 'integration', 'hosts', 'containers'], false).suites).toEqual(names);
   });
 
   it('pass a path on to Vitest, without the checks and with its slow tests', () => {

@@ -17,7 +17,11 @@ export interface Selection {
 const NAME_OPTIONS = new Set(['-t', '--testNamePattern', '--project']);
 
 /** The suites that need outside programs, each with the text that marks a path as one of its files. */
-const OPT_IN_MARKS: Readonly<Record<string, string>> = { integration: '.integration', hosts: 'test/hosts' };
+const OPT_IN_MARKS: Readonly<Record<string, string>> = {
+  integration: '.integration',
+  hosts: 'test/hosts',
+  containers: 'test/containers/',
+};
 
 /** Returns the paths among Vitest's arguments, without line numbers. An argument after an option may be its value. */
 export function pathsIn(vitestArgs: readonly string[]): readonly string[] {
@@ -44,7 +48,7 @@ export function select(args: readonly string[], isStrict: boolean): Selection {
   // The tests must pass on a machine without outside programs, so those that need one are opt-in.
   const isWanted = (name: string): boolean => {
     const mark = OPT_IN_MARKS[name];
-    return mark === undefined || isStrict || named.includes(name) || args.some((arg) => arg.includes(mark));
+    return mark === undefined || isStrict || named.includes(name) || args.some((arg) => `${arg}/`.includes(mark));
   };
   const suites = SUITES.map(({ name }) => name).filter(isWanted);
   return { hasChecks: isAll, suites, vitestArgs, isQuick: false, isAll };

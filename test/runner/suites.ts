@@ -65,6 +65,7 @@ export const SUITES: readonly Suite[] = [
   },
   { name: 'compat', include: ['test/compat/**/*.test.ts'], timeoutSeconds: 400, isDefault: false },
   { name: 'hosts', include: ['test/hosts/*.test.ts'], timeoutSeconds: 900, isDefault: false },
+  { name: 'containers', include: ['test/containers/*.test.ts'], timeoutSeconds: 900, isDefault: false },
   {
     name: 'integration',
     include: [INTEGRATION_FILES],
