@@ -10,6 +10,7 @@ it('the scripts are shellcheck-clean', () => {
     'common.sh',
     'helm.sh',
     'compose.sh',
+    'compose-nodes.sh',
     'cloud.sh',
     'cloud/cluster/boot/boot.sh',
     'cloud/cluster/boot/aws.sh',
@@ -18,6 +19,7 @@ it('the scripts are shellcheck-clean', () => {
     'validate.sh',
     'rollback.sh',
     'container/install.sh',
+    'container/services.sh',
     'helm/files/copy-identity.sh',
   ].map((name) => join('deployment', name));
   const ci = [

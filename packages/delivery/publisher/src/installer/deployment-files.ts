@@ -10,6 +10,7 @@ import { writeFiles } from '../build/write-files.ts';
 export const DEPLOYMENT_FILES = [
   'README.md',
   '*.sh',
+  'compose-probe.ts',
   'cloud/{README.md,.gitignore}',
   'cloud/{aws,azure}/{main,variables,network,stores,members}.tf',
   'cloud/cluster/{*.tf,boot/*}',

@@ -1,0 +1,136 @@
+# shellcheck shell=sh
+# shellcheck disable=SC2154
+# Observes and replaces the nodes of a Compose project. Sourced by compose.sh.
+
+container_of() {
+  "$engine" ps --all --quiet --filter "label=com.docker.compose.project=$project_name" \
+    --filter "label=com.docker.compose.service=$1" --filter label=com.docker.compose.oneoff=False | head -n 1
+}
+
+# inspect NODE TEMPLATE: prints nothing if the node has no container.
+inspect() { "$engine" inspect --format "$2" "$(container_of "$1")" 2>/dev/null | grep . || true; }
+
+# in_node NODE COMMAND...
+in_node() (
+  container=$(container_of "$1")
+  shift
+  "$engine" exec "$container" "$@" 2>/dev/null
+)
+
+# Prints "SERVICE ID READY MAY_STILL_FAIL MECHANISM MEMBERS_THAT_ARE_UP..." for each of these nodes that answers.
+views_of() (
+  for node; do
+    "$engine" exec --interactive "$(container_of "$node")" node --input-type=module-typescript <"$here/compose-probe.ts" 2>/dev/null |
+      sed "s/^/$node /" &
+  done
+  wait
+)
+
+# shellcheck disable=SC2086
+survey() { views=$(views_of $nodes); }
+is_ready() { [ "$(views_of "$1" | cut -d ' ' -f 3)" = true ]; }
+
+# Prints what the node is to the quorum in the last survey: down, spare, or needed, which is also the answer in doubt.
+role_of() {
+  [ "$(inspect "$1" '{{.State.Status}}')" = running ] || { echo down; return; }
+  printf '%s\n' "$views" | awk -v service="$1" '
+    NF == 0 { next }
+    { ready[$2] = ($3 == "true") }
+    $1 == service { id = $2; next }
+    {
+      others++
+      if ($1 != $2) renamed = 1
+      for (i = 6; i <= NF; i++) up[$i] = 1
+      if (ready[$2] && (!judges++ || $4 < spare)) spare = $4
+    }
+    END {
+      if (id == "" && !renamed) id = service
+      if (id != "" && others && !ready[id] && !(id in up)) { print "down"; exit }
+      # The others take a moment to notice that a member has failed.
+      for (member in up) if (member != id && !ready[member]) spare--
+      print (spare >= 1 ? "spare" : "needed")
+    }'
+}
+
+# Prints the combination that the node has started with. A compose.yaml of release 0.3.0 or older has it in labels.
+combination_of() {
+  in_node "$1" cat /tmp/container-deployed ||
+    inspect "$1" '{{index .Config.Labels "hypersync.installation"}}
+      {{- with index .Config.Labels "hypersync.release"}}, release {{.}}{{end}}
+      {{- with index .Config.Labels "hypersync.channel"}}, channel {{.}}{{end}}'
+}
+
+# is_outdated NODE COMBINATION
+is_outdated() {
+  [ "$(combination_of "$1")" = "$2" ] || return 0
+  # A node reloads its certificates and tokens by itself.
+  edited=$(in_node "$1" find /etc/hypersync/ -type f ! -name '*.crt' ! -name node.key ! -name '*tokens' \
+    -newerct "$(inspect "$1" '{{json .State.StartedAt}}' | tr -d '"')") || return 0
+  [ -z "$edited" ] || return 0
+  plan=$(plan_for "$1") || return 0
+  case $plan in *Recreate*) return 0 ;; *) return 1 ;; esac
+}
+
+plan_for() { compose --progress plain --dry-run up --no-start --no-deps "$@" 2>&1 </dev/null; }
+
+# Fails as soon as a node that this run has replaced has ended.
+require_replaced_running() {
+  for one in $replaced; do
+    [ "$(inspect "$one" '{{.State.Status}} {{.RestartCount}}')" = 'running 0' ] || give_up_on "$one"
+  done
+}
+
+give_up_on() {
+  compose logs --tail 10 "$1" >&2 || true
+  die 69 "node $1 is not ready, so the remaining nodes were skipped." "correct the cause, or undo your edit, and run deploy.sh again"
+}
+
+# Replaces these nodes together, and waits until they are ready.
+replace_nodes() {
+  say "starting $*"
+  replaced="$replaced $*"
+  compose up --detach --no-deps --force-recreate "$@" || give_up_on "$1"
+  deadline=$(($(date +%s) + ${HYPERSYNC_READY_TIMEOUT:-180}))
+  for started; do
+    until [ "$(inspect "$started" '{{with .State.Health}}{{.Status}}{{else}}healthy{{end}}')" = healthy ] && is_ready "$started"; do
+      require_replaced_running
+      [ "$(date +%s)" -lt "$deadline" ] || give_up_on "$started"
+      sleep 1
+    done
+  done
+}
+
+wait_until_spare() {
+  deadline=$(($(date +%s) + 30))
+  while require_replaced_running; survey; [ "$(role_of "$1")" = needed ]; do
+    [ "$(date +%s)" -lt "$deadline" ] ||
+      die 69 "node $1 was not stopped, because the others do not report a quorum without it." \
+        "docker compose exec $1 hypersync status; to accept an outage, run docker compose stop and then $program again"
+    sleep 2
+  done
+}
+
+# choose_nodes COMBINATION NODE...: sorts those that must be replaced into $down and $outdated.
+choose_nodes() {
+  combination=$1 down='' outdated=''
+  shift
+  survey
+  for node; do
+    if [ "$(role_of "$node")" = down ]; then
+      down="$down $node"
+    elif is_outdated "$node" "$combination"; then
+      outdated="$outdated $node"
+    fi
+  done
+}
+
+roll_out() {
+  # No node becomes ready without a quorum, so those that are down start together.
+  # shellcheck disable=SC2086
+  [ -z "$down" ] || replace_nodes $down
+  for node in $outdated; do
+    wait_until_spare "$node"
+    replace_nodes "$node"
+  done
+  require_replaced_running
+}
