@@ -20,10 +20,9 @@ job_unit() { npm test -s -- unit attacks; }
 job_sim() { npm test -s -- sim; }
 
 job_kubernetes() {
-  install_debian etcd-server
-  install_conda kubernetes "${KUBERNETES_PACKAGES[@]}"
-  npm run -s setup
-  npx --no node deployment/test/kubernetes/main.ts
+  install_container_programs
+  # Each file runs several nodes, which keep about one core busy.
+  HYPERSYNC_WORKERS=$(nproc) npm test -s -- containers
 }
 
 job_e2e() {

@@ -22,7 +22,7 @@ jobs:
     container:
       # The tests use Debian's packages, and create network and mount namespaces as root.
       image: node:20-bookworm
-      # The test hosts keep their overlays in /tmp, which therefore must not be on the container's own overlay.
+      # The test hosts and containers keep their overlays in /tmp, which therefore must not be on the container's own overlay.
       options: --privileged --init --volume /tmp
     steps:
       - uses: actions/checkout@v4
@@ -33,7 +33,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - name: Let the tests' Docker engines limit their containers
+      - name: Let the tests' Docker engines and kubelet limit their containers
         run: .ci/delegate-cgroups
       - name: Run the job
         env:

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ControlPlane, eventually } from '../../deployment/test/kubernetes/control-plane.ts';
+import { ControlPlane, eventually } from './etcd/control-plane.ts';
 import { blocksOf, runScript } from '../e2e/harness/manual.ts';
 import { NodeHost, type Served } from '../e2e/harness/nodes.ts';
 import { run } from '../e2e/harness/vendor.ts';

@@ -5,7 +5,7 @@ import type { IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
 import { createInterface } from 'node:readline';
 import { json, text } from 'node:stream/consumers';
-import { eventually, type ControlPlane } from '../../../deployment/test/kubernetes/control-plane.ts';
+import { eventually, type ControlPlane } from './control-plane.ts';
 
 interface Metadata {
   readonly name: string;

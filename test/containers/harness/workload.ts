@@ -21,6 +21,18 @@ export interface WorkloadReport {
   readonly failures: readonly string[];
 }
 
+/** Returns the figures of a history. Throws unless it is linearizable. */
+export function checkWorkload(lines: Operation[]): Omit<WorkloadReport, 'failures'> {
+  checkHistory({ lines });
+  const acknowledged = lines.filter(({ op }) => op === 'write').flatMap((write) => write.return ?? []);
+  const gaps = acknowledged.slice(1).map((time, index) => time - acknowledged[index]!);
+  return {
+    writes: acknowledged.length,
+    reads: lines.filter(({ op }) => op === 'read').length,
+    longestGapSeconds: Math.round(Math.max(...gaps)) / 1000,
+  };
+}
+
 /** A client in a sandbox that makes about two writes and two linearizable reads a second. */
 export class Workload implements AsyncDisposable {
   readonly #client: BackgroundProcess;
@@ -44,15 +56,7 @@ export class Workload implements AsyncDisposable {
     if (code !== 0) throw new Error(`The workload ended with ${code ?? signal}:\n${errors}`);
 
     const lines = JSON.parse(this.#client.output('stdout').split('\n').at(-1)!) as Operation[];
-    checkHistory({ lines });
-    const acknowledged = lines.filter(({ op }) => op === 'write').flatMap((write) => write.return ?? []);
-    const gaps = acknowledged.slice(1).map((time, index) => time - acknowledged[index]!);
-    return {
-      writes: acknowledged.length,
-      reads: lines.filter(({ op }) => op === 'read').length,
-      longestGapSeconds: Math.round(Math.max(...gaps)) / 1000,
-      failures: errors.split('\n').filter((line) => line !== ''),
-    };
+    return { ...checkWorkload(lines), failures: errors.split('\n').filter((line) => line !== '') };
   }
 
   [Symbol.asyncDispose](): Promise<void> {

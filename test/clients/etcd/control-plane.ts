@@ -26,28 +26,7 @@ export async function eventually<T>(body: () => T | Promise<T>): Promise<T> {
   }
 }
 
-interface Variable {
-  readonly name: string;
-  readonly value?: string;
-  readonly valueFrom?: { readonly configMapKeyRef: { readonly name: string; readonly key: string } };
-}
-
-/** Returns the part of a pod's status in which a kubelet reports the release that the pod has installed. */
-export function installedStatus(release: number): object {
-  const state = { terminated: { exitCode: 0, message: `${release}\n` } };
-  return { initContainerStatuses: [{ name: 'install', state }] };
-}
-
-export interface Pod {
-  readonly metadata: { readonly name: string; readonly uid: string };
-  readonly spec: {
-    readonly serviceAccountName: string;
-    readonly initContainers: readonly { readonly env: readonly Variable[] }[];
-  };
-  readonly status: { readonly podIP?: string };
-}
-
-/** etcd, kube-apiserver and kube-controller-manager on loopback, with their files and logs in one folder. */
+/** kube-apiserver on loopback, with its files and its log in one folder. */
 export class ControlPlane {
   address = '';
   readonly certificate: string;
@@ -56,40 +35,18 @@ export class ControlPlane {
   readonly #folder: string;
   readonly #servers = new Map<string, ChildProcess>();
   readonly #stopped = new AbortController();
-  #flags: readonly string[] = [];
 
   constructor(folder: string) {
     this.#folder = folder;
     this.certificate = join(folder, 'apiserver.crt');
   }
 
-  async start(): Promise<void> {
-    const etcd = `http://127.0.0.1:${await freePort()}`;
-    this.#serve('etcd', [
-      `--listen-client-urls=${etcd}`,
-      `--advertise-client-urls=${etcd}`,
-      `--listen-peer-urls=http://127.0.0.1:${await freePort()}`,
-    ]);
-    await this.startApiOn([`--etcd-servers=${etcd}`, '--authorization-mode=RBAC']);
-    this.#serve('kube-controller-manager', [
-      '--kubeconfig=kubeconfig',
-      '--secure-port=0',
-      '--leader-elect=false',
-      '--controllers=statefulset,endpointslice,serviceaccount,disruption,resourcequota',
-    ]);
-  }
-
-  /** Starts kube-apiserver for the first time. `flags` must say where its etcd API is. */
+  /** Starts kube-apiserver. `flags` must say where its etcd API is. */
   async startApiOn(flags: readonly string[]): Promise<void> {
     this.address = `https://127.0.0.1:${await freePort()}`;
-    this.#flags = flags;
     this.#writeCredentials();
-    await this.startApi();
-  }
-
-  async startApi(): Promise<void> {
     this.#serve('kube-apiserver', [
-      ...this.#flags,
+      ...flags,
       `--secure-port=${new URL(this.address).port}`,
       '--bind-address=127.0.0.1',
       '--advertise-address=127.0.0.1',
@@ -100,7 +57,7 @@ export class ControlPlane {
       '--service-account-key-file=accounts.key',
       '--service-account-signing-key-file=accounts.key',
     ]);
-    await eventually(() => this.#call('GET', '/readyz'));
+    await eventually(() => this.#requireReady());
   }
 
   async killApi(): Promise<void> {
@@ -122,27 +79,14 @@ export class ControlPlane {
     return (await running).stdout;
   }
 
-  /** Lists the pods of a namespace in the order of their names. */
-  async pods(namespace: string): Promise<readonly Pod[]> {
-    return JSON.parse(await this.#call('GET', `/api/v1/namespaces/${namespace}/pods`)).items;
-  }
-
-  /** Reports a pod's status, as a kubelet would. */
-  async patchStatus(namespace: string, pod: string, status: object): Promise<void> {
-    await this.#call('PATCH', `/api/v1/namespaces/${namespace}/pods/${pod}/status`, { status });
-  }
-
-  /** Calls the API as the administrator. Polling with kubectl would start hundreds of processes. */
-  async #call(method: string, path: string, patch?: object): Promise<string> {
-    const headers = { authorization: `Bearer ${this.token}`, 'content-type': 'application/strategic-merge-patch+json' };
+  /** Polling with kubectl would start hundreds of processes. */
+  async #requireReady(): Promise<void> {
+    const headers = { authorization: `Bearer ${this.token}` };
     const signal = AbortSignal.timeout(PATIENCE_MS);
-    const options = { method, headers, signal, ca: readFileSync(this.certificate), agent: false };
-    const sent = request(this.address + path, options).end(JSON.stringify(patch));
-    const [response] = (await once(sent, 'response')) as [IncomingMessage];
+    const options = { headers, signal, ca: readFileSync(this.certificate), agent: false };
+    const [response] = (await once(request(`${this.address}/readyz`, options).end(), 'response')) as [IncomingMessage];
     const body = await readText(response);
-    if (response.statusCode !== 200)
-      throw new Error(`${method} ${path} had the status ${response.statusCode}: ${body}`);
-    return body;
+    if (response.statusCode !== 200) throw new Error(`/readyz had the status ${response.statusCode}: ${body}`);
   }
 
   #serve(program: string, args: readonly string[]): void {
