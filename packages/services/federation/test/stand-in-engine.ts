@@ -87,7 +87,7 @@ export class StandInEngine {
   readonly socketPath = join(this.#folder, 'docker.sock');
   /** The value for `DOCKER_HOST`. */
   readonly host = `unix://${this.socketPath}`;
-  /** Every mutating request, in order of arrival, including those that were refused. */
+  /** Every mutating request but those for tags, in order of arrival, including those that were refused. */
   readonly calls: EngineCall[] = [];
   readonly containers = new Map<string, StandInContainer>();
   readonly volumes = new Map<string, Labels>();
@@ -101,6 +101,9 @@ export class StandInEngine {
   readonly #routes: readonly Route[] = [
     ['GET', /^\/version$/, () => [200, { ApiVersion: this.versions.newest, MinAPIVersion: this.versions.oldest }]],
     ['GET', /^\/images\/(.+)\/json$/, ({ subject }) => this.#inspectImage(subject)],
+    ['GET', /^\/images\/json$/, () => [200, [...this.images].map((name) => ({ RepoTags: [name] }))]],
+    ['POST', /^\/images\/(.+)\/tag$/, ({ query }) => this.#tag(query)],
+    ['DELETE', /^\/images\/(.+)$/, ({ subject }) => [this.images.delete(subject) ? 200 : 404, []]],
     ['POST', /^\/images\/create$/, (request) => this.#pull(request)],
     ['GET', /^\/containers\/json$/, ({ query }) => this.#list(query)],
     ['POST', /^\/containers\/create$/, (request) => this.#create(request)],
@@ -198,6 +201,11 @@ export class StandInEngine {
     return this.images.has(withTag(image))
       ? [200, { Id: `id:${image}`, RepoTags: [image] }]
       : refusal(404, `No such image: ${image}`);
+  }
+
+  #tag(query: URLSearchParams): Answer {
+    this.images.add(`${query.get('repo')}:${query.get('tag')}`);
+    return [201];
   }
 
   #pull(request: EngineRequest): Answer {

@@ -6,6 +6,7 @@ import { finalNameOf } from './engine/labels.ts';
 import type { FailureLog } from './failure-log.ts';
 import type { KeyedQueue } from './keyed-queue.ts';
 import { deploy, type DeployContext } from './lifecycle/deploy.ts';
+import { ImageKeeper } from './lifecycle/image-keeper.ts';
 import { ownContainer, ownContainers } from './lifecycle/inspect.ts';
 import type { Leadership } from './lifecycle/leadership.ts';
 import { namesToRecover, recover, recoverForDeploy, startFailure } from './lifecycle/recover.ts';
@@ -41,6 +42,7 @@ export class Reconciler {
   /** The version of each container that has run here. It is not started again, since an operator may have ended it. */
   readonly #started = new Map<string, number>();
   readonly #retries = new Map<string, Retry>();
+  readonly #images = new ImageKeeper();
 
   constructor(context: ReconcilerContext) {
     this.#context = context;
@@ -63,7 +65,7 @@ export class Reconciler {
       const done = queue.run(name, () => failures.attempt(task, name)).finally(() => this.#pending.delete(name));
       this.#pending.set(name, done);
     }
-    await Promise.all(this.#pending.values());
+    await Promise.all([...this.#pending.values(), this.#images.update(leadership, containers)]);
   }
 
   /** Returns the recorded containers that this leader has failed to start. */
@@ -216,7 +218,7 @@ async function resume(leadership: Leadership, name: string, record: DeploymentRe
 }
 
 function warnOfLocalData({ log }: Leadership, container: string, { spec }: RecordedContainer): void {
-  const targets = spec.mounts.filter(({ Type }) => Type !== 'tmpfs').map(({ Target }) => Target);
+  const targets = spec.mounts.filter(({ Type }) => Type !== 'tmpfs' && Type !== 'image').map(({ Target }) => Target);
   if (targets.length > 0)
     log('warn', 'The data in volumes does not move between hosts.', { container, targets: targets.join(', ') });
 }

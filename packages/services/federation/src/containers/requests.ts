@@ -63,7 +63,6 @@ export async function deployRequested(
   };
   const change: Change = {
     name,
-    isReset: reset === true,
     spec: (inherited, previous) => {
       if (reset !== true) checkReadable(name, record, previous);
       return applyRequest(latestSpec(inherited, previous), request, network);

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { engineAddressFrom } from '../../src/containers/engine-address.ts';
 
-export type Verdict = 'forward' | 'refuse' | 'lose-answer';
+export type Verdict = 'forward' | 'refuse' | 'not-found' | 'lose-answer';
 
 /** Stands between an agent and an engine, so that a test can act at any call. */
 export class EngineProxy implements Disposable {
@@ -41,6 +41,7 @@ export class EngineProxy implements Disposable {
     const body = await buffer(request);
     const verdict = await this.intercept(`${method} ${path}`);
     if (verdict === 'refuse') return void response.writeHead(500).end('{"message":"injected failure"}');
+    if (verdict === 'not-found') return void response.writeHead(404).end('{"message":"no such object"}');
     const sent = httpRequest({ socketPath: this.#upstream, agent: false, method, path, headers }).end(body);
     const [answer] = (await once(sent, 'response')) as [IncomingMessage];
     const content = await buffer(answer);

@@ -8,6 +8,7 @@ import { FAULTS, PREVIOUS_CONTAINERS, strikeAt } from './fault-cases.ts';
 import { eventually, Rig } from './handover-rig.ts';
 import { MemoryStore } from './memory-store.ts';
 import { missingForEngine, RealEngine, serveRegistry } from './real-engine.ts';
+import { REBUILD_CASES } from './rebuild-cases.ts';
 import { SETTINGS_CASES } from './settings-cases.ts';
 import { leave, TWO_HOST_CASES } from './two-host-cases.ts';
 
@@ -66,7 +67,7 @@ describe('on real Docker engines', { concurrent: true, timeout: 180_000 }, () =>
     check(await openRig(context, connected), registry),
   );
 
-  it.for(Object.entries(SETTINGS_CASES))('%s', async ([, check], context) =>
+  it.for(Object.entries({ ...SETTINGS_CASES, ...REBUILD_CASES }))('%s', async ([, check], context) =>
     check(await openRig(context, isolated), isolated),
   );
 

@@ -11,7 +11,7 @@ import { MemoryStore } from './memory-store.ts';
 import type { RealEngine } from './real-engine.ts';
 
 /** Starts the rig's container with the Docker client. */
-async function dockerRun(
+export async function dockerRun(
   rig: Rig,
   real: RealEngine,
   flags: string,

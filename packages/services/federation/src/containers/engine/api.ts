@@ -13,6 +13,9 @@ export interface Config {
   Volumes?: Readonly<Record<string, object>> | null;
   Healthcheck?: Readonly<Record<string, unknown>> | null;
   Hostname?: string;
+  /** The fixed address on the primary network. */
+  MacAddress?: string | undefined;
+  StopSignal?: string;
   /** In seconds. A negative value means no limit. */
   StopTimeout?: number | null;
   [field: string]: unknown;
@@ -35,10 +38,13 @@ export interface HostConfig {
   LogConfig?: { readonly Type: string; readonly Config?: Labels | null };
   Memory?: number;
   MemorySwap?: number;
+  MemorySwappiness?: number | null;
   NanoCpus?: number;
   CpuQuota?: number;
   CpuPeriod?: number;
   PidsLimit?: number | null;
+  Ulimits?: readonly { readonly Name: string; readonly Soft: number; readonly Hard: number }[] | null;
+  Annotations?: Labels | null;
   [field: string]: unknown;
 }
 
@@ -50,11 +56,20 @@ export interface MountSetting {
   readonly ReadOnly?: boolean | undefined;
   readonly VolumeOptions?: {
     readonly Labels?: Labels;
+    readonly NoCopy?: boolean;
     readonly Subpath?: string;
     readonly DriverConfig?: { readonly Name?: string; readonly Options?: Labels };
   };
-  readonly BindOptions?: object;
-  readonly TmpfsOptions?: object | undefined;
+  readonly BindOptions?: { readonly Propagation?: string; readonly ReadOnlyForceRecursive?: boolean };
+  readonly TmpfsOptions?: TmpfsOptions | undefined;
+  readonly ImageOptions?: { readonly Subpath?: string };
+}
+
+interface TmpfsOptions {
+  readonly SizeBytes?: number | undefined;
+  readonly Mode?: number | undefined;
+  /** Each is a flag, or a name and a value. */
+  readonly Options?: readonly (readonly string[])[];
 }
 
 /** A mount that is in effect, whether it comes from the settings, the image or another container. */
@@ -70,7 +85,10 @@ export interface MountPoint {
 /** A container's attachment to a network. */
 export interface Endpoint {
   readonly Aliases?: readonly string[] | null | undefined;
-  readonly IPAMConfig?: unknown;
+  readonly IPAMConfig?: { readonly IPv4Address?: string } | null | undefined;
+  readonly IPAddress?: string;
+  /** While the container runs, this is the address in use, whether it was requested or generated. */
+  readonly MacAddress?: string | undefined;
   readonly Links?: unknown;
   readonly DriverOpts?: unknown;
   readonly GwPriority?: unknown;
@@ -107,8 +125,15 @@ export interface InspectedContainer {
 
 export interface InspectedImage {
   readonly Id: string;
+  readonly RepoTags?: readonly string[] | null;
   readonly RepoDigests?: readonly string[] | null;
   readonly Config?: Config | null;
+}
+
+export interface EngineVersion {
+  readonly ApiVersion?: string;
+  readonly MinAPIVersion?: string;
+  readonly Components?: readonly { readonly Name: string }[] | null;
 }
 
 export interface InspectedVolume {

@@ -3,6 +3,7 @@ import { MAX_TIMER_MS } from '@hypersync/base/duration';
 import type { EngineAddress } from './address.ts';
 import type {
   Endpoint,
+  EngineVersion,
   InspectedContainer,
   InspectedImage,
   InspectedVolume,
@@ -45,6 +46,7 @@ type Call = Omit<EngineRequest, 'timeoutMs'> & { readonly timeoutMs?: number };
 interface Connection {
   readonly address: EngineAddress;
   readonly apiVersion: string;
+  readonly isPodman: boolean;
   readonly timeoutMs: number;
 }
 
@@ -52,6 +54,7 @@ interface Connection {
 interface ErrorFields {
   readonly message?: unknown;
   readonly error?: unknown;
+  readonly cause?: unknown;
   readonly errorDetail?: { readonly message?: unknown };
 }
 
@@ -78,11 +81,11 @@ export class Engine {
   static async connect(address: EngineAddress, timeoutMs: number): Promise<Engine> {
     const call = { method: 'GET', path: '/version', timeoutMs: Math.min(timeoutMs, PROBE_TIMEOUT_MS) } as const;
     const answer = accept(call, await exchange(address, call));
-    const { ApiVersion, MinAPIVersion = '1.0' } = parse(answer) as { ApiVersion?: string; MinAPIVersion?: string };
-    const minorOf = (version = ''): number => Number(/^1\.(\d+)$/.exec(version)?.[1]);
+    const { ApiVersion, MinAPIVersion = '1.0', Components } = parse(answer) as EngineVersion;
+    const isPodman = (Components ?? []).some(({ Name }) => Name === 'Podman Engine');
     const minor = Math.min(minorOf(ApiVersion), NEWEST_API);
     if (minor >= Math.max(minorOf(MinAPIVersion), OLDEST_API))
-      return new Engine({ address, apiVersion: `1.${minor}`, timeoutMs }, null);
+      return new Engine({ address, apiVersion: `1.${minor}`, isPodman, timeoutMs }, null);
     throw new HyperSyncError(
       codes.engineRequestFailed,
       `The Docker engine at ${address.url} supports API versions ${MinAPIVersion} to ${ApiVersion}, but the agent needs one from 1.${OLDEST_API} to 1.${NEWEST_API}.`,
@@ -91,6 +94,15 @@ export class Engine {
 
   get apiVersion(): string {
     return this.#connection.apiVersion;
+  }
+
+  get isPodman(): boolean {
+    return this.#connection.isPodman;
+  }
+
+  /** Whether the API version in use is at least 1.`minor`. */
+  hasApi(minor: number): boolean {
+    return minorOf(this.apiVersion) >= minor;
   }
 
   /** Returns a client for the same engine whose mutating calls must pass `guard`, if there is one. */
@@ -102,6 +114,27 @@ export class Engine {
   async inspectImage(idOrReference: string): Promise<InspectedImage | null> {
     const answer = await this.#call({ method: 'GET', path: `/images/${idOrReference}/json` }, [404]);
     return answer.status === 404 ? null : (parse(answer) as InspectedImage);
+  }
+
+  /** Lists the tags that the engine has in one repository. */
+  async imageTags(repository: string): Promise<readonly string[]> {
+    const query = { filters: JSON.stringify({ reference: [repository] }) };
+    const answer = await this.#call({ method: 'GET', path: '/images/json', query });
+    const names = (parse(answer) as readonly InspectedImage[]).flatMap(({ RepoTags }) => RepoTags ?? []);
+    return names.filter((name) => name.startsWith(`${repository}:`)).map((name) => name.slice(repository.length + 1));
+  }
+
+  /** Adds a tag to an image, unless the image is gone. */
+  async tagImage(id: string, repository: string, tag: string): Promise<void> {
+    await this.#call({ method: 'POST', path: `/images/${id}/tag`, query: { repo: repository, tag } }, [404]);
+  }
+
+  /** Removes a tag. An image's last tag takes the image with it, and stays while a container uses the image. */
+  async untagImage(repository: string, tag: string): Promise<void> {
+    await this.#call(
+      { method: 'DELETE', path: `/images/${repository}:${tag}`, query: { noprune: 'true' } },
+      [404, 409],
+    );
   }
 
   /** @throws HS-2548 if the pull fails. Once it has begun, the engine reports that inside an answer with status 200. */
@@ -203,7 +236,8 @@ export class Engine {
   }
 
   async #call(call: Call, alsoAccepted: readonly number[] = []): Promise<EngineAnswer> {
-    const answer = await this.#send(call, 'all');
+    const received = await this.#send(call, 'all');
+    const answer = isRemovedMeanwhile(received) ? { ...received, status: 404 } : received;
     return alsoAccepted.includes(answer.status) ? answer : accept(call, answer);
   }
 
@@ -214,6 +248,17 @@ export class Engine {
     const path = `/v${apiVersion}${call.path}`;
     return exchange(address, { timeoutMs, ...call, path, ...(guard?.confirm && { beforeSend: guard.confirm }) }, keep);
   }
+}
+
+function minorOf(version = ''): number {
+  return Number(/^1\.(\d+)$/.exec(version)?.[1]);
+}
+
+/** Podman answers 500 instead of 404 if a container is removed during the call. */
+function isRemovedMeanwhile({ status, text }: EngineAnswer): boolean {
+  if (status !== 500) return false;
+  const cause = objectIn(text)?.cause;
+  return cause === 'no such container' || cause === 'container has already been removed';
 }
 
 function accept({ method, path }: Call, answer: EngineAnswer): EngineAnswer {

@@ -23,7 +23,21 @@ export const LABELS = {
   pull: 'hypersync.federation.pull',
   /** Marks the copy of a container that was started with `--rm`, and gives that container's name. */
   copyOf: 'hypersync.federation.copy-of',
+  /** The name of the original's image, on a copy. The copy itself may have been created from the image's ID. */
+  image: 'hypersync.federation.image',
+  /** A JSON list of `NETWORK=ADDRESS`. The engine does not report the MAC addresses of a stopped container. */
+  macAddresses: 'hypersync.federation.mac-addresses',
 } as const;
+
+/** Reads a label that holds a JSON list. An operator may have put anything there. */
+export function parseList(text = '[]'): readonly string[] {
+  try {
+    const list: unknown = JSON.parse(text);
+    return Array.isArray(list) ? list.filter((entry) => typeof entry === 'string') : [];
+  } catch {
+    return [];
+  }
+}
 
 export function isReservedLabel(key: string): boolean {
   return key.toLowerCase().startsWith('hypersync.federation.');

@@ -24,8 +24,6 @@ export interface DeployContext {
 export interface Change {
   /** The container's name on the engine. */
   readonly name: string;
-  /** Whether it keeps nothing of the previous container but its mounts. */
-  readonly isReset: boolean;
   /** Returns the new container's settings. */
   spec(inherited: ContainerSpec, previous: ContainerDetails | null): ContainerSpec;
   /** Returns the labels that identify the new container. */
@@ -84,7 +82,7 @@ export async function deploy(leadership: Leadership, change: Change, context: De
 
 async function planDeploy(leadership: Leadership, change: Change, { admission }: DeployContext): Promise<Plan> {
   const previous = await ownContainer(leadership, change.name);
-  const inherited = previous === null ? EMPTY_SPEC : await readSpec(leadership, previous, !change.isReset);
+  const inherited = previous === null ? EMPTY_SPEC : await readSpec(leadership, previous);
   const spec = await admission.admit(leadership.engine, change.spec(inherited, previous), inherited);
   return { name: change.name, previous, inherited, spec };
 }

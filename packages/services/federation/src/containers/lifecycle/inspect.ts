@@ -2,8 +2,10 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { isBeingRemoved, type Container, type ContainerDetails } from '../engine/container.ts';
 import { LABELS } from '../engine/labels.ts';
+import { defaultsFromLabel } from '../spec/image-defaults.ts';
 import { inheritSpec } from '../spec/inherit.ts';
-import type { ContainerSpec } from '../spec/spec.ts';
+import { inheritPodmanSpec } from '../spec/podman.ts';
+import { explicitSettings, type ContainerSpec } from '../spec/spec.ts';
 import { pollUntil, type Claim } from './leadership.ts';
 import { stopRecords } from './stop-records.ts';
 
@@ -33,21 +35,29 @@ export async function ownContainer(claim: Claim, idOrName: string): Promise<Cont
 
 /**
  * Returns the settings that a container's replacement keeps.
- * @param needsImage Whether to refuse if the image is gone. Otherwise its defaults count as the container's settings.
- * @throws HS-2553 if they cannot be determined.
+ * @throws HS-2553 if a mount cannot be repeated.
  */
-export async function readSpec(claim: Claim, container: ContainerDetails, needsImage = true): Promise<ContainerSpec> {
-  const image = await claim.engine.inspectImage(container.imageId);
-  if (image === null && needsImage)
-    throw new HyperSyncError(
-      codes.settingsNotKept,
-      `The image of ${container.name} is gone, so the container's own settings cannot be told from the image's.`,
-      { hint: 'Restore that image, or deploy with "reset": true, which keeps only the mounts.' },
-    );
-  const spec = inheritSpec(container, image?.Config ?? {});
+export async function readSpec(claim: Claim, container: ContainerDetails): Promise<ContainerSpec> {
+  const spec = await withoutImageDefaults(claim, container);
   const records = await stopRecords(claim, container.name);
   const record = records.find(
     ({ containerId, restartPolicy }) => containerId === container.id && restartPolicy !== null,
   );
   return record?.restartPolicy ? { ...spec, host: { ...spec.host, RestartPolicy: record.restartPolicy } } : spec;
+}
+
+async function withoutImageDefaults({ engine, log }: Claim, container: ContainerDetails): Promise<ContainerSpec> {
+  const inherit = engine.isPodman ? inheritPodmanSpec : inheritSpec;
+  const image = await engine.inspectImage(container.imageId);
+  const defaults = image === null ? defaultsFromLabel(container) : (image.Config ?? {});
+  if (defaults !== null) return inherit(container, defaults);
+
+  // Whatever differs from the image that now has the name may be the operator's, so it is kept.
+  const successor = await engine.inspectImage(container.image);
+  const spec = inherit(container, successor?.Config ?? {});
+  log('warn', 'The image of a container is gone, so some of its defaults may be kept as settings.', {
+    container: container.name,
+    settings: explicitSettings(spec.config).join(', '),
+  });
+  return spec;
 }

@@ -1,4 +1,5 @@
 /** @file Stops a container in such a way that the stop can be undone. */
+import { codes, HyperSyncError } from '@hypersync/base';
 import { isActive, type ContainerDetails } from '../engine/container.ts';
 import { isEngineFailure } from '../engine/engine.ts';
 import { isReservedLabel, LABELS, temporaryName, versionOf } from '../engine/labels.ts';
@@ -53,15 +54,33 @@ export async function stopContainer(
 async function createCopy(claim: Claim, container: ContainerDetails): Promise<string> {
   const { engine } = claim;
   const spec = await readSpec(claim, container);
-  const tagged = await engine.inspectImage(container.image);
-  const image = tagged?.Id === container.imageId ? container.image : container.imageId;
+  const image = await imageForCopy(claim, container);
   const labels = {
     ...filterEntries(container.labels, isReservedLabel),
     [LABELS.copyOf]: container.name,
+    [LABELS.image]: container.image,
     [LABELS.version]: String(versionOf(container)),
   };
   const host = { ...spec.host, AutoRemove: false };
   return createContainer(engine, { ...spec, host }, { name: temporaryName(container.name, 'copy'), image, labels });
+}
+
+/**
+ * Returns the container's own image or, if that is gone, the one that now has its name.
+ * @throws HS-2553 if the engine has neither.
+ */
+async function imageForCopy({ engine, log }: Claim, { name, image, imageId }: ContainerDetails): Promise<string> {
+  const tagged = await engine.inspectImage(image);
+  if (tagged?.Id === imageId) return image;
+  if ((await engine.inspectImage(imageId)) !== null) return imageId;
+  if (tagged === null)
+    throw new HyperSyncError(
+      codes.settingsNotKept,
+      `The image of ${name} is gone, and the container has --rm, so a stop would delete it and its anonymous volumes.`,
+      { hint: `Pull, build or tag an image as ${image}.` },
+    );
+  log('warn', 'The image of a container with --rm is gone, so its copy has the newer one.', { container: name, image });
+  return image;
 }
 
 /** Leaves at most one container of this name, which does not run. Returns whether it had to be stopped. */

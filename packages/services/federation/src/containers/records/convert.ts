@@ -8,15 +8,17 @@ import { readSpec } from '../lifecycle/inspect.ts';
 import type { Leadership } from '../lifecycle/leadership.ts';
 import { applyPortableSpec, localSettings, toPortableSpec } from '../spec/portable.ts';
 import type { ContainerSpec } from '../spec/spec.ts';
+import { EXTENDED_MOUNTS, needsExtendedMounts } from './extended-mounts.ts';
 import type { DeploymentRecord, RecordedContainer } from './record.ts';
 
 export async function describeContainer(
   leadership: Leadership,
   container: ContainerDetails,
 ): Promise<DeploymentRecord> {
-  const { id, image, imageId, labels } = container;
+  const { id, imageId, labels } = container;
+  const image = labels[LABELS.image] ?? container.image;
   const spec = await readSpec(leadership, container);
-  const pinnedImage = await pinImage(leadership, container);
+  const pinnedImage = await pinImage(leadership, image, imageId);
   const pull = labels[LABELS.pull];
   return {
     version: versionOf(container),
@@ -39,7 +41,7 @@ export function isStopped(container: ContainerDetails): boolean {
   return !isActive(container) && !container.isInterrupted;
 }
 
-async function pinImage({ engine }: Leadership, { image, imageId }: ContainerDetails): Promise<string | null> {
+async function pinImage({ engine }: Leadership, image: string, imageId: string): Promise<string | null> {
   if (image.includes('@')) return image;
   const shorten = (name: string): string => name.replace(/^(?:docker\.io\/)?(?:library\/)?/, '');
   const prefix = `${shorten(parseImageReference(image).repository)}@`;
@@ -67,6 +69,7 @@ export function applyRecord(
   waived: readonly string[] = [],
 ): ContainerSpec {
   const available = [...localSettings(local), ...waived];
+  if (needsExtendedMounts(local)) available.push(EXTENDED_MOUNTS);
   const missing = requires.filter((setting) => !available.includes(setting));
   if (missing.length === 0) return applyPortableSpec(local, spec);
   throw new HyperSyncError(
@@ -86,7 +89,6 @@ export function changeFromRecord(
 ): Change {
   return {
     name,
-    isReset: false,
     spec: (inherited) => applyRecord(name, inherited, recorded),
     labels: () => ({
       [LABELS.name]: requestName(leadership.owner.environment, name) ?? name,

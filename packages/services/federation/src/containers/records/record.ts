@@ -1,7 +1,8 @@
 /**
  * @file The stored description of a container. Its text is a JSON object with `format` (1), `version`, and either
  * `container` or `sealed`. The latter is the same value under AES-256-GCM, as the nonce, the tag and the ciphertext in
- * base64. The environment, the container's name and the version are authenticated with it.
+ * base64. The environment, the container's name and the version are authenticated with it. A record with extended mounts
+ * also has `mounts`, which is a list, or its encrypted form if the container is sealed.
  */
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
@@ -18,8 +19,10 @@ import {
   wholeNumber,
   type Check,
 } from '../spec/checks.ts';
+import { checkPortableMounts } from '../spec/portable-mounts.ts';
 import { checkPortableSpec } from '../spec/portable.ts';
-import type { ContainerSpec } from '../spec/spec.ts';
+import type { ContainerSpec, Mount } from '../spec/spec.ts';
+import { reduceMounts, restoreMounts } from './extended-mounts.ts';
 
 export interface RecordedContainer {
   readonly image: string;
@@ -58,6 +61,7 @@ interface Envelope {
   readonly version: number;
   readonly container?: unknown;
   readonly sealed?: unknown;
+  readonly mounts?: unknown;
 }
 
 const FORMAT = 1;
@@ -85,14 +89,20 @@ const CONTAINER_FIELDS: Readonly<Record<keyof RecordedContainer, Check>> = {
 };
 const checkContainer = orNull(objectOf(CONTAINER_FIELDS, Object.keys(CONTAINER_FIELDS)));
 
-export function encodeRecord({ version, container }: DeploymentRecord, context: RecordContext): string {
+export function encodeRecord({ version, container: full }: DeploymentRecord, context: RecordContext): string {
+  const reduced = full && reduceMounts(full);
+  const container = full && { ...full, ...reduced };
+  const mounts = reduced === null ? undefined : full?.spec.mounts;
   const key = context.seals?.deriveKeys(KEY_PURPOSE)[0];
-  if (key === undefined) return JSON.stringify({ format: FORMAT, version, container });
-  const nonce = randomBytes(NONCE_BYTES);
-  const cipher = createCipheriv('aes-256-gcm', key, nonce).setAAD(associatedData(context, version));
-  const ciphertext = Buffer.concat([cipher.update(JSON.stringify(container)), cipher.final()]);
-  const sealed = Buffer.concat([nonce, cipher.getAuthTag(), ciphertext]).toString('base64');
-  return JSON.stringify({ format: FORMAT, version, sealed });
+  if (key === undefined) return JSON.stringify({ format: FORMAT, version, container, mounts });
+  const sealed = encrypt(container, key, associatedData(context, version));
+  // Authenticating the sealed container with the mounts ties them to this record.
+  return JSON.stringify({
+    format: FORMAT,
+    version,
+    sealed,
+    mounts: mounts && encrypt(mounts, key, Buffer.from(sealed)),
+  });
 }
 
 /** Decrypts and validates a record. One whose version is unreadable too has the version 0. */
@@ -105,28 +115,51 @@ export function decodeRecord(text: string, context: RecordContext): StoredRecord
     wholeNumber(0, MAX_VERSION)(envelope.version, 'version');
     version = envelope.version;
     oneOf(FORMAT)(envelope.format, 'format');
-    const { container, needsRewrite } = open(envelope, context);
-    checkContainer(container, 'container');
-    return { isUsable: true, version, container: container as RecordedContainer | null, needsRewrite };
+    const { container, mounts, needsRewrite } = open(envelope, context);
+    return { isUsable: true, version, container: toContainer(container, mounts), needsRewrite };
   } catch (thrown) {
     return { isUsable: false, version, problem: errorFrom(thrown).message };
   }
 }
 
+function toContainer(container: unknown, mounts: unknown): RecordedContainer | null {
+  checkContainer(container, 'container');
+  const recorded = container as RecordedContainer | null;
+  if (recorded === null || mounts === undefined) return recorded;
+  checkPortableMounts(mounts, 'mounts');
+  return { ...recorded, ...restoreMounts(recorded, mounts as readonly Mount[]) };
+}
+
 function open(
-  { version, container, sealed }: Envelope,
+  { version, container, sealed, mounts }: Envelope,
   context: RecordContext,
-): { container: unknown; needsRewrite: boolean } {
+): { container: unknown; mounts: unknown; needsRewrite: boolean } {
   const keys = context.seals?.deriveKeys(KEY_PURPOSE) ?? [];
   if (typeof sealed !== 'string') {
     if (keys.length > 0) throw unusable('It is not encrypted, but this agent has a seal.');
-    return { container, needsRewrite: false };
+    return { container, mounts, needsRewrite: false };
   }
   for (const [index, key] of keys.entries()) {
     const plaintext = decrypt(Buffer.from(sealed, 'base64'), key, associatedData(context, version));
-    if (plaintext !== null) return { container: parseQuietly(plaintext), needsRewrite: index > 0 };
+    if (plaintext === null) continue;
+    return { container: parseQuietly(plaintext), mounts: openMounts(mounts, key, sealed), needsRewrite: index > 0 };
   }
   throw unusable('No seal of this agent decrypts it.');
+}
+
+function openMounts(mounts: unknown, key: Buffer, sealed: string): unknown {
+  if (mounts === undefined) return undefined;
+  const plaintext =
+    typeof mounts === 'string' ? decrypt(Buffer.from(mounts, 'base64'), key, Buffer.from(sealed)) : null;
+  if (plaintext === null) throw unusable('Its mounts were not sealed with it.');
+  return parseQuietly(plaintext);
+}
+
+function encrypt(value: unknown, key: Buffer, associated: Buffer): string {
+  const nonce = randomBytes(NONCE_BYTES);
+  const cipher = createCipheriv('aes-256-gcm', key, nonce).setAAD(associated);
+  const ciphertext = Buffer.concat([cipher.update(JSON.stringify(value)), cipher.final()]);
+  return Buffer.concat([nonce, cipher.getAuthTag(), ciphertext]).toString('base64');
 }
 
 function decrypt(sealed: Buffer, key: Buffer, associated: Buffer): string | null {

@@ -1,7 +1,10 @@
+import { isDeepStrictEqual } from 'node:util';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { Engine } from '../engine/engine.ts';
 import { isReservedVolume, LABELS } from '../engine/labels.ts';
 import { boundLimits, checkLabels, matchesAny, outOfBounds, validateBounds, type DeployBounds } from './bounds.ts';
 import { HostPaths } from './host-paths.ts';
+import { apiNeededBy } from './portable-mounts.ts';
 import { isSameMount, type ContainerSpec, type Mount } from './spec.ts';
 
 const VOLUMES_SETTING = 'BRH_HANDOVER_ALLOWED_VOLUMES';
@@ -26,7 +29,9 @@ export class Admission {
     const host = boundLimits(spec, previous, this.#bounds);
     const mounts: Mount[] = [];
     for (const mount of spec.mounts) {
-      const inherited = previous.mounts.find((other) => isSameMount(other, mount));
+      // A record has all the options of these two types. The others keep the options that they have on this host.
+      const isSame = mount.Type === 'tmpfs' || mount.Type === 'image' ? isDeepStrictEqual : isSameMount;
+      const inherited = previous.mounts.find((other) => isSame(other, mount));
       mounts.push(inherited ?? (await this.#admitMount(engine, mount)));
     }
     return { ...spec, host, mounts };
@@ -51,11 +56,12 @@ export class Admission {
 
   async #admitMount(engine: Engine, mount: Mount): Promise<Mount> {
     const { Type, Source, ReadOnly = false } = mount;
-    if (Source === undefined) return mount;
+    checkSupported(engine, mount);
+    if (Source === undefined || Type === 'image') return mount;
     if (Type === 'bind') return { ...mount, Source: await this.#hostPaths.admit(Source, ReadOnly) };
     await this.#checkVolume(engine, Source, ReadOnly);
     // The engine applies the label only if it has to create the volume.
-    return { ...mount, VolumeOptions: { Labels: { [LABELS.environment]: this.#environment } } };
+    return { ...mount, VolumeOptions: { ...mount.VolumeOptions, Labels: { [LABELS.environment]: this.#environment } } };
   }
 
   async #checkVolume(engine: Engine, name: string, isReadOnly: boolean): Promise<void> {
@@ -79,4 +85,15 @@ export class Admission {
         VOLUMES_SETTING,
       );
   }
+}
+
+/** @throws HS-2553 if the engine is too old for a mount. It would ignore the options that it does not know. */
+function checkSupported(engine: Engine, mount: Mount): void {
+  const minor = apiNeededBy(mount);
+  if (minor === null || engine.hasApi(minor)) return;
+  throw new HyperSyncError(
+    codes.settingsNotKept,
+    `The ${mount.Type} mount at ${mount.Target} needs API version 1.${minor}, but the engine has ${engine.apiVersion}.`,
+    { hint: 'Upgrade the engine, or detach that mount in "volumes".' },
+  );
 }

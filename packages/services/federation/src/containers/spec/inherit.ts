@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { Config, Endpoint, HostConfig, MountPoint } from '../engine/api.ts';
 import type { ContainerDetails } from '../engine/container.ts';
-import { isReservedLabel, LABELS } from '../engine/labels.ts';
+import { isReservedLabel, LABELS, parseList } from '../engine/labels.ts';
 import { filterEntries, omit, primaryNetwork, variableName, type ContainerSpec, type Mount } from './spec.ts';
 
 /**
@@ -41,14 +41,20 @@ function inheritConfig(container: ContainerDetails, defaults: Readonly<Config>):
     (key, value) => !isReservedLabel(key) && isOwn(`Labels.${key}`, value, defaults.Labels?.[key]),
   );
   const impliedPorts = Object.keys({ ...defaults.ExposedPorts, ...container.host.PortBindings });
-  config.ExposedPorts = omit(merged.ExposedPorts ?? {}, impliedPorts);
+  config.ExposedPorts = filterEntries(
+    merged.ExposedPorts,
+    (port) => explicit.has(`ExposedPorts.${port}`) || !impliedPorts.includes(port),
+  );
   const healthCheck = filterEntries(merged.Healthcheck, (key, value) =>
     isOwn(`Healthcheck.${key}`, value, defaults.Healthcheck?.[key]),
   );
   if (Object.keys(healthCheck).length > 0) config.Healthcheck = healthCheck;
 
   // One empty argument turns off the image's entry point. With an entry point of its own, no command is inherited.
-  if (!merged.Entrypoint?.length && defaults.Entrypoint?.length) config.Entrypoint = [''];
+  if (!merged.Entrypoint?.length) {
+    delete config.Entrypoint;
+    if (defaults.Entrypoint?.length || explicit.has('Entrypoint')) config.Entrypoint = [''];
+  }
   if (config.Entrypoint?.length && merged.Cmd) config.Cmd = merged.Cmd;
 
   if (merged.Hostname === shortId(container)) delete config.Hostname;
@@ -98,26 +104,32 @@ function repeatMount(point: MountPoint, target: string, binds: readonly string[]
   return mount;
 }
 
-/** Leaves out the addresses and the alias that the engine generated. */
+/** Leaves out the IP addresses and the alias that the engine generated. */
 function inheritNetworks(container: ContainerDetails): Record<string, Endpoint> {
   const endpoints = Object.entries(container.networks).map(([network, endpoint]) => {
     const { IPAMConfig, Links, DriverOpts, GwPriority } = endpoint;
     const Aliases = endpoint.Aliases?.filter((alias) => alias !== shortId(container));
-    return [network, { Aliases, IPAMConfig, Links, DriverOpts, GwPriority }] as const;
+    const MacAddress = inheritMacAddress(container, network, endpoint);
+    return [network, { Aliases, IPAMConfig, Links, DriverOpts, GwPriority, MacAddress }] as const;
   });
   return Object.fromEntries(endpoints);
 }
 
-function shortId({ id }: ContainerDetails): string {
-  return id.slice(0, 12);
+/**
+ * The engine does not say whether an address was requested. A random one is safe to keep. One that was derived from a
+ * dynamic IP address is not, because the next container with that IP address gets it too.
+ */
+function inheritMacAddress({ labels }: ContainerDetails, network: string, endpoint: Endpoint): string | undefined {
+  const { MacAddress, IPAddress = '', IPAMConfig } = endpoint;
+  if (!MacAddress) {
+    const entry = parseList(labels[LABELS.macAddresses]).find((text) => text.startsWith(`${network}=`));
+    return entry?.slice(network.length + 1);
+  }
+  const octets = IPAddress.split('.').map((octet) => Number(octet).toString(16).padStart(2, '0'));
+  const isDerived = MacAddress === `02:42:${octets.join(':')}`;
+  return isDerived && !IPAMConfig?.IPv4Address ? undefined : MacAddress;
 }
 
-/** Reads a label that holds a JSON list. An operator may have put anything there. */
-function parseList(text = '[]'): readonly string[] {
-  try {
-    const list: unknown = JSON.parse(text);
-    return Array.isArray(list) ? list.filter((entry) => typeof entry === 'string') : [];
-  } catch {
-    return [];
-  }
+function shortId({ id }: ContainerDetails): string {
+  return id.slice(0, 12);
 }

@@ -6,8 +6,6 @@ import {
   checkName,
   checkTarget,
   checkText,
-  isAbsolutePath,
-  isVolumeName,
   listOf,
   mapOf,
   objectOf,
@@ -18,6 +16,7 @@ import {
   wholeNumber,
   type Check,
 } from './checks.ts';
+import { checkPortableMounts, toPortableMount } from './portable-mounts.ts';
 import { filterEntries, omit, type ContainerSpec, type Mount } from './spec.ts';
 
 type Fields = Readonly<Record<string, Check>>;
@@ -82,27 +81,11 @@ const PRIVILEGES: Readonly<Record<string, readonly unknown[]>> = {
 /** The settings that a request can reset by name. */
 export const SETTING_NAMES: readonly string[] = Object.keys({ ...CONFIG_FIELDS, ...HOST_FIELDS, ...PRIVILEGES }).sort();
 
-const MOUNT_FIELDS: Fields = { Target: checkTarget, ReadOnly: checkBoolean };
-const MOUNT_FORMS: readonly Check[] = [
-  objectOf({ ...MOUNT_FIELDS, Type: oneOf('volume'), Source: rule('a name', isVolumeName) }, ['Type', 'Target']),
-  objectOf({ ...MOUNT_FIELDS, Type: oneOf('bind'), Source: rule('a path', isAbsolutePath) }, [
-    'Type',
-    'Source',
-    'Target',
-  ]),
-  objectOf({ ...MOUNT_FIELDS, Type: oneOf('tmpfs'), TmpfsOptions: objectOf(each(checkNumber, 'SizeBytes', 'Mode')) }, [
-    'Type',
-    'Target',
-  ]),
-];
-
 export const checkPortableSpec: Check = objectOf(
   {
     config: objectOf(CONFIG_FIELDS),
     host: objectOf(HOST_FIELDS),
-    mounts: listOf(
-      rule('a volume, a host path or a tmpfs', (mount) => MOUNT_FORMS.some((form) => passes(form, mount))),
-    ),
+    mounts: checkPortableMounts,
     detached: listOf(checkTarget),
     networks: mapOf('the name of a network', /^[a-zA-Z0-9][\w.-]{0,254}$/, objectOf({ Aliases: checkTexts })),
   },
@@ -121,15 +104,10 @@ export function toPortableSpec({ config, host, mounts, detached, networks }: Con
   return {
     config: portableConfig,
     host: portableHost,
-    mounts: mounts.map(toPortableMount),
+    mounts: mounts.flatMap((mount) => toPortableMount(mount) ?? []),
     detached,
     networks: Object.fromEntries(aliases),
   };
-}
-
-function toPortableMount({ Type, Source, Target, ReadOnly, TmpfsOptions }: Mount): Mount {
-  const isAnonymous = Type === 'volume' && /^[0-9a-f]{64}$/.test(Source ?? '');
-  return { Type, Source: isAnonymous ? undefined : Source, Target, ReadOnly, TmpfsOptions };
 }
 
 /** Names the settings that a container needs, but that its portable part lacks. */
@@ -142,7 +120,9 @@ export function localSettings({ config, host, mounts }: ContainerSpec): readonly
   const names = Object.keys(filterEntries({ ...config, ...host }, needsOperator));
   const hasOptions = ({ VolumeOptions: options }: Mount): boolean =>
     isSet(options?.DriverConfig) || isSet(options?.Subpath);
-  return mounts.some(hasOptions) ? [...names, 'VolumeOptions'] : names;
+  if (mounts.some(hasOptions)) names.push('VolumeOptions');
+  if (mounts.some((mount) => toPortableMount(mount) === null)) names.push('Mounts');
+  return names;
 }
 
 /** Replaces the portable part of `local`. A local mount stays unless `portable` has replaced or detached it. */

@@ -19,6 +19,9 @@ export interface ContainerSpec {
 
 export const EMPTY_SPEC: ContainerSpec = { config: {}, host: {}, mounts: [], detached: [], networks: {} };
 
+/** The settings that a container takes whole from its image, unless it has its own. */
+export const IMAGE_FIELDS: readonly string[] = ['Cmd', 'Entrypoint', 'User', 'WorkingDir', 'StopSignal'];
+
 export function filterEntries<Value>(
   record: Readonly<Record<string, Value>> | null | undefined,
   isKept: (key: string, value: Value) => boolean,
@@ -56,16 +59,22 @@ export async function createContainer(
   { config, host, mounts, detached, networks }: ContainerSpec,
   { name, image, labels }: { readonly name: string; readonly image: string; readonly labels: Labels },
 ): Promise<string> {
+  if (engine.isPodman) await createLabelledVolumes(engine, mounts);
   const primary = primaryNetwork(host);
   const published = Object.keys(host.PortBindings ?? {}).map((port) => [port, {}] as const);
+  const macAddresses = Object.entries(networks).flatMap(([network, { MacAddress }]) =>
+    MacAddress ? `${network}=${MacAddress}` : [],
+  );
   const id = await engine.create(name, {
     ...config,
     Image: image,
+    MacAddress: primaryMacAddress(config, networks, primary),
     Labels: {
       ...config.Labels,
       ...labels,
-      [LABELS.explicit]: JSON.stringify(explicitSettings(config)),
+      [LABELS.explicit]: JSON.stringify([...explicitSettings(config), ...explicitPorts(config)]),
       [LABELS.detached]: JSON.stringify(detached),
+      ...(macAddresses.length > 0 && { [LABELS.macAddresses]: JSON.stringify(macAddresses) }),
     },
     ExposedPorts: { ...config.ExposedPorts, ...Object.fromEntries(published) },
     HostConfig: {
@@ -81,10 +90,32 @@ export async function createContainer(
   return id;
 }
 
+/** Podman ignores the labels in a mount, and without them a new volume would not belong to the environment. */
+async function createLabelledVolumes(engine: Engine, mounts: readonly Mount[]): Promise<void> {
+  for (const { Source, VolumeOptions } of mounts)
+    if (Source !== undefined && VolumeOptions?.Labels) await engine.createVolume(Source, VolumeOptions.Labels);
+}
+
+/** The engine refuses an address that differs from the primary endpoint's, as it can after a change of that network. */
+function primaryMacAddress(
+  { MacAddress }: Readonly<Config>,
+  networks: ContainerSpec['networks'],
+  primary: string,
+): string | undefined {
+  if (!MacAddress) return undefined;
+  const isTaken = Object.values(networks).some((endpoint) => endpoint.MacAddress === MacAddress);
+  return networks[primary]?.MacAddress ?? (isTaken ? undefined : MacAddress);
+}
+
+/** The first entry declares that the label covers ports. */
+function explicitPorts({ ExposedPorts }: Readonly<Config>): readonly string[] {
+  return ['ExposedPorts', ...Object.keys(ExposedPorts ?? {}).map((port) => `ExposedPorts.${port}`)];
+}
+
 /** Names the settings in `config`. Later on, nothing else tells them from defaults of the image with equal values. */
-function explicitSettings(config: Readonly<Config>): readonly string[] {
+export function explicitSettings(config: Readonly<Config>): readonly string[] {
   return [
-    ...['Cmd', 'Entrypoint', 'User', 'WorkingDir', 'StopSignal'].filter((field) => Boolean(config[field])),
+    ...IMAGE_FIELDS.filter((field) => Boolean(config[field])),
     ...(config.Env ?? []).map((entry) => `Env.${variableName(entry)}`),
     ...Object.keys(config.Labels ?? {}).map((key) => `Labels.${key}`),
     ...Object.keys(config.Healthcheck ?? {}).map((key) => `Healthcheck.${key}`),
