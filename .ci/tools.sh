@@ -76,7 +76,7 @@ unpack_debian() {
 
 # Installs a Docker engine and the parts of a Kubernetes node.
 install_container_programs() {
-  install_debian curl etcd-server iproute2 jq libdevmapper1.02.1 libseccomp2 openssl
+  install_debian curl etcd-server iproute2 jq libdevmapper1.02.1 libnftnl11 libseccomp2 openssl
   unpack_debian engine "${ENGINE_PACKAGES[@]}"
   unpack_debian network "${NETWORK_PACKAGES[@]}"
   install_conda kubernetes "${KUBERNETES_PACKAGES[@]}"

@@ -51,7 +51,7 @@ export async function buildImages(installer: string, authority: string): Promise
 function hashContext(): string {
   const hash = createHash('sha256').update(BUILD);
   for (const entry of readdirSync(CONTEXT, { recursive: true, withFileTypes: true })) {
-    if (entry.isFile()) hash.update(readFileSync(join(entry.parentPath, entry.name)));
+    if (entry.isFile() && entry.name !== 'compose.yaml') hash.update(readFileSync(join(entry.parentPath, entry.name)));
   }
   return hash.digest('hex').slice(0, 12);
 }

@@ -30,8 +30,10 @@ export function linkPrograms(home: string): string {
   symlinkSync(process.execPath, join(bin, 'node'));
   writeLauncher('hypersync', ['node', join(CHECKOUT, 'packages/cli/src/main.ts')]);
 
+  // The legacy backend needs the module ip_tables, which a sandbox may not load.
+  const backend = existsSync('/proc/net/ip_tables_names') ? 'xtables-legacy-multi' : 'xtables-nft-multi';
   const [libraries] = globSync(join(TOOLS, 'network/root/usr/lib/*-linux-gnu'));
-  const xtables = [`LD_LIBRARY_PATH=${libraries}`, `XTABLES_LIBDIR=${libraries}/xtables`, 'xtables-legacy-multi'];
+  const xtables = [`LD_LIBRARY_PATH=${libraries}`, `XTABLES_LIBDIR=${libraries}/xtables`, backend];
   for (const family of ['iptables', 'ip6tables']) {
     for (const name of [family, `${family}-save`, `${family}-restore`]) writeLauncher(name, ['env', ...xtables, name]);
   }
