@@ -3,12 +3,18 @@
 # Implements --helm RELEASE for deploy.sh, validate.sh and rollback.sh. Sourced by common.sh.
 
 need_program helm
-selector=app.kubernetes.io/name=hypersync,app.kubernetes.io/instance=$release
 
 in_namespace() {
   tool=$1
   shift
   "$tool" ${namespace:+"--namespace=$namespace"} "$@"
+}
+
+# Sets $name, which is that of the StatefulSet, and $selector. They differ from the release's with fullnameOverride.
+find_names() {
+  name=$(in_namespace helm get manifest "$release" 2>/dev/null | sed -n 's/^  serviceName: \(.*\)-peers$/\1/p' | head -n 1)
+  name=${name:-$release}
+  selector=app.kubernetes.io/name=hypersync,app.kubernetes.io/instance=$name
 }
 
 # Reuses the release's values, except allowLoss: consent to removing plugins applies to one run only.
@@ -41,7 +47,7 @@ change_release() {
   if [ "$dry_run" = yes ]; then
     set -- "$@" --dry-run
   elif ! command -v kubectl >/dev/null 2>&1; then
-    # Without kubectl, leave the pods to the chart's Job.
+    # Without kubectl, wait through the chart's Job.
     set -- "$@" --wait --wait-for-jobs --timeout 30m
   else
     stop_rolling_updates
@@ -59,19 +65,41 @@ stop_rolling_updates() {
     die 69 "cannot change the update strategy of $release." "kubectl describe statefulset $release"
 }
 
-# Replaces the outdated pods without endangering the quorum. helm/files/rollout.mjs takes the same steps in the cluster.
+# Waits for the chart's rollout pod. With rollout.job=false, or after a rollback to an older chart, there is none, and
+# this replaces the outdated pods instead.
 roll_out() {
   stop_rolling_updates
+  find_names
+  change=$(in_namespace kubectl get statefulset "$name" --output 'jsonpath={.metadata.annotations.hypersync/change}') ||
+    die 69 "cannot read the StatefulSet $name." "kubectl cluster-info"
+  step=follow_rollout
+  [ -n "$change" ] || step=rollout_step
   deadline=$(($(date +%s) + 1800))
   reported=
   is_recorded=no
-  until rollout_step; do
+  until "$step"; do
     [ "$progress" = "$reported" ] || say "$progress"
     reported=$progress
     [ "$(date +%s)" -lt "$deadline" ] || die 69 "the pods of $release are not current and ready after 30 minutes." "kubectl get pods; rollback.sh rolls it back"
     sleep 1
   done
   say "every pod of $release is current and ready"
+}
+
+# Describes the state of the chart's rollout in $progress, and succeeds when it is done; see helm/files/record.ts.
+follow_rollout() {
+  progress="waiting for deployment/$name-rollout"
+  read -r version observed state message <<EOF
+$(in_namespace kubectl get "statefulset/$name" "configmap/$name-cluster" --output 'jsonpath={range .items[0].metadata}{.uid}/{.generation}/{.annotations.hypersync/change}{end} {range .items[1].data}{.observed} {.state} {.message}{end}' 2>/dev/null)
+EOF
+  [ -n "$state" ] && [ "$version" = "$observed" ] || return 1
+  progress=$message
+  case $state:$message in
+    done:*) return 0 ;;
+    blocked:*allowDowntime*) die 78 "$message" "pass the changed values with --values" ;;
+    blocked:*) die 69 "$message" "correct the cause and deploy again, or run rollback.sh" ;;
+  esac
+  return 1
 }
 
 # Prints a line for each pod, highest ordinal first: name, namespace, UID, revision, and True if it is ready.
@@ -84,7 +112,7 @@ list_pods() {
 rollout_step() {
   progress='waiting for the StatefulSet controller'
   read -r replicas generation observed wanted <<EOF
-$(in_namespace kubectl get statefulset "$release" --output 'jsonpath={.spec.replicas} {.metadata.generation} {.status.observedGeneration} {.status.updateRevision}')
+$(in_namespace kubectl get statefulset "$name" --output 'jsonpath={.spec.replicas} {.metadata.generation} {.status.observedGeneration} {.status.updateRevision}')
 EOF
   [ -n "$wanted" ] && [ "$generation" = "$observed" ] || return 1
   pods=$(list_pods)
@@ -119,13 +147,13 @@ record_release() {
   # An older chart has no entry, and an older image reports no release.
   case $number in '' | *[!0-9]*) return 0 ;; esac
   [ -n "$entry" ] || return 0
-  earlier=$(in_namespace kubectl get configmap "$release-releases" --output "jsonpath={.data.$entry}") || return 1
-  [ -n "$earlier" ] || in_namespace kubectl patch configmap "$release-releases" --type merge --patch "{\"data\":{\"$entry\":\"$number\"}}" >/dev/null
+  earlier=$(in_namespace kubectl get configmap "$name-releases" --output "jsonpath={.data.$entry}") || return 1
+  [ -n "$earlier" ] || in_namespace kubectl patch configmap "$name-releases" --type merge --patch "{\"data\":{\"$entry\":\"$number\"}}" >/dev/null
 }
 
 # evict NAME NAMESPACE UID: the API server checks an eviction against the PodDisruptionBudget.
 evict() {
-  [ "$(in_namespace kubectl get poddisruptionbudget "$release" --output 'jsonpath={.spec.maxUnavailable}')" != 0 ] ||
+  [ "$(in_namespace kubectl get poddisruptionbudget "$name" --output 'jsonpath={.spec.maxUnavailable}')" != 0 ] ||
     die 78 "the quorum of $release depends on every member, so no pod was replaced." "set rollout.allowDowntime to true in --values, or grow to three members"
   progress="replacing $1"
   refusal=$(printf '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"%s"},"deleteOptions":{"preconditions":{"uid":"%s"}}}' "$1" "$3" |
@@ -134,6 +162,7 @@ evict() {
 
 validate_cluster() {
   need_program kubectl
+  find_names
   pods=$(in_namespace kubectl get pods --output name --selector "$selector") ||
     die 69 "cannot list the pods of $release." "kubectl cluster-info"
   [ -n "$pods" ] || die 78 "$release has no pods." "check --namespace, and helm list"

@@ -1,8 +1,13 @@
 # The image built from deployment/container with your vendor's installer. If your registry requires authentication,
-# set pullSecret to the name of a kubernetes.io/dockerconfigjson Secret.
+# set pullSecret to the name of a kubernetes.io/dockerconfigjson Secret. A parent chart's global.imageRegistry and
+# global.imagePullSecrets apply too.
 image: { repository: hypersync, tag: "0.4.0", pullPolicy: IfNotPresent, pullSecret: "" }
 
-# Must equal the number of nodes in identitiesSecret at bootstrap. To add members later, use hypersync members add.
+# The name of the StatefulSet, with which all other names start. The default is the release's name. The members are
+# named after it, so it cannot change later.
+fullnameOverride: ""
+
+# The number of members. The cluster follows it up and down.
 replicas: 3
 
 # The tier to install on each node. A new revision number starts a rolling upgrade to the newest release.
@@ -15,16 +20,49 @@ revision: 1
 release: ""
 channel: ""
 
-# Set to true to allow a change that removes plugins, such as a smaller tier or an older release.
+# Set to true to allow a change that removes plugins, such as a smaller tier. The running mechanism is never removed.
 allowLoss: false
 
-# Name of the Secret that contains license.jwt. Not needed for CORE.
+# The license, as in --set-file license=license.jwt, or the name of a Secret with license.jwt. CORE needs neither.
+license: ""
 licenseSecret: ""
 
-# Name of the Secret that contains api.tokens and the files from hypersync certs, each under the key <pod>.<file>.
+# Where the pods get their packages, if not straight from the vendor.
+install:
+  # The URL of a mirror, and a Secret whose key token holds your account there.
+  registry: ""
+  tokenSecret: ""
+  # If the proxy needs a password, set HTTPS_PROXY from a Secret in extraEnv instead.
+  proxy: ""
+  noProxy: ""
+  # Further CA certificates as PEM, for the registry, the proxy and the bucket of the backups.
+  ca: ""
+  # The path of an offline bundle, in the image or in one of extraVolumeMounts.
+  offline: ""
+
+# The mechanism of a new cluster. The default has the strongest guarantee that the tier offers for these replicas.
+mechanism: ""
+# Further settings under consensus in node.yaml, such as { log_level: debug, state: { quota: 4GiB } }.
+config: {}
+# The access policy, as in --set-file policy=policy.yaml.
+policy: ""
+# Other files to put beside node.yaml, by name. They are stored in a ConfigMap, so mount secret ones in extraVolumes.
+files: {}
+# The etcd v3 API, on port 2379.
+etcd: { enabled: false }
+
+# Each client gets a certificate and a token in the Secret <name>-client-<client>. The roles are read, write and admin.
+clients: { admin: admin }
+# The generated certificates. dnsNames are further names for the nodes, such as that of a load balancer.
+certificates: { lifetime: 365d, dnsNames: [] }
+# The default is cluster.local.
+clusterDomain: ""
+
+# A Secret with your own identities: api.tokens and each pod's files under the keys <pod>.<file>. It takes the place of
+# mechanism, config, clients and certificates. Under the default name it is optional, and under any other required.
 identitiesSecret: hypersync-identities
 
-# Set issuer.name to have cert-manager issue and renew each pod's certificate, in place of those in identitiesSecret.
+# Set issuer.name to have cert-manager issue and renew each pod's certificate.
 certManager:
   issuer: { name: "", kind: Issuer, group: cert-manager.io }
   # Adds the HyperSync URI, which release 0.1.0 requires. Set to false if the issuer allows only DNS names.
@@ -33,13 +71,53 @@ certManager:
   clusterDomain: cluster.local
 
 rollout:
-  # After every change, a Job replaces the outdated pods one at a time. If false, only deploy.sh and rollback.sh do.
+  # If false, the chart runs no rollout pod and needs no Role. You then provide identitiesSecret and change the members
+  # yourself, and only deploy.sh and rollback.sh replace pods.
   job: true
-  # A cluster of one or two members stops while a pod is replaced. If false, none of its ready pods is ever evicted.
+  # If false, no ready pod is evicted while the quorum depends on every member, as with one or two.
   allowDowntime: false
+  # How long a replaced pod must be ready before the next one is replaced.
+  minReadySeconds: 5
+  resources:
+    requests: { cpu: 10m, memory: 96Mi }
+    limits: { cpu: 500m, memory: 192Mi }
 
-# Nodes discover each other through their pods' DNS names. If true, they also watch their Service's EndpointSlices,
-# and each pod gets a Kubernetes API token.
+backups:
+  # s3://BUCKET/PREFIX, azure://CONTAINER/PREFIX or a folder in extraVolumeMounts. Without it, no backups are taken.
+  to: ""
+  every: 1d
+  keep: 7
+  # For a bucket. The Secret has AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AZURE_STORAGE_ACCOUNT and
+  # AZURE_STORAGE_KEY.
+  endpoint: ""
+  region: ""
+  credentialsSecret: ""
+  resources:
+    requests: { cpu: 10m, memory: 32Mi }
+    limits: { cpu: "1", memory: 512Mi }
+
+# The backup from which a new cluster starts. It is never restored into a cluster that exists.
+restore:
+  # A name that hypersync backups list shows, or the old cluster's part of it for the newest one.
+  backup: ""
+  # The default is backups.to. A bucket takes the endpoint, the region and the credentials from there.
+  from: ""
+  # Further arguments of hypersync backups restore.
+  args: [--exact]
+
+# The Service <name>-client, which leads to the ready pods.
+service: { enabled: true, type: ClusterIP, annotations: {}, loadBalancerSourceRanges: [] }
+
+# For the Prometheus Operator. With identitiesSecret, name a Secret that has ca.crt and a token with the read role.
+podMonitor: { enabled: false, interval: 30s, labels: {}, credentialsSecret: "" }
+
+# Only members reach port 7000. clients and monitors are NetworkPolicy peers; monitors reach only the REST API.
+networkPolicy:
+  enabled: false
+  clients: [{ podSelector: {} }]
+  monitors: []
+
+# Nodes discover each other through their pods' DNS names. If true, they also watch their Service's EndpointSlices.
 endpointSlices: false
 
 # An empty className selects the default StorageClass.
@@ -48,3 +126,40 @@ storage: { className: "", installation: 1Gi, data: 8Gi }
 resources:
   requests: { cpu: 500m, memory: 512Mi }
   limits: { memory: 1Gi }
+
+# These apply to every pod and container. On OpenShift, set runAsUser, runAsGroup and fsGroup to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+securityContext:
+  readOnlyRootFilesystem: true
+  allowPrivilegeEscalation: false
+  capabilities: { drop: [ALL] }
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+
+# These apply to the members. They prefer separate machines unless affinity has a podAntiAffinity, and a constraint
+# without a labelSelector gets theirs.
+affinity: {}
+topologySpreadConstraints: []
+podLabels: {}
+podAnnotations: {}
+# With a name, the members use that existing account.
+serviceAccount: { name: "", annotations: {} }
+# After replicas is lowered, a pod waits at most this long to be removed from the cluster.
+terminationGracePeriodSeconds: 300
+
+# These apply to every object of the chart.
+commonLabels: {}
+commonAnnotations: {}
+
+# These apply to the containers install, node, backups and restore.
+extraEnv: []
+extraEnvFrom: []
+extraVolumeMounts: []
+extraVolumes: []

@@ -5,43 +5,39 @@
 set -eu
 umask 077
 identities=$1 certificates=$2 target=$3 interval=${4:-}
-files='node.yaml node.crt node.key ca.crt signing.key api.tokens'
+copied=
 
 # The kubelet updates a volume by replacing its ..data link. Resolving the link once gives a consistent set of files.
 version_of() { readlink -e "$1/..data" || echo "$1"; }
 
 stage() {
-  from=$(version_of "$identities")
-  issued=$from
-  [ -z "$certificates" ] || issued=$(version_of "$certificates")
-  # Some cert-manager issuers do not provide the CA certificate.
-  ca=$issued/$POD_NAME.ca.crt
-  [ -s "$ca" ] || ca=$from/$POD_NAME.ca.crt
-  cp "$from/$POD_NAME.node.yaml" "$1/node.yaml" &&
-    cp "$from/$POD_NAME.signing.key" "$1/signing.key" &&
-    cp "$from/api.tokens" "$1/api.tokens" &&
-    cp "$issued/$POD_NAME.node.crt" "$1/node.crt" &&
-    cp "$issued/$POD_NAME.node.key" "$1/node.key" &&
-    cp "$ca" "$1/ca.crt" &&
-    chmod 0400 "$1"/*
-}
-
-has_changed() {
-  for file in $files; do cmp -s "$1/$file" "$target/$file" || return 0; done
-  return 1
+  ls "$from/$POD_NAME.signing.key" "$issued/$POD_NAME.node.crt" "$issued/$POD_NAME.node.key" >/dev/null || return
+  cp "$from/api.tokens" "$1/" || return
+  for file in "$from/$POD_NAME".* "$issued/$POD_NAME".*; do
+    name=${file##*/"$POD_NAME".}
+    # Some cert-manager issuers leave ca.crt empty. A changed node.yaml takes a new pod.
+    if [ "$name" = node.yaml ] || { [ -e "$1/$name" ] && [ ! -s "$file" ]; }; then continue; fi
+    cp -f "$file" "$1/$name" || return
+  done
+  chmod 0400 "$1/ca.crt" "$1"/*
 }
 
 # Replaces all files with one rename, so that the node never sees a certificate with the key of another.
 copy() {
+  from=$(version_of "$identities")
+  issued=$from
+  [ -z "$certificates" ] || issued=$(version_of "$certificates")
+  [ "$from $issued" != "$copied" ] || [ "$from" = "$identities" ] || return 0
   staged=$(mktemp -d "$target/..version.XXXXXX")
   stage "$staged" || { rm -rf "$staged"; return 1; }
-  has_changed "$staged" || { rm -rf "$staged"; return 0; }
+  copied="$from $issued"
+  if diff -r "$staged" "$target/..data" >/dev/null 2>&1; then rm -rf "$staged"; return 0; fi
   previous=$(readlink -e "$target/..data" || true)
   ln -sfn "${staged##*/}" "$target/..next"
   mv -T "$target/..next" "$target/..data"
-  for file in $files; do [ -L "$target/$file" ] || ln -s "..data/$file" "$target/$file"; done
+  for file in "$staged"/*; do [ -L "$target/${file##*/}" ] || ln -s "..data/${file##*/}" "$target/"; done
   [ -z "$previous" ] || rm -rf "$previous"
-  echo "Copied the configuration, certificates and tokens of $POD_NAME."
+  echo "Copied the certificates, tokens and other files of $POD_NAME."
 }
 
 if [ -z "$interval" ]; then

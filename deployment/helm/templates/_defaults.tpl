@@ -1,8 +1,46 @@
-{{/* Adds the defaults that are missing after helm upgrade --reuse-values from a chart that did not have these values. */}}
+{{/*
+Adds the defaults that are missing after helm upgrade --reuse-values from a chart that did not have these values. A
+template cannot read values.yaml, so those that are not empty are repeated here.
+*/}}
 {{- define "hypersync.defaults" -}}
-{{- $rollout := dict "job" true "allowDowntime" false }}
-{{- $issuer := dict "name" "" "kind" "Issuer" "group" "cert-manager.io" }}
-{{- $certManager := dict "issuer" $issuer "uri" true "duration" "2160h" "clusterDomain" "cluster.local" }}
-{{- $_ := set .Values "rollout" (mergeOverwrite $rollout (.Values.rollout | default dict)) }}
-{{- $_ := set .Values "certManager" (mergeOverwrite $certManager (.Values.certManager | default dict)) }}
+{{- range $key, $default := include "hypersync.laterValues" . | fromYaml }}
+{{- $given := get $.Values $key }}
+{{- if or (not (hasKey $.Values $key)) (kindIs "invalid" $given) }}
+{{- $_ := set $.Values $key $default }}
+{{- else if and (kindIs "map" $default) (not (has $key (list "clients" "podSecurityContext" "securityContext"))) }}
+{{- range $field, $value := $default }}{{ if not (hasKey $given $field) }}{{ $_ := set $given $field $value }}{{ end }}{{ end }}
+{{- end }}
+{{- end }}
+{{- $_ := merge .Values.certManager.issuer (dict "kind" "Issuer" "group" "cert-manager.io") }}
+{{- end }}
+
+{{- define "hypersync.laterValues" -}}
+install: {}
+etcd: {}
+serviceAccount: {}
+clients: { admin: admin }
+certificates: { lifetime: 365d, dnsNames: [] }
+certManager: { issuer: {}, uri: true, duration: 2160h, clusterDomain: cluster.local }
+rollout:
+  job: true
+  allowDowntime: false
+  minReadySeconds: 5
+  resources: { requests: { cpu: 10m, memory: 96Mi }, limits: { cpu: 500m, memory: 192Mi } }
+backups:
+  every: 1d
+  keep: 7
+  resources: { requests: { cpu: 10m, memory: 32Mi }, limits: { cpu: "1", memory: 512Mi } }
+restore: { args: [--exact] }
+service: { enabled: true, type: ClusterIP }
+podMonitor: { interval: 30s }
+networkPolicy: { clients: [{ podSelector: {} }] }
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+terminationGracePeriodSeconds: 300
 {{- end }}

@@ -1,25 +1,28 @@
 {{- include "hypersync.defaults" . -}}
 {{- if .Values.certManager.issuer.name }}
+{{- $name := include "hypersync.name" . }}
 {{- range until (int .Values.replicas) }}
-{{- $pod := printf "%s-%d" $.Release.Name . }}
-{{- $host := printf "%s.%s-peers" $pod $.Release.Name }}
+{{- $pod := printf "%s-%d" $name . }}
 ---
 # Each pod has its own certificate, because a certificate identifies exactly one member.
 apiVersion: cert-manager.io/v1
 kind: Certificate
-metadata:
-  name: {{ $pod | quote }}
-  labels: { app.kubernetes.io/name: hypersync, app.kubernetes.io/instance: {{ $.Release.Name | quote }} }
+metadata: {{- include "hypersync.metadata" (dict "root" $ "name" $pod) }}
 spec:
   secretName: {{ $pod }}-tls
   issuerRef: {{ toJson $.Values.certManager.issuer }}
   commonName: {{ $pod | quote }}
   dnsNames:
     - {{ $pod | quote }}
+    {{- range $host := list (printf "%s.%s-peers" $pod $name) (print $name "-client") }}
     - {{ $host | quote }}
     - {{ $host }}.{{ $.Release.Namespace }}
     - {{ $host }}.{{ $.Release.Namespace }}.svc
-    - {{ $host }}.{{ $.Release.Namespace }}.svc.{{ $.Values.certManager.clusterDomain }}
+    - {{ $host }}.{{ $.Release.Namespace }}.svc.{{ include "hypersync.clusterDomain" $ }}
+    {{- end }}
+    {{- range $.Values.certificates.dnsNames }}
+    - {{ quote . }}
+    {{- end }}
   {{- if $.Values.certManager.uri }}
   uris: ["urn:hypersync:node:{{ $pod }}"]
   {{- end }}

@@ -1,25 +1,16 @@
+{{- include "hypersync.defaults" . -}}
 {{- if .Values.endpointSlices }}
-# The pods' service account may only list and watch the EndpointSlices of this namespace.
-apiVersion: v1
-kind: ServiceAccount
-metadata:
-  name: {{ .Release.Name | quote }}
-  labels: { app.kubernetes.io/name: hypersync, app.kubernetes.io/instance: {{ .Release.Name | quote }} }
----
+{{- $name := include "hypersync.name" . }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
-metadata:
-  name: {{ .Release.Name | quote }}
-  labels: { app.kubernetes.io/name: hypersync, app.kubernetes.io/instance: {{ .Release.Name | quote }} }
+metadata: {{- include "hypersync.metadata" (dict "root" . "name" $name) }}
 rules:
   - { apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list, watch] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
-metadata:
-  name: {{ .Release.Name | quote }}
-  labels: { app.kubernetes.io/name: hypersync, app.kubernetes.io/instance: {{ .Release.Name | quote }} }
-roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ .Release.Name | quote }} }
+metadata: {{- include "hypersync.metadata" (dict "root" . "name" $name) }}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ quote $name }} }
 subjects:
-  - { kind: ServiceAccount, name: {{ .Release.Name | quote }}, namespace: {{ .Release.Namespace | quote }} }
+  - { kind: ServiceAccount, name: {{ include "hypersync.account" . | quote }} }
 {{- end }}

@@ -2,6 +2,4 @@
 # The rollout adds the entries. The chart declares no data, so that upgrades and rollbacks keep them.
 apiVersion: v1
 kind: ConfigMap
-metadata:
-  name: "{{ .Release.Name }}-releases"
-  labels: { app.kubernetes.io/name: hypersync, app.kubernetes.io/instance: {{ .Release.Name | quote }} }
+metadata: {{- include "hypersync.metadata" (dict "root" . "name" (print (include "hypersync.name" .) "-releases")) }}

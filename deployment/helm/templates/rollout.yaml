@@ -1,74 +1,29 @@
 {{- include "hypersync.defaults" . -}}
 {{- if .Values.rollout.job }}
-{{- $name := printf "%s-rollout" .Release.Name }}
-{{- $labels := dict "app.kubernetes.io/name" "hypersync-rollout" "app.kubernetes.io/instance" .Release.Name | toJson }}
-{{- $script := .Files.Get "files/rollout.mjs" }}
-{{- $change := list .Chart.Version .Values $script (include (print .Template.BasePath "/statefulset.yaml") .) | toJson | sha256sum | trunc 8 }}
-apiVersion: v1
-kind: ServiceAccount
-metadata: { name: {{ $name | quote }}, labels: {{ $labels }} }
+{{- $name := print (include "hypersync.name" .) "-rollout" }}
+# Creates and renews the identities, changes the members, replaces outdated pods and sets the disruption budget.
+apiVersion: apps/v1
+kind: Deployment
+metadata: {{- include "hypersync.metadata" (dict "root" . "name" $name "app" "hypersync-controller") }}
+spec:
+  replicas: 1
+  strategy: { type: Recreate }
+  selector:
+    matchLabels: {{ include "hypersync.selector" (list . "hypersync-controller") }}
+  template:
+    metadata: {{- include "hypersync.metadata" (dict "root" . "app" "hypersync-controller" "annotations" (dict "hypersync/scripts" (include "hypersync.scriptsDigest" .))) }}
+    spec:
+      {{- include "hypersync.rolloutPod" (list . "main.ts" $name) | nindent 6 }}
 ---
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata: { name: {{ $name | quote }}, labels: {{ $labels }} }
-{{- $pods := list }}
-{{- range until (int .Values.replicas) }}{{ $pods = append $pods (printf "%s-%d" $.Release.Name .) }}{{ end }}
-rules:
-  - { apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ .Release.Name | quote }}], verbs: [get{{ if include "hypersync.convertsStrategy" . }}, patch{{ end }}] }
-  - { apiGroups: [""], resources: [configmaps], resourceNames: ["{{ .Release.Name }}-releases"], verbs: [get, patch] }
-  - { apiGroups: [""], resources: [pods], verbs: [list] }
-  - { apiGroups: [""], resources: [pods], resourceNames: {{ toJson $pods }}, verbs: [delete] }
-  - { apiGroups: [""], resources: [pods/eviction], resourceNames: {{ toJson $pods }}, verbs: [create] }
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata: { name: {{ $name | quote }}, labels: {{ $labels }} }
-roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name | quote }} }
-subjects:
-  - { kind: ServiceAccount, name: {{ $name | quote }}, namespace: {{ .Release.Namespace | quote }} }
----
-apiVersion: v1
-kind: ConfigMap
-metadata: { name: {{ $name | quote }}, labels: {{ $labels }} }
-data:
-  rollout.mjs: |
-    {{- $script | nindent 4 }}
----
-# A Job runs once and cannot be changed, so each change of the release gives it a new name.
+# Changes nothing. It ends when the rollout does, so that Helm and Argo CD can wait for that.
 apiVersion: batch/v1
 kind: Job
-metadata: { name: "{{ trunc 46 .Release.Name }}-rollout-{{ $change }}", labels: {{ $labels }} }
+metadata: {{- include "hypersync.metadata" (dict "root" . "name" (include "hypersync.job" .) "app" "hypersync-rollout") }}
 spec:
+  backoffLimit: 2
   template:
-    metadata: { labels: {{ $labels }} }
+    metadata: {{- include "hypersync.metadata" (dict "root" . "app" "hypersync-rollout") }}
     spec:
-      restartPolicy: OnFailure
-      serviceAccountName: {{ $name | quote }}
-      {{- if .Values.image.pullSecret }}
-      imagePullSecrets: [{ name: {{ .Values.image.pullSecret | quote }} }]
-      {{- end }}
-      enableServiceLinks: false
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 10001
-        runAsGroup: 10001
-        seccompProfile: { type: RuntimeDefault }
-      containers:
-        - name: rollout
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag }}"
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
-          command: [node, /rollout/rollout.mjs, {{ .Release.Name | quote }}]
-          env:
-            - { name: NODE_EXTRA_CA_CERTS, value: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt }
-          resources:
-            requests: { cpu: 10m, memory: 64Mi }
-            limits: { cpu: 500m, memory: 128Mi }
-          securityContext:
-            readOnlyRootFilesystem: true
-            allowPrivilegeEscalation: false
-            capabilities: { drop: [ALL] }
-          volumeMounts:
-            - { name: rollout, mountPath: /rollout, readOnly: true }
-      volumes:
-        - { name: rollout, configMap: { name: {{ $name | quote }} } }
+      restartPolicy: Never
+      {{- include "hypersync.rolloutPod" (list . "wait.ts" (include "hypersync.account" .)) | nindent 6 }}
 {{- end }}

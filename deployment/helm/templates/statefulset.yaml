@@ -1,15 +1,21 @@
 {{- include "hypersync.defaults" . -}}
-{{- $release := .Values.release | default "" }}
-{{- if not (kindIs "string" $release) }}{{ $release = $release | int64 | toString }}{{ end }}
-{{- $channel := .Values.channel | default "" }}
-{{- $entry := printf "revision-%d-%s" (int64 .Values.revision) (list .Values.tier $release $channel | toJson | sha256sum | trunc 8) }}
+{{- include "hypersync.checks" . -}}
+{{- $name := include "hypersync.name" . }}
+{{- $selector := include "hypersync.selector" (list . "hypersync") | fromJson }}
+{{- $license := include "hypersync.licenseSecret" . }}
+{{- $certificates := ternary "" "/certificates" (empty .Values.certManager.issuer.name) }}
+{{- $hasBackups := or .Values.backups.to .Values.restore.backup }}
+{{- $annotations := dict }}
+{{- if .Values.rollout.job }}
+{{- $annotations = dict "hypersync/change" (include "hypersync.change" .) "hypersync/rollout" (include "hypersync.rolloutSettings" . | fromYaml | toJson) }}
+{{- end }}
+{{- $settings := print (include "hypersync.scriptsDigest" .) (include "hypersync.nodeValues" .) (include "hypersync.files" .) | sha256sum }}
+{{- $podAnnotations := merge (dict "kubectl.kubernetes.io/default-container" "node" "hypersync/settings" $settings) (.Values.podAnnotations | default dict) }}
 apiVersion: apps/v1
 kind: StatefulSet
-metadata:
-  name: {{ .Release.Name | quote }}
-  labels: { app.kubernetes.io/name: hypersync, app.kubernetes.io/instance: {{ .Release.Name | quote }} }
+metadata: {{- include "hypersync.metadata" (dict "root" . "name" $name "annotations" $annotations) }}
 spec:
-  serviceName: {{ .Release.Name }}-peers
+  serviceName: {{ $name }}-peers
   replicas: {{ .Values.replicas }}
   # Start pods in parallel, because none is ready without a quorum.
   podManagementPolicy: Parallel
@@ -20,85 +26,81 @@ spec:
   updateStrategy: { type: OnDelete, rollingUpdate: null }
   {{- end }}
   selector:
-    matchLabels: { app.kubernetes.io/name: hypersync, app.kubernetes.io/instance: {{ .Release.Name | quote }} }
+    matchLabels: {{ toJson $selector }}
   template:
-    metadata:
-      annotations: { kubectl.kubernetes.io/default-container: node }
-      labels: { app.kubernetes.io/name: hypersync, app.kubernetes.io/instance: {{ .Release.Name | quote }} }
+    metadata: {{- include "hypersync.metadata" (dict "root" . "labels" .Values.podLabels "annotations" $podAnnotations) }}
     spec:
-      automountServiceAccountToken: {{ .Values.endpointSlices }}
-      {{- if .Values.endpointSlices }}
-      serviceAccountName: {{ .Release.Name | quote }}
+      {{- include "hypersync.pod" . | nindent 6 }}
+      automountServiceAccountToken: {{ or .Values.rollout.job .Values.endpointSlices }}
+      {{- if or .Values.rollout.job .Values.endpointSlices .Values.serviceAccount.name }}
+      serviceAccountName: {{ include "hypersync.account" . | quote }}
       {{- end }}
-      {{- if .Values.image.pullSecret }}
-      imagePullSecrets: [{ name: {{ .Values.image.pullSecret | quote }} }]
-      {{- end }}
-      enableServiceLinks: false
-      terminationGracePeriodSeconds: 30
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 10001
-        runAsGroup: 10001
-        fsGroup: 10001
-        seccompProfile: { type: RuntimeDefault }
+      terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
       affinity:
+        {{- range $kind, $rules := .Values.affinity }}
+        {{ $kind }}: {{ toJson $rules }}
+        {{- end }}
+        {{- if not (hasKey (.Values.affinity | default dict) "podAntiAffinity") }}
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
             - weight: 100
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
-                  matchLabels: { app.kubernetes.io/name: hypersync, app.kubernetes.io/instance: {{ .Release.Name | quote }} }
+                  matchLabels: {{ toJson $selector }}
+        {{- end }}
+      {{- with .Values.topologySpreadConstraints }}
+      topologySpreadConstraints:
+        {{- range . }}
+        - {{ set (deepCopy .) "labelSelector" (.labelSelector | default (dict "matchLabels" $selector)) | toJson }}
+        {{- end }}
+      {{- end }}
       initContainers:
         # Copies this pod's keys out of the shared Secret, so the node container never sees other nodes' keys.
         - name: identity
-          {{- include "hypersync.copyIdentity" (list . "") | nindent 10 }}
-        - name: install
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag }}"
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
-          command: [hypersync-install]
-          env:
-            - { name: HYPERSYNC_TIER, value: {{ .Values.tier | quote }} }
-            - { name: HYPERSYNC_REVISION, value: {{ .Values.revision | int64 | quote }} }
-            - { name: HYPERSYNC_RELEASE, value: {{ $release | quote }} }
-            - { name: HYPERSYNC_CHANNEL, value: {{ $channel | quote }} }
-            - name: HYPERSYNC_REVISION_RELEASE
-              valueFrom: { configMapKeyRef: { name: "{{ .Release.Name }}-releases", key: {{ $entry }}, optional: true } }
-            # The rollout reads the release from the container's termination message.
-            - { name: HYPERSYNC_RELEASE_FILE, value: /dev/termination-log }
-            - { name: HYPERSYNC_ALLOW_LOSS, value: {{ .Values.allowLoss | quote }} }
-            {{- if .Values.licenseSecret }}
-            - { name: HYPERSYNC_LICENSE, value: /license/license.jwt }
-            {{- end }}
-          # A ResourceQuota requires these on every container. Init containers run in sequence, so they add nothing.
-          resources: &needed
-            {{- toYaml .Values.resources | nindent 12 }}
-          securityContext: &confined
-            readOnlyRootFilesystem: true
-            allowPrivilegeEscalation: false
-            capabilities: { drop: [ALL] }
-          volumeMounts:
-            - { name: installation, mountPath: /var/lib/hypersync }
-            - { name: tmp, mountPath: /tmp }
-            {{- if .Values.licenseSecret }}
+          command: [sh, /chart/prepare.sh, {{ quote $certificates }}]
+          {{- include "hypersync.identityContainer" . | nindent 10 }}
+            - { name: chart, mountPath: /chart, readOnly: true }
+            - { name: chart-files, mountPath: /files, readOnly: true }
+            - { name: settings, mountPath: /settings }
+            - { name: data, mountPath: /var/lib/hypersync-node, readOnly: true }
+            {{- if $license }}
             - { name: license, mountPath: /license, readOnly: true }
             {{- end }}
+        - name: install
+          {{- include "hypersync.container" . | nindent 10 }}
+          command: [hypersync-install]
+          {{- include "hypersync.env" (list . (include "hypersync.installEnv" .)) | nindent 10 }}
+          # A ResourceQuota requires these on every container. Init containers run in sequence, so they add nothing.
+          resources: {{ toJson .Values.resources }}
+          volumeMounts:
+            - { name: installation, mountPath: /var/lib/hypersync }
+            # The installer refuses a change with which a node that it finds here could not start.
+            - { name: data, mountPath: /var/lib/hypersync-nodes/node, readOnly: true }
+            - { name: tmp, mountPath: /tmp }
+            {{- if $license }}
+            - { name: license, mountPath: /license, readOnly: true }
+            {{- end }}
+            {{- if .Values.install.tokenSecret }}
+            - { name: mirror, mountPath: /mirror, readOnly: true }
+            {{- end }}
+            {{- include "hypersync.sharedMounts" . | nindent 12 }}
       containers:
         - name: node
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag }}"
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
-          command: [hypersync, serve]
-          env:
-            # The kubelet probes from outside the pod. Listening on a non-loopback address requires API tokens.
-            - { name: CONSENSUS_API_ADDRESS, value: "[::]:8443" }
-            - { name: CONSENSUS_API_TOKENS, value: /etc/hypersync/api.tokens }
-            {{- if .Values.endpointSlices }}
-            - { name: CONSENSUS_DISCOVERY, value: "kubernetes:{{ .Release.Name }}-peers" }
-            {{- end }}
+          {{- include "hypersync.container" . | nindent 10 }}
+          command: [sh, /settings/start.sh]
+          {{- include "hypersync.env" (list . (include "hypersync.nodeEnv" .)) | nindent 10 }}
           ports:
             - { name: peers, containerPort: 7000 }
             - { name: clients, containerPort: 7100 }
             - { name: api, containerPort: 8443 }
+            {{- if .Values.etcd.enabled }}
+            - { name: etcd, containerPort: 2379 }
+            {{- end }}
+          {{- if .Values.rollout.job }}
+          lifecycle:
+            preStop: { exec: { command: [node, /settings/pre-stop.ts, {{ quote $name }}] } }
+          {{- end }}
           # Allows 30 minutes, because a node that joins a running cluster waits until it is added as a member.
           startupProbe:
             httpGet: { path: /startupz, port: api, scheme: HTTPS }
@@ -108,33 +110,69 @@ spec:
             httpGet: { path: /livez, port: api, scheme: HTTPS }
             timeoutSeconds: 5
             failureThreshold: 6
+            terminationGracePeriodSeconds: 30
           readinessProbe:
             httpGet: { path: /readyz, port: api, scheme: HTTPS }
-            periodSeconds: 5
+            periodSeconds: 2
             timeoutSeconds: 5
-          resources: *needed
-          securityContext: *confined
+            failureThreshold: 5
+          resources: {{ toJson .Values.resources }}
           volumeMounts:
             - { name: installation, mountPath: /var/lib/hypersync, readOnly: true }
             - { name: data, mountPath: /var/lib/hypersync-node }
             - { name: identity, mountPath: /etc/hypersync, readOnly: true }
             - { name: tmp, mountPath: /tmp }
+            - { name: run, mountPath: /run/hypersync }
+            {{- if .Values.rollout.job }}
+            - { name: record, mountPath: /record, readOnly: true }
+            {{- end }}
+            {{- if .Values.backups.to }}
+            - { name: backup-staging, mountPath: /var/lib/hypersync-backups, readOnly: true }
+            {{- end }}
+            {{- include "hypersync.sharedMounts" . | nindent 12 }}
         # Copies renewed certificates and changed tokens. The node notices them and reloads.
         - name: identity-refresh
-          {{- include "hypersync.copyIdentity" (list . "5") | nindent 10 }}
+          command: [sh, /settings/copy-identity.sh, /settings/identities, {{ quote $certificates }}, /etc/hypersync, "2"]
+          {{- include "hypersync.identityContainer" . | nindent 10 }}
+            - { name: settings, mountPath: /settings, readOnly: true }
+        {{- with .Values.backups }}
+        {{- if .to }}
+        - name: backups
+          {{- $arguments := list "schedule" (print "--to=" .to) (print "--every=" .every) (print "--keep=" .keep) }}
+          {{- include "hypersync.backupContainer" (list $ .to $arguments) | nindent 10 }}
+        {{- end }}
+        {{- end }}
+        {{- with .Values.restore }}
+        {{- if .backup }}
+        # Keeps the pod out of the client Service until a new cluster has been restored.
+        - name: restore
+          startupProbe:
+            exec: { command: [test, -e, /tmp/restored] }
+            periodSeconds: 2
+            failureThreshold: 43200
+          {{- $from := .from | default $.Values.backups.to }}
+          {{- $arguments := concat (list "restore" .backup (print "--from=" $from)) (.args | default list | compact) }}
+          {{- include "hypersync.backupContainer" (list $ $from $arguments) | nindent 10 }}
+            - { name: data, mountPath: /var/lib/hypersync-node }
+        {{- end }}
+        {{- end }}
       volumes:
         # defaultMode 288 is octal 0440.
         - { name: identity, emptyDir: { medium: Memory } }
         - { name: tmp, emptyDir: {} }
-        - { name: identities, secret: { secretName: {{ .Values.identitiesSecret | quote }}, defaultMode: 288 } }
-        {{- if .Values.certManager.issuer.name }}
+        - { name: identities, secret: { secretName: {{ .Values.identitiesSecret | quote }}, defaultMode: 288, optional: true } }
+        {{- if include "hypersync.mayGenerate" . }}
+        - { name: generated, secret: { secretName: {{ $name }}-members, defaultMode: 288, optional: true } }
+        {{- end }}
+        {{- if $certificates }}
         - name: certificates
           projected:
             defaultMode: 288
-            # The Secrets are optional, so that a pod does not depend on the certificates of the others.
+            # The Secrets are optional, so that a pod does not depend on the certificates of the others. The list is
+            # rounded up, so that most changes of replicas replace no pod.
             sources:
-              {{- range until (int .Values.replicas) }}
-              {{- $pod := printf "%s-%d" $.Release.Name . }}
+              {{- range until (div (add .Values.replicas 7) 8 | mul 8 | int) }}
+              {{- $pod := printf "%s-%d" $name . }}
               - secret:
                   name: {{ $pod }}-tls
                   optional: true
@@ -144,21 +182,36 @@ spec:
                     - { key: ca.crt, path: {{ $pod }}.ca.crt }
               {{- end }}
         {{- end }}
-        {{- if .Values.licenseSecret }}
-        - { name: license, secret: { secretName: {{ .Values.licenseSecret | quote }}, defaultMode: 288 } }
+        {{- range $volume, $secret := dict "license" $license "mirror" .Values.install.tokenSecret "bucket" (and $hasBackups .Values.backups.credentialsSecret) }}
+        {{- if $secret }}
+        - { name: {{ $volume }}, secret: { secretName: {{ quote $secret }}, defaultMode: 288 } }
+        {{- end }}
+        {{- end }}
+        - { name: chart, configMap: { name: {{ $name }}-rollout } }
+        - { name: chart-files, configMap: { name: {{ $name }}-node-files } }
+        - { name: settings, emptyDir: {} }
+        - { name: run, emptyDir: {} }
+        {{- if .Values.rollout.job }}
+        - name: record
+          projected:
+            sources:
+              - configMap: { name: {{ $name }}-cluster, optional: true }
+              - downwardAPI:
+                  items: [{ path: digest, fieldRef: { fieldPath: "metadata.annotations['hypersync/record']" } }]
+        {{- end }}
+        {{- if $hasBackups }}
+        - { name: backup-staging, emptyDir: {} }
+        {{- end }}
+        {{- range .Values.extraVolumes }}
+        - {{ toJson . }}
         {{- end }}
   volumeClaimTemplates:
-    - metadata: { name: installation }
+    {{- range $claim := list "installation" "data" }}
+    - metadata: { name: {{ $claim }} }
       spec:
         accessModes: [ReadWriteOnce]
-        {{- if .Values.storage.className }}
-        storageClassName: {{ .Values.storage.className | quote }}
+        {{- with $.Values.storage.className }}
+        storageClassName: {{ quote . }}
         {{- end }}
-        resources: { requests: { storage: {{ .Values.storage.installation }} } }
-    - metadata: { name: data }
-      spec:
-        accessModes: [ReadWriteOnce]
-        {{- if .Values.storage.className }}
-        storageClassName: {{ .Values.storage.className | quote }}
-        {{- end }}
-        resources: { requests: { storage: {{ .Values.storage.data }} } }
+        resources: { requests: { storage: {{ get $.Values.storage $claim }} } }
+    {{- end }}

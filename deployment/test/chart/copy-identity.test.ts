@@ -5,10 +5,10 @@ import { symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { CHART } from './programs.ts';
+import { CHART } from '../programs.ts';
 
 const SCRIPT = join(CHART, 'files/copy-identity.sh');
-const FILES = ['node.yaml', 'node.crt', 'node.key', 'ca.crt', 'signing.key'];
+const FILES = ['policy.yaml', 'node.crt', 'node.key', 'ca.crt', 'signing.key'];
 const env = { PATH: process.env['PATH'], POD_NAME: 'hs-1' };
 
 let box = '';
@@ -21,7 +21,7 @@ afterEach(() => rmSync(box, { recursive: true }));
 /** Updates a volume as the kubelet does. Each file contains its name and the version. */
 function publish(volume: string, version: string, files: readonly string[]): void {
   const directory = mkdtempSync(join(box, volume, '..'));
-  const names = ['api.tokens', ...['hs-0', 'hs-1'].flatMap((pod) => files.map((file) => `${pod}.${file}`))];
+  const names = ['api.tokens', ...['hs-0', 'hs-1', 'hs-10'].flatMap((pod) => files.map((file) => `${pod}.${file}`))];
   for (const name of names) writeFileSync(join(directory, name), `${name} ${version}`);
   symlinkSync(directory, join(box, volume, '..next'));
   renameSync(join(box, volume, '..next'), join(box, volume, '..data'));
@@ -31,8 +31,8 @@ const copied = (file: string): string => readFileSync(join(box, 'target', file),
 const copyOnce = (certificates = '') =>
   spawnSync('sh', [SCRIPT, 'identities', certificates, 'target'], { cwd: box, env }).status;
 
-it('copies only the files of its own pod', () => {
-  publish('identities', '1', FILES);
+it('copies the files of its own pod, except the configuration', () => {
+  publish('identities', '1', [...FILES, 'node.yaml']);
   expect(copyOnce()).toBe(0);
   const names = readdirSync(join(box, 'target/..data'));
   expect(names.map(copied).sort()).toEqual(['api.tokens 1', ...FILES.map((file) => `hs-1.${file} 1`)].sort());

@@ -1,8 +1,11 @@
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
-import { parseAllDocuments } from 'yaml';
-import { CHART, composeCommand, outputOf, PACKAGE_DIR } from './programs.ts';
-import { read, unknownVariables } from './node-variables.ts';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { parse, parseAllDocuments } from 'yaml';
+import { CHART, outputOf } from '../programs.ts';
+import { read, unknownVariables } from '../node-variables.ts';
+import { ALL_VALUES } from './values.ts';
 
 interface Probe {
   readonly httpGet: { readonly path: string; readonly port: string };
@@ -10,7 +13,7 @@ interface Probe {
 
 interface Container {
   readonly name: string;
-  readonly command: readonly string[];
+  readonly env: readonly { readonly name: string; readonly value?: string }[];
   readonly volumeMounts: readonly { readonly name: string; readonly mountPath: string; readonly readOnly?: true }[];
   readonly securityContext: unknown;
   readonly startupProbe?: Probe;
@@ -19,16 +22,29 @@ interface Container {
   readonly ports?: readonly { readonly name: string; readonly containerPort: number }[];
 }
 
+const EVERYTHING = { ...ALL_VALUES, podMonitor: { enabled: true }, certManager: { issuer: { name: 'ca' } } };
+
+/** Kubernetes reads YAML 1.1. */
+// oxlint-disable-next-line typescript/no-explicit-any
+const objectsIn = (text: string): any[] => parseAllDocuments(text, { version: '1.1' }).map((one) => one.toJS());
+
+/** Returns a folder with a copy of the chart at `path`. */
+function copyChart(path: string): string {
+  const folder = mkdtempSync(join(tmpdir(), 'chart-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  cpSync(CHART, join(folder, path), { recursive: true });
+  return folder;
+}
+
 describe('the Helm chart', () => {
   const template = (changed: object): string =>
     outputOf(['helm', 'template', 'hs', CHART, '--namespace=ours', '--values=-'], JSON.stringify(changed));
   let unchanged: string | undefined;
-  /** By kind, of which there is one each. Kubernetes reads YAML 1.1. */
+  /** Returns the objects by `KIND/NAME`, and the first of each kind by `KIND`. */
   const render = (changed?: object) => {
     const text = changed === undefined ? (unchanged ??= template({})) : template(changed);
-    // oxlint-disable-next-line typescript/no-explicit-any
-    const objects = parseAllDocuments(text, { version: '1.1' }).map((one): any => one.toJS());
-    return new Map(objects.map((one) => [one.kind, one]));
+    const objects = objectsIn(text).reverse();
+    return new Map(objects.flatMap((one) => [one.kind, `${one.kind}/${one.metadata.name}`].map((key) => [key, one])));
   };
   const podOf = (rendered: ReturnType<typeof render>) => {
     const { spec } = rendered.get('StatefulSet').spec.template;
@@ -39,9 +55,13 @@ describe('the Helm chart', () => {
     };
   };
 
+  const installEnv = (changed: object) =>
+    Object.fromEntries(podOf(render(changed)).initContainers[1]!.env.map(({ name, value }) => [name, value]));
+
   it('passes the strict lint, with every part switched on', () => {
-    const all = 'endpointSlices=true,licenseSecret=a,image.pullSecret=b,certManager.issuer.name=d,storage.className=c';
-    expect(outputOf(['helm', 'lint', '--strict', CHART, '--set', all])).toContain('0 chart(s) failed');
+    expect(outputOf(['helm', 'lint', '--strict', CHART, '--values=-'], JSON.stringify(EVERYTHING))).toContain(
+      '0 chart(s) failed',
+    );
   });
 
   it('refuses wrong values, and names each', () => {
@@ -72,15 +92,16 @@ describe('the Helm chart', () => {
 
   // Helm reads numbers of files and of earlier releases as floats, those of --set as integers.
   it('writes a large revision in digits', () => {
-    expect(template({ revision: 20_270_101 })).toContain('HYPERSYNC_REVISION, value: "20270101"');
+    expect(installEnv({ revision: 20_270_101 })).toHaveProperty('HYPERSYNC_REVISION', '20270101');
   });
 
   it('passes a release, a channel or both to the install container', () => {
-    expect(template({ release: 20_270_101 })).toContain('HYPERSYNC_RELEASE, value: "20270101"');
-    expect(template({ channel: 'beta' })).toContain('HYPERSYNC_CHANNEL, value: "beta"');
-    expect(template({ release: '2027.1', channel: 'beta' })).toMatch(
-      /RELEASE, value: "2027.1".*\n.*CHANNEL, value: "beta"/,
-    );
+    expect(installEnv({ release: 20_270_101 })).toHaveProperty('HYPERSYNC_RELEASE', '20270101');
+    expect(installEnv({ channel: 'beta' })).toHaveProperty('HYPERSYNC_CHANNEL', 'beta');
+    expect(installEnv({ release: '2027.1', channel: 'beta' })).toMatchObject({
+      HYPERSYNC_RELEASE: '2027.1',
+      HYPERSYNC_CHANNEL: 'beta',
+    });
     // Without quotes, the names 2027.1 and 2027.10 would be the same number.
     expect(() => template({ release: 2027.1 })).toThrow(/schema.*release/s);
   });
@@ -103,6 +124,8 @@ describe('the Helm chart', () => {
 
   it.each([
     {},
+    { rollout: { job: false } },
+    { ...EVERYTHING, license: '', licenseSecret: 'license' },
     { certManager: { issuer: { name: 'ca' } } },
     { licenseSecret: 'license', storage: { className: 'fast', installation: '1Gi', data: '1Gi' } },
   ])('mounts exactly the volumes that it declares: %j', (changed) => {
@@ -127,12 +150,14 @@ describe('the Helm chart', () => {
     ).toEqual([]);
   });
 
-  it("mounts only a node's own keys, and makes only its data and tmp writable", () => {
+  it("mounts only a node's own keys, and makes only its data and temporary folders writable", () => {
     const { initContainers, containers } = podOf(render());
     const [node] = containers as [Container];
     const writable = node.volumeMounts.filter(({ readOnly }) => readOnly !== true).map(({ name }) => name);
-    expect(writable).toEqual(['data', 'tmp']);
-    expect(node.volumeMounts.map(({ name }) => name)).not.toContain('identities');
+    expect(writable).toEqual(['data', 'tmp', 'run']);
+    for (const shared of ['identities', 'generated'])
+      expect(node.volumeMounts.map(({ name }) => name)).not.toContain(shared);
+    expect(JSON.stringify(podOf(render()))).not.toContain('hs-authority');
     const confined = { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } };
     for (const one of [...initContainers, ...containers]) expect(one.securityContext, one.name).toEqual(confined);
   });
@@ -146,7 +171,7 @@ describe('the Helm chart', () => {
     ]);
     expect(rendered.get('RoleBinding')).toMatchObject({
       roleRef: { kind: 'Role', name: role.metadata.name },
-      subjects: [{ kind: 'ServiceAccount', name: account.metadata.name, namespace: 'ours' }],
+      subjects: [{ kind: 'ServiceAccount', name: account.metadata.name }],
     });
     expect([spec.serviceAccountName, spec.automountServiceAccountToken]).toEqual([account.metadata.name, true]);
     const value = `kubernetes:${rendered.get('Service').metadata.name}`;
@@ -154,14 +179,88 @@ describe('the Helm chart', () => {
 
     const usual = render({ rollout: { job: false } });
     expect(usual.get('StatefulSet').spec.template.spec.automountServiceAccountToken).toBe(false);
-    expect(new Set(usual.keys())).toEqual(new Set(['ConfigMap', 'PodDisruptionBudget', 'Service', 'StatefulSet']));
+    expect(new Set(usual.values().map(({ kind }) => kind))).toEqual(
+      new Set(['ConfigMap', 'PodDisruptionBudget', 'Service', 'StatefulSet']),
+    );
   });
 
-  it('runs the identity script unchanged after Kubernetes has expanded the command', () => {
-    const { initContainers, containers } = podOf(render());
-    for (const { command } of [initContainers[0]!, containers[1]!])
-      expect(command[2]!.split('$$').join('$')).toBe(read('helm/files/copy-identity.sh'));
+  it('renders the same manifests twice', () => expect(template(EVERYTHING)).toBe(template(EVERYTHING)));
+
+  it('fits the annotation in which kubectl apply keeps a copy of each object', () => {
+    for (const one of render().values()) expect(JSON.stringify(one).length).toBeLessThan(256 * 1024);
   });
+
+  it('supplies the same defaults for values that a release of the first chart lacks', () => {
+    const folder = copyChart('.');
+    const { required } = JSON.parse(read('helm/values.schema.json')) as { required: string[] };
+    const all = Object.entries(parse(readFileSync(join(CHART, 'values.yaml'), 'utf8')));
+    writeFileSync(
+      join(folder, 'values.yaml'),
+      JSON.stringify(Object.fromEntries(all.filter(([key]) => required.includes(key)))),
+    );
+    const withoutChange = (text: string) => text.replaceAll(/(rollout-|change: )"?[0-9a-f]{8}"?/g, '');
+    for (const values of [{}, EVERYTHING]) {
+      const reused = outputOf(
+        ['helm', 'template', 'hs', folder, '--namespace=ours', '--values=-'],
+        JSON.stringify(values),
+      );
+      expect(withoutChange(reused)).toBe(withoutChange(template(values)));
+    }
+  });
+
+  it('works twice as a subchart, with global values and a condition', () => {
+    const folder = copyChart('charts/hypersync');
+    const dependencies = ['a', 'b', 'c'].map((alias) => ({
+      name: 'hypersync',
+      version: '*',
+      alias,
+      condition: `${alias}.enabled`,
+    }));
+    writeFileSync(
+      join(folder, 'Chart.yaml'),
+      JSON.stringify({ apiVersion: 'v2', name: 'shop', version: '1.0.0', dependencies }),
+    );
+    const global = { imageRegistry: 'images.example', imagePullSecrets: ['pull', { name: 'other' }] };
+    const values = { global, a: { enabled: true }, b: { fullnameOverride: 'locks' }, c: { enabled: false } };
+    const objects = objectsIn(outputOf(['helm', 'template', 'shop', folder, '--values=-'], JSON.stringify(values)));
+    expect(new Set(objects.map(({ kind, metadata }) => kind + metadata.name)).size).toBe(objects.length);
+    const sets = objects.filter(({ kind }) => kind === 'StatefulSet').map(({ spec }) => spec);
+    expect(sets.map(({ selector }) => selector.matchLabels['app.kubernetes.io/instance'])).toEqual(['shop', 'locks']);
+    expect(sets[0].template.spec.containers[0].image).toMatch(/^images\.example\/hypersync:/);
+    expect(sets[0].template.spec.imagePullSecrets).toEqual([{ name: 'pull' }, { name: 'other' }]);
+  });
+
+  it('applies common labels, scheduling and security contexts everywhere, and keeps its selectors', () => {
+    const rendered = render({ ...EVERYTHING, podSecurityContext: { runAsUser: null } });
+    for (const { metadata } of rendered.values())
+      expect(metadata).toMatchObject({ labels: { team: '7' }, annotations: ALL_VALUES.commonAnnotations });
+    for (const { template: pod, selector } of ['StatefulSet', 'Deployment', 'Job'].map(
+      (kind) => rendered.get(kind).spec,
+    )) {
+      expect(pod.metadata.labels).toMatchObject({ team: '7', ...selector?.matchLabels });
+      expect(pod.spec).toMatchObject({ nodeSelector: ALL_VALUES.nodeSelector, tolerations: ALL_VALUES.tolerations });
+      expect(pod.spec.securityContext).not.toHaveProperty('runAsUser');
+    }
+  });
+
+  it('changes the pods for settings and policies, but not for replicas or clients', () => {
+    const podTemplate = (changed?: object) => render(changed).get('StatefulSet').spec.template;
+    expect(podTemplate({ replicas: 5, clients: { shop: 'write' } })).toEqual(podTemplate());
+    expect(podTemplate({ config: { log_level: 'debug' } })).not.toEqual(podTemplate());
+    expect(podTemplate({ policy: 'a' })).not.toEqual(podTemplate({ policy: 'b' }));
+  });
+
+  it('admits nobody through an empty list of clients', () => {
+    const { ingress } = render({ networkPolicy: { enabled: true, clients: [] } }).get('NetworkPolicy').spec;
+    expect(ingress).toMatchObject([{ from: [{ podSelector: {} }] }, { from: [{}], ports: [{ port: 8443 }] }]);
+  });
+
+  it.each([
+    [{ license: 'a', licenseSecret: 'b' }, 'either license'],
+    [{ backups: { to: '/tmp/backups' } }, 'extraVolumeMounts'],
+    [{ restore: { backup: 'a' } }, 'restore.from'],
+    [{ identitiesSecret: 'own', mechanism: 'raft' }, 'node.yaml'],
+  ])('refuses %j', (values, message) => expect(() => template(values)).toThrow(message));
 
   it('requests a certificate for each pod, and mounts the Secret that cert-manager writes', () => {
     const rendered = render({ replicas: 1, certManager: { issuer: { name: 'ca', kind: 'ClusterIssuer' } } });
@@ -181,29 +280,5 @@ describe('the Helm chart', () => {
     expect(nameOf({ revision: 2 })).not.toBe(nameOf());
   });
 
-  it('sets only variables that a node knows', () =>
-    expect(unknownVariables(read('helm/templates/statefulset.yaml'))).toEqual([]));
-});
-
-interface Service {
-  readonly volumes: readonly unknown[];
-  readonly read_only: boolean;
-  readonly cap_drop: readonly string[];
-}
-
-it('the containers have no capabilities, and write only to volumes', () => {
-  const text = outputOf([
-    ...composeCommand(),
-    '--file',
-    join(PACKAGE_DIR, 'container/compose.yaml'),
-    'config',
-    '--format=json',
-  ]);
-  const { services } = JSON.parse(text) as { readonly services: Readonly<Record<string, Service>> };
-  expect(Object.keys(services)).toEqual(['install', 'n1', 'n2', 'n3', 'n4']);
-  const installation = { source: 'installation', target: '/var/lib/hypersync', read_only: true };
-  for (const [name, { read_only: readOnly, cap_drop: dropped, volumes }] of Object.entries(services)) {
-    expect([readOnly, dropped], name).toEqual([true, ['ALL']]);
-    if (name !== 'install') expect(volumes).toContainEqual(expect.objectContaining(installation));
-  }
+  it('sets only variables that a node knows', () => expect(unknownVariables(template(EVERYTHING))).toEqual([]));
 });

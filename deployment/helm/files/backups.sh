@@ -1,0 +1,41 @@
+#!/bin/sh
+# Usage: backups.sh schedule|restore ARGUMENT...
+# Runs beside a node, and passes the arguments to that command of "hypersync backups".
+set -eu
+trap 'exit 0' TERM
+# A shell handles a signal at once only while it is in wait.
+run() {
+  "$@" &
+  wait "$!"
+}
+
+# The Secret is read at each use, so its keys can be rotated.
+for name in AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY AWS_SESSION_TOKEN AZURE_STORAGE_ACCOUNT AZURE_STORAGE_KEY; do
+  [ ! -e "/bucket/$name" ] || export "${name}_FILE=/bucket/$name"
+done
+until [ -e /run/hypersync/pid ]; do run sleep 1; done
+is_restore_pending() { [ "$(cat /record/restore 2>/dev/null)" = pending ]; }
+
+if [ "$1" = schedule ]; then
+  # A destination that is down must not take the pod out of service.
+  until run hypersync backups "$@"; do run sleep 30; done
+  while is_restore_pending; do run sleep 1; done
+  while :; do
+    run hypersync backups run --if-due --wait 60 || true
+    run sleep 300
+  done
+fi
+
+# Clients may write before the rollout has noted the restore, so the volume remembers it too.
+restored=$CONSENSUS_DATA_DIR/restored-from-backup
+while is_restore_pending && [ ! -e "$restored" ]; do
+  if [ "${POD_NAME##*-}" = 0 ] && run hypersync status --wait 60 >/dev/null; then
+    run hypersync backups "$@"
+    touch "$restored"
+    sync "$CONSENSUS_DATA_DIR"
+  else
+    run sleep 1
+  fi
+done
+touch /tmp/restored
+run sleep infinity

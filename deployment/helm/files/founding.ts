@@ -1,0 +1,57 @@
+/** @file Keeps the record of the cluster, and decides which pods may found it. */
+import type { Report } from './members.ts';
+import type { Pod } from './pods.ts';
+import type { ClusterRecord, Member, Membership } from './record.ts';
+
+export interface FoundingFacts {
+  /** The UID of the StatefulSet. */
+  readonly owner: string;
+  readonly replicas: number;
+  readonly candidates: readonly Member[];
+  readonly pods: readonly Pod[];
+}
+
+/** Returns the reports of the newest epoch. A kept claim may hold a removed member or another cluster. */
+export function currentReports(pods: readonly Pod[], known: Membership | null): readonly Report[] {
+  const isKnown = ({ node, clusterId }: Report): boolean =>
+    known === null || ((known.clusterId ?? clusterId) === clusterId && known.members.some(({ id }) => id === node));
+  const reports = pods.flatMap(({ answer }) => (answer.kind === 'report' ? answer.report : []));
+  const own = reports.filter((report) => report.isFounded && isKnown(report));
+  const newest = Math.max(...own.map(({ epoch }) => epoch));
+  return own.filter(({ epoch }) => epoch === newest);
+}
+
+/**
+ * Returns the record for the present pods, or null while it is unknown whether their volumes hold a cluster. A
+ * StatefulSet founds a cluster at most once, and only if all of its pods start without data.
+ */
+export function nextRecord(stored: ClusterRecord | null, facts: FoundingFacts): ClusterRecord | null {
+  const { owner, candidates, replicas } = facts;
+  const own = stored?.owner === owner ? stored : null;
+  const founders = own?.founders ?? {};
+  const founded = membershipOf(own?.founded ?? null, stored?.founded ?? null, facts);
+  if (founded !== null) return { owner, founders, founded, candidates };
+
+  const pods = facts.pods.filter(({ isTerminating }) => !isTerminating);
+  const isUnused = ({ wasBlank, answer }: Pod): boolean => wasBlank || answer.kind === 'report';
+  if (replicas === 0 || pods.length !== replicas || !pods.every(isUnused)) return own;
+  // A founder that runs has been configured with the others, so their names can no longer change.
+  const isUnderWay = pods.some(({ name, node }) => name in founders && node === 'running');
+  const chosen = pods.filter(({ name }) => !isUnderWay || name in founders);
+  return { owner, founders: Object.fromEntries(chosen.map(({ name, uid }) => [name, uid])), founded, candidates };
+}
+
+/** @param earlier The recorded cluster, also if it is that of a StatefulSet which has been deleted. */
+function membershipOf(own: Membership | null, earlier: Membership | null, facts: FoundingFacts): Membership | null {
+  const known = currentReports(facts.pods, earlier);
+  const reports = own === null && known.length === 0 ? currentReports(facts.pods, null) : known;
+  const report = reports.find(({ isReady }) => isReady) ?? reports[0];
+  if (report === undefined) {
+    // A policy may keep the rollout from asking, but a pod is ready only in a founded cluster.
+    const isHidden = facts.pods.some(({ isReady, answer }) => isReady && answer.kind === 'none');
+    return own ?? (isHidden ? { clusterId: null, epoch: 0, mechanism: '', members: facts.candidates } : null);
+  }
+  const { clusterId, epoch, mechanism, members } = report;
+  const isBehind = known.length > 0 && earlier !== null && epoch < earlier.epoch && !report.isReady;
+  return isBehind ? earlier : { clusterId, epoch, mechanism, members };
+}

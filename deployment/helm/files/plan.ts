@@ -1,0 +1,211 @@
+/** @file Decides the rollout's next step. It does no I/O. */
+import { areAllUp, type Health } from './health.ts';
+import type { Pod } from './pods.ts';
+import { ordinalOf, podNames, type Settings, type Status } from './record.ts';
+
+export interface Facts {
+  readonly settings: Pick<Settings, 'name' | 'allowDowntime' | 'minReadySeconds'>;
+  /** The replicas of the StatefulSet. They exceed `wanted` while members cannot be removed. */
+  readonly replicas: number;
+  readonly wanted: number;
+  readonly pods: readonly Pod[];
+  readonly health: Health;
+  /** The UIDs of the terminating pods whose nodes keep running. */
+  readonly held: readonly string[];
+  /** How long the cluster has had more members than are wanted. */
+  readonly surplusSeconds: number;
+  /** Why the last change of members has failed, until it is tried again. */
+  readonly refusal: { readonly message: string; readonly isLasting: boolean } | null;
+}
+
+export type Step = { readonly message: string } & (
+  | { readonly kind: Status['state'] }
+  | { readonly kind: 'delete' | 'evict' | 'release'; readonly pod: Pod }
+  | { readonly kind: 'add' | 'remove'; readonly ids: readonly string[] }
+  | { readonly kind: 'scale'; readonly replicas: number }
+);
+
+/** An election or a restart of a container is over by then. */
+const PATIENCE_SECONDS = 20;
+/** A new pod whose node has crashed must be ready for this long before the next one is replaced. */
+const AFTER_CRASH_SECONDS = 60;
+
+const waiting = (message: string): Step => ({ kind: 'waiting', message });
+const blocked = (message: string): Step => ({ kind: 'blocked', message });
+
+export function planStep(facts: Facts): Step {
+  if (facts.replicas === 0) return { kind: 'done', message: 'The StatefulSet has no replicas. The members are kept.' };
+  // Pods are replaced before members are added, because a new member needs the others' security settings.
+  const steps = [shrink, release, repair, replace, grow, finish].flatMap((plan) => plan(facts) ?? []);
+  return steps.find(({ kind }) => kind !== 'waiting' && kind !== 'blocked' && kind !== 'done') ?? steps[0]!;
+}
+
+/** Returns the members that have no pod at this number of replicas. */
+export function surplusOf(name: string, members: readonly string[], replicas: number): readonly string[] {
+  return replicas === 0 ? [] : members.filter((id) => ordinalOf(name, id) >= replicas);
+}
+
+/** Returns the reason against each smaller number of replicas. */
+export function refusalsOf(facts: Facts): Readonly<Record<number, string>> {
+  const refusals: Record<number, string> = {};
+  for (let replicas = 1; replicas < facts.replicas; replicas++) {
+    const surplus = surplusOf(facts.settings.name, facts.health.members, replicas);
+    const unguarded = facts.pods.find(({ id, isGuarded }) => surplus.includes(id) && !isGuarded);
+    const obstacle = surplus.length === 0 ? null : obstacleToRemoving(surplus, facts);
+    if (obstacle !== null) refusals[replicas] = obstacle.message;
+    else if (unguarded !== undefined) refusals[replicas] = `${unguarded.name} still runs an earlier chart.`;
+  }
+  return refusals;
+}
+
+/** Returns `maxUnavailable` for the disruption budget. It allows one eviction if a member may stop, or else none. */
+export function budgetOf(facts: Facts, isAdding: boolean): number {
+  const { settings, replicas, pods, health } = facts;
+  if (!mayStop(facts)) return 0;
+  if (isAdding) return 1;
+  const counts = (name: string): boolean =>
+    pods.some((pod) => pod.name === name && (pod.isReady || health.up.includes(pod.id)));
+  return 1 + podNames(settings.name, replicas).filter((name) => !counts(name)).length;
+}
+
+function shrink(facts: Facts): Step | null {
+  const { settings, replicas, wanted, health } = facts;
+  const ids = surplusOf(settings.name, health.members, wanted);
+  if (ids.length === 0)
+    return replicas > wanted ? { kind: 'scale', replicas: wanted, message: `Lowering replicas to ${wanted}.` } : null;
+  const obstacle = obstacleToRemoving(ids, facts) ?? obstacleToChange(facts);
+  if (obstacle === null) return { kind: 'remove', ids, message: `Removing ${ids.join(', ')} from the cluster.` };
+
+  const needed = Math.max(...ids.map((id) => ordinalOf(settings.name, id))) + 1;
+  const message = `The cluster keeps ${needed} pods instead of ${wanted}. ${obstacle.message}`;
+  const isDue = obstacle.kind === 'blocked' || facts.surplusSeconds >= PATIENCE_SECONDS;
+  return replicas < needed && isDue ? { kind: 'scale', replicas: needed, message } : { ...obstacle, message };
+}
+
+function obstacleToRemoving(ids: readonly string[], { health, pods }: Facts): Step | null {
+  const staying = health.members.filter((id) => !ids.includes(id));
+  if (staying.length < health.minMembers) return blocked(`Its mechanism needs at least ${health.minMembers} members.`);
+  if (health.spare < 0) return waiting('It has no quorum.');
+  const down = staying.filter((id) => !health.up.includes(id));
+  if (down.length > 0) return waiting(`It would depend on members that are down: ${down.join(', ')}.`);
+  const problems = pods.flatMap(({ answer }) => (answer.kind === 'none' ? answer.problem : []));
+  return problems.length === pods.length ? waiting(`No member answers the rollout: ${problems[0]}`) : null;
+}
+
+function obstacleToChange({ health, refusal }: Facts): Step | null {
+  if (refusal !== null) return (refusal.isLasting ? blocked : waiting)(refusal.message);
+  return health.isMigrating ? waiting('A migration is in progress.') : null;
+}
+
+/** Kubernetes cannot take back the deletion of a pod, so those that are needed after all restart one at a time. */
+function release(facts: Facts): Step | null {
+  const { settings, replicas, pods, held, health } = facts;
+  const needed = pods.filter(({ name, uid }) => held.includes(uid) && ordinalOf(settings.name, name) < replicas);
+  if (needed.length === 0) return null;
+  const pod = needed.find(
+    ({ id }) => health.spare > 0 || areAllUp(health) || (health.spare === 0 && !health.up.includes(id)),
+  );
+  if (pod === undefined) return waiting(`${needed[0]!.name} keeps running, because the quorum depends on it.`);
+  return { kind: 'release', pod, message: `Restarting ${pod.name}, which is still a member.` };
+}
+
+/** Replaces a pod that is not ready, if a new one may do better. */
+function repair(facts: Facts): Step | null {
+  const { pods, health } = facts;
+  // A bad revision must not take a member that would have come back by itself.
+  const isServing = pods.some(({ isReady }) => isReady);
+  const isFine = (pod: Pod): boolean => (isServing && health.members.includes(pod.id) ? pod.isReady : hasStarted(pod));
+  const mayRisk = pods.every((pod) => !pod.isTerminating && (!pod.isCurrent || isFine(pod)));
+  const isBroken = ({ id, node, isCurrent, wasReady, steadySeconds }: Pod): boolean => {
+    // Only a new pod runs the init container that repairs a damaged installation.
+    if (node === 'crashing') return wasReady || !isCurrent;
+    if (isCurrent) return false;
+    if (node === 'not-started') return true;
+    const isNeeded = isServing && health.up.includes(id) && !mayStop(facts);
+    return mayRisk && !isNeeded && steadySeconds >= PATIENCE_SECONDS;
+  };
+  const pod = pods.find((one) => !one.isReady && !one.isTerminating && isBroken(one));
+  return pod === undefined ? null : { kind: 'delete', pod, message: `Replacing ${pod.name}, which is not ready.` };
+}
+
+/** Replaces one healthy pod, if those before it have come back and the quorum does not need it. */
+function replace(facts: Facts): Step | null {
+  const { settings, health, pods } = facts;
+  const outdated = wantedPods(facts).filter(({ isCurrent }) => !isCurrent);
+  if (outdated.length === 0) return null;
+  const failed = pods.find(({ isCurrent, isTerminating, failure }) => isCurrent && !isTerminating && failure !== null);
+  if (failed !== undefined) return blocked(`The rollout has stopped at ${failed.name}, because ${failed.failure}`);
+  const delay = firstDelay(facts, (pod) =>
+    health.members.includes(pod.id) ? isHealthy(pod, health) : hasStarted(pod),
+  );
+  if (delay !== null) return delay;
+  const young = pods.find(({ isCurrent, isReady, steadySeconds, restarts }) => {
+    const seconds = Math.max(settings.minReadySeconds, restarts > 0 ? AFTER_CRASH_SECONDS : 0);
+    return isCurrent && isReady && steadySeconds < seconds;
+  });
+  if (young !== undefined) return waiting(`Waiting for ${young.name} to stay ready.`);
+  if (health.isMigrating || facts.held.length > 0) return waiting('Waiting for a change of the cluster to end.');
+  if (!mayStop(facts)) {
+    if (!areAllUp(health)) return waiting('No pod is replaced while the quorum depends on every member that is up.');
+    return blocked('Replacing a pod would stop the cluster. Set rollout.allowDowntime to true, or add members.');
+  }
+  const pod = outdated.findLast(({ id }) => id !== health.leader) ?? outdated[0]!;
+  return { kind: 'evict', pod, message: `Replacing ${pod.name}.` };
+}
+
+/** A new node accepts only the pods before it as members, so they are added in order. */
+function grow(facts: Facts): Step | null {
+  const { settings, wanted, health, pods } = facts;
+  const ids: string[] = [];
+  for (const name of podNames(settings.name, wanted)) {
+    const pod = pods.find((one) => one.name === name && !one.isTerminating);
+    if (health.members.includes(pod?.id ?? name)) continue;
+    if (pod === undefined || pod.answer.kind === 'none') break;
+    ids.push(name);
+  }
+  if (ids.length === 0 || health.spare < 0) return null;
+  // A cluster that is too small to replace a pod grows first.
+  if (wantedPods(facts).some(({ isCurrent }) => !isCurrent) && (mayStop(facts) || !areAllUp(health))) return null;
+  if (
+    !areAllUp(health) &&
+    pods.some(({ steadySeconds, id }) => health.members.includes(id) && steadySeconds < PATIENCE_SECONDS)
+  )
+    return waiting('Waiting for the members before another one is added.');
+  const obstacle = obstacleToChange(facts);
+  if (obstacle !== null) return { ...obstacle, message: `${ids.join(', ')} cannot be added. ${obstacle.message}` };
+  return { kind: 'add', ids, message: `Adding ${ids.join(', ')} to the cluster.` };
+}
+
+function finish(facts: Facts): Step {
+  const delay = firstDelay(facts, (pod) => isHealthy(pod, facts.health));
+  if (delay !== null) return delay;
+  if (facts.pods.length > facts.replicas) return waiting('Waiting for the removed pods to stop.');
+  return { kind: 'done', message: 'Every pod is current and ready.' };
+}
+
+/** Names the pod that is furthest from being fine, because the others may only be waiting for it. */
+function firstDelay(facts: Facts, isFine: (pod: Pod) => boolean): Step | null {
+  const pods = wantedPods(facts);
+  const absent = podNames(facts.settings.name, facts.replicas).find((name) => !pods.some((pod) => pod.name === name));
+  if (absent !== undefined) return waiting(`Waiting for Kubernetes to create ${absent}.`);
+  const late = pods.filter((pod) => !isFine(pod));
+  const pod = late.find(({ failure }) => failure !== null) ?? late.find(({ node }) => node !== 'running') ?? late[0];
+  if (pod === undefined) return null;
+  const blank = late.filter(
+    ({ answer, id, wasBlank }) => wasBlank && answer.kind === 'outside' && facts.health.members.includes(id),
+  );
+  if (blank.length > 0 && facts.health.spare < 0 && pod.failure === null)
+    return waiting(
+      `There is no quorum to readmit the pods that lost their data: ${blank.map(({ name }) => name).join(', ')}.`,
+    );
+  return waiting(`Waiting for ${pod.name}: ${pod.failure ?? pod.delay ?? 'its peers do not count it as up'}`);
+}
+
+function wantedPods({ settings, replicas, pods }: Facts): readonly Pod[] {
+  return pods.filter(({ name, isTerminating }) => !isTerminating && ordinalOf(settings.name, name) < replicas);
+}
+
+const mayStop = ({ health, settings }: Facts): boolean =>
+  health.spare > 0 || (settings.allowDowntime && areAllUp(health));
+const hasStarted = ({ answer, isReady }: Pod): boolean => isReady || answer.kind !== 'none';
+const isHealthy = ({ id, isReady }: Pod, { up }: Health): boolean => isReady && up.includes(id);

@@ -1,0 +1,24 @@
+{{/* Refuses values that cannot work. What it looks up in the cluster never changes the manifests. */}}
+{{- define "hypersync.checks" -}}
+{{- $name := include "hypersync.name" . }}
+{{- if and .Values.license .Values.licenseSecret }}{{ fail "Set either license or licenseSecret." }}{{ end }}
+{{- if and .Values.restore.backup (not (or .Values.restore.from .Values.backups.to)) }}{{ fail "restore.backup needs restore.from or backups.to." }}{{ end }}
+{{- if and .Values.restore.backup (not .Values.rollout.job) }}{{ fail "restore.backup needs rollout.job." }}{{ end }}
+{{- range $place := list .Values.backups.to .Values.restore.from | compact }}
+{{- $isMounted := false }}
+{{- range $.Values.extraVolumeMounts }}{{ if hasPrefix (print (clean .mountPath) "/") (print $place "/") }}{{ $isMounted = true }}{{ end }}{{ end }}
+{{- if and (hasPrefix "/" $place) (not $isMounted) }}{{ fail (printf "The folder %s of the backups is in none of extraVolumeMounts." $place) }}{{ end }}
+{{- end }}
+{{- if not (include "hypersync.mayGenerate" .) }}
+{{- if or .Values.config .Values.mechanism }}{{ fail "With your own identitiesSecret, config and mechanism belong in its node.yaml files." }}{{ end }}
+{{- if and .Values.podMonitor.enabled (not .Values.podMonitor.credentialsSecret) }}{{ fail "With your own identitiesSecret, set podMonitor.credentialsSecret." }}{{ end }}
+{{- end }}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $replicas := int .Values.replicas }}
+{{- if and .Values.rollout.job (lt $replicas (dig "spec" "replicas" 0 $installed | int)) }}
+{{- $refusals := lookup "v1" "ConfigMap" .Release.Namespace (print $name "-cluster") | dig "data" "refusals" "{}" | fromJson }}
+{{- $reason := get $refusals (toString $replicas) }}
+{{- if not (dig "metadata" "annotations" "hypersync/rollout" "" $installed) }}{{ $reason = "Its pods run an earlier chart. Upgrade that first." }}{{ end }}
+{{- with $reason }}{{ fail (printf "The cluster cannot shrink to %d replicas now. %s" $replicas .) }}{{ end }}
+{{- end }}
+{{- end }}

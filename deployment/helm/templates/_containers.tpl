@@ -1,0 +1,127 @@
+{{/* The fields of the two containers that copy the pod's files out of the shared Secrets, ending with their mounts. */}}
+{{- define "hypersync.identityContainer" -}}
+{{ include "hypersync.container" . }}
+env:
+  - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+resources:
+  requests: { cpu: 5m, memory: 16Mi }
+  limits: { cpu: 500m, memory: 32Mi }
+volumeMounts:
+  - { name: identities, mountPath: /identities, readOnly: true }
+  {{- if include "hypersync.mayGenerate" . }}
+  - { name: generated, mountPath: /generated, readOnly: true }
+  {{- end }}
+  {{- if .Values.certManager.issuer.name }}
+  - { name: certificates, mountPath: /certificates, readOnly: true }
+  {{- end }}
+  - { name: identity, mountPath: /etc/hypersync }
+{{- end }}
+
+{{/* Takes a list: the root, and the container's own variables as YAML. An entry of extraEnv replaces one of them. */}}
+{{- define "hypersync.env" -}}
+{{- $values := (index . 0).Values }}
+{{- $replaced := list }}
+{{- range $values.extraEnv }}{{ $replaced = append $replaced .name }}{{ end -}}
+env:
+  {{- range index . 1 | fromYamlArray }}
+  {{- if not (has .name $replaced) }}
+  - {{ toJson . }}
+  {{- end }}
+  {{- end }}
+  {{- range $values.extraEnv }}
+  - {{ toJson . }}
+  {{- end }}
+{{- with $values.extraEnvFrom }}
+envFrom: {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{/* The mounts of every container that runs the installer or the runtime. */}}
+{{- define "hypersync.sharedMounts" -}}
+- { name: settings, mountPath: /settings, readOnly: true }
+{{- range .Values.extraVolumeMounts }}
+- {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{- define "hypersync.installEnv" -}}
+{{- $release := .Values.release | default "" }}
+{{- if not (kindIs "string" $release) }}{{ $release = $release | int64 | toString }}{{ end }}
+{{- $channel := .Values.channel | default "" }}
+{{- $entry := printf "revision-%d-%s" (int64 .Values.revision) (list .Values.tier $release $channel | toJson | sha256sum | trunc 8) }}
+- { name: HYPERSYNC_TIER, value: {{ .Values.tier | quote }} }
+- { name: HYPERSYNC_REVISION, value: {{ .Values.revision | int64 | quote }} }
+- { name: HYPERSYNC_RELEASE, value: {{ $release | quote }} }
+- { name: HYPERSYNC_CHANNEL, value: {{ $channel | quote }} }
+- name: HYPERSYNC_REVISION_RELEASE
+  valueFrom: { configMapKeyRef: { name: "{{ include "hypersync.name" . }}-releases", key: {{ $entry }}, optional: true } }
+# The rollout reads the release from the container's termination message.
+- { name: HYPERSYNC_RELEASE_FILE, value: /dev/termination-log }
+- { name: HYPERSYNC_ALLOW_LOSS, value: {{ .Values.allowLoss | quote }} }
+{{- if include "hypersync.licenseSecret" . }}
+- { name: HYPERSYNC_LICENSE, value: /license/license.jwt }
+{{- end }}
+{{- with .Values.install }}
+{{- $files := dict "HYPERSYNC_CA" (and .ca "/settings/files/extra-ca.crt") "HYPERSYNC_TOKEN_FILE" (and .tokenSecret "/mirror/token") }}
+{{- range $name, $value := merge $files (dict "HYPERSYNC_REGISTRY" .registry "HYPERSYNC_OFFLINE" .offline "HTTPS_PROXY" .proxy "NO_PROXY" .noProxy) }}
+{{- if $value }}
+- { name: {{ $name }}, value: {{ toJson $value }} }
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "hypersync.nodeEnv" -}}
+- { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+- { name: POD_UID, valueFrom: { fieldRef: { fieldPath: metadata.uid } } }
+# The kubelet probes from outside the pod. Listening on a non-loopback address requires API tokens.
+- { name: CONSENSUS_API_ADDRESS, value: "[::]:8443" }
+- { name: CONSENSUS_API_TOKENS, value: /etc/hypersync/api.tokens }
+{{- if .Values.rollout.job }}
+- { name: CONSENSUS_CLUSTER_FILE, value: /run/hypersync/cluster.json }
+- { name: CONSENSUS_REFOUND, value: "false" }
+{{- end }}
+{{- if .Values.endpointSlices }}
+- { name: CONSENSUS_DISCOVERY, value: "kubernetes:{{ include "hypersync.name" . }}-peers" }
+{{- end }}
+{{- if .Values.etcd.enabled }}
+- { name: CONSENSUS_ETCD_ADDRESS, value: "[::]:2379" }
+{{- end }}
+{{- if .Values.policy }}
+- { name: CONSENSUS_ACCESS_POLICY, value: /etc/hypersync/policy.yaml }
+{{- end }}
+{{- if .Values.install.ca }}
+- { name: NODE_EXTRA_CA_CERTS, value: /settings/files/extra-ca.crt }
+{{- end }}
+{{- end }}
+
+{{/*
+The fields of a container that runs files/backups.sh, ending with its mounts. Takes a list: the root, the destination,
+and the script's arguments.
+*/}}
+{{- define "hypersync.backupContainer" -}}
+{{- $ := index . 0 }}
+{{- $arguments := index . 2 }}
+{{- if not (hasPrefix "/" (index . 1)) }}
+{{- with $.Values.backups.endpoint }}{{ $arguments = append $arguments (print "--endpoint=" .) }}{{ end }}
+{{- with $.Values.backups.region }}{{ $arguments = append $arguments (print "--region=" .) }}{{ end }}
+{{- end -}}
+{{ include "hypersync.container" $ }}
+command: {{ concat (list "sh" "/settings/backups.sh") $arguments | toJson }}
+{{ include "hypersync.env" (list $ (include "hypersync.nodeEnv" $)) }}
+resources: {{ toJson $.Values.backups.resources }}
+volumeMounts:
+  - { name: installation, mountPath: /var/lib/hypersync, readOnly: true }
+  # The schedule is stored beside node.yaml.
+  - { name: identity, mountPath: /etc/hypersync }
+  - { name: run, mountPath: /run/hypersync, readOnly: true }
+  - { name: backup-staging, mountPath: /var/lib/hypersync-backups }
+  - { name: tmp, mountPath: /tmp }
+  {{- if $.Values.rollout.job }}
+  - { name: record, mountPath: /record, readOnly: true }
+  {{- end }}
+  {{- if $.Values.backups.credentialsSecret }}
+  - { name: bucket, mountPath: /bucket, readOnly: true }
+  {{- end }}
+  {{- include "hypersync.sharedMounts" $ | nindent 2 }}
+{{- end }}

@@ -1,0 +1,98 @@
+{{- define "hypersync.name" -}}{{ .Values.fullnameOverride | default .Release.Name }}{{- end }}
+
+{{- define "hypersync.clusterDomain" -}}{{ .Values.clusterDomain | default .Values.certManager.clusterDomain }}{{- end }}
+
+{{- define "hypersync.licenseSecret" -}}
+{{- if .Values.license }}{{ include "hypersync.name" . }}-chart-license{{ else }}{{ .Values.licenseSecret }}{{ end }}
+{{- end }}
+
+{{/* Earlier charts had an account only with endpointSlices, and their running pods still need it. */}}
+{{- define "hypersync.account" -}}
+{{- .Values.serviceAccount.name | default (print (include "hypersync.name" .) (ternary "" "-member" .Values.endpointSlices)) }}
+{{- end }}
+
+{{/* Not empty if the rollout generates the identities unless it finds them in identitiesSecret. */}}
+{{- define "hypersync.mayGenerate" -}}
+{{- if and .Values.rollout.job (eq .Values.identitiesSecret "hypersync-identities") }}true{{ end }}
+{{- end }}
+
+{{/* The role of each client, as JSON. */}}
+{{- define "hypersync.clients" -}}
+{{- $clients := dict }}
+{{- if and .Values.podMonitor.enabled (not .Values.podMonitor.credentialsSecret) }}{{ $_ := set $clients "metrics" "read" }}{{ end }}
+{{- range $client, $role := .Values.clients }}{{ if $role }}{{ $_ := set $clients $client $role }}{{ end }}{{ end }}
+{{- toJson $clients }}
+{{- end }}
+
+{{/* The files that lie beside node.yaml, as JSON. */}}
+{{- define "hypersync.files" -}}
+{{- $files := deepCopy (.Values.files | default dict) }}
+{{- with .Values.policy }}{{ $_ := set $files "policy.yaml" . }}{{ end }}
+{{- with .Values.install.ca }}{{ $_ := set $files "extra-ca.crt" . }}{{ end }}
+{{- toJson $files }}
+{{- end }}
+
+{{/* NodeValues of files/configure.ts. */}}
+{{- define "hypersync.nodeValues" -}}
+{{- $name := include "hypersync.name" . }}
+{{- $domain := printf "%s-peers.%s.svc.%s" $name .Release.Namespace (include "hypersync.clusterDomain" .) }}
+{{- $config := .Values.config | default dict }}
+{{- $mechanism := .Values.mechanism | default (dig "protocol" "type" "" $config) }}
+{{- dict "name" $name "tier" .Values.tier "mechanism" $mechanism "domain" $domain "config" $config | toJson }}
+{{- end }}
+
+{{- define "hypersync.scriptsDigest" -}}{{ (.Files.Glob "files/*").AsConfig | sha256sum }}{{- end }}
+
+{{/* Changes with the chart and with any of its values. */}}
+{{- define "hypersync.change" -}}
+{{- list .Chart.Version .Values (include "hypersync.scriptsDigest" .) | toJson | sha256sum | trunc 8 }}
+{{- end }}
+
+{{/* A Job runs once and cannot be changed, so each change gives it a new name. */}}
+{{- define "hypersync.job" -}}{{ include "hypersync.name" . | trunc 46 }}-rollout-{{ include "hypersync.change" . }}{{- end }}
+
+{{/* Takes a list: the root, and the application's name. */}}
+{{- define "hypersync.selector" -}}
+{{- dict "app.kubernetes.io/name" (index . 1) "app.kubernetes.io/instance" (include "hypersync.name" (index . 0)) | toJson }}
+{{- end }}
+
+{{/* Takes a dict: root, and optionally name, app, labels and annotations. A pod's template has no name. */}}
+{{- define "hypersync.metadata" -}}
+{{- $own := include "hypersync.selector" (list .root (.app | default "hypersync")) | fromJson }}
+{{- $metadata := dict "labels" (merge $own (.labels | default dict) (.root.Values.commonLabels | default dict)) }}
+{{- with merge (dict) (.annotations | default dict) (.root.Values.commonAnnotations | default dict) }}{{ $_ := set $metadata "annotations" . }}{{ end }}
+{{- range $entries := $metadata }}
+{{- range $key, $value := $entries }}{{ if not (kindIs "string" $value) }}{{ $_ := set $entries $key (toJson $value) }}{{ end }}{{ end }}
+{{- end }}
+{{- with .name }}{{ $_ := set $metadata "name" . }}{{ end }}
+{{- toYaml $metadata | nindent (ternary 2 6 (hasKey . "name")) }}
+{{- end }}
+
+{{/* The fields that all pods share. */}}
+{{- define "hypersync.pod" -}}
+{{- $secrets := list }}
+{{- range concat (list .Values.image.pullSecret) ((.Values.global | default dict).imagePullSecrets | default list) | compact }}
+{{- $secrets = append $secrets (ternary (dict "name" .) . (kindIs "string" .)) }}
+{{- end -}}
+enableServiceLinks: false
+securityContext: {{ toJson .Values.podSecurityContext }}
+{{- with $secrets }}
+imagePullSecrets: {{ uniq . | toJson }}
+{{- end }}
+{{- range $key := list "nodeSelector" "tolerations" "priorityClassName" }}
+{{- with get $.Values $key }}
+{{ $key }}: {{ toJson . }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The fields that all containers share. global.imageRegistry applies to a repository that names no host. */}}
+{{- define "hypersync.container" -}}
+{{- $image := printf "%s:%s" .Values.image.repository .Values.image.tag }}
+{{- $registry := (.Values.global | default dict).imageRegistry }}
+{{- if and $registry (not (regexMatch "^(localhost|[^/]*[.:][^/]*)/" $image)) }}{{ $image = printf "%s/%s" $registry $image }}{{ end -}}
+image: {{ $image | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+securityContext: {{ toJson .Values.securityContext }}
+terminationMessagePolicy: FallbackToLogsOnError
+{{- end }}

@@ -1,0 +1,23 @@
+{{- include "hypersync.defaults" . -}}
+{{- if .Values.networkPolicy.enabled }}
+{{- $members := include "hypersync.selector" (list . "hypersync") }}
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {{- include "hypersync.metadata" (dict "root" . "name" (print (include "hypersync.name" .) "-members")) }}
+spec:
+  podSelector: { matchLabels: {{ $members }} }
+  policyTypes: [Ingress]
+  ingress:
+    - from: [{ podSelector: { matchLabels: {{ $members }} } }]
+    - from:
+        - podSelector: { matchLabels: {{ include "hypersync.selector" (list . "hypersync-controller") }} }
+        {{- range .Values.networkPolicy.monitors }}
+        - {{ toJson . }}
+        {{- end }}
+      ports: [{ port: 8443 }]
+    {{- /* A rule with an empty list would admit everyone. */}}
+    {{- with .Values.networkPolicy.clients }}
+    - from: {{ toJson . }}
+      ports: [{ port: 7100 }, { port: 8443 }{{ if $.Values.etcd.enabled }}, { port: 2379 }{{ end }}]
+    {{- end }}
+{{- end }}

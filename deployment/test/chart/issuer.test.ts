@@ -1,0 +1,74 @@
+import { X509Certificate } from 'node:crypto';
+import { expect, it } from 'vitest';
+import { parseTokens } from '../../../packages/runtime/api/src/index.ts';
+import { checkCredentials, tryHandshake } from '../../../packages/runtime/network/src/index.ts';
+import { accessList, Issuer, renewAuthority } from '../../helm/files/issuer.ts';
+import type { Entries } from '../../helm/files/kubernetes.ts';
+import { sha256, type Settings } from '../../helm/files/record.ts';
+
+const DAY = 86_400_000;
+const now = Date.now();
+const authority = renewAuthority({}, now);
+
+function issuerAt(day: number, changes: object = {}, ca = authority) {
+  const certificates = { lifetime: '90d', dnsNames: [], ...changes };
+  return new Issuer(
+    ca,
+    { name: 'hs', clusterDomain: 'k8s.example', certificates } as unknown as Settings,
+    now + day * DAY,
+  );
+}
+const first = issuerAt(0).member('hs-0', 'ours', {});
+const changedBy = (issuer: Issuer) =>
+  Object.entries(issuer.member('hs-0', 'ours', first)).flatMap(([key, value]) => (first[key] === value ? [] : key));
+
+it('issues a certificate that a node accepts, for the full names of the pod and the Service', async () => {
+  const credentials = { ca: first['hs-0.ca.crt']!, certificate: first['hs-0.node.crt']!, key: first['hs-0.node.key']! };
+  const sources = { ca: 'ca.crt', certificate: 'node.crt', key: 'node.key' };
+  checkCredentials(credentials, { sources, roster: { self: 'hs-0', members: [{ id: 'hs-0', address: '' }] }, now });
+  await tryHandshake(credentials, sources);
+  const certificate = new X509Certificate(credentials.certificate);
+  const hosts = ['hs-0.hs-peers.ours.svc.k8s.example', 'hs-client.ours.svc.k8s.example', 'hs-client', 'localhost'];
+  expect([...hosts, 'hs-1.hs-peers'].filter((host) => certificate.checkHost(host))).toEqual(hosts);
+  expect(certificate.checkIP('::1')).toBe('::1');
+});
+
+it('renews a certificate after a third of its lifetime or when it no longer fits, and keeps the keys', () => {
+  expect(changedBy(issuerAt(29))).toEqual([]);
+  for (const issuer of [
+    issuerAt(31),
+    issuerAt(400),
+    issuerAt(0, { dnsNames: ['*.example'] }),
+    issuerAt(0, { lifetime: '1h' }),
+  ])
+    expect(changedBy(issuer)).toEqual(['hs-0.node.crt']);
+  expect(changedBy(issuerAt(0, {}, renewAuthority({}, now)))).toEqual(['hs-0.ca.crt', 'hs-0.node.crt']);
+});
+
+it('renews the CA so that earlier certificates stay valid, also beyond 2049', () => {
+  expect(renewAuthority(authority, now + 1000 * DAY)).toBe(authority);
+  const renewed = new X509Certificate(renewAuthority(authority, Date.UTC(2045, 5))['tls.crt']!);
+  const leaf = new X509Certificate(first['hs-0.node.crt']!);
+  expect([renewed.ca, leaf.ca, leaf.checkIssued(renewed), leaf.verify(renewed.publicKey)]).toEqual([
+    true,
+    false,
+    true,
+    true,
+  ]);
+  expect(renewed.validToDate.getUTCFullYear()).toBe(2055);
+});
+
+it('revokes the certificate of a client that is removed or gets another role, but not at a renewal', () => {
+  const shop = issuerAt(0).client('shop', 'admin', {});
+  const before = accessList(new Map([['shop', shop]]), {});
+  const listed = (clients: Record<string, Entries>) =>
+    parseTokens(accessList(new Map(Object.entries(clients)), before)['api.tokens']!, 'api.tokens');
+  const key = new X509Certificate(shop['tls.crt']!).publicKey.export({ type: 'spki', format: 'der' });
+  const [token, revoked] = [{ sha256: sha256(shop['token']!) }, { role: 'none', sha256: sha256(key) }];
+  expect(listed({ shop: issuerAt(60).client('shop', 'admin', shop) })).toMatchObject([{ ...token, role: 'admin' }]);
+  expect(listed({ shop: issuerAt(0).client('shop', 'read', shop) })).toMatchObject([
+    { ...token, role: 'read' },
+    revoked,
+  ]);
+  expect(listed({})).toMatchObject([revoked]);
+});

@@ -1,0 +1,154 @@
+import { describe, expect, it } from 'vitest';
+import { judgeHealth, type Health } from '../../helm/files/health.ts';
+import { budgetOf, planStep, refusalsOf, type Facts } from '../../helm/files/plan.ts';
+import type { Pod } from '../../helm/files/pods.ts';
+import { ids, OUTSIDE, podsOf, report, SILENT } from './fixtures.ts';
+
+const settings = { name: 'hs', allowDowntime: false, minReadySeconds: 5 };
+const OLD = { isCurrent: false };
+const DOWN = { isReady: false, answer: SILENT, node: 'stopped' } as const;
+const BAD = { ...DOWN, isCurrent: true, wasReady: false, node: 'crashing', failure: 'it exits' } as const;
+
+/** Unless the changes say otherwise, every pod is a member, the ready ones are up, and the quorum is a majority. */
+function factsOf(pods: readonly Pod[], changes: Partial<Facts> = {}, health: Partial<Health> = {}): Facts {
+  const { members = ids(pods.length) } = health;
+  const { replicas = pods.length } = changes;
+  const up = pods.filter(({ id, isReady }) => isReady && members.includes(id)).map(({ id }) => id);
+  const spare = up.length - Math.floor(members.length / 2) - 1;
+  const judged = { members, up, spare, leader: 'hs-0', isMigrating: false, minMembers: 1, ...health };
+  return {
+    settings,
+    replicas,
+    wanted: replicas,
+    pods,
+    held: [],
+    surplusSeconds: 0,
+    refusal: null,
+    health: judged,
+    ...changes,
+  };
+}
+
+function next(...args: Parameters<typeof factsOf>): string {
+  const step = planStep(factsOf(...args));
+  if ('pod' in step) return `${step.kind} ${step.pod.name}`;
+  if ('ids' in step) return `${step.kind} ${step.ids.join(' ')}`;
+  return 'replicas' in step ? `scale ${step.replicas}` : step.kind;
+}
+
+describe('a rolling upgrade', () => {
+  it('replaces the highest ordinal first, and the leader last', () => {
+    expect(next(podsOf(3, OLD))).toBe('evict hs-2');
+    expect(next(podsOf(3, OLD), {}, { leader: 'hs-2' })).toBe('evict hs-1');
+    expect(next(podsOf(3, {}, { 0: OLD }))).toBe('evict hs-0');
+    expect(next(podsOf(3))).toBe('done');
+  });
+
+  it('replaces a pod that is down first, and no other until it is back', () => {
+    expect(next(podsOf(3, OLD, { 0: DOWN }))).toBe('delete hs-0');
+    expect(next(podsOf(3, OLD, { 0: { ...DOWN, isCurrent: true } }))).toBe('waiting');
+  });
+
+  it.each([
+    ['a ready pod is behind', { up: ids(2), spare: 0 }],
+    ['a member outside Kubernetes is down', { members: [...ids(3), 'elsewhere'] }],
+    ['a migration is in progress', { isMigrating: true }],
+  ])('waits while %s', (_, health) => expect(next(podsOf(3, OLD), {}, health)).toBe('waiting'));
+
+  it('stops at a failing pod, although the quorum could spare another', () =>
+    expect(next(podsOf(5, OLD, { 4: BAD }))).toBe('blocked'));
+
+  it('does not give a bad revision to a pod that is restarting or has lost its quorum', () =>
+    expect(next(podsOf(3, OLD, { 0: { isReady: false }, 1: DOWN, 2: BAD }))).toBe('blocked'));
+
+  it('does not give a revision that never becomes ready to a pod that is restarting', () =>
+    expect(next(podsOf(5, OLD, { 1: DOWN, 4: { isCurrent: true, isReady: false } }))).toBe('waiting'));
+
+  it('replaces every pod that cannot start, because none is ready without the others', () =>
+    expect(next(podsOf(3, { ...BAD, ...OLD }, { 0: { isCurrent: true, node: 'not-started' } }))).toBe('delete hs-1'));
+
+  it('gives a new pod time to crash, and more if it has', () => {
+    expect(next(podsOf(3, OLD, { 2: { isCurrent: true, steadySeconds: 2 } }))).toBe('waiting');
+    expect(next(podsOf(3, OLD, { 2: { isCurrent: true, steadySeconds: 9 } }))).toBe('evict hs-1');
+    expect(next(podsOf(3, OLD, { 2: { isCurrent: true, steadySeconds: 9, restarts: 1 } }))).toBe('waiting');
+  });
+
+  it('needs allowDowntime if the quorum depends on one member, also because of its weight', () => {
+    expect(next(podsOf(2, OLD))).toBe('blocked');
+    expect(next(podsOf(3, OLD), {}, { spare: 0 })).toBe('blocked');
+    expect(next(podsOf(2, OLD), { settings: { ...settings, allowDowntime: true } })).toBe('evict hs-1');
+  });
+});
+
+it('replaces a crashing pod once, so that its installation is checked', () => {
+  expect(next(podsOf(3, {}, { 1: { ...BAD, wasReady: true } }))).toBe('delete hs-1');
+  expect(next(podsOf(3, {}, { 1: BAD }))).toBe('waiting');
+});
+
+describe('scaling', () => {
+  const NEW = { isReady: false, answer: OUTSIDE, isCurrent: true };
+
+  it('adds pods in the order of their ordinals', () => {
+    expect(next(podsOf(5, {}, { 3: NEW, 4: NEW }), {}, { members: ids(3) })).toBe('add hs-3 hs-4');
+    expect(next(podsOf(5, {}, { 3: DOWN, 4: NEW }), {}, { members: ids(3) })).toBe('waiting');
+  });
+
+  it('replaces outdated pods before it adds one, unless the cluster is too small for that', () => {
+    expect(next(podsOf(4, OLD, { 3: NEW }), {}, { members: ids(3) })).toBe('evict hs-2');
+    expect(next(podsOf(3, NEW, { 0: { ...OLD, isReady: true } }), {}, { members: ids(1) })).toBe('add hs-1 hs-2');
+  });
+
+  it('removes surplus members, also those whose pods are gone, but none at zero replicas', () => {
+    expect(next(podsOf(3), { replicas: 1 })).toBe('remove hs-1 hs-2');
+    expect(next(podsOf(3), {}, { members: ids(5) })).toBe('remove hs-3 hs-4');
+    expect(next(podsOf(3), { replicas: 0 })).toBe('done');
+  });
+
+  it('restores the replicas if the members cannot be removed, and lowers them once they are', () => {
+    expect(next(podsOf(4), { replicas: 3 }, { minMembers: 4 })).toBe('scale 4');
+    expect(next(podsOf(3), { replicas: 1, refusal: { message: 'No.', isLasting: true } })).toBe('scale 3');
+    expect(next(podsOf(5, {}, { 0: DOWN }), { replicas: 3 })).toBe('waiting');
+    expect(next(podsOf(5, {}, { 0: DOWN }), { replicas: 3, surplusSeconds: 30 })).toBe('scale 5');
+    expect(next(podsOf(5), { wanted: 3 })).toBe('remove hs-3 hs-4');
+    expect(next(podsOf(5), { wanted: 3 }, { members: ids(3) })).toBe('scale 3');
+  });
+
+  it('lets a deleted pod that is still a member stop only if the quorum can spare it', () => {
+    const held = ['uid-2'];
+    expect(next(podsOf(3, {}, { 2: { isTerminating: true } }), { held })).toBe('release hs-2');
+    expect(next(podsOf(3, {}, { 1: DOWN, 2: { isTerminating: true } }), { held })).toBe('waiting');
+  });
+
+  it('tells Helm which smaller sizes to refuse', () => {
+    expect(refusalsOf(factsOf(podsOf(3)))).toEqual({});
+    expect(Object.keys(refusalsOf(factsOf(podsOf(5, {}, { 2: DOWN }))))).toEqual(['3', '4']);
+    expect(Object.keys(refusalsOf(factsOf(podsOf(5), {}, { minMembers: 4 })))).toEqual(['1', '2', '3']);
+    expect(Object.keys(refusalsOf(factsOf(podsOf(3, {}, { 1: { isGuarded: false } }))))).toEqual(['1']);
+  });
+});
+
+it.each([
+  ['three healthy members', factsOf(podsOf(3)), 1],
+  ['three pods of five members', factsOf(podsOf(3), {}, { members: ids(5) }), 0],
+  ['three members of which one is down', factsOf(podsOf(3, {}, { 0: DOWN })), 0],
+  ['five members of which one is down', factsOf(podsOf(5, {}, { 0: DOWN })), 2],
+  ['three members and a pod that is none', factsOf(podsOf(4, {}, { 3: DOWN }), {}, { members: ids(3) }), 2],
+])('sets the disruption budget of %s', (_, facts, maxUnavailable) =>
+  expect(budgetOf(facts, false)).toBe(maxUnavailable),
+);
+
+describe('the health of the cluster', () => {
+  it('is that of the worst report', () => {
+    const reports = [report('hs-0'), report('hs-1', { up: ids(2), mayStillFail: 0 })];
+    expect(judgeHealth(ids(3), reports, podsOf(3), () => false)).toMatchObject({ up: ids(2), spare: 0 });
+  });
+
+  it('excludes a stopping member before its peers have noticed', () =>
+    expect(judgeHealth(ids(3), [report('hs-0')], podsOf(3), (id) => id === 'hs-2').spare).toBe(0));
+
+  it('goes by readiness only if no member can be asked', () => {
+    expect(judgeHealth(ids(3), [], podsOf(3, { answer: SILENT }), () => false).spare).toBe(1);
+    expect(judgeHealth(ids(5), [], podsOf(3, { answer: SILENT }), () => false).spare).toBe(0);
+    expect(judgeHealth(ids(3), [report('hs-0', { isReady: false })], podsOf(3), () => false).spare).toBe(-1);
+  });
+});
