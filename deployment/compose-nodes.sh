@@ -92,8 +92,13 @@ replace_nodes() {
   compose up --detach --no-deps --force-recreate "$@" || give_up_on "$1"
   deadline=$(($(date +%s) + ${HYPERSYNC_READY_TIMEOUT:-180}))
   for started; do
-    until [ "$(inspect "$started" '{{with .State.Health}}{{.Status}}{{else}}healthy{{end}}')" = healthy ] && is_ready "$started"; do
-      require_replaced_running
+    container=$(container_of "$started")
+    while :; do
+      case $("$engine" inspect --format '{{.State.Status}} {{.RestartCount}} {{with .State.Health}}{{.Status}}{{end}}' "$container") in
+        'running 0 healthy' | 'running 0 ') if is_ready "$started"; then break; fi ;;
+        'running 0 '*) ;;
+        *) give_up_on "$started" ;;
+      esac
       [ "$(date +%s)" -lt "$deadline" ] || give_up_on "$started"
       sleep 1
     done

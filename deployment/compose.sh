@@ -84,6 +84,12 @@ name_image() {
   image=$1
 }
 
+# Prints the engine's name for a volume of the project. A path stays as it is.
+engine_name_of() {
+  printf '%s\n' "$model" | sed -n '/^volumes:/,/^[a-z]/p' |
+    awk -v volume="$1" '/^  [^ ]/ { key = $1 } key == volume ":" && /^    name: / { name = $2 } END { print (name ? name : volume) }'
+}
+
 activate() {
   HYPERSYNC_TIER=${1%%,*} HYPERSYNC_REVISION=$(part "$1" revision) HYPERSYNC_RELEASE=$(part "$1" release) HYPERSYNC_CHANNEL=$(part "$1" channel)
   export HYPERSYNC_TIER HYPERSYNC_REVISION HYPERSYNC_RELEASE HYPERSYNC_CHANNEL
@@ -91,7 +97,7 @@ activate() {
   # The installer checks the nodes whose data it sees. A compose.yaml of release 0.3.0 or older shows it none.
   while read -r node _ volume; do
     printf '%s\n' "$model" | grep -q "target: /var/lib/hypersync-nodes/$node\$" ||
-      set -- "$@" --volume "$volume:/var/lib/hypersync-nodes/$node:ro"
+      set -- "$@" --volume "$(engine_name_of "$volume"):/var/lib/hypersync-nodes/$node:ro"
   done <<END
 $node_table
 END

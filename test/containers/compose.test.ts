@@ -1,0 +1,119 @@
+/** @file The commands of the page on containers, on a real engine. Each test continues from the one before. */
+import { beforeAll, beforeEach, expect, it } from 'vitest';
+import { blocksOf } from '../e2e/harness/manual.ts';
+import { Engine } from './harness/engine.ts';
+import { IMAGE } from './harness/image.ts';
+import { Workload } from './harness/workload.ts';
+
+const PAGE = 'packages/docs/operations/containers.md';
+const PROJECT = 'deployment/container';
+const DEPLOY = '../deploy.sh --compose . --tier CORE';
+const NODES = ['n1', 'n2', 'n3', 'n4'];
+
+let engine: Engine;
+beforeAll(async () => {
+  engine = await Engine.start();
+  // Newer engines check often only until the first success. This has the same effect on the CPU time.
+  const check = 'test: "[ -e /tmp/ready ] || { hypersync-compose ready && : >/tmp/ready; }"\n    interval: 5s';
+  const file = `${PROJECT}/compose.yaml`;
+  engine.write(file, engine.read(file).replace('test: [CMD, hypersync-compose, ready]', check));
+  await run('chown -R 1234:1234 .');
+  return () => engine.close();
+});
+beforeEach((context) => engine.diagnoseOnFailure(context));
+
+const commandsOf = (heading: string): string => blocksOf(PAGE, heading)[0]!;
+const run = (script: string) => engine.run(`cd ${PROJECT}\n${script}`);
+const attempt = (script: string) => engine.attempt(`cd ${PROJECT}\n${script}`);
+const inspect = (template: string, nodes = NODES) =>
+  run(`docker inspect --format '${template}' ${nodes.map((node) => `hypersync-${node}-1`).join(' ')}`);
+const startTimes = (nodes = NODES) => inspect('{{.State.StartedAt}} {{.State.Running}}', nodes);
+const onEveryNode = (line: string): string => NODES.map(() => line).join('\n');
+const hypersync = (node: string, words: string) => run(`docker exec hypersync-${node}-1 hypersync ${words}`);
+
+function startWorkload(): Promise<Workload> {
+  const client = `${PROJECT}/cluster/clients/admin`;
+  return Workload.start(engine, {
+    addresses: NODES.map((_, index) => `127.0.0.1:${7101 + index}`),
+    ca: `${client}/ca.crt`,
+    certificate: `${client}/client.crt`,
+    key: `${client}/client.key`,
+  });
+}
+
+it('starts a secure cluster without preparation', async () => {
+  expect(commandsOf('Build the image')).toContain(`--tag ${IMAGE} `);
+  expect(await engine.run(commandsOf('Start'))).toContain('The cluster has 4 members');
+  await run(commandsOf('Connect'));
+
+  const anonymous = `fetch('https://127.0.0.1:7201/v1/cluster').then(({ status }) => console.log(status))`;
+  expect(await run(`NODE_EXTRA_CA_CERTS=cluster/ca.crt node -e "${anonymous}"`)).toBe('401');
+  expect(await run('stat -c %u:%a cluster/ca.key cluster/clients/admin/client.key')).toBe('1234:600\n1234:600');
+  expect(await inspect('{{.Config.User}} {{with .HostConfig}}{{.ReadonlyRootfs}} {{.CapDrop}}{{end}}')).toBe(
+    onEveryNode('10001:10001 true [ALL]'),
+  );
+  expect(await inspect('{{range .Mounts}}{{if eq .Destination "/var/lib/hypersync"}}{{.RW}}{{end}}{{end}}')).toBe(
+    onEveryNode('false'),
+  );
+  const keys = await run(`docker exec hypersync-n1-1 find /etc /var -name ca.key -o -name signing.key`);
+  expect(keys).toBe('/etc/hypersync/signing.key');
+});
+
+it('upgrades the release and the image, and rolls both back without a registry', async () => {
+  await engine.publishRelease();
+  await engine.tagImage('hypersync:next');
+  await using workload = await startWorkload();
+  await run(`sed -i 's/${IMAGE}/hypersync:next/' compose.yaml\n${commandsOf('Upgrade')}`);
+  expect(await hypersync('n1', 'status')).toContain('release 2 on "n1", "n2", "n3", "n4"');
+  expect(await inspect('{{.Config.Image}}')).toBe(onEveryNode('hypersync:next'));
+
+  await engine.vendor.stopRegistry();
+  await run(commandsOf('Roll back'));
+  await engine.vendor.startRegistry();
+  expect(await hypersync('n1', 'status')).toContain('release 1 on "n1", "n2", "n3", "n4"');
+  expect(await inspect('{{.Config.Image}}')).toBe(onEveryNode(IMAGE));
+  expect((await workload.finish()).longestGapSeconds).toBeLessThan(30);
+});
+
+it('stops a bad change at the node that is down, and restores the installation', async () => {
+  const before = await startTimes(['n1', 'n3', 'n4']);
+  engine.write(`${PROJECT}/compose.override.yaml`, 'services: { n2: { command: ["false"] } }');
+  const { code, stderr } = await attempt(`docker compose stop n2; ${DEPLOY} --revision 2`);
+  await run('rm compose.override.yaml');
+  expect(code, stderr).toBe(69);
+  expect(await startTimes(['n1', 'n3', 'n4'])).toBe(before);
+  expect(await run('docker exec hypersync-n1-1 readlink /var/lib/hypersync/current')).toBe('generations/1');
+  expect(engine.read(`${PROJECT}/.env`)).toContain('HYPERSYNC_REVISION=1');
+});
+
+it('takes back a node that lost its volume and its certificate', async () => {
+  await run(`rm cluster/n2/node.crt\n${commandsOf("Replace a node's volume")}`);
+  expect(await hypersync('n2', 'read greeting')).toContain('hello');
+});
+
+it('restores a backup into a new Raft cluster, with a license that only its owner can read', async () => {
+  await run(`
+    install -o 1234 -m 600 ../../license.jwt license/
+    echo HYPERSYNC_TIER=Basic >.env
+    sed -i s/simple-bft/raft/ cluster/n?/node.yaml
+    ${commandsOf('From a backup')}`);
+  expect(await hypersync('n3', 'read greeting')).toContain('hello');
+});
+
+it.each([`${DEPLOY} --yes`, 'HYPERSYNC_TIER=CORE HYPERSYNC_ALLOW_LOSS=true docker compose up --detach'])(
+  'keeps the running mechanism and every node after %s',
+  async (command) => {
+    const before = await startTimes();
+    const { stderr } = await attempt(`${command} || docker compose logs install >&2`);
+    expect(stderr).toContain('HS-1652');
+    expect(await startTimes()).toBe(before);
+  },
+);
+
+it('founds no second cluster from a blank majority, and recovers from the survivor', async () => {
+  await run('docker compose down; docker volume rm hypersync_n{2,3,4}; docker compose up --detach n2 n3 n4');
+  await engine.until('docker logs hypersync-n2-1 2>&1 | grep node.waiting');
+  await run(commandsOf('From a survivor'));
+  await hypersync('n4', 'status --wait 60');
+  expect(await hypersync('n4', 'read greeting')).toContain('hello');
+});
