@@ -1,4 +1,5 @@
 import { spawnSync } from 'node:child_process';
+import { globSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
@@ -20,7 +21,7 @@ it('the scripts are shellcheck-clean', () => {
     'rollback.sh',
     'container/install.sh',
     'container/services.sh',
-    'helm/files/copy-identity.sh',
+    ...globSync('helm/files/*.sh', { cwd: scripts }),
   ].map((name) => join('deployment', name));
   const ci = [
     '.ci/run',
@@ -28,6 +29,8 @@ it('the scripts are shellcheck-clean', () => {
     '.ci/delegate-cgroups',
     'test/hosts/harness/image.sh',
     'test/hosts/harness/site.sh',
+    'test/containers/harness/base.sh',
+    'test/containers/harness/sandbox.sh',
   ];
   const result = spawnSync('shellcheck', ['-x', ...files, ...ci], { cwd: join(scripts, '..'), encoding: 'utf8' });
   expect(result).toMatchObject({ status: 0, stdout: '' });

@@ -112,7 +112,7 @@ export function nodeStateOf(pod: PodObject): Pod['node'] {
   return node.restartCount >= CRASHES ? 'crashing' : 'stopped';
 }
 
-/** Returns the release that a pod has installed, and its key in templates/releases.yaml. An older image reports none. */
+/** Returns the release of a pod, and its key in templates/releases.yaml. An older image reports none. */
 export function releaseOf(pod: PodObject): { readonly key: string; readonly release: string } | null {
   const variables = pod.spec.initContainers.flatMap(({ env = [] }) => env);
   const key = variables.find(({ name }) => name === 'HYPERSYNC_REVISION_RELEASE')?.valueFrom?.configMapKeyRef?.key;

@@ -34,6 +34,8 @@ spec:
       automountServiceAccountToken: {{ or .Values.rollout.job .Values.endpointSlices }}
       {{- if or .Values.rollout.job .Values.endpointSlices .Values.serviceAccount.name }}
       serviceAccountName: {{ include "hypersync.account" . | quote }}
+      # Kubernetes fills each of the two from the other, so a rollback can remove the account only if it removes both.
+      serviceAccount: {{ include "hypersync.account" . | quote }}
       {{- end }}
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
       affinity:

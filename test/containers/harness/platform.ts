@@ -50,9 +50,8 @@ export abstract class Platform extends Sandbox {
   protected async open(): Promise<this> {
     try {
       await this.untilOpen();
-      // A vendor uses its site only to start the registry.
       const site: Pick<Site, 'onBridge'> = { onBridge: (command, args) => this.spawn(command, args) };
-      this.#vendor = await SiteVendor.create(site as Site);
+      this.#vendor = await SiteVendor.create(site);
       await this.#fillWorkFolder();
       await this.boot(await buildImages(this.path('hyper-install'), this.path('registry-ca.crt')));
       return this;

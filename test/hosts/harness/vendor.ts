@@ -8,7 +8,7 @@ import { finish } from '../../../packages/delivery/publisher/src/build/artifact.
 import { readBuilds, storeBuild } from '../../../packages/delivery/publisher/src/builds.ts';
 import { openWorkspace } from '../../../packages/delivery/publisher/src/workspace.ts';
 import { madeOnce } from '../../e2e/harness/shared.ts';
-import { Vendor } from '../../e2e/harness/vendor.ts';
+import { copyTree, Vendor } from '../../e2e/harness/vendor.ts';
 import { runToCompletion, type BackgroundProcess } from '../../harness/process.ts';
 import type { Host } from './host.ts';
 import { BRIDGE_ADDRESS, Site } from './site.ts';
@@ -26,20 +26,26 @@ export type PackageFiles = Map<string, Uint8Array>;
 export class SiteVendor implements AsyncDisposable {
   /** Runs the vendor's commands, as in `vendor.workspace.publish('recall', ...)`. */
   readonly workspace: Vendor;
-  readonly #site: Site;
+  readonly #site: Pick<Site, 'onBridge'>;
   readonly #certificates: string;
   #registry: BackgroundProcess | null = null;
 
-  private constructor(site: Site, workspace: Vendor, certificates: string) {
+  private constructor(site: Pick<Site, 'onBridge'>, workspace: Vendor, certificates: string) {
     this.#site = site;
     this.workspace = workspace;
     this.#certificates = certificates;
   }
 
-  /** Creates the vendor with release 1 in the channel `stable`, and starts its registry. */
-  static async create(site: Site): Promise<SiteVendor> {
+  /**
+   * Creates the vendor with release 1 in the channel `stable`, and starts its registry. With `servesInstaller`, it has
+   * also run `installer publish`, which is done once per run because it compresses Node.js.
+   */
+  static async create(site: Pick<Site, 'onBridge'>, { servesInstaller = false } = {}): Promise<SiteVendor> {
     const certificates = await madeOnce('hosts-certificates', writeCertificates);
-    const vendor = new SiteVendor(site, await createWorkspace(), certificates);
+    const workspace = servesInstaller
+      ? Vendor.copyOf(await madeOnce('hosts-published-installer', publishInstaller))
+      : await createWorkspace();
+    const vendor = new SiteVendor(site, workspace, certificates);
     await vendor.startRegistry();
     return vendor;
   }
@@ -149,6 +155,16 @@ async function writeInstaller(folder: string): Promise<void> {
   const vendor = await createWorkspace();
   try {
     await vendor.publish('installer', '--platform', `linux-${process.arch}`, '--out', join(folder, 'dist'));
+  } finally {
+    await vendor.close();
+  }
+}
+
+async function publishInstaller(folder: string): Promise<void> {
+  const vendor = await createWorkspace();
+  try {
+    await vendor.publish('installer', 'publish');
+    copyTree(vendor.folder, folder);
   } finally {
     await vendor.close();
   }

@@ -1,0 +1,253 @@
+import { execFileSync } from 'node:child_process';
+import { X509Certificate } from 'node:crypto';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { ALL_VALUES } from '../../deployment/test/chart/values.ts';
+import { blocksOf } from '../e2e/harness/manual.ts';
+import { checkDiscoveryFollowsPods, checkDiscoveryPermissions } from './discovery.ts';
+import { Cluster } from './harness/cluster.ts';
+import { IMAGE } from './harness/image.ts';
+import { CHECKOUT } from './harness/programs.ts';
+import { Workload } from './harness/workload.ts';
+import { manual, Release } from './release.ts';
+import { checkChartIsValid, checkKustomizeOverlay, checkRegistryChart } from './validation.ts';
+
+const UPGRADE = 'helm upgrade hypersync deployment/helm --reuse-values';
+const image = { repository: 'registry.example/hypersync', tag: IMAGE.split(':')[1] };
+/** Far above an election on a busy machine, and below the time that it takes to bring a lost quorum back. */
+const LONGEST_GAP_SECONDS = 25;
+
+let cluster: Cluster;
+beforeAll(async () => {
+  cluster = await Cluster.start();
+  return () => cluster.close();
+});
+beforeEach((context) => cluster.diagnoseOnFailure(context));
+
+/** The releases mostly wait, so they run side by side. The steps of each depend on those before them. */
+function scenario(title: string, steps: () => void): void {
+  describe(title, { concurrent: true }, () => {
+    let hasFailed = false;
+    beforeEach(({ onTestFailed, skip }) => {
+      skip(hasFailed);
+      onTestFailed(() => void (hasFailed = true));
+    });
+    steps();
+  });
+}
+const step = (title: string, body: () => Promise<void>) => it(title, { concurrent: false }, body);
+
+scenario('a release that follows the manual', () => {
+  let release: Release;
+  let workload: Workload | undefined;
+  afterAll(() => workload?.[Symbol.asyncDispose]());
+  const ask = (options = '') =>
+    `curl -so /dev/null -w '%{http_code}' --cacert ca.crt ${options} https://hypersync-0.hypersync-peers.default.svc.cluster.local:8443/v1/cluster`;
+
+  step('installs with one command, and admits only its clients', async () => {
+    release = await Release.prepare(cluster, 'default');
+    expect(await release.run(manual('Install'))).toMatch(/hypersync-client\.default\.svc\.cluster\.local.*raft/s);
+    expect(await release.run(manual('Install', 1))).toContain('Every pod is current and ready.');
+    expect(JSON.parse(await release.run(manual('Connect')))).toMatchObject({ mayStillFail: 1 });
+    expect(await release.run(`${ask()}; ${ask('--oauth2-bearer "$(cat token)"')}`)).toBe('401200');
+    await release.inPod(0, 'propose color blue');
+    const files = { ca: 'ca.crt', certificate: 'tls.crt', key: 'tls.key' };
+    workload = await Workload.start(cluster, { addresses: ['hypersync-client:7100'], ...files });
+  });
+
+  step('scales from 3 to 5 to 3 without restarting a pod', async () => {
+    const before = await release.pods();
+    await release.run(manual('Scale'));
+    expect(await release.members()).toHaveLength(5);
+    await release.run(manual('Scale', 1));
+    expect(await release.members()).toHaveLength(3);
+    expect(await release.pods()).toEqual(before);
+  });
+
+  step('heals a pod that has lost its data and has a damaged installation', async () => {
+    const installation = await cluster.claimFolder('installation-hypersync-1');
+    await release.run(`find -L '${installation}/current/plugins/gossip' -name '*js' -exec truncate -s 100 {} +`);
+    await release.run(manual('Replace a volume'));
+    await release.untilReady(1);
+    expect(await release.run('kubectl logs hypersync-1 --container install')).toContain('damaged');
+    expect(await release.inPod(1, 'read color')).toBe('blue');
+  });
+
+  step('upgrades and rolls back', async () => {
+    const before = await release.releases();
+    await cluster.publishRelease();
+    await release.run(manual('Upgrade'));
+    expect(await release.releases()).toEqual(before.map((number) => number + 1));
+    await release.run(manual('Roll back'));
+    expect(await release.releases()).toEqual(before);
+  });
+
+  step('stops a change that removes the mechanism at one pod, and then allows no eviction', async () => {
+    const before = await release.pods();
+    await expect(release.run('deployment/deploy.sh --helm hypersync --tier CORE --yes')).rejects.toThrow(
+      /ended with 69.*HS-1652/s,
+    );
+    expect((await release.pods()).filter((uid) => before.includes(uid))).toHaveLength(2);
+    expect(await release.run("kubectl get pdb hypersync -o 'jsonpath={.status.disruptionsAllowed}'")).toBe('0');
+    await release.run('helm rollback hypersync --wait --wait-for-jobs');
+  });
+
+  step('shrinks to one member with kubectl, and grows again over the kept claims', async () => {
+    await release.run('kubectl scale statefulset hypersync --replicas 1');
+    await release.untilRolledOut();
+    expect(await release.members()).toHaveLength(1);
+    expect(await release.run('kubectl logs deployment/hypersync-rollout')).not.toMatch(/keeps \d pods.*no quorum/);
+    await release.run(`${UPGRADE} --force-conflicts --set replicas=2 --wait --wait-for-jobs`);
+    expect(await release.members()).toHaveLength(2);
+  });
+
+  step('has lost no write, and has served throughout', async () => {
+    const { writes, longestGapSeconds, failures } = await workload!.finish();
+    console.log(`${writes} writes, ${failures.length} failed calls, longest gap ${longestGapSeconds} s`);
+    expect(longestGapSeconds).toBeLessThan(LONGEST_GAP_SECONDS);
+  });
+
+  step('renews certificates and revokes a client in running nodes', async () => {
+    const before = await release.pods();
+    await release.run(`${UPGRADE} --set certificates.lifetime=1h,clients.admin=read`);
+    await release.until(`[ "$(${ask('--cert tls.crt --key tls.key')})" = 401 ]`);
+    const served = await release.run('openssl s_client -connect hypersync-0.hypersync-peers:8443 | openssl x509');
+    expect(new X509Certificate(served).validToDate.getTime()).toBeLessThanOrEqual(Date.now() + 3_600_000);
+    expect(await release.pods()).toEqual(before);
+  });
+
+  step('waits without a quorum, refuses to shrink, and recovers from the survivor', async () => {
+    await expect(release.run(manual('Recover a lost quorum'))).rejects.toThrow('has a quorum');
+    await release.run(manual('Replace a volume'));
+    await release.untilRolloutSays('no quorum to readmit');
+    await expect(release.run(`${UPGRADE} --set replicas=1`)).rejects.toThrow('cannot shrink');
+    await release.run(manual('Recover a lost quorum'));
+    await release.untilReady(1);
+    expect(await release.inPod(1, 'read color')).toBe('blue');
+    await release.run(manual('Uninstall') + manual('Uninstall', 1));
+  });
+});
+
+scenario('a single member under Kustomize', () => {
+  let release: Release;
+  const values = {
+    image,
+    replicas: 1,
+    endpointSlices: true,
+    tier: 'Basic',
+    licenseSecret: 'license',
+    rollout: { allowDowntime: true },
+    backups: { to: '/backups/shop' },
+    extraVolumes: [{ name: 'backups', persistentVolumeClaim: { claimName: 'backups' } }],
+    extraVolumeMounts: [{ name: 'backups', mountPath: '/backups' }],
+  };
+  const apply = async (changes: object = {}) => {
+    cluster.write('mine.yaml', JSON.stringify({ ...values, ...changes }));
+    await release.run(manual('Without a Helm release'));
+  };
+
+  step('rolls out a changed image and a policy, and goes back', async () => {
+    release = await Release.prepare(cluster, 'ours');
+    const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
+    await cluster.create(
+      [{ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'backups' }, spec }],
+      'ours',
+    );
+    await release.run(`
+      kubectl label node sandbox topology.kubernetes.io/zone=a
+      kubectl create secret generic license --from-file=license.jwt
+      cp -r deployment/kustomize mine`);
+    await apply();
+    await release.run('kubectl auth can-i watch endpointslices --as system:serviceaccount:ours:hypersync');
+
+    await cluster.tagImage(`${image.repository}:next`);
+    await release.run(`echo 'images: [{ name: ${image.repository}, newTag: next }]' >>mine/kustomization.yaml`);
+    const [example] = blocksOf('packages/docs/operations/helm-chart.md', 'Node settings and policies', 'yaml');
+    await apply(parse(example!));
+    expect(await release.pods('.spec.containers[0].image')).toEqual([`${image.repository}:next`]);
+    await expect(release.inPod(0, 'propose sealed/color blue')).rejects.toThrow('HS-2211');
+    const ca = `<(kubectl get secret hypersync-client-admin --template '{{ index .data "ca.crt" | base64decode }}')`;
+    expect(await release.until(`curl --fail --cacert ${ca} https://hypersync-client.ours.svc:2379/version`)).toContain(
+      'etcdserver',
+    );
+
+    await release.run('cp deployment/kustomize/kustomization.yaml mine');
+    await apply();
+    await release.inPod(0, 'propose sealed/color blue');
+  });
+
+  step('founds no second cluster on a blank volume, but a new StatefulSet starts from a backup', async () => {
+    await release.until("kubectl logs hypersync-0 --container backups | grep 'saves a backup'");
+    const [, backup] = /^Backup (\w+)\//m.exec(await release.run(manual('Backups')))!;
+    await release.run('kubectl delete pvc data-hypersync-0 --wait=false; kubectl delete pod hypersync-0');
+    await release.untilRolloutSays('no quorum to readmit');
+    await release.run('kubectl delete --kustomize mine --cascade=foreground');
+    await apply({ restore: { backup } });
+    expect(await release.inPod(0, 'read sealed/color')).toBe('blue');
+
+    await release.inPod(0, 'propose sealed/color red');
+    await release.run('kubectl delete pod hypersync-0');
+    await release.untilReady(0);
+    expect(await release.inPod(0, 'read sealed/color')).toBe('red');
+    await release.run('kubectl delete namespace ours --wait=false');
+  });
+});
+
+scenario('a release of an earlier chart', () => {
+  /** It installs one member with the Secret of the manual, and upgrades it. */
+  async function upgradeFrom(commit: string, options: string): Promise<Release> {
+    const release = await Release.prepare(cluster, `from-${commit}`);
+    const input = execFileSync('git', ['archive', `--prefix=${commit}/`, `${commit}:deployment/helm`], {
+      cwd: CHECKOUT,
+    });
+    await cluster.run('tar --extract', { input });
+    const [identities] = blocksOf('packages/docs/operations/helm-chart.md', 'Your own identities');
+    await release.run(`
+      kubectl create secret generic license --from-file=license.jwt
+      (cd "$(mktemp -d)"; ${identities!.replace(' hypersync-1 hypersync-2', '')})
+      helm install hypersync ./${commit} ${options} --set replicas=1,tier=Basic,licenseSecret=license \\
+        --set image.repository=${image.repository},image.tag=${image.tag}`);
+    await release.untilReady(0);
+    await release.inPod(0, 'propose color blue');
+
+    const before = await release.pods();
+    await release.run(UPGRADE);
+    await release.untilRolloutSays('rollout.allowDowntime');
+    await expect(release.run('deployment/deploy.sh --helm hypersync --tier Basic')).rejects.toThrow('ended with 78');
+    expect(await release.pods()).toEqual(before);
+    await release.run(`${UPGRADE} --set rollout.allowDowntime=true --wait --wait-for-jobs`);
+    expect(await release.pods()).not.toEqual(before);
+    expect(await release.inPod(0, 'read color')).toBe('blue');
+    return release;
+  }
+
+  step('upgrades in place from 0.1.0, and rolls back', async () => {
+    const release = await upgradeFrom('ed3201405f03', '--server-side=true');
+    await release.run('deployment/rollback.sh --helm hypersync --to 1');
+    expect(await release.pods('.spec.containers[0].command[0]')).toEqual(['hypersync']);
+    expect(await release.inPod(0, 'read color')).toBe('blue');
+    await release.run('helm uninstall hypersync');
+  });
+
+  // Helm 3 patches on the client.
+  step('upgrades in place from 0.3.0, and runs without the rollout pod', async () => {
+    const release = await upgradeFrom('4ba95012bafd', '--server-side=false');
+    cluster.write('scripts-only.yaml', 'rollout: { job: false }');
+    await release.run('deployment/deploy.sh --helm hypersync --tier Basic --values scripts-only.yaml');
+    expect(await release.pods('.spec.automountServiceAccountToken')).toEqual(['false']);
+    expect(await release.inPod(0, 'read color')).toBe('blue');
+    await release.run('helm uninstall hypersync');
+  });
+});
+
+it.concurrent('the API server accepts both charts with every part switched on', async () => {
+  await checkChartIsValid(cluster, 'deployment/helm', ALL_VALUES);
+  await checkKustomizeOverlay(cluster);
+  await checkRegistryChart(cluster);
+});
+
+// This kills the API server, so it comes last.
+it('discovers peers through EndpointSlices', async () => {
+  await checkDiscoveryPermissions(cluster);
+  await checkDiscoveryFollowsPods(cluster);
+});
