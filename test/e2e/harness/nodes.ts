@@ -26,6 +26,8 @@ export interface Served {
   end(signal: NodeJS.Signals): Promise<number | null>;
 }
 
+const SAVE_COMPILE_CACHE = `--import=${new URL('../../harness/save-compile-cache.ts', import.meta.url).href}`;
+
 /** Flags that put the REST API on any free port. */
 export const ANY_PORT = ['--api-address', '127.0.0.1:0'];
 
@@ -37,6 +39,7 @@ export class NodeHost {
   readonly folder = mkdtempSync(join(tmpdir(), 'hypersync nodes '));
   readonly #served = new Set<Served>();
   readonly #program = join(this.folder, 'root/current/runtime/runtime.mjs');
+  #hasServed = false;
 
   static async create(): Promise<NodeHost> {
     const host = new NodeHost();
@@ -55,7 +58,11 @@ export class NodeHost {
 
   /** Starts a command without waiting for it to exit. */
   start(args: readonly string[], env: Readonly<Record<string, string>> = {}): BackgroundProcess {
-    return new BackgroundProcess(process.execPath, [this.#program, ...args, '--output', 'json'], {
+    // The cache is keyed by path, so the first node of each installation fills it for the others.
+    const isFirstNode = args[0] === 'serve' && !this.#hasServed;
+    this.#hasServed ||= isFirstNode;
+    const flags = isFirstNode ? [SAVE_COMPILE_CACHE] : [];
+    return new BackgroundProcess(process.execPath, [...flags, this.#program, ...args, '--output', 'json'], {
       env: { ...process.env, ...env },
     });
   }
