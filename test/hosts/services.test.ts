@@ -161,9 +161,8 @@ describe('a host that was set up by hand with the units of release 0.3.0', () =>
 
 it('install.sh installs into another root on a host with unusable temporary directories and a separate /usr/local', async () => {
   await using site = await Site.create();
-  await using vendor = await SiteVendor.create(site);
+  await using vendor = await SiteVendor.create(site, { servesInstaller: true });
   const [host] = await site.boot(1);
-  await vendor.workspace.publish('installer', 'publish');
   await vendor.trustOn(host);
   await host.run(`
     mount -t tmpfs -o noexec tmpfs /tmp

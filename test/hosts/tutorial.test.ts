@@ -47,8 +47,7 @@ describe.each([
 
   beforeAll(async () => {
     site = await Site.create();
-    vendor = await SiteVendor.create(site);
-    await vendor.workspace.publish('installer', 'publish');
+    vendor = await SiteVendor.create(site, { servesInstaller: true });
     hosts = await site.boot(size);
     [first, last] = [hosts[0]!, hosts.at(-1)!];
     await onEach((host) => vendor.trustOn(host));

@@ -60,7 +60,11 @@ export class Vendor {
 
   /** Creates a private copy of the vendor that is built once per run. Its registry is not started. */
   static async create(): Promise<Vendor> {
-    const built = await madeOnce('vendor', (folder) => new Vendor(folder).#build());
+    return Vendor.copyOf(await madeOnce('vendor', (folder) => new Vendor(folder).#build()));
+  }
+
+  /** Creates a private copy of a vendor's folder. */
+  static copyOf(built: string): Vendor {
     const vendor = new Vendor(mkdtempSync(join(tmpdir(), 'hypersync e2e ')));
     copyTree(built, vendor.folder);
     return vendor;
