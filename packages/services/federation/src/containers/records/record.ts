@@ -1,8 +1,8 @@
 /**
  * @file The stored description of a container. Its text is a JSON object with `format` (1), `version`, and either
  * `container` or `sealed`. The latter is the same value under AES-256-GCM, as the nonce, the tag and the ciphertext in
- * base64. The environment, the container's name and the version are authenticated with it. A record with extended mounts
- * also has `mounts`, which is a list, or its encrypted form if the container is sealed.
+ * base64. The environment, the container's name and the version are authenticated with it. A record with extended
+ * mounts also has `mounts`, which is a list, or its encrypted form if the container is sealed.
  */
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { codes, errorFrom, HyperSyncError, LIMITS } from '@hypersync/base';
