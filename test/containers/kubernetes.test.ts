@@ -146,7 +146,7 @@ scenario('a single member under Kustomize', () => {
     await release.run(manual('Without a Helm release'));
   };
 
-  step('rolls out a changed image and a policy, and goes back', async () => {
+  step('replaces no pod for a bad image, rolls out a good one with a policy, and goes back', async () => {
     release = await Release.prepare(cluster, 'ours');
     const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
     await cluster.create(
@@ -159,6 +159,13 @@ scenario('a single member under Kustomize', () => {
       cp -r deployment/kustomize mine`);
     await apply();
     await release.run('kubectl auth can-i watch endpointslices --as system:serviceaccount:ours:hypersync');
+
+    const before = await release.pods();
+    await release.run(
+      `kubectl kustomize mine | sed 's/hypersync:${image.tag}/hypersync:INVALID+/' | kubectl apply -f -`,
+    );
+    await release.untilRolloutSays('No pod is replaced');
+    expect(await release.pods()).toEqual(before);
 
     await cluster.tagImage(`${image.repository}:next`);
     await release.run(`echo 'images: [{ name: ${image.repository}, newTag: next }]' >>mine/kustomization.yaml`);

@@ -33,7 +33,8 @@ export function nextRecord(stored: ClusterRecord | null, facts: FoundingFacts): 
   if (founded !== null) return { owner, founders, founded, candidates };
 
   const pods = facts.pods.filter(({ isTerminating }) => !isTerminating);
-  const isUnused = ({ wasBlank, answer }: Pod): boolean => wasBlank || answer.kind === 'report';
+  const isUnused = ({ wasBlank, wasReady, answer }: Pod): boolean =>
+    (wasBlank && !wasReady) || answer.kind === 'report';
   if (replicas === 0 || pods.length !== replicas || !pods.every(isUnused)) return own;
   // A founder that runs has been configured with the others, so their names can no longer change.
   const isUnderWay = pods.some(({ name, node }) => name in founders && node === 'running');

@@ -33,6 +33,7 @@ const MANAGER = 'hypersync-rollout';
 const TIMEOUT_MS = 10_000;
 const GROUPS = {
   configmaps: 'api/v1',
+  deployments: 'apis/apps/v1',
   events: 'api/v1',
   jobs: 'apis/batch/v1',
   poddisruptionbudgets: 'apis/policy/v1',
@@ -40,6 +41,11 @@ const GROUPS = {
   secrets: 'api/v1',
   statefulsets: 'apis/apps/v1',
 } as const;
+/** Argo CD takes an object with a release's labels for its own, and would delete one that the chart lacks. */
+const NOT_PRUNED = {
+  'argocd.argoproj.io/compare-options': 'IgnoreExtraneous',
+  'argocd.argoproj.io/sync-options': 'Prune=false,Delete=false',
+};
 
 type Resource = keyof typeof GROUPS;
 
@@ -103,7 +109,11 @@ export async function disown(
 
 /** Returns an object, which is empty if it did not exist. Unlike a POST, this needs no right to other names. */
 export async function ensure(resource: 'configmaps' | 'secrets', name: string, labels: Entries): Promise<DataObject> {
-  const empty = { apiVersion: 'v1', kind: resource === 'secrets' ? 'Secret' : 'ConfigMap', metadata: { name, labels } };
+  const empty = {
+    apiVersion: 'v1',
+    kind: resource === 'secrets' ? 'Secret' : 'ConfigMap',
+    metadata: { name, labels, annotations: NOT_PRUNED },
+  };
   const found = await find<DataObject>(resource, name);
   return found ?? call('PATCH', resource, `/${name}?fieldManager=${MANAGER}`, empty, 'apply-patch+yaml');
 }

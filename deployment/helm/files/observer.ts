@@ -1,6 +1,6 @@
 /** @file Collects the state of a release from Kubernetes and from its nodes. */
 import { syncIdentities, type Identities } from './identities.ts';
-import { call, type StatefulSet } from './kubernetes.ts';
+import { call, find, type Metadata, type StatefulSet } from './kubernetes.ts';
 import { MemberApi, type Answer } from './members.ts';
 import { describePod, nodeStateOf, type Pod, type PodObject } from './pods.ts';
 import { labelsOf, ordinalOf, podNames, versionOf, type Settings } from './record.ts';
@@ -58,6 +58,16 @@ export class Observer {
     api.credentials = byPod.get(metadata.name)?.credentials ?? api.credentials;
     return api.ask(AbortSignal.timeout(metadata.deletionTimestamp === undefined ? ANSWER_MS : TERMINATING_MS));
   }
+}
+
+/** Whether the rollout's own pod is about to be replaced, or its successor cannot start. */
+export async function isSuperseded(name: string): Promise<boolean> {
+  type Counts = Partial<Record<'observedGeneration' | 'replicas' | 'updatedReplicas', number>>;
+  const own = await find<{ readonly metadata: Metadata; readonly status: Counts }>('deployments', `${name}-rollout`);
+  if (own === null) return true;
+  return (
+    own.status.observedGeneration !== own.metadata.generation || own.status.updatedReplicas !== own.status.replicas
+  );
 }
 
 /** The pods of an uninstalled release may still be stopping, and say nothing about this one. */

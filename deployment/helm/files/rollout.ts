@@ -5,7 +5,7 @@ import { judgeHealth } from './health.ts';
 import { disown, ensure, find, update, type DataObject, type Entries, type StatefulSet } from './kubernetes.ts';
 import { MemberChange } from './member-change.ts';
 import { changeMembers } from './members.ts';
-import { Observer, type Observation } from './observer.ts';
+import { isSuperseded, Observer, type Observation } from './observer.ts';
 import { budgetOf, planStep, refusalsOf, surplusOf, type Facts, type Step } from './plan.ts';
 import { containerOf } from './pods.ts';
 import {
@@ -59,7 +59,7 @@ export class Rollout {
     const round = await this.#read(set, settings);
     const facts = this.#judge(round);
     const step: Step =
-      running === null ? explain(planStep(facts), round) : { kind: 'waiting', message: running.message };
+      running === null ? await reconsider(planStep(facts), round) : { kind: 'waiting', message: running.message };
     await actions.setBudget(this.#name, budgetOf(facts, (running ?? step).kind === 'add'));
     const current = round.objects[round.pods.findIndex(({ isCurrent, isReady }) => isCurrent && isReady)];
     if (current !== undefined && round.status.state !== 'done') await actions.recordRelease(this.#name, current);
@@ -130,8 +130,16 @@ export class Rollout {
   }
 }
 
-/** A pod without an identity cannot start, so none is replaced until every member has one. */
-function explain(step: Step, { set, settings, identities }: Round): Step {
+/**
+ * Takes no member down for a pod that could not start: one without an identity, or with an image or a security context
+ * with which the rollout's own pod has not started.
+ */
+async function reconsider(step: Step, { set, settings, identities }: Round): Promise<Step> {
+  if (step.kind === 'evict' && (await isSuperseded(settings.name)))
+    return {
+      kind: 'waiting',
+      message: `No pod is replaced until the new one of deployment/${settings.name}-rollout runs.`,
+    };
   const pod = podNames(settings.name, set.spec.replicas).find((name) => !identities.byPod.has(name));
   if (pod === undefined || !['waiting', 'done', 'evict'].includes(step.kind)) return step;
   const secrets = [settings.identitiesSecret, ...(settings.mayGenerate ? [`${settings.name}-members`] : [])];

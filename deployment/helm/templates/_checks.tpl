@@ -18,6 +18,8 @@
 {{- if and .Values.rollout.job (lt $replicas (dig "spec" "replicas" 0 $installed | int)) }}
 {{- $refusals := lookup "v1" "ConfigMap" .Release.Namespace (print $name "-cluster") | dig "data" "refusals" "{}" | fromJson }}
 {{- $reason := get $refusals (toString $replicas) }}
+{{- $rollout := lookup "apps/v1" "Deployment" .Release.Namespace (print $name "-rollout") }}
+{{- if not (dig "status" "readyReplicas" 0 $rollout) }}{{ $reason = printf "The pod of deployment/%s-rollout is not running." $name }}{{ end }}
 {{- if not (dig "metadata" "annotations" "hypersync/rollout" "" $installed) }}{{ $reason = "Its pods run an earlier chart. Upgrade that first." }}{{ end }}
 {{- with $reason }}{{ fail (printf "The cluster cannot shrink to %d replicas now. %s" $replicas .) }}{{ end }}
 {{- end }}

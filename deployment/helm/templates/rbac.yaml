@@ -43,6 +43,7 @@ kind: Role
 metadata: {{- $metadata }}
 rules:
   - { apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ quote $name }}], verbs: [get, patch] }
+  - { apiGroups: [apps], resources: [deployments], resourceNames: [{{ $name }}-rollout], verbs: [get] }
   - { apiGroups: [policy], resources: [poddisruptionbudgets], resourceNames: [{{ quote $name }}], verbs: [get, patch] }
   - { apiGroups: [batch], resources: [jobs], resourceNames: [{{ include "hypersync.job" . }}], verbs: [get, delete] }
   - { apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}-cluster, {{ $name }}-releases], verbs: [get, create, patch] }

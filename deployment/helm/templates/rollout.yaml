@@ -7,7 +7,9 @@ kind: Deployment
 metadata: {{- include "hypersync.metadata" (dict "root" . "name" $name "app" "hypersync-controller") }}
 spec:
   replicas: 1
-  strategy: { type: Recreate }
+  # The old pod stays until the new one runs, so that a bad image does not leave the cluster without one.
+  strategy: { type: RollingUpdate, rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } }
+  minReadySeconds: 3
   selector:
     matchLabels: {{ include "hypersync.selector" (list . "hypersync-controller") }}
   template:

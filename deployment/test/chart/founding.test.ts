@@ -4,7 +4,7 @@ import type { Pod } from '../../helm/files/pods.ts';
 import type { ClusterRecord } from '../../helm/files/record.ts';
 import { answer, ids, membersOf, podsOf, SILENT } from './fixtures.ts';
 
-const BLANK = { isReady: false, wasBlank: true, answer: SILENT, node: 'not-started' } as const;
+const BLANK = { isReady: false, wasReady: false, wasBlank: true, answer: SILENT, node: 'not-started' } as const;
 const founded = { clusterId: 'ours', epoch: 4, mechanism: 'raft', members: membersOf(3) };
 const RECORD = { owner: 'first', founders: {}, founded, candidates: membersOf(3) };
 
@@ -15,6 +15,7 @@ it('lets the pods found a cluster only if all of them are blank', () => {
   expect(next(null, podsOf(3, BLANK))?.founders).toEqual({ 'hs-0': 'uid-0', 'hs-1': 'uid-1', 'hs-2': 'uid-2' });
   expect(next(null, podsOf(2, BLANK))).toBeNull();
   expect(next(null, podsOf(3, BLANK, { 0: { wasBlank: false } }))).toBeNull();
+  expect(next(null, podsOf(3, BLANK, { 0: { wasReady: true } }))).toBeNull();
 });
 
 it('does not change the founders while one of them runs', () => {
