@@ -184,7 +184,7 @@ scenario('a single member under Kustomize', () => {
   });
 
   step('founds no second cluster on a blank volume, but a new StatefulSet starts from a backup', async () => {
-    await release.until("kubectl logs hypersync-0 --container backups | grep 'saves a backup'");
+    await release.until("kubectl logs hypersync-0 --container backups | grep 'was saved'");
     const [, backup] = /^Backup (\w+)\//m.exec(await release.run(manual('Backups')))!;
     await release.run('kubectl delete pvc data-hypersync-0 --wait=false; kubectl delete pod hypersync-0');
     await release.untilRolloutSays('no quorum to readmit');

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Usage: backups.sh schedule|restore ARGUMENT...
+# Usage: backups.sh (schedule --to=DESTINATION | restore) ARGUMENT...
 # Runs beside a node, and passes the arguments to that command of "hypersync backups".
 set -eu
 trap 'exit 0' TERM
@@ -17,10 +17,13 @@ until [ -e /run/hypersync/pid ]; do run sleep 1; done
 is_restore_pending() { [ "$(cat /record/restore 2>/dev/null)" = pending ]; }
 
 if [ "$1" = schedule ]; then
-  # A destination that is down must not take the pod out of service.
-  until run hypersync backups "$@"; do run sleep 30; done
+  # An unusable destination must show in the node's status and metrics, and must not take the pod out of service.
+  run hypersync backups "$@" --unchecked
   while is_restore_pending; do run sleep 1; done
+  folder=${2#--to=}
   while :; do
+    # The marker tells a disk from its empty mount point, and a pod does not start without its volumes.
+    case $folder in /*) { mkdir -p "$folder" && touch "$folder/.hypersync-backups"; } || true ;; esac
     run hypersync backups run --if-due --wait 60 || true
     run sleep 300
   done

@@ -1,6 +1,9 @@
 {{/* Refuses values that cannot work. What it looks up in the cluster never changes the manifests. */}}
 {{- define "hypersync.checks" -}}
 {{- $name := include "hypersync.name" . }}
+{{- if not (regexMatch "^[a-z][a-z0-9-]{0,51}$" $name) }}
+{{- fail "The name must start with a letter, and have at most 52 characters and no dot. Set fullnameOverride." }}
+{{- end }}
 {{- if and .Values.license .Values.licenseSecret }}{{ fail "Set either license or licenseSecret." }}{{ end }}
 {{- if and .Values.restore.backup (not (or .Values.restore.from .Values.backups.to)) }}{{ fail "restore.backup needs restore.from or backups.to." }}{{ end }}
 {{- if and .Values.restore.backup (not .Values.rollout.job) }}{{ fail "restore.backup needs rollout.job." }}{{ end }}

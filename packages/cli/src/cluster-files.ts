@@ -29,6 +29,8 @@ export interface ClusterFile {
 export function clusterFiles(options: {
   readonly members: readonly NewMember[];
   readonly clients?: readonly ClientIdentity[];
+  /** Further names for the certificate of every member. */
+  readonly dnsNames?: readonly string[];
   readonly mechanism: string;
   /** Existing CA; null to generate one. */
   readonly authority: KeyPair | null;
@@ -37,8 +39,8 @@ export function clusterFiles(options: {
   readonly clock: Clock;
   readonly random: Random;
 }): ReadonlyMap<string, ClusterFile> {
-  const { members, clients = [], mechanism, authority: known, ...issuing } = options;
-  const nodes = members.map(({ id, address }) => ({ id, hosts: hostsOf(address) }));
+  const { members, clients = [], dnsNames = [], mechanism, authority: known, ...issuing } = options;
+  const nodes = members.map(({ id, address }) => ({ id, hosts: hostsOf(address, dnsNames) }));
   const issued = issueCertificates({ nodes, clients, ...issuing, ...(known === null ? {} : { authority: known }) });
   const { authority } = issued;
   const signing = members.map((member) => {
@@ -115,6 +117,6 @@ export function listeningAt(address: string, above = 0): string {
   return formatAddress({ host: host === 'localhost' || isIP(host) !== 0 ? host : '::', port: port + above });
 }
 
-function hostsOf(address: string): readonly string[] {
-  return [...new Set([parseAddress(address).host, 'localhost', '127.0.0.1', '::1'])];
+function hostsOf(address: string, dnsNames: readonly string[]): readonly string[] {
+  return [...new Set([parseAddress(address).host, ...dnsNames, 'localhost', '127.0.0.1', '::1'])];
 }

@@ -25,7 +25,8 @@ export function addBackups(addGroup: AddGroup): void {
   )
     .option('--to <destination>', 'a folder, s3://BUCKET/PREFIX or azure://CONTAINER/PREFIX')
     .option('--every <duration>', 'time between two backups, from 5m to 366d, or off (at first: 1d)')
-    .option('--keep <count>', 'number of backups that this member keeps (at first: 7)');
+    .option('--keep <count>', 'number of backups that this member keeps (at first: 7)')
+    .option('--unchecked', 'store the settings without trying the destination or preparing its folder');
   withBucket(schedule)
     .option('--config <file>', CONFIG)
     .addHelpText(

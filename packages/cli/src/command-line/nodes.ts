@@ -18,6 +18,7 @@ export function addNodes(add: Add): void {
   )
     .option('--nodes <list>', 'comma-separated name=host:port of each node')
     .option('--clients <list>', 'comma-separated name=role of each client; roles are read, write and admin')
+    .option('--dns-names <list>', 'comma-separated further names for every node, such as that of a load balancer')
     .option('--out <dir>', 'output directory', 'cluster')
     .option('--mechanism <id>', 'initial mechanism (default: the recommended one for the cluster size)');
   add('validate [file]', 'check that a node can start with a configuration file', async (context, _, [file]) =>

@@ -15,6 +15,7 @@ import { absolute, usageError, type Context } from '../context.ts';
 export interface CertsFlags {
   readonly nodes?: string;
   readonly clients?: string;
+  readonly dnsNames?: string;
   readonly out: string;
   readonly mechanism?: string;
 }
@@ -47,6 +48,7 @@ interface CertsRequest {
   readonly hasAuthority: boolean;
   readonly members: readonly NewMember[];
   readonly clients: readonly ClientIdentity[];
+  readonly dnsNames: readonly string[];
   /** Null if `--mechanism` was not given. */
   readonly mechanism: string | null;
 }
@@ -55,7 +57,8 @@ interface CertsRequest {
  * Parses the flags.
  * @throws HS-1002 for invalid usage.
  */
-function parseRequest(context: Context, { out, nodes, clients: names, mechanism }: CertsFlags): CertsRequest {
+function parseRequest(context: Context, flags: CertsFlags): CertsRequest {
+  const { out, nodes, clients: names, mechanism } = flags;
   const folder = absolute(context.environment, out);
   const clients = clientsOf(names);
   const hasAuthority = existsSync(join(folder, 'ca.key'));
@@ -71,6 +74,7 @@ function parseRequest(context: Context, { out, nodes, clients: names, mechanism 
     hasAuthority,
     members: nodes === undefined ? [] : membersOf(nodes, folder),
     clients,
+    dnsNames: dnsNamesOf(flags),
     mechanism: mechanism === undefined ? null : offeredMechanism(activeCatalog(context), mechanism).id,
   };
 }
@@ -95,7 +99,7 @@ function make(context: Context, wanted: CertsRequest): Made & { readonly mechani
   const authority = hasAuthority
     ? { certificate: read(authoritySources.certificate), key: read(authoritySources.key) }
     : null;
-  const issuing = { authority, authoritySources, clock, random };
+  const issuing = { dnsNames: wanted.dnsNames, authority, authoritySources, clock, random };
   const all = clusterFiles({ members: [...others.members, ...members], clients, mechanism, ...issuing });
   const isTheirs = (path: string): boolean => others.members.some(({ id }) => path.startsWith(`${id}/`));
   return {
@@ -150,6 +154,19 @@ function textOf({ folder, configurations, clients, kept }: Made, addCommands: re
 
 const quoted = (path: string): string => (/^[\w./-]+$/.test(path) ? path : JSON.stringify(path));
 const indented = (line: string): string => `  ${line}`;
+
+/** @throws HS-1002 if a name is malformed, or there is no node to give it to. */
+function dnsNamesOf({ dnsNames, nodes }: CertsFlags): readonly string[] {
+  if (dnsNames === undefined) return [];
+  if (nodes === undefined) throw usageError('--dns-names needs --nodes, because it applies to their certificates.');
+  const names = dnsNames.split(',').map((name) => name.trim());
+  const wrong = names.find((name) => name.length > 253 || !/^(\*\.)?[\w-]{1,63}(\.[\w-]{1,63})*$/.test(name));
+  if (wrong === undefined) return names;
+  throw usageError(
+    `--dns-names: ${JSON.stringify(wrong.slice(0, 80))} is not a DNS name.`,
+    'For example: --dns-names db.example,*.db.example',
+  );
+}
 
 /**
  * Parses `name=role,name=role`.

@@ -60,6 +60,13 @@ describe('the schedule', () => {
     expect(await metricsOf(member)).toMatchObject({ failing: 0 });
   });
 
+  it('reports failures for an unchecked destination, instead of using the default one', async () => {
+    const member = await startMember();
+    await member.succeed(`backups schedule --to ${join(member.workspace.folder, 'absent')} --unchecked`);
+    await member.run('backups run');
+    expect(await metricsOf(member)).toMatchObject({ failing: 1 });
+  });
+
   it('does not wait for a backup that is dated in the future', async () => {
     const member = await startMember();
     await member.succeed('backups run');

@@ -146,3 +146,11 @@ it.each([
   expect(err).toMatch(message);
   expect(readdirSync(folder)).toEqual([]);
 });
+
+it('adds further DNS names to every node, and refuses a malformed one', async () => {
+  expect((await certs(THREE, '--dns-names', 'db.example:7100')).code).toBe(64);
+  expect(readdirSync(folder)).toEqual([]);
+  await certs(THREE, '--dns-names', 'db.example, *.db.example');
+  for (const id of ['a', 'b', 'c'])
+    expect(new X509Certificate(read(`${id}/node.crt`)).subjectAltName).toContain('DNS:db.example, DNS:*.db.example');
+});

@@ -11,7 +11,9 @@ import type { BackupPaths } from './paths.ts';
 import { changeSettings, readSettings, writeSettings, type BackupSettings, type ChangeFlags } from './settings.ts';
 import { intervalText } from './status-text.ts';
 
-export interface ScheduleFlags extends NodeFlags, ChangeFlags {}
+export interface ScheduleFlags extends NodeFlags, ChangeFlags {
+  readonly unchecked?: boolean;
+}
 
 /** The folders that `hypersync-backup@.service` cannot write. */
 const READ_ONLY = /^\/(etc|usr|boot|efi|dev|proc|sys|var\/lib\/hypersync(-nodes|-clusters)?)(\/|$)/;
@@ -40,7 +42,7 @@ export async function schedule(context: Context, flags: ScheduleFlags): Promise<
   return 0;
 }
 
-/** Nothing changes unless a new destination can be written. */
+/** Without `--unchecked`, nothing changes unless a new destination can be written. */
 async function change(context: Context, flags: ScheduleFlags, paths: BackupPaths): Promise<void> {
   using _ = await lockHome(context, paths);
   const present = readSettings(paths);
@@ -48,7 +50,7 @@ async function change(context: Context, flags: ScheduleFlags, paths: BackupPaths
   const { target } = settings;
   if (paths.instance !== null && READ_ONLY.test(target.location))
     throw usageError(`The backup service cannot write to ${target.location}.`, 'Choose a folder such as /srv/backups.');
-  if ((flags.to ?? flags.endpoint ?? flags.region ?? flags.credentials) !== undefined) {
+  if (flags.unchecked !== true && (flags.to ?? flags.endpoint ?? flags.region ?? flags.credentials) !== undefined) {
     const destination = await openDestination(context, target, paths);
     // Listing fails if the volume is not mounted. Preparing would then make its mount point the destination.
     if (target.kind === 'folder' && target.location === present.target.location) await destination.list();
