@@ -33,10 +33,12 @@ is_ready() { [ "$(views_of "$1" | cut -d ' ' -f 3)" = true ]; }
 # Prints what the node is to the quorum in the last survey: down, spare, or needed, which is also the answer in doubt.
 role_of() {
   [ "$(inspect "$1" '{{.State.Status}}')" = running ] || { echo down; return; }
-  printf '%s\n' "$views" | awk -v service="$1" '
+  printf '%s\n' "$views" | awk -v service="$1" -v total="$(printf '%s\n' "$nodes" | wc -l)" '
     NF == 0 { next }
-    { ready[$2] = ($3 == "true") }
+    NF == 3 { $2 = $1; denied++ }
+    { ready[$2] = ($3 == "true"); serving += ready[$2] }
     $1 == service { id = $2; next }
+    NF == 3 { next }
     {
       others++
       if ($1 != $2) renamed = 1
@@ -45,6 +47,12 @@ role_of() {
     }
     END {
       if (id == "" && !renamed) id = service
+      # An access policy keeps the others from reporting, so their readiness is all that is known.
+      if (denied && !others) {
+        if (ready[id]) print (serving == total && total > 2 ? "spare" : "needed")
+        else print (serving == total - 1 && total > 2 ? "down" : "needed")
+        exit
+      }
       if (id != "" && others && !ready[id] && !(id in up)) { print "down"; exit }
       # The others take a moment to notice that a member has failed.
       for (member in up) if (member != id && !ready[member]) spare--

@@ -41,7 +41,7 @@ run_once() { compose --progress quiet run --rm -T "$@" </dev/null; }
 
 # setting FILE NAME DEFAULT
 setting() {
-  value=$(sed -n "s/^HYPERSYNC_$2=//p" "$1" 2>/dev/null | tail -n 1 | tr -d "\"'\\r")
+  value=$(sed -En "s/^(export +)?HYPERSYNC_$2=//p" "$1" 2>/dev/null | tail -n 1 | sed 's/  *#.*//' | tr -d "\"'\\r")
   printf '%s\n' "${value:-$3}"
 }
 
@@ -59,14 +59,14 @@ settings() {
 
 # rewrite FILE TEXT: keeps the file's mode, because .env may hold secrets.
 rewrite() {
-  touch "$1"
+  [ -e "$1" ] || { touch "$1" && chown --reference compose.yaml "$1" 2>/dev/null; } || true
   cp -p "$1" "$1.partial"
   printf '%s\n' "$2" >"$1.partial"
   mv "$1.partial" "$1"
 }
 
 remember() {
-  rewrite .env "$(grep -Esv '^HYPERSYNC_(TIER|REVISION|RELEASE|CHANNEL)=' .env || true; settings "$1")"
+  rewrite .env "$(grep -Esv '^(export +)?HYPERSYNC_(TIER|REVISION|RELEASE|CHANNEL)=' .env || true; settings "$1")"
   # A stale install container would reactivate its revision at the next `docker compose start`.
   compose --progress quiet up --no-start --no-deps $one_shots
 }

@@ -51,7 +51,8 @@ files: {}
 # The etcd v3 API, on port 2379.
 etcd: { enabled: false }
 
-# Each client gets a certificate and a token in the Secret <name>-client-<client>. The roles are read, write and admin.
+# Each client gets a certificate and a token in the Secret <name>-client-<client>. The roles are read, write and admin,
+# and none revokes the client.
 clients: { admin: admin }
 # The generated certificates. dnsNames are further names for the nodes, such as that of a load balancer.
 certificates: { lifetime: 365d, dnsNames: [] }

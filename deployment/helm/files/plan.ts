@@ -12,7 +12,7 @@ export interface Facts {
   readonly health: Health;
   /** The UIDs of the terminating pods whose nodes keep running. */
   readonly held: readonly string[];
-  /** How long the cluster has had more members than are wanted. */
+  /** How long the cluster has had more members than pods, since it last removed one. */
   readonly surplusSeconds: number;
   /** Why the last change of members has failed, until it is tried again. */
   readonly refusal: { readonly message: string; readonly isLasting: boolean } | null;
@@ -21,7 +21,7 @@ export interface Facts {
 export type Step = { readonly message: string } & (
   | { readonly kind: Status['state'] }
   | { readonly kind: 'delete' | 'evict' | 'release'; readonly pod: Pod }
-  | { readonly kind: 'add' | 'remove'; readonly ids: readonly string[] }
+  | { readonly kind: 'add' | 'remove'; readonly id: string }
   | { readonly kind: 'scale'; readonly replicas: number }
 );
 
@@ -68,13 +68,15 @@ export function budgetOf(facts: Facts, isAdding: boolean): number {
   return 1 + podNames(settings.name, replicas).filter((name) => !counts(name)).length;
 }
 
+/** Members change one at a time, because the keys of personal data need overlapping majorities. */
 function shrink(facts: Facts): Step | null {
   const { settings, replicas, wanted, health } = facts;
   const ids = surplusOf(settings.name, health.members, wanted);
   if (ids.length === 0)
     return replicas > wanted ? { kind: 'scale', replicas: wanted, message: `Lowering replicas to ${wanted}.` } : null;
   const obstacle = obstacleToRemoving(ids, facts) ?? obstacleToChange(facts);
-  if (obstacle === null) return { kind: 'remove', ids, message: `Removing ${ids.join(', ')} from the cluster.` };
+  const next = ids.find((id) => !health.up.includes(id)) ?? ids.at(-1)!;
+  if (obstacle === null) return { kind: 'remove', id: next, message: `Removing ${next} from the cluster.` };
 
   const needed = Math.max(...ids.map((id) => ordinalOf(settings.name, id))) + 1;
   const message = `The cluster keeps ${needed} pods instead of ${wanted}. ${obstacle.message}`;
@@ -155,25 +157,17 @@ function replace(facts: Facts): Step | null {
 
 /** A new node accepts only the pods before it as members, so they are added in order. */
 function grow(facts: Facts): Step | null {
-  const { settings, wanted, health, pods } = facts;
-  const ids: string[] = [];
-  for (const name of podNames(settings.name, wanted)) {
-    const pod = pods.find((one) => one.name === name && !one.isTerminating);
-    if (health.members.includes(pod?.id ?? name)) continue;
-    if (pod === undefined || pod.answer.kind === 'none') break;
-    ids.push(name);
-  }
-  if (ids.length === 0 || health.spare < 0) return null;
+  const { settings, wanted, health } = facts;
+  const podNamed = (name: string): Pod | undefined => wantedPods(facts).find((pod) => pod.name === name);
+  const id = podNames(settings.name, wanted).find((name) => !health.members.includes(podNamed(name)?.id ?? name));
+  if (id === undefined || (podNamed(id)?.answer.kind ?? 'none') === 'none' || health.spare < 0) return null;
   // A cluster that is too small to replace a pod grows first.
   if (wantedPods(facts).some(({ isCurrent }) => !isCurrent) && (mayStop(facts) || !areAllUp(health))) return null;
-  if (
-    !areAllUp(health) &&
-    pods.some(({ steadySeconds, id }) => health.members.includes(id) && steadySeconds < PATIENCE_SECONDS)
-  )
-    return waiting('Waiting for the members before another one is added.');
+  // The larger quorum would depend on the new member at once.
+  if (!areAllUp(health) && health.spare === 0) return null;
   const obstacle = obstacleToChange(facts);
-  if (obstacle !== null) return { ...obstacle, message: `${ids.join(', ')} cannot be added. ${obstacle.message}` };
-  return { kind: 'add', ids, message: `Adding ${ids.join(', ')} to the cluster.` };
+  if (obstacle !== null) return { ...obstacle, message: `${id} cannot be added. ${obstacle.message}` };
+  return { kind: 'add', id, message: `Adding ${id} to the cluster.` };
 }
 
 function finish(facts: Facts): Step {

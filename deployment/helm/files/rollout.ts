@@ -35,7 +35,7 @@ export class Rollout {
   readonly #name: string;
   readonly #observer = new Observer();
   readonly #change = new MemberChange();
-  #surplusSince = performance.now();
+  #surplus = { count: 0, since: 0 };
   #circumstances = '';
 
   constructor(name: string) {
@@ -106,11 +106,11 @@ export class Rollout {
     };
     const health = judgeHealth(members, currentReports(pods, founded), pods, isStopping);
 
-    if (surplus.length === 0) this.#surplusSince = performance.now();
+    if (surplus.length !== this.#surplus.count) this.#surplus = { count: surplus.length, since: performance.now() };
     const circumstances = JSON.stringify([wanted, founded?.epoch, health.up, pods.map(({ uid }) => uid)]);
     if (circumstances !== this.#circumstances) this.#change.reset();
     this.#circumstances = circumstances;
-    const surplusSeconds = (performance.now() - this.#surplusSince) / 1000;
+    const surplusSeconds = (performance.now() - this.#surplus.since) / 1000;
     return { settings, replicas, wanted, pods, health, held, surplusSeconds, refusal: this.#change.refusal };
   }
 
@@ -123,8 +123,8 @@ export class Rollout {
       const { candidates, founded } = record!;
       const ready = currentReports(pods, founded).flatMap(({ node, isReady }) => (isReady ? node : []));
       const apis = pods.filter(({ id }) => ready.includes(id)).map((pod) => this.#observer.apiOf(pod));
-      const add = candidates.filter(({ id }) => step.kind === 'add' && step.ids.includes(id));
-      const remove = step.kind === 'remove' ? step.ids : [];
+      const add = candidates.filter(({ id }) => step.kind === 'add' && id === step.id);
+      const remove = step.kind === 'remove' ? [step.id] : [];
       void this.#change.run(step, () => changeMembers(apis, founded!, { add, remove }));
     }
   }

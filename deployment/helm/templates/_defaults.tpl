@@ -3,15 +3,23 @@ Adds the defaults that are missing after helm upgrade --reuse-values from a char
 template cannot read values.yaml, so those that are not empty are repeated here.
 */}}
 {{- define "hypersync.defaults" -}}
+{{- include "hypersync.dropNulls" .Values }}
 {{- range $key, $default := include "hypersync.laterValues" . | fromYaml }}
 {{- $given := get $.Values $key }}
-{{- if or (not (hasKey $.Values $key)) (kindIs "invalid" $given) }}
+{{- if not (hasKey $.Values $key) }}
 {{- $_ := set $.Values $key $default }}
 {{- else if and (kindIs "map" $default) (not (has $key (list "clients" "podSecurityContext" "securityContext"))) }}
 {{- range $field, $value := $default }}{{ if not (hasKey $given $field) }}{{ $_ := set $given $field $value }}{{ end }}{{ end }}
 {{- end }}
 {{- end }}
 {{- $_ := merge .Values.certManager.issuer (dict "kind" "Issuer" "group" "cert-manager.io") }}
+{{- end }}
+
+{{/* Helm drops a null only if the key has a default. */}}
+{{- define "hypersync.dropNulls" -}}
+{{- range $key, $value := . }}
+{{- if kindIs "invalid" $value }}{{ $_ := unset $ $key }}{{ else if kindIs "map" $value }}{{ include "hypersync.dropNulls" $value }}{{ end }}
+{{- end }}
 {{- end }}
 
 {{- define "hypersync.laterValues" -}}

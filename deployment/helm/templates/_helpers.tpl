@@ -20,7 +20,7 @@
 {{- define "hypersync.clients" -}}
 {{- $clients := dict }}
 {{- if and .Values.podMonitor.enabled (not .Values.podMonitor.credentialsSecret) }}{{ $_ := set $clients "metrics" "read" }}{{ end }}
-{{- range $client, $role := .Values.clients }}{{ if $role }}{{ $_ := set $clients $client $role }}{{ end }}{{ end }}
+{{- range $client, $role := .Values.clients }}{{ if ne $role "none" }}{{ $_ := set $clients $client $role }}{{ end }}{{ end }}
 {{- toJson $clients }}
 {{- end }}
 

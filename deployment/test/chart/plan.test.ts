@@ -32,7 +32,7 @@ function factsOf(pods: readonly Pod[], changes: Partial<Facts> = {}, health: Par
 function next(...args: Parameters<typeof factsOf>): string {
   const step = planStep(factsOf(...args));
   if ('pod' in step) return `${step.kind} ${step.pod.name}`;
-  if ('ids' in step) return `${step.kind} ${step.ids.join(' ')}`;
+  if ('id' in step) return `${step.kind} ${step.id}`;
   return 'replicas' in step ? `scale ${step.replicas}` : step.kind;
 }
 
@@ -89,18 +89,18 @@ describe('scaling', () => {
   const NEW = { isReady: false, answer: OUTSIDE, isCurrent: true };
 
   it('adds pods in the order of their ordinals', () => {
-    expect(next(podsOf(5, {}, { 3: NEW, 4: NEW }), {}, { members: ids(3) })).toBe('add hs-3 hs-4');
+    expect(next(podsOf(5, {}, { 3: NEW, 4: NEW }), {}, { members: ids(3) })).toBe('add hs-3');
     expect(next(podsOf(5, {}, { 3: DOWN, 4: NEW }), {}, { members: ids(3) })).toBe('waiting');
   });
 
   it('replaces outdated pods before it adds one, unless the cluster is too small for that', () => {
     expect(next(podsOf(4, OLD, { 3: NEW }), {}, { members: ids(3) })).toBe('evict hs-2');
-    expect(next(podsOf(3, NEW, { 0: { ...OLD, isReady: true } }), {}, { members: ids(1) })).toBe('add hs-1 hs-2');
+    expect(next(podsOf(3, NEW, { 0: { ...OLD, isReady: true } }), {}, { members: ids(1) })).toBe('add hs-1');
   });
 
-  it('removes surplus members, also those whose pods are gone, but none at zero replicas', () => {
-    expect(next(podsOf(3), { replicas: 1 })).toBe('remove hs-1 hs-2');
-    expect(next(podsOf(3), {}, { members: ids(5) })).toBe('remove hs-3 hs-4');
+  it('removes surplus members one at a time, first those that are down, but none at zero replicas', () => {
+    expect(next(podsOf(3), { replicas: 1 })).toBe('remove hs-2');
+    expect(next(podsOf(3), {}, { members: ids(5) })).toBe('remove hs-3');
     expect(next(podsOf(3), { replicas: 0 })).toBe('done');
   });
 
@@ -109,7 +109,7 @@ describe('scaling', () => {
     expect(next(podsOf(3), { replicas: 1, refusal: { message: 'No.', isLasting: true } })).toBe('scale 3');
     expect(next(podsOf(5, {}, { 0: DOWN }), { replicas: 3 })).toBe('waiting');
     expect(next(podsOf(5, {}, { 0: DOWN }), { replicas: 3, surplusSeconds: 30 })).toBe('scale 5');
-    expect(next(podsOf(5), { wanted: 3 })).toBe('remove hs-3 hs-4');
+    expect(next(podsOf(5), { wanted: 3 })).toBe('remove hs-4');
     expect(next(podsOf(5), { wanted: 3 }, { members: ids(3) })).toBe('scale 3');
   });
 

@@ -245,9 +245,14 @@ describe('the Helm chart', () => {
 
   it('changes the pods for settings and policies, but not for replicas or clients', () => {
     const podTemplate = (changed?: object) => render(changed).get('StatefulSet').spec.template;
-    expect(podTemplate({ replicas: 5, clients: { shop: 'write' } })).toEqual(podTemplate());
+    expect(podTemplate({ replicas: 5, clients: { shop: 'write' }, config: { typo: null } })).toEqual(podTemplate());
     expect(podTemplate({ config: { log_level: 'debug' } })).not.toEqual(podTemplate());
     expect(podTemplate({ policy: 'a' })).not.toEqual(podTemplate({ policy: 'b' }));
+  });
+
+  it('issues nothing for a client with the role none', () => {
+    const { annotations } = render({ clients: { admin: 'none', shop: 'read' } }).get('StatefulSet').metadata;
+    expect(JSON.parse(annotations['hypersync/rollout']).clients).toEqual({ shop: 'read' });
   });
 
   it('admits nobody through an empty list of clients', () => {
