@@ -113,7 +113,7 @@ begin_change() {
   "$engine" ps >/dev/null || die 69 "the container engine does not answer." "$engine info"
   if command -v flock >/dev/null 2>&1; then
     exec 9<.
-    flock -n 9 || die 75 "another script is changing $project." "wait until it has finished"
+    flock -n 9 || die 75 "another script is changing $PWD." "wait until it has finished"
   fi
   if [ -n "$("$engine" ps --quiet --filter "label=com.docker.compose.project=$project_name")" ] && plan_for $nodes | grep -q 'Network .*Remov'; then
     die 78 "Compose would stop all nodes to change their network." "undo the edit, or accept an outage: docker compose down, then $program"

@@ -34,7 +34,8 @@ create_identities() {
     for data in /var/lib/hypersync-nodes/*; do
       name=${data##*/}
       if [ -d "$data/epochs" ]; then
-        echo "Node $name has data, but ./cluster has no keys. Put them back, or delete the data with: docker compose down --volumes" >&2
+        echo "Node $name has data, but ./cluster has no keys. If the cluster was started in another folder, run docker compose up there," >&2
+        echo "and give this copy its own COMPOSE_PROJECT_NAME and ports. Otherwise put the keys back." >&2
         exit 78
       fi
       founders=${founders:+$founders,}$name=$name:7000

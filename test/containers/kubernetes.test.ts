@@ -107,6 +107,14 @@ scenario('a release that follows the manual', () => {
     expect(longestGapSeconds).toBeLessThan(LONGEST_GAP_SECONDS);
   });
 
+  step('does not take the Job of an earlier attempt for that of an upgrade', async () => {
+    const jobName = () => release.run(`${UPGRADE} --set revision=9 --dry-run=server | grep -o 'job/[a-z0-9-]*'`);
+    const first = await jobName();
+    // Pod Security refuses its pod.
+    await release.run(`kubectl create ${first.replace('/', ' ')} --image none`);
+    expect(await jobName()).not.toBe(first);
+  });
+
   step('renews certificates and revokes a client in running nodes', async () => {
     const before = await release.pods();
     await release.run(`${UPGRADE} --set certificates.lifetime=1h,clients.admin=read`);

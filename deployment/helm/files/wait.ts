@@ -1,6 +1,6 @@
 /** @file The program of the Job through which Helm and Argo CD wait for a rollout: `node wait.ts STATEFULSET`. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf } from './https.ts';
+import { HttpError, messageOf } from './https.ts';
 import { find, type DataObject, type StatefulSet } from './kubernetes.ts';
 import { versionOf, type Status } from './record.ts';
 
@@ -26,7 +26,8 @@ process.once('SIGTERM', () => process.exit(143));
 for (let last = ''; ; await sleep(1000)) {
   const { message, exitCode } = await look().catch((thrown: unknown) => ({
     message: `Retrying: ${messageOf(thrown)}`,
-    exitCode: undefined,
+    // The account is gone, so the release has been uninstalled.
+    exitCode: thrown instanceof HttpError && thrown.status === 401 ? 1 : undefined,
   }));
   if (message !== last) console.log(message);
   if (exitCode !== undefined) process.exit(exitCode);

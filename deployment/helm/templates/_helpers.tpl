@@ -48,8 +48,23 @@
 {{- list .Chart.Version .Values (include "hypersync.scriptsDigest" .) | toJson | sha256sum | trunc 8 }}
 {{- end }}
 
-{{/* A Job runs once and cannot be changed, so each change gives it a new name. */}}
-{{- define "hypersync.job" -}}{{ include "hypersync.name" . | trunc 46 }}-rollout-{{ include "hypersync.change" . }}{{- end }}
+{{/*
+A Job runs once and cannot be changed, so each change gives it a new name. Helm leaves the Job of a failed upgrade
+behind, and would take its result for that of another attempt with the same values.
+*/}}
+{{- define "hypersync.job" -}}
+{{- $name := include "hypersync.name" . }}
+{{- $change := include "hypersync.change" . }}
+{{- $prefix := print (trunc 46 $name) "-rollout-" }}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "metadata" "annotations" dict }}
+{{- if eq (get $installed "hypersync/change") $change }}
+{{- (get $installed "hypersync/rollout" | fromJson).job }}
+{{- else if lookup "batch/v1" "Job" .Release.Namespace (print $prefix $change) }}
+{{- print $prefix (print $change .Release.Revision | sha256sum | trunc 8) }}
+{{- else }}
+{{- print $prefix $change }}
+{{- end }}
+{{- end }}
 
 {{/* Takes a list: the root, and the application's name. */}}
 {{- define "hypersync.selector" -}}
