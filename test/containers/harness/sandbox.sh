@@ -72,6 +72,8 @@ do_hold() {
     group=$parent/$(basename "$FOLDER")
     echo "$group" >>"$FOLDER/cgroups"
     create_group "$group"
+    # By default, all of a group's processes together get the share of one thread outside it.
+    if [ -e "$group/cpu.shares" ]; then echo 3072 >"$group/cpu.shares"; fi
     create_group "$group/programs"
   done < <(if is_cgroup_v2; then find_v2_parent; else find_v1_parents; fi)
   unshare --mount --pid --net --ipc --uts --fork --kill-child "$SELF" "$FOLDER" enter_groups "$1"
