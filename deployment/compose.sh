@@ -173,6 +173,8 @@ switch_to() {
   check_startable
   if [ -n "$before" ] && { [ "$before" != "$wanted" ] || [ -n "$old_image" ]; }; then remember_previous; fi
   remember "$wanted"
+  # The nodes need it even if the rollout fails.
+  if printf '%s\n' "$other_services" | grep -qx renew; then compose up --detach --no-deps --no-recreate renew; fi
   roll_out
   trap - EXIT
 
@@ -197,10 +199,10 @@ check_startable() {
 undo() {
   trap - EXIT
   [ -z "$image_before_rollback" ] || name_image "$image_before_rollback"
-  if [ "$program" = deploy.sh ] && [ -n "$replaced$old_image" ]; then
+  if [ "$program" = deploy.sh ] && [ -n "$old_image" ]; then
     # A rollback after this failure must not go back by two changes.
-    before=${before:-${old_image:+$wanted}}
-    [ -z "$before" ] || remember_previous
+    before=${before:-$wanted}
+    remember_previous
   fi
   [ -n "$before" ] && [ "$before" != "$wanted" ] || return 0
   say "returning to $before"

@@ -78,7 +78,10 @@ it('upgrades the release and the image, and rolls both back without a registry',
 it('stops a bad change at the node that is down, and restores the installation', async () => {
   const before = await startTimes(['n1', 'n3', 'n4']);
   engine.write(`${PROJECT}/compose.override.yaml`, 'services: { n2: { command: ["false"] } }');
-  const { code, stderr } = await attempt(`docker compose stop n2; ${DEPLOY} --revision 2`);
+  // A failure without a new revision keeps the target of a rollback.
+  expect((await attempt(`docker compose stop n2; ${DEPLOY}`)).code).toBe(69);
+  expect(engine.read(`${PROJECT}/.env.previous`)).toContain('HYPERSYNC_REVISION=2');
+  const { code, stderr } = await attempt(`${DEPLOY} --revision 2`);
   await run('rm compose.override.yaml');
   expect(code, stderr).toBe(69);
   expect(await startTimes(['n1', 'n3', 'n4'])).toBe(before);

@@ -18,7 +18,8 @@ is_restore_pending() { [ "$(cat /record/restore 2>/dev/null)" = pending ]; }
 
 if [ "$1" = schedule ]; then
   # An unusable destination must show in the node's status and metrics, and must not take the pod out of service.
-  run hypersync backups "$@" --unchecked
+  # The notes of a success are advice for hosts.
+  hypersync backups "$@" --unchecked 2>/tmp/schedule.log || { cat /tmp/schedule.log >&2; exit 78; }
   while is_restore_pending; do run sleep 1; done
   folder=${2#--to=}
   while :; do

@@ -36,6 +36,7 @@ export class Rollout {
   readonly #observer = new Observer();
   readonly #change = new MemberChange();
   #surplus = { count: 0, since: 0 };
+  /** Describes the cluster, so that a refused change of members is tried again at once when it differs. */
   #circumstances = '';
 
   constructor(name: string) {
