@@ -90,8 +90,13 @@ function obstacleToRemoving(ids: readonly string[], { health, pods }: Facts): St
   if (health.spare < 0) return waiting('It has no quorum.');
   const down = staying.filter((id) => !health.up.includes(id));
   if (down.length > 0) return waiting(`It would depend on members that are down: ${down.join(', ')}.`);
+  const silence = silenceOf(pods);
+  return silence === null ? null : waiting(silence);
+}
+
+function silenceOf(pods: readonly Pod[]): string | null {
   const problems = pods.flatMap(({ answer }) => (answer.kind === 'none' ? answer.problem : []));
-  return problems.length === pods.length ? waiting(`No member answers the rollout: ${problems[0]}`) : null;
+  return problems.length === pods.length ? `No member answers the rollout: ${problems[0]}` : null;
 }
 
 function obstacleToChange({ health, refusal }: Facts): Step | null {
@@ -174,7 +179,7 @@ function finish(facts: Facts): Step {
   const delay = firstDelay(facts, (pod) => isHealthy(pod, facts.health));
   if (delay !== null) return delay;
   if (facts.pods.length > facts.replicas) return waiting('Waiting for the removed pods to stop.');
-  return { kind: 'done', message: 'Every pod is current and ready.' };
+  return { kind: 'done', message: `Every pod is current and ready. ${silenceOf(facts.pods) ?? ''}`.trim() };
 }
 
 /** Names the pod that is furthest from being fine, because the others may only be waiting for it. */
