@@ -192,7 +192,8 @@ scenario('a single member under Kustomize', () => {
   });
 
   step('founds no second cluster on a blank volume, but a new StatefulSet starts from a backup', async () => {
-    await release.until("kubectl logs hypersync-0 --container backups | grep 'was saved'");
+    // This pod or an earlier one has taken a backup by itself.
+    await release.until('kubectl exec hypersync-0 --container backups -- hypersync backups list | grep hypersync-0/1');
     const [, backup] = /^Backup (\w+)\//m.exec(await release.run(manual('Backups')))!;
     await release.run('kubectl delete pvc data-hypersync-0 --wait=false; kubectl delete pod hypersync-0');
     await release.untilRolloutSays('no quorum to readmit');
