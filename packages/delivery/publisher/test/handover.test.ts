@@ -54,9 +54,13 @@ describe('the deployment files for customers', () => {
         'container/.gitignore',
         'monitoring/alerts.yaml',
         'helm/templates/statefulset.yaml',
+        'helm/files/main.ts',
+        'compose-probe.ts',
       ]),
     );
-    expect(paths.filter((path) => /\.(ts|mjs)$|test/.test(path))).toEqual(['helm/files/rollout.mjs']);
+    // These programs run in the customer's containers.
+    const programs = /^(compose-probe|helm\/files\/[\w-]+)\.ts$/;
+    expect(paths.filter((path) => /\.(ts|mjs)$|test/.test(path) && !programs.test(path))).toEqual([]);
     for (const script of ['deploy.sh', 'validate.sh', 'rollback.sh'])
       expect(spawnSync(at('deployment', script), ['--help']).status).toBe(0);
   });
