@@ -67,5 +67,8 @@ it.each([
 ])('%s: reports no remaining fault tolerance if the quorum is all members', async (mechanism, config) => {
   const host = await fixtureHost([await realMechanism(mechanism)]);
   await using running = await startNodes({ host, mechanism, nodes: 3, each: () => ({ config }) });
-  expect(await reportOf(running.nodes[0]!)).toMatchObject({ mayStillFail: 0 });
+  const node = running.nodes[0]!;
+  // A peer is connected before it has started its mechanism, and counts only from then on.
+  const health = { members: [{ state: 'up' }, { state: 'up' }, { state: 'up' }] };
+  await expect.poll(() => reportOf(node), { timeout: 20_000 }).toMatchObject({ health, mayStillFail: 0 });
 });
