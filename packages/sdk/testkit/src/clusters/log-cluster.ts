@@ -97,8 +97,8 @@ export class Cluster<G extends Guarantee> {
   passes: (message: ClusterMessage) => boolean = () => true;
   /** Every message sent, including dropped ones. */
   log: ClusterMessage[] = [];
-  #inFlight: { readonly at: number; readonly order: number; readonly message: ClusterMessage }[] = [];
-  #order = 0;
+  /** In the order of arrival, and for equal times in that of sending. */
+  #inFlight: { readonly at: number; readonly message: ClusterMessage }[] = [];
   #nextTicket = 1;
   #incarnation = 1;
   readonly #rng: Prng;
@@ -276,14 +276,14 @@ export class Cluster<G extends Guarantee> {
     this.log.push(message);
     if (this.#entered.get(message.from) !== this.#entered.get(message.to) || !this.passes(message)) return;
     const jitter = this.#rng.nextInt(200);
-    this.#inFlight.push({ at: this.now + (this.#options.latency ?? 1000) + jitter, order: this.#order++, message });
+    const at = this.now + (this.#options.latency ?? 1000) + jitter;
+    this.#inFlight.splice(this.#inFlight.findLastIndex((other) => other.at <= at) + 1, 0, { at, message });
   }
 
   /** Advances time by `micros`, firing timers and delivering messages in time order. */
   run(micros: number): void {
     const end = this.now + micros;
     for (;;) {
-      this.#inFlight.sort((a, b) => a.at - b.at || a.order - b.order);
       const arrival = this.#inFlight[0];
       let due: { at: number; id: NodeId } | null = null;
       for (const node of this.sites.values()) {
