@@ -73,6 +73,7 @@ export class Rig {
   /** Starts an agent, and waits until it has adopted the containers. */
   async leader(nodeId: string, fencingToken: number, options: Partial<HandoverOptions> = {}): Promise<TestAgent> {
     const agent = await this.agent(nodeId, options);
+    expect(agent.handover.status().reason).toBeNull();
     await agent.lead(fencingToken);
     return agent;
   }
