@@ -73,7 +73,7 @@ certManager:
 
 rollout:
   # If false, the chart runs no rollout pod and needs no Role. You then provide identitiesSecret and change the members
-  # yourself, and only deploy.sh and rollback.sh replace pods.
+  # yourself, and only deploy.sh and rollback.sh replace pods. Nothing then records that the cluster was founded.
   job: true
   # If false, no ready pod is evicted while the quorum depends on every member, as with one or two.
   allowDowntime: false

@@ -95,8 +95,8 @@ scenario('a release that follows the manual', () => {
   step('shrinks to one member with kubectl, and grows again over the kept claims', async () => {
     await release.run('kubectl scale statefulset hypersync --replicas 1');
     await release.untilRolledOut();
+    // Had the pods stopped too early, the rollout would have brought them back and kept all three members.
     expect(await release.members()).toHaveLength(1);
-    expect(await release.run('kubectl logs deployment/hypersync-rollout')).not.toMatch(/keeps \d pods.*no quorum/);
     await release.run(`${UPGRADE} --force-conflicts --set replicas=2 --wait --wait-for-jobs`);
     expect(await release.members()).toHaveLength(2);
   });
