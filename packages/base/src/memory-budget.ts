@@ -1,0 +1,100 @@
+/** @file The memory limit of this process, and the budget that a node derives from it. Both belong to the member. */
+import { readFileSync } from 'node:fs';
+import { totalmem } from 'node:os';
+import { dirname, join } from 'node:path';
+import { formatSize, parseSize } from './encoding/size.ts';
+import { HyperSyncError } from './error.ts';
+import { codes } from './errors/codes.ts';
+
+const MIB = 2 ** 20;
+
+/** The lowest limit within which a node stays under any load. */
+export const MIN_MEMORY_LIMIT = 256 * MIB;
+/** What a busy node needs whatever the size of its requests: Node.js, the compiled code and the heaps. */
+const FIXED_BYTES = 160 * MIB;
+/** A node with a limit below the minimum still serves a light load. */
+const MIN_BUDGET_BYTES = 48 * MIB;
+/** How often the bytes of an admitted request are held at once, from its socket to the queues of the peers. */
+const COPIES_OF_REQUEST = 4;
+
+/** How a node divides the memory that its fixed needs leave. All values are bytes. */
+export interface MemoryBudget {
+  /** The memory limit from which the shares are derived. */
+  readonly limit: number;
+  /** The admitted requests of all clients on all listeners, by their size on the wire. */
+  readonly requests: number;
+  /** Responses and watch events that are being prepared, or that clients have not read. */
+  readonly responses: number;
+  /** The connections, open calls and watches of clients, including input that has not been admitted yet. */
+  readonly connections: number;
+  /** Messages from and to peers, decisions that wait to be applied, and state transfers. */
+  readonly replication: number;
+  /** Caches and recent history, which can be read again from disk. */
+  readonly caches: number;
+}
+
+/** Divides a limit. What the shares leave is room for garbage. */
+export function budgetFor(limit: number): MemoryBudget {
+  const sixteenth = Math.floor(Math.max(MIN_BUDGET_BYTES, limit - FIXED_BYTES) / 16);
+  return {
+    limit,
+    requests: (4 * sixteenth) / COPIES_OF_REQUEST,
+    responses: 2 * sixteenth,
+    connections: 4 * sixteenth,
+    replication: 3 * sixteenth,
+    caches: sixteenth,
+  };
+}
+
+let ownBudget: MemoryBudget | null = null;
+
+/**
+ * Returns the budget of this process, which is fixed at the first call.
+ * @throws The errors of `memoryLimit`.
+ */
+export function memoryBudget(): MemoryBudget {
+  ownBudget ??= budgetFor(memoryLimit());
+  return ownBudget;
+}
+
+/**
+ * Returns the lower of `HYPERSYNC_MEMORY_LIMIT` and the memory that the system allows.
+ * @throws HS-1002 if the variable is invalid.
+ */
+export function memoryLimit(variable = process.env['HYPERSYNC_MEMORY_LIMIT'], allowed = allowedMemory()): number {
+  if (variable === undefined || variable === '') return allowed;
+  const bytes = parseSize(variable);
+  if (bytes !== null && bytes >= MIN_MEMORY_LIMIT) return Math.min(bytes, allowed);
+  throw new HyperSyncError(
+    codes.invalidUsage,
+    `HYPERSYNC_MEMORY_LIMIT must be a size of at least ${formatSize(MIN_MEMORY_LIMIT)}.`,
+    { hint: 'Set it to a size such as 512MiB or 2GiB, or unset it.' },
+  );
+}
+
+/** Returns the machine's memory, or the limit of this process's control groups if that is lower. */
+export function allowedMemory(): number {
+  return Math.min(totalmem(), process.constrainedMemory() || Infinity, controlGroupLimit());
+}
+
+/** Returns the lowest limit of this process's group and those above it, of which Node.js reads only the first. */
+export function controlGroupLimit(systemRoot = '/'): number {
+  const groups = readIfPresent(join(systemRoot, 'proc/self/cgroup'));
+  const inVersion1 = /^\d+:memory:(\/.*)$/m.exec(groups)?.[1];
+  const mount = join(systemRoot, 'sys/fs/cgroup', inVersion1 === undefined ? '' : 'memory');
+  const files = inVersion1 === undefined ? ['memory.max', 'memory.high'] : ['memory.limit_in_bytes'];
+  let lowest = Infinity;
+  for (let group = inVersion1 ?? /^0::(\/.*)$/m.exec(groups)?.[1] ?? '/'; ; group = dirname(group)) {
+    for (const file of files) lowest = Math.min(lowest, Number(readIfPresent(join(mount, group, file))) || Infinity);
+    if (group === '/') return lowest;
+  }
+}
+
+/** Other systems, and containers that hide the groups above their own, lack some of these files. */
+function readIfPresent(path: string): string {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch {
+    return '';
+  }
+}
