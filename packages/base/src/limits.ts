@@ -116,7 +116,7 @@ export const LIMITS = {
   /** The default and the largest quota of the built-in store. */
   defaultQuotaBytes: 2048 * MIB,
   quotaBytes: 8192 * MIB,
-  /** The body of a REST request. It fits the largest proposal encoded as JSON. */
+  /** The body of a REST request. That of a write may also hold the store's largest request as base64. */
   requestBytes: 2 * MIB,
   /** A REST response read by the CLI. */
   answerBytes: 16 * MIB,

@@ -26,7 +26,7 @@ export async function propose(context: Context, flags: ProposeFlags, [key, value
     ...(expected === undefined ? {} : { expected: expected === '' ? null : expected }),
   };
   const body = await withClient(context, flags, async (client) => {
-    const wanted = value === '-' ? await allOf(stdin(), LIMITS.proposalBytes, 'Standard input') : value;
+    const wanted = value === '-' ? await allOf(stdin(), LIMITS.storeRequestBytes, 'Standard input') : value;
     const write = { key, value: wanted, options };
     return lease === undefined ? writePlain(client, write) : writeLeased(client, write, lease);
   });
@@ -51,12 +51,11 @@ async function writePlain(client: Client, { key, value, options }: Write): Promi
 
 async function writeLeased(client: Client, { key, value, options }: Write, lease: number): Promise<Result> {
   const { expected } = options;
-  let write = client.kv
-    .txn()
-    .success(op.put(key, value, { lease }))
-    .failure(op.get(key));
+  let write = client.kv.txn().success(op.put(key, value, { lease }));
   if (expected !== undefined)
-    write = write.if(expected === null ? compare.version(key, '=', 0) : compare.value(key, '=', expected));
+    write = write
+      .if(expected === null ? compare.version(key, '=', 0) : compare.value(key, '=', expected))
+      .failure(op.get(key));
   const {
     results: [result],
     revision,

@@ -2,6 +2,8 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { LIMITS } from '@hypersync/base';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { serveCluster, type ServedCluster } from '../../../runtime/client/test/served-cluster.ts';
@@ -205,4 +207,15 @@ it('without a total order, keys are listed and deleted one by one, and the rest 
     ['lock', 'a'],
   ])
     expect((await on(...argv)).err).toContain('need a total order');
+});
+
+it("takes values up to the store's limit from standard input", async () => {
+  const piped = (text: string): Partial<Environment> => ({ stdin: () => Readable.from([Buffer.from(text)]) });
+  const value = 'x'.repeat(LIMITS.defaultStoreRequestBytes - 1);
+  await cluster.client().execute({ type: 'grant', lease: 4711, ttlSeconds: 600 });
+  await json(piped(value), 'propose', 'L', '-', '--lease', '4711');
+  await json(piped(value), 'propose', 'L', '-');
+  await json(piped(JSON.stringify({ success: [{ put: { key: 'L', value: { base64: btoa(value) } } }] })), 'txn');
+  expect((await run('read', 'L')).out).toHaveLength(value.length);
+  expect((await runWith(piped(`${value}x`), 'propose', 'L', '-')).err).toMatch(/HS-1008.*--request-size/s);
 });

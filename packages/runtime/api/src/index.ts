@@ -4,5 +4,5 @@ export type { ApiLogger } from './server.ts';
 export { isBeyondLoopback, safeListenAddress } from './listen.ts';
 export type { Selection } from './call.ts';
 export { parseTokens } from './tokens.ts';
-export { parseTransaction } from './store/parse-transaction.ts';
+export { MAX_TRANSACTION_BYTES, parseTransaction } from './store/parse-transaction.ts';
 export { transactionAsJson } from './store/responses.ts';

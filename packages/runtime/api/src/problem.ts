@@ -1,4 +1,4 @@
-import { codes, ERRORS, errorFrom, HyperSyncError, isHyperSyncError, LIMITS } from '@hypersync/base';
+import { codes, ERRORS, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 
 /** Body of every error response (RFC 9457). */
 export interface Problem {
@@ -16,7 +16,7 @@ const FRAMEWORK: Readonly<Record<string, () => HyperSyncError>> = {
   FST_ERR_CTP_INVALID_MEDIA_TYPE: () =>
     new HyperSyncError(codes.unsupportedMediaType, 'The request body must have the media type application/json.'),
   FST_ERR_CTP_BODY_TOO_LARGE: () =>
-    new HyperSyncError(codes.limitExceeded, `The request body exceeds the limit of ${LIMITS.requestBytes} bytes.`),
+    new HyperSyncError(codes.limitExceeded, 'The request body exceeds the size limit of this operation.'),
   FST_ERR_CTP_INVALID_CONTENT_LENGTH: () =>
     new HyperSyncError(
       codes.invalidRequest,

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import type { SecureContextOptions, TlsOptions } from 'node:tls';
-import { codes, HyperSyncError, LIMITS, parseJson } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { PATIENCE, ReadinessWatchdog, type Unreadiness } from '@hypersync/host';
 import { ConnectionLimiter, trustAnchors } from '@hypersync/network';
 import { addPages } from '@hypersync/web';
@@ -8,6 +8,8 @@ import { createHttpServer } from '@hypersync/http-server';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Call, Handler, ApiContext } from './call.ts';
 import { RawResponse } from './raw-response.ts';
+import { checkBodyLength, parseBody } from './request-body.ts';
+import { bodyLimitsOf } from './contract/body-limits.ts';
 import { RequestValidator } from './contract/request-validator.ts';
 import { errorsOf, pathPatternOf, permissionsOf, restParameterOf, type Operation } from './contract/operation.ts';
 import { OPERATIONS, type OperationId } from './contract/operations/index.ts';
@@ -95,11 +97,8 @@ export function createServer(deps: ServerDeps): ApiServer {
     authenticator.refusals.add(codes.handshakeFailed, why, from),
   );
   app.removeAllContentTypeParsers();
-  app.addContentTypeParser('application/json', { parseAs: 'buffer' }, async (_request: unknown, body: Buffer) =>
-    // Some clients name a content type on every request, also on a DELETE without a body.
-    body.length === 0
-      ? undefined
-      : parseJson(body, { maxBytes: LIMITS.requestBytes, maxDepth: 16, source: 'The request body' }),
+  app.addContentTypeParser('application/json', { parseAs: 'buffer' }, async (request: FastifyRequest, body: Buffer) =>
+    parseBody(request, body, context),
   );
   limitPipelining(app, authenticator.refusals);
   app.addHook('onRequest', async (request, reply) => {
@@ -114,12 +113,15 @@ export function createServer(deps: ServerDeps): ApiServer {
     app.route({
       method: operation.method,
       url: routeOf(operation),
+      config: { operation },
+      bodyLimit: bodyLimitsOf(operation).maxBytes,
       // Load balancers probe with HEAD. Streaming routes do not offer it, because the response would never end.
       exposeHeadRoute: operation.method === 'GET' && !isStreaming(operation),
       // Authenticate before the body is read.
       onRequest: async (request) => {
         pipeline.admit(request, operation);
         if (operation.role !== null) limiter.admit(request.socket);
+        checkBodyLength(request, operation, context);
       },
       handler: async (request, reply) => {
         if (operation.role !== null && pipeline.ignoresCredential(request))

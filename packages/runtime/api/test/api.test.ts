@@ -134,7 +134,7 @@ describe('the API over a cluster', () => {
     ['a key that is missing', { key: 'a', valeu: 1 }, 400, 'HS-2306'],
     ['a duplicate key', '{"value":"a","value":"b"}', 400, 'HS-1003'],
     ['a comparison without a key', { value: 'a', expected: 'b' }, 400, 'HS-2306'],
-    ['more bytes than the request limit', { value: 'x'.repeat(2 ** 21) }, 413, 'HS-1008'],
+    ['more bytes than the request limit', { value: 'x'.repeat(2 ** 22) }, 413, 'HS-1008'],
     ["a value above the cluster's limit", { value: 'x'.repeat(2 ** 20 + 1) }, 413, 'HS-1008'],
   ])('refuses %s in a body', async (_what, sent, expected, code) => {
     const { status, headers, body } = await ask(running.apis[0]!, '/v1/proposals', { body: sent });

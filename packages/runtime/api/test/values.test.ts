@@ -60,6 +60,29 @@ describe('values over REST', () => {
     expect(bytes.equals((await running.nodes[0]!.read('again')).values[0]!)).toBe(true);
   });
 
+  it('accepts the deepest transaction', async () => {
+    let body: object = { success: [{ get: { key: 'k' } }] };
+    for (let depth = 1; depth < LIMITS.txnOperations; depth++) body = { success: [{ transaction: body }] };
+    expect((await ask(running.apis[0]!, '/v1/transactions', { body })).body['succeeded']).toBe(true);
+  });
+
+  it.each([LIMITS.defaultStoreRequestBytes, LIMITS.storeRequestBytes])(
+    'accepts binary values up to a limit of %i bytes',
+    async (requestBytes) => {
+      await running.nodes[0]!.migration.start({ mechanism: 'raft', store: { requestBytes } });
+      const valueOf = (bytes: number) => ({ base64: Buffer.alloc(bytes, 0xff).toString('base64') });
+      const put = (value: object) => ask(running.apis[0]!, '/v1/values/k', { method: 'PUT', body: { value } });
+      const largest = valueOf(requestBytes - 1);
+      expect((await put(largest)).status).toBe(200);
+      expect((await read('k'))['values']).toEqual([largest]);
+
+      const value = valueOf(requestBytes);
+      const body = { success: [{ put: { key: 'k', value } }] };
+      const refused = [put(value), propose({ key: 'k', value }), ask(running.apis[0]!, '/v1/transactions', { body })];
+      for (const answer of refused) expect((await answer).body['detail']).toContain(`the limit is ${requestBytes}`);
+    },
+  );
+
   it('accepts the null key of a decision', async () => {
     expect((await propose({ key: null, value: 'plain' })).body).toMatchObject({ success: true, answer: null });
   });

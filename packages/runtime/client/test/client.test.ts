@@ -171,9 +171,9 @@ describe('a client', () => {
   it('rejects an oversized write without affecting the connection or other requests', async () => {
     const { service, asked } = await node();
     const client = to([service]);
-    const half = 'x'.repeat(600_000);
+    const half = 'x'.repeat(6_000_000);
     const large = [
-      client.propose('big', 'x'.repeat(2_000_000)),
+      client.propose('big', 'x'.repeat(11_000_000)),
       client.propose('both', half, { expected: half }),
       client.propose('x'.repeat(2_000_000), ''),
     ];

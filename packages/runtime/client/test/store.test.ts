@@ -37,20 +37,6 @@ describe('keys', () => {
     expect(await kv.get('absent')).toBeUndefined();
   });
 
-  it('report a write whose result is too large for a reply as carried out', async () => {
-    await using large = await serveCluster('raft', 1);
-    const node = large.nodes[0]!;
-    await node.migration.start({ mechanism: 'raft', store: { requestBytes: LIMITS.storeRequestBytes } });
-    await node.store.execute({ type: 'put', key: toUtf8('huge'), value: new Uint8Array(9_000_000) });
-    const { kv } = large.client();
-    await expect(kv.get('huge')).rejects.toMatchObject({ code: codes.limitExceeded });
-    await expect(kv.put('huge', 'small', { previous: true })).rejects.toMatchObject({
-      code: codes.writeOutcomeUnknown,
-      message: expect.stringContaining('was carried out'),
-    });
-    expect(await kv.get('huge')).toMatchObject({ version: 2 });
-  });
-
   it('may be any bytes up to the limit', async () => {
     const client = cluster.client();
     const key = new Uint8Array(LIMITS.storeKeyBytes).fill(0xff);

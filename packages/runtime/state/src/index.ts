@@ -32,7 +32,7 @@ export type { EpochRules, StoreState } from './kv/store-state.ts';
 export { Store } from './kv/store.ts';
 export type { RecordBatch, WatcherOptions } from './kv/watches/watchers.ts';
 export { boundSequence, SEQUENCES_PER_SESSION } from './machine/dedup/bound-sequence.ts';
-export { KeyValue, UNCHANGED } from './machine/key-value.ts';
+export { KeyValue, CHANGED, UNCHANGED } from './machine/key-value.ts';
 export {
   isRecognized,
   resultGone,
@@ -48,6 +48,7 @@ export {
   readCoordinates,
   toLevel,
   toOp,
+  writeOf,
   type KeyedValue,
   type Proposal,
 } from './machine/operations.ts';

@@ -1,5 +1,4 @@
-import { parseTransaction, transactionAsJson } from '@hypersync/api';
-import { LIMITS } from '@hypersync/base';
+import { MAX_TRANSACTION_BYTES, parseTransaction, transactionAsJson } from '@hypersync/api';
 import type { KeyResult } from '@hypersync/client';
 import type { Context } from '../../context.ts';
 import { withClient } from '../../remote/endpoints.ts';
@@ -10,7 +9,7 @@ import { entryLine, keysCounted } from './format.ts';
 /** Runs the transaction on standard input, which has the same JSON form as in the REST API. */
 export async function txn(context: Context, flags: TimedFlags): Promise<number> {
   const options = timeoutOf(flags);
-  const input = await allOf(context.environment.stdin(), LIMITS.requestBytes, 'Standard input');
+  const input = await allOf(context.environment.stdin(), MAX_TRANSACTION_BYTES, 'Standard input');
   const request = await parseTransaction(input, 'Standard input');
   const response = await withClient(context, flags, (client) => client.execute(request, options));
   const body = { ...transactionAsJson(request, response), revision: response.revision };

@@ -42,8 +42,8 @@ interface Route {
   /** Set if the right to read, write or delete some key admits a request, in place of `action`. */
   readonly anyKeyAction?: true;
   readonly parameters?: Readonly<Record<string, Parameter>>;
-  /** Schema component of the request body, and a valid example. */
-  readonly body?: { readonly schema: string; readonly example: unknown };
+  /** Schema component of the request body, and a valid example. `carries` gives it the limits of the store. */
+  readonly body?: { readonly schema: string; readonly example: unknown; readonly carries?: 'value' | 'transaction' };
   /**
    * Set if the operation accepts an Idempotency-Key. `cluster`: the cluster deduplicates retries as far as its
    * mechanism can. `node`: this node replays its earlier response.

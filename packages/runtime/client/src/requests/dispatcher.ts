@@ -75,12 +75,11 @@ export class Dispatcher {
   async write(request: Omit<ProposeRequest, 'session'>, timeoutMs: number | undefined): Promise<CommittedAnswer> {
     const { key, value, expected } = request;
     if (key !== undefined) assertValidKey(key, LIMITS.storeKeyBytes);
-    // A node closes the connection on an oversized message, which would fail every other request in flight.
     const bytes = value.length + (expected?.length ?? 0);
-    if (bytes > LIMITS.proposalBytes)
+    if (bytes > LIMITS.storeRequestBytes)
       throw new HyperSyncError(
         codes.limitExceeded,
-        `The write is ${bytes} bytes long; the limit is ${LIMITS.proposalBytes}.`,
+        `The write is ${bytes} bytes long; no cluster accepts more than ${LIMITS.storeRequestBytes}.`,
       );
     const answer = await this.#once(timeoutMs, (operation) => this.#connection.propose({ ...operation, ...request }));
     this.#follow(answer.position);

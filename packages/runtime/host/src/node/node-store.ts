@@ -8,6 +8,7 @@ import {
   type DeleteRequest,
   type KeyWatchBatch,
   type KeyWatchRequest,
+  type KeyWrite,
   type LeaseActor,
   type LeaseInfo,
   type RangeRequest,
@@ -20,6 +21,7 @@ import {
 } from '@hypersync/kv-model';
 import type { PacedWatch } from '@hypersync/network';
 import {
+  CHANGED,
   commandAt,
   complete,
   countKeys,
@@ -41,9 +43,11 @@ import {
   StepMeter,
   Store,
   StoreReader,
+  UNCHANGED,
   viewSmallValue,
   type CountKeys,
   type Lease,
+  type Proposal,
   type RecordBatch,
   type RecordView,
   type StoredEntry,
@@ -54,7 +58,8 @@ import {
 import { FEATURE_VERSION } from '../epoch/epoch.ts';
 import { featureVersionOf } from '../epoch/features.ts';
 import { isKeyed } from '../plugins/requests.ts';
-import { CommandOp, type CallOptions, type ProposeOptions } from '../requests/calls.ts';
+import { CommandOp, type CallOptions, type Committed, type ProposeOptions } from '../requests/calls.ts';
+import { findLargeWrite, transactionOf } from '../requests/large-write.ts';
 import { LargeCommands } from './large-commands.ts';
 import { executeWithoutStore, noStoreError } from './store-fallback.ts';
 import type { StoreHost } from './store-host.ts';
@@ -268,6 +273,27 @@ export class NodeStore {
   /** @internal Makes the watches check whether they can go on. Call when the epoch changes or the node ends. */
   recheckWatches(): void {
     for (const watch of this.#watches) watch.wake();
+  }
+
+  /** @internal Carries out a write to a key that exceeds one log entry. Returns null for any other proposal. */
+  proposeIfLarge(proposal: Proposal, options: ProposeOptions): Promise<Committed> | null {
+    const write = findLargeWrite(proposal);
+    if (write === null || !this.isAvailable || !hasFeature(this.#featureVersion, 'etcdLimits')) return null;
+    return this.#proposeLarge(write, options).catch(asError);
+  }
+
+  async #proposeLarge(write: KeyWrite, options: ProposeOptions): Promise<Committed> {
+    const store = this.#store();
+    const request = transactionOf(write);
+    checkStoreRequest(request, this.limits);
+    const joined = await this.#largeCommands.propose(new CommandOp(request).value, options);
+    // The certificate of the last log entry does not cover the write as the client encodes it.
+    const committed = { ...joined, certificate: new Uint8Array() };
+    if (write.expected === undefined) return { ...committed, answer: null };
+
+    const { succeeded } = (await this.#readResponse(store, request, joined.answer)) as StoreResponse<TxnRequest>;
+    if (succeeded) return { ...committed, answer: CHANGED };
+    return { ...committed, answer: UNCHANGED, current: store.read(write.key)[0] ?? null };
   }
 
   #execute(request: StoreRequest, options: StoreOptions): Promise<StoreResponse> {

@@ -27,8 +27,10 @@ import { EpochChecks } from '../migration/epoch-checks.ts';
 import type { EventStream, Lagged } from '../primitives/event-stream.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
 import {
+  isSession,
   ProposeCall,
   ReadCall,
+  settle,
   type CallContext,
   type Caller,
   type CallOptions,
@@ -340,6 +342,9 @@ export class Node {
    * @throws HS-2020 or HS-2021 if the node is not running or has been stopped.
    */
   propose(proposal: Proposal, options: ProposeOptions = {}): Promise<Committed> {
+    const large = this.store.proposeIfLarge(proposal, options);
+    if (large !== null) return large;
+
     const proposeIn = (session: ProposeCall['session']): Promise<Committed> =>
       new Promise((resolve, reject) =>
         submitWithRetries(
@@ -356,7 +361,9 @@ export class Node {
   /** @internal Callback form of `propose`, for the client service, where thousands of requests are in flight. */
   proposeFor(caller: Caller<Committed>, proposal: Proposal, options: ProposeOptions): void {
     const { session } = options;
-    if (!isSession(session) || this.#traces !== undefined) settle(caller, this.propose(proposal, options));
+    const large = this.store.proposeIfLarge(proposal, options);
+    if (large !== null) settle(caller, large);
+    else if (!isSession(session) || this.#traces !== undefined) settle(caller, this.propose(proposal, options));
     else submitWithRetries(new ProposeCall(this.#context, caller, proposal, session, options), this.#context);
   }
 
@@ -495,16 +502,4 @@ export class Node {
     if (fault === null || this.#autoRestart) return member;
     throw new HyperSyncError(codes.nodeNotRunning, `Node "${this.id}" is not running: ${fault.message}`);
   }
-}
-
-/** An ID of 0 means no session. */
-function isSession(session: ProposeOptions['session']): session is ProposeCall['session'] {
-  return session !== undefined && session.id !== 0;
-}
-
-function settle<T>(caller: Caller<T>, answer: Promise<T>): void {
-  answer.then(
-    (value) => caller.resolve(value),
-    (error: unknown) => caller.reject(error),
-  );
 }

@@ -420,3 +420,15 @@ export function checkStateQuota({ state, genesis: { epoch }, snapshots }: EpochM
       details: { quota },
     });
 }
+
+/** An ID of 0 means no session. */
+export function isSession(session: ProposeOptions['session']): session is ProposeCall['session'] {
+  return session !== undefined && session.id !== 0;
+}
+
+export function settle<T>(caller: Caller<T>, answer: Promise<T>): void {
+  answer.then(
+    (value) => caller.resolve(value),
+    (error: unknown) => caller.reject(error),
+  );
+}

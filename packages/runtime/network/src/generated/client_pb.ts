@@ -2464,6 +2464,9 @@ export const Clients: GenService<{
    * After the client half-closes, the node answers the open requests and then ends the call. Watches continue until the
    * client cancels the call.
    *
+   * Each end declares the largest message that it accepts in the metadata `hypersync-max-frame-bytes`. Without it, a
+   * node accepts 1,088 KiB and a client 8 MiB.
+   *
    * @generated from rpc hypersync.client.v1.Clients.Talk
    */
   talk: {

@@ -138,14 +138,24 @@ type ReplyHandler = (answer: Answer | HyperSyncError) => void;
 type Encode = (id: number) => Uint8Array;
 
 function encoderOf(ask: codec.Ask): Encode {
-  return (id) => withinLimit(codec.encodeRequest(id, ask));
+  return (id) => codec.encodeRequest(id, ask);
 }
 
-/** A node closes the connection on an oversized message, which would fail every other request in flight. */
-function withinLimit(request: Uint8Array): Uint8Array {
-  if (request.length <= MAX_REQUEST_BYTES) return request;
-  const message = `The request is ${request.length} bytes long; the limit is ${LIMITS.proposalBytes}.`;
-  throw new HyperSyncError(codes.limitExceeded, message);
+/** Returns the error for a request on which a node would close the connection, failing all others in flight. */
+function sizeError(request: Uint8Array, maxBytes: number): HyperSyncError | null {
+  if (request.length > maxBytes) {
+    const message = `The request is ${request.length} bytes long; the node accepts ${maxBytes}.`;
+    const hint = request.length > MAX_REQUEST_BYTES ? 'Send less in one request.' : 'Upgrade every member.';
+    return new HyperSyncError(codes.limitExceeded, message, { hint });
+  }
+
+  try {
+    codec.checkMessageCount(request);
+    return null;
+  } catch (cause) {
+    const message = 'The transaction has too many operations and comparisons for one request.';
+    return new HyperSyncError(codes.limitExceeded, message, { cause, hint: 'Split the transaction.' });
+  }
 }
 
 /** Decodes a reply. Returns undefined, or throws, if it does not match the request. */
@@ -193,7 +203,7 @@ class Connection implements NodeConnection, StoreConnection {
     this.#connectTo = (address) => new Connection({ ...options, addresses: [address] }, tls);
     this.#link = new ClientLink(options, tls, {
       opened: () => {
-        for (const request of this.#unsent.values()) this.#link.writer?.add(request);
+        for (const [id, request] of this.#unsent) this.#write(id, request);
         this.#unsent.clear();
       },
       received: (frame) => {
@@ -256,7 +266,7 @@ class Connection implements NodeConnection, StoreConnection {
 
   #execute(request: StoreRequest, options: ExecuteOptions): Promise<StoreResponse> {
     return this.#request(
-      (id) => withinLimit(encodeExecute(id, request, options) ?? codec.encodeRequest(id, executeAsk(request, options))),
+      (id) => encodeExecute(id, request, options) ?? codec.encodeRequest(id, executeAsk(request, options)),
       (answer) => {
         const response = storeResponse(answer);
         return response?.type === request.type ? response : undefined;
@@ -363,8 +373,14 @@ class Connection implements NodeConnection, StoreConnection {
     const request = encode(id);
     this.#pending.set(id, handler);
     if (this.#link.writer === null) this.#unsent.set(id, request.slice());
-    else this.#link.writer.add(request);
+    else this.#write(id, request);
     return id;
+  }
+
+  #write(id: number, request: Uint8Array): void {
+    const error = sizeError(request, this.#link.maxRequestBytes);
+    if (error === null) this.#link.writer?.add(request);
+    else queueMicrotask(() => this.#pending.get(id)?.(error));
   }
 
   #fail(which: (id: number) => boolean, error: HyperSyncError): void {

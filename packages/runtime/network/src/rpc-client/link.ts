@@ -5,7 +5,13 @@ import type { ErrorCode, Random } from '@hypersync/base';
 import { parseAddress } from '../primitives/address.ts';
 import { clientRetryDelay } from '../primitives/backoff.ts';
 import { BatchWriter } from '../rpc/batch-writer.ts';
-import { MAX_REPLY_BYTES, CLIENT_METHOD } from '../rpc/messages.ts';
+import {
+  CLIENT_METHOD,
+  declaredFrameBytes,
+  FRAME_BYTES_HEADER,
+  MAX_REPLY_BYTES,
+  UNDECLARED_REQUEST_BYTES,
+} from '../rpc/messages.ts';
 import { plainView } from '../grpc/frame-writer.ts';
 import { dial, plainReason, type Dialled } from '../grpc/dialer.ts';
 import { checkNodeIdentity, serverIdOf } from '../tls/member-identity.ts';
@@ -45,6 +51,8 @@ export class ClientLink {
   address: string | null = null;
   /** Identifies the node of the latest connection; see `serverIdOf`. */
   node: string | null = null;
+  /** The size of the largest request that the node of the latest connection accepts. */
+  maxRequestBytes: number = UNDECLARED_REQUEST_BYTES;
   #liveness: Liveness | null = null;
   #next = 0;
   /** Number of consecutive failed dials. */
@@ -96,7 +104,11 @@ export class ClientLink {
         return checkNodeIdentity(host, shown, this.#tls?.cert as string | undefined);
       },
       path: CLIENT_METHOD,
-      metadata: { [RECEIPTS_HEADER]: '1', ...(token !== undefined && { authorization: `Bearer ${token}` }) },
+      metadata: {
+        [RECEIPTS_HEADER]: '1',
+        [FRAME_BYTES_HEADER]: String(MAX_REPLY_BYTES),
+        ...(token !== undefined && { authorization: `Bearer ${token}` }),
+      },
       frameBytes: MAX_REPLY_BYTES,
       keepalive: true,
     });
@@ -111,8 +123,9 @@ export class ClientLink {
       clearInterval(checks);
       close();
     };
-    stream.once('metadata', () => {
+    stream.once('metadata', (metadata) => {
       cancelLimit();
+      this.maxRequestBytes = declaredFrameBytes(metadata, UNDECLARED_REQUEST_BYTES);
       [this.writer, this.address, this.#failures] = [writer, address, 0];
       this.#liveness = new Liveness(traffic);
       checks = setInterval(() => this.#check(socket()), SAMPLE_MS).unref();

@@ -2,7 +2,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { ClientWatchEvent } from '../rpc/messages.ts';
 import type { KeyEntry, KeyWatchBatch } from '@hypersync/kv-model';
 
-/** Maximum bytes buffered for a slow consumer. */
+/** Maximum bytes buffered for a slow consumer. A single event may be larger. */
 const MAX_BUFFERED_BYTES = 16 * 1024 * 1024;
 
 /** Buffers the events of a watch for a single consumer. Leaving the consumer's loop ends the watch. */
@@ -29,7 +29,7 @@ export class ClientWatch<Event> implements AsyncIterableIterator<Event> {
     }
     this.#buffer.push(event);
     this.#bytes += this.#sizeOf(event);
-    if (this.#bytes <= MAX_BUFFERED_BYTES) return;
+    if (this.#bytes <= MAX_BUFFERED_BYTES || this.#buffer.length === 1) return;
     this.#stop();
     this.fail(
       new HyperSyncError(

@@ -14,7 +14,7 @@ import { failCall, listen, type Call, type Method } from '../grpc/listener.ts';
 import type { Roster } from '../tls/member-identity.ts';
 import { Refusals, type Refusal } from '../primitives/refusals.ts';
 import { systemTime, type TransportTime } from '../primitives/time.ts';
-import { CLIENT_METHOD, MAX_REQUEST_BYTES } from '../rpc/messages.ts';
+import { CLIENT_METHOD, FRAME_BYTES_HEADER, MAX_REQUEST_BYTES } from '../rpc/messages.ts';
 
 export interface ClientServiceOptions {
   /** `host:port` to listen on. Port 0 picks a free port. */
@@ -131,7 +131,7 @@ export async function openClientService(options: ClientServiceOptions): Promise<
       const session = new ClientSession(call, { handler, client, guard, ...accounts.of(client.name), hangUp, refused });
       sessions.set(session, () => isStillValid() || hangUp());
       call.once('close', () => sessions.delete(session));
-      call.sendMetadata(new Metadata());
+      call.sendMetadata(Metadata.fromHttp2Headers({ [FRAME_BYTES_HEADER]: String(MAX_REQUEST_BYTES) }));
       sendReceipts(call, socket);
     }),
     otherMethods: [

@@ -19,7 +19,7 @@ import {
   rejectedOutcome,
   watchedFrom,
 } from '../rpc/codec.ts';
-import { MAX_REPLY_BYTES, type ProposeRequest } from '../rpc/messages.ts';
+import { declaredFrameBytes, MAX_REPLY_BYTES, UNDECLARED_REPLY_BYTES, type ProposeRequest } from '../rpc/messages.ts';
 import { decodeExecuteOptions, decodeKeyWatch, decodeStoreRequest } from '../rpc/store-requests.ts';
 import { executedOutcome } from '../rpc/store-responses.ts';
 import { decodeWrite, isStoreQuery, type StoreRequest, type StoreResponse } from '@hypersync/kv-model';
@@ -66,6 +66,7 @@ export class ClientSession implements Reader {
   readonly #deps: SessionDeps;
   readonly #call: Call;
   readonly #writer: BatchWriter;
+  readonly #maxReplyBytes: number;
   #sinceYield = 0;
   /** Requests in flight, each with a function that cancels it if it is a watch. */
   readonly #open = new Map<number, () => void>();
@@ -86,6 +87,7 @@ export class ClientSession implements Reader {
     this.#deps = deps;
     this.#call = call;
     this.#writer = new BatchWriter(call);
+    this.#maxReplyBytes = Math.min(MAX_REPLY_BYTES, declaredFrameBytes(call.metadata, UNDECLARED_REPLY_BYTES));
     call.on('data', (frame: Buffer) => this.#read(frame));
     call.once('end', () => {
       this.#isHalfClosed = true;
@@ -207,7 +209,12 @@ export class ClientSession implements Reader {
         );
       case 'execute': {
         const request = decodeStoreRequest(ask.value);
-        return this.#reply(id, bytes, this.#execute(request, ask.value), isStoreQuery(request) ? executed : applied);
+        return this.#reply(
+          id,
+          bytes,
+          this.#execute(request, ask.value),
+          isStoreQuery(request) ? executed : this.#applied,
+        );
       }
       case 'watchKeys': {
         const request = decodeKeyWatch(ask.value);
@@ -252,6 +259,8 @@ export class ClientSession implements Reader {
       query: (query, actor) => handler.execute?.(query, {}, client, actor) ?? noStore(),
     });
   }
+
+  readonly #applied = (id: number, response: StoreResponse): Uint8Array => applied(id, response, this.#maxReplyBytes);
 
   /** @throws HS-2212 if the client exceeds its rate. */
   #admitProposal(): void {
@@ -335,7 +344,9 @@ export class ClientSession implements Reader {
   #answer(id: number, answer: Uint8Array): void {
     if (this.#isClosed) return;
     // An oversized reply would close the connection, failing every other request on it, each time it was requested.
-    this.#writer.add(answer.length <= MAX_REPLY_BYTES ? answer : rejection(id, tooLarge(answer)));
+    this.#writer.add(
+      answer.length <= this.#maxReplyBytes ? answer : rejection(id, tooLarge(answer, this.#maxReplyBytes)),
+    );
     this.#deps.quota.onReply(this);
   }
 
@@ -370,12 +381,12 @@ function noStore(): never {
   throw new HyperSyncError(codes.unsupportedOperation, 'This service does not offer the built-in store.');
 }
 
-const LARGE_VALUE_HINT = 'Read a value of this size through the REST API or the etcd API.';
+const LARGE_VALUE_HINT = 'Upgrade the client, or read a value of this size through the REST API or the etcd API.';
 
 const limitReached = (what: string): HyperSyncError =>
   new HyperSyncError(codes.inFlightLimitReached, `Limit reached: ${what}.`);
-const tooLarge = ({ length }: Uint8Array): HyperSyncError =>
-  new HyperSyncError(codes.limitExceeded, `The reply is ${length} bytes long; the limit is ${MAX_REPLY_BYTES}.`, {
+const tooLarge = ({ length }: Uint8Array, maxBytes: number): HyperSyncError =>
+  new HyperSyncError(codes.limitExceeded, `The reply is ${length} bytes long; the limit is ${maxBytes}.`, {
     hint: LARGE_VALUE_HINT,
   });
 const rejection = (id: number, thrown: unknown): Uint8Array => encodeAnswer(id, rejectedOutcome(thrown));
@@ -384,10 +395,10 @@ const executed = (id: number, response: StoreResponse): Uint8Array =>
   (response.type === 'range' ? encodePage(id, response) : encodeAnswer(id, executedOutcome(response)));
 
 /** Encodes the response to a command. It has taken effect, so an oversized response must not look like a refusal. */
-function applied(id: number, response: StoreResponse): Uint8Array {
+function applied(id: number, response: StoreResponse, maxBytes: number): Uint8Array {
   const answer = executed(id, response);
-  if (answer.length <= MAX_REPLY_BYTES) return answer;
-  const message = `The request was carried out at revision ${response.revision}, but its result cannot be sent. ${tooLarge(answer).message}`;
+  if (answer.length <= maxBytes) return answer;
+  const message = `The request was carried out at revision ${response.revision}, but its result cannot be sent. ${tooLarge(answer, maxBytes).message}`;
   throw new HyperSyncError(codes.writeOutcomeUnknown, message, {
     hint: LARGE_VALUE_HINT,
     details: { retryable: false },

@@ -76,8 +76,13 @@ export function decodeAnswers(frame: Uint8Array): readonly Answer[] {
  * whole frame in memory.
  */
 export function decodeRequests(frame: Uint8Array): readonly Request[] {
-  if (frame.length > 2 * MAX_MESSAGES) countMessages(RequestsSchema, frame, 0);
+  checkMessageCount(frame);
   return decodeList(frame, MAX_REQUESTS, decodeRequest);
+}
+
+/** @throws RangeError if a frame of requests has more messages than a node decodes. */
+export function checkMessageCount(frame: Uint8Array): void {
+  if (frame.length > 2 * MAX_MESSAGES) countMessages(RequestsSchema, frame, 0);
 }
 
 const decodeAnswer = (bytes: Uint8Array): Answer =>
@@ -100,7 +105,7 @@ function decodeList<T>(frame: Uint8Array, maxFields: number, decode: (item: Uint
 
 /**
  * Limit on requests per frame: as many minimal requests as fit in a client's batch. A frame of the maximum size could
- * hold half a million, which is seconds of work.
+ * hold millions, which is seconds of work.
  */
 const MAX_REQUESTS = 16_384;
 

@@ -1,3 +1,4 @@
+import type { Metadata } from '@grpc/grpc-js';
 import { LIMITS, type JsonValue } from '@hypersync/base';
 import type { NodeId, Position, SessionToken } from '@hypersync/interface';
 import type { LogPosition, Sibling } from '@hypersync/kv-model';
@@ -6,11 +7,27 @@ import { FRAME_PAYLOAD } from '../grpc/frame-writer.ts';
 /** gRPC method path of the client stream. */
 export const CLIENT_METHOD = '/hypersync.client.v1.Clients/Talk';
 
-/** Maximum size of a frame of requests, in bytes. A node closes the connection on a larger one. */
-export const MAX_REQUEST_BYTES = LIMITS.proposalBytes + FRAME_PAYLOAD;
+/**
+ * Maximum size of a frame of requests, in bytes: the store's largest request, with the encoding of many operations. A
+ * node closes the connection on a larger one.
+ */
+export const MAX_REQUEST_BYTES = LIMITS.storeRequestBytes + 2 * LIMITS.proposalBytes;
 
-/** Maximum size of an encoded reply that a client accepts, in bytes. */
-export const MAX_REPLY_BYTES = 2 * LIMITS.messageBytes;
+/** Maximum size of an encoded reply, in bytes. It fits a change of the largest value, with the previous one. */
+export const MAX_REPLY_BYTES = 2 * LIMITS.storeRequestBytes + FRAME_PAYLOAD;
+
+/** The metadata in which each end of a stream declares the size of the largest frame that it accepts. */
+export const FRAME_BYTES_HEADER = 'hypersync-max-frame-bytes';
+
+/** What a node and a client accept if they declare nothing, as those up to release 0.3.0 do. */
+export const UNDECLARED_REQUEST_BYTES = LIMITS.proposalBytes + FRAME_PAYLOAD;
+export const UNDECLARED_REPLY_BYTES = 2 * LIMITS.messageBytes;
+
+/** Returns the size of the largest frame that the other end accepts, which is at least `undeclared`. */
+export function declaredFrameBytes(metadata: Metadata, undeclared: number): number {
+  const declared = Number(metadata.get(FRAME_BYTES_HEADER)[0]);
+  return declared > undeclared ? declared : undeclared;
+}
 
 /**
  * Kind of operation; the mechanism determines which are supported. `compare` writes, and `compare-delete` deletes, only

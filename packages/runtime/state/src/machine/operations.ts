@@ -155,7 +155,7 @@ function keyed(descriptor: Descriptor, proposal: KeyedValue): Op {
   }
 }
 
-function writeOf({ key, value, expected }: KeyedValue): KeyWrite {
+export function writeOf({ key, value, expected }: KeyedValue): KeyWrite {
   const held = expected === undefined ? {} : { expected: expected === null ? null : bytesOf(expected) };
   return { key, value: value === null ? null : bytesOf(value), ...held };
 }

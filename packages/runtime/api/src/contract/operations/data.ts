@@ -15,7 +15,7 @@ export const DATA = {
     role: 'write',
     action: 'keys:write',
     checksKeys: true,
-    body: { schema: 'Proposal', example: { key: 'color', value: 'blue' } },
+    body: { schema: 'Proposal', carries: 'value', example: { key: 'color', value: 'blue' } },
     idempotent: 'cluster',
     answers: { 200: { description: 'The proposal was decided.', schema: 'Committed' } },
     errors: [...CALL_ERRORS, codes.writeOutcomeUnknown, codes.stateFull, codes.invalidStoreRequest],

@@ -71,7 +71,7 @@ export const KEYS = {
     action: 'keys:write',
     checksKeys: true,
     parameters: { ...KEY_IN_PATH, ...TIMEOUT, ...SESSION },
-    body: { schema: 'Put', example: { value: 'blue' } },
+    body: { schema: 'Put', carries: 'value', example: { value: 'blue' } },
     idempotent: 'cluster',
     answers: { 200: { description: 'The key was written.', schema: 'Written' } },
     errors: [...WRITE_ERRORS, codes.stateFull, codes.leaseNotFound],
@@ -121,6 +121,7 @@ export const KEYS = {
     parameters: TIMEOUT,
     body: {
       schema: 'Transaction',
+      carries: 'transaction',
       example: {
         compare: [{ key: 'owner', target: 'version', operator: '=', operand: 0 }],
         success: [{ put: { key: 'owner', value: 'worker-1' } }],
