@@ -63,10 +63,11 @@ export const LIMITS = {
   clientRequestBytes: 64 * MIB,
   clientAnswerBytes: 64 * MIB,
   clientProposalsPerSecond: 100_000,
-  /** The defaults of the etcd API: connections, one client's open calls and watches, and the memory for responses. */
+  /** The defaults of the etcd API: connections, and one client's open calls and watches. */
   etcdConnections: 16_384,
   etcdClientRequests: 65_536,
   etcdClientWatches: 262_144,
+  /** The most memory from which the etcd API derives the size of the pieces of its long responses. */
   etcdResponseBytes: 256 * MIB,
   /** The body of a deploy request, one string in it, and the entries of one of its lists. */
   deployBytes: 128 * KIB,

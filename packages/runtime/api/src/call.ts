@@ -3,6 +3,8 @@ import type { PersonalDataService } from '@hypersync/compliance/personal-data';
 import type { AuditLog, Host, Metrics, Node } from '@hypersync/host';
 import type { Catalog } from '@hypersync/manifest';
 import type { ClientIdentity, AccessGuard, Permission } from '@hypersync/access';
+import type { ClientMemory } from '@hypersync/network/server';
+import type { CallMemory } from './memory/call-memory.ts';
 import type { Streams } from './streams.ts';
 
 /** Dependencies of the route handlers. */
@@ -25,6 +27,7 @@ export interface ApiContext {
   /** Each returns the metrics of another service, in the Prometheus text format. */
   readonly otherMetrics: readonly (() => string)[];
   readonly streams: Streams;
+  readonly memory: ClientMemory;
 }
 
 export type PersonalDataSource = Pick<PersonalDataService, 'data' | 'status'>;
@@ -50,6 +53,7 @@ export interface Call {
    * those of the operation's action, and a handler adds those that it has checked itself.
    */
   readonly held: Permission[];
+  readonly memory: CallMemory;
   /** Path and query parameters. */
   readonly parameters: Readonly<Record<string, string | number | boolean | undefined>>;
   readonly body: unknown;

@@ -4,6 +4,7 @@ import { codes, HyperSyncError, systemClock, type Clock, type ErrorCode } from '
 import { Metrics, type AuditLog, type Host, type MetricsOptions, type Node } from '@hypersync/host';
 import type { Catalog } from '@hypersync/manifest';
 import type { ClientToken, Refusal, Roster } from '@hypersync/network';
+import { clientMemory, memoryMetrics, type ClientMemory } from '@hypersync/network/server';
 import type { DecisionPoint } from '@hypersync/access';
 import type { Selection, ApiContext, PersonalDataSource } from './call.ts';
 import { Authenticator } from './auth.ts';
@@ -37,6 +38,8 @@ export interface ApiOptions {
   readonly certificates?: MetricsOptions['certificates'];
   /** The state of the host's scheduled backups, for their metrics. */
   readonly backups?: MetricsOptions['backups'];
+  /** The memory for clients. By default, all listeners of the process share one. */
+  readonly memory?: ClientMemory;
   readonly logger?: ApiLogger;
   readonly clock?: Clock;
 }
@@ -70,14 +73,14 @@ const silent: ApiLogger = { info: () => undefined, warn: () => undefined, error:
  * @throws HS-2312 for an unprotected non-loopback address, HS-2313 if it cannot listen.
  */
 export async function openApi(options: ApiOptions): Promise<Api> {
-  const { tokens, tls, logger = silent, clock = systemClock } = options;
+  const { tokens, tls, logger = silent, clock = systemClock, memory = clientMemory() } = options;
   const isGuarded = { hasTokens: tokens !== null, hasTls: tls !== undefined };
   const { host, port } = safeListenAddress(options.listen, isGuarded);
   let node = options.node;
   let personalData: PersonalDataSource | null = null;
   let certificate = tls?.certificate;
   const streams = new Streams(() => context.nodeOrNull()?.unreadiness ?? null);
-  const otherMetrics: (() => string)[] = [];
+  const otherMetrics: (() => string)[] = [() => memoryMetrics(memory)];
   const context: ApiContext = {
     host: options.host,
     catalog: options.catalog,
@@ -93,6 +96,7 @@ export async function openApi(options: ApiOptions): Promise<Api> {
     metrics: metricsOf(options, () => certificate),
     otherMetrics,
     streams,
+    memory,
   };
   const authenticator = new Authenticator(tokens, clock, options.roster, options.policy);
   const server = createServer({

@@ -15,18 +15,13 @@ export interface Problem {
 const FRAMEWORK: Readonly<Record<string, () => HyperSyncError>> = {
   FST_ERR_CTP_INVALID_MEDIA_TYPE: () =>
     new HyperSyncError(codes.unsupportedMediaType, 'The request body must have the media type application/json.'),
-  FST_ERR_CTP_BODY_TOO_LARGE: () =>
-    new HyperSyncError(codes.limitExceeded, 'The request body exceeds the size limit of this operation.'),
-  FST_ERR_CTP_INVALID_CONTENT_LENGTH: () =>
-    new HyperSyncError(
-      codes.invalidRequest,
-      'The length of the request body does not match the Content-Length header.',
-    ),
   FST_ERR_BAD_URL: () => new HyperSyncError(codes.routeNotFound, 'The request path has invalid percent-encoding.'),
 };
 
 /** Converts anything thrown during a request to a `HyperSyncError`. */
 export function errorOf(thrown: unknown): HyperSyncError {
+  if (isHyperSyncError(thrown) && thrown.code === codes.inFlightLimitReached)
+    return new HyperSyncError(codes.rateLimited, thrown.message, { hint: thrown.hint });
   if (isHyperSyncError(thrown)) return thrown;
   return FRAMEWORK[String((thrown as { code?: unknown }).code)]?.() ?? errorFrom(thrown);
 }

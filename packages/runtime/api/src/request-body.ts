@@ -1,5 +1,7 @@
-/** @file Parses the JSON body of a request, within the limits of its operation. */
+/** @file Reads the JSON body of a request, within the limits of its operation and of the memory. */
+import type { IncomingMessage } from 'node:http';
 import { codes, HyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
+import { CountedBody, type Intake } from '@hypersync/network/server';
 import type { FastifyRequest } from 'fastify';
 import type { ApiContext } from './call.ts';
 import { bodyLimitsOf, type BodyLimits } from './contract/body-limits.ts';
@@ -14,18 +16,69 @@ export function checkBodyLength({ headers }: FastifyRequest, operation: Operatio
   const length = Number(headers['content-length'] ?? 0);
   if (length <= LIMITS.requestBytes) return;
   const { maxBytes } = limitsOf(operation, context);
-  if (length <= maxBytes) return;
+  if (length > maxBytes) throw tooLarge(operation, maxBytes);
+}
 
+function tooLarge(operation: Operation, maxBytes: number): HyperSyncError {
   const message = `The request body exceeds the limit of ${maxBytes} bytes.`;
   const hint =
     'Store less, or send text that needs many escapes as base64. An operator can raise the limit with hypersync quota --request-size.';
-  throw new HyperSyncError(codes.limitExceeded, message, operation.body?.carries === undefined ? {} : { hint });
+  return new HyperSyncError(codes.limitExceeded, message, operation.body?.carries === undefined ? {} : { hint });
 }
 
 /** The route must have its operation in its `config`. */
-export function parseBody(request: FastifyRequest, body: Buffer, context: ApiContext): JsonValue | undefined {
+export async function readBody(
+  request: FastifyRequest,
+  intake: Intake,
+  context: ApiContext,
+): Promise<JsonValue | undefined> {
   const { operation } = request.routeOptions.config as { readonly operation?: Operation };
+  if (operation === undefined) return undefined;
+  const limits = limitsOf(operation, context);
+  const chunks = await receive(request.raw, intake, limits.maxBytes);
+  if (chunks === null) throw tooLarge(operation, limits.maxBytes);
+  const body = Buffer.concat(chunks.splice(0));
   // Some clients name a content type on every request, also on a DELETE without a body.
-  if (body.length === 0 || operation === undefined) return undefined;
-  return parseJson(body, { ...limitsOf(operation, context), source: 'The request body' });
+  if (body.length === 0) return undefined;
+  await intake.admit(body.length);
+  if (request.socket.destroyed) throw cutOff();
+  return parseJson(body, { ...limits, source: 'The request body' });
+}
+
+const cutOff = (): HyperSyncError =>
+  new HyperSyncError(codes.invalidRequest, 'The connection closed before the request was read.');
+
+/** Resolves with null if the body is too long. After that or an error, it drops the rest. */
+function receive(request: IncomingMessage, intake: Intake, maxBytes: number): Promise<Buffer[] | null> {
+  const { promise, resolve, reject } = Promise.withResolvers<Buffer[] | null>();
+  const chunks: Buffer[] = [];
+  let waiting: Promise<unknown> | null = null;
+  const drop = (): void => {
+    chunks.length = 0;
+    intake.close();
+    request.off('data', add).resume();
+  };
+  const fail = (error: unknown): void => {
+    drop();
+    reject(error);
+  };
+  const counted = new CountedBody(intake, Number(request.headers['content-length'] ?? maxBytes), fail);
+  const add = (chunk: Buffer): void => {
+    if (counted.length + chunk.length > maxBytes) {
+      drop();
+      return resolve(null);
+    }
+    chunks.push(chunk);
+    try {
+      waiting = counted.add(chunk.length)?.then(() => request.resume()) ?? null;
+      if (waiting !== null) request.pause();
+    } catch (thrown) {
+      fail(thrown);
+    }
+  };
+  request.on('data', add);
+  // A stream that is paused by its last chunk still ends.
+  request.once('end', () => resolve(waiting?.then(() => chunks) ?? chunks));
+  request.once('error', () => fail(cutOff()));
+  return promise;
 }

@@ -3,13 +3,13 @@ import type { SecureContextOptions, TlsOptions } from 'node:tls';
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { PATIENCE, ReadinessWatchdog, type Unreadiness } from '@hypersync/host';
 import { ConnectionLimiter, trustAnchors } from '@hypersync/network';
+import { ANONYMOUS, noMemoryFor } from '@hypersync/network/server';
 import { addPages } from '@hypersync/web';
 import { createHttpServer } from '@hypersync/http-server';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Call, Handler, ApiContext } from './call.ts';
 import { RawResponse } from './raw-response.ts';
-import { checkBodyLength, parseBody } from './request-body.ts';
-import { bodyLimitsOf } from './contract/body-limits.ts';
+import { checkBodyLength, readBody } from './request-body.ts';
 import { RequestValidator } from './contract/request-validator.ts';
 import { errorsOf, pathPatternOf, permissionsOf, restParameterOf, type Operation } from './contract/operation.ts';
 import { OPERATIONS, type OperationId } from './contract/operations/index.ts';
@@ -17,6 +17,8 @@ import { CREDENTIAL_HEADER, type Authenticator } from './auth.ts';
 import { guard } from './guards.ts';
 import { IdempotencyCache, requestOf } from './idempotency.ts';
 import { PAGE_FILES } from './generated/dashboard-files.ts';
+import { CallMemory } from './memory/call-memory.ts';
+import { PIECE_BYTES, piecesOf } from './memory/pieces.ts';
 import { OptionalTls } from './optional-tls.ts';
 import { limitPipelining } from './pipelining.ts';
 import { errorOf, problemOf } from './problem.ts';
@@ -84,7 +86,6 @@ export function createServer(deps: ServerDeps): ApiServer {
     tls: tls && tlsOptionsOf(tls),
     maxHeaderSize: MAX_HEADER_BYTES,
     exposeHeadRoutes: false,
-    bodyLimit: LIMITS.requestBytes,
     keepAliveTimeout: 30_000,
     forceCloseConnections: 'idle',
     // Fastify's own 503 would make an EventSource give up on a node that is only restarting.
@@ -93,12 +94,11 @@ export function createServer(deps: ServerDeps): ApiServer {
     frameworkErrors: (error, _request, reply) => void refuse(reply, error, logger),
   });
   const optionalTls = deps.optionalTls ? new OptionalTls(app.server, tlsOptionsOf(deps.optionalTls)) : null;
-  const limiter = new ConnectionLimiter(app.server, LIMITS.connections, (why, from) =>
-    authenticator.refusals.add(codes.handshakeFailed, why, from),
-  );
+  const refused = (why: string, from?: string): void => authenticator.refusals.add(codes.handshakeFailed, why, from);
+  const limiter = new ConnectionLimiter(app.server, LIMITS.connections, refused, context.memory.connections);
   app.removeAllContentTypeParsers();
-  app.addContentTypeParser('application/json', { parseAs: 'buffer' }, async (request: FastifyRequest, body: Buffer) =>
-    parseBody(request, body, context),
+  app.addContentTypeParser('application/json', (request: FastifyRequest) =>
+    readBody(request, pipeline.memoryOf(request).intake, context),
   );
   limitPipelining(app, authenticator.refusals);
   app.addHook('onRequest', async (request, reply) => {
@@ -114,25 +114,34 @@ export function createServer(deps: ServerDeps): ApiServer {
       method: operation.method,
       url: routeOf(operation),
       config: { operation },
-      bodyLimit: bodyLimitsOf(operation).maxBytes,
       // Load balancers probe with HEAD. Streaming routes do not offer it, because the response would never end.
       exposeHeadRoute: operation.method === 'GET' && !isStreaming(operation),
       // Authenticate before the body is read.
-      onRequest: async (request) => {
-        pipeline.admit(request, operation);
-        if (operation.role !== null) limiter.admit(request.socket);
+      onRequest: async (request, reply) => {
+        const { name } = pipeline.admit(request, reply, operation);
+        if (operation.role !== null && !limiter.admit(request.socket, name)) throw noMemoryFor('another connection');
         checkBodyLength(request, operation, context);
       },
       handler: async (request, reply) => {
         if (operation.role !== null && pipeline.ignoresCredential(request))
           void reply.header(CREDENTIAL_HEADER, 'ignored');
-        const answer = await pipeline.answer(request, id, operation, HANDLERS[id]);
-        if (answer instanceof RawResponse) return reply.type(answer.type).send(answer.body);
-        return reply.type('application/json; charset=utf-8').send(JSON.stringify(answer));
+        const memory = pipeline.memoryOf(request);
+        return send(reply, await memory.during(() => pipeline.answer(request, id, operation, HANDLERS[id])), memory);
       },
     });
   }
   return { app, optionalTls };
+}
+
+function send(reply: FastifyReply, answer: unknown, memory: CallMemory): FastifyReply {
+  const { type, body } =
+    answer instanceof RawResponse ? answer : { type: 'application/json; charset=utf-8', body: JSON.stringify(answer) };
+  void reply.type(type);
+  if (body instanceof Readable) return reply.send(body);
+  memory.sending(body.length);
+  if (body.length <= PIECE_BYTES || reply.request.method === 'HEAD') return reply.send(body);
+  const bytes = typeof body === 'string' ? Buffer.from(body) : body;
+  return reply.header('content-length', bytes.length).send(Readable.from(piecesOf(bytes)));
 }
 
 /** The stages of every request, in order: access control, validation, idempotency key check, guards, handler. */
@@ -143,7 +152,7 @@ class Pipeline {
   readonly #waitingWatchdog: ReadinessWatchdog;
   readonly #validator = new RequestValidator();
   readonly #idempotency = new IdempotencyCache();
-  readonly #callers = new WeakMap<FastifyRequest, Pick<Call, 'caller' | 'guard' | 'held'>>();
+  readonly #callers = new WeakMap<FastifyRequest, Pick<Call, 'caller' | 'guard' | 'held' | 'memory'>>();
 
   /** The requests that arrived before the node had started, and so before the policy in its log was in force. */
   readonly #early = new WeakSet<FastifyRequest>();
@@ -156,7 +165,7 @@ class Pipeline {
     this.#waitingWatchdog = new ReadinessWatchdog(unreadiness, PATIENCE.waitingCall);
   }
 
-  admit(request: FastifyRequest, operation: Operation): void {
+  admit(request: FastifyRequest, reply: FastifyReply, operation: Operation): Call['caller'] {
     const { headers, ip, socket } = request;
     const caller = this.#authenticator.admit({ headers, address: ip, socket }, operation.role);
     const access = this.#authenticator.guardOf(caller, ip);
@@ -166,7 +175,17 @@ class Pipeline {
     if (isEarly) this.#early.add(request);
     // A denial would be final for the client, though the cluster's policy may allow the request.
     if (!isEarly || !needsNode(operation)) admitted.guard.require(admitted.held);
-    this.#callers.set(request, admitted);
+    const memory = new CallMemory(
+      this.#context.memory,
+      operation.role === null ? ANONYMOUS.calls : caller.name,
+      reply.raw,
+    );
+    this.#callers.set(request, { ...admitted, memory });
+    return caller;
+  }
+
+  memoryOf(request: FastifyRequest): CallMemory {
+    return this.#callers.get(request)!.memory;
   }
 
   /** @throws HS-2301 if a policy that forbids this has come into force while the body arrived. */
@@ -294,5 +313,7 @@ function refuse(reply: FastifyReply, thrown: unknown, logger: ApiLogger): Fastif
     logger.error({ code: error.code, error: error.message }, 'An API request failed with an unexpected error.');
   if (problem.status === 401) void reply.header('www-authenticate', 'Bearer realm="hypersync"');
   if (problem.status === 503 || problem.status === 429) void reply.header('retry-after', '1');
+  // Fastify closes the connection after an unread body, and a client that is still sending would miss the refusal.
+  if (problem.status === 429) void reply.removeHeader('connection');
   return reply.code(problem.status).type('application/problem+json; charset=utf-8').send(JSON.stringify(problem));
 }

@@ -1,6 +1,7 @@
 import { PassThrough } from 'node:stream';
 import { codes, ERRORS, HyperSyncError, isHyperSyncError, LIMITS } from '@hypersync/base';
 import { PATIENCE, ReadinessWatchdog, type Lagged, type Unreadiness } from '@hypersync/host';
+import { PIECE_BYTES, piecesOf } from './memory/pieces.ts';
 import { RawResponse } from './raw-response.ts';
 
 /**
@@ -24,6 +25,9 @@ const KEEPALIVE_MS = 5000;
 
 /** How long a client waits before it reconnects to a node that was unavailable. */
 const RECONNECT_MS = 1000;
+
+/** What each side of a stream holds for a client that does not read. */
+const BUFFER_BYTES = 16 * 1024;
 
 const MEDIA_TYPE = 'text/event-stream; charset=utf-8';
 
@@ -73,7 +77,7 @@ export class Streams {
         `The limit of ${LIMITS.eventReaders} open event streams has been reached.`,
       );
     const source = open();
-    const out = new PassThrough();
+    const out = new PassThrough({ highWaterMark: BUFFER_BYTES });
     const beat = setInterval(() => void (out.writableNeedDrain || out.write(': no news\n\n')), KEEPALIVE_MS);
     this.#open.add(source);
     out.once('close', () => {
@@ -82,7 +86,7 @@ export class Streams {
       void source.return?.();
     });
     out.write(`: hello\n\n${past.map((item) => lineOf(toEvent(item))).join('')}`);
-    void pump(source, toEvent, out);
+    pump(source, toEvent, out).catch(() => out.destroy());
     return { source, out };
   }
 
@@ -94,13 +98,22 @@ export class Streams {
 
 /** Writes events with backpressure. The backlog of a slow client stays in the source, which is bounded. */
 async function pump<T>(source: Source<T>, toEvent: ToEvent<T>, out: PassThrough): Promise<void> {
-  for await (const item of source) {
-    const event = isLagged(item) ? { event: 'lagged', data: { lost: item.lost } } : toEvent(item);
-    if (out.destroyed) return;
-    const line = lineOf(event);
-    if (line !== '' && !out.write(line)) await drained(out);
-  }
+  // A variable of this function would keep the last event in memory until the next one.
+  for (let isOpen = true; isOpen;) isOpen = await writeNext(source, toEvent, out);
   out.end();
+}
+
+/** Returns false once the source or the connection has ended. */
+async function writeNext<T>(source: Source<T>, toEvent: ToEvent<T>, out: PassThrough): Promise<boolean> {
+  const next = await source.next();
+  if (next.done === true) return false;
+  const item = next.value;
+  const line = lineOf(isLagged(item) ? { event: 'lagged', data: { lost: item.lost } } : toEvent(item));
+  for (const piece of line.length > PIECE_BYTES ? piecesOf(Buffer.from(line)) : [line]) {
+    if (out.destroyed) return false;
+    if (piece !== '' && !out.write(piece)) await drained(out);
+  }
+  return true;
 }
 
 function drained(out: PassThrough): Promise<void> {

@@ -1,6 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { KeyWatchBatch, KeyWatchRequest } from '@hypersync/kv-model';
-import { isClosed, RETRY_MS, type Retrier } from './retry.ts';
+import { isClosed, retryDelay, type Retrier } from './retry.ts';
 
 type Open = (request: KeyWatchRequest) => AsyncIterableIterator<KeyWatchBatch>;
 
@@ -39,7 +39,7 @@ export class ResumableKeyWatch implements AsyncIterableIterator<KeyWatchBatch> {
   /** @throws The last node's error if no node accepts the watch in time. */
   async next(): Promise<IteratorResult<KeyWatchBatch>> {
     let deadline = Number.POSITIVE_INFINITY;
-    while (!this.#isClosed) {
+    for (let retry = 0; !this.#isClosed; retry++) {
       try {
         const { done, value } = await this.#source.next();
         if (done === true) break;
@@ -51,7 +51,8 @@ export class ResumableKeyWatch implements AsyncIterableIterator<KeyWatchBatch> {
         deadline = Math.min(deadline, performance.now() + this.#retrier.timeoutMs);
         if (performance.now() >= deadline || !this.#retrier.recovers(error)) throw error;
         if (this.#revision === 0 && !this.#request.revision) throw cannotResume(error);
-        await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+        const delayMs = retryDelay(error, retry);
+        await new Promise((resolve) => setTimeout(resolve, delayMs));
         if (!this.#isClosed) this.#reopen();
       }
     }

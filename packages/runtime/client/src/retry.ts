@@ -1,9 +1,12 @@
 /** @file Which errors a client retries, and what they say about a write. */
-import { codes, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError, systemRandom, type ErrorCode } from '@hypersync/base';
+import { backoffDelay, equalJitter } from '@hypersync/base/backoff';
 import { isStoreRefusal, withDeadline } from '@hypersync/network';
 
 /** Delay before retrying after a transient error. */
-export const RETRY_MS = 50;
+const RETRY_MS = 50;
+/** The delays after a node has refused a call because it is overloaded. */
+const OVERLOAD_BACKOFF = { firstMs: 2 * RETRY_MS, maxMs: 2000 };
 /** The most that the progress of large messages adds to a call's default timeout. */
 const MAX_EXTENSION_MS = 600_000;
 /**
@@ -52,6 +55,12 @@ export function asIndeterminate(error: HyperSyncError): HyperSyncError {
   return new HyperSyncError(codes.requestTimeout, message, { cause: error });
 }
 
+/** Returns the delay before a retry, which grows with the refusals of an overloaded node. The first has the number 0. */
+export function retryDelay({ code }: HyperSyncError, retry: number): number {
+  if (code !== codes.inFlightLimitReached) return RETRY_MS;
+  return equalJitter(backoffDelay(OVERLOAD_BACKOFF, retry), systemRandom);
+}
+
 const LATE = Symbol('late');
 const late = (): typeof LATE => LATE;
 
@@ -97,7 +106,7 @@ export class Retrier {
     // Created lazily, because capturing a stack trace costs more than a request.
     const timedOut = (): Promise<never> =>
       Promise.reject(reason ?? new HyperSyncError(codes.requestTimeout, 'The cluster did not answer in time.'));
-    for (;;) {
+    for (let retry = 0; ; retry++) {
       const now = performance.now();
       try {
         const answer = call(since === null ? 0 : Math.ceil(now - since));
@@ -114,8 +123,10 @@ export class Retrier {
         if (retryUntil - performance.now() <= RETRY_MS || !this.recovers(error)) throw error;
         reason = asIndeterminate(error);
         if (mayHaveTakenEffect(error)) since ??= now;
+        const latestMs = Math.max(RETRY_MS, retryUntil - performance.now() - RETRY_MS);
+        const delayMs = Math.min(retryDelay(error, retry), latestMs);
+        await new Promise((resolve) => setTimeout(resolve, delayMs));
       }
-      await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
     }
   }
 

@@ -3,12 +3,23 @@ import { type ClientIdentity, DEFAULT_POLICY } from '@hypersync/access';
 import { codes, errorFrom } from '@hypersync/base';
 import { PATIENCE, type Patience } from '@hypersync/host';
 import type { ClientServiceOptions, Refusals } from '@hypersync/network';
-import { Accounts, guardOf, type ClientAuthenticator } from '@hypersync/network/server';
+import {
+  Accounts,
+  ANONYMOUS,
+  COSTS,
+  guardOf,
+  Intake,
+  Lanes,
+  overheadOf,
+  responsePool,
+} from '@hypersync/network/server';
+import type { ClientAuthenticator, ClientMemory, Tenure } from '@hypersync/network/server';
 import { ResponseMemory } from './answers/memory.ts';
 import type { Backend } from './backend.ts';
-import type { Method } from './call.ts';
+import type { Call, Method } from './call.ts';
 import { etcdError } from './errors.ts';
 import { Exchange, type ExchangeDeps } from './exchange.ts';
+import { TxnRequestSchema } from './generated/rpc_pb.ts';
 import type { Handler } from './methods.ts';
 import type { CallMetrics } from './metrics.ts';
 import type { OpenCalls } from './open-calls.ts';
@@ -25,14 +36,32 @@ function patienceOf(path: string): Patience {
   return LASTING.test(path) ? PATIENCE.waitingCall : PATIENCE.call;
 }
 
-/** Whether a connection identifies a client without a token. */
-export function identifiesClient(access: ClientAuthenticator, socket: Socket): boolean {
-  try {
-    access.identify('', socket);
-    return true;
-  } catch {
-    return false;
-  }
+function tenureOf(path: string): Tenure {
+  if (/\/(LeaseKeepAlive|Status)$/.test(path)) return 'urgent';
+  return LASTING.test(path) ? 'lasting' : 'passing';
+}
+
+const txnOverhead = (request: Buffer): number => overheadOf(TxnRequestSchema, request);
+
+/** Counts a call that needs no authentication, or refuses it. */
+export function anonymous(memory: ClientMemory, method: Method): Method {
+  const { connections } = memory;
+  return (call) => {
+    if (!connections.take(ANONYMOUS.calls, COSTS.call, 'anonymous')) return refuse(call);
+    call.onClose(() => connections.free(ANONYMOUS.calls, COSTS.call));
+    call.open(new Intake(memory, ANONYMOUS.calls));
+    method(call);
+  };
+}
+
+function refuse(call: Call): void {
+  const { code, message } = etcdError('tooManyRequests');
+  call.fail(code, message);
+}
+
+/** The listener's own setting can only lower what its responses may take. */
+function responseLanes({ responses, budget }: ClientMemory, { responseMemoryBytes }: ListenerSettings): Lanes {
+  return responseMemoryBytes < budget.responses ? new Lanes(responseMemoryBytes, responsePool) : responses;
 }
 
 interface ListenerState {
@@ -42,16 +71,17 @@ interface ListenerState {
   readonly refusals: Refusals;
   readonly calls: OpenCalls;
   readonly settings: ListenerSettings;
+  readonly memory: ClientMemory;
 }
 
 /** Returns a function that turns a handler into a method for authenticated clients. */
 export function authenticated(
   { policy = DEFAULT_POLICY, limits, time }: Pick<ClientServiceOptions, 'policy' | 'limits' | 'time'>,
-  { backend, access, refusals, calls, metrics, settings }: ListenerState,
+  { backend, access, refusals, calls, metrics, settings, memory }: ListenerState,
 ): (path: string, handler: Handler) => Method {
   const accounts = new Accounts({ requests: settings.clientRequests, ...limits }, time);
   const watchAccounts = new Accounts({ requests: settings.clientWatches }, time);
-  const memory = new ResponseMemory(settings.responseMemoryBytes);
+  const responses = new ResponseMemory(responseLanes(memory, settings));
   const known = new WeakMap<Socket, ExchangeDeps>();
   /** The calls of a connection share what depends only on their client, for as long as that is the same. */
   const depsFor = (client: ClientIdentity, socket: Socket): ExchangeDeps => {
@@ -61,6 +91,7 @@ export function authenticated(
       account: accounts.of(client.name),
       watchQuota: () => watchAccounts.of(client.name).quota,
       memory,
+      responses,
       backend,
       client,
       guard: guardOf(policy, client, socket, refusals),
@@ -72,6 +103,8 @@ export function authenticated(
   return (path, handler) => {
     const [counts, isLasting] = [metrics.add(path), LASTING.test(path)];
     const patience = patienceOf(path);
+    const tenure = tenureOf(path);
+    const overhead = path.endsWith('/Txn') ? txnOverhead : undefined;
     return (call) => {
       const { socket } = call.connection;
       const token = call.header('token') || call.header('authorization');
@@ -85,10 +118,10 @@ export function authenticated(
         counts.end(code);
         return call.fail(code, message);
       }
-      call.connection.markAuthenticated();
       const exchange = new Exchange(call, counts, depsFor(client, socket));
       const isStillValid = (): boolean => access.isStillValid(client, token, socket);
       try {
+        exchange.open(tenure, overhead);
         calls.add({ exchange, isStillValid, isLasting, patience });
         handler(exchange);
       } catch (thrown) {

@@ -1,13 +1,17 @@
 /** @file What the handlers need of a transport. gRPC is one; every message is in protobuf's encoding. */
 import type { Socket } from 'node:net';
 import type { status } from '@grpc/grpc-js';
+import type { Intake } from '@hypersync/network/server';
 
 /** A client's connection to the listener. */
 export interface Connection {
   /** Has the client's address and certificate. */
   readonly socket: Socket;
-  /** Exempts the connection from eviction and from the timeout for idle unauthenticated connections. */
-  markAuthenticated(): void;
+  /**
+   * Exempts the connection from eviction and from the timeout for idle unauthenticated connections. Returns false if
+   * the client has no memory for it.
+   */
+  markAuthenticated(client: string): boolean;
   /** Suspends that timeout for a call that needs no authentication. Returns the function that restarts it. */
   keepOpen(): () => void;
 }
@@ -25,8 +29,14 @@ export interface Call {
   header(name: string): string;
 
   /**
+   * Starts to take requests, which are dropped until then. The call closes the intake when it ends.
+   * @param overheadOf Returns the memory that the work for a request needs beyond its size.
+   */
+  open(intake: Intake, overheadOf?: (request: Buffer) => number): void;
+
+  /**
    * Resolves with the next request, or with null after the last one or once the call is closed. Only one `receive` may
-   * be pending.
+   * be pending. The caller takes the request's memory from the intake.
    * @throws `MessageTooLarge` for a request above `maxBytes`, which is skipped. Any other error is final.
    */
   receive(maxBytes: number): Promise<Buffer | null>;

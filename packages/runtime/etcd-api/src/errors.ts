@@ -86,6 +86,7 @@ const CONDITIONS: Partial<Record<ErrorCode, Condition>> = {
   [codes.leaseNotFound]: 'leaseNotFound',
   [codes.leaseExists]: 'leaseExists',
   [codes.clientForbidden]: 'permissionDenied',
+  [codes.inFlightLimitReached]: 'tooManyRequests',
   [codes.unfitLeader]: 'badTransferee',
   [codes.nodeNotRunning]: 'stopped',
   // Of etcd's errors, only a timeout tells a client that its write may have taken effect.

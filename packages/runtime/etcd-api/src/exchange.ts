@@ -3,8 +3,9 @@ import { codes, type ErrorCode } from '@hypersync/base';
 import type { StoreOptions } from '@hypersync/host';
 import type { ClientIdentity, AccessGuard } from '@hypersync/access';
 import { isStoreQuery, type StoreRequest, type StoreResponse } from '@hypersync/kv-model';
-import type { Account } from '@hypersync/network/server';
-import { MIN_PIECE_BYTES, Share, type Holder, type ResponseMemory } from './answers/memory.ts';
+import { COSTS, Intake, Room } from '@hypersync/network/server';
+import type { Account, Claim, ClientMemory, Holder, Tenure } from '@hypersync/network/server';
+import { MIN_PIECE_BYTES, type ResponseMemory } from './answers/memory.ts';
 import { Pace } from './answers/pace.ts';
 import type { Backend } from './backend.ts';
 import type { Call } from './call.ts';
@@ -15,7 +16,8 @@ export interface ExchangeDeps {
   readonly account: Account;
   /** Watches have their own quota, so that any number of them leaves the client's other calls alone. */
   readonly watchQuota: () => Account['quota'];
-  readonly memory: ResponseMemory;
+  readonly memory: ClientMemory;
+  readonly responses: ResponseMemory;
   readonly backend: Backend;
   readonly client: ClientIdentity;
   readonly guard: AccessGuard;
@@ -36,6 +38,11 @@ export class Exchange implements Holder {
   readonly memory: ResponseMemory;
   readonly #deps: ExchangeDeps;
   readonly #counts: MethodCounts;
+  readonly #intake: Intake;
+  /** Null until the call has been counted among its client's connections. */
+  #tenure: Tenure | null = null;
+  /** The transport and the work, while they go on. The call is counted until both have ended. */
+  #users = 1;
   #cleanups: Set<() => void> | null = null;
   #pace: Pace | null = null;
   #outcome: status | null = null;
@@ -43,7 +50,7 @@ export class Exchange implements Holder {
   #unread = 0;
   #stalledSince = 0;
   /** The memory of the large messages among them. */
-  #share: Share | null = null;
+  #claim: Claim | null = null;
   /** Resolves when those who wait for their turn so far have had it. */
   #lastTurn: Promise<unknown> | null = null;
   /** The messages that wait for the end of a turn; null between turns. */
@@ -56,15 +63,29 @@ export class Exchange implements Holder {
     this.call = call;
     this.backend = deps.backend;
     this.guard = deps.guard;
-    this.memory = deps.memory;
+    this.memory = deps.responses;
+    this.#intake = new Intake(deps.memory, deps.client.name);
     this.#deps = deps;
     this.#counts = counts;
     counts.begin();
     call.onClose(() => {
       this.#finish(status.CANCELLED);
-      if (this.#share !== null) deps.memory.release(this.#share);
-      this.#share = null;
+      this.#claim?.release();
+      this.#claim = null;
+      this.#leave();
     });
+  }
+
+  /**
+   * Counts the call and its connection, and starts to take requests. See `Call.open`.
+   * @throws If the client has no memory for them.
+   */
+  open(tenure: Tenure, overheadOf?: (request: Buffer) => number): void {
+    if (!this.call.connection.markAuthenticated(this.clientName))
+      throw this.#overLimit('has more connections than the memory allows');
+    this.#hold(COSTS.call, tenure);
+    this.#tenure = tenure;
+    this.call.open(this.#intake, overheadOf);
   }
 
   get stalledMs(): number {
@@ -97,15 +118,12 @@ export class Exchange implements Holder {
    * @throws If the quota is exhausted.
    */
   reserve(bytes: number): () => void {
-    this.#openQuota(bytes);
-    return () => this.#deps.account.quota.close(bytes);
+    return this.#reserveIn(this.#deps.account.quota, bytes, bytes === 0 ? 'urgent' : 'passing');
   }
 
   /** Like `reserve`, for a watch or a stream of watches. */
   reserveWatch(bytes: number): () => void {
-    const quota = this.#deps.watchQuota();
-    if (!quota.open(bytes)) throw this.#overLimit('has too many watches');
-    return () => quota.close(bytes);
+    return this.#reserveIn(this.#deps.watchQuota(), bytes, 'lasting');
   }
 
   /**
@@ -117,13 +135,16 @@ export class Exchange implements Holder {
     void this.#answer(serve);
   }
 
-  /** See `Call.receive`. */
-  receive(): Promise<Buffer | null> {
-    return this.call.receive(this.backend.requestBytes);
+  /** Receives a request of a stream, as `Call.receive` does. The caller must `reserve` what it keeps of it. */
+  async receive(): Promise<Buffer | null> {
+    const frame = await this.call.receive(this.backend.requestBytes);
+    this.#intake.take()?.release();
+    return frame;
   }
 
   /** Carries out a store request, if the client is allowed to and within its rate. */
   execute<Request extends StoreRequest>(request: Request, options?: StoreOptions): Promise<StoreResponse<Request>> {
+    if (options?.room === undefined && mayReturnMuch(request)) return this.#executeWithRoom(request, options);
     const { backend, client, guard, account } = this.#deps;
     return guard.execute(request, {
       run: (actor, readmit) => {
@@ -215,29 +236,37 @@ export class Exchange implements Holder {
     if (this.#unread === 0) this.#stalledSince = performance.now();
     this.#unread += length;
     if (needsMemory) {
-      this.#share ??= new Share(this);
-      this.memory.startSending(this.#share, this.#share.bytes + length);
+      this.#claim ??= this.memory.lanes.large.open(this.clientName);
+      this.#claim.settle(this.#claim.bytes + length, this);
     }
     return () => {
       this.#unread -= length;
       this.#taken += length;
       if (this.#unread > 0) this.#stalledSince = performance.now();
-      if (needsMemory && this.#share !== null) this.memory.add(this.#share, -length);
+      if (needsMemory) this.#claim?.settle(this.#claim.bytes - length);
       while (this.#waiting.length > 0 && this.#waiting[0]!.until <= this.#taken) this.#waiting.shift()!.resolve();
     };
   }
 
-  /** Holds quota until the work is done, even if the client cancels its call earlier. */
+  /** Holds quota and memory until the work is done, even if the client cancels its call earlier. */
   async #answer(serve: ServeFrame): Promise<void> {
     const { quota } = this.#deps.account;
     let reserved: number | null = 0;
+    let claim: Claim | null = null;
+    this.#users++;
     try {
-      const frame = await this.receive();
+      const frame = await this.call.receive(this.backend.requestBytes);
+      claim = this.#intake.take();
       quota.close(reserved);
       reserved = null;
       if (frame === null || this.isOver) throw etcdError('malformed');
       this.#openQuota(frame.length);
       reserved = frame.length;
+      if (this.#tenure === 'lasting' && claim !== null) {
+        // Other requests must not wait until a lock is free.
+        this.onEnd(this.reserve(frame.length));
+        claim.release();
+      }
       const response = await serve(frame, this);
       if (response !== undefined) this.send(response);
       this.end();
@@ -245,7 +274,48 @@ export class Exchange implements Holder {
       this.fail(thrown);
     } finally {
       if (reserved !== null) quota.close(reserved);
+      claim?.release();
+      this.#leave();
     }
+  }
+
+  /** Keeps the room for the rest of the turn, by when the caller has sent the result or reserved what it keeps. */
+  async #executeWithRoom<Request extends StoreRequest>(
+    request: Request,
+    options?: StoreOptions,
+  ): Promise<StoreResponse<Request>> {
+    const room = new Room(this.memory.lanes, this.clientName);
+    const withdraw = this.onEnd(() => room.close());
+    try {
+      return await this.execute(request, { ...options, room });
+    } finally {
+      withdraw();
+      setImmediate(() => room.close());
+    }
+  }
+
+  #reserveIn(quota: Account['quota'], bytes: number, tenure: Tenure): () => void {
+    const cost = COSTS.watch + bytes;
+    const free = (): void => this.#deps.memory.connections.free(this.clientName, cost);
+    this.#hold(cost, tenure);
+    if (!quota.open(bytes)) {
+      free();
+      throw this.#overLimit(tenure === 'lasting' ? 'has too many watches' : 'has too many requests in flight');
+    }
+    return () => {
+      quota.close(bytes);
+      free();
+    };
+  }
+
+  #hold(bytes: number, tenure: Tenure): void {
+    if (!this.#deps.memory.connections.take(this.clientName, bytes, tenure))
+      throw this.#overLimit('has more calls and watches than the memory allows');
+  }
+
+  #leave(): void {
+    this.#users--;
+    if (this.#users === 0 && this.#tenure !== null) this.#deps.memory.connections.free(this.clientName, COSTS.call);
   }
 
   #openQuota(bytes: number): void {
@@ -267,4 +337,9 @@ export class Exchange implements Holder {
     this.#cleanups = null;
     return true;
   }
+}
+
+function mayReturnMuch(request: StoreRequest): boolean {
+  if (request.type === 'range') return request.keysOnly !== true || request.limit !== 1;
+  return request.type === 'leases' || (request.type === 'lease' && request.keys === true);
 }

@@ -5,8 +5,8 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { AuditLog, Node } from '@hypersync/host';
 import { Refusals, tlsOptions } from '@hypersync/network';
 import type { ClientService, ClientServiceOptions, Credentials } from '@hypersync/network';
-import { ClientAuthenticator } from '@hypersync/network/server';
-import { authenticated, identifiesClient } from './admission.ts';
+import { ClientAuthenticator, clientMemory } from '@hypersync/network/server';
+import { anonymous, authenticated } from './admission.ts';
 import { AUTHENTICATE, authenticateMethod } from './authenticate.ts';
 import { Backend } from './backend.ts';
 import type { Call, Method } from './call.ts';
@@ -74,7 +74,7 @@ function storeServices(options: EtcdApiOptions, { progressMs }: ListenerSettings
  * @throws HS-2203 for plaintext without `insecure` or on a non-loopback address.
  */
 export async function openEtcdApi(options: EtcdApiOptions): Promise<EtcdApi> {
-  const { node, credentials, peerAddress, clusterName = '', audit = null } = options;
+  const { node, credentials, peerAddress, clusterName = '', audit = null, memory = clientMemory() } = options;
   const settings = resolveSettings(options);
   if (credentials === undefined && options.insecure !== true)
     throw new HyperSyncError(
@@ -92,10 +92,10 @@ export async function openEtcdApi(options: EtcdApiOptions): Promise<EtcdApi> {
   const cluster = clusterService({ directory, hasTls: tls !== null, peerAddress, requiresCredentials });
   const handlers = { ...storeServices(options, settings), ...cluster };
   const health = new GrpcHealth(() => node.isReady && node.store.isAvailable, Object.keys(handlers));
-  const methodOf = authenticated(options, { backend, access, refusals, calls, metrics, settings });
+  const methodOf = authenticated(options, { backend, access, refusals, calls, metrics, settings, memory });
   const methods = new Map<string, Method>([
-    [AUTHENTICATE, authenticateMethod(access, refusals, metrics)],
-    ...health.methods,
+    [AUTHENTICATE, anonymous(memory, authenticateMethod(access, refusals, metrics))],
+    ...health.methods.map(([path, method]) => [path, anonymous(memory, method)] as const),
     ...Object.entries(handlers).map(([path, handler]) => [path, methodOf(path, handler)] as const),
   ]);
   /** Authenticates and serves a call of any transport. */
@@ -110,7 +110,8 @@ export async function openEtcdApi(options: EtcdApiOptions): Promise<EtcdApi> {
     connections: settings.connections,
     streams: settings.streams,
     keepalive: { intervalMs: settings.keepaliveIntervalMs, timeoutMs: settings.keepaliveTimeoutMs },
-    identifiesClient: (socket) => identifiesClient(access, socket),
+    memory,
+    clientOf: (socket) => access.nameOf(socket),
     refused: (reason, from) => refusals.add(codes.handshakeFailed, reason, from),
     serveCall,
     serveHttp: httpHandler({ probes: new Probes(backend, directory), refusals, requiresCredentials, serveCall }),

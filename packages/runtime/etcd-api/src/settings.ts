@@ -1,5 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { LIMITS } from '@hypersync/base';
+import { memoryBudget } from '@hypersync/base/memory-budget';
+import { COSTS } from '@hypersync/network/server';
 
 /** The resources of the listener, which each node sets for itself. */
 export interface ListenerSettings {
@@ -21,19 +23,24 @@ export interface ListenerSettings {
 
 /** The file descriptors that connections must leave for the store's segments, the other listeners and the logs. */
 const RESERVED_FILES = 5120;
+/** The part of the connections' memory that the calls of one connection may take. Watches alone cannot fill it. */
+const STREAMS_SHARE = 0.7;
 
 /** Fills in the defaults, and lowers the number of connections to what the process can open. */
 export function resolveSettings(given: Partial<ListenerSettings>, openFiles = openFileLimit()): ListenerSettings {
   const affordable = Math.max(openFiles - RESERVED_FILES, LIMITS.connections);
+  const budget = memoryBudget();
+  // A client waits for a free stream, whereas a call for which there is no memory is refused.
+  const streams = Math.min(LIMITS.etcdClientRequests, Math.floor((STREAMS_SHARE * budget.connections) / COSTS.call));
   return {
     connections: Math.min(given.connections ?? LIMITS.etcdConnections, affordable),
-    streams: given.streams ?? LIMITS.etcdClientRequests,
+    streams: given.streams ?? streams,
     clientRequests: given.clientRequests ?? LIMITS.etcdClientRequests,
     clientWatches: given.clientWatches ?? LIMITS.etcdClientWatches,
     progressMs: given.progressMs ?? 5000,
     keepaliveIntervalMs: given.keepaliveIntervalMs ?? 10_000,
     keepaliveTimeoutMs: given.keepaliveTimeoutMs ?? 20_000,
-    responseMemoryBytes: given.responseMemoryBytes ?? LIMITS.etcdResponseBytes,
+    responseMemoryBytes: given.responseMemoryBytes ?? budget.responses,
   };
 }
 

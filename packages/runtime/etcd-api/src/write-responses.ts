@@ -1,4 +1,3 @@
-import { LIMITS } from '@hypersync/base';
 import type * as store from '@hypersync/network';
 import { Answer } from './answers/answer.ts';
 import { join, nest, type Body } from './answers/body.ts';
@@ -27,10 +26,9 @@ export async function answerCommand<Request extends store.KeyRequest>(
   respond: Respond<Request>,
 ): Promise<void> {
   using answer = new Answer(exchange);
-  if (readsRange(command)) await answer.reserve(LIMITS.rangeBytes);
   // A compaction may follow the command before its result is read.
   answer.holdHistory();
-  const result = await exchange.execute(command);
+  const result = await exchange.execute(command, { room: roomOf(answer) });
   const applied = result as Result<store.KeyRequest>;
   const { backend } = exchange;
   const { revision } = applied;
@@ -41,11 +39,14 @@ export async function answerCommand<Request extends store.KeyRequest>(
   await answer.send(body).catch(asApplied);
 }
 
-/** Whether the store may return a whole page of entries with the result. */
-function readsRange(request: store.KeyRequest): boolean {
-  if (request.type === 'txn') return request.success.some(readsRange) || request.failure.some(readsRange);
-  if (request.type === 'put' || request.end === undefined) return false;
-  return request.type === 'range' || request.previous === true;
+/** Counts the entries that the store returns with the result as part of the answer. */
+function roomOf(answer: Answer): store.ResponseRoom {
+  return {
+    reserve(maxBytes, measure) {
+      const bytes = measure?.() ?? maxBytes;
+      return bytes === 0 ? null : answer.reserve(bytes);
+    },
+  };
 }
 
 /** The command has been applied, so a failure to read its result must not look like a refusal. */

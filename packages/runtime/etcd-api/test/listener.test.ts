@@ -5,6 +5,7 @@ import { get as getSecure } from 'node:https';
 import { connect as connectTcp, Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { issueCertificates, parseAddress, tlsOptions } from '@hypersync/network';
+import { clientMemory } from '@hypersync/network/server';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ClientConnection } from '../src/transport/client-connection.ts';
 import { listen, type Listener, type ListenerOptions } from '../src/transport/listener.ts';
@@ -16,7 +17,8 @@ async function open(options: Partial<ListenerOptions> = {}): Promise<Listener> {
     connections: 16,
     streams: 16,
     keepalive: { intervalMs: 10_000, timeoutMs: 10_000 },
-    identifiesClient: () => false,
+    memory: clientMemory(),
+    clientOf: () => null,
     refused: () => {},
     serveCall: (_, call) => call.end(),
     serveHttp: ({ httpVersion, url }, response) => void response.end(`${httpVersion} ${url}`),
@@ -71,7 +73,7 @@ describe('a connection', () => {
     let written = 0;
     const socket = Object.defineProperty(new Socket(), 'bytesWritten', { get: () => written });
     const keepalive = { intervalMs: 10_000, timeoutMs: 20_000 };
-    const deps = { handshakeMs: 600_000, keepalive, identifiesClient: () => true, admit: () => {} };
+    const deps = { handshakeMs: 600_000, keepalive, window: 65_535, clientOf: () => 'local', admit: () => true };
     new ClientConnection(socket, deps).attach({ ping: () => true } as unknown as ServerHttp2Session);
     const sendForOneMinute = (bytesPerSecond: number): void => {
       for (let second = 0; second < 60; second++) {

@@ -11,11 +11,15 @@ export function closeStalledBodies(server: Server, periodMs: number): void {
     const { socket, headers } = request;
     if (headers['content-length'] === undefined && headers['transfer-encoding'] === undefined) return;
     let counted = socket.bytesRead;
+    let isHeldBack = false;
     const timer = setInterval(() => {
       if (request.complete || socket.destroyed) return clearInterval(timer);
       const arrived = socket.bytesRead - counted;
       counted += arrived;
-      if (arrived >= MIN_PROGRESS_BYTES) return;
+      // While the server holds a body back, and just after that, the client is not to blame.
+      const wasHeldBack = isHeldBack;
+      isHeldBack = request.isPaused();
+      if (arrived >= MIN_PROGRESS_BYTES || isHeldBack || wasHeldBack) return;
       if (socket.writable && !response.headersSent) socket.write(TIMED_OUT);
       socket.destroy();
     }, periodMs).unref();

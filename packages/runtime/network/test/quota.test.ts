@@ -3,17 +3,16 @@ import { Quota } from '../src/rpc-server/quota.ts';
 
 const LIMITS = { requests: 10, requestBytes: 10, answerBytes: 10 };
 
-it('disconnects the slowest reader when all clients together exceed their limit', () => {
-  const whole = new Quota(LIMITS);
+it('disconnects the slowest reader when a client exceeds its limit', () => {
+  const share = new Quota(LIMITS);
   const away: string[] = [];
   const readers = ['a', 'b', 'c'].map((name) => {
-    const share = new Quota(LIMITS, whole);
     const reader = { unread: 0, disconnect: () => (away.push(name), (reader.unread = 0)) };
     const grow = (unread: number): void => {
       reader.unread = unread;
       share.onReply(reader);
     };
-    return { reader, share, grow };
+    return { reader, grow };
   });
   const [a, b, c] = readers as [(typeof readers)[0], (typeof readers)[0], (typeof readers)[0]];
   a.grow(3);
@@ -21,19 +20,11 @@ it('disconnects the slowest reader when all clients together exceed their limit'
   expect(away).toEqual([]);
   c.grow(2);
   expect(away).toEqual(['b']);
-  b.share.remove(b.reader);
+  share.remove(b.reader);
   // Replies that have been read since no longer count.
   a.reader.unread = 0;
   c.grow(10);
   expect(away).toEqual(['b']);
   a.grow(1);
   expect(away).toEqual(['b', 'c']);
-});
-
-it('a request rejected by the shared quota does not use up the quota of its client', () => {
-  const whole = new Quota({ ...LIMITS, requests: 1 });
-  const [one, other] = [new Quota(LIMITS, whole), new Quota({ ...LIMITS, requests: 1 }, whole)];
-  expect([one.open(1), other.open(1)]).toEqual([true, false]);
-  one.close(1);
-  expect(other.open(1)).toBe(true);
 });

@@ -308,7 +308,7 @@ describe('the service', () => {
     await expect(connection.propose({ value: new Uint8Array(2000) })).rejects.toEqual(withCode('HS-2212'));
   });
 
-  it('limits in-flight requests per client across its connections, and in total', async () => {
+  it('limits in-flight requests per client across its connections', async () => {
     const node = new FakeNode();
     const waiting: (() => void)[] = [];
     node.gate = () => new Promise((resolve) => waiting.push(resolve));
@@ -322,18 +322,10 @@ describe('the service', () => {
     open.push(propose(writer), propose(robot), propose(robot));
     await eventually(() => expect(node.log).toHaveLength(6));
     await expect(propose(writer)).rejects.toEqual(withCode('HS-2212')); // its requests
-    // Four times as much is for all: two clients have half of it, and two others find the rest.
-    const watches = ['read-token', 'admin-token'].flatMap((token) =>
-      Array.from({ length: 3 }, () => client(service, { token }).watch().next()),
-    );
-    await eventually(() => expect(node.watching).toBe(6));
-    const eye = client(service, { credentials: clientCredentials('eye') });
-    await expect(eye.status()).rejects.toEqual(withCode('HS-2212'));
     node.gate = () => Promise.resolve();
     for (const answer of waiting) answer();
     await Promise.all(open);
-    await Promise.all([propose(writer), ...watches]);
-    expect(await eye.status()).toMatchObject({ node: 'n1' });
+    await propose(writer);
   });
 
   it('disconnects a client that violates the protocol, and keeps serving', async () => {

@@ -77,6 +77,7 @@ export { KeyWatch } from './reads/key-watch.ts';
 export { Pacer } from './reads/pacer.ts';
 export { QueryScheduler } from './reads/query-scheduler.ts';
 export { readRange } from './reads/read-range.ts';
+export { countResultEntries, maxResponseBytes, measurePage, RESPONSE_ENTRY_BYTES } from './reads/response-size.ts';
 export { viewSmallValue } from './reads/small-value.ts';
 export { joinResults, skipsReserved, splitRanges, type CountKeys } from './reads/split-ranges.ts';
 export { StoreReader } from './reads/store-reader.ts';

@@ -1,4 +1,4 @@
-import { codes, HyperSyncError, type JsonValue } from '@hypersync/base';
+import { codes, HyperSyncError, toUtf8, type JsonValue } from '@hypersync/base';
 import {
   checksumOf,
   DEFAULT_KEY,
@@ -21,6 +21,7 @@ import {
 import { fromJson, toJson } from '../bytes-as-json.ts';
 import type { Handler } from '../call.ts';
 import { sessionOf } from '../idempotency.ts';
+import { countedItems } from '../memory/counted-events.ts';
 import { keyAsText, keyIn, optionsOf } from '../store/parameters.ts';
 import { metadataOf, siblingAsJson } from '../store/responses.ts';
 import { sessionAfter } from '../store/session-token.ts';
@@ -36,7 +37,7 @@ interface ProposalBody {
 /** Result byte of the built-in state for a failed comparison. */
 const UNCHANGED = 0;
 
-export const propose: Handler = async ({ body, caller, guard, idempotencyKey, trace }, { node }) => {
+export const propose: Handler = async ({ body, caller, guard, idempotencyKey, trace, memory }, { node }) => {
   const { key, value, expected, timeoutMs } = body as ProposalBody;
   const named = permissionsForProposal(key ?? undefined, value === null, expected !== undefined);
   guard.require(named);
@@ -47,6 +48,8 @@ export const propose: Handler = async ({ body, caller, guard, idempotencyKey, tr
     ...(idempotencyKey === null ? {} : { session: sessionOf(caller, idempotencyKey, body) }),
     ...trace,
   };
+  // A comparison that fails returns the current value.
+  if (expected !== undefined) await node().store.roomFor({ type: 'range', key: toUtf8(key ?? '') }, memory.room);
   const committed = await guard.perform(permissions, (readmit) => node().propose(proposal, { ...options, readmit }));
   const { answer, position, certificate, node: answered, attempts, current } = committed;
   return {
@@ -88,6 +91,7 @@ export const read: Handler = async (call, context) => {
   const [bytes, options] = [keyIn(call, 'key')!, optionsOf(call)];
   const permissions = permissionsFor('keys:read', { key: bytes });
   if (!node.store.isAvailable && revision === undefined) {
+    await node.store.roomFor({ type: 'range', key: bytes }, call.memory.room);
     const { values, typed, position } = await call.guard.perform(permissions, (readmit) =>
       node.read(keyAsText(bytes), { ...options, readmit }),
     );
@@ -95,17 +99,19 @@ export const read: Handler = async (call, context) => {
     return { ...reading, ...sessionAfter(call, position) };
   }
   const { entry, ...reading } = await call.guard.perform(permissions, (readmit) =>
-    readEntry(node, { key: bytes, revision }, { ...options, readmit }),
+    readEntry(node, { key: bytes, revision }, { ...options, readmit }, call.memory.room),
   );
   const values = entry === undefined ? [] : [toJson(entry.value)];
   return { key, values, ...reading, node: node.id, ...(entry && metadataOf(entry)) };
 };
 
+const sizeOfItem = (item: WatchItem): number => (item.type === 'decision' ? (item.decision.value?.length ?? 0) : 0);
+
 /**
  * Streams decisions, with log positions as event IDs. Without total order, an ID only shows that the client is
  * reconnecting.
  */
-export const watchDecisions: Handler = async ({ guard, parameters, lastEventId }, { node, streams }) => {
+export const watchDecisions: Handler = async ({ guard, parameters, lastEventId, memory }, { node, streams }) => {
   const asked = node();
   if (asked.ended !== null) throw asked.ended;
   const from = positionAfter(lastEventId ?? String(parameters['after'] ?? ''));
@@ -113,7 +119,7 @@ export const watchDecisions: Handler = async ({ guard, parameters, lastEventId }
   const idBefore = (next: ResumePosition, checksum: string | undefined): string =>
     formatCursor(withChecksums ? { ...next, checksum } : next);
   return streams.answerWhileReady<WatchItem>(
-    () => watchNode(asked, from),
+    () => countedItems(watchNode(asked, from), sizeOfItem, memory),
     (event) => {
       if (event.type === 'bearing') {
         const { next, missed } = event;

@@ -1,6 +1,7 @@
 import { keyAfter, type KeyRange, type KeyWatchBatch } from '@hypersync/kv-model';
 import { permissionsFor } from '@hypersync/access';
 import type { Handler } from '../call.ts';
+import { countedChanges } from '../memory/counted-events.ts';
 import { KeyEvents, parseEventId } from '../store/key-events.ts';
 import { execute, invalidRequest, keyAsText, keyIn, optionsOf, rangeIn } from '../store/parameters.ts';
 import { readablePrefixes } from '../store/readable-prefixes.ts';
@@ -109,7 +110,7 @@ export const watchKeys: Handler = async (call, { node, streams }) => {
     // A watch that cannot start gets an error status, on which an EventSource stops reconnecting.
     const first = (await streams.whileReady(watch.next())).value as KeyWatchBatch;
     return streams.answerWhileReady<readonly StreamedEvent[]>(
-      () => new KeyEvents(watch, first, resumed),
+      () => new KeyEvents(countedChanges(watch, call.memory), first, resumed),
       (events) => events,
     );
   } catch (thrown) {

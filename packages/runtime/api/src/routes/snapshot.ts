@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream';
+import { LIMITS } from '@hypersync/base';
 import { endOfTurn } from '@hypersync/base/event-loop';
 import { resumeBackup, securityToSave, snapshotLines, startBackup, type Node } from '@hypersync/host';
 import type { Handler } from '../call.ts';
@@ -6,6 +7,8 @@ import { RawResponse } from '../raw-response.ts';
 import { invalidRequest } from '../store/parameters.ts';
 
 const CHUNK_LENGTH = 64 * 1024;
+/** A page of the store, its text, and the text of the page that is being sent. */
+const BACKUP_BYTES = 5 * LIMITS.rangeBytes;
 
 interface Resumption {
   readonly revision?: number;
@@ -19,7 +22,8 @@ interface Backup {
   readonly text: Iterable<string> | AsyncIterable<string>;
 }
 
-export const getSnapshot: Handler = async ({ caller, parameters }, { node, clock, audit }) => {
+export const getSnapshot: Handler = async ({ caller, parameters, memory }, { node, clock, audit }) => {
+  memory.hold(BACKUP_BYTES, 'a backup');
   const { facts, text } = await backupOf(node(), parameters, new Date(clock.now()).toISOString());
   await audit?.record({ by: caller.name, event: 'snapshot.taken', facts });
   return new RawResponse('application/x-ndjson', Readable.from(text));

@@ -76,6 +76,7 @@ export function execute<Request extends StoreRequest>(
         actor,
         readmit,
         poolsBytes: true,
+        room: call.memory.room,
       }),
     query: (query, actor) => node().store.execute(query, { actor }),
   });

@@ -1,8 +1,9 @@
 import type { StoreReader } from '@hypersync/host';
+import type { Claim } from '@hypersync/network/server';
 import { etcdError } from '../errors.ts';
 import type { Exchange } from '../exchange.ts';
 import { Pieces, type Body } from './body.ts';
-import { MIN_PIECE_BYTES, Share } from './memory.ts';
+import { MIN_PIECE_BYTES } from './memory.ts';
 
 /** gRPC states the length of a message in 32 bits. */
 export const MAX_MESSAGE_BYTES = 2 ** 32 - 1;
@@ -20,15 +21,15 @@ const GROWTH_BYTES = 64 * 1024;
  */
 export class Answer implements Disposable {
   readonly #exchange: Exchange;
-  readonly #share: Share;
+  readonly #claim: Claim;
   readonly #withdraw: () => void;
   #reader: StoreReader | null = null;
   #used = 0;
 
   constructor(exchange: Exchange) {
     this.#exchange = exchange;
-    this.#share = new Share(exchange);
-    this.#withdraw = exchange.onEnd(() => exchange.memory.release(this.#share));
+    this.#claim = exchange.memory.lanes.large.open(exchange.clientName, 'growing');
+    this.#withdraw = exchange.onEnd(() => this.#claim.release());
   }
 
   /** Opened on first use. From then on, no compaction affects the answer. */
@@ -63,9 +64,9 @@ export class Answer implements Disposable {
 
   /** Waits until the listener has granted the memory in use, and `bytes` more. */
   async reserve(bytes = 0): Promise<void> {
-    const missing = this.#used + bytes - FREE_BYTES - this.#share.bytes;
+    const missing = this.#used + bytes - FREE_BYTES - this.#claim.bytes;
     if (missing <= 0) return;
-    if (!this.#exchange.isOver) await this.#exchange.memory.reserve(this.#share, missing + GROWTH_BYTES);
+    if (!this.#exchange.isOver) await this.#claim.pool.reserve(this.#claim, missing + GROWTH_BYTES);
     if (this.#exchange.isOver) throw etcdError('timeout');
   }
 
@@ -78,7 +79,9 @@ export class Answer implements Disposable {
     if (body.length > MAX_MESSAGE_BYTES) throw etcdError('responseTooLarge');
     if (exchange.isOver) return;
     this.#reader?.endScans();
-    exchange.memory.startSending(this.#share, Math.max(0, this.#used - FREE_BYTES));
+    const pieceBytes = this.#wholeFieldBytes(body);
+    if (pieceBytes > 0 && !this.#claim.isSettled) await this.reserve(pieceBytes);
+    this.#claim.settle(Math.max(0, this.#used + pieceBytes - FREE_BYTES), exchange);
     const pieces = new Pieces(body, exchange.call.splitsFields === true);
     if (body.length <= MIN_PIECE_BYTES) return exchange.sendWhole(await this.step(() => pieces.next(body.length)));
     using _ = exchange.memory.countLongResponse();
@@ -91,7 +94,14 @@ export class Answer implements Disposable {
 
   [Symbol.dispose](): void {
     this.#withdraw();
-    this.#exchange.memory.release(this.#share);
+    this.#claim.release();
     this.#reader?.close();
+  }
+
+  /** Returns the memory for a piece that must hold whole values. The exchange counts one more copy as it is sent. */
+  #wholeFieldBytes({ length }: Body): number {
+    const { call, backend, pieceBytes } = this.#exchange;
+    if (call.splitsFields === true || length <= MIN_PIECE_BYTES) return 0;
+    return 2 * Math.min(length, pieceBytes + backend.requestBytes);
   }
 }

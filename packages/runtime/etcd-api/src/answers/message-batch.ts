@@ -1,5 +1,5 @@
+import { PREFIX_BYTES } from '@hypersync/network/server';
 import type { Exchange } from '../exchange.ts';
-import { PREFIX_BYTES } from '../transport/message-reader.ts';
 
 /** Small messages of one stream that are written together. */
 export class MessageBatch {

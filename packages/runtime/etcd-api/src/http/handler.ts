@@ -4,6 +4,7 @@ import type { Socket } from 'node:net';
 import { status } from '@grpc/grpc-js';
 import { codes, errorFrom } from '@hypersync/base';
 import { backgroundErrorHandler } from '@hypersync/base/background-errors';
+import { memoryBudget } from '@hypersync/base/memory-budget';
 import type { Refusals } from '@hypersync/network';
 import { requireLoopbackHost, requireSameOrigin } from '@hypersync/network/server';
 import type { Call } from '../call.ts';
@@ -36,7 +37,7 @@ const MAX_PIPELINED = 32;
 
 export function httpHandler({ probes, refusals, requiresCredentials, serveCall }: HttpDeps): HttpHandler {
   const pages = new Map<string, Page>([['/version', async () => VERSION], ...probes.pages]);
-  const budget: GatherBudget = { free: GATHER_LENGTH };
+  const budget: GatherBudget = { free: Math.min(GATHER_LENGTH, memoryBudget().responses / 3) };
   const onFailure = backgroundErrorHandler('Answering a probe of the etcd API');
   return inTurn((request, response, connection) => {
     const { headers, method } = request;

@@ -2,6 +2,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Readable } from 'node:stream';
 import { MAX_TIMER_MS } from '@hypersync/base/duration';
 import { status } from '@grpc/grpc-js';
+import type { Intake } from '@hypersync/network/server';
 import type { Call, Connection } from '../call.ts';
 import { MessageTooLarge } from '../errors.ts';
 import { parseTimeout } from '../transport/grpc-call.ts';
@@ -42,6 +43,8 @@ export class JsonCall implements Call {
   readonly #deadline: NodeJS.Timeout | undefined;
   /** Null once they have been called. */
   #closeListeners: (() => void)[] | null = [];
+  #intake: Intake | null = null;
+  #overheadOf: ((request: Buffer) => number) | undefined;
   #hasReceived = false;
   /** The response that has begun, and its text that has not been written. */
   #message: JsonTranscoder | null = null;
@@ -54,7 +57,7 @@ export class JsonCall implements Call {
     this.connection = connection;
     this.#route = route;
     this.#headers = request.headers;
-    this.#body = new RequestBody(request);
+    this.#body = new RequestBody(request, Number(request.headers['content-length'] ?? Number.POSITIVE_INFINITY));
     this.#response = response;
     response.once('close', () => this.#closed());
     const timeoutMs = parseTimeout(String(request.headers['grpc-timeout']));
@@ -67,16 +70,28 @@ export class JsonCall implements Call {
     return String(this.#headers[`grpc-metadata-${name}`] ?? plain ?? '');
   }
 
+  open(intake: Intake, overheadOf?: (request: Buffer) => number): void {
+    this.#intake = intake;
+    this.#overheadOf = overheadOf;
+  }
+
   async receive(maxBytes: number): Promise<Buffer | null> {
+    const intake = this.#intake;
     const takesOne = this.#route.streams !== 'both';
-    if (takesOne && this.#hasReceived) return null;
+    if (intake === null || (takesOne && this.#hasReceived)) return null;
     this.#hasReceived = true;
-    // An empty body stands for a request without fields.
-    const text = (await this.#body.next(maxBytes)) ?? (takesOne ? '{}' : null);
-    if (text === null || this.#isOver) return null;
-    const message = encodeJson(this.#route.request, text);
-    if (message.length > maxBytes) throw new MessageTooLarge(message.length, maxBytes);
-    return message;
+    try {
+      // An empty body stands for a request without fields.
+      const text = (await this.#body.next(maxBytes, intake)) ?? (takesOne ? '{}' : null);
+      if (text === null || this.#isOver) return null;
+      const message = encodeJson(this.#route.request, text);
+      if (message.length > maxBytes) throw new MessageTooLarge(message.length, maxBytes);
+      await intake.admit(text.length, this.#overheadOf?.(message));
+      return message;
+    } catch (thrown) {
+      intake.take()?.release();
+      throw thrown;
+    }
   }
 
   /** The headers wait for the first response, so that an error before it still sets the HTTP status. */
@@ -162,6 +177,7 @@ export class JsonCall implements Call {
     this.#isOver = true;
     clearTimeout(this.#deadline);
     this.#body.discard();
+    this.#intake?.close();
     return true;
   }
 

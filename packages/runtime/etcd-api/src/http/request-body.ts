@@ -1,4 +1,5 @@
 import type { Readable } from 'node:stream';
+import { CountedBody, type Intake } from '@hypersync/network/server';
 import { MessageTooLarge } from '../errors.ts';
 import { invalidJson, ObjectScanner } from './json-request.ts';
 
@@ -8,14 +9,17 @@ const SYNTAX_BYTES = 64 * 1024;
 /** The JSON objects in the body of a request. It reads only while one is asked for, so a client cannot fill memory. */
 export class RequestBody {
   readonly #request: Readable;
+  readonly #contentLength: number;
   readonly #scanner = new ObjectScanner();
   /** What followed the last object in its chunk. */
   #rest: Buffer | null = null;
   #hasEnded = false;
   #isDiscarded = false;
+  #refusal: Error | null = null;
   #wake: (() => void) | null = null;
 
-  constructor(request: Readable) {
+  constructor(request: Readable, contentLength: number) {
+    this.#contentLength = contentLength;
     this.#request = request;
     request.on('readable', this.#onReadable);
     request.once('end', () => {
@@ -25,24 +29,31 @@ export class RequestBody {
   }
 
   /**
-   * Resolves with the text of the next object, or with null after the last one or once the body is discarded.
+   * Resolves with the text of the next object once it is admitted, or with null after the last one or a `discard`.
    *
    * @param maxBytes The limit for the message in protobuf. Its text may be twice as long.
    * @throws A status if the body is too long, or is not a sequence of objects.
    */
-  async next(maxBytes: number): Promise<string | null> {
+  async next(maxBytes: number, intake: Intake): Promise<string | null> {
     const parts: Buffer[] = [];
-    let length = 0;
+    const maxLength = 2 * maxBytes + SYNTAX_BYTES;
+    const counted = new CountedBody(intake, Math.min(this.#contentLength, maxLength), (refusal) => {
+      this.#refusal = refusal;
+      intake.close();
+      this.discard();
+    });
     for (let chunk = await this.#read(); chunk !== null; chunk = await this.#read()) {
       const end = this.#scanner.scan(chunk);
-      length += end === -1 ? chunk.length : end;
+      const length = counted.length + (end === -1 ? chunk.length : end);
       // Base64 has three bytes in four characters.
-      if (length > 2 * maxBytes + SYNTAX_BYTES) throw new MessageTooLarge(Math.ceil(0.75 * length), maxBytes);
+      if (length > maxLength) throw new MessageTooLarge(Math.ceil(0.75 * length), maxBytes);
       parts.push(chunk);
+      await (end === -1 ? counted.add(chunk.length) : intake.admit(length));
       if (end === -1) continue;
       this.#rest = chunk.subarray(end);
       return Buffer.concat(parts, length).toString();
     }
+    if (this.#refusal !== null) throw this.#refusal;
     if (this.#scanner.isInObject && !this.#isDiscarded) throw invalidJson('it ends within an object');
     return null;
   }

@@ -1,6 +1,7 @@
 /** @file `Snapshot` of the Maintenance service. */
 import { tmpdir } from 'node:os';
 import { permissionsFor } from '@hypersync/access';
+import { memoryBudget } from '@hypersync/base/memory-budget';
 import { holdRevision, type AuditLog, type HeldRevision } from '@hypersync/host';
 import { etcdLeaseId, type KeyEntry } from '@hypersync/kv-model';
 import { keyValueOf } from '../convert.ts';
@@ -14,6 +15,8 @@ const BACKUP_READ = permissionsFor('backup:read');
 
 /** Further calls wait, which bounds the memory and the disk space of all together. */
 const MAX_RUNNING = 2;
+/** The most that a snapshot sorts in memory. It holds that twice while it writes it. */
+const RUN_BYTES = 8 * 1024 * 1024;
 
 export interface SnapshotOptions {
   readonly audit?: AuditLog | null;
@@ -35,7 +38,9 @@ export function snapshotService(options: SnapshotOptions): Service {
 
 async function sendSnapshot(exchange: Exchange, options: SnapshotOptions, signal: AbortSignal): Promise<void> {
   const { backend } = exchange;
-  await using spool = await Spool.create(options.spoolDirectory ?? tmpdir(), backend.node.store.status?.bytes ?? 0);
+  const runBytes = Math.min(RUN_BYTES, memoryBudget().responses / (4 * MAX_RUNNING));
+  const expectedBytes = backend.node.store.status?.bytes ?? 0;
+  await using spool = await Spool.create(options.spoolDirectory ?? tmpdir(), expectedBytes, runBytes);
   const { revision, leases } = await fillSpool(exchange, options, spool, signal);
   const buckets = bucketsOf({
     revision,

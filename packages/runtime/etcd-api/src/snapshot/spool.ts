@@ -14,7 +14,7 @@ const HEADER_BYTES = 14;
 /** What a record in memory takes beyond its bytes. It also keeps a run of small records quick to sort. */
 const RECORD_OVERHEAD = 128;
 /** The read buffers of all runs together, and the bounds of each. */
-const READ_BYTES = { total: 8 * MIB, least: 4 * KIB, most: 256 * KIB };
+const READ_BYTES = { least: 4 * KIB, most: 256 * KIB };
 /** The spool leaves this much of the disk to the node's log. */
 const RESERVE_BYTES = 128 * MIB;
 
@@ -87,8 +87,8 @@ export class Spool implements AsyncDisposable {
 
   /** Yields the flushed records by revision. Those of one revision are in the order in which they were added. */
   async *sorted(signal: AbortSignal): AsyncGenerator<SpoolRecord> {
-    const { total, least, most } = READ_BYTES;
-    const bufferBytes = Math.min(most, Math.max(least, Math.floor(total / this.#runs.length)));
+    const { least, most } = READ_BYTES;
+    const bufferBytes = Math.min(most, Math.max(least, Math.floor(this.#runBytes / this.#runs.length)));
     /** The runs that have records left. The next record is in the last. */
     const queue: RunReader[] = [];
     for (const run of this.#runs) {

@@ -20,10 +20,12 @@ export interface ConnectionDeps {
   /** How long an unauthenticated connection may be idle. */
   readonly handshakeMs: number;
   readonly keepalive: Keepalive;
-  /** Whether the connection identifies a client without any call, by its certificate for example. */
-  readonly identifiesClient: (socket: Socket) => boolean;
-  /** Exempts the connection from eviction. */
-  readonly admit: (socket: Socket) => void;
+  /** The HTTP/2 window once the client has authenticated. */
+  readonly window: number;
+  /** Returns the client that the connection identifies without any call, by its certificate for example, or null. */
+  readonly clientOf: (socket: Socket) => string | null;
+  /** Exempts the connection from eviction. Returns false if the client has no memory for it. */
+  readonly admit: (socket: Socket, client: string) => boolean;
 }
 
 /** A connection after its TLS handshake. It is closed if it does not authenticate in time, or if its client is gone. */
@@ -55,12 +57,13 @@ export class ClientConnection implements Connection {
     this.#watchSilence(session);
   }
 
-  markAuthenticated(): void {
-    if (this.#isAuthenticated) return;
+  markAuthenticated(client: string): boolean {
+    if (this.#isAuthenticated) return true;
+    if (!this.#deps.admit(this.socket, client)) return false;
     this.#isAuthenticated = true;
     clearTimeout(this.#idleTimer);
-    this.#deps.admit(this.socket);
     this.#enlargeWindow();
+    return true;
   }
 
   keepOpen(): () => void {
@@ -93,15 +96,16 @@ export class ClientConnection implements Connection {
     const { socket } = this;
     if (this.#isAuthenticated || socket.destroyed) return;
     this.#idleTimer = setTimeout(() => {
-      if (this.#deps.identifiesClient(socket)) this.markAuthenticated();
-      else socket.destroy();
+      const client = this.#deps.clientOf(socket);
+      if (client === null || !this.markAuthenticated(client)) socket.destroy();
     }, this.#deps.handshakeMs).unref();
   }
 
   /** HTTP/2's default of 64 KiB per round trip limits the throughput on links with a high latency. */
   #enlargeWindow(): void {
     if (this.#session === null || this.#session.destroyed) return;
-    this.#session.settings({ initialWindowSize: WINDOW });
+    this.#session.settings({ initialWindowSize: this.#deps.window });
+    // Only the windows of the streams bound memory, because Node.js renews that of the connection at once.
     this.#session.setLocalWindowSize(WINDOW);
   }
 

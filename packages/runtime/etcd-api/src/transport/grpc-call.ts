@@ -1,9 +1,10 @@
 import { constants, type IncomingHttpHeaders, type OutgoingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
 import { MAX_TIMER_MS } from '@hypersync/base/duration';
 import { status } from '@grpc/grpc-js';
+import { MessageReader, PREFIX_BYTES, type InputErrors, type Intake } from '@hypersync/network/server';
 import type { Call } from '../call.ts';
+import { EtcdError, etcdError, MessageTooLarge } from '../errors.ts';
 import type { ClientConnection } from './client-connection.ts';
-import { MessageReader, PREFIX_BYTES } from './message-reader.ts';
 
 const RESPONSE_HEADERS = {
   ':status': 200,
@@ -21,6 +22,13 @@ const COPIED_BYTES = 4096;
 /** How long a client may go on sending after it was told the status. */
 const LINGER_MS = 1000;
 const TIMEOUT_UNIT_MS: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 };
+
+const INPUT_ERRORS: InputErrors = {
+  malformed: () => etcdError('malformed'),
+  unknownEncoding: () =>
+    new EtcdError(status.UNIMPLEMENTED, 'grpc: Only the encodings gzip and deflate are supported.'),
+  tooLarge: (length, maxBytes) => new MessageTooLarge(length, maxBytes),
+};
 
 function ignore(): void {}
 
@@ -40,7 +48,7 @@ export class GrpcCall implements Call {
   readonly splitsFields = true;
   readonly #stream: ServerHttp2Stream;
   readonly #headers: IncomingHttpHeaders;
-  readonly #reader: MessageReader;
+  #reader: MessageReader | null = null;
   /** Null once they have been called. */
   #closeListeners: (() => void)[] | null = [];
   #trailers: OutgoingHttpHeaders | null = null;
@@ -53,11 +61,11 @@ export class GrpcCall implements Call {
       const call = this[CALL];
       if (call === undefined) return;
       call.connection.noteInput(chunk.length);
-      call.#reader.add(chunk);
+      call.#reader?.add(chunk);
     },
     end(this: CallStream): void {
       const call = this[CALL];
-      if (call !== undefined) call.#reader.end();
+      if (call !== undefined) call.#reader?.end();
     },
     wantTrailers(this: CallStream): void {
       const call = this[CALL];
@@ -74,7 +82,6 @@ export class GrpcCall implements Call {
     this.connection = connection;
     this.#stream = stream;
     this.#headers = headers;
-    this.#reader = new MessageReader(stream, this.header('grpc-encoding'));
     const listeners = GrpcCall.#listeners;
     stream[CALL] = this;
     stream.on('data', listeners.data);
@@ -92,8 +99,13 @@ export class GrpcCall implements Call {
     return typeof value === 'string' ? value : (value[0] ?? '');
   }
 
+  open(intake: Intake, overheadOf?: (request: Buffer) => number): void {
+    const encoding = this.header('grpc-encoding');
+    this.#reader = new MessageReader({ stream: this.#stream, encoding, intake, errors: INPUT_ERRORS, overheadOf });
+  }
+
   receive(maxBytes: number): Promise<Buffer | null> {
-    return this.#reader.next(maxBytes);
+    return this.#reader?.next(maxBytes) ?? Promise.resolve(null);
   }
 
   sendHeaders(): void {
@@ -149,7 +161,7 @@ export class GrpcCall implements Call {
   #finish(trailers: OutgoingHttpHeaders): void {
     if (!this.#isWritable) return;
     this.#trailers = trailers;
-    this.#reader.discard();
+    this.#reader?.discard();
     if (this.#stream.headersSent) return void this.#stream.end();
     this.#stream.respond({ ...RESPONSE_HEADERS, ...trailers }, { endStream: true });
     this.#linger();
@@ -175,7 +187,7 @@ export class GrpcCall implements Call {
   #closed(): void {
     clearTimeout(this.#timer);
     this.#notifyClosed();
-    this.#reader.discard();
+    this.#reader?.discard();
   }
 
   #notifyClosed(): void {

@@ -8,7 +8,7 @@ import type { IncomingHttpHeaders, ServerHttp2Stream, ServerOptions } from 'node
 import type { Socket } from 'node:net';
 import { TLSSocket, type SecureContextOptions } from 'node:tls';
 import { LIMITS } from '@hypersync/base';
-import { openSocketServer, type SocketServerOptions } from '@hypersync/network/server';
+import { openSocketServer, type ClientMemory, type SocketServerOptions } from '@hypersync/network/server';
 import type { Call, Connection } from '../call.ts';
 import { ClientConnection, type ConnectionDeps } from './client-connection.ts';
 import { GrpcCall } from './grpc-call.ts';
@@ -23,7 +23,8 @@ export type HttpHandler = (
 export interface ListenerOptions
   extends
     Pick<SocketServerOptions, 'address' | 'tls' | 'connections' | 'refused'>,
-    Pick<ConnectionDeps, 'keepalive' | 'identifiesClient'> {
+    Pick<ConnectionDeps, 'keepalive' | 'clientOf'> {
+  readonly memory: ClientMemory;
   /** Maximum number of concurrent calls on one connection. */
   readonly streams: number;
   /** Timeout in ms for the TLS handshake, and for an idle unauthenticated connection. @default LIMITS.handshakeMs */
@@ -74,7 +75,12 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
   });
   // Like etcd, keep an idle connection. One that has not authenticated has its own timeout.
   http1.keepAliveTimeout = 0;
-  const deps: ConnectionDeps = { ...options, handshakeMs, admit: (socket) => server.admit(socket) };
+  const deps: ConnectionDeps = {
+    ...options,
+    handshakeMs,
+    window: options.memory.window,
+    admit: (socket, client) => server.admit(socket, client),
+  };
   const open = (socket: Socket): void => {
     const connection = new ClientConnection(socket, deps);
     connections.set(socket, connection);

@@ -1,4 +1,5 @@
 import { codes, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
+import { memoryBudget } from '@hypersync/base/memory-budget';
 import type { Decision, Descriptor, TypedValue } from '@hypersync/interface';
 import { checkKeyWatch, type KeyWatchRequest } from '@hypersync/kv-model';
 import { proposed } from '@hypersync/state';
@@ -41,7 +42,8 @@ export class KeyedWatches {
 
   #distribute(decision: Decision): void {
     const key = toUtf8(decision.key);
-    const maxBytes = Math.min(LIMITS.keyWatchBytes, LIMITS.allKeyWatchBytes / this.#watches.size);
+    const allBytes = Math.min(LIMITS.allKeyWatchBytes, memoryBudget().responses / 2);
+    const maxBytes = Math.min(LIMITS.keyWatchBytes, allBytes / this.#watches.size);
     let values: readonly TypedValue[] | null = null;
     for (const [watch, { descriptor }] of this.#watches) {
       if (!watch.covers(key)) continue;

@@ -1,5 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { memoryBudget } from '@hypersync/base/memory-budget';
 import type { SnapshotPart } from '@hypersync/kv-model';
 import { SnapshotReader, type SavedState, type SavedValues } from '@hypersync/state';
 import { unfitKey } from './backup.ts';
@@ -50,8 +51,8 @@ class PartialFile {
 
   append(data: Uint8Array): void {
     this.length += data.length;
-    if (this.length + ENTRY_BYTES * this.#entries.length > LIMITS.snapshotUploadBytes)
-      throw tooLarge('The snapshot', LIMITS.snapshotUploadBytes);
+    const maxBytes = Math.min(LIMITS.snapshotUploadBytes, memoryBudget().responses);
+    if (this.length + ENTRY_BYTES * this.#entries.length > maxBytes) throw tooLarge('The snapshot', maxBytes);
 
     let from = 0;
     for (let end = data.indexOf(LINE_FEED); end >= 0; end = data.indexOf(LINE_FEED, from)) {

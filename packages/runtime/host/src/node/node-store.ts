@@ -19,7 +19,7 @@ import {
   type StoreResponse,
   type TxnRequest,
 } from '@hypersync/kv-model';
-import type { PacedWatch } from '@hypersync/network';
+import type { PacedWatch, ResponseRoom } from '@hypersync/network';
 import {
   CHANGED,
   commandAt,
@@ -60,6 +60,7 @@ import { featureVersionOf } from '../epoch/features.ts';
 import { isKeyed } from '../plugins/requests.ts';
 import { CommandOp, type CallOptions, type Committed, type ProposeOptions } from '../requests/calls.ts';
 import { findLargeWrite, transactionOf } from '../requests/large-write.ts';
+import { roomForQuery, roomForResult } from '../requests/response-room.ts';
 import { LargeCommands } from './large-commands.ts';
 import { executeWithoutStore, noStoreError } from './store-fallback.ts';
 import type { StoreHost } from './store-host.ts';
@@ -75,6 +76,8 @@ export interface StoreOptions extends ProposeOptions {
    * suits a listener, which encodes them and drops them.
    */
   readonly poolsBytes?: boolean;
+  /** Delays reading the response until the listener has memory for it. */
+  readonly room?: ResponseRoom | undefined;
 }
 
 /** The size and history of the built-in store on one node. */
@@ -248,6 +251,13 @@ export class NodeStore {
     return viewSmallValue(this.#store().state.keyspace, keyOf(key), revision, maxValueBytes);
   }
 
+  /** @internal Returns what to wait for until a listener has memory for the response to a query, or null. */
+  roomFor(query: StoreQuery, room: ResponseRoom | undefined): Promise<void> | null {
+    if (room === undefined) return null;
+    const state = (): StoreState | null => (this.isReadable ? this.#store().state : null);
+    return roomForQuery(room, query, { entryBytes: this.limits.requestBytes, state });
+  }
+
   /** @internal Runs a short part of a read, in turn with those of all readers and watches. */
   pace<T>(step: () => T): Promise<T> {
     return this.#pacer.run(step);
@@ -297,8 +307,11 @@ export class NodeStore {
   }
 
   #execute(request: StoreRequest, options: StoreOptions): Promise<StoreResponse> {
-    if (!(this.#node.member.state.machine instanceof Store))
-      return executeWithoutStore(this.#node, request, options).catch(asError);
+    if (!(this.#node.member.state.machine instanceof Store)) {
+      const execute = (): Promise<StoreResponse> => executeWithoutStore(this.#node, request, options).catch(asError);
+      const waiting = request.type === 'range' ? this.roomFor(request, options.room) : null;
+      return waiting?.then(execute) ?? execute();
+    }
     const store = this.#store();
     if (isStoreQuery(request)) return this.#queryAfterBarrier(request, options);
     if (request.type === 'skip-revisions' && !hasFeature(this.#featureVersion, 'skippedRevisions'))
@@ -313,6 +326,8 @@ export class NodeStore {
   async #queryAfterBarrier(query: StoreQuery, options: StoreOptions): Promise<StoreResponse> {
     try {
       await this.#node.readBarrier(options);
+      const waiting = this.roomFor(query, options.room);
+      if (waiting !== null) await waiting;
       return await this.#query(query, options);
     } catch (thrown) {
       return asError(thrown);
@@ -327,15 +342,25 @@ export class NodeStore {
     const committed = isLarge ? this.#largeCommands.propose(op.value, options) : this.#node.propose(op, options);
     return committed.then(({ answer }) => {
       const revision = command.type === 'put' ? decodePlainPut(answer) : null;
-      return revision === null ? this.#readResponse(store, command, answer).catch(asError) : { type: 'put', revision };
+      return revision === null
+        ? this.#readResponse(store, command, answer, options.room).catch(asError)
+        : { type: 'put', revision };
     }, asError);
   }
 
-  async #readResponse(store: Store, command: StoreCommand, result: Uint8Array | null): Promise<StoreResponse> {
+  async #readResponse(
+    store: Store,
+    command: StoreCommand,
+    result: Uint8Array | null,
+    room?: ResponseRoom,
+  ): Promise<StoreResponse> {
     const { state } = store;
-    return this.#queries.run(readResponse(state.keyspace, command, result), () => {
+    const check = (): void => {
       if (!store.isUsable || store.state !== state) throw resultLost();
-    });
+    };
+    const waiting = room === undefined ? null : roomForResult(room, command, result, this.limits.requestBytes);
+    if (waiting !== null) await waiting.then(check);
+    return this.#queries.run(readResponse(state.keyspace, command, result), check);
   }
 
   /** From feature version 3 on, the store itself skips the reserved keys. */

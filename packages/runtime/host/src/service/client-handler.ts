@@ -1,4 +1,4 @@
-import type { JsonValue } from '@hypersync/base';
+import { toUtf8, type JsonValue } from '@hypersync/base';
 import type { NodeId, Op } from '@hypersync/interface';
 import type {
   ClientHandler,
@@ -7,6 +7,7 @@ import type {
   PacedWatch,
   ResumePosition,
   ProposeRequest,
+  ResponseRoom,
 } from '@hypersync/network';
 import type { AccessGuard } from '@hypersync/network/access';
 import type { KeyWatchBatch, PersonalDataRequest, PersonalDataResult } from '@hypersync/kv-model';
@@ -53,25 +54,28 @@ export function clientHandler(
   const streamWatchdog = new ReadinessWatchdog(() => node.unreadiness, PATIENCE.stream);
   const sessions = new SessionBinder(node);
   return {
-    propose(request, { name }, readmit) {
+    propose(request, { name }, readmit, room) {
       const { kind, key, value, expected } = request;
       const session = request.session && sessions.bind(name, request.session, { kind, key, value, expected });
       const options = session === undefined ? { ...request, readmit } : { ...request, session, readmit };
-      const call = watchdog.call(committedAnswer);
-      node.proposeFor(call, proposalOf(request), options);
-      return call.answer;
+      return withRoomFor(node, key, room, () => {
+        const call = watchdog.call(committedAnswer);
+        node.proposeFor(call, proposalOf(request), options);
+        return call.answer;
+      });
     },
-    read(request, _, readmit) {
-      const call = watchdog.call(identity);
-      // The current mechanism validates the read level.
-      node.readFor(call, request.key, { ...request, readmit } as ReadOptions);
-      return call.answer;
-    },
+    read: (request, _, readmit, room) =>
+      withRoomFor(node, request.key, room, () => {
+        const call = watchdog.call(identity);
+        // The current mechanism validates the read level.
+        node.readFor(call, request.key, { ...request, readmit } as ReadOptions);
+        return call.answer;
+      }),
     watch: (from, _, seesReserved = () => false) => watchEventsOf(node, from, seesReserved, streamWatchdog),
-    execute(request, { session: own, repeats, level, after }, { name: by }, actor, readmit) {
+    execute(request, { session: own, repeats, level, after }, { name: by }, actor, readmit, room) {
       const session = own && sessions.bind(by, own, request);
       // The current mechanism validates the read level.
-      const options = { session, repeats, level, after, actor, readmit, poolsBytes: true } as StoreOptions;
+      const options = { session, repeats, level, after, actor, readmit, room, poolsBytes: true } as StoreOptions;
       return watchdog.guard(executeFor({ by, audit }, node, request, options));
     },
     watchKeys: (request) => whileReady(node.store.watchKeys(request, { sharesChanges: true }), watchdog),
@@ -95,6 +99,17 @@ export function clientHandler(
     admin: (command, body, { name: by }) => administer(node, command, body, { by, audit }),
     isReady: () => node.isReady,
   };
+}
+
+/** Starts a call whose answer may hold the value of a key, once there is memory for that. */
+function withRoomFor<T>(
+  node: Node,
+  key: string | undefined,
+  room: ResponseRoom | undefined,
+  start: () => Promise<T>,
+): Promise<T> {
+  if (room === undefined || key === undefined) return start();
+  return node.store.roomFor({ type: 'range', key: toUtf8(key) }, room)?.then(start) ?? start();
 }
 
 /**
@@ -160,6 +175,7 @@ function whileReady(watch: PacedWatch<KeyWatchBatch>, watchdog: ReadinessWatchdo
     next: () => guardWatch(watch, watch.next(), watchdog),
     ready: () => guardWatch(watch, watch.ready(), watchdog),
     poll: () => watch.poll(),
+    takeSmall: (maxBytes) => watch.takeSmall?.(maxBytes) ?? null,
     return: async () => (await watch.return?.()) ?? { done: true, value: undefined },
   };
 }

@@ -1,6 +1,7 @@
 /** @file Reads of this node's copy of the built-in store, for needs that `NodeStore.execute` does not meet. */
 import type { Position } from '@hypersync/interface';
 import { checkStoreRequest, type KeyEntry, type RangeRequest, type StoreResponse } from '@hypersync/kv-model';
+import type { ResponseRoom } from '@hypersync/network';
 import { pageOf, Refusal, Store, type StoreState } from '@hypersync/state';
 import type { Node } from '../node/node.ts';
 import { noStoreError } from '../node/store-fallback.ts';
@@ -39,8 +40,10 @@ export async function readEntry(
   node: Node,
   { key, revision }: Pick<RangeRequest, 'key' | 'revision'>,
   options: ReadOptions,
+  room?: ResponseRoom,
 ): Promise<EntryReading> {
   const { position } = await node.readBarrier(options);
+  await node.store.roomFor({ type: 'range', key, revision }, room);
   const page = localPage(node, { type: 'range', key, revision });
   return { entry: page.entries[0], revision: revision ?? page.revision, position };
 }

@@ -1,24 +1,39 @@
 import type { Server, Socket } from 'node:net';
+import { ANONYMOUS, COSTS, type ConnectionMemory } from '../memory/connection-memory.ts';
 
 /** Returns `address:port` of the remote end, as grpc-js formats it. */
 export const peerOf = ({ remoteAddress, remotePort }: Socket): string => `${remoteAddress}:${remotePort}`;
 
 const OVER_LIMIT = new Error('too many connections');
 
+/** A listener may have this many unauthenticated connections even if those of the others have taken the memory. */
+const MIN_UNAUTHENTICATED = 8;
+
 /**
- * Limits the number of connections to a server. At the limit it closes the oldest unauthenticated connection, so idle
- * unauthenticated connections cannot lock others out.
+ * Limits the number of connections to a server, and their memory. At a limit it closes the oldest unauthenticated
+ * connection, so idle unauthenticated connections cannot lock others out.
  */
 export class ConnectionLimiter {
-  readonly #all = new Set<Socket>();
+  /** With the client for which each is counted. */
+  readonly #all = new Map<Socket, string>();
   /** Keyed by `peerOf`, because TLS wraps the same socket in another object. */
   readonly #unauthenticated = new Map<string, Socket>();
+  readonly #memory: ConnectionMemory | undefined;
 
   /** @param refused Called for each evicted connection and each failed handshake. */
-  constructor(server: Server, limit: number, refused: (reason: string, from: string | undefined) => void) {
+  constructor(
+    server: Server,
+    limit: number,
+    refused: (reason: string, from: string | undefined) => void,
+    memory?: ConnectionMemory,
+  ) {
+    this.#memory = memory;
     server.on('connection', (socket: Socket) => {
       this.#track(socket);
-      if (this.#all.size <= limit) return;
+      const hasMemory =
+        this.#unauthenticated.size <= MIN_UNAUTHENTICATED ||
+        memory?.take(ANONYMOUS.connections, 0, 'anonymous') !== false;
+      if (this.#all.size <= limit && hasMemory) return;
       const [peer, evicted] = this.#unauthenticated.entries().next().value!;
       this.#untrack(peer, evicted);
       refused(OVER_LIMIT.message, evicted.remoteAddress);
@@ -36,19 +51,27 @@ export class ConnectionLimiter {
     });
   }
 
-  /** Marks a connection as authenticated, which exempts it from eviction. */
-  admit(socket: Socket): void {
-    this.#unauthenticated.delete(peerOf(socket));
+  /** Marks a connection as authenticated, which exempts it from eviction. Returns false if its client has no room. */
+  admit(socket: Socket, client = ''): boolean {
+    const peer = peerOf(socket);
+    const tracked = this.#unauthenticated.get(peer);
+    if (tracked === undefined) return true;
+    if (this.#memory?.take(client, COSTS.connection, 'lasting') === false) return false;
+    this.#memory?.free(ANONYMOUS.connections, COSTS.connection);
+    this.#all.set(tracked, client);
+    this.#unauthenticated.delete(peer);
+    return true;
   }
 
   /** Closes all connections. */
   clear(): void {
-    for (const socket of this.#all) socket.destroy();
+    for (const socket of this.#all.keys()) socket.destroy();
   }
 
   #track(socket: Socket): void {
     const peer = peerOf(socket);
-    this.#all.add(socket);
+    this.#all.set(socket, ANONYMOUS.connections);
+    this.#memory?.add(ANONYMOUS.connections, COSTS.connection);
     // An earlier connection with the same key (to another local address) would lose its entry and never be evicted.
     this.#unauthenticated.get(peer)?.destroy(OVER_LIMIT);
     this.#unauthenticated.set(peer, socket);
@@ -57,6 +80,8 @@ export class ConnectionLimiter {
   }
 
   #untrack(peer: string, socket: Socket): void {
+    const client = this.#all.get(socket);
+    if (client !== undefined) this.#memory?.free(client, COSTS.connection);
     this.#all.delete(socket);
     if (this.#unauthenticated.get(peer) === socket) this.#unauthenticated.delete(peer);
   }

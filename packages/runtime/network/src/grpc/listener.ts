@@ -3,8 +3,8 @@ import type { SecureContextOptions } from 'node:tls';
 import { Server, ServerCredentials, type ServerDuplexStream, type ServiceDefinition, type status } from '@grpc/grpc-js';
 import { LIMITS } from '@hypersync/base';
 import { peerOf } from './connection-limiter.ts';
-import { ServedConnection, watchSessions } from './served-connection.ts';
-import { openSocketServer } from './socket-server.ts';
+import { ServedConnection, watchSessions, type RawStream } from './served-connection.ts';
+import { openSocketServer, type SocketServerOptions } from './socket-server.ts';
 
 export type Call = ServerDuplexStream<Buffer, Buffer>;
 
@@ -19,7 +19,12 @@ export interface Method {
    * does not protect its connection from eviction. Destroying `socket`, the call's connection, ends the call
    * immediately.
    */
-  readonly accept: (call: Call, socket: Socket) => boolean | 'anonymous';
+  readonly accept: (call: Call, socket: Socket, transport: CallTransport) => boolean | 'anonymous';
+}
+
+export interface CallTransport extends RawStream {
+  /** Counts the connection as that of a client. Returns false if the client has no memory for it. */
+  readonly admit: (client: string) => boolean;
 }
 
 /** Ends a call with an error status. */
@@ -54,7 +59,7 @@ function streamMethod(path: string): ServiceDefinition[string] {
 }
 
 /** A listener's main method and settings. */
-interface ListenOptions extends Method {
+interface ListenOptions extends Method, Pick<SocketServerOptions, 'memory' | 'clientOf'> {
   readonly address: string;
   /** Null for plaintext, which is allowed on loopback only. */
   readonly tls: SecureContextOptions | null;
@@ -97,13 +102,14 @@ export async function listen(options: ListenOptions): Promise<GrpcListener> {
   for (const { path, accept } of [options, ...(options.otherMethods ?? [])]) {
     const serve = (call: Call): void => {
       const connection = connections.get(call.getPeer());
-      if (connection === undefined) return;
-      const accepted = accept(call, connection.socket);
+      if (connection?.opening == null) return;
+      const admit = (client: string): boolean => server.admit(connection.socket, client);
+      const accepted = accept(call, connection.socket, { ...connection.opening, admit });
       if (accepted === false) return;
       connection.track(call);
       if (accepted === 'anonymous') return connection.markAnonymous(path);
       if (connection.isAuthenticated) return;
-      connection.markAuthenticated(options.keepsIdle === true);
+      connection.markAuthenticated(options.keepsIdle === true, options.memory?.window);
       server.admit(connection.socket);
     };
     grpc.addService({ stream: streamMethod(path) }, { stream: serve });

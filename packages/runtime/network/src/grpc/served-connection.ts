@@ -26,12 +26,20 @@ export function watchSessions(onSession: (session: Http2Session) => void): () =>
   return () => void unsubscribe(STREAM_CREATED, onStream);
 }
 
+/** The HTTP/2 stream below a call. */
+export interface RawStream {
+  readonly stream: ServerHttp2Stream;
+  readonly headers: IncomingHttpHeaders;
+}
+
 /**
  * A connection to a gRPC listener. It is closed once it has had no accepted call for the timeout, because a rejected
  * client could otherwise leave it half-open and hold a connection slot forever.
  */
 export class ServedConnection {
   readonly socket: Socket;
+  /** The stream that grpc-js is turning into a call, which it does within the stream's event. */
+  opening: RawStream | null = null;
   readonly #timeoutMs: number;
   /** The methods that have accepted a call without authentication. */
   readonly #anonymousPaths = new Set<string>();
@@ -56,7 +64,11 @@ export class ServedConnection {
     const { localAddress, localPort } = session.socket;
     if (localAddress !== this.socket.localAddress || localPort !== this.socket.localPort) return;
     this.#session = session;
+    session.prependListener('stream', (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
+      this.opening = { stream, headers };
+    });
     session.on('stream', (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
+      this.opening = null;
       this.#limitInput(stream, headers[':path'] ?? '');
     });
   }
@@ -70,11 +82,11 @@ export class ServedConnection {
    * Marks the client as authenticated, and enlarges the flow-control window. grpc-js has that option only for clients,
    * and the default of 64 KiB per round trip limits throughput on high-latency links.
    */
-  markAuthenticated(mayIdle: boolean): void {
+  markAuthenticated(mayIdle: boolean, streamWindow = WINDOW): void {
     this.#isAuthenticated = true;
     this.#mayIdle = mayIdle;
     if (this.#session === null || this.#session.destroyed) return;
-    this.#session.settings({ initialWindowSize: WINDOW });
+    this.#session.settings({ initialWindowSize: streamWindow });
     this.#session.setLocalWindowSize(WINDOW);
   }
 

@@ -1,6 +1,7 @@
 import { createServer, type AddressInfo, type Server as NetServer, type Socket } from 'node:net';
 import { createServer as createTlsServer, type SecureContextOptions, TLSSocket } from 'node:tls';
 import { codes, HyperSyncError } from '@hypersync/base';
+import type { ClientMemory } from '../memory/client-memory.ts';
 import { formatAddress, listenAddress } from '../primitives/address.ts';
 import { ConnectionLimiter } from './connection-limiter.ts';
 
@@ -17,6 +18,10 @@ export interface SocketServerOptions {
   readonly certificateNeeded: boolean;
   /** Maximum number of open connections. */
   readonly connections: number;
+  /** Counts the connections, if they are those of clients. */
+  readonly memory?: ClientMemory;
+  /** Returns the name of the client that a connection identifies without any call, or null. */
+  readonly clientOf?: (socket: Socket) => string | null;
   /** Timeout of the TLS handshake, in ms. */
   readonly handshakeMs: number;
   /** Called when a connection ends before it could make a call. */
@@ -30,8 +35,8 @@ export interface SocketServer {
   readonly address: string;
   /** Replaces the certificates for new connections. Open connections are kept. */
   reload(tls: SecureContextOptions): void;
-  /** Marks a connection as authenticated, which exempts it from eviction. */
-  admit(socket: Socket): void;
+  /** See `ConnectionLimiter.admit`. */
+  admit(socket: Socket, client?: string): boolean;
   /** Stops accepting connections, waits at most `graceMs` for the open ones to end, and then closes them. */
   close(graceMs: number): Promise<void>;
 }
@@ -44,7 +49,8 @@ export async function openSocketServer(options: SocketServerOptions): Promise<So
   const { tls, connections } = options;
   const wanted = listenAddress(options.address, tls !== null);
   const open = (socket: Socket): void => {
-    if (socket instanceof TLSSocket && socket.authorized) limiter.admit(socket);
+    const client = socket instanceof TLSSocket && socket.authorized ? options.clientOf?.(socket) : null;
+    if (client !== null) limiter.admit(socket, client);
     socket.setNoDelay(true);
     options.open(socket);
   };
@@ -55,13 +61,13 @@ export async function openSocketServer(options: SocketServerOptions): Promise<So
     handshakeTimeout: options.handshakeMs,
   };
   const server = tls === null ? createServer(open) : createTlsServer({ ...tls, ...handshake }, open);
-  const limiter = new ConnectionLimiter(server, connections, options.refused);
+  const limiter = new ConnectionLimiter(server, connections, options.refused, options.memory?.connections);
   // After a restart, all clients connect at once.
   await bind(server, wanted, Math.max(connections, MIN_BACKLOG));
   return {
     address: formatAddress({ host: wanted.host, port: (server.address() as AddressInfo).port }),
     reload: (next) => 'setSecureContext' in server && server.setSecureContext(next),
-    admit: (socket) => limiter.admit(socket),
+    admit: (socket, client) => limiter.admit(socket, client),
     async close(graceMs) {
       const closed = new Promise<void>((resolve) => server.close(() => resolve()));
       const timer = setTimeout(() => limiter.clear(), Math.max(graceMs, 0));

@@ -61,6 +61,15 @@ export class ClientAuthenticator {
     return identity;
   }
 
+  /** Returns the name of the client that a connection identifies without a token, or null. */
+  nameOf(socket: Socket): string | null {
+    try {
+      return this.identify('', socket).name;
+    } catch {
+      return null;
+    }
+  }
+
   /** Whether a connected client would still authenticate with the same name and role. */
   isStillValid({ name, role }: ClientIdentity, authorization: string, socket: Socket): boolean {
     try {

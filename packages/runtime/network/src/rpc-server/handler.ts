@@ -31,8 +31,13 @@ import type { AccessGuard, ClientIdentity } from '@hypersync/access';
  */
 export interface ClientHandler {
   /** @param readmit Throws if the client may no longer make the request. Call it before a retry in a later epoch. */
-  propose(request: ProposeRequest, client: ClientIdentity, readmit?: () => void): Promise<CommittedAnswer>;
-  read(request: ReadRequest, client: ClientIdentity, readmit?: () => void): Promise<ValuesAnswer>;
+  propose(
+    request: ProposeRequest,
+    client: ClientIdentity,
+    readmit?: () => void,
+    room?: ResponseRoom,
+  ): Promise<CommittedAnswer>;
+  read(request: ReadRequest, client: ClientIdentity, readmit?: () => void, room?: ResponseRoom): Promise<ValuesAnswer>;
   /**
    * Streams events from decision `from`, as far as it is retained, or from now if null. The iterator's `return` must
    * settle a pending `next`.
@@ -51,6 +56,7 @@ export interface ClientHandler {
     client: ClientIdentity,
     actor?: LeaseActor,
     readmit?: () => void,
+    room?: ResponseRoom,
   ): Promise<StoreResponse>;
   /** Streams the changes to a range of keys. It ends like `watch`, and may be absent like `execute`. */
   watchKeys?(
@@ -87,4 +93,15 @@ export interface PacedWatch<Event> extends AsyncIterableIterator<Event> {
   ready(): Promise<boolean>;
   /** Returns the next event, or null if there is none yet. */
   poll(): Promise<Event | null>;
+  /** Returns the next event at once if it is known to take at most `maxBytes`, and otherwise null. */
+  takeSmall?(maxBytes: number): Event | null;
+}
+
+/** How a listener bounds the memory of a response. */
+export interface ResponseRoom {
+  /**
+   * Call it before the response is read into memory. Returns null if there is room, or else what to wait for.
+   * @param measure Returns a closer bound than `maxBytes`. It is not called while memory is plentiful.
+   */
+  reserve(maxBytes: number, measure?: () => number): Promise<void> | null;
 }

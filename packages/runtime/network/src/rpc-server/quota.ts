@@ -12,10 +12,9 @@ export interface QuotaLimits {
   readonly answerBytes: number;
 }
 
-/** In-flight quota of one client across all its connections. A parent quota covers all clients together. */
+/** In-flight quota of one client across all its connections. */
 export class Quota {
   readonly #limits: QuotaLimits;
-  readonly #parent: Quota | null;
   #requests = 0;
   #requestBytes = 0;
   /** Unread bytes of each reader when last sampled. */
@@ -23,16 +22,14 @@ export class Quota {
   /** Sum of the samples, which is an upper bound on the current total. */
   #unread = 0;
 
-  constructor(limits: QuotaLimits, parent: Quota | null = null) {
+  constructor(limits: QuotaLimits) {
     this.#limits = limits;
-    this.#parent = parent;
   }
 
   /** Reserves quota for a request. Returns false, and reserves nothing, if that would exceed a limit. */
   open(bytes: number): boolean {
     const { requests, requestBytes } = this.#limits;
     if (this.#requests >= requests || this.#requestBytes + bytes > requestBytes) return false;
-    if (this.#parent?.open(bytes) === false) return false;
     this.#requests++;
     this.#requestBytes += bytes;
     return true;
@@ -42,7 +39,6 @@ export class Quota {
   close(bytes: number): void {
     this.#requests--;
     this.#requestBytes -= bytes;
-    this.#parent?.close(bytes);
   }
 
   /**
@@ -55,13 +51,11 @@ export class Quota {
       for (const each of this.#readers.keys()) this.#sample(each);
       if (this.#unread > this.#limits.answerBytes) this.#slowest()?.disconnect();
     }
-    this.#parent?.onReply(reader);
   }
 
   remove(reader: Reader): void {
     this.#unread -= this.#readers.get(reader) ?? 0;
     this.#readers.delete(reader);
-    this.#parent?.remove(reader);
   }
 
   #sample(reader: Reader): void {

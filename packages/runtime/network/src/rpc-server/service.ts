@@ -6,11 +6,13 @@ import { ClientAuthenticator, type ClientToken } from './auth.ts';
 import { Accounts } from './accounts.ts';
 import type { ClientHandler } from './handler.ts';
 import { HealthService } from './health.ts';
-import { sendReceipts } from './receipts.ts';
 import { REFLECTION_METHODS, serveReflection } from './reflection.ts';
 import { ClientSession, type ClientLimits, type SessionDeps } from './session.ts';
 import { tlsOptions, type Credentials } from '../tls/credentials.ts';
-import { failCall, listen, type Call, type Method } from '../grpc/listener.ts';
+import { failCall, listen, type Call, type CallTransport, type Method } from '../grpc/listener.ts';
+import { FRAME_PAYLOAD } from '../grpc/frame-writer.ts';
+import { clientMemory, noMemoryFor, type ClientMemory } from '../memory/client-memory.ts';
+import { COSTS } from '../memory/connection-memory.ts';
 import type { Roster } from '../tls/member-identity.ts';
 import { Refusals, type Refusal } from '../primitives/refusals.ts';
 import { systemTime, type TransportTime } from '../primitives/time.ts';
@@ -33,6 +35,8 @@ export interface ClientServiceOptions {
   readonly handler: ClientHandler;
   /** Overrides for the defaults in `LIMITS`. */
   readonly limits?: Partial<ClientLimits>;
+  /** The memory for clients. By default, all listeners of the process share one. */
+  readonly memory?: ClientMemory;
   readonly time?: TransportTime;
 }
 
@@ -58,21 +62,36 @@ export interface ClientService {
 interface Caller {
   readonly client: ClientIdentity;
   readonly socket: Socket;
+  readonly transport: CallTransport;
   /** Whether the client's credentials still give it the same name and role. */
   readonly isStillValid: () => boolean;
 }
 
-/** Serves the calls of clients that authenticate, and fails the others with UNAUTHENTICATED. */
+/** Serves the calls of clients that authenticate and have memory for them, and fails the others. */
 function authenticated(
   access: ClientAuthenticator,
   refusals: Refusals,
+  { connections }: ClientMemory,
   serve: (call: Call, caller: Caller) => void,
 ): Method['accept'] {
-  return (call, socket) => {
+  return (call, socket, transport) => {
     try {
       const authorization = String(call.metadata.get('authorization')[0] ?? '');
       const client = access.identify(authorization, socket);
-      serve(call, { client, socket, isStillValid: () => access.isStillValid(client, authorization, socket) });
+      if (!transport.admit(client.name) || !connections.take(client.name, COSTS.call, 'passing')) {
+        const { code, message } = noMemoryFor('another connection');
+        refusals.add(code, `client "${client.name}" has more connections than the memory allows`, socket.remoteAddress);
+        // Without a code, clients take it for a node that is unreachable, and try again.
+        failCall(call, status.UNAVAILABLE, message);
+        return false;
+      }
+      call.once('close', () => connections.free(client.name, COSTS.call));
+      serve(call, {
+        client,
+        socket,
+        transport,
+        isStillValid: () => access.isStillValid(client, authorization, socket),
+      });
       return true;
     } catch (error) {
       const { code, message } = errorFrom(error);
@@ -101,7 +120,7 @@ export function guardOf(
  * @throws HS-2203 for plaintext without `insecure` or on a non-loopback address.
  */
 export async function openClientService(options: ClientServiceOptions): Promise<ClientService> {
-  const { credentials, tokens, handler, policy = DEFAULT_POLICY, time = systemTime } = options;
+  const { credentials, tokens, handler, policy = DEFAULT_POLICY, time = systemTime, memory = clientMemory() } = options;
   if (credentials === undefined && options.insecure !== true) {
     throw new HyperSyncError(
       codes.plaintextRejected,
@@ -120,23 +139,25 @@ export async function openClientService(options: ClientServiceOptions): Promise<
     tls: credentials === undefined ? null : tlsOptions(credentials),
     certificateNeeded: false,
     path: CLIENT_METHOD,
-    frameBytes: MAX_REQUEST_BYTES,
+    // This is for the other methods, because a session reads its own frames.
+    frameBytes: FRAME_PAYLOAD,
+    memory,
+    clientOf: (socket) => access.nameOf(socket),
     connections: LIMITS.connections,
     keepalive: true,
     refused: (reason, from) => refusals.add(codes.handshakeFailed, reason, from),
-    accept: authenticated(access, refusals, (call, { client, socket, isStillValid }) => {
-      const hangUp = (): void => void socket.destroy();
+    accept: authenticated(access, refusals, memory, (call, { client, socket, transport, isStillValid }) => {
       const refused: SessionDeps['refused'] = (code, what) => refusals.add(code, what, socket.remoteAddress);
       const guard = guardOf(policy, client, socket, refusals);
-      const session = new ClientSession(call, { handler, client, guard, ...accounts.of(client.name), hangUp, refused });
-      sessions.set(session, () => isStillValid() || hangUp());
+      const deps = { handler, client, guard, ...accounts.of(client.name), memory, socket, transport, refused };
+      const session = new ClientSession(call, deps);
+      sessions.set(session, () => isStillValid() || socket.destroy());
       call.once('close', () => sessions.delete(session));
       call.sendMetadata(Metadata.fromHttp2Headers({ [FRAME_BYTES_HEADER]: String(MAX_REQUEST_BYTES) }));
-      sendReceipts(call, socket);
     }),
     otherMethods: [
       ...health.methods,
-      ...REFLECTION_METHODS.map((path) => ({ path, accept: authenticated(access, refusals, serveReflection) })),
+      ...REFLECTION_METHODS.map((path) => ({ path, accept: authenticated(access, refusals, memory, serveReflection) })),
     ],
   });
   return {

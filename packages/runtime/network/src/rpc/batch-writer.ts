@@ -11,8 +11,15 @@ export class BatchWriter {
   /** Queued bytes. */
   size = 0;
 
-  constructor(stream: FrameStream) {
-    this.#writer = new FrameWriter(stream, () => this.#takeFrame());
+  /** @param onWritten Called with the size of each frame once the stream has taken it. */
+  constructor(stream: FrameStream, onWritten?: (bytes: number) => void) {
+    let writing = 0;
+    this.#writer = new FrameWriter(stream, () => {
+      if (writing > 0) onWritten?.(writing);
+      const frame = this.#takeFrame();
+      writing = frame?.length ?? 0;
+      return frame;
+    });
   }
 
   /** Queues a copy of a message. A message larger than a frame is sent on its own. */

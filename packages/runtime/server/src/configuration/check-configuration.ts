@@ -1,3 +1,4 @@
+import { memoryLimit } from '@hypersync/base/memory-budget';
 import type { Host } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/settings';
 import { checkHandshake, checkStart } from './check-start.ts';
@@ -20,6 +21,8 @@ export async function checkConfiguration(
   written: NodeConfiguration,
   { host, root, warn }: CheckOptions,
 ): Promise<NodeConfiguration> {
+  // This throws for an invalid variable.
+  memoryLimit();
   const configuration = await withoutUnusedPolicy(written, dataDirOf(root, written), warn);
   checkStart(configuration);
   await checkHandshake(configuration);

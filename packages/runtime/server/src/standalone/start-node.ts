@@ -1,6 +1,7 @@
 import type { Api, Selection } from '@hypersync/api';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { backgroundErrorHandler } from '@hypersync/base/background-errors';
+import { memoryBudget } from '@hypersync/base/memory-budget';
 import {
   createNode,
   featureVersionOf,
@@ -27,6 +28,7 @@ import { initialSelection } from '../configuration/selection.ts';
 import type { ServedSecurity } from '../security/served-security.ts';
 import { openServer, type ServerConfiguration } from '../server.ts';
 import { AccessReloader } from './access-reloader.ts';
+import { logMemoryLimit } from './memory-log.ts';
 import { OptionalServices } from './optional-services.ts';
 import { listenersOf, nodeOptions, openTraces, type Variables } from './options.ts';
 import { openSecurity } from './own-settings.ts';
@@ -83,6 +85,7 @@ export async function startStandaloneNode(
   deps: StandaloneDeps,
 ): Promise<StandaloneNode | null> {
   const { host, catalog, root, env, signal, onReload } = deps;
+  logMemoryLimit(memoryBudget().limit, log);
   const dataDir = dataDirOf(root, configuration);
   const options = nodeOptions(host, configuration, dataDir, env);
 
@@ -148,11 +151,8 @@ export async function startStandaloneNode(
   opened.defer(logQuarantines(host, node, log));
 
   const kept = opened.move();
-  return {
-    node,
-    addresses: { api: api?.address ?? null, clients: clients?.address ?? null, etcd: etcd?.address ?? null },
-    [Symbol.asyncDispose]: () => kept.disposeAsync(),
-  };
+  const addresses = { api: api?.address ?? null, clients: clients?.address ?? null, etcd: etcd?.address ?? null };
+  return { node, addresses, [Symbol.asyncDispose]: () => kept.disposeAsync() };
 }
 
 interface AccessControlDeps extends Pick<StandaloneDeps, 'onReload'> {

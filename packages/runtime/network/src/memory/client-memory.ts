@@ -1,0 +1,74 @@
+import { codes, HyperSyncError } from '@hypersync/base';
+import { memoryBudget, type MemoryBudget } from '@hypersync/base/memory-budget';
+import { WINDOW } from '../grpc/dialer.ts';
+import { FRAME_PAYLOAD } from '../grpc/frame-writer.ts';
+import { ConnectionMemory } from './connection-memory.ts';
+import { MemoryPool } from './pool.ts';
+
+/** The part of a share that is set aside for small messages. */
+const SMALL_PART = 1 / 6;
+/** HTTP/2's default window, and also what a paused stream of Node.js reads ahead. */
+const STREAM_BUFFER_BYTES = 64 * 1024;
+/** The window is chosen so that the share of the connections holds this many. */
+const WINDOWS = 256;
+
+/** A share in two pools, so that a small message never waits behind a large one. */
+export class Lanes {
+  readonly small: MemoryPool;
+  readonly large: MemoryPool;
+
+  constructor(limit: number, poolOf: (limit: number) => MemoryPool) {
+    this.small = poolOf(Math.floor(limit * SMALL_PART));
+    this.large = poolOf(limit - this.small.limit);
+  }
+
+  for(messageBytes: number): MemoryPool {
+    return messageBytes <= FRAME_PAYLOAD ? this.small : this.large;
+  }
+}
+
+/** A request that does not fit runs alone. */
+function requestPool(limit: number): MemoryPool {
+  return new MemoryPool({ limit, clientLimit: 0.8 * limit, slack: 0 });
+}
+
+/** A client that does not read holds half, which still lets a response of any size go to another. */
+export function responsePool(limit: number): MemoryPool {
+  return new MemoryPool({ limit, clientLimit: limit / 2, slack: limit / 2 });
+}
+
+/** The memory that clients may use, on all listeners together. */
+export class ClientMemory {
+  readonly budget: MemoryBudget;
+  readonly requests: Lanes;
+  readonly responses: Lanes;
+  readonly connections: ConnectionMemory;
+  /** The HTTP/2 window of an authenticated client's streams. Node.js cannot set it for each stream. */
+  readonly window: number;
+  /** What a client can send on a stream that is not being read. */
+  readonly backlogBytes: number;
+
+  constructor(budget: MemoryBudget) {
+    this.budget = budget;
+    this.requests = new Lanes(budget.requests, requestPool);
+    this.responses = new Lanes(budget.responses, responsePool);
+    this.connections = new ConnectionMemory(budget.connections);
+    this.window = Math.min(WINDOW, Math.max(STREAM_BUFFER_BYTES, Math.floor(budget.connections / WINDOWS)));
+    this.backlogBytes = this.window + STREAM_BUFFER_BYTES;
+  }
+}
+
+let shared: ClientMemory | null = null;
+
+/** Returns the memory that all listeners of this process share. */
+export function clientMemory(): ClientMemory {
+  shared ??= new ClientMemory(memoryBudget());
+  return shared;
+}
+
+/** Returns the refusal for something that has had no effect, and that the client may try again. */
+export function noMemoryFor(what: string): HyperSyncError {
+  return new HyperSyncError(codes.inFlightLimitReached, `The node has no memory for ${what} of this client now.`, {
+    hint: 'Retry after a pause, keep fewer connections, calls and watches open, or give the node more memory.',
+  });
+}

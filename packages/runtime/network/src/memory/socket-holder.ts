@@ -1,0 +1,31 @@
+import type { Holder } from './pool.ts';
+
+/** Fewer bytes than this may be only pings. */
+const PROGRESS_BYTES = 16 * 1024;
+
+/** Tells by the output of a connection whether its client reads. */
+export class SocketHolder implements Holder {
+  readonly closeStalled: () => void;
+  readonly #socket: { readonly bytesWritten: number };
+  #counted = Number.NEGATIVE_INFINITY;
+  #since = 0;
+
+  constructor(socket: { readonly bytesWritten: number }, closeStalled: () => void) {
+    this.#socket = socket;
+    this.closeStalled = closeStalled;
+  }
+
+  /** Measured from the first time that it is asked for, so that it costs nothing while memory is plentiful. */
+  get stalledMs(): number {
+    const { bytesWritten } = this.#socket;
+    if (bytesWritten - this.#counted >= PROGRESS_BYTES) {
+      this.#counted = bytesWritten;
+      this.#since = performance.now();
+    }
+    return performance.now() - this.#since;
+  }
+
+  noteProgress(): void {
+    this.#counted = Number.NEGATIVE_INFINITY;
+  }
+}

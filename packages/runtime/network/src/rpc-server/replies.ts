@@ -1,0 +1,46 @@
+/** @file Encodes the replies of a session. */
+import { codes, HyperSyncError, type JsonValue } from '@hypersync/base';
+import type { StoreResponse } from '@hypersync/kv-model';
+import { encodeAnswer, rejectedOutcome } from '../rpc/codec.ts';
+import { encodePage } from '../rpc/fast-list-codec.ts';
+import { encodeExecuted } from '../rpc/fast-store-codec.ts';
+import { executedOutcome } from '../rpc/store-responses.ts';
+
+const LARGE_VALUE_HINT = 'Upgrade the client, or read a value of this size through the REST API or the etcd API.';
+
+export const limitReached = (what: string): HyperSyncError =>
+  new HyperSyncError(codes.inFlightLimitReached, `Limit reached: ${what}.`);
+export const tooLarge = ({ length }: Uint8Array, maxBytes: number): HyperSyncError =>
+  new HyperSyncError(codes.limitExceeded, `The reply is ${length} bytes long; the limit is ${maxBytes}.`, {
+    hint: LARGE_VALUE_HINT,
+  });
+export const rejection = (id: number, thrown: unknown): Uint8Array => encodeAnswer(id, rejectedOutcome(thrown));
+export const executed = (id: number, response: StoreResponse): Uint8Array =>
+  encodeExecuted(id, response) ??
+  (response.type === 'range' ? encodePage(id, response) : encodeAnswer(id, executedOutcome(response)));
+
+/** Encodes the response to a command. It has taken effect, so an oversized response must not look like a refusal. */
+export function applied(id: number, response: StoreResponse, maxBytes: number): Uint8Array {
+  const answer = executed(id, response);
+  if (answer.length <= maxBytes) return answer;
+  const message = `The request was carried out at revision ${response.revision}, but its result cannot be sent. ${tooLarge(answer, maxBytes).message}`;
+  throw new HyperSyncError(codes.writeOutcomeUnknown, message, {
+    hint: LARGE_VALUE_HINT,
+    details: { retryable: false },
+  });
+}
+
+export const json = (id: number, value: JsonValue | object): Uint8Array =>
+  encodeAnswer(id, { case: 'json', value: JSON.stringify(value) });
+
+export function orRejection<T>(
+  encode: (id: number, result: T) => Uint8Array | null,
+  id: number,
+  result: T,
+): Uint8Array | null {
+  try {
+    return encode(id, result);
+  } catch (thrown) {
+    return rejection(id, thrown);
+  }
+}
