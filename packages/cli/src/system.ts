@@ -56,6 +56,7 @@ export async function runOnThisMachine(line: CommandLine, hasHungUp = (): boolea
       memoryBytes: Math.min(os.totalmem(), process.constrainedMemory() || Infinity),
     },
     catalog: offer,
+    paceCollection: async () => (await import('./service/main-thread-pacer.ts')).paceMainThread(),
     interrupted: interrupted.signal,
     onHangUp: (listener) => {
       process.on('SIGHUP', listener);

@@ -19,6 +19,7 @@ import { locateNode } from './data-directory/locate.ts';
 export async function serve(context: Context, flags: ConfigurationFlags): Promise<number> {
   // The node has no name until its configuration can be read.
   return runService(context, serviceLog(await openEventLog(context, '', 'info')), async (service) => {
+    await context.environment.paceCollection?.();
     service.starting('verifying the installation');
     const host = await service.waitFor(() => openInstallation(context));
     try {

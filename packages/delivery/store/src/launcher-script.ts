@@ -16,20 +16,32 @@ export const OWN_NODE = 'nodejs';
 /** SIGHUP asks a node to reload, so it must not end one that is still starting. */
 const IGNORE_HANGUP = `[ "$1" != serve ] || trap '' HUP\n`;
 
-/** The files that hold a container's memory limit, under cgroup v2 and v1. */
-export const MEMORY_LIMIT_FILES = '/sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes';
-
 /** Below this limit, the larger heap would leave a busy node too little room for large responses. */
 const MIN_BALANCED_BYTES = 768 * 2 ** 20;
 
-/** Sets `optimize`, the default of HYPERSYNC_OPTIMIZE. Only a node gains from a larger heap. */
-const CHOOSE_DEFAULT = `optimize=memory
-if [ "$1" = serve ]; then
-  optimize=balanced
-  for file in ${MEMORY_LIMIT_FILES}; do
-    { read -r limit <"$file" && [ "$limit" -lt ${MIN_BALANCED_BYTES} ]; } 2>/dev/null && optimize=memory
-  done
-fi`;
+/**
+ * Sets `optimize`, the default of HYPERSYNC_OPTIMIZE. Only a node gains from a larger heap. It finds the same limit as
+ * `memoryLimit`, which can only run once the heap has been set up.
+ */
+const CHOOSE_DEFAULT = `is_memory_short() {
+  amount=\${HYPERSYNC_MEMORY_LIMIT%%[!0-9]*}
+  case $HYPERSYNC_MEMORY_LIMIT in *GiB) bits=30 ;; *MiB) bits=20 ;; *KiB) bits=10 ;; *) bits=0 ;; esac
+  [ -n "$amount" ] && [ "$amount" -le $((${MIN_BALANCED_BYTES - 1} >> bits)) ] && return
+  read -r _ amount _ </proc/meminfo && [ "$amount" -lt ${MIN_BALANCED_BYTES / 1024} ] && return
+  while IFS=: read -r _ controller group; do
+    [ "\${controller:-memory}" = memory ] || continue
+    group=/$controller$group
+    while [ -n "$group" ]; do
+      for file in max high limit_in_bytes; do
+        read -r amount </sys/fs/cgroup"$group/memory.$file" && [ "$amount" -lt ${MIN_BALANCED_BYTES} ] && return
+      done
+      group=\${group%/*}
+    done
+  done </proc/self/cgroup
+  return 1
+}
+optimize=memory
+[ "$1" != serve ] || is_memory_short 2>/dev/null || optimize=balanced`;
 
 /**
  * The initial old space is a compromise. At 80 MiB, a busy leader can take over 100 MB more than with the small heap.
@@ -46,9 +58,9 @@ export function runtimeScript(node: LauncherNode, entry: string): string {
 }
 ${CHOOSE_DEFAULT}
 case \${HYPERSYNC_OPTIMIZE:-$optimize} in
-memory) mapped=131072 heap='--max-semi-space-size=2' ;;
-balanced) mapped=1048576 heap='${BALANCED_HEAP}' ;;
-throughput) mapped=8388608 heap='--max-semi-space-size=8 --initial-old-space-size=128 --no-memory-reducer' ;;
+memory) buffers=2 mapped=131072 heap='--max-semi-space-size=2' ;;
+balanced) buffers=4 mapped=1048576 heap='${BALANCED_HEAP}' ;;
+throughput) buffers=4 mapped=8388608 heap='--max-semi-space-size=8 --initial-old-space-size=128 --no-memory-reducer' ;;
 *)
   printf 'hypersync: HYPERSYNC_OPTIMIZE is invalid.\\nnext: set it to balanced, memory or throughput, or unset it.\\n' >&2
   exit 78
@@ -58,6 +70,8 @@ esac
 export MALLOC_ARENA_MAX="\${MALLOC_ARENA_MAX:-1}" MALLOC_MMAP_THRESHOLD_="\${MALLOC_MMAP_THRESHOLD_:-$mapped}"
 # Collecting a young generation this small takes less time than waking helper threads.
 young='--no-parallel-scavenge --no-concurrent-array-buffer-sweeping'
+# V8 derives from this after how many new buffers it collects. By default, only a full collection would free them.
+young="$young --scavenger-max-new-space-capacity-mb=$buffers"
 exec "$node" $heap $young --heap-growing-percent=50 --v8-pool-size=2 "$program" "$@"
 `;
 }

@@ -11,11 +11,10 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { systemClock } from '@hypersync/base';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { nodeFileSystem, openStore } from '../src/index.ts';
-import { MEMORY_LIMIT_FILES } from '../src/launcher-script.ts';
 
 let box = '';
 let root = '';
@@ -88,22 +87,35 @@ const HEAP_FLAGS = {
   throughput: '--initial-old-space-size=128 ',
 };
 
+const CGROUPS = 'sys/fs/cgroup';
+
 it.each([
-  { command: 'serve', limit: null, choice: '', heap: 'balanced' },
-  { command: 'serve', limit: 'max', choice: '', heap: 'balanced' },
-  { command: 'serve', limit: 2 ** 30, choice: '', heap: 'balanced' },
-  { command: 'serve', limit: 2 ** 29, choice: '', heap: 'memory' },
-  { command: 'serve', limit: 2 ** 29, choice: 'throughput', heap: 'throughput' },
-  { command: 'serve', limit: 'max', choice: 'memory', heap: 'memory' },
-  { command: 'status', limit: 'max', choice: '', heap: 'memory' },
-] as const)('gives $command the $heap heap with the memory limit $limit and the choice $choice', async (row) => {
+  { what: 'no limit', heap: 'balanced', files: { [`${CGROUPS}/a/b/memory.max`]: 'max' } },
+  { what: 'a high limit', heap: 'balanced', files: { [`${CGROUPS}/memory.max`]: 2 ** 30 } },
+  { what: "a container's low limit", heap: 'memory', files: { [`${CGROUPS}/memory.max`]: 2 ** 29 } },
+  { what: "a service's low limit", heap: 'memory', files: { [`${CGROUPS}/a/b/memory.max`]: 2 ** 29 } },
+  { what: "a slice's low limit", heap: 'memory', files: { [`${CGROUPS}/a/memory.high`]: 2 ** 29 } },
+  {
+    what: 'a low limit of cgroup v1',
+    heap: 'memory',
+    files: { [`${CGROUPS}/memory/c/memory.limit_in_bytes`]: 2 ** 29 },
+  },
+  { what: 'a small machine', heap: 'memory', files: { 'proc/meminfo': 'MemTotal:   500000 kB' } },
+  { what: 'a low variable', heap: 'memory', env: { HYPERSYNC_MEMORY_LIMIT: '512 MiB' } },
+  { what: 'a high variable', heap: 'balanced', env: { HYPERSYNC_MEMORY_LIMIT: '1GiB' } },
+  { what: 'a choice', heap: 'throughput', env: { HYPERSYNC_MEMORY_LIMIT: '512MiB', HYPERSYNC_OPTIMIZE: 'throughput' } },
+  { what: 'a choice', heap: 'memory', env: { HYPERSYNC_OPTIMIZE: 'memory' } },
+  { what: 'another command than serve', heap: 'memory', command: 'status' },
+])('selects the $heap heap for $what', async (row) => {
   await keep('/bin/echo');
   install();
-  const limitFile = join(root, 'memory.max');
-  if (row.limit !== null) writeFileSync(limitFile, `${row.limit}\n`);
-  writeFileSync(launcher(), readFileSync(launcher(), 'utf8').replace(MEMORY_LIMIT_FILES, `"${limitFile}"`));
-  const env = { HYPERSYNC_OPTIMIZE: row.choice };
-  const { stdout, stderr } = spawnSync(launcher(), [row.command], { env, encoding: 'utf8' });
+  const files = { 'proc/self/cgroup': '4:memory:/c\n0::/a/b', 'proc/meminfo': 'MemTotal: 8000000 kB', ...row.files };
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(root, path)), { recursive: true });
+    writeFileSync(join(root, path), `${text}\n`);
+  }
+  writeFileSync(launcher(), readFileSync(launcher(), 'utf8').replaceAll(/<(?=\/(proc|sys)\/)/g, '<"$root"'));
+  const { stdout, stderr } = spawnSync(launcher(), [row.command ?? 'serve'], { env: row.env ?? {}, encoding: 'utf8' });
   expect(stdout).toContain(HEAP_FLAGS[row.heap]);
   expect(stderr).toBe('');
 });

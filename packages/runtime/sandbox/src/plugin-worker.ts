@@ -1,5 +1,6 @@
 import { Worker } from 'node:worker_threads';
 import { codes, HyperSyncError } from '@hypersync/base';
+import { memoryBudget } from '@hypersync/base/memory-budget';
 import { AbiReader } from '@hypersync/interface';
 import { OPERATIONS, REPLY, type Operation } from './abi.ts';
 import { BYTES_PER_MS, DEFAULT_LIMITS, type PluginLimits } from './limits.ts';
@@ -60,6 +61,7 @@ export class PluginWorker {
       externalBytes: limits.buffersMb * 1024 * 1024,
       callChannel: this.#channel.memory,
       pacesCollection: limits.memoryMb > DEFAULT_LIMITS.memoryMb,
+      memoryLimit: memoryBudget().limit,
     };
     this.#worker = new Worker(entryOf(parts.worker), {
       execArgv: ['--experimental-vm-modules', '--disable-warning=ExperimentalWarning'],

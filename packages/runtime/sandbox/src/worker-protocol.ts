@@ -15,6 +15,8 @@ export interface WorkerSetup {
   readonly callChannel: SharedArrayBuffer;
   /** Whether the heap's limit is so high that the worker must start garbage collections itself. */
   readonly pacesCollection?: boolean;
+  /** The memory limit of the process, in bytes. */
+  readonly memoryLimit?: number;
 }
 
 /** A message from the main thread to the worker. `slot` identifies a realm. Byte arrays are transferred. */

@@ -1,11 +1,11 @@
 /**
  * @file The entry point of a plugin worker thread. It opens realms and forwards calls to them. It is trusted code and
- * imports only Node built-ins and this package.
+ * imports only Node built-ins, `base` and this package.
  */
 import { getHeapStatistics, queryObjects, type HeapInfo } from 'node:v8';
 import { parentPort, workerData } from 'node:worker_threads';
+import { CollectionPacer } from '@hypersync/base/collection-pacer';
 import { limitFor } from './abi.ts';
-import { CollectionPacer } from './collection-pacer.ts';
 import { serveCalls, type WorkerHandlers } from './serve-calls.ts';
 import { Sandbox } from './vm-context.ts';
 import { WORKER_EXIT, type WorkerReply, type WorkerSetup } from './worker-protocol.ts';
@@ -18,7 +18,10 @@ process.on('uncaughtException', () => process.exit(WORKER_EXIT.surfaced));
 const setup = workerData as WorkerSetup;
 const realms = new Map<number, Sandbox>();
 let maxExternalBytes = setup.externalBytes;
-const pacer = setup.pacesCollection === true ? new CollectionPacer() : null;
+const pacer = new CollectionPacer({
+  limit: setup.memoryLimit ?? Infinity,
+  isProportional: setup.pacesCollection === true,
+});
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 serveCalls(parentPort!, setup.callChannel, {
@@ -32,7 +35,7 @@ serveCalls(parentPort!, setup.callChannel, {
 function withinMemory<T>(reply: T): T {
   const heap = getHeapStatistics();
   if (holdsTooMuch(heap)) process.exit(WORKER_EXIT.memory);
-  pacer?.observe(heap);
+  pacer.observe(heap);
   return reply;
 }
 

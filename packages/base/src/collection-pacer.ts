@@ -1,0 +1,67 @@
+import { getHeapStatistics, type HeapInfo } from 'node:v8';
+import { measureMemory } from 'node:vm';
+
+const MIB = 1024 * 1024;
+/** The growth that is always allowed. It covers the young generation, which V8 collects often by itself. */
+const MIN_GROWTH_BYTES = 24 * MIB;
+const GROWTH_FACTOR = 1.3;
+/** The rest of the limit is for the kernel's buffers, and for what is allocated until a collection has ended. */
+const PRESSURE_SHARE = 0.8;
+/** Less growth than this is not worth a collection, however short memory is. */
+const MIN_GROWTH_UNDER_PRESSURE = 8 * MIB;
+
+export interface PacerOptions {
+  /** The memory limit of the process. */
+  readonly limit: number;
+  /**
+   * Whether to keep garbage in proportion to the live data too. V8 lets a heap with a small limit grow by 30 % between
+   * collections, but one with a large limit by up to 300 %, so a larger limit alone would cost memory.
+   */
+  readonly isProportional: boolean;
+  readonly collect?: () => unknown;
+  readonly residentBytes?: () => number;
+}
+
+/** Unlike `gc`, this neither blocks nor needs a flag for the whole process. */
+const collectIncrementally = (): Promise<unknown> => measureMemory({ execution: 'eager' });
+
+const usedBytes = (heap: HeapInfo): number => heap.used_heap_size + heap.external_memory;
+
+/**
+ * Starts the full garbage collections of a thread earlier than V8 would. V8 knows neither the limit of the process nor
+ * what its other threads hold, and lets each of them gather 64 MiB of dead buffers.
+ */
+export class CollectionPacer {
+  readonly #options: Required<PacerOptions>;
+  #liveBytes = usedBytes(getHeapStatistics());
+  /** The heap's size when the resident memory was last read, which costs more than a small step. */
+  #checkedAt = 0;
+  #isCollecting = false;
+
+  constructor(options: PacerOptions) {
+    this.#options = { collect: collectIncrementally, residentBytes: () => process.memoryUsage.rss(), ...options };
+  }
+
+  /** Starts a collection if the heap has grown enough since the last one. */
+  observe(heap: HeapInfo): void {
+    const used = usedBytes(heap);
+    this.#liveBytes = Math.min(this.#liveBytes, used);
+    if (!this.#isCollecting && this.#isDue(used)) void this.#collect();
+  }
+
+  #isDue(used: number): boolean {
+    const { limit, isProportional, residentBytes } = this.#options;
+    const growth = used - this.#liveBytes;
+    if (isProportional && growth > MIN_GROWTH_BYTES && used > GROWTH_FACTOR * this.#liveBytes) return true;
+    if (growth < MIN_GROWTH_UNDER_PRESSURE || Math.abs(used - this.#checkedAt) < MIB) return false;
+    this.#checkedAt = used;
+    return residentBytes() > PRESSURE_SHARE * limit;
+  }
+
+  async #collect(): Promise<void> {
+    this.#isCollecting = true;
+    await this.#options.collect();
+    this.#liveBytes = usedBytes(getHeapStatistics());
+    this.#isCollecting = false;
+  }
+}
