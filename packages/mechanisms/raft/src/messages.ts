@@ -1,6 +1,15 @@
 import type { RejectReason } from '@hypersync/interface';
 import { ByteReader, ByteWriter } from '@hypersync/consensus-kit';
-import { MAX_VALUE, readEntry, readKind, writeEntry, writeKind, type Entry, type EntryKind } from './entry.ts';
+import {
+  MAX_VALUE,
+  readEntry,
+  readKind,
+  sizeOfEntry,
+  writeEntry,
+  writeKind,
+  type Entry,
+  type EntryKind,
+} from './entry.ts';
 
 /** A Raft message. Each carries the sender's term. The transport authenticates the sender. */
 export type Message =
@@ -120,7 +129,8 @@ const MAX_COUNT = 2 ** 48;
 const VERSION = 1;
 
 export function encodeMessage(epoch: number, m: Message): Uint8Array {
-  const w = new ByteWriter(128).u8(VERSION).varint(epoch).u8(TYPES.indexOf(m.type)).varint(m.term);
+  const entryBytes = m.type === 'append' ? m.entries.reduce((sum, entry) => sum + sizeOfEntry(entry), 0) : 0;
+  const w = new ByteWriter(128 + entryBytes).u8(VERSION).varint(epoch).u8(TYPES.indexOf(m.type)).varint(m.term);
   writeBody(w, m);
   return w.finish();
 }

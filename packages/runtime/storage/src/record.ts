@@ -48,15 +48,12 @@ export function frame(content: Uint8Array, { sequence, salt }: RecordIdentity, i
   const record = into.length >= length ? into.subarray(0, length) : Buffer.allocUnsafeSlow(length);
   record.writeUInt32LE(content.length, 8);
   record.writeDoubleLE(sequence, 12);
-  const source = Buffer.from(content.buffer, content.byteOffset, content.length);
-  let taken = 0;
-  let at = HEADER;
-  for (let end = SECTOR_PAYLOAD; end < length; end += SECTOR) {
-    const copied = source.copy(record, at, taken, taken + end - at);
-    record.fill(0, at + copied, end);
-    record[end] = MARK;
-    taken += copied;
-    at = end + 1;
+  record.set(content, HEADER);
+  record.fill(0, HEADER + content.length);
+  // Moving each sector's share up within the record costs far less than copying it from a view of its own.
+  for (let sector = length / SECTOR - 1; sector >= 0; sector--) {
+    record.copyWithin(sector * SECTOR, sector * SECTOR_PAYLOAD, (sector + 1) * SECTOR_PAYLOAD);
+    record[sector * SECTOR + SECTOR_PAYLOAD] = MARK;
   }
   record.writeUInt32LE(crc32(record.subarray(HEADER)), 4);
   record.writeUInt32LE(crc32(record.subarray(4, HEADER), salt), 0);

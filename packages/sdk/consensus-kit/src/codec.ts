@@ -15,6 +15,8 @@ const SPARE_BYTES = 4096;
 const MAX_SPARE = 16;
 /** From this size, `finish` returns a view of the buffer, which keeps its unused capacity alive, instead of a copy. */
 const LARGE_BYTES = 1024 * 1024;
+/** It also returns a view if no more than this is unused. A growing buffer leaves this for the fields after a value. */
+const MAX_UNUSED_BYTES = 256;
 
 /** An empty array cannot be modified, so it is safe to share. */
 const EMPTY = new Uint8Array(0);
@@ -47,7 +49,7 @@ export class ByteWriter {
   }
 
   #grow(capacity: number): void {
-    const larger = new Uint8Array(Math.max(capacity, this.#buffer.length * 2));
+    const larger = new Uint8Array(Math.max(capacity + MAX_UNUSED_BYTES, this.#buffer.length * 2));
     larger.set(this.#buffer);
     this.#buffer = larger;
   }
@@ -153,8 +155,9 @@ export class ByteWriter {
 
   /** Returns the bytes written so far. The caller may keep them, and the writer remains usable. */
   finish(): Uint8Array {
-    if (this.#length >= LARGE_BYTES) {
-      // For a large state, allocating a copy would dominate the cost. The buffer is now full, so a later write replaces
+    const isNearlyFull = this.#length > SPARE_BYTES && this.#buffer.length - this.#length <= MAX_UNUSED_BYTES;
+    if (isNearlyFull || this.#length >= LARGE_BYTES) {
+      // For a large value, allocating a copy would dominate the cost. The buffer is now full, so a later write replaces
       // it.
       this.#buffer = this.#buffer.subarray(0, this.#length);
       return this.#buffer;

@@ -17,6 +17,8 @@ export interface DecisionBatch {
 /** A batch always ends at a multiple of this index, so that members' digests can be compared. */
 const BATCH_ALIGNMENT = 65_536;
 const BUFFER_BYTES = 64 * 1024;
+/** A larger value is hashed where it is. */
+const COPIED_BYTES = 8 * 1024;
 
 /**
  * Digests decisions in batches. Each decision is copied to a buffer that is hashed in bulk, which keeps the cost per
@@ -49,7 +51,12 @@ export class DecisionDigest {
     writer.uint(session);
     writer.uint(sequence);
     writer.text(key);
-    writer.bytes(value);
+    writer.uint(value.length);
+    if (value.length < COPIED_BYTES) writer.raw(value);
+    else {
+      this.#digest();
+      this.#hash.update(value);
+    }
     if (writer.length >= BUFFER_BYTES) this.#digest();
     if (index % BATCH_ALIGNMENT === 0) this.end();
   }

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import type { Random } from '@hypersync/base';
+import { freeBuffer } from '@hypersync/base/buffer-memory';
 import { createAtomically } from '../durable-file.ts';
 import type { LogFile, LogFiles } from '../log-files.ts';
 import { frame, SECTOR } from '../record.ts';
@@ -96,6 +97,7 @@ export class Log {
     // missing.
     if (end >= capacity) await this.#ensureSpare();
     await file.write(record, this.#offset);
+    if (record.buffer !== this.#buffer.buffer) freeBuffer(record);
     this.#sequence++;
     this.#offset = end;
   }

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
 import { nodeLockFiles, type LockFiles } from '@hypersync/base/lock-files';
+import { memoryBudget } from '@hypersync/base/memory-budget';
 import type { DurableImage, Persist, Token } from '@hypersync/interface';
 import type { Disk } from '../disk.ts';
 import { repaired, type OnFinding } from '../finding.ts';
@@ -21,7 +22,7 @@ export interface DiskOptions {
   readonly files?: LogFiles;
   readonly locks?: LockFiles;
   readonly random?: Random;
-  /** The size of a full-sized log segment, in bytes. The default is 16 MiB. */
+  /** The size of a full-sized log segment, in bytes. The default is 16 MiB, or less if memory is short. */
   readonly segmentBytes?: number;
   /** Awaited before each write to the log, for data that must be durable first. If it rejects, the flush fails. */
   readonly beforeWrite?: () => Promise<void>;
@@ -48,7 +49,9 @@ const LOG_TO_CHECKPOINT_RATIO = 4;
  */
 export async function openDisk(options: DiskOptions): Promise<Disk> {
   const { directory, files = nodeLogFiles, locks = nodeLockFiles, random = systemRandom } = options;
-  const log = { directory, files, random, segmentBytes: options.segmentBytes ?? SEGMENT_BYTES };
+  // Recovery reads whole segments.
+  const { segmentBytes = Math.min(SEGMENT_BYTES, memoryBudget().replication / 2) } = options;
+  const log = { directory, files, random, segmentBytes };
   let release: (() => void) | null = null;
   try {
     await files.makeFolder(directory);

@@ -61,6 +61,8 @@ interface OpenFile extends Segment {
   readonly bytes: Buffer;
 }
 
+const withoutContent = ({ number, salt, capacity }: Segment): Segment => ({ number, salt, capacity });
+
 /** A position in the log at which no complete record starts. */
 interface End {
   readonly file: OpenFile;
@@ -115,7 +117,7 @@ class Replay {
   #sequence: number;
   #last: Repair | null = null;
   #end: End | null = null;
-  #spare: OpenFile | null = null;
+  #spare: Segment | null = null;
   #logBytes = 0;
 
   constructor(memtable: Memtable, after: number) {
@@ -132,7 +134,7 @@ class Replay {
   read(file: OpenFile): void {
     this.#logBytes += file.capacity;
     if (this.#end !== null && this.hasEnded) {
-      this.#spare = file;
+      this.#spare = withoutContent(file);
       this.#requireNoRecords(file, SECTOR, this.#end);
     } else {
       const end = { file, offset: this.#applyRecords(file) };
@@ -188,7 +190,7 @@ class Replay {
     const torn = used > offset;
     if (torn) repairs.push({ file: file.path, offset, bytes: new Uint8Array(used - offset) });
     return {
-      tail: { segment: file, offset },
+      tail: { segment: withoutContent(file), offset },
       spare: this.#spare,
       logBytes: this.#logBytes,
       sequence: this.#sequence,
@@ -229,8 +231,9 @@ async function openFile(files: LogFiles, directory: string, kind: FileKind, numb
     throw thrown;
   });
   // A write past the preallocated end may have left a partial sector, so pad to whole sectors.
-  const bytes = Buffer.alloc(Math.ceil(read.length / SECTOR) * SECTOR);
-  bytes.set(read);
+  const length = Math.ceil(read.length / SECTOR) * SECTOR;
+  const bytes =
+    length === read.length ? Buffer.from(read.buffer, read.byteOffset, length) : Buffer.concat([read], length);
   const { format, head } = readHead(bytes);
   if (format !== null && head === null) {
     throw new HyperSyncError(
