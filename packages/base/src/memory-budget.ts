@@ -31,6 +31,11 @@ export interface MemoryBudget {
   readonly replication: number;
   /** Caches and recent history, which can be read again from disk. */
   readonly caches: number;
+  /**
+   * A state that is kept in memory, by the size of its keys and values. Such a member has no store, so the state's
+   * copies take the place of the store's caches and checkpoints.
+   */
+  readonly state: number;
 }
 
 /** Divides a limit. What the shares leave is room for garbage. */
@@ -43,6 +48,7 @@ export function budgetFor(limit: number): MemoryBudget {
     connections: 4 * sixteenth,
     replication: 3 * sixteenth,
     caches: sixteenth,
+    state: 2 * sixteenth,
   };
 }
 

@@ -15,6 +15,7 @@ import { MemoryDisk } from '@hypersync/storage';
 import type { KeyRing } from '../src/driver/key-ring.ts';
 import { NodeDriver } from '../src/driver/node-driver.ts';
 import { outcomeOf } from '../src/driver/outcome-listener.ts';
+import { replicationLimits } from '../src/primitives/replication-limits.ts';
 import type { Time } from '../src/primitives/time.ts';
 
 type Answer = Partial<Effects> & { deadline?: number | null };
@@ -86,7 +87,7 @@ function stage(
 }
 
 function reply({ deadline = null, ...effects }: Answer): Uint8Array {
-  const writer = new AbiWriter(1 << 20);
+  const writer = new AbiWriter(1 << 27);
   const whole: StepReply = { deadline, status: null, effects: { ...noEffects(), ...effects } };
   encodeEffects(writer, whole);
   return writer.written().slice();
@@ -451,5 +452,28 @@ describe('the disk', () => {
     disk.write({ token: 1, sync: true, writes: [{ op: 'delete-range', from: 'a', to: 'b' }] });
     await disk.flush();
     expect([...disk.image().keys()]).toEqual(['b']);
+  });
+});
+
+describe('a backlog of decisions', () => {
+  it('holds back bulk messages until it is applied, but not heartbeats', async () => {
+    const disk = Promise.withResolvers<void>();
+    const large = { ...decision(1), value: new Uint8Array(replicationLimits().deliveryBytes) };
+    const answers = [{ deliver: [large] }];
+    const { driver, batches, step } = stage(() => answers.shift() ?? {}, { paused: disk.promise });
+    const received = () => batches.flatMap(({ inputs }) => inputs.map((input) => input.bytes[0]));
+    await driver.start();
+    driver.receive('b', Uint8Array.of(1), 'bulk');
+    await step();
+
+    const flood = new Uint8Array(replicationLimits().inboxBytes / 64).fill(2);
+    while (driver.dropped === 0) driver.receive('b', flood, 'bulk');
+    while (driver.dropped === 1) driver.receive('b', Uint8Array.of(2), 'bulk');
+    driver.receive('b', Uint8Array.of(3), 'control');
+    await step();
+    expect(received()).toEqual([1, 3]);
+
+    disk.resolve();
+    await expect.poll(received).toContain(2);
   });
 });

@@ -1,8 +1,9 @@
 import { endOfTurn } from '@hypersync/base/event-loop';
 import { Slice, type Work } from '@hypersync/state';
+import { replicationLimits } from '../primitives/replication-limits.ts';
 
-/** With more than this waiting, the mechanism pauses. */
-const MAX_QUEUED_BYTES = 64 * 1024 * 1024;
+/** Room for the decisions on the values that a mechanism already holds when the queue becomes long. */
+const IN_FLIGHT_BYTES = 16 * 1024 * 1024;
 /** What an item costs beyond the reply that it keeps alive. */
 const ITEM_BYTES = 1024;
 
@@ -23,13 +24,15 @@ export interface DeliveryEvents {
  */
 export class DeliveryQueue {
   readonly #events: DeliveryEvents;
+  readonly #limit: number;
   #items: Item[] = [];
   #bytes = 0;
   #isStopped = false;
   /** Resolved when an item has finished or the queue has stopped. */
   #change: PromiseWithResolvers<void> | null = null;
 
-  constructor(events: DeliveryEvents) {
+  constructor(events: DeliveryEvents, limit = replicationLimits().deliveryBytes) {
+    this.#limit = limit;
     this.#events = events;
   }
 
@@ -37,8 +40,14 @@ export class DeliveryQueue {
     return this.#items.length === 0;
   }
 
+  /** Whether the mechanism should get no further values. */
+  get isLong(): boolean {
+    return this.#bytes > this.#limit;
+  }
+
+  /** Whether the mechanism should pause. */
   get isFull(): boolean {
-    return this.#bytes > MAX_QUEUED_BYTES;
+    return this.#bytes > this.#limit + IN_FLIGHT_BYTES;
   }
 
   /**

@@ -1,12 +1,10 @@
 import type { NodeId } from '@hypersync/interface';
 
-/** Capacity for all senders together, in bytes. */
-const CAPACITY = 64 * 1024 * 1024;
 /** Bytes charged per message in addition to its payload. */
 const MESSAGE_COST = 256;
 /** A message smaller than this may keep a whole 64 KiB frame alive, so it is copied when the queue is long. */
 const SMALL_MESSAGE = 4096;
-const COPY_THRESHOLD = CAPACITY / 64;
+const COPY_THRESHOLD = 1024 * 1024;
 
 /**
  * Shares the memory for queued messages among their senders. Each sender may hold at most as much as is still free
@@ -14,14 +12,20 @@ const COPY_THRESHOLD = CAPACITY / 64;
  * others.
  */
 export class InboxQuota {
+  readonly #capacity: number;
   readonly #held = new Map<NodeId, number>();
   #total = 0;
   /** Number of messages dropped for lack of space. */
   dropped = 0;
 
+  /** @param capacity The bytes of all senders together. */
+  constructor(capacity: number) {
+    this.#capacity = capacity;
+  }
+
   acquire(from: NodeId, { length }: Uint8Array): boolean {
     const held = (this.#held.get(from) ?? 0) + length + MESSAGE_COST;
-    if (held > CAPACITY - this.#total) {
+    if (held > this.#capacity - this.#total) {
       this.dropped++;
       return false;
     }

@@ -29,11 +29,12 @@ import { PendingCalls } from '@hypersync/network';
 import type { Realm } from '@hypersync/sandbox';
 import type { PackedWrite, Work } from '@hypersync/state';
 import type { Disk } from '@hypersync/storage';
+import { replicationLimits } from '../primitives/replication-limits.ts';
 import { Alarm, type Time } from '../primitives/time.ts';
 import { DeliveryQueue } from './delivery-queue.ts';
 import { DurableReports } from './durable-reports.ts';
 import { GroupCommit } from './group-commit.ts';
-import { InboxQuota } from './inbox-quota.ts';
+import { InputQueue } from './input-queue.ts';
 import { performCrypto, type KeyRing } from './key-ring.ts';
 import type { NodePort } from './node-port.ts';
 import { outcomeOf, type OutcomeListener } from './outcome-listener.ts';
@@ -86,7 +87,8 @@ const MAX_OVERDUE_STEPS = 1000;
  *
  * Applying decisions can take long. What does not fit into one slice of time continues in later turns, while the driver
  * goes on stepping the mechanism and sending its messages. Steps 4, 5 and 7 of later replies wait behind it in order,
- * except for status changes. The mechanism pauses only if too much is waiting, or to install a snapshot.
+ * except for status changes. While much is waiting, the mechanism gets only its urgent inputs, so that a leader with a
+ * slow disk still sends heartbeats. It pauses if even more is waiting, and to install a snapshot.
  *
  * The interface calls a request ID a ticket, and the ID of a write or crypto operation a token. A plugin fault or a
  * violation of the interface stops only this driver, and its pending requests resolve as `unknown`.
@@ -96,9 +98,9 @@ export class NodeDriver {
   readonly outcomes: Record<Outcome['kind'], number> = { committed: 0, values: 0, result: 0, rejected: 0, unknown: 0 };
   readonly #options: NodeOptions;
   readonly #writer = new AbiWriter(REQUEST_BYTES, 64 * 1024);
-  /** Timers, completed crypto operations and control messages. Only completed writes go before them. */
-  readonly #urgent: Input[] = [];
-  readonly #normal: Input[] = [];
+  /** Timers, completed crypto operations, snapshots and control messages. Only completed writes go before them. */
+  readonly #urgent = new InputQueue(replicationLimits().inboxBytes);
+  readonly #normal = new InputQueue(replicationLimits().inboxBytes);
   readonly #pending = new PendingCalls<OutcomeListener>();
   readonly #packer = new WritePacker((listener, { session, sequence, value }) =>
     this.propose(listener, { kind: 'append', value }, session, sequence),
@@ -106,10 +108,12 @@ export class NodeDriver {
   readonly #commit: GroupCommit;
   readonly #durable: DurableReports;
   readonly #deliveries = new DeliveryQueue({
-    progressed: () => this.#options.port.stepped(),
+    progressed: () => {
+      this.#options.port.stepped();
+      this.#wake();
+    },
     failed: (thrown) => this.fail(errorFrom(thrown)),
   });
-  readonly #inbox = new InboxQuota();
   #nextTicket: Ticket = 1;
   #now: Micros;
   #overdueSteps = 0;
@@ -149,7 +153,7 @@ export class NodeDriver {
 
   /** Number of incoming messages dropped because the queue was full. */
   get dropped(): number {
-    return this.#inbox.dropped;
+    return this.#urgent.dropped + this.#normal.dropped;
   }
 
   get pendingRequests(): number {
@@ -178,8 +182,7 @@ export class NodeDriver {
 
   /** Queues a message, or drops it like a congested network if the sender is over its quota. */
   receive(from: NodeId, bytes: Uint8Array, lane: Lane): void {
-    if (!this.#inbox.acquire(from, bytes)) return;
-    this.#push({ t: 'message', from, bytes: this.#inbox.retain(bytes) }, lane === 'control');
+    this.#push({ t: 'message', from, bytes }, lane === 'control');
   }
 
   /**
@@ -244,7 +247,7 @@ export class NodeDriver {
    * Gives the mechanism a snapshot of the application state up to `index`. The driver takes ownership of the buffer.
    */
   compact(index: number, state: Uint8Array): void {
-    this.#push({ t: 'compact', index, state }, false);
+    this.#push({ t: 'compact', index, state }, true);
   }
 
   async status(): Promise<Status> {
@@ -261,8 +264,8 @@ export class NodeDriver {
     if (this.#ended !== null) return;
     this.#ended = reason;
     this.#alarm.set(null);
-    this.#urgent.length = 0;
-    this.#normal.length = 0;
+    this.#urgent.clear();
+    this.#normal.clear();
     this.#commit.stop();
     this.#deliveries.stop();
     this.#durable.take();
@@ -306,7 +309,8 @@ export class NodeDriver {
   }
 
   get #hasInput(): boolean {
-    return this.#urgent.length > 0 || this.#normal.length > 0 || !this.#packer.isEmpty;
+    const hasNormal = !this.#normal.isEmpty || !this.#packer.isEmpty;
+    return !this.#urgent.isEmpty || (hasNormal && !this.#deliveries.isLong);
   }
 
   get #needsStep(): boolean {
@@ -358,23 +362,18 @@ export class NodeDriver {
       encodeInput(this.#writer, { t: 'clock', earliest: at - uncertainty, latest: at + uncertainty });
     }
     for (const token of this.#durable.take()) encodeInput(this.#writer, { t: 'durable', token });
-    this.#take(this.#urgent);
-    this.#take(this.#normal);
+    this.#urgent.take(BATCH_INPUTS, this.#addToBatch);
+    if (!this.#deliveries.isLong) this.#normal.take(BATCH_INPUTS, this.#addToBatch);
     const isLarge = this.#writer.length > BATCH_BYTES;
     return realm.call('step', isLarge ? this.#writer.take() : this.#writer.written(), isLarge);
   }
 
-  #take(queue: Input[]): void {
-    let taken = 0;
-    for (const input of queue) {
-      if (taken >= BATCH_INPUTS || this.#writer.length >= BATCH_BYTES) break;
-      this.#write(input);
-      if (input.t === 'message') this.#inbox.release(input.from, input.bytes);
-      else if (input.t === 'compact') freeBuffer(input.state);
-      taken++;
-    }
-    queue.splice(0, taken);
-  }
+  readonly #addToBatch = (input: Input): boolean => {
+    if (this.#writer.length >= BATCH_BYTES) return false;
+    this.#write(input);
+    if (input.t === 'compact') freeBuffer(input.state);
+    return true;
+  };
 
   /**
    * Encodes an input. A client request that cannot be encoded, such as one with a lone surrogate, is rejected without

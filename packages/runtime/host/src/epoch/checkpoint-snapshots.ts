@@ -7,11 +7,10 @@ import {
   type CheckpointLog,
   type Persistence,
 } from '@hypersync/state';
+import { replicationLimits } from '../primitives/replication-limits.ts';
 import { staleSnapshotError, type SnapshotOwner } from './inline-snapshots.ts';
 import type { Snapshots } from './snapshots.ts';
 
-/** With more checkpoints than this waiting for the disk, the mechanism pauses. That bounds the memory they hold. */
-const MAX_BACKLOG = 4;
 /** After this many damaged blobs in a row the mechanism fails, and its restart continues after a backoff. */
 const RESTORE_ATTEMPTS = 16;
 
@@ -39,6 +38,7 @@ export interface CheckpointDeps {
 export class CheckpointSnapshots implements Snapshots {
   readonly #member: SnapshotOwner;
   readonly #deps: CheckpointDeps;
+  readonly #maxBacklog = replicationLimits().unwrittenCheckpoints;
   /** The checkpoint that the state is waiting for. */
   #missing: Checkpoint | null = null;
   /** The index of the last checkpoint that was loaded. */
@@ -65,7 +65,7 @@ export class CheckpointSnapshots implements Snapshots {
     if (install !== null && install.index > Math.max(this.#loaded, this.#indexOf(this.#missing)))
       this.#missing = this.#descriptorIn(install);
     if (this.#missing !== null) return this.#load(this.#missing, signal);
-    return log.backlog > MAX_BACKLOG ? log.idle() : null;
+    return log.backlog > this.#maxBacklog ? log.idle() : null;
   }
 
   /** `prepare` has loaded it already. */

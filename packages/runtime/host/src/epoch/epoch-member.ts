@@ -40,6 +40,7 @@ import type { Genesis } from './epoch.ts';
 import { featureVersionOf, mechanismConfigOf } from './features.ts';
 import { InlineSnapshots } from './inline-snapshots.ts';
 import { frontierOf } from './lineage.ts';
+import { limitLogRetention } from './log-retention.ts';
 import type { Snapshots } from './snapshots.ts';
 
 export type RealmRecorder = (realm: Realm, plugin: AdmittedPlugin, epoch: number) => Promise<Realm>;
@@ -227,7 +228,8 @@ export class EpochMember {
     const storedBytes = imageBytes(this.#disk.image());
     this.#realm = await openRealm(plugin, memberCapacity(plugin.descriptor, this.genesis, storedBytes));
     if (record !== undefined) this.#realm = await record(this.#realm, plugin, number);
-    const init = this.#init();
+    const isInline = this.snapshots instanceof InlineSnapshots;
+    const init = isInline ? this.#init() : await limitLogRetention(this.#init(), this.#realm);
     this.#recordsAtStart ??= this.#disk.records ?? 0;
     if (storedBytes === 0) await this.#importState(init);
     this.#log = this.#disk;

@@ -109,7 +109,7 @@ export function withSecurity(next: Epoch, current: Epoch, change: SecuritySettin
 /** The share of the snapshot size limit that the state may use. The rest is for writes in flight and deduplication. */
 const QUOTA_SHARE = 3 / 4;
 /** The default `maxSnapshotBytes` of the mechanisms that have this setting. */
-const DEFAULT_SNAPSHOT_BYTES = 256 * 1024 * 1024;
+export const DEFAULT_SNAPSHOT_BYTES = 256 * 1024 * 1024;
 
 /** Returns the quota of a state whose snapshots pass through the mechanism. */
 export function inlineQuotaOf({ config }: Epoch): number {

@@ -1,8 +1,7 @@
 import type { LogPosition } from '@hypersync/kv-model';
 import type { Checkpoint } from '@hypersync/state';
+import { replicationLimits } from '../primitives/replication-limits.ts';
 
-/** The mechanism cannot compact its log behind a checkpoint that is held back, so their number is bounded. */
-const MAX_HELD = 16;
 /** How long a checkpoint may stay unconfirmed before it calls for a comparison of digests. */
 const CONFIRMATION_MS = 2000;
 
@@ -31,7 +30,7 @@ export class UnconfirmedCheckpoints {
   add(checkpoint: Checkpoint): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#entries.push({ checkpoint, release: resolve, overdueAt: performance.now() + CONFIRMATION_MS });
-    this.#release(this.size - MAX_HELD);
+    this.#release(this.size - replicationLimits().unconfirmedCheckpoints);
     return promise;
   }
 

@@ -3,12 +3,11 @@ import { isSameCheckpoint, type BlobRef, type Checkpoint, type CheckpointLog } f
 import { includesHonestMember, type FaultModel } from '../epoch/fault-model.ts';
 import type { TransferMessage } from '../epoch/transfer-messages.ts';
 import { ChangeNotifier } from '../primitives/notifier.ts';
+import { replicationLimits } from '../primitives/replication-limits.ts';
 import { BlobFetcher, type Attempt, type TransferPeers } from '../transfer/blob-fetcher.ts';
 import { CHUNK_BYTES } from '../transfer/partial-blob.ts';
 import type { TransferProgress } from '../transfer/progress.ts';
 
-/** Number of blobs fetched at once over a fast link, each from one peer. */
-const PARALLEL_BLOBS = 4;
 const POLL_MS = 250;
 const LIST_INTERVAL_MS = 25;
 
@@ -149,7 +148,7 @@ export class CheckpointTransfer {
       for (let ref = waiting.pop(); ref !== undefined; ref = isAvailable ? waiting.pop() : undefined)
         if (!(await this.#fetcher.fetch(ref, attempt))) isAvailable = false;
     };
-    for (const result of await Promise.allSettled(Array.from({ length: PARALLEL_BLOBS }, work)))
+    for (const result of await Promise.allSettled(Array.from({ length: replicationLimits().parallelBlobs }, work)))
       if (result.status === 'rejected') throw result.reason;
     return isAvailable;
   }

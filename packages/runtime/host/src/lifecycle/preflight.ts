@@ -10,7 +10,7 @@ import { readEntries, transfersReadableValues, withoutTypes } from '../migration
 import type { NodeDeps } from './deps.ts';
 import type { Preloader } from './preload.ts';
 import { exportState } from './state-export.ts';
-import { exportedEntries, exportProblem, quotaProblem, valueProblem } from './state-fit.ts';
+import { exportedEntries, exportProblem, memoryProblem, quotaProblem, valueProblem } from './state-fit.ts';
 import { checkTransferSupport } from './state-transfer.ts';
 
 /**
@@ -43,7 +43,10 @@ export async function preflight(
 
 /** @throws HS-2053 if the state is too large for the next epoch, or has a key that its mechanism cannot hold. */
 async function checkStateFits(member: EpochMember, next: Epoch, to: Descriptor): Promise<void> {
-  const problem = (await quotaProblem(member, next, to)) ?? exportProblem(member.state.machine, next, to);
+  const problem =
+    (await quotaProblem(member, next, to)) ??
+    exportProblem(member.state.machine, next, to) ??
+    memoryProblem(member, to);
   if (problem !== null) throw new HyperSyncError(codes.migrationNotPossible, problem);
 }
 

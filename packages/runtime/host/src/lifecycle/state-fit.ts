@@ -1,6 +1,7 @@
 /** @file Decides whether the state fits into the next epoch, without loading it. */
 import { isUtf8 } from 'node:buffer';
 import { formatSize, LIMITS } from '@hypersync/base';
+import { memoryBudget } from '@hypersync/base/memory-budget';
 import type { Descriptor, KeyedValues, StateEntry } from '@hypersync/interface';
 import { bytesOfKey, DEFAULT_KEY, requestLimitsOf, Store, type StateMachine } from '@hypersync/state';
 import type { Epoch } from '../epoch/epoch.ts';
@@ -26,6 +27,15 @@ export async function quotaProblem(member: EpochMember, next: Epoch, to: Descrip
     ? 'choose a larger quota with hypersync quota'
     : 'set a larger maxSnapshotBytes, or run hypersync feature-version raise';
   return `The state has ${formatSize(usage.bytes)}, which exceeds the new quota of ${formatSize(quota)}. Delete keys, or ${remedy}.`;
+}
+
+/** Returns why this member's memory cannot hold the built-in store under another mechanism, as a sentence, or null. */
+export function memoryProblem({ self, state: { machine } }: EpochMember, to: Descriptor): string | null {
+  if (!(machine instanceof Store) || !storesOwnState(to)) return null;
+  const { bytes } = machine.state.keyspace.usage;
+  const limit = memoryBudget().state;
+  if (bytes <= limit) return null;
+  return `The state has ${formatSize(bytes)}, but mechanism "${to.id}" keeps it in memory, and the memory limit of node "${self}" allows ${formatSize(limit)}. Delete keys, or raise that limit.`;
 }
 
 /** A continued epoch imports nothing, so no trial import would notice a lowered limit. */

@@ -39,6 +39,7 @@ import {
   type ReadAnswer,
   type ReadOptions,
 } from '../requests/calls.ts';
+import { ProposalWindow } from '../requests/proposal-window.ts';
 import { DecisionCertifier } from '../requests/decision-certifier.ts';
 import { peerCallsOf, type PeerCalls } from '../requests/peer-calls.ts';
 import { DEFAULT_RETRY_POLICY, submitWithRetries } from '../requests/retry.ts';
@@ -115,6 +116,7 @@ export class Node {
       attemptMs,
       timeoutMs,
       notifier,
+      window: new ProposalWindow(),
       record: this.record,
       certifier: new DecisionCertifier(this),
       member: () => this.#runningMember(),

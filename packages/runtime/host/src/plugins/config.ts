@@ -36,9 +36,7 @@ export async function checkConfig(
   config: PlainConfig,
   nodes: number,
 ): Promise<void> {
-  const writer = new AbiWriter(1024 * 1024);
-  encodeConfig(writer, config, nodes);
-  const problems = decodeProblems(await realm.call('validateConfig', writer.written()));
+  const problems = await configProblems(realm, config, nodes);
   if (problems.length === 0) return;
   const lines = problems.map(({ key, allowed, reason }) => `${key}: expected ${allowed} (${reason})`);
   throw new HyperSyncError(
@@ -108,4 +106,15 @@ async function validateInSandbox(
   } finally {
     await realm.release(new HyperSyncError(codes.clusterStopped, 'The configuration check has finished.'));
   }
+}
+
+/** Returns the mechanism's objections to a configuration. */
+export async function configProblems(
+  realm: Realm,
+  config: Readonly<Record<string, unknown>>,
+  nodes: number,
+): Promise<readonly ConfigProblem[]> {
+  const writer = new AbiWriter(1024 * 1024);
+  encodeConfig(writer, config, nodes);
+  return decodeProblems(await realm.call('validateConfig', writer.written()));
 }

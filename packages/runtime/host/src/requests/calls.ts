@@ -1,5 +1,6 @@
 /** @file Proposals and reads on one node, from the call to its result. */
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { memoryBudget } from '@hypersync/base/memory-budget';
 import {
   afterIn,
   type NodeId,
@@ -16,6 +17,7 @@ import { withDeadline } from '@hypersync/network';
 import {
   encodeCommand,
   isCommand,
+  KeyValue,
   readable,
   resultGone,
   resultOf,
@@ -39,6 +41,8 @@ import type { NodeStats } from '../telemetry/node-stats.ts';
 import { ClientOperation } from './client-operation.ts';
 import { promisesCertificates, type DecisionCertifier } from './decision-certifier.ts';
 import type { RequestTarget, RetryableRequest, Success } from './retry.ts';
+import { admitGrowth, stateExceedsMemory, UNMEASURED } from './state-memory.ts';
+import { isDelete, sizeOfProposal } from './write-sizes.ts';
 
 export interface CallOptions {
   /**
@@ -144,6 +148,7 @@ export class ProposeCall implements RetryableRequest {
   readonly what = 'propose';
   /** The ID under which the operation is proposed. */
   session: OperationId;
+  readonly bytes: number;
   readonly repeats: number | undefined;
   readonly timeoutMs: number;
   readonly until: number;
@@ -170,6 +175,7 @@ export class ProposeCall implements RetryableRequest {
     options: ProposeOptions,
   ) {
     this.session = this.#operation = session;
+    this.bytes = sizeOfProposal(proposal);
     this.repeats = options.repeats;
     this.timeoutMs = options.timeoutMs ?? context.timeoutMs;
     this.until = performance.now() + this.timeoutMs;
@@ -200,6 +206,7 @@ export class ProposeCall implements RetryableRequest {
   submit(member: EpochMember, listener: OutcomeListener): void {
     const after = causalDependencies(member, this.#after);
     if (after === null) return listener.resolve(BEHIND);
+    if (!admitGrowth(member, isDelete(this.#proposal) ? null : this.bytes)) return listener.resolve(UNMEASURED);
     const request = asDeleteRequest(member, this.#proposal);
     if (request !== null) {
       const { id: session, sequence } = this.session;
@@ -340,8 +347,7 @@ function needsTranslation(
 function asDeleteRequest({ descriptor, deps }: EpochMember, proposal: Proposal): StateRequest | null {
   if (!isKeyed(deps.plugin) || descriptor.operations.includes('delete')) return null;
   if (typeof proposal !== 'object' || !('key' in proposal)) return null;
-  const deletes = 'kind' in proposal ? proposal.kind === 'delete' : proposal.value === null;
-  if (!deletes || comparedKey(proposal) !== null) return null;
+  if (!isDelete(proposal) || comparedKey(proposal) !== null) return null;
 
   assertValidKey(proposal.key);
   const seen = 'seen' in proposal ? proposal.seen : undefined;
@@ -412,13 +418,16 @@ export function unexpectedOutcome(
  *
  * @throws HS-2060 if the quota would be exceeded.
  */
-export function checkStateQuota({ state, genesis: { epoch }, snapshots }: EpochMember, op: Op): void {
+export function checkStateQuota({ self, state, genesis: { epoch }, snapshots }: EpochMember, op: Op): void {
   if (op.kind !== 'append' || state.machine.outgrows === undefined) return;
   const quota = snapshots instanceof CheckpointSnapshots ? storeSettingsOf(epoch).quotaBytes : inlineQuotaOf(epoch);
   if (state.machine.outgrows(op.value, quota))
     throw new HyperSyncError(codes.stateFull, `The write would grow the state beyond its quota of ${quota} bytes.`, {
       details: { quota },
     });
+  const limit = memoryBudget().state;
+  if (limit < quota && state.machine instanceof KeyValue && state.machine.outgrows(op.value, limit))
+    throw stateExceedsMemory(self, limit);
 }
 
 /** An ID of 0 means no session. */

@@ -5,6 +5,7 @@ import type { OutcomeListener } from '../driver/outcome-listener.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import type { Congestion } from '../primitives/congestion.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
+import type { ProposalWindow } from './proposal-window.ts';
 import { detailOf, rejectionError, type Rejection } from './rejection.ts';
 
 export const DEFAULT_TIMEOUT_MS = 10_000;
@@ -37,6 +38,8 @@ export interface RetryableRequest {
   readonly repeats?: number | undefined;
   /** The session and sequence number of a proposal. */
   readonly session?: { readonly id: number; readonly sequence: number } | undefined;
+  /** The size of a write that counts against the node's window. */
+  readonly bytes?: number | undefined;
   /** The deadline for all attempts, in `performance.now()` time. */
   readonly until: number;
   /** Whether `until` moves while messages are crossing a slow link. A caller's own deadline does not. */
@@ -67,6 +70,7 @@ export interface RequestTarget {
   readonly hasEnded: () => boolean;
   /** Throws if the node takes no new write. */
   readonly admitWrite?: () => void;
+  readonly window?: ProposalWindow;
   readonly notifier: ChangeNotifier;
   readonly congestion?: () => Congestion;
 }
@@ -117,6 +121,33 @@ class RetryLoop {
 
   attempt(): void {
     if (this.#isSettled) return;
+    const { bytes } = this.#request;
+    const { window } = this.#target;
+    if (bytes === undefined || window === undefined || window.tryAcquire(bytes)) this.#attemptInWindow();
+    else this.#awaitWindow(window, bytes).catch((thrown: unknown) => this.#fail(thrown));
+  }
+
+  /** Frees the room of an attempt that the mechanism does not hold. */
+  leaveWindow(): void {
+    const { bytes } = this.#request;
+    if (bytes !== undefined) this.#target.window?.release(bytes);
+  }
+
+  async #awaitWindow(window: ProposalWindow, bytes: number): Promise<void> {
+    if (this.#attempts === 0) this.#target.admitWrite?.();
+    while (!(await window.acquire(bytes, Math.max(0, this.#until - performance.now())))) {
+      if (this.#isSettled) return;
+      if (performance.now() >= this.#until) throw this.#timeoutError();
+    }
+    this.#attemptInWindow();
+  }
+
+  #attemptInWindow(): void {
+    if (this.#isSettled || !this.#submit()) this.leaveWindow();
+  }
+
+  /** Returns whether an attempt was submitted, and so gets an outcome. */
+  #submit(): boolean {
     let attempt: Attempt | undefined;
     try {
       const request = this.#request;
@@ -127,7 +158,10 @@ class RetryLoop {
       const member = this.#member(this.#since !== null);
       if (this.#attempts === 1 && request.what === 'propose') this.#target.admitWrite?.();
       this.#admittedBy ??= member;
-      if (!member.state.complete) return this.#attemptAfterChange(left);
+      if (!member.state.complete) {
+        this.#attemptAfterChange(left);
+        return false;
+      }
       request.prepare?.(member);
       const isRepeatable = this.#isRepeatable(member);
       const since = request.what === 'propose' ? this.#since : null;
@@ -137,9 +171,11 @@ class RetryLoop {
       attempt = new Attempt(this, member, began, isRepeatable ? Math.min(this.#target.attemptMs, left) : left);
       request.submit(member, attempt);
       if (request.isCostlyToRepeat === true) attempt.term = member.driver.lastStatus?.term;
+      return true;
     } catch (thrown) {
       attempt?.end();
       this.#fail(thrown);
+      return false;
     }
   }
 
@@ -279,6 +315,7 @@ class Attempt implements OutcomeListener, Waiter {
   }
 
   resolve(outcome: Outcome): void {
+    this.#loop.leaveWindow();
     if (this.end()) this.#loop.onOutcome(this, outcome);
     else this.#loop.onLateOutcome(this, outcome);
   }

@@ -13,6 +13,8 @@ import {
 } from './calls.ts';
 import { ClientOperation } from './client-operation.ts';
 import type { RetryableRequest, Success } from './retry.ts';
+import { admitGrowth, UNMEASURED } from './state-memory.ts';
+import { sizeOfStateRequest } from './write-sizes.ts';
 
 export interface StateAnswer<Type extends StateRequest['type'] = StateRequest['type']> {
   readonly result: StateResult<Type>;
@@ -31,6 +33,7 @@ const NO_SESSION: OperationId = { id: 0, sequence: 0 };
 /** A request to a mechanism that holds its own state. */
 export class StateCall implements RetryableRequest {
   readonly what: 'propose' | 'read';
+  readonly bytes: number | undefined;
   readonly repeats: number | undefined;
   readonly timeoutMs: number;
   readonly until: number;
@@ -51,6 +54,7 @@ export class StateCall implements RetryableRequest {
     options: StateCallOptions,
   ) {
     this.what = operation === null ? 'read' : 'propose';
+    this.bytes = operation === null ? undefined : sizeOfStateRequest(request);
     this.repeats = options.repeats;
     this.timeoutMs = (options.timeoutMs ?? context.timeoutMs) + (options.waitMs ?? 0);
     this.until = performance.now() + this.timeoutMs;
@@ -71,6 +75,8 @@ export class StateCall implements RetryableRequest {
     if (member.descriptor.id !== this.#options.mechanism) throw migrated(member);
     const after = causalDependencies(member, this.#options.after);
     if (after === null) return listener.resolve(BEHIND);
+    if (this.bytes !== undefined && !admitGrowth(member, this.#request.type === 'delete' ? null : this.bytes))
+      return listener.resolve(UNMEASURED);
     const operation = this.#operation;
     const { id: session, sequence } = operation instanceof ClientOperation ? operation.idIn(member) : operation;
     member.driver.request(listener, { request: this.#request, session, sequence, ...(after && { after }) });

@@ -1,3 +1,4 @@
+import { memoryBudget } from '@hypersync/base/memory-budget';
 import { splitIntoChunks, type Chunk } from './chunking.ts';
 
 /** A smaller message has hardly a chunk that another message would share. */
@@ -20,15 +21,16 @@ interface Entry {
 export class RecentMessages {
   /** Oldest first. */
   readonly #entries = new Map<Uint8Array, Entry>();
+  readonly #limit = Math.min(MAX_TOTAL_BYTES, memoryBudget().replication / 4);
   #cost = 0;
 
   add(bytes: Uint8Array, now: () => number): void {
     if (bytes.length < MIN_BYTES || this.#entries.has(bytes)) return;
     const cost = bytes.buffer.byteLength;
-    if (cost > MAX_TOTAL_BYTES) return;
+    if (cost > this.#limit) return;
     this.#entries.set(bytes, { addedAt: now(), cost, chunks: null });
     this.#cost += cost;
-    this.#evictWhile(() => this.#cost > MAX_TOTAL_BYTES);
+    this.#evictWhile(() => this.#cost > this.#limit);
   }
 
   expire(now: number): void {

@@ -114,8 +114,9 @@ export class LaneStream implements FrameReader {
     return { waitingSince, deliveredUpTo: this.#window.deliveredUpTo, framesReceived: this.#framesReceived };
   }
 
-  send(channel: number, bytes: Uint8Array): boolean {
-    if (this.#duplicates.has(channel, bytes, this.#now)) return true;
+  send(channel: number, message: Uint8Array): boolean {
+    if (this.#duplicates.has(channel, message, this.#now)) return true;
+    const bytes = this.#outbox.retain(message);
     if (!this.#outbox.add(channel, bytes)) return false;
     this.#chunks.sent(bytes);
     this.#offset += bytes.length;

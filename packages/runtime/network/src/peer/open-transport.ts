@@ -2,6 +2,7 @@ import type { Socket } from 'node:net';
 import { TLSSocket, type SecureContextOptions } from 'node:tls';
 import { status } from '@grpc/grpc-js';
 import { codes, HyperSyncError, LIMITS, systemRandom, type ErrorCode, type Random } from '@hypersync/base';
+import { memoryBudget } from '@hypersync/base/memory-budget';
 import { SUSPECT_PHI, type Lane, type NodeId } from '@hypersync/interface';
 import { ChunkExchange } from '../chunks/chunk-exchange.ts';
 import { memberTlsOptions, type Credentials } from '../tls/credentials.ts';
@@ -139,7 +140,8 @@ class MemberTransport implements GrpcTransport {
     this.#cluster = encodeURIComponent(cluster);
     this.#ownAddress = options.advertisedAddress ?? options.listen;
     this.#identities = new PeerIdentities({ id: self, address: this.#ownAddress });
-    const { peerQueueBytes: queueBytes, messageBytes, connections, handshakeMs } = LIMITS;
+    const { peerQueueBytes, messageBytes, connections, handshakeMs } = LIMITS;
+    const queueBytes = Math.min(peerQueueBytes, memoryBudget().replication / 2);
     this.#limits = { queueBytes, messageBytes, connections, handshakeMs, ...options.limits };
     const interval = heartbeatInterval * 1000;
     this.#context = {

@@ -47,13 +47,18 @@ export class Outbox {
     this.#omissions = new Omissions(ranges);
   }
 
+  /** Returns the bytes to keep: a copy if the queue is long, and the view would keep a much larger buffer alive. */
+  retain(bytes: Uint8Array): Uint8Array {
+    const isLong = this.length >= BACKLOG || this.#cost > this.#limit / 4;
+    return isLong && 2 * bytes.length < bytes.buffer.byteLength ? new Uint8Array(bytes) : bytes;
+  }
+
   /** Queues a message. Returns false if the queue is full. */
   add(channel: number, bytes: Uint8Array): boolean {
     const cost = bytes.length + MESSAGE_COST;
     if (this.#cost + cost > this.#limit) return false;
+    this.#waiting.push({ channel, bytes: this.retain(bytes) });
     this.#cost += cost;
-    const pinsBuffer = this.length >= BACKLOG && 2 * bytes.length < bytes.buffer.byteLength;
-    this.#waiting.push({ channel, bytes: pinsBuffer ? new Uint8Array(bytes) : bytes });
     return true;
   }
 

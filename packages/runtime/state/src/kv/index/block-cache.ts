@@ -1,6 +1,7 @@
+import { memoryBudget } from '@hypersync/base/memory-budget';
 import type { Block, BlockRef } from './index-block.ts';
 
-const CAPACITY_BYTES = 10 * 1024 * 1024;
+const MAX_CAPACITY_BYTES = 10 * 1024 * 1024;
 /**
  * A full cache admits one in this many leaves. Frequently read ones soon get in, and the buffers of the others die
  * young, which is much cheaper for the garbage collector.
@@ -14,6 +15,7 @@ interface Cached {
 
 /** Verified blocks of the key index. It evicts them in the order of their admission. */
 export class BlockCache {
+  readonly #capacity = Math.min(MAX_CAPACITY_BYTES, memoryBudget().caches / 3);
   readonly #blocks = new Map<number, Cached>();
   /** The last leaf that was not admitted. Lookups in key order need it again at once. */
   #latest: Cached | undefined;
@@ -28,13 +30,13 @@ export class BlockCache {
 
   add(ref: BlockRef, block: Block): void {
     const { length } = block.bytes;
-    if (block.level === 0 && this.#bytes + length > CAPACITY_BYTES && ++this.#refused % ADMISSION_INTERVAL !== 0) {
+    if (block.level === 0 && this.#bytes + length > this.#capacity && ++this.#refused % ADMISSION_INTERVAL !== 0) {
       this.#latest = { ref, block };
       return;
     }
     this.delete(ref.id);
     for (const id of this.#blocks.keys()) {
-      if (this.#bytes + length <= CAPACITY_BYTES) break;
+      if (this.#bytes + length <= this.#capacity) break;
       this.delete(id);
     }
     this.#blocks.set(ref.id, { ref, block });

@@ -6,6 +6,7 @@ import type { Worker } from 'node:worker_threads';
 import { errorFrom, InvariantError, isHyperSyncError, type HyperSyncError } from '@hypersync/base';
 import { reportSync } from '@hypersync/base/sync-observers';
 import { storageError } from '@hypersync/storage';
+import { memoryBudget } from '@hypersync/base/memory-budget';
 import { startCheckpointer, type CheckpointMode } from './checkpointer.ts';
 import { isResourceError } from './sqlite-codes.ts';
 
@@ -25,12 +26,14 @@ const BUSY_TIMEOUT_MS = 10_000;
 
 const JOURNAL_BYTES = 64 * 1024 * 1024;
 
-const SETTINGS = `
+const MAX_CACHE_BYTES = 6 * 1024 * 1024;
+
+const settings = (): string => `
   PRAGMA journal_mode = WAL;
   PRAGMA synchronous = NORMAL;
   PRAGMA wal_autocheckpoint = 0;
   PRAGMA journal_size_limit = ${JOURNAL_BYTES};
-  PRAGMA cache_size = -6144;`;
+  PRAGMA cache_size = -${Math.min(MAX_CACHE_BYTES, memoryBudget().caches / 3) >> 10};`;
 
 /** These take effect only before anything else has been written. */
 const LAYOUT = 'PRAGMA page_size = 4096; PRAGMA auto_vacuum = FULL;';
@@ -65,13 +68,13 @@ export class IndexDatabase {
       `INSERT INTO root VALUES (${ROOT_ID}, x'${root.toString('hex')}')`,
     ];
     return new IndexDatabase(path, 'rwc', damaged).#configure(
-      `${LAYOUT} ${SETTINGS} BEGIN; ${statements.join(';')}; COMMIT`,
+      `${LAYOUT} ${settings()} BEGIN; ${statements.join(';')}; COMMIT`,
     );
   }
 
   /** Returns null if there is no file. */
   static open(path: string, damaged: ReportDamage): IndexDatabase | null {
-    return inodeOf(path) === undefined ? null : new IndexDatabase(path, 'rw', damaged).#configure(SETTINGS);
+    return inodeOf(path) === undefined ? null : new IndexDatabase(path, 'rw', damaged).#configure(settings());
   }
 
   /** Deletes the files. The database goes first, because SQLite ignores a log without one. */

@@ -2,6 +2,7 @@ import { setTimeout } from 'node:timers/promises';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { backgroundErrorHandler } from '@hypersync/base/background-errors';
 import { endOfTurn } from '@hypersync/base/event-loop';
+import { memoryBudget } from '@hypersync/base/memory-budget';
 import type { BlobStore } from '../../checkpoint/blob-store.ts';
 import { damagedIndex } from '../../checkpoint/damage.ts';
 import { restMs, sliceEntries } from './pace.ts';
@@ -16,9 +17,13 @@ import type { Geometry } from '../model/settings.ts';
 
 /**
  * Entries go to the file in sorted batches. A batch ends after this many segments, or at half as many keys as they can
- * hold. Random keys touch most blocks of the file, so writing each segment by itself would saturate the disk.
+ * hold, or sooner if memory is short. Random keys touch most blocks of the file, so writing each segment by itself would
+ * saturate the disk.
  */
 const BATCH_SEGMENTS = 16;
+/** The memory of a memtable's entry with a short key. */
+const ENTRY_BYTES = 256;
+const SHORT_KEY_BYTES = 64;
 /** The removal of obsolete entries gives way to a batch after this many, which is twice what a batch adds. */
 const REMOVAL_ENTRIES = 128 * 1024;
 /** Chunks of a memtable whose keys are looked up in the file per turn of the event loop. */
@@ -35,7 +40,7 @@ const SLICE_CHUNKS = 8;
 export class KeyIndex {
   readonly #warn = backgroundErrorHandler('Updating the key index');
   readonly #blobs: BlobStore;
-  readonly #batchEntries: number;
+  readonly #batchBytes: number;
   readonly #currentObsolete: () => Obsolete;
   readonly #memtables = new Map<number, Memtable>();
   /** Null if no entry has been written yet. */
@@ -46,9 +51,9 @@ export class KeyIndex {
   readonly #unwrittenChecksums = new Map<Segment, Buffer>();
   /** The last segment of the latest durable checkpoint, and what that checkpoint no longer needs. */
   #durable: { readonly last: Segment; readonly obsolete: Obsolete } | null = null;
-  /** The number of the last segment in the latest batch, and the keys that the memtables have gained since. */
+  /** The number of the last segment in the latest batch, and the memory that the memtables have gained since. */
   #batched = 0;
-  #added = 0;
+  #addedBytes = 0;
   #background: Promise<void> = Promise.resolve();
   #isBatchWaiting = false;
   #isRemovalQueued = false;
@@ -59,7 +64,7 @@ export class KeyIndex {
   /** @param currentObsolete Returns what the state no longer needs. */
   constructor(blobs: BlobStore, { records }: Geometry, currentObsolete: () => Obsolete) {
     this.#blobs = blobs;
-    this.#batchEntries = (BATCH_SEGMENTS / 2) * records;
+    this.#batchBytes = Math.min((BATCH_SEGMENTS / 2) * records * ENTRY_BYTES, memoryBudget().caches);
     this.#currentObsolete = currentObsolete;
   }
 
@@ -72,7 +77,8 @@ export class KeyIndex {
     const { space, locator } = version;
     let memtable = this.#memtables.get(space);
     if (memtable === undefined) this.#memtables.set(space, (memtable = new Memtable(this.#isStored)));
-    if (memtable.set(key, version, Math.floor(locator / SEGMENT_SPAN) * SEGMENT_SPAN)) this.#added++;
+    if (memtable.set(key, version, Math.floor(locator / SEGMENT_SPAN) * SEGMENT_SPAN))
+      this.#addedBytes += ENTRY_BYTES + Math.max(0, key.length - SHORT_KEY_BYTES);
   }
 
   /**
@@ -143,7 +149,7 @@ export class KeyIndex {
     this.#markDurable(last, obsolete);
     // The first batch is written whatever its size, so that a file which SQLite cannot use is noticed early.
     if (this.#file === null) await this.#writeBatchNow(last);
-    else if (this.#added >= this.#batchEntries || last.number - this.#batched >= BATCH_SEGMENTS)
+    else if (this.#addedBytes >= this.#batchBytes || last.number - this.#batched >= BATCH_SEGMENTS)
       return this.#startBatch(last);
     this.#queueRemoval();
   }
@@ -241,7 +247,7 @@ export class KeyIndex {
     this.#memtables.clear();
     this.#segments = log.segments.filter(({ number }) => number <= through);
     this.#batched = through;
-    this.#added = 0;
+    this.#addedBytes = 0;
     this.#markDurable(log.segments.at(-1)!, obsolete);
     this.#isCatchingUp = true;
     for (const segment of log.segments.filter(({ number }) => number > through)) {
@@ -249,7 +255,7 @@ export class KeyIndex {
         if (isInUse(obsolete, record.space)) this.set(record.key, versionOf(record, record.locator));
       this.addSegment(segment, log.computeChecksums(segment));
       await endOfTurn();
-      if (this.#added >= 2 * this.#batchEntries) await this.#writeBatchNow(segment);
+      if (this.#addedBytes >= 2 * this.#batchBytes) await this.#writeBatchNow(segment);
       this.#checkUsable();
     }
     this.#isCatchingUp = false;
@@ -301,7 +307,7 @@ export class KeyIndex {
   async #writeBatch(last: Segment): Promise<void> {
     if (!(await this.#nextSlice())) return;
     this.#batched = last.number;
-    this.#added = 0;
+    this.#addedBytes = 0;
     const file = (this.#file ??= IndexFile.create(this.#blobs.indexFile, this.#obsolete, this.#damaged));
     if (!(await this.#moveEntries(file, { before: (last.number + 1) * SEGMENT_SPAN }))) return;
     const checksums = [...this.#unwrittenChecksums].filter(([{ number }]) => number <= last.number);
@@ -365,7 +371,7 @@ export class KeyIndex {
   get #urgency(): number {
     if (this.#isCatchingUp || this.#isBatchWaiting) return 1;
     const segments = this.#durable!.last.number - this.#batched;
-    return Math.min(1, Math.max(this.#added / this.#batchEntries, segments / BATCH_SEGMENTS));
+    return Math.min(1, Math.max(this.#addedBytes / this.#batchBytes, segments / BATCH_SEGMENTS));
   }
 
   /**

@@ -1,0 +1,40 @@
+import { memoryBudget, type MemoryBudget } from '@hypersync/base/memory-budget';
+
+const MIB = 2 ** 20;
+
+/**
+ * What each stage between a request and the disk may hold. A full stage holds back the one before it, and the stages of
+ * a member that is behind are not those of one that leads, so they are never all full. No limit affects a decision, so
+ * members may differ in them.
+ */
+export interface ReplicationLimits {
+  /** This member's undecided writes. Every member holds several copies of them. */
+  readonly proposalBytes: number;
+  /** The messages on one lane that wait for the mechanism. */
+  readonly inboxBytes: number;
+  /** The decisions that wait to be applied. */
+  readonly deliveryBytes: number;
+  /** The checkpoints that wait for the disk. */
+  readonly unwrittenCheckpoints: number;
+  /** The checkpoints that wait for a peer's confirmation. The mechanism keeps their log entries meanwhile. */
+  readonly unconfirmedCheckpoints: number;
+  /** The log that a mechanism keeps for a member that is fetching a checkpoint. */
+  readonly retainedLogBytes: number;
+  /** The blobs of a checkpoint that are fetched at once over a fast link. */
+  readonly parallelBlobs: number;
+}
+
+/** Divides the budget for replication. Beyond the highest values, more memory would only lengthen the queues. */
+export function replicationLimits({ replication }: MemoryBudget = memoryBudget()): ReplicationLimits {
+  const share = (divisor: number, lowest: number, highest: number): number =>
+    Math.min(highest, Math.max(lowest, Math.floor(replication / divisor)));
+  return {
+    proposalBytes: share(8, 2 * MIB, 6 * MIB),
+    inboxBytes: share(1, 16 * MIB, 64 * MIB),
+    deliveryBytes: share(6, 2 * MIB, 64 * MIB),
+    unwrittenCheckpoints: share(18 * MIB, 1, 4),
+    unconfirmedCheckpoints: share(12 * MIB, 2, 16),
+    retainedLogBytes: share(3, 4 * MIB, Infinity),
+    parallelBlobs: share(9 * MIB, 1, 4),
+  };
+}
