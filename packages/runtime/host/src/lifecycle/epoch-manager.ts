@@ -15,7 +15,7 @@ import { Connections } from './connections.ts';
 import type { EpochManagerEvents, NodeDeps } from './deps.ts';
 import { EpochReports } from './epoch-reports.ts';
 import { Failures } from './failures.ts';
-import { createFormerMember, loadMember, type MemberSurroundings } from './load-member.ts';
+import { createCleanUp, createFormerMember, loadMember, type MemberSurroundings } from './load-member.ts';
 import { NodeState } from './node-state.ts';
 import { Participation } from './participation.ts';
 import { PreviousEpoch } from './previous-epoch.ts';
@@ -141,7 +141,7 @@ export class EpochManager {
       ...this.links.createHandlers(() => this.#member?.genesis.epoch),
       greeting: () => this.#catchUp?.handshake ?? null,
     };
-    this.#transport = await cleanUpOnError(network(handlers), async (error) => member?.end(error));
+    this.#transport = await cleanUpOnError(network(handlers), createCleanUp(member));
     if (member === null) {
       this.#connections.update();
       this.#trackEpoch(this.participation.noEpoch);

@@ -110,3 +110,11 @@ function eventsOf(member: () => EpochMember, node: MemberSurroundings): MemberEv
     failed: (error) => onFailure(member(), error),
   };
 }
+
+/**
+ * Returns a function that ends a member. A closure at the caller would keep the member in memory for as long as any
+ * other closure of that scope lives.
+ */
+export function createCleanUp(member: EpochMember | null): EpochMember['end'] {
+  return async (error) => member?.end(error);
+}

@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { queryObjects } from 'node:v8';
 import { HyperSyncError } from '@hypersync/base';
 import { freePort, type PeerState } from '@hypersync/network';
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -10,12 +11,14 @@ import type { Host } from '../../src/plugins/host.ts';
 import { createNode } from '../../src/create-node.ts';
 import { durableStorage } from '../../src/datadir/durable-storage.ts';
 import { encodeEpoch } from '../../src/epoch/epoch.ts';
+import { EpochMember } from '../../src/epoch/epoch-member.ts';
 import type { NodeDeps } from '../../src/lifecycle/deps.ts';
 import { reportOf } from '../../src/node/report.ts';
 import { describeEvent, type EventDescription } from '../../src/telemetry/event-texts.ts';
 import { fixtureHost } from '../fixture-host.ts';
 import { realMechanism } from '../real-mechanism.ts';
 import { faultyNodes } from '../faulty-nodes.ts';
+import { startNodes } from '../running-nodes.ts';
 
 /**
  * Fails one call of n3's plugin, after skipping `after` calls of that operation, as on a briefly overloaded machine.
@@ -40,6 +43,15 @@ function failsOnce(
     },
   });
 }
+
+it('a node does not keep the members of ended epochs in memory', async () => {
+  const host = await fixtureHost([await realMechanism('raft'), await realMechanism('paxos')]);
+  const countMembers = (): number => queryObjects(EpochMember, { format: 'count' });
+  const before = countMembers();
+  await using running = await startNodes({ host, mechanism: 'raft', nodes: 1 });
+  for (const mechanism of ['paxos', 'raft']) await running.nodes[0]!.migration.start({ mechanism });
+  await expect.poll(countMembers, { interval: 500 }).toBeLessThanOrEqual(before + 1);
+});
 
 it('a member whose mechanism is not running does not count toward fault tolerance', async () => {
   const host = await fixtureHost([await realMechanism('raft')]);
