@@ -76,8 +76,10 @@ export async function loadGeneration(options: {
   generation?: number;
   anchor: TrustAnchor;
   fs: FileSystem;
+  /** The paths within a package whose bytes are returned, if not all. The other files are verified too. */
+  keptFiles?: readonly string[];
 }): Promise<VerifiedGeneration> {
-  const { root, anchor, fs } = options;
+  const { root, anchor, fs, keptFiles } = options;
   const layout = layoutOf(root);
   const id = options.generation ?? readCurrent(fs, layout);
   if (id === null) throw new HyperSyncError(codes.notInstalled, `There is no installation in ${root}.`);
@@ -111,18 +113,19 @@ export async function loadGeneration(options: {
 
   checkLinks(fs, layout, id, { ...manifest, plugins: installed });
   const { additionalEvidence } = admitted(manifest.runtime, lock.runtime, bundles, rules);
+  const filesOf = (entry: ArtifactEntry): VerifiedPlugin['files'] =>
+    readTree(fs, layout.tree(entry.tarball.sha512), entry, keptFiles);
   const plugins = installed.map((entry): [string, VerifiedPlugin] => {
     const proven = admitted(entry, lock.plugins[entry.mechanism.id], bundles, rules);
-    return [entry.mechanism.id, { entry, ...proven, files: readTree(fs, layout.tree(entry.tarball.sha512), entry) }];
+    return [entry.mechanism.id, { entry, ...proven, files: filesOf(entry) }];
   });
-  const { runtime } = manifest;
   const newest = await newestSince(options, catalog);
   return {
     id,
     lock,
     manifest,
     plugins: new Map(plugins),
-    runtimeFiles: readTree(fs, layout.tree(runtime.tarball.sha512), runtime),
+    runtimeFiles: filesOf(manifest.runtime),
     ...(additionalEvidence && { runtimeAdditionalEvidence: additionalEvidence }),
     licenseKeys: newest.licenseKeys,
     license: readableLicense(fs, layout),

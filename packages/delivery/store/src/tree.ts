@@ -1,7 +1,9 @@
 import { codes, HyperSyncError, LIMITS, sha512Hex, toUtf8 } from '@hypersync/base';
+import { freeBuffer } from '@hypersync/base/buffer-memory';
 import type { ArtifactEntry, ArtifactFile } from '@hypersync/manifest';
 import { codeOf, readError } from './disk-error.ts';
 import type { FileSystem } from './file-system.ts';
+import { nodeFileSystem } from './node-file-system.ts';
 
 const FILE_MODE = 0o444;
 export const FOLDER_MODE = 0o555;
@@ -59,10 +61,16 @@ export function writeTree(fs: FileSystem, folder: string, files: ReadonlyMap<str
 
 /**
  * Reads and hashes every file of a tree, and returns the exact bytes that were hashed. Modes and times are ignored.
+ * @param kept The paths to return, if not all.
  * @throws HS-1503 if a file is modified, missing, unlisted or not a regular file.
  */
-export function readTree(fs: FileSystem, folder: string, entry: ArtifactEntry): ReadonlyMap<string, Uint8Array> {
-  const reader = new TreeReader(fs, folder, entry);
+export function readTree(
+  fs: FileSystem,
+  folder: string,
+  entry: ArtifactEntry,
+  kept?: readonly string[],
+): ReadonlyMap<string, Uint8Array> {
+  const reader = new TreeReader(fs, folder, entry, kept);
   reader.readFolder('');
   return reader.files;
 }
@@ -72,14 +80,16 @@ class TreeReader {
   readonly #fs: FileSystem;
   readonly #folder: string;
   readonly #entry: ArtifactEntry;
+  readonly #kept: readonly string[] | undefined;
   readonly #listed: ReadonlyMap<string, ArtifactFile>;
   /** The expected entry names of each directory. */
   readonly #children = new Map<string, Set<string>>([['', new Set()]]);
 
-  constructor(fs: FileSystem, folder: string, entry: ArtifactEntry) {
+  constructor(fs: FileSystem, folder: string, entry: ArtifactEntry, kept?: readonly string[]) {
     this.#fs = fs;
     this.#folder = folder;
     this.#entry = entry;
+    this.#kept = kept;
     this.#listed = new Map(entry.files.map((file) => [file.path, file]));
     for (const path of [...foldersOf(entry.files.map((file) => file.path)), ...this.#listed.keys()]) {
       const cut = path.lastIndexOf('/');
@@ -101,8 +111,14 @@ class TreeReader {
       if (!present.has(name)) this.#refuse(path, 'is missing');
       const listed = this.#listed.get(path);
       if (listed === undefined) this.readFolder(path);
-      else this.files.set(path, this.#readListed(listed));
+      else this.#take(path, this.#readListed(listed));
     }
+  }
+
+  #take(path: string, bytes: Uint8Array): void {
+    if (this.#kept?.includes(path) ?? true) this.files.set(path, bytes);
+    // The next file then reuses the memory. Another file system may still own its buffers.
+    else if (this.#fs === nodeFileSystem) freeBuffer(bytes);
   }
 
   #namesIn(folder: string, inner: string): readonly string[] {

@@ -10,7 +10,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { canonicalJsonBytes, fromUtf8, sha512Hex, type JsonValue } from '@hypersync/base';
-import { nodeFileSystem, type FileSystem } from '@hypersync/store';
+import { loadGeneration, nodeFileSystem, type FileSystem } from '@hypersync/store';
 import { installFake, type FakeVendor } from '@hypersync/testkit';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { freshRoot, sharedVendor, smallVendor, storeAt, verify } from './fixture.ts';
@@ -56,6 +56,17 @@ function forgeLock(root: string, change: (lock: Record<string, JsonValue>) => vo
 }
 
 describe('a loaded generation', () => {
+  it('keeps only the requested files, and still verifies the others', async () => {
+    const root = await installedRoot();
+    const options = { root, anchor: vendor.anchor, fs: nodeFileSystem, keptFiles: ['descriptor.json'] };
+    const { plugins, runtimeFiles } = await loadGeneration(options);
+    expect(runtimeFiles.size).toBe(0);
+    expect([...plugins.get('gossip')!.files.keys()]).toEqual(['descriptor.json']);
+
+    edit(join(root, 'current/plugins/gossip/plugin.mjs'), (bytes) => bytes.reverse());
+    await expect(loadGeneration(options)).rejects.toMatchObject({ code: 'HS-1503' });
+  });
+
   it('has every plugin with its hashed bytes and its evidence', async () => {
     const root = await installedRoot();
     const generation = await verify(root, vendor);

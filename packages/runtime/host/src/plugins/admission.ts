@@ -31,6 +31,8 @@ export interface AdmittedPlugin {
 
 const MODULE = 'plugin.mjs';
 const DESCRIPTOR = 'descriptor.json';
+/** The files of a plugin that `admitPlugin` reads. */
+export const PLUGIN_FILES = [MODULE, DESCRIPTOR] as const;
 
 /**
  * Runs the checks that need no plugin code.

@@ -12,10 +12,12 @@ import {
   type VerifiedGeneration,
 } from '@hypersync/store';
 import type { TrustAnchor } from '@hypersync/trust';
-import { admitPlugin, type AdmittedPlugin } from './admission.ts';
+import { admitPlugin, PLUGIN_FILES, type AdmittedPlugin } from './admission.ts';
 import { followLicense } from './follow-license.ts';
 import { readNodeLimits, type NodeLimits } from './node-limits.ts';
 import { Quarantines } from './quarantines.ts';
+
+const SANDBOX_FILES = { worker: 'worker.mjs', prelude: 'prelude.mjs' } as const;
 
 /** A verified generation of an installation, with all its plugins ready to load. */
 export interface Host {
@@ -84,7 +86,14 @@ export async function openHost(options: {
       'This runtime has no trust anchor, because it was not published by a vendor.',
     );
   const newerCatalog = followNewestCatalog({ root, anchor, fs });
-  const verified = await loadGeneration({ root, anchor, fs, ...(generation === undefined ? {} : { generation }) });
+  const keptFiles = [...PLUGIN_FILES, ...Object.values(SANDBOX_FILES)];
+  const verified = await loadGeneration({
+    root,
+    anchor,
+    fs,
+    keptFiles,
+    ...(generation !== undefined && { generation }),
+  });
   const { manifest, revocations, newestRevocations = revocations } = verified;
   const reload = async (): Promise<RevocationList | null> => (await newerCatalog())?.revocations ?? null;
   const quarantines = new Quarantines(manifest.runtime, newestRevocations, reload);
@@ -183,7 +192,7 @@ function sandboxCodeOf({ runtimeFiles, manifest }: VerifiedGeneration): SandboxC
     }
     return fromUtf8(bytes);
   };
-  return { worker: text('worker.mjs'), prelude: text('prelude.mjs') };
+  return { worker: text(SANDBOX_FILES.worker), prelude: text(SANDBOX_FILES.prelude) };
 }
 
 function summaryOf({ entry }: AdmittedPlugin): InstalledMechanism {
