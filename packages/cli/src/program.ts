@@ -49,7 +49,7 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
         const flags = command.opts<Parameters<typeof perform>[1]>();
         const args = command.processedArgs.flat().filter((arg) => typeof arg === 'string');
         const name = parent === program ? command.name() : `${parent.name()} ${command.name()}`;
-        found = { name, flags, perform: (context) => perform(context, flags, args) };
+        found = { name, flags, perform: withArguments(perform, flags, args) };
       });
       return command;
     };
@@ -95,6 +95,15 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
     throw thrown;
   }
   return found ?? 0;
+}
+
+/** A closure inside `readCommandLine` would keep the parser of every command in memory while a service runs. */
+function withArguments<Flags>(
+  perform: (context: Context, flags: Flags, args: readonly string[]) => Promise<number>,
+  flags: Flags,
+  args: readonly string[],
+): CommandLine['perform'] {
+  return (context) => perform(context, flags, args);
 }
 
 const withDescendants = (command: Command): readonly Command[] => [

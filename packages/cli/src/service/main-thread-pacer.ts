@@ -3,6 +3,7 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { CollectionPacer } from '@hypersync/base/collection-pacer';
 import { memoryBudget } from '@hypersync/base/memory-budget';
+import { releaseMemoryWhenIdle } from './idle-memory.ts';
 
 /**
  * Collects the main thread's garbage before the process reaches its memory limit. Call it only from a program's entry
@@ -16,4 +17,5 @@ export function paceMainThread(): void {
   const pacer = new CollectionPacer({ limit: memoryBudget().limit, isProportional: false, collect });
   // The young generation is collected after every few megabytes, so this follows the load and needs no timer.
   new PerformanceObserver(() => pacer.observe(getHeapStatistics())).observe({ type: 'gc' });
+  releaseMemoryWhenIdle();
 }

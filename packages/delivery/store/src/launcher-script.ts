@@ -47,7 +47,7 @@ optimize=memory
  * The initial old space is a compromise. At 80 MiB, a busy leader can take over 100 MB more than with the small heap.
  * At 64 MiB, `kv.put` loses about half of its gain.
  */
-const BALANCED_HEAP = '--max-semi-space-size=8 --initial-old-space-size=72 --no-memory-reducer';
+const BALANCED_HEAP = '--max-semi-space-size=8 --initial-old-space-size=72';
 
 /** Returns the script that runs the active generation. `entry` is relative to the runtime's tree. */
 export function runtimeScript(node: LauncherNode, entry: string): string {
@@ -72,7 +72,9 @@ export MALLOC_ARENA_MAX="\${MALLOC_ARENA_MAX:-1}" MALLOC_MMAP_THRESHOLD_="\${MAL
 young='--no-parallel-scavenge --no-concurrent-array-buffer-sweeping'
 # V8 derives from this after how many new buffers it collects. By default, only a full collection would free them.
 young="$young --scavenger-max-new-space-capacity-mb=$buffers"
-exec "$node" $heap $young --heap-growing-percent=50 --v8-pool-size=2 "$program" "$@"
+# Code that runs only at the start then gets neither type feedback nor machine code.
+compiler='--invocation-count-for-feedback-allocation=64'
+exec "$node" $heap $young $compiler --heap-growing-percent=50 --v8-pool-size=2 "$program" "$@"
 `;
 }
 
