@@ -33,7 +33,8 @@ export const API_ERRORS = {
   },
   'HS-2305': {
     title: 'Too many requests',
-    cause: 'The caller exceeded its limit on requests per second or on concurrent requests.',
+    cause:
+      'The caller exceeded its limit on requests per second or on concurrent requests, or has used up its part of the memory of the node.',
     hint: 'Wait for the number of seconds in the Retry-After header, then retry. The request had no effect.',
     exit: 75,
     http: 429,

@@ -91,7 +91,7 @@ export const NETWORK_ERRORS = {
   'HS-2212': {
     title: 'In-flight limit reached',
     cause:
-      'One client, or all clients together, exceeded the limit on in-flight requests, in-flight bytes or proposals per second, or a client consumed a watch too slowly.',
+      'A client exceeded its limit on in-flight requests, in-flight bytes or proposals per second, has used up its part of the memory of the node, or consumed a watch too slowly.',
     hint: 'Wait for replies before sending more requests. A watch can resume from where it ended.',
     exit: 75,
     http: 429,

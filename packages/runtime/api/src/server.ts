@@ -95,7 +95,7 @@ export function createServer(deps: ServerDeps): ApiServer {
   });
   const optionalTls = deps.optionalTls ? new OptionalTls(app.server, tlsOptionsOf(deps.optionalTls)) : null;
   const refused = (why: string, from?: string): void => authenticator.refusals.add(codes.handshakeFailed, why, from);
-  const limiter = new ConnectionLimiter(app.server, LIMITS.connections, refused, context.memory.connections);
+  const limiter = new ConnectionLimiter(app.server, LIMITS.connections, refused, context.memory);
   app.removeAllContentTypeParsers();
   app.addContentTypeParser('application/json', (request: FastifyRequest) =>
     readBody(request, pipeline.memoryOf(request).intake, context),

@@ -7,6 +7,8 @@ import type { Intake } from '@hypersync/network/server';
 export interface Connection {
   /** Has the client's address and certificate. */
   readonly socket: Socket;
+  /** If not, it carries one call at a time. */
+  readonly isHttp2: boolean;
   /**
    * Exempts the connection from eviction and from the timeout for idle unauthenticated connections. Returns false if
    * the client has no memory for it.

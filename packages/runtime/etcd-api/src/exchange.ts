@@ -228,6 +228,7 @@ export class Exchange implements Holder {
 
   closeStalled(): void {
     this.#overLimit('is not reading a response whose memory others need');
+    if (!this.call.connection.isHttp2) this.#deps.memory.sendQueues.reset(this.call.connection.socket);
     this.call.close();
   }
 
@@ -235,6 +236,7 @@ export class Exchange implements Holder {
   #countUnread(length: number, needsMemory: boolean): () => void {
     if (this.#unread === 0) this.#stalledSince = performance.now();
     this.#unread += length;
+    this.#deps.memory.sendQueues.noteOutput(length);
     if (needsMemory) {
       this.#claim ??= this.memory.lanes.large.open(this.clientName);
       this.#claim.settle(this.#claim.bytes + length, this);
@@ -262,10 +264,12 @@ export class Exchange implements Holder {
       if (frame === null || this.isOver) throw etcdError('malformed');
       this.#openQuota(frame.length);
       reserved = frame.length;
-      if (this.#tenure === 'lasting' && claim !== null) {
+      if (this.#tenure === 'lasting') {
         // Other requests must not wait until a lock is free.
-        this.onEnd(this.reserve(frame.length));
-        claim.release();
+        const cost = COSTS.watch + frame.length;
+        this.#hold(cost, 'lasting');
+        this.onEnd(() => this.#deps.memory.connections.free(this.clientName, cost));
+        claim?.release();
       }
       const response = await serve(frame, this);
       if (response !== undefined) this.send(response);

@@ -23,8 +23,11 @@ export interface ListenerSettings {
 
 /** The file descriptors that connections must leave for the store's segments, the other listeners and the logs. */
 const RESERVED_FILES = 5120;
-/** The part of the connections' memory that the calls of one connection may take. Watches alone cannot fill it. */
-const STREAMS_SHARE = 0.7;
+/**
+ * The part of the connections' memory that the calls of one connection may take. With less, its watches and locks
+ * could take every stream before they are refused, and block its other calls.
+ */
+const STREAMS_SHARE = 0.55;
 
 /** Fills in the defaults, and lowers the number of connections to what the process can open. */
 export function resolveSettings(given: Partial<ListenerSettings>, openFiles = openFileLimit()): ListenerSettings {

@@ -9,7 +9,7 @@ export { failCall, listen, type Call, type Method } from './grpc/listener.ts';
 export { MessageReader, PREFIX_BYTES, type InputErrors } from './grpc/message-reader.ts';
 export { openSocketServer, type SocketServerOptions } from './grpc/socket-server.ts';
 export { ClientMemory, clientMemory, Lanes, noMemoryFor, responsePool } from './memory/client-memory.ts';
-export { ANONYMOUS, COSTS, type ConnectionMemory, type Tenure } from './memory/connection-memory.ts';
+export { ANONYMOUS, COSTS, type Tenure } from './memory/connection-memory.ts';
 export { CountedBody } from './memory/counted-body.ts';
 export { Intake } from './memory/intake.ts';
 export { memoryMetrics } from './memory/metrics.ts';
@@ -21,5 +21,6 @@ export { requireLoopbackHost, requireSameOrigin } from './primitives/browser-gua
 export { Accounts, type Account } from './rpc-server/accounts.ts';
 export { ClientAuthenticator } from './rpc-server/auth.ts';
 export { pollWithin } from './rpc-server/paced-watch.ts';
+export { roomForPersonalData } from './rpc-server/personal-data.ts';
 export type { Reader } from './rpc-server/quota.ts';
 export { guardOf } from './rpc-server/service.ts';

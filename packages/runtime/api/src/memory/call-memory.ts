@@ -37,7 +37,7 @@ export class CallMemory {
     const { socket } = response.req;
     this.#memory = memory;
     this.#client = client;
-    this.#holder = new SocketHolder(socket, () => socket.destroy());
+    this.#holder = new SocketHolder(socket, () => memory.sendQueues.reset(socket));
     this.intake = new Intake(memory, client);
     this.room = new Room(memory.responses, client);
     // The number of connections bounds these calls, so none is refused, and a probe is always answered.
@@ -77,6 +77,7 @@ export class CallMemory {
   sending(bytes: number): void {
     this.#response?.release();
     this.#holder.noteProgress();
+    this.#memory.sendQueues.noteOutput(bytes);
     this.#response = this.room.take(bytes, this.#holder);
   }
 

@@ -12,7 +12,12 @@ export const listOperations: Handler = async (_call, { node }) => node().mechani
 
 export const callOperation: Handler = async (call, { node }) => {
   const request = { name: String(call.parameters['name']), input: call.body as JsonObject };
-  const answer = await callFor({ guard: call.guard, write: call.once }, node(), request, optionsOf(call));
+  const answer = await callFor(
+    { guard: call.guard, write: call.once, room: call.memory.room },
+    node(),
+    request,
+    optionsOf(call),
+  );
   return { ...answer, ...sessionAfter(call, answer.position) };
 };
 

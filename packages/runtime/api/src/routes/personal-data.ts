@@ -6,6 +6,7 @@ import type {
   PersonalOperation,
   PersonalRetention,
 } from '@hypersync/kv-model';
+import { roomForPersonalData } from '@hypersync/network/server';
 import { fromJson, toJson } from '../bytes-as-json.ts';
 import type { ApiContext, Call, Handler } from '../call.ts';
 import { personalDataOf } from '../personal-data-source.ts';
@@ -22,6 +23,7 @@ async function perform(operation: PersonalOperation, call: Call, context: ApiCon
   const bytes = value === undefined ? undefined : fromJson(value, '$.value');
   const request = { ...selector, operation, value: bytes, retainSeconds: retainSeconds ?? undefined };
   const caller = { name: call.caller.name, guard: call.guard, audit: context.audit };
+  await roomForPersonalData(call.memory.room, operation);
   return (await personalDataOf(context)).perform(request, caller);
 }
 

@@ -79,7 +79,7 @@ export class Answer implements Disposable {
     if (body.length > MAX_MESSAGE_BYTES) throw etcdError('responseTooLarge');
     if (exchange.isOver) return;
     this.#reader?.endScans();
-    const pieceBytes = this.#wholeFieldBytes(body);
+    const pieceBytes = this.#sendingBytes(body);
     if (pieceBytes > 0 && !this.#claim.isSettled) await this.reserve(pieceBytes);
     this.#claim.settle(Math.max(0, this.#used + pieceBytes - FREE_BYTES), exchange);
     const pieces = new Pieces(body, exchange.call.splitsFields === true);
@@ -98,10 +98,11 @@ export class Answer implements Disposable {
     this.#reader?.close();
   }
 
-  /** Returns the memory for a piece that must hold whole values. The exchange counts one more copy as it is sent. */
-  #wholeFieldBytes({ length }: Body): number {
+  /** Returns the memory for sending in pieces. If they must hold whole values, the exchange counts one more copy. */
+  #sendingBytes({ length }: Body): number {
     const { call, backend, pieceBytes } = this.#exchange;
-    if (call.splitsFields === true || length <= MIN_PIECE_BYTES) return 0;
+    if (length <= MIN_PIECE_BYTES) return 0;
+    if (call.splitsFields === true) return 3 * MIN_PIECE_BYTES;
     return 2 * Math.min(length, pieceBytes + backend.requestBytes);
   }
 }

@@ -1,4 +1,6 @@
+import { LIMITS } from '@hypersync/base';
 import type { OperationAnswer, OperationCall } from '@hypersync/kv-model';
+import type { ResponseRoom } from '@hypersync/network';
 import { permissionsFor, type AccessGuard } from '@hypersync/network/access';
 import { keyOfCall, requireOperation } from '../mechanism-state/operations.ts';
 import type { Node } from '../node/node.ts';
@@ -6,13 +8,14 @@ import type { ProposeOptions } from '../requests/calls.ts';
 
 interface Client {
   readonly guard: AccessGuard;
+  readonly room?: ResponseRoom | undefined;
   /** Runs an operation that changes the state. It may refuse it, or return the answer to an earlier attempt. */
   readonly write: (send: () => Promise<OperationAnswer>) => Promise<OperationAnswer>;
 }
 
 /** Calls `Node.call` on behalf of a client, which needs the right that the operation declares. */
 export async function callFor(
-  { guard, write }: Client,
+  { guard, write, room }: Client,
   node: Node,
   { name, input }: OperationCall,
   options: ProposeOptions,
@@ -22,6 +25,8 @@ export async function callFor(
   return guard.perform(permissionsFor(`keys:${right}`, keyOfCall(spec, input)), async (readmit) => {
     const send = (): Promise<OperationAnswer> => node.call(name, input, { ...options, readmit });
     if (spec.access !== 'read') return write(send);
+    // A request that waits for news would keep the memory from others for as long as there is none.
+    if (spec.follows !== true) await room?.reserve(LIMITS.proposalBytes);
     const answer = await send();
     // The right may have been revoked while the request waited for news.
     if (spec.follows === true) readmit();

@@ -80,13 +80,13 @@ export function clientHandler(
     },
     watchKeys: (request) => whileReady(node.store.watchKeys(request, { sharesChanges: true }), watchdog),
     operations: async () => node.mechanism.operations,
-    call(call, { session: own, ...others }, { name }, guard, admitWrite) {
+    call(call, { session: own, ...others }, { name }, guard, admitWrite, room) {
       const options = own === undefined ? others : { ...others, session: sessions.bind(name, own, call) };
       const write = <T>(send: () => T): T => {
         admitWrite();
         return send();
       };
-      return watchdog.guard(callFor({ guard, write }, node, call, options));
+      return watchdog.guard(callFor({ guard, write, room }, node, call, options));
     },
     restore: (part, { name: by }, guard) => restoreFor({ by, guard, audit }, node, part),
     async personalData(request, { name }, guard) {

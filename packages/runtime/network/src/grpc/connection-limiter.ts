@@ -1,5 +1,6 @@
 import type { Server, Socket } from 'node:net';
-import { ANONYMOUS, COSTS, type ConnectionMemory } from '../memory/connection-memory.ts';
+import type { ClientMemory } from '../memory/client-memory.ts';
+import { ANONYMOUS, COSTS } from '../memory/connection-memory.ts';
 
 /** Returns `address:port` of the remote end, as grpc-js formats it. */
 export const peerOf = ({ remoteAddress, remotePort }: Socket): string => `${remoteAddress}:${remotePort}`;
@@ -18,21 +19,21 @@ export class ConnectionLimiter {
   readonly #all = new Map<Socket, string>();
   /** Keyed by `peerOf`, because TLS wraps the same socket in another object. */
   readonly #unauthenticated = new Map<string, Socket>();
-  readonly #memory: ConnectionMemory | undefined;
+  readonly #memory: ClientMemory | undefined;
 
   /** @param refused Called for each evicted connection and each failed handshake. */
   constructor(
     server: Server,
     limit: number,
     refused: (reason: string, from: string | undefined) => void,
-    memory?: ConnectionMemory,
+    memory?: ClientMemory,
   ) {
     this.#memory = memory;
     server.on('connection', (socket: Socket) => {
       this.#track(socket);
       const hasMemory =
         this.#unauthenticated.size <= MIN_UNAUTHENTICATED ||
-        memory?.take(ANONYMOUS.connections, 0, 'anonymous') !== false;
+        memory?.connections.take(ANONYMOUS.connections, 0, 'anonymous') !== false;
       if (this.#all.size <= limit && hasMemory) return;
       const [peer, evicted] = this.#unauthenticated.entries().next().value!;
       this.#untrack(peer, evicted);
@@ -56,8 +57,9 @@ export class ConnectionLimiter {
     const peer = peerOf(socket);
     const tracked = this.#unauthenticated.get(peer);
     if (tracked === undefined) return true;
-    if (this.#memory?.take(client, COSTS.connection, 'lasting') === false) return false;
-    this.#memory?.free(ANONYMOUS.connections, COSTS.connection);
+    if (this.#memory?.connections.take(client, COSTS.connection, 'lasting') === false) return false;
+    this.#memory?.connections.free(ANONYMOUS.connections, COSTS.connection);
+    this.#memory?.sendQueues.add(tracked, client);
     this.#all.set(tracked, client);
     this.#unauthenticated.delete(peer);
     return true;
@@ -71,7 +73,7 @@ export class ConnectionLimiter {
   #track(socket: Socket): void {
     const peer = peerOf(socket);
     this.#all.set(socket, ANONYMOUS.connections);
-    this.#memory?.add(ANONYMOUS.connections, COSTS.connection);
+    this.#memory?.connections.add(ANONYMOUS.connections, COSTS.connection);
     // An earlier connection with the same key (to another local address) would lose its entry and never be evicted.
     this.#unauthenticated.get(peer)?.destroy(OVER_LIMIT);
     this.#unauthenticated.set(peer, socket);
@@ -81,7 +83,7 @@ export class ConnectionLimiter {
 
   #untrack(peer: string, socket: Socket): void {
     const client = this.#all.get(socket);
-    if (client !== undefined) this.#memory?.free(client, COSTS.connection);
+    if (client !== undefined) this.#memory?.connections.free(client, COSTS.connection);
     this.#all.delete(socket);
     if (this.#unauthenticated.get(peer) === socket) this.#unauthenticated.delete(peer);
   }

@@ -61,7 +61,7 @@ export async function openSocketServer(options: SocketServerOptions): Promise<So
     handshakeTimeout: options.handshakeMs,
   };
   const server = tls === null ? createServer(open) : createTlsServer({ ...tls, ...handshake }, open);
-  const limiter = new ConnectionLimiter(server, connections, options.refused, options.memory?.connections);
+  const limiter = new ConnectionLimiter(server, connections, options.refused, options.memory);
   // After a restart, all clients connect at once.
   await bind(server, wanted, Math.max(connections, MIN_BACKLOG));
   return {

@@ -4,6 +4,7 @@ import { WINDOW } from '../grpc/dialer.ts';
 import { FRAME_PAYLOAD } from '../grpc/frame-writer.ts';
 import { ConnectionMemory } from './connection-memory.ts';
 import { MemoryPool } from './pool.ts';
+import { SendQueues } from './send-queues.ts';
 
 /** The part of a share that is set aside for small messages. */
 const SMALL_PART = 1 / 6;
@@ -43,6 +44,7 @@ export class ClientMemory {
   readonly requests: Lanes;
   readonly responses: Lanes;
   readonly connections: ConnectionMemory;
+  readonly sendQueues: SendQueues;
   /** The HTTP/2 window of an authenticated client's streams. Node.js cannot set it for each stream. */
   readonly window: number;
   /** What a client can send on a stream that is not being read. */
@@ -53,6 +55,7 @@ export class ClientMemory {
     this.requests = new Lanes(budget.requests, requestPool);
     this.responses = new Lanes(budget.responses, responsePool);
     this.connections = new ConnectionMemory(budget.connections);
+    this.sendQueues = new SendQueues(this.responses.large);
     this.window = Math.min(WINDOW, Math.max(STREAM_BUFFER_BYTES, Math.floor(budget.connections / WINDOWS)));
     this.backlogBytes = this.window + STREAM_BUFFER_BYTES;
   }

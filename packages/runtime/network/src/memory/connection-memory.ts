@@ -6,9 +6,8 @@ export const COSTS = {
   connection: 128 * KIB,
   /** An HTTP/2 stream or an HTTP request, with a request and a response that are too small to be counted. */
   call: 20 * KIB,
-  /** A watch of the etcd API, or a lease renewal on a stream. */
-  watch: 4 * KIB,
-  nativeWatch: 6 * KIB,
+  /** A watch, or a lease renewal on a stream. */
+  watch: 6 * KIB,
 } as const;
 
 /** The names under which callers are counted until they have authenticated. No client can have them. */

@@ -78,6 +78,7 @@ export interface ClientHandler {
     client: ClientIdentity,
     guard: AccessGuard,
     admitWrite: () => void,
+    room?: ResponseRoom,
   ): Promise<OperationAnswer>;
   /** Checks the client's right with the guard, and takes a part of a snapshot file. */
   restore?(part: SnapshotPart, client: ClientIdentity, guard: AccessGuard): Promise<SnapshotReceipt>;

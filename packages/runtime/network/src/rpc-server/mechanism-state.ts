@@ -3,7 +3,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { parseOperationInput } from '@hypersync/kv-model';
 import type { Request } from '../generated/client_pb.ts';
 import { decodeExecuteOptions } from '../rpc/store-requests.ts';
-import type { ClientHandler } from './handler.ts';
+import type { ClientHandler, ResponseRoom } from './handler.ts';
 
 interface Deps {
   readonly handler: ClientHandler;
@@ -15,6 +15,7 @@ interface Deps {
 export function serveMechanismState(
   ask: Extract<Request['ask'], { case: 'operations' | 'call' | 'snapshotPart' }>,
   { handler, client, guard }: Deps,
+  room: ResponseRoom,
   admitWrite: () => void,
 ): Promise<object> {
   guard.require(guard.anyKeyAccess());
@@ -24,7 +25,7 @@ export function serveMechanismState(
     case 'call': {
       const call = { name: ask.value.name, input: parseOperationInput(ask.value.input || '{}') };
       const options = decodeExecuteOptions({ ...ask.value, level: '' });
-      return handler.call?.(call, options, client, guard, admitWrite) ?? notOffered();
+      return handler.call?.(call, options, client, guard, admitWrite, room) ?? notOffered();
     }
     case 'snapshotPart':
       return handler.restore?.({ ...ask.value, offset: Number(ask.value.offset) }, client, guard) ?? notOffered();

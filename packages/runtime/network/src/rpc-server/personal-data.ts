@@ -1,14 +1,23 @@
-import { codes, HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { AccessGuard, ClientIdentity } from '@hypersync/access';
+import type { PersonalOperation } from '@hypersync/kv-model';
 import type { PersonalData } from '../generated/client_pb.ts';
 import type { Outcome } from '../rpc/codec.ts';
 import { decodePersonalData, personalResultOutcome } from '../rpc/personal-data.ts';
-import type { ClientHandler } from './handler.ts';
+import type { ClientHandler, ResponseRoom } from './handler.ts';
 
 interface Caller {
   readonly handler: ClientHandler;
   readonly client: ClientIdentity;
   readonly guard: AccessGuard;
+}
+
+const READS: readonly PersonalOperation[] = ['get', 'list', 'export'];
+
+/** Returns what to wait for until there is memory for the largest response to an operation, or null. */
+export function roomForPersonalData(room: ResponseRoom, operation: PersonalOperation): Promise<void> | null {
+  if (!READS.includes(operation)) return null;
+  return room.reserve(operation === 'get' ? LIMITS.personalValueBytes : LIMITS.rangeBytes);
 }
 
 /**
@@ -19,11 +28,13 @@ interface Caller {
 export async function servePersonalData(
   message: PersonalData,
   { handler, client, guard }: Caller,
+  room: ResponseRoom,
   admitProposal: () => void,
 ): Promise<Outcome> {
   const request = decodePersonalData(message);
   if (handler.personalData === undefined)
     throw new HyperSyncError(codes.personalDataDisabled, 'This service does not offer personal data.');
-  if (!['get', 'list', 'export'].includes(request.operation)) admitProposal();
+  if (!READS.includes(request.operation)) admitProposal();
+  await roomForPersonalData(room, request.operation);
   return personalResultOutcome(await handler.personalData(request, client, guard));
 }

@@ -252,13 +252,13 @@ export class ClientSession implements Reader {
         return this.#watch(open, permissionsFor('keys:watch', request), start, encodeKeyChanges);
       }
       case 'personalData': {
-        const outcome = servePersonalData(ask.value, this.#deps, () => this.#admitProposal());
+        const outcome = servePersonalData(ask.value, this.#deps, this.#roomOf(open), () => this.#admitProposal());
         return this.#reply(open, outcome, encodeAnswer);
       }
       case 'operations':
       case 'call':
       case 'snapshotPart': {
-        const result = serveMechanismState(ask, this.#deps, () => this.#admitProposal());
+        const result = serveMechanismState(ask, this.#deps, this.#roomOf(open), () => this.#admitProposal());
         return this.#reply(open, result, json);
       }
       case 'status':
@@ -336,7 +336,7 @@ export class ClientSession implements Reader {
     const { guard, client, memory } = this.#deps;
     guard.require(permissions);
     const events = start()[Symbol.asyncIterator]();
-    const cost = COSTS.nativeWatch + Math.ceil(open.part.bytes);
+    const cost = COSTS.watch + Math.ceil(open.part.bytes);
     if (!memory.connections.take(client.name, cost, 'lasting')) {
       void events.return?.();
       throw noMemoryFor('another watch');
@@ -395,6 +395,7 @@ export class ClientSession implements Reader {
     // An oversized reply would close the connection, failing every other request on it, each time it was requested.
     const fits = answer.length <= this.#maxReplyBytes;
     this.#replies.add(fits ? answer : rejection(id, tooLarge(answer, this.#maxReplyBytes)), room);
+    this.#deps.memory.sendQueues.noteOutput(answer.length);
     this.#deps.quota.onReply(this);
   }
 
@@ -402,7 +403,7 @@ export class ClientSession implements Reader {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#deps.refused(code, `client "${this.#deps.client.name}" ${what}`);
-    this.#deps.socket.destroy();
+    this.#deps.memory.sendQueues.reset(this.#deps.socket);
   }
 }
 

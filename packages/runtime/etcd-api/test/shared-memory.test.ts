@@ -1,0 +1,120 @@
+/** @file The four listeners of a node, within the budget of the lowest memory limit. */
+import { LIMITS } from '@hypersync/base';
+import { budgetFor, MIN_MEMORY_LIMIT } from '@hypersync/base/memory-budget';
+import { clientHandler } from '@hypersync/host';
+import { connectClient, openClientService } from '@hypersync/network';
+import { ClientMemory } from '@hypersync/network/server';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { startRunning, type Running } from '../../api/test/running.ts';
+import { openEtcdApi } from '../src/index.ts';
+import { bytes, TestClient } from './client.ts';
+
+const LARGE = 900_000;
+const memory = new ClientMemory(budgetFor(MIN_MEMORY_LIMIT));
+const opened = new AsyncDisposableStack();
+let running: Running;
+let addresses: Record<'native' | 'etcd', string>;
+
+beforeAll(async () => {
+  running = opened.use(await startRunning({ nodes: 1, api: { memory } }));
+  const node = running.nodes[0]!;
+  const options = { listen: '127.0.0.1:0', insecure: true, tokens: null, memory } as const;
+  const native = await openClientService({ ...options, handler: clientHandler(node) });
+  const etcd = await openEtcdApi({ ...options, node });
+  for (const listener of [native, etcd]) opened.defer(() => listener.close({ drainMs: 0 }));
+  addresses = { native: native.address, etcd: etcd.address };
+});
+afterAll(() => opened.disposeAsync());
+afterEach(async () => {
+  const pools = [memory.requests, memory.responses].flatMap(({ small, large }) => [small, large]);
+  await expect.poll(() => pools.map(({ used }) => used)).toEqual([0, 0, 0, 0]);
+});
+
+/** Aborting the signal cancels a put. */
+type Open = (signal: AbortSignal) => {
+  put(key: string, size: number): Promise<unknown>;
+  get(key: string): Promise<unknown>;
+};
+
+async function send(url: string, method: string, body: object | null, signal: AbortSignal): Promise<void> {
+  const headers = { 'content-type': 'application/json' };
+  const response = await fetch(url, { method, headers, body: body && JSON.stringify(body), signal });
+  const text = await response.text();
+  if (!response.ok) throw new Error(`${response.status} ${text}`);
+}
+
+const LISTENERS: Record<string, Open> = {
+  'the client port'(signal) {
+    const connect = () => {
+      const connection = connectClient({ addresses: [addresses.native], insecure: true });
+      signal.addEventListener('abort', () => connection.close());
+      return connection;
+    };
+    return {
+      put: (key, size) => connect().execute({ type: 'put', key: bytes(key), value: new Uint8Array(size) }),
+      get: (key) => connect().execute({ type: 'range', key: bytes(key) }),
+    };
+  },
+  'the REST API'(signal) {
+    const values = `${running.apis[0]!.address}/v1/values`;
+    return {
+      put: (key, size) => send(`${values}/${key}`, 'PUT', { value: 'x'.repeat(size) }, signal),
+      get: (key) => send(`${values}/${key}`, 'GET', null, signal),
+    };
+  },
+  'the etcd API'(signal) {
+    const client = opened.use(new TestClient(addresses.etcd));
+    return {
+      put: (key, size) => client.put({ key: bytes(key), value: new Uint8Array(size) }, signal),
+      get: (key) => client.range({ key: bytes(key) }),
+    };
+  },
+  'the JSON gateway'(signal) {
+    const kv = `http://${addresses.etcd}/v3/kv`;
+    return {
+      put: (key, size) => send(`${kv}/put`, 'POST', { key: btoa(key), value: btoa('x'.repeat(size)) }, signal),
+      get: (key) => send(`${kv}/range`, 'POST', { key: btoa(key) }, signal),
+    };
+  },
+};
+
+describe.each(Object.entries(LISTENERS))('%s', (_, open) => {
+  function setUp() {
+    const cancellation = new AbortController();
+    onTestFinished(() => cancellation.abort());
+    return { client: open(cancellation.signal), cancellation };
+  }
+
+  it.each(['requests', 'responses'] as const)('lets small %s pass a large one that waits', async (share) => {
+    const { client } = setUp();
+    if (share === 'responses') await client.put('large', LARGE);
+    const pool = memory[share].large;
+    const taken = pool.open('another client');
+    taken.settle(pool.limit);
+    const large = share === 'requests' ? client.put('large', LARGE) : client.get('large');
+    await expect.poll(() => pool.hasWaiters).toBe(true);
+    await client.put('small', 5000);
+    await client.get('small');
+    taken.release();
+    await large;
+  });
+
+  it('counts a cancelled request until its work has ended', async () => {
+    const { client, cancellation } = setUp();
+    const work = Promise.withResolvers<never>();
+    using execute = vi.spyOn(running.nodes[0]!.store, 'execute').mockReturnValueOnce(work.promise);
+    const put = client.put('large', LARGE);
+    await expect.poll(() => execute.mock.calls.length).toBe(1);
+    cancellation.abort();
+    await expect(put).rejects.toThrow(/abort|cancel|closed/i);
+    await setUp().client.put('small', 1);
+    expect(memory.requests.large.used).toBeGreaterThanOrEqual(LARGE);
+    work.reject(new Error('The work has ended.'));
+  });
+
+  it('refuses a request that has no memory to wait', async () => {
+    memory.connections.add('another client', LIMITS.quotaBytes);
+    onTestFinished(() => memory.connections.free('another client', LIMITS.quotaBytes));
+    await expect(setUp().client.put('large', LARGE)).rejects.toThrow(/no memory|too many requests/);
+  });
+});
