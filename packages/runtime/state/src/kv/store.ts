@@ -12,6 +12,7 @@ import { decodeCommand, isCommand, type Command } from './commands/command.ts';
 import type { KeyIndex } from './index/key-index.ts';
 import { LeaseClock } from './leases/lease-clock.ts';
 import { readKey } from './keyspace/queries.ts';
+import { SweepPrefetcher } from './keyspace/sweep-prefetcher.ts';
 import { bytesOfKey, keyOfText } from './model/record.ts';
 import { isRefusal, Refusal } from './model/refusal.ts';
 import { encodeResult } from './commands/responses.ts';
@@ -41,6 +42,7 @@ export class Store extends BuiltInMachine implements Persistence {
   onCommand: () => void = () => {};
   readonly #resources: StoreResources;
   readonly #recent: RecentValues | undefined;
+  readonly #prefetcher: SweepPrefetcher;
   #state: StoreState;
   /** Indexes of replaced states, which earlier checkpoints may still be flushing. */
   #replaced: KeyIndex[] = [];
@@ -57,6 +59,7 @@ export class Store extends BuiltInMachine implements Persistence {
     this.leaseClock = new LeaseClock(resources.now);
     this.#resources = { ...resources, now: this.leaseClock.now };
     this.#recent = recent;
+    this.#prefetcher = new SweepPrefetcher(resources.geometry, () => (this.isUsable ? this.#state.keyspace : null));
     this.interval = { decisions: resources.geometry.records, bytes: resources.geometry.bytes };
     this.#state = StoreState.of(this.#resources, [], 0);
     this.#state.keyspace.onChange = this.watchers.changed;
@@ -184,9 +187,10 @@ export class Store extends BuiltInMachine implements Persistence {
     return {
       meta: state.encode(),
       persist: async (write) => (await log.persist(segments, write), segments),
-      async settle() {
+      settle: async () => {
         if (!replaced.includes(index)) for (const old of replaced.splice(0)) await old.close();
         await index.flush(segments.at(-1)?.number ?? 0, obsolete);
+        void this.#prefetcher.run();
       },
     };
   }

@@ -7,6 +7,7 @@ import type { IndexProgress, IndexRoot, Obsolete, SpaceTrees } from './index-roo
 import { countBefore, findLeaf, leaves, updateTree } from './index-tree.ts';
 import type { BlockStorage, Change, ReadBlock, SubtreeFilter } from './index-tree.ts';
 import type { Bounds, IndexEntry } from './memtable.ts';
+import { PrefetchedEntries } from './prefetched-entries.ts';
 import { DELETED, type Key, type Version } from '../model/record.ts';
 import type { Segment } from '../log/segment-log.ts';
 
@@ -58,6 +59,7 @@ export class IndexFile {
   readonly #database: IndexDatabase;
   readonly #damaged: ReportDamage;
   readonly #cache = new BlockCache();
+  readonly #prefetched = new PrefetchedEntries();
   /** Recent results of `get`, all from one key space. A transaction looks each key up twice. */
   readonly #recent = new Map<Key, Version | undefined>();
   #recentSpace = 0;
@@ -117,6 +119,8 @@ export class IndexFile {
     const root = this.#treesOf(space)?.keys;
     if (root === undefined) return undefined;
     if (space === this.#recentSpace && this.#recent.has(key)) return this.#recent.get(key);
+    const prefetched = this.#prefetched.get(space, key);
+    if (prefetched !== undefined) return prefetched ?? undefined;
     const leaf = findLeaf(this.#read, root, key);
     const index = leaf.lowerBound(key);
     const version = leaf.hasKeyAt(index, key) ? leaf.version(index, space) : undefined;
@@ -129,6 +133,12 @@ export class IndexFile {
   /** Yields the entries within the bounds in key order, except for those of the subtrees that the filter rejects. */
   scan(space: number, bounds: Bounds, isWanted: SubtreeFilter): Generator<IndexEntry> {
     return this.#entries(this.#treesOf(space)?.keys, space, bounds, isWanted);
+  }
+
+  /** Looks keys up now, so that a later `get` reads no block. */
+  prefetch(space: number, keys: readonly Key[]): void {
+    const entries = keys.map((key): Change => [key, this.get(space, key) ?? null]);
+    this.#prefetched.add(space, entries);
   }
 
   /** Counts the keys within the bounds that are not deleted. */
@@ -175,6 +185,7 @@ export class IndexFile {
       database.put('root', ROOT_ID, encodeRoot({ progress, obsolete, trees, nextBlock }));
     });
     this.#root = { progress, obsolete, trees, nextBlock };
+    if (entries !== undefined) this.#prefetched.update(entries.space, entries.changes);
     this.#hasRemoved ||= entries?.changes.some(([, version]) => version === null) ?? false;
   }
 

@@ -73,6 +73,12 @@ export class KeyIndex {
     return this.#memtables.get(space)?.get(key) ?? this.#file?.get(space, key);
   }
 
+  /** Makes later lookups of these keys cheap. */
+  prefetch(space: number, keys: readonly Key[]): void {
+    this.#checkUsable();
+    this.#file?.prefetch(space, keys);
+  }
+
   set(key: Key, version: Version): void {
     const { space, locator } = version;
     let memtable = this.#memtables.get(space);
