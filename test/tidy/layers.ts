@@ -207,6 +207,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     'primitives',
     'protobuf',
     'tls',
+    'memory',
     'grpc',
     'discovery',
     'chunks',

@@ -1,6 +1,7 @@
 import type { Server as HttpServer } from 'node:http';
 import type { Socket } from 'node:net';
 import { createServer, type SecureContextOptions, type Server, type TlsOptions } from 'node:tls';
+import { paceConnections } from '@hypersync/network/server';
 
 /** The first byte of a TLS handshake. No HTTP request starts with it. */
 const HANDSHAKE_RECORD = 0x16;
@@ -22,6 +23,7 @@ export class OptionalTls {
       for (const listener of listeners) listener.call(server, socket);
     };
     this.#tls = createServer(options, serve);
+    paceConnections(this.#tls);
     this.#tls.on('tlsClientError', (error, socket) => server.emit('tlsClientError', error, socket));
     server.removeAllListeners('connection').on('connection', (socket: Socket) => {
       this.#awaitFirstByte(socket, server.headersTimeout, (byte) => {

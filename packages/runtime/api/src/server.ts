@@ -3,7 +3,7 @@ import type { SecureContextOptions, TlsOptions } from 'node:tls';
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { PATIENCE, ReadinessWatchdog, type Unreadiness } from '@hypersync/host';
 import { ConnectionLimiter, trustAnchors } from '@hypersync/network';
-import { ANONYMOUS, noMemoryFor } from '@hypersync/network/server';
+import { ANONYMOUS, noMemoryFor, paceConnections } from '@hypersync/network/server';
 import { addPages } from '@hypersync/web';
 import { createHttpServer } from '@hypersync/http-server';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
@@ -93,6 +93,7 @@ export function createServer(deps: ServerDeps): ApiServer {
     routerOptions: { maxParamLength: 3 * LIMITS.storeKeyBytes },
     frameworkErrors: (error, _request, reply) => void refuse(reply, error, logger),
   });
+  paceConnections(app.server);
   const optionalTls = deps.optionalTls ? new OptionalTls(app.server, tlsOptionsOf(deps.optionalTls)) : null;
   const refused = (why: string, from?: string): void => authenticator.refusals.add(codes.handshakeFailed, why, from);
   const limiter = new ConnectionLimiter(app.server, LIMITS.connections, refused, context.memory);

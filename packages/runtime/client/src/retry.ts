@@ -55,7 +55,7 @@ export function asIndeterminate(error: HyperSyncError): HyperSyncError {
   return new HyperSyncError(codes.requestTimeout, message, { cause: error });
 }
 
-/** Returns the delay before a retry, which grows with the refusals of an overloaded node. The first has the number 0. */
+/** Returns the delay before a retry, which grows while a node is overloaded. The first has the number 0. */
 export function retryDelay({ code }: HyperSyncError, retry: number): number {
   if (code !== codes.inFlightLimitReached) return RETRY_MS;
   return equalJitter(backoffDelay(OVERLOAD_BACKOFF, retry), systemRandom);

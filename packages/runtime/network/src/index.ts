@@ -32,7 +32,8 @@ export type { TransportTime } from './primitives/time.ts';
 export type { DiscoverySource } from './discovery/discovery.ts';
 export { podApi, type KubernetesApi } from './discovery/kubernetes.ts';
 export { openClientService, type ClientService, type ClientServiceOptions } from './rpc-server/service.ts';
-export type { ClientHandler, PacedWatch, ResponseRoom } from './rpc-server/handler.ts';
+export type { ClientHandler, PacedWatch } from './rpc-server/handler.ts';
+export type { ResponseRoom } from './memory/response-room.ts';
 export type { ClientLimits } from './rpc-server/session.ts';
 export { certifiedClient, holderOf, type ClientToken } from './rpc-server/auth.ts';
 export {

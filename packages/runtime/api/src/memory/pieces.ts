@@ -1,4 +1,4 @@
-/** A longer response is written in pieces, because only their progress tells a slow reader from one that has stopped. */
+/** A longer response is written in pieces, whose progress tells a slow reader from one that has stopped. */
 export const PIECE_BYTES = 128 * 1024;
 
 export function* piecesOf(bytes: Buffer): Generator<Buffer> {

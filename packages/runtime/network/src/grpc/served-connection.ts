@@ -53,6 +53,8 @@ export class ServedConnection {
     this.socket = socket;
     this.#timeoutMs = timeoutMs;
     this.#startIdleTimer();
+    // The timer would keep a closed connection in memory.
+    socket.once('close', () => clearTimeout(this.#timer));
   }
 
   get isAuthenticated(): boolean {
@@ -111,6 +113,7 @@ export class ServedConnection {
   }
 
   #startIdleTimer(): void {
+    if (this.socket.destroyed) return;
     this.#timer = setTimeout(() => this.socket.destroy(), this.#timeoutMs).unref();
   }
 }

@@ -4,6 +4,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { ClientMemory } from '../memory/client-memory.ts';
 import { formatAddress, listenAddress } from '../primitives/address.ts';
 import { ConnectionLimiter } from './connection-limiter.ts';
+import { paceConnections } from './pace-connections.ts';
 
 /** Node's default length of the queue of connections that wait to be accepted. The kernel caps it at `somaxconn`. */
 const MIN_BACKLOG = 511;
@@ -61,6 +62,7 @@ export async function openSocketServer(options: SocketServerOptions): Promise<So
     handshakeTimeout: options.handshakeMs,
   };
   const server = tls === null ? createServer(open) : createTlsServer({ ...tls, ...handshake }, open);
+  if (options.memory !== undefined) paceConnections(server);
   const limiter = new ConnectionLimiter(server, connections, options.refused, options.memory);
   // After a restart, all clients connect at once.
   await bind(server, wanted, Math.max(connections, MIN_BACKLOG));

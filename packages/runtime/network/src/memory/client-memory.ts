@@ -1,17 +1,17 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { memoryBudget, type MemoryBudget } from '@hypersync/base/memory-budget';
-import { WINDOW } from '../grpc/dialer.ts';
-import { FRAME_PAYLOAD } from '../grpc/frame-writer.ts';
 import { ConnectionMemory } from './connection-memory.ts';
 import { MemoryPool } from './pool.ts';
 import { SendQueues } from './send-queues.ts';
 
-/** The part of a share that is set aside for small messages. */
+/** The size of the largest small message, and the part of a share that is set aside for those. */
+const SMALL_BYTES = 64 * 1024;
 const SMALL_PART = 1 / 6;
 /** HTTP/2's default window, and also what a paused stream of Node.js reads ahead. */
 const STREAM_BUFFER_BYTES = 64 * 1024;
 /** The window is chosen so that the share of the connections holds this many. */
 const WINDOWS = 256;
+const MAX_WINDOW_BYTES = 4 * 1024 * 1024;
 
 /** A share in two pools, so that a small message never waits behind a large one. */
 export class Lanes {
@@ -24,7 +24,7 @@ export class Lanes {
   }
 
   for(messageBytes: number): MemoryPool {
-    return messageBytes <= FRAME_PAYLOAD ? this.small : this.large;
+    return messageBytes <= SMALL_BYTES ? this.small : this.large;
   }
 }
 
@@ -56,7 +56,7 @@ export class ClientMemory {
     this.responses = new Lanes(budget.responses, responsePool);
     this.connections = new ConnectionMemory(budget.connections);
     this.sendQueues = new SendQueues(this.responses.large);
-    this.window = Math.min(WINDOW, Math.max(STREAM_BUFFER_BYTES, Math.floor(budget.connections / WINDOWS)));
+    this.window = Math.min(MAX_WINDOW_BYTES, Math.max(STREAM_BUFFER_BYTES, Math.floor(budget.connections / WINDOWS)));
     this.backlogBytes = this.window + STREAM_BUFFER_BYTES;
   }
 }

@@ -1,5 +1,4 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { ResponseRoom } from '../rpc-server/handler.ts';
 import type { Lanes } from './client-memory.ts';
 import type { Claim, Holder } from './pool.ts';
 
@@ -7,6 +6,15 @@ import type { Claim, Holder } from './pool.ts';
 export const FREE_RESPONSE_BYTES = 2048;
 /** A response is held as entries and encoded, and then encoded and in the transport. */
 const COPIES = 2;
+
+/** How a listener bounds the memory of a response. */
+export interface ResponseRoom {
+  /**
+   * Call it before the response is read into memory. Returns null if there is room, or else what to wait for.
+   * @param measure Returns a closer bound than `maxBytes`. It is not called while memory is plentiful.
+   */
+  reserve(maxBytes: number, measure?: () => number): Promise<void> | null;
+}
 
 /** The memory of the responses to one request, each from before it is read from the store until it has been sent. */
 export class Room implements ResponseRoom {

@@ -1,5 +1,6 @@
 /** @file Separate from the session, so that the published type declarations do not depend on @grpc/grpc-js. */
 import type { JsonValue } from '@hypersync/base';
+import type { ResponseRoom } from '../memory/response-room.ts';
 import type {
   ClientWatchEvent,
   CommittedAnswer,
@@ -96,13 +97,4 @@ export interface PacedWatch<Event> extends AsyncIterableIterator<Event> {
   poll(): Promise<Event | null>;
   /** Returns the next event at once if it is known to take at most `maxBytes`, and otherwise null. */
   takeSmall?(maxBytes: number): Event | null;
-}
-
-/** How a listener bounds the memory of a response. */
-export interface ResponseRoom {
-  /**
-   * Call it before the response is read into memory. Returns null if there is room, or else what to wait for.
-   * @param measure Returns a closer bound than `maxBytes`. It is not called while memory is plentiful.
-   */
-  reserve(maxBytes: number, measure?: () => number): Promise<void> | null;
 }

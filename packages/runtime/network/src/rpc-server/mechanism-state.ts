@@ -2,8 +2,9 @@ import type { AccessGuard, ClientIdentity } from '@hypersync/access';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { parseOperationInput } from '@hypersync/kv-model';
 import type { Request } from '../generated/client_pb.ts';
+import type { ResponseRoom } from '../memory/response-room.ts';
 import { decodeExecuteOptions } from '../rpc/store-requests.ts';
-import type { ClientHandler, ResponseRoom } from './handler.ts';
+import type { ClientHandler } from './handler.ts';
 
 interface Deps {
   readonly handler: ClientHandler;

@@ -2,9 +2,10 @@ import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { AccessGuard, ClientIdentity } from '@hypersync/access';
 import type { PersonalOperation } from '@hypersync/kv-model';
 import type { PersonalData } from '../generated/client_pb.ts';
+import type { ResponseRoom } from '../memory/response-room.ts';
 import type { Outcome } from '../rpc/codec.ts';
 import { decodePersonalData, personalResultOutcome } from '../rpc/personal-data.ts';
-import type { ClientHandler, ResponseRoom } from './handler.ts';
+import type { ClientHandler } from './handler.ts';
 
 interface Caller {
   readonly handler: ClientHandler;
