@@ -17,6 +17,7 @@ import {
   type RestoreSummary,
 } from '@hypersync/kv-model';
 import type { Context } from '../context.ts';
+import { quoted } from '../escape.ts';
 import { plain } from '../report.ts';
 import { commitRestore } from './commit.ts';
 import { concurrently } from './concurrently.ts';
@@ -37,6 +38,8 @@ class Survey {
   longestKey = 0;
   /** The first key whose write exceeds the size of a proposal. */
   oversized: string | null = null;
+  /** The entry whose key and value are the largest together. */
+  largest = { key: new Uint8Array(), valueBytes: 0 };
   binaryKeys = 0;
   withSiblings = 0;
   withTypes = 0;
@@ -58,6 +61,8 @@ class Survey {
     this.longestKey = Math.max(this.longestKey, keyBytes.length);
     if (value.length > LIMITS.proposalBytes / 2 && encodeWrite({ key, value }).length > LIMITS.proposalBytes)
       this.oversized ??= key;
+    if (!isReserved(key) && keyBytes.length + value.length > this.largest.key.length + this.largest.valueBytes)
+      this.largest = { key: Uint8Array.from(keyBytes), valueBytes: value.length };
     if (!isUtf8(keyBytes)) this.binaryKeys++;
     if (isReserved(key)) this.reservedKeys++;
     if (values.length > 1) this.withSiblings++;
@@ -264,13 +269,9 @@ async function writeEachKey(
   reason: string,
 ): Promise<void> {
   const { file, survey } = source;
-  checkKeyLength(source, LIMITS.keyBytes);
-  if (survey.binaryKeys > 0) throw unfit(file, `${keysText(survey.binaryKeys)} with bytes that are not UTF-8`);
-  if (survey.oversized !== null)
-    throw unfit(
-      file,
-      `a key and value of more than ${LIMITS.proposalBytes} bytes together, under ${JSON.stringify(survey.oversized)}`,
-    );
+  const needsStore = survey.longestKey > LIMITS.keyBytes || survey.binaryKeys > 0 || survey.oversized !== null;
+  const usesStore = needsStore && (await storeTakesLargest(client, source));
+  if (!usesStore) checkProposals(source);
   const { state } = (await client.status()) as Pick<NodeReport, 'state'>;
   if (state != null && survey.bytes > state.quotaBytes)
     throw new HyperSyncError(
@@ -281,8 +282,39 @@ async function writeEachKey(
   await skipRevisions(context, client, source.head);
   await concurrently(entriesIn(context, file, source), async ({ key, keyBytes, values }) => {
     const value = values.at(-1);
-    if (value !== undefined && !isReserved(key) && !omitted.has(keyBytes)) await client.propose(key, value);
+    if (value === undefined || isReserved(key) || omitted.has(keyBytes)) return;
+    await (usesStore ? client.kv.put(keyBytes, value) : client.propose(key, value));
   });
+}
+
+/**
+ * Tries the largest entry in a branch that never runs. Returns false if the cluster has no built-in store.
+ * @throws HS-1008 if the entry exceeds the store's limit.
+ */
+async function storeTakesLargest(client: Client, { file, survey }: Restorable): Promise<boolean> {
+  const { key, valueBytes } = survey.largest;
+  const put = { type: 'put', key, value: new Uint8Array(valueBytes) } as const;
+  try {
+    await client.execute({ type: 'txn', compare: [], success: [], failure: [put] });
+    return true;
+  } catch (thrown) {
+    const { code } = errorFrom(thrown);
+    if (code === codes.unsupportedOperation) return false;
+    if (code !== codes.limitExceeded) throw thrown;
+    throw unfit(file, `a value of ${valueBytes} bytes under ${quoted(key)}, which exceeds the limit on a request`);
+  }
+}
+
+/** @throws HS-1008 unless a cluster without the built-in store takes every entry. */
+function checkProposals(source: Restorable): void {
+  const { file, survey } = source;
+  checkKeyLength(source, LIMITS.keyBytes);
+  if (survey.binaryKeys > 0) throw unfit(file, `${keysText(survey.binaryKeys)} with bytes that are not UTF-8`);
+  if (survey.oversized !== null)
+    throw unfit(
+      file,
+      `a key and value of more than ${LIMITS.proposalBytes} bytes together, under ${JSON.stringify(survey.oversized)}`,
+    );
 }
 
 function reportNotAtomic(context: Context, survey: Survey, reason: string): void {

@@ -111,11 +111,14 @@ describe('with the built-in store', () => {
     const options = { host: served.host, credentials: null, clientAddress: '127.0.0.1:0', tokens: [tokenFor('write')] };
     const [services, token] = [await serveNode(served.node, options), newPath()];
     writeFileSync(token, 'secret-write', { mode: 0o600 });
-    const argv = ['snapshot', 'restore', unversionedFile({ k599: 'merged' }), '--token-file', token];
+    const long = 'k'.repeat(4096);
+    const argv = ['snapshot', 'restore', unversionedFile({ k599: 'merged', [long]: 'too' }), '--token-file', token];
     const restore = (...flags: string[]) => program(null, ...argv, '--clients', services.clientAddress!, ...flags);
     expect((await restore('--exact')).err).toContain('HS-2211');
     expect(await restore()).toMatchObject({ code: 0, err: expect.stringMatching(/needs the admin role.*not atomic/s) });
     expect(await valueOf(served.node, 'k599')).toBe('merged');
+    expect(await valueOf(served.node, long)).toBe('too');
+    await served.node.propose({ key: long, value: null });
     await services.close();
   });
 
