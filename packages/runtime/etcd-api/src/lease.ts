@@ -5,14 +5,11 @@ import { etcdLeaseId, isWideLeaseId, narrowLeaseId } from '@hypersync/kv-model';
 import { etcdError, hasCode } from './errors.ts';
 import type { Exchange } from './exchange.ts';
 import * as etcd from './generated/rpc_pb.ts';
-import { eachRequest, unary, type Fields, type Service } from './methods.ts';
-import { encodeLeaseResponse } from './answers/small-responses.ts';
+import { RenewalStream } from './answers/renewal-stream.ts';
+import { unary, type Fields, type Service } from './methods.ts';
 
 /** etcd raises a shorter TTL to this, with its default election timeout. */
 const MIN_TTL_SECONDS = 2;
-
-/** The renewals of one stream that may be in the log at the same time. */
-const RENEWALS_IN_FLIGHT = 256;
 
 type LeaseResponse = Fields<typeof etcd.LeaseResponseSchema>;
 
@@ -26,30 +23,6 @@ export async function grant(
   const ttlSeconds = Math.max(Number(ttl), MIN_TTL_SECONDS);
   const { revision } = await exchange.execute({ type: 'grant', ...ids, ttlSeconds });
   return { header: exchange.backend.header(revision), id: granted, ttl: BigInt(ttlSeconds) };
-}
-
-/** Renews a lease, and returns the encoded response. Its TTL is 0 if the lease does not exist. */
-async function keepAlive({ id }: etcd.LeaseId, exchange: Exchange): Promise<Uint8Array> {
-  const { backend } = exchange;
-  const renewed = await exchange.execute({ type: 'keep-alive', lease: backend.leaseOf(id) }).catch(nullIfMissing);
-  return encodeLeaseResponse(backend.headerOnly(renewed?.revision ?? backend.revision), id, renewed?.ttlSeconds ?? 0);
-}
-
-/**
- * Answers the renewals of a stream in order. A client sends those of all its leases on one stream, so the leases would
- * expire if each renewal waited for the commit of the previous one.
- */
-async function keepAllAlive(exchange: Exchange): Promise<void> {
-  const answers: Promise<void>[] = [];
-  await eachRequest(exchange, etcd.LeaseIdSchema, async (request) => {
-    const release = exchange.reserve(0);
-    const answered = Promise.all([keepAlive(request, exchange).finally(release), answers.at(-1)]).then(
-      ([response]) => exchange.send(response),
-      (thrown: unknown) => exchange.fail(thrown),
-    );
-    if (answers.push(answered) >= RENEWALS_IN_FLIGHT) await answers.shift();
-  });
-  await answers.at(-1);
 }
 
 async function timeToLive(
@@ -85,7 +58,7 @@ export const LEASE: Service = {
 
   '/etcdserverpb.Lease/LeaseKeepAlive': (exchange) => {
     exchange.onEnd(exchange.reserve(0));
-    keepAllAlive(exchange).then(
+    new RenewalStream(exchange).serve().then(
       () => exchange.end(),
       (thrown: unknown) => exchange.fail(thrown),
     );

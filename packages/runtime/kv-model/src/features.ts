@@ -63,6 +63,8 @@ export const FEATURES = {
   chunkOffers: 4,
   /** The security settings can revoke the keys of clients. */
   revokedKeys: 4,
+  /** One command renews many leases. */
+  batchedRenewals: 4,
 
   // Plugins cannot import this package, so the interface defines their rows.
   ...MECHANISM_FEATURES,

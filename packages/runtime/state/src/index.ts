@@ -6,9 +6,17 @@ export { damagedBlob, isUnrepairable, unrepairableError, type Damage } from './c
 export { DirectoryBlobs } from './checkpoint/directory-blobs.ts';
 export { streamedPersistence, type Persistence } from './checkpoint/persistence.ts';
 export { digestOfCommand, PART_BYTES } from './kv/commands/command-parts.ts';
-export { commandAt, decodeCommand, encodeCommand, isCommand, isSlice, type Command } from './kv/commands/command.ts';
+export {
+  commandAt,
+  decodeCommand,
+  encodeCommand,
+  isCommand,
+  isSlice,
+  MAX_RENEWALS,
+  type Command,
+} from './kv/commands/command.ts';
 export { decodePlainPut } from './kv/commands/put-result.ts';
-export { decodePartResult, pageOf, readResponse, resultLost } from './kv/commands/responses.ts';
+export { decodePartResult, decodeRenewResult, pageOf, readResponse, resultLost } from './kv/commands/responses.ts';
 export { ResponseBudget } from './kv/commands/transaction.ts';
 export { isWithin } from './kv/index/memtable.ts';
 export { boundsOf } from './kv/keyspace/keyspace.ts';

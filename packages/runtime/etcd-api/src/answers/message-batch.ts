@@ -15,7 +15,7 @@ export class MessageBatch {
     this.bytes += PREFIX_BYTES + length;
   }
 
-  /** Call it within `Exchange.inTurn`. */
+  /** Call it within `Exchange.inTurn`, unless the stream has no other sender. */
   send(exchange: Exchange): void {
     if (exchange.call.splitsFields !== true)
       for (const { fields } of this.#messages) exchange.sendWhole(Buffer.concat(fields));

@@ -61,6 +61,7 @@ import { isKeyed } from '../plugins/requests.ts';
 import { CommandOp, type CallOptions, type Committed, type ProposeOptions } from '../requests/calls.ts';
 import { findLargeWrite, transactionOf } from '../requests/large-write.ts';
 import { roomForQuery, roomForResult } from '../requests/response-room.ts';
+import { canShareCommand, LeaseRenewals } from '../requests/lease-renewals.ts';
 import { LargeCommands } from './large-commands.ts';
 import { executeWithoutStore, noStoreError } from './store-fallback.ts';
 import type { StoreHost } from './store-host.ts';
@@ -133,6 +134,7 @@ export class NodeStore {
   readonly #node: StoreHost;
   readonly #housekeeping: StoreHousekeeping;
   readonly #largeCommands: LargeCommands;
+  readonly #renewals = new LeaseRenewals((op, options) => this.#node.propose(op, options));
   readonly #queries = new QueryScheduler();
   readonly #pacer = new Pacer();
   readonly #watches = new Set<KeyWatch>();
@@ -314,6 +316,9 @@ export class NodeStore {
     }
     const store = this.#store();
     if (isStoreQuery(request)) return this.#queryAfterBarrier(request, options);
+    const isPlainRenewal = request.type === 'keep-alive' && request.claim === undefined && canShareCommand(options);
+    if (isPlainRenewal && hasFeature(this.#featureVersion, 'batchedRenewals'))
+      return this.#renewals.renew(request.lease, options);
     if (request.type === 'skip-revisions' && !hasFeature(this.#featureVersion, 'skippedRevisions'))
       throw new HyperSyncError(codes.unsupportedOperation, 'Skipping revisions needs feature version 4.', {
         hint: 'Upgrade every member, and then run hypersync feature-version raise.',

@@ -270,6 +270,8 @@ export class StoreState {
         const claim = command.claim && leases.claims.take(keyspace, lease, command.claim);
         return { type: 'keep-alive', lease: lease.id, ttlSeconds: lease.ttlSeconds, ...(claim && { claim }) };
       }
+      case 'renew':
+        return { type: 'renew', ttlSeconds: command.leases.map((id) => leases.renewIfVisible(id, command.actor)) };
       case 'revoke':
         return { type: 'revoke', deleted: yield* this.#revoke(command) };
       case 'compact':

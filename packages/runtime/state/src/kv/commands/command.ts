@@ -27,6 +27,8 @@ import { readUptimeReport, writeUptimeReport, type UptimeReport } from '../lease
 export type InternalCommand =
   /** The proposer's vote that these leases have expired, unless their `renewals` have changed since. */
   | { readonly type: 'expire'; readonly leases: readonly { readonly id: number; readonly renewals: number }[] }
+  /** Renews each of these leases that exists and that the actor may see. It needs feature version 4. */
+  | { readonly type: 'renew'; readonly leases: readonly number[] }
   /** Advances a merge or the cleaning of the log. */
   | { readonly type: 'maintain' }
   /** Makes every member take a checkpoint. It needs feature version 4. */
@@ -71,6 +73,7 @@ const TYPES = [
   'release',
   'checkpoint',
   'skip-revisions',
+  'renew',
 ] as const;
 
 const INTERNAL_TYPES: ReadonlySet<string> = new Set([
@@ -81,6 +84,7 @@ const INTERNAL_TYPES: ReadonlySet<string> = new Set([
   'part',
   'join',
   'checkpoint',
+  'renew',
 ]);
 const REQUIRED_FEATURES: Readonly<Partial<Record<(typeof TYPES)[number], Feature>>> = {
   'lease-ages': 'durableLeaseTime',
@@ -91,7 +95,11 @@ const REQUIRED_FEATURES: Readonly<Partial<Record<(typeof TYPES)[number], Feature
   release: 'lockClaims',
   checkpoint: 'prefetch',
   'skip-revisions': 'skippedRevisions',
+  renew: 'batchedRenewals',
 };
+
+/** The most leases of one `renew`, which is applied without a pause. */
+export const MAX_RENEWALS = 1024;
 
 /** Takes the place of the target of a comparison that has a wide operand. */
 const WIDE_LEASE_TARGET = COMPARISON_TARGETS.length;
@@ -205,6 +213,8 @@ function write(writer: AbiWriter, command: Command | RangeRequest): void {
       return numbers(command.id, command.length);
     case 'expire':
       return writer.list(command.leases, ({ id, renewals }) => numbers(id, renewals));
+    case 'renew':
+      return writer.list(command.leases, (lease) => writer.uint(lease));
     case 'uptime':
       return writeUptimeReport(writer, command);
     case 'lease-ages':
@@ -273,15 +283,20 @@ function read(reader: AbiReader, depth: number): Command | RangeRequest {
       return { type, report: readAgeReport(reader) };
     case 'part':
       return { type, bytes: reader.bytes() };
-    case 'join': {
-      const parts = reader.list(() => reader.uint());
-      if (parts.length > MAX_PARTS) throw new RangeError('too many parts');
-      return { type, parts, digest: reader.bytes() };
-    }
+    case 'join':
+      return { type, parts: readNumbers(reader, MAX_PARTS), digest: reader.bytes() };
+    case 'renew':
+      return { type, leases: readNumbers(reader, MAX_RENEWALS) };
     case 'checkpoint':
     case 'maintain':
       return { type };
   }
+}
+
+function readNumbers(reader: AbiReader, most: number): readonly number[] {
+  const numbers = reader.list(() => reader.uint());
+  if (numbers.length > most) throw new RangeError('the list is too long');
+  return numbers;
 }
 
 function writeActor(writer: AbiWriter, { owner, deletable }: LeaseActor): void {

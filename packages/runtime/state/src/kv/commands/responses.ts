@@ -19,7 +19,10 @@ import { Refusal, throwIfRefused } from '../model/refusal.ts';
 import { StepMeter } from '../keyspace/scans.ts';
 
 /** The result of a command in the log. */
-export type CommandResult = StoreResult<Locator> | { readonly type: 'part'; readonly locator: Locator };
+export type CommandResult =
+  | StoreResult<Locator>
+  | { readonly type: 'part'; readonly locator: Locator }
+  | { readonly type: 'renew'; readonly ttlSeconds: readonly number[] };
 
 /** Encodes a result for the deduplication table, which is part of the state's digest. */
 export function encodeResult(result: CommandResult, revision: number): Uint8Array {
@@ -33,6 +36,20 @@ export function decodePartResult(encoded: Uint8Array | null): Locator {
   const [, result] = encoded === null ? [] : (JSON.parse(Buffer.from(encoded).toString()) as [number, CommandResult]);
   if (result?.type !== 'part') throw new Refusal('part-missing').toError();
   return result.locator;
+}
+
+/**
+ * Returns the result of a `renew`: the TTL of each lease, or 0 for one that was not renewed.
+ * @throws HS-2058 if it is no longer known.
+ */
+export function decodeRenewResult(encoded: Uint8Array | null): {
+  readonly revision: number;
+  readonly ttlSeconds: readonly number[];
+} {
+  if (encoded === null) throw resultLost();
+  const [revision, result] = JSON.parse(Buffer.from(encoded).toString()) as [number, CommandResult];
+  if (result.type !== 'renew') throw resultLost();
+  return { revision, ttlSeconds: result.ttlSeconds };
 }
 
 /**

@@ -99,6 +99,14 @@ export class LeaseTable {
     this.#earliestEnd = Math.min(this.#earliestEnd, endOf(lease));
   }
 
+  /** Returns the TTL of the renewed lease, or 0 where `require` would refuse. */
+  renewIfVisible(id: number, actor: LeaseActor | undefined): number {
+    const lease = this.#leases.get(id);
+    if (lease === undefined || !isVisibleTo(lease, actor)) return 0;
+    this.renew(lease);
+    return lease.ttlSeconds;
+  }
+
   /** Returns the time that a lease has left on this node's lease clock, in ms. It is negative once it is overdue. */
   remainingMs(lease: Lease): number {
     return endOf(lease) - this.#now();
