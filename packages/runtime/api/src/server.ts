@@ -1,6 +1,7 @@
 import { Readable } from 'node:stream';
 import type { SecureContextOptions, TlsOptions } from 'node:tls';
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { returnBuffer } from '@hypersync/base/buffer-memory';
 import { PATIENCE, ReadinessWatchdog, type Unreadiness } from '@hypersync/host';
 import { ConnectionLimiter, trustAnchors } from '@hypersync/network';
 import { ANONYMOUS, noMemoryFor, paceConnections } from '@hypersync/network/server';
@@ -142,6 +143,7 @@ function send(reply: FastifyReply, answer: unknown, memory: CallMemory): Fastify
   memory.sending(body.length);
   if (body.length <= PIECE_BYTES || reply.request.method === 'HEAD') return reply.send(body);
   const bytes = typeof body === 'string' ? Buffer.from(body) : body;
+  reply.raw.once('finish', () => returnBuffer(bytes));
   return reply.header('content-length', bytes.length).send(Readable.from(piecesOf(bytes)));
 }
 

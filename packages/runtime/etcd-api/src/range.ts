@@ -108,7 +108,7 @@ async function scanInto(
   let count = 0;
   const takePage = (): boolean => {
     const page = scan.next();
-    for (const [key, found] of page.value ?? []) {
+    for (const { 0: key, 1: found } of page.value ?? []) {
       if (count++ >= scanLimit || !wants(found)) continue;
       const { locator, size, createRevision, modRevision, version, lease } = found;
       // Only the record has the wide ID of a lease.

@@ -96,6 +96,10 @@ describe('a reader', () => {
     expect(reads.mock.calls.length).toBeLessThan(20);
     reader.viewAt(locators[700]!, 500);
     expect(reads.mock.lastCall?.[2]).toBeLessThanOrEqual(4096);
+
+    const kept = disk.store.state.keyspace.recordAt(locators[700]!)!;
+    reader.viewAt(locators[1]!, 500);
+    expect(Buffer.from(kept.value).toString(), 'a later view overwrites no record').toBe('v'.repeat(500));
   });
 
   it('loses the segments that it holds after five idle minutes, and then fails as compacted', async () => {

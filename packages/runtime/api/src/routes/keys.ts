@@ -2,11 +2,13 @@ import { keyAfter, type KeyRange, type KeyWatchBatch } from '@hypersync/kv-model
 import { permissionsFor } from '@hypersync/access';
 import type { Handler } from '../call.ts';
 import { countedChanges } from '../memory/counted-events.ts';
+import { RawResponse } from '../raw-response.ts';
+import { pageAsJson } from '../store/page-json.ts';
 import { KeyEvents, parseEventId } from '../store/key-events.ts';
 import { execute, invalidRequest, keyAsText, keyIn, optionsOf, rangeIn } from '../store/parameters.ts';
 import { readablePrefixes } from '../store/readable-prefixes.ts';
 import { putOf, transactionOf, type PutBody, type TransactionBody } from '../store/requests.ts';
-import { deleteAsJson, entryAsJson, putAsJson, transactionAsJson } from '../store/responses.ts';
+import { deleteAsJson, putAsJson, transactionAsJson } from '../store/responses.ts';
 import { sessionAfter } from '../store/session-token.ts';
 import type { StreamedEvent } from '../streams.ts';
 
@@ -32,14 +34,8 @@ export const listValues: Handler = async (call, context) => {
   const { entries, more } = page;
   const revision = range.revision || page.revision;
   const next = more ? `${revision}.${Buffer.from(keyAfter(entries.at(-1)!.key)).toString('base64url')}` : null;
-  return {
-    entries: entries.map((entry) => entryAsJson(entry, keysOnly)),
-    more,
-    next,
-    count: page.count,
-    revision,
-    ...sessionAfter(call, page.position),
-  };
+  const others = { more, next, count: page.count, revision, ...sessionAfter(call, page.position) };
+  return new RawResponse('application/json; charset=utf-8', pageAsJson(entries, keysOnly === true, others));
 };
 
 /** Parses a cursor, which is the revision and the key at which a range continues. */

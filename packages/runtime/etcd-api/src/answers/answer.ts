@@ -85,8 +85,10 @@ export class Answer implements Disposable {
     const pieces = new Pieces(body, exchange.call.splitsFields === true);
     if (body.length <= MIN_PIECE_BYTES) return exchange.sendWhole(await this.step(() => pieces.next(body.length)));
     using _ = exchange.memory.countLongResponse();
+    // A transport that writes pieces as they are is done with one once it has taken it.
+    const reusesPieces = exchange.call.splitsFields === true;
     for (let isFirst = true; pieces.left > 0; isFirst = false) {
-      const piece = await this.step(() => pieces.next(exchange.pieceBytes));
+      const piece = await this.step(() => pieces.next(exchange.pieceBytes, reusesPieces));
       exchange.sendPiece(piece, isFirst ? body.length : null);
       await exchange.untilNextPiece();
     }

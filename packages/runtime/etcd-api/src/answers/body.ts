@@ -42,6 +42,7 @@ export class Pieces {
   /** The chunk in which the last piece has ended, and how much of it that has taken. */
   #current: Uint8Array | ValueChunk | null = null;
   #offset = 0;
+  #last: Buffer | null = null;
 
   constructor(body: Body, splitsFields: boolean) {
     this.left = body.length;
@@ -49,9 +50,14 @@ export class Pieces {
     this.#splitsFields = splitsFields;
   }
 
-  /** Returns up to `bytes`. If fields must stay whole, it goes on to the end of the one that reaches this size. */
-  next(bytes: number): Buffer {
-    const piece = Buffer.allocUnsafe(Math.min(bytes, this.left));
+  /**
+   * Returns up to `bytes`. If fields must stay whole, it goes on to the end of the one that reaches this size.
+   * @param mayOverwrite Whether the previous piece is no longer in use.
+   */
+  next(bytes: number, mayOverwrite = false): Buffer {
+    const size = Math.min(bytes, this.left);
+    const piece = mayOverwrite && this.#last?.length === size ? this.#last : Buffer.allocUnsafe(size);
+    if (mayOverwrite) this.#last = piece;
     const length = this.#fill(piece);
     this.left -= length;
     if (length < piece.length) return piece.subarray(0, length);

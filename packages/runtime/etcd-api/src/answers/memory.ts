@@ -3,7 +3,8 @@ import type { Lanes } from '@hypersync/network/server';
 
 /** What any call may have in the transport without being counted. */
 export const MIN_PIECE_BYTES = 16 * 1024;
-const MAX_PIECE_BYTES = 1024 * 1024;
+/** The allocator maps fresh pages for larger buffers, which costs more than filling them. */
+const MAX_PIECE_BYTES = 256 * 1024;
 /** The share of the memory that the long responses divide among their next pieces. */
 const PIECES_SHARE = 1 / 16;
 

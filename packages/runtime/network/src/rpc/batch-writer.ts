@@ -1,3 +1,4 @@
+import { returnBuffer } from '@hypersync/base/buffer-memory';
 import { AbiWriter } from '@hypersync/interface';
 import { FrameWriter, FRAME_PAYLOAD, type FrameStream } from '../grpc/frame-writer.ts';
 
@@ -13,20 +14,25 @@ export class BatchWriter {
 
   /** @param onWritten Called with the size of each frame once the stream has taken it. */
   constructor(stream: FrameStream, onWritten?: (bytes: number) => void) {
-    let writing = 0;
+    let writing: Buffer | null = null;
     this.#writer = new FrameWriter(stream, () => {
-      if (writing > 0) onWritten?.(writing);
-      const frame = this.#takeFrame();
-      writing = frame?.length ?? 0;
-      return frame;
+      if (writing !== null) {
+        returnBuffer(writing);
+        onWritten?.(writing.length);
+      }
+      writing = this.#takeFrame();
+      return writing;
     });
   }
 
-  /** Queues a copy of a message. A message larger than a frame is sent on its own. */
+  /**
+   * Queues a message. One that is larger than a frame is sent on its own. The caller hands over a `Buffer`, which may be
+   * borrowed; any other array is copied.
+   */
   add(bytes: Uint8Array): void {
     if (this.#last.length > 0 && this.#last.length + bytes.length > FRAME_PAYLOAD)
       this.#full.push(Buffer.from(this.#last.take().buffer));
-    if (bytes.length > FRAME_PAYLOAD) this.#full.push(Buffer.from(bytes));
+    if (bytes.length > FRAME_PAYLOAD) this.#full.push(Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes));
     else this.#last.raw(bytes);
     this.size += bytes.length;
     this.#writer.wake();

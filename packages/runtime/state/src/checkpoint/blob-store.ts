@@ -23,9 +23,10 @@ export interface BlobStore extends DamageListener {
   /**
    * Returns `length` bytes, or fewer at the end of the blob. The caller must not change them.
    *
+   * @param scratch A buffer that may be used for the result, if it is large enough.
    * @throws HS-2024 if the blob is missing or unreadable.
    */
-  read(hash: string, offset: number, length: number): Buffer;
+  read(hash: string, offset: number, length: number, scratch?: Buffer): Buffer;
   /** Returns a whole blob as a restart would find it, or null if it is missing, unreadable or of another size. */
   readStored(ref: BlobRef): Promise<Buffer | null>;
   remove(hash: string): Promise<void>;

@@ -61,8 +61,8 @@ export class DirectoryBlobs implements BlobStore {
     this.#closeFile(hash);
   }
 
-  read(hash: string, offset: number, length: number): Buffer {
-    const bytes = Buffer.allocUnsafe(length);
+  read(hash: string, offset: number, length: number, scratch?: Buffer): Buffer {
+    const bytes = scratch !== undefined && length <= scratch.length ? scratch : Buffer.allocUnsafe(length);
     try {
       return bytes.subarray(0, readSync(this.#descriptor(hash), bytes, 0, length, offset));
     } catch (thrown) {

@@ -78,12 +78,12 @@ export class HeldLog {
   }
 
   /**
-   * Returns a record in place. Its value is there only if it is at most `maxValueBytes` long.
+   * Returns a record in place, until the next read. Its value is there only if it is at most `maxValueBytes` long.
    * @throws HS-2024 if the record is corrupt.
    */
   viewAt(locator: Locator, maxValueBytes: number): RecordView {
     const offset = offsetOf(locator);
-    const { start, bytes } = this.keyspace.log.readRecordBytes(this.#segmentOf(locator), offset, maxValueBytes);
+    const { start, bytes } = this.keyspace.log.readRecordBytes(this.#segmentOf(locator), offset, maxValueBytes, true);
     return this.keyspace.dated(viewRecord(bytes, offset - start));
   }
 

@@ -3,7 +3,7 @@ import { offsetOf, SEGMENT_SPAN, viewRecord, type Key, type RecordView } from '.
 
 /**
  * Returns in place the record that a key has at a revision. Returns null unless that is its latest one, and its value
- * is at most `maxValueBytes` long.
+ * is at most `maxValueBytes` long. The next read may overwrite it.
  *
  * @throws HS-2024 if the record is corrupt.
  */
@@ -19,6 +19,6 @@ export function viewSmallValue(
   if (latest === undefined || latest.modRevision > revision || latest.size > maxValueBytes) return null;
   const offset = offsetOf(latest.locator);
   const segment = log.segment(Math.floor(latest.locator / SEGMENT_SPAN));
-  const { start, bytes } = log.readRecordBytes(segment, offset, maxValueBytes);
+  const { start, bytes } = log.readRecordBytes(segment, offset, maxValueBytes, true);
   return keyspace.dated(viewRecord(bytes, offset - start));
 }

@@ -11,6 +11,8 @@ import { PrefetchedEntries } from './prefetched-entries.ts';
 import { DELETED, type Key, type Version } from '../model/record.ts';
 import type { Segment } from '../log/segment-log.ts';
 
+type EntryFilter = (key: Key, version: Version) => boolean;
+
 const RECENT_LOOKUPS = 1024;
 /** A step of the scrub ends once it has read this much. */
 const SCRUB_BYTES = 256 * 1024;
@@ -131,8 +133,8 @@ export class IndexFile {
   }
 
   /** Yields the entries within the bounds in key order, except for those of the subtrees that the filter rejects. */
-  scan(space: number, bounds: Bounds, isWanted: SubtreeFilter): Generator<IndexEntry> {
-    return this.#entries(this.#treesOf(space)?.keys, space, bounds, isWanted);
+  scan(space: number, bounds: Bounds, isWanted: SubtreeFilter, keeps?: EntryFilter): Generator<IndexEntry> {
+    return this.#entries(this.#treesOf(space)?.keys, space, bounds, isWanted, keeps);
   }
 
   /** Looks keys up now, so that a later `get` reads no block. */
@@ -277,12 +279,21 @@ export class IndexFile {
     );
   }
 
-  *#entries(root: BlockRef | undefined, space: number, bounds: Bounds, isWanted: SubtreeFilter): Generator<IndexEntry> {
+  *#entries(
+    root: BlockRef | undefined,
+    space: number,
+    bounds: Bounds,
+    isWanted: SubtreeFilter,
+    keeps?: EntryFilter,
+  ): Generator<IndexEntry> {
     if (root === undefined) return;
     for (const leaf of leaves(this.#read, root, bounds, isWanted)) {
       const end = bounds.to === null ? leaf.count : leaf.lowerBound(bounds.to);
-      for (let index = leaf.lowerBound(bounds.from); index < end; index++)
-        yield [leaf.key(index), leaf.version(index, space)];
+      for (let index = leaf.lowerBound(bounds.from); index < end; index++) {
+        const key = leaf.key(index);
+        const version = leaf.version(index, space);
+        if (keeps === undefined || keeps(key, version)) yield [key, version];
+      }
     }
   }
 

@@ -91,20 +91,18 @@ export class KeyIndex {
    * Yields the latest versions in key order, except for deletes up to a revision. It skips runs of those without
    * reading them. The index must not change until the scan has ended.
    */
-  *scan(space: number, bounds: Bounds, revision = Number.POSITIVE_INFINITY): Generator<IndexEntry> {
+  scan(space: number, bounds: Bounds, revision = Number.POSITIVE_INFINITY): Generator<IndexEntry> {
     this.#checkUsable();
     const memtable = this.#memtables.get(space) ?? EMPTY_MEMTABLE;
     const recent = memtable.scan(bounds, revision);
-    if (this.#file === null) return yield* recent;
+    if (this.#file === null) return recent;
     const stored = this.#file.scan(
       space,
       bounds,
       ({ live, newestDelete }, range) => newestDelete > revision || !memtable.hidesAll(range, live),
+      (key, { size, modRevision }) => (size === DELETED ? modRevision > revision : !memtable.hides(key)),
     );
-    for (const entry of merged(recent, stored)) {
-      const [key, { size, modRevision }] = entry;
-      if (size === DELETED ? modRevision > revision : !memtable.hides(key)) yield entry;
-    }
+    return merged(recent, stored);
   }
 
   /** Counts the keys whose latest version is not a delete. Its cost does not depend on their number. */
@@ -118,9 +116,12 @@ export class KeyIndex {
     this.#checkUsable();
     const recent = (this.#memtables.get(space) ?? EMPTY_MEMTABLE).createdOrDeletedAfter(bounds, revision);
     if (this.#file === null) return recent;
-    const stored = this.#file
-      .scan(space, bounds, ({ newestCreate, newestDelete }) => Math.max(newestCreate, newestDelete) > revision)
-      .filter(([, version]) => isCreatedOrDeletedAfter(version, revision));
+    const stored = this.#file.scan(
+      space,
+      bounds,
+      ({ newestCreate, newestDelete }) => Math.max(newestCreate, newestDelete) > revision,
+      (_, version) => isCreatedOrDeletedAfter(version, revision),
+    );
     return merged(recent, stored);
   }
 

@@ -1,6 +1,7 @@
+import { invariant } from '@hypersync/base';
 import type { Work } from '../../machine/work.ts';
 import { Keyspace, type Usage } from './keyspace.ts';
-import type { Locator, LogRecord } from '../model/record.ts';
+import { offsetOf, SEGMENT_SPAN, viewRecord, type Locator, type LogRecord, type RecordView } from '../model/record.ts';
 import { Relocations } from '../log/relocations.ts';
 
 /**
@@ -24,6 +25,18 @@ export class IsolatedKeyspace extends Keyspace {
 
   override recordAt(locator: Locator): LogRecord | null {
     return super.recordAt(this.relocations.find(locator) ?? locator);
+  }
+
+  /** Returns in place a record that a scan has just found. The next read may overwrite it. */
+  viewAt(found: Locator): RecordView {
+    const { log } = this;
+    const locator = this.relocations.find(found) ?? found;
+    const number = Math.floor(locator / SEGMENT_SPAN);
+    const segment = log.segment(number);
+    invariant(segment !== undefined || number === Math.floor(log.end / SEGMENT_SPAN), 'a visible key has a record');
+    const offset = offsetOf(locator);
+    const { start, bytes } = log.readRecordBytes(segment, offset, Number.POSITIVE_INFINITY, true);
+    return this.dated(viewRecord(bytes, offset - start));
   }
 
   /** Runs a command, and hides its changes whenever it pauses. */

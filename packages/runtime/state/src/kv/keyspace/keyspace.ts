@@ -1,4 +1,5 @@
 import { invariant } from '@hypersync/base';
+import { pooledCopy } from '@hypersync/base/buffer-memory';
 import type { KeyEntry, KeyRange, WideLeaseId } from '@hypersync/kv-model';
 import type { BlobStore } from '../../checkpoint/blob-store.ts';
 import type { Obsolete } from '../index/index-root.ts';
@@ -137,18 +138,19 @@ export class Keyspace {
   }
 
   /** Yields the latest versions. It may leave out deletes up to the revision. Nothing may be written meanwhile. */
-  *scanLatest(bounds: Bounds, revision: number): Generator<IndexEntry> {
+  scanLatest(bounds: Bounds, revision: number): Iterable<IndexEntry> {
     const { from, to } = bounds;
     if (to === `${from}\0`) {
       const only = this.#latest(from);
-      if (only !== undefined) yield [from, only];
-      return;
+      return only === undefined ? [] : [[from, only]];
     }
     const { active, mergeCursor } = this.state;
     const own = this.index.scan(active.id, bounds, revision);
     const entries =
       mergeCursor === null ? own : this.#withFormer(own, { from: from > mergeCursor ? from : mergeCursor, to });
-    for (const entry of entries) yield entry[1].modRevision === 0 ? [entry[0], this.dated(entry[1])] : entry;
+    // Only a restore or an import leaves keys without revisions.
+    if (active.revision === 0) return entries;
+    return entries.map((entry): IndexEntry => (entry[1].modRevision === 0 ? [entry[0], this.dated(entry[1])] : entry));
   }
 
   /** @throws Refusal if a read at this revision is not possible. */
@@ -264,8 +266,8 @@ export function entryOf(
 ): KeyEntry {
   const keyBytes = bytesOfKey(key);
   const entry = {
-    key: poolsBytes ? keyBytes : new Uint8Array(keyBytes),
-    value: poolsBytes ? Buffer.from(value) : new Uint8Array(value),
+    key: poolsBytes ? new Uint8Array(keyBytes.buffer, keyBytes.byteOffset, keyBytes.length) : new Uint8Array(keyBytes),
+    value: poolsBytes ? pooledCopy(value) : new Uint8Array(value),
     createRevision,
     modRevision,
     version,

@@ -2,6 +2,7 @@
  * @file Answers the requests that do not go through the log. Each reads one revision, which must stay available while
  * it is paused.
  */
+import { setOwnedBuffers } from '@hypersync/base/buffer-memory';
 import {
   FIRST_NARROWED_ID,
   type KeyEntry,
@@ -11,6 +12,7 @@ import {
 } from '@hypersync/kv-model';
 import type { Work } from '../../machine/work.ts';
 import type { IsolatedKeyspace } from './isolated-keyspace.ts';
+import { EntryPool } from './entry-pool.ts';
 import { boundsOf, entryOf } from './keyspace.ts';
 import { bytesOfKey, keyOf, type Key, type Version } from '../model/record.ts';
 import { ResponseBudget, StepMeter, visitKeys, visitPage } from './scans.ts';
@@ -18,7 +20,8 @@ import { ResponseBudget, StepMeter, visitKeys, visitPage } from './scans.ts';
 /**
  * Reads one page of a range, without counting.
  *
- * @param poolsBytes Whether keys and values may be slices of Node's buffer pool.
+ * @param poolsBytes Whether keys and values may share their buffers with other data. `freeOwnedBuffers` then
+ * frees those of the entries.
  * @throws Refusal if the revision is not available.
  */
 export function* readPage(
@@ -30,11 +33,16 @@ export function* readPage(
   const { revision } = keyspace.state;
   const entries: KeyEntry[] = [];
   const scope = { revision, skipsReserved: true, budget: new ResponseBudget() };
-  const more = yield* visitPage(keyspace, request, scope, (key, version) => {
-    const keysOnly = request.keysOnly === true;
+  const keysOnly = request.keysOnly === true;
+  const pool = poolsBytes && !keysOnly ? new EntryPool() : null;
+  const ownEntryOf = (key: Key, version: Version): KeyEntry => {
     const record = keysOnly && version.lease < FIRST_NARROWED_ID ? null : keyspace.recordAt(version.locator)!;
-    entries.push(entryOf(key, record ?? version, keysOnly ? undefined : record?.value, poolsBytes));
+    return entryOf(key, record ?? version, keysOnly ? undefined : record?.value, poolsBytes);
+  };
+  const more = yield* visitPage(keyspace, request, scope, (key, version) => {
+    entries.push(pool === null ? ownEntryOf(key, version) : pool.entryOf(keyspace.viewAt(version.locator)));
   });
+  if (pool !== null && pool.ownChunks.length > 0) setOwnedBuffers(entries, pool.ownChunks);
   return { type: 'range', entries, more, revision };
 }
 

@@ -76,7 +76,7 @@ function visitUntilPause(
   visit: Visitor,
 ): IndexEntry | null {
   for (const entry of keyspace.scanLatest(bounds, revision)) {
-    const [key, latest] = entry;
+    const { 0: key, 1: latest } = entry;
     if (meter.isFullAfter(latest.size)) return entry;
 
     const version = latest.modRevision > revision ? nearVersion(keyspace, latest, revision, meter) : latest;

@@ -43,6 +43,8 @@ export interface Extent {
 /** Consecutive pages of a sealed segment. */
 interface Pages extends Extent {
   readonly segment: Segment;
+  /** Whether the next read may overwrite them. */
+  readonly isTransient: boolean;
 }
 
 /**
@@ -62,6 +64,8 @@ export class SegmentLog {
   readonly #checksums = new WeakMap<Segment, Buffer>();
   /** The pages of the last read. Keys that are listed together were often written together. */
   #lastRead: Pages | null = null;
+  /** Takes the pages of transient reads, so that a long list leaves no buffers to collect. */
+  readonly #scratch = Buffer.allocUnsafeSlow(2 * MAX_READ_AHEAD);
   /** A read expects a record as long as the last one, up to a page, so that most take one system call. */
   #expectedBytes = HEADER_BYTES;
   /** Doubles with each read that continues the last one, so that neighbouring records share a system call. */
@@ -164,16 +168,17 @@ export class SegmentLog {
    * Returns bytes that include the record at an offset, without its value if that is longer than `maxValueBytes`. The
    * segment is as for `readBytes`.
    *
+   * @param isTransient Whether the caller is done with the bytes before the next read.
    * @throws HS-2024 if they are corrupt.
    */
-  readRecordBytes(segment: Segment | undefined, offset: number, maxValueBytes: number): Extent {
-    const head = this.#extent(segment, offset, offset + HEADER_BYTES);
+  readRecordBytes(segment: Segment | undefined, offset: number, maxValueBytes: number, isTransient = false): Extent {
+    const head = this.#extent(segment, offset, offset + HEADER_BYTES, isTransient);
     const at = offset - head.start;
     const whole = lengthAt(head.bytes, at);
     const withoutValue = HEADER_BYTES + keyLengthAt(head.bytes, at);
     const length = whole - withoutValue > maxValueBytes ? withoutValue : whole;
     this.#expectedBytes = Math.min(length, PAGE_BYTES);
-    return at + length <= head.bytes.length ? head : this.#extent(segment, offset, offset + length);
+    return at + length <= head.bytes.length ? head : this.#extent(segment, offset, offset + length, isTransient);
   }
 
   /**
@@ -241,20 +246,20 @@ export class SegmentLog {
   }
 
   /** Returns bytes that include those from `from` up to but excluding `to`. */
-  #extent(segment: Segment | undefined, from: number, to: number): Extent {
+  #extent(segment: Segment | undefined, from: number, to: number, isTransient = false): Extent {
     if (segment === undefined) return { start: 0, bytes: this.#open };
-    const last = this.#lastRead;
+    const last = isTransient || this.#lastRead?.isTransient === false ? this.#lastRead : null;
     const lastEnd = last?.segment === segment && from >= last.start ? last.start + last.bytes.length : null;
     if (last !== null && lastEnd !== null && to <= lastEnd) return last;
     const unwritten = this.#unwritten.get(segment.hash);
     if (unwritten !== undefined) return { start: 0, bytes: unwritten };
     const continues = lastEnd !== null && from < lastEnd + PAGE_BYTES;
     this.#readAhead = continues ? Math.min(2 * this.#readAhead + PAGE_BYTES, MAX_READ_AHEAD) : 0;
-    return this.#readPages(segment, from, Math.max(to, from + this.#expectedBytes + this.#readAhead));
+    return this.#readPages(segment, from, Math.max(to, from + this.#expectedBytes + this.#readAhead), isTransient);
   }
 
   /** Reads and verifies the pages that cover the bytes from `from` up to `to`, or up to the end of the segment. */
-  #readPages(segment: Segment, from: number, to: number): Pages {
+  #readPages(segment: Segment, from: number, to: number, isTransient: boolean): Pages {
     let checksums = this.#checksums.get(segment);
     if (checksums === undefined) {
       checksums = this.#storedChecksums(segment) ?? this.computeChecksums(segment);
@@ -262,13 +267,15 @@ export class SegmentLog {
     }
     const start = from - (from % PAGE_BYTES);
     const end = Math.min(Math.ceil(to / PAGE_BYTES) * PAGE_BYTES, segment.size);
-    const bytes = this.#blobs.read(segment.hash, start, end - start);
+    // A read that fails may have overwritten the last one.
+    this.#lastRead = null;
+    const bytes = this.#blobs.read(segment.hash, start, end - start, isTransient ? this.#scratch : undefined);
     if (start + bytes.length < end)
       throw damagedBlob(this.#blobs, segment.hash, start + bytes.length, 'it is truncated');
     for (let at = 0; at < bytes.length; at += PAGE_BYTES)
       if (crc32(bytes.subarray(at, at + PAGE_BYTES)) !== checksums.readUInt32LE((4 * (start + at)) / PAGE_BYTES))
         throw damagedBlob(this.#blobs, segment.hash, start + at, 'the checksum of a page is wrong');
-    return (this.#lastRead = { segment, start, bytes });
+    return (this.#lastRead = { segment, start, bytes, isTransient });
   }
 
   #begin(link: Uint8Array, capacity: number): void {
