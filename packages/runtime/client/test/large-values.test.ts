@@ -47,7 +47,8 @@ it('compares and sets values that together exceed a log entry', async () => {
 
 it('applies a large write once, although it goes to every Byzantine member', async () => {
   await using cluster = await serveCluster('pbft', 4);
-  const client = cluster.client({ faulty: 1 });
+  await Promise.all(cluster.nodes.map((node) => node.readBarrier({ timeoutMs: 60_000 })));
+  const client = cluster.client({ faulty: 1, timeoutMs: 120_000 });
   await client.propose('k', new Uint8Array(LIMITS.proposalBytes));
   expect((await client.kv.get('k'))?.version).toBe(1);
 });

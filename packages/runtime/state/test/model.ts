@@ -94,6 +94,9 @@ export class Model {
       case 'keep-alive':
         this.#lease(command.lease).votes.clear();
         return { type: 'keep-alive', lease: command.lease, ttlSeconds: this.#lease(command.lease).ttlSeconds };
+      case 'renew':
+        for (const id of command.leases) this.leases.get(id)?.votes.clear();
+        return null;
       case 'revoke':
         this.#lease(command.lease);
         return { type: 'revoke', deleted: this.#end(command.lease) };
