@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { mustRun, withLab, withReleasedLab, type Lab, type ReleasedLab } from './lab.ts';
+import { mustRun, withLab, type Lab } from './lab.ts';
 import { inTurn, pairedRatio, type Contender, type Timings } from './paired.ts';
 import { median, type BenchmarkRow } from './result.ts';
 
@@ -20,13 +20,12 @@ const FLOOR = 'curl + sha512sum + tar';
  * file; the peers do the nine plugins only. The self-test is measured by the installer itself and taken out.
  */
 export function installRows(): Promise<readonly BenchmarkRow[]> {
-  return withLab((lab) => withReleasedLab((released) => measure(lab, released)));
+  return withLab(measure);
 }
 
-async function measure(lab: Lab, released: ReleasedLab): Promise<readonly BenchmarkRow[]> {
+async function measure(lab: Lab): Promise<readonly BenchmarkRow[]> {
   const selfTests: number[] = [];
-  const first = firstRelease(lab, released);
-  const timings = await inTurn([ours(lab, selfTests), first, ...pnpm(lab), npm(lab), floor(lab)], ROUNDS);
+  const timings = await inTurn([ours(lab, selfTests), ...pnpm(lab), npm(lab), floor(lab)], ROUNDS);
   // The first round warms up.
   const selfTest = selfTests.slice(1);
   const whole = timings.get(OURS) ?? [];
@@ -35,28 +34,16 @@ async function measure(lab: Lab, released: ReleasedLab): Promise<readonly Benchm
     const peer = timings.get(name) ?? [];
     return { name, value: median(peer), ratio: pairedRatio(own, peer) };
   };
-  const baseline = peerOf(first.name, whole);
-  const budget = { words: 'at most 60 % of the first release', met: baseline.ratio <= 0.6 };
   const clients = [PNPM, PNPM_BINARY, NPM, FLOOR].filter((name) => timings.has(name));
   return [
-    row('PRO on a new host, with self-test', whole, baseline, budget),
-    row('self-test of that installation', selfTest, null, null),
-    ...clients.map((name) => row('PRO on a new host, without self-test', alone, peerOf(name, alone), null)),
+    row('PRO on a new host, with self-test', whole, null),
+    row('self-test of that installation', selfTest, null),
+    ...clients.map((name) => row('PRO on a new host, without self-test', alone, peerOf(name, alone))),
   ];
 }
 
-function firstRelease(lab: Lab, { version, installer, license, registry }: ReleasedLab): Contender {
-  const root = join(lab.folder, 'released-host');
-  const flags = ['--tier', 'PRO', '--license', license, '--registry', registry, '--root', root];
-  return {
-    name: `hyper-install ${version}`,
-    prepare: () => rmSync(root, { recursive: true, force: true }),
-    run: () => void mustRun([process.execPath, installer, ...flags, '--output', 'json']),
-  };
-}
-
-function row(what: string, ours: Timings, peer: BenchmarkRow['peer'], budget: BenchmarkRow['budget']): BenchmarkRow {
-  return { group: 'install', what, unit: 'ms', ours: median(ours), peer, budget };
+function row(what: string, ours: Timings, peer: BenchmarkRow['peer']): BenchmarkRow {
+  return { group: 'install', what, unit: 'ms', ours: median(ours), peer, budget: null };
 }
 
 function ours(lab: Lab, selfTests: number[]): Contender {

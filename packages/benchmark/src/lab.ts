@@ -25,20 +25,9 @@ export interface Lab {
   readonly packages: readonly { readonly name: string; readonly version: string; readonly integrity: string }[];
 }
 
-/** What `test/compat/released-lab.ts` prints: the installer of the first release, and its running registry. */
-export interface ReleasedLab {
-  readonly version: string;
-  readonly installer: string;
-  readonly license: string;
-  readonly registry: string;
-}
-
 /** Starts the lab as a program, passes it to `body`, and stops it. */
 export const withLab = <T>(body: (lab: Lab) => Promise<T>): Promise<T> =>
   withProgram(['test/clients/lab.ts'], (line) => body(JSON.parse(line) as Lab));
-
-export const withReleasedLab = <T>(body: (lab: ReleasedLab) => Promise<T>): Promise<T> =>
-  withProgram(['test/compat/released-lab.ts'], (line) => body(JSON.parse(line) as ReleasedLab));
 
 export async function withProgram<T>(args: readonly string[], body: (firstLine: string) => Promise<T>): Promise<T> {
   const child = spawn(process.execPath, args, { cwd: CHECKOUT, stdio: ['pipe', 'pipe', 'inherit'] });

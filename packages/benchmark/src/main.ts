@@ -31,14 +31,22 @@ const GROUPS: Readonly<Record<string, () => Promise<readonly BenchmarkRow[]>>> =
   state: async () => (await import('./cluster/state.ts')).stateRows(),
   'etcd-import': async () => (await import('./cluster/etcd-import.ts')).etcdImportRows(),
   'etcd-scale': async () => (await import('./cluster/etcd-scale.ts')).etcdScaleRows(),
-  'small-state': async () => (await import('./cluster/small-state.ts')).smallStateRows(),
+  'large-values': async () => (await import('./cluster/large-values.ts')).largeValueRows(),
+  soak: async () => {
+    const { measureSoak } = await import('./soak/soak.ts');
+    const { soakRows, writeSoakPage } = await import('./soak/report.ts');
+    const soak = await measureSoak();
+    writeSoakPage(soak);
+    return soakRows(soak);
+  },
   keyed: async () => (await import('./nodes/keyed.ts')).keyedRows(),
   'full-state': async () => (await import('./nodes/full-state.ts')).fullStateRows(),
-  'node-memory': async () => {
-    const { measureNodeMemory, nodeMemoryRow, writeNodeMemory } = await import('./nodes/node-memory.ts');
-    const peaks = await measureNodeMemory();
-    writeNodeMemory(peaks);
-    return [...peaks].map(nodeMemoryRow);
+  comparison: async () => {
+    const { compareMechanisms } = await import('./nodes/comparison.ts');
+    const { comparisonRow, writeComparison } = await import('./nodes/comparison-page.ts');
+    const results = await compareMechanisms();
+    writeComparison(results);
+    return results.map(comparisonRow);
   },
   raft: async () => (await import('./mechanisms/raft-core.ts')).raftCoreRows(),
   pbft: async () => (await import('./mechanisms/pbft.ts')).pbftRows(),

@@ -40,6 +40,11 @@ const OPTIONAL_PEERS = [
     name: 'etcd with TLS',
     how: "install Debian's etcd-server, and include etcd-tls if you set BENCH_APPLICATIONS_SYSTEMS",
   },
+  {
+    group: 'large-values',
+    name: 'etcd with TLS',
+    how: "install Debian's etcd-server, and include etcd-tls if you set BENCH_LARGE_VALUES_SYSTEMS",
+  },
   { group: 'state', name: 'etcd', how: "install Debian's etcd-server" },
   {
     group: 'pbft',

@@ -61,7 +61,7 @@ it('gives each of many concurrent calls its own reply, across methods and beyond
   );
 });
 
-it.each([0, 16_379, 16_380, 40_000])('sends and receives a message of %i bytes', async (size) => {
+it.each([0, 16_379, 16_380, 40_000, 1_000_000])('sends and receives a message of %i bytes', async (size) => {
   const [connection, request] = [await grpcServer(), randomBytes(size)];
   expect((await connection.call('/t/echo', request)).equals(request)).toBe(true);
 });
@@ -92,7 +92,7 @@ it('rejects a refused, an unknown and an oversized call, and stays usable', asyn
   const connection = await grpcServer();
   await expect(connection.call('/t/refuse', REPLY)).rejects.toThrow('/t/refuse failed');
   await expect(connection.call('/t/unknown', REPLY)).rejects.toThrow('/t/unknown failed');
-  await expect(connection.call('/t/echo', Buffer.alloc(70_000))).rejects.toThrow('too large');
+  await expect(connection.call('/t/echo', Buffer.alloc(5_000_000))).rejects.toThrow('/t/echo failed');
   expect(await connection.call('/t/echo', REPLY)).toEqual(REPLY);
 });
 

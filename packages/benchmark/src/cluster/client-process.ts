@@ -12,7 +12,7 @@ const LOAD = fileURLToPath(new URL('cluster-load.ts', import.meta.url));
 export const VALUE_BYTES = 256;
 export const FEW_KEYS = 256;
 
-/** Keeps `depth` requests in flight for `ms` milliseconds. Values have `VALUE_BYTES`, and reads are linearizable. */
+/** Keeps `depth` requests in flight for `ms` milliseconds. Reads are linearizable. */
 export interface Load {
   /** With HyperSync's client library, a `write` is a proposal, and a `put` is a request of the data model. */
   readonly action: 'write' | 'put' | 'read';
@@ -22,6 +22,8 @@ export interface Load {
   readonly connections?: number;
   /** Each request picks its key at random among this many. @default FEW_KEYS */
   readonly keys?: number;
+  /** The size of a value. @default VALUE_BYTES */
+  readonly bytes?: number;
 }
 
 export interface Measured extends Timed {

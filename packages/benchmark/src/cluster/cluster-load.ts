@@ -25,15 +25,15 @@ interface Pool {
 const connectionAt = (pool: Pool, index: number): Target => (pool.open[index] ??= pool.connect());
 
 /** Runs the load and waits for the last requests, so that they do not affect the next measurement. */
-async function measure({ action, depth, ms, connections = 1, keys = FEW_KEYS }: Load, pool: Pool): Promise<Measured> {
+async function measure(load: Load, pool: Pool): Promise<Measured> {
+  const { action, depth, ms, connections = 1, keys = FEW_KEYS, bytes = VALUE_BYTES } = load;
   const targets = Array.from({ length: depth }, (_, i) => connectionAt(pool, i % connections));
-  const value = randomBytes(VALUE_BYTES);
+  const value = randomBytes(bytes);
   let key = '';
   const request = async (target: Target): Promise<void> => {
     key = keyAt(Math.floor(Math.random() * keys));
     if (action !== 'read') await target[action](key, value);
-    else if ((await target.read(key))?.length !== VALUE_BYTES)
-      throw new Error('A read did not return the stored value.');
+    else if ((await target.read(key))?.length !== bytes) throw new Error('A read did not return the stored value.');
   };
   const timer = new RoundTimer(ms);
   await Promise.all(targets.map((target) => timer.repeat(() => request(target))));

@@ -103,5 +103,5 @@ function memoryRow({ name, cluster }: Side, keys: number): BenchmarkRow {
 function startRows({ name, startMs }: Side): readonly BenchmarkRow[] {
   if (startMs === undefined) return [];
   const budget = { words: 'below 1000 ms', met: startMs < 1000 };
-  return [{ ...row(`start of a node with the plugins of Advanced: ${name}`, 'ms', startMs), budget }];
+  return [{ ...row(`start of a node with the plugins of QM Venture: ${name}`, 'ms', startMs), budget }];
 }

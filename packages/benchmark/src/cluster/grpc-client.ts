@@ -39,8 +39,8 @@ interface Call extends Listener {
 
 interface Outgoing {
   readonly call: Call;
-  /** The message with its gRPC prefix. It is sent only when all of it fits the server's windows. */
-  readonly body: Buffer;
+  /** What is still to be sent of the message with its gRPC prefix. */
+  body: Buffer;
   readonly isLast: boolean;
 }
 
@@ -49,14 +49,15 @@ const EMPTY: Buffer = Buffer.alloc(0);
 /**
  * One connection. The messages of one turn of the event loop are sent in one write. It does not decode the server's
  * headers: a unary call that fails has no reply message, so a call succeeds if its stream ends with a complete one. It
- * expects the default sizes of the header table and of a stream's window, or larger ones, and no padding.
+ * expects a header table of at least the default size, and no padding.
  */
 export class GrpcConnection {
   readonly #socket: Socket;
   readonly #scheme: number;
   readonly #authority: string;
   readonly #open = new Map<number, Call>();
-  readonly #waiting: Outgoing[] = [];
+  #waiting: Outgoing[] = [];
+  #isFlushDue = false;
   /** The names and values in the server's dynamic table, newest first. */
   readonly #table: string[] = [];
   readonly #blocks = new Map<string, Buffer>();
@@ -112,34 +113,43 @@ export class GrpcConnection {
   #send(call: Call, message: Buffer, isLast: boolean): void {
     if (this.#failure !== null) throw this.#failure;
     const body = Buffer.concat([Buffer.of(0), uint32(message.length), message]);
-    if (body.length > DEFAULT_WINDOW) throw new RangeError(`A request to ${call.path} is too large.`);
-    if (this.#waiting.length === 0) process.nextTick(this.#flush);
+    if (!this.#isFlushDue) process.nextTick(this.#flush);
+    this.#isFlushDue = true;
     this.#waiting.push({ call, body, isLast });
   }
 
   readonly #flush = (): void => {
+    this.#isFlushDue = false;
     const frames: Buffer[] = [];
-    let sent = 0;
-    for (const { call, body, isLast } of this.#waiting) {
-      if (body.length > Math.min(this.#sendWindow, this.#initialWindow + call.credit)) break;
-      if (call.stream === 0) {
-        if (this.#open.size >= (this.#maxStreams ?? 0)) break;
-        call.stream = this.#nextStream;
-        this.#nextStream += 2;
-        this.#open.set(call.stream, call);
-        frames.push(frame(HEADERS, END_HEADERS, call.stream, this.#headerBlock(call.path)));
-      }
-      this.#sendWindow -= body.length;
-      call.credit -= body.length;
-      for (let at = 0; at < body.length; at += MAX_FRAME) {
-        const flags = isLast && at + MAX_FRAME >= body.length ? END_STREAM : 0;
-        frames.push(frame(DATA, flags, call.stream, body.subarray(at, at + MAX_FRAME)));
-      }
-      sent++;
-    }
-    this.#waiting.splice(0, sent);
-    if (sent > 0) this.#socket.write(Buffer.concat(frames));
+    for (const outgoing of this.#waiting) this.#addFrames(outgoing, frames);
+    this.#waiting = this.#waiting.filter(({ body }) => body.length > 0);
+    if (frames.length > 0) this.#socket.write(Buffer.concat(frames));
   };
+
+  /** Adds as much of a message as the server's limits allow. */
+  #addFrames(outgoing: Outgoing, frames: Buffer[]): void {
+    const { call, isLast } = outgoing;
+    if (call.stream === 0) {
+      if (this.#open.size >= (this.#maxStreams ?? 0)) return;
+      call.stream = this.#nextStream;
+      this.#nextStream += 2;
+      this.#open.set(call.stream, call);
+      frames.push(frame(HEADERS, END_HEADERS, call.stream, this.#headerBlock(call.path)));
+    }
+    // The server may refuse a call before it has all of the request.
+    if (!this.#open.has(call.stream)) outgoing.body = EMPTY;
+
+    for (;;) {
+      const { body } = outgoing;
+      const size = Math.min(body.length, MAX_FRAME, this.#sendWindow, this.#initialWindow + call.credit);
+      if (size <= 0) return;
+      const flags = isLast && size === body.length ? END_STREAM : 0;
+      frames.push(frameHeader(DATA, flags, call.stream, size), body.subarray(0, size));
+      this.#sendWindow -= size;
+      call.credit -= size;
+      outgoing.body = body.subarray(size);
+    }
+  }
 
   /** Encodes the headers of a call. After their first use each takes one byte, as with any gRPC library. */
   #headerBlock(path: string): Buffer {
@@ -262,11 +272,14 @@ function uint32(value: number): Buffer {
 }
 
 function frame(type: number, flags: number, stream: number, payload: Buffer): Buffer {
-  const bytes = Buffer.allocUnsafe(FRAME_HEADER + payload.length);
-  bytes.writeUIntBE(payload.length, 0, 3);
+  return Buffer.concat([frameHeader(type, flags, stream, payload.length), payload]);
+}
+
+function frameHeader(type: number, flags: number, stream: number, length: number): Buffer {
+  const bytes = Buffer.allocUnsafe(FRAME_HEADER);
+  bytes.writeUIntBE(length, 0, 3);
   bytes[3] = type;
   bytes[4] = flags;
   bytes.writeUInt32BE(stream, 5);
-  payload.copy(bytes, FRAME_HEADER);
   return bytes;
 }

@@ -6,7 +6,7 @@ import { Variables, type Plan } from './variables.ts';
 /** A target is met by this multiple of the rate of another system, or else by an absolute `rate`. */
 export type Targets = Partial<Record<System, { readonly ratio: number; readonly rate?: number }>>;
 
-export interface Scenario extends Required<Omit<Load, 'ms'>> {
+export interface Scenario extends Required<Omit<Load, 'ms' | 'bytes'>> {
   readonly targets: Partial<Record<System, Targets>>;
 }
 

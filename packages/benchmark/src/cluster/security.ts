@@ -24,11 +24,7 @@ export async function securityRows(): Promise<readonly BenchmarkRow[]> {
   const { start, target, api, leader } = await ours(root, join(folder, 'security'));
   const processes = await Promise.all(PLACES.map((place) => start(place)));
   const clients = PLACES.map((place) => target([place])).map(([address, keys]) => clientOf([address], keys));
-  const change: Change = async (settings) => {
-    const request = { method: 'POST', headers: { 'content-type': 'application/json' } };
-    const response = await fetch(`${api(0)}/v1/cluster/security`, { ...request, body: JSON.stringify({ settings }) });
-    if (!response.ok) throw new Error(`The settings were not changed: ${await response.text()}`);
-  };
+  const change: Change = (settings) => changeSecuritySettings(api(0), settings);
   const atLeader = async (): Promise<Client> => clients[await leader()]!;
   try {
     await leader();
@@ -41,6 +37,12 @@ export async function securityRows(): Promise<readonly BenchmarkRow[]> {
     for (const client of clients) client.close();
     for (const child of processes) child.kill('SIGKILL');
   }
+}
+
+export async function changeSecuritySettings(api: string, settings: object): Promise<void> {
+  const request = { method: 'POST', headers: { 'content-type': 'application/json', connection: 'close' } };
+  const response = await fetch(`${api}/v1/cluster/security`, { ...request, body: JSON.stringify({ settings }) });
+  if (!response.ok) throw new Error(`The settings were not changed: ${await response.text()}`);
 }
 
 async function auditRow(change: Change, atLeader: () => Promise<Client>, inFlight: number): Promise<BenchmarkRow> {

@@ -52,6 +52,7 @@ export interface Setup extends Installation {
   readonly running: AsyncDisposableStack;
   /** The load generator, if it is not that of the `cluster` group. */
   readonly program?: string;
+  readonly etcdFlags?: readonly string[];
 }
 
 /** Starts the plan's systems, but leaves out etcd if it is not installed. */
@@ -129,12 +130,12 @@ async function signedCertificateBytes(cluster: OurStore): Promise<number> {
   return certificate.length;
 }
 
-async function startEtcd({ root, folder, running }: Setup, id: Etcd): Promise<Contestant> {
+async function startEtcd({ root, folder, running, etcdFlags: flags = [] }: Setup, id: Etcd): Promise<Contestant> {
   const home = join(folder, id);
   // etcd gets the same kind of certificate as HyperSync.
   const nodes = 'n1=127.0.0.1:2380';
   if (id === 'etcd-tls') mustRun([join(root, 'bin/hypersync'), 'certs', '--nodes', nodes, '--out', `${home}-certs`]);
-  const cluster = await etcd(home, id === 'etcd-tls' ? { credentials: join(`${home}-certs`, 'n1') } : {});
+  const cluster = await etcd(home, id === 'etcd-tls' ? { flags, credentials: join(`${home}-certs`, 'n1') } : { flags });
   running.defer(async () => void (await Promise.all(cluster.processes.map((one) => stop(one)))));
   cluster.processes.push(...(await Promise.all([0, 1, 2].map((place) => cluster.start(place)))));
   return cluster;

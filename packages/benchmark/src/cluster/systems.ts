@@ -1,4 +1,4 @@
-/** @file The systems that the `cluster` and `applications` groups can compare. */
+/** @file The systems that the `cluster`, `large-values` and `applications` groups can compare. */
 
 /**
  * The total-order mechanisms, each with the smallest cluster that tolerates one fault. Without a stable leader, the

@@ -22,6 +22,8 @@ interface Choices<Row extends string> {
   readonly systems: readonly System[];
   readonly defaultSystems: readonly System[];
   readonly warmUpSeconds: number;
+  /** @default 1 */
+  readonly roundSeconds?: number;
 }
 
 /** The variables whose names start with a prefix. Each method throws if a variable is invalid. */
@@ -36,18 +38,18 @@ export class Variables {
 
   plan<Row extends string>(choices: Choices<Row>): Plan<Row> {
     const systems = this.list('SYSTEMS', choices.systems) ?? choices.defaultSystems;
-    const baseline = this.#path('BASELINE');
+    const baseline = this.path('BASELINE');
     if (baseline === undefined && systems.some((id) => id.endsWith('/baseline')))
       throw this.#invalid('BASELINE', 'the directory of an installation');
     return {
       rows: this.list('ROWS', choices.rows) ?? choices.rows,
       systems,
       rounds: this.count('ROUNDS', 6),
-      roundMs: this.#milliseconds('SECONDS', 1),
-      warmUpMs: this.#milliseconds('WARM_UP_SECONDS', choices.warmUpSeconds),
-      root: this.#path('ROOT'),
+      roundMs: this.milliseconds('SECONDS', choices.roundSeconds ?? 1),
+      warmUpMs: this.milliseconds('WARM_UP_SECONDS', choices.warmUpSeconds),
+      root: this.path('ROOT'),
       baseline,
-      profiles: this.#path('PROFILES'),
+      profiles: this.path('PROFILES'),
     };
   }
 
@@ -57,7 +59,7 @@ export class Variables {
     return count;
   }
 
-  #milliseconds(name: string, fallbackSeconds: number): number {
+  milliseconds(name: string, fallbackSeconds: number): number {
     const seconds = Number(this.#read(name) ?? fallbackSeconds);
     if (!Number.isFinite(seconds) || seconds <= 0) throw this.#invalid(name, 'a positive number');
     return 1000 * seconds;
@@ -69,7 +71,7 @@ export class Variables {
     return ids && known.filter((id) => ids.includes(id));
   }
 
-  #path(name: string): string | undefined {
+  path(name: string): string | undefined {
     const path = this.#read(name);
     return path && resolve(path);
   }

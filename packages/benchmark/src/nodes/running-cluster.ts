@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import type { Client } from '@hypersync/client';
-import { clientOf, ours, type OurStore } from '../cluster/contestants.ts';
+import { clientOf, ours, type OurOptions, type OurStore } from '../cluster/contestants.ts';
 import type { Installation } from '../cluster/installation.ts';
 import { stop } from '../cluster/processes.ts';
 import { serverCpu } from '../cluster/rounds.ts';
@@ -28,10 +28,15 @@ export class RunningCluster implements AsyncDisposable {
     this.#root = root;
   }
 
-  static async start(installation: Installation, mechanism: string, size: number): Promise<RunningCluster> {
+  static async start(
+    installation: Installation,
+    mechanism: string,
+    size: number,
+    options: Pick<OurOptions, 'servesEtcdApi' | 'environment'> = {},
+  ): Promise<RunningCluster> {
     const folder = mkdtempSync(join(installation.folder, `${mechanism}-`));
     const members = Array.from({ length: size }, (_, i) => `n${i + 1}`);
-    const store = await ours(installation.root, folder, { mechanism, members });
+    const store = await ours(installation.root, folder, { ...options, mechanism, members });
     store.processes.push(...(await Promise.all(members.map((_, place) => store.start(place)))));
     return new RunningCluster(store, installation.root, folder);
   }
@@ -41,6 +46,14 @@ export class RunningCluster implements AsyncDisposable {
     const client = this.#clients.get(place) ?? clientOf([address], credentials);
     this.#clients.set(place, client);
     return client;
+  }
+
+  dataDirectory(place: number): string {
+    return join(this.folder, `data-n${place + 1}`);
+  }
+
+  logFile(place: number): string {
+    return join(this.folder, `n${place + 1}.log`);
   }
 
   async command(...args: readonly string[]): Promise<void> {
@@ -74,9 +87,10 @@ export class RunningCluster implements AsyncDisposable {
     this.store.processes[0] = await this.store.start(0);
   }
 
-  /** Returns the log's lines on failures of the mechanism, which a restart can hide from clients. */
+  /** Returns the logs' lines on failures of the mechanism, which a restart can hide from clients. */
   failures(): readonly string[] {
-    const lines = readFileSync(join(this.folder, 'n1.log'), 'utf8').split('\n');
+    const logs = this.store.processes.map((_, place) => readFileSync(this.logFile(place), 'utf8'));
+    const lines = logs.flatMap((log) => log.split('\n'));
     return lines.filter((line) => /node\.failed|FATAL/.test(line));
   }
 
