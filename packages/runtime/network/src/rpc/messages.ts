@@ -1,4 +1,3 @@
-import type { Metadata } from '@grpc/grpc-js';
 import { LIMITS, type JsonValue } from '@hypersync/base';
 import type { NodeId, Position, SessionToken } from '@hypersync/interface';
 import type { LogPosition, Sibling } from '@hypersync/kv-model';
@@ -24,7 +23,7 @@ export const UNDECLARED_REQUEST_BYTES = LIMITS.proposalBytes + FRAME_PAYLOAD;
 export const UNDECLARED_REPLY_BYTES = 2 * LIMITS.messageBytes;
 
 /** Returns the size of the largest frame that the other end accepts, which is at least `undeclared`. */
-export function declaredFrameBytes(metadata: Metadata, undeclared: number): number {
+export function declaredFrameBytes(metadata: { get(name: string): readonly unknown[] }, undeclared: number): number {
   const declared = Number(metadata.get(FRAME_BYTES_HEADER)[0]);
   return declared > undeclared ? declared : undeclared;
 }
