@@ -51,7 +51,8 @@ class PartialFile {
 
   append(data: Uint8Array): void {
     this.length += data.length;
-    const maxBytes = Math.min(LIMITS.snapshotUploadBytes, memoryBudget().responses);
+    // The text of a state is longer than its keys and values.
+    const maxBytes = Math.min(LIMITS.snapshotUploadBytes, 2 * memoryBudget().state);
     if (this.length + ENTRY_BYTES * this.#entries.length > maxBytes) throw tooLarge('The snapshot', maxBytes);
 
     let from = 0;
