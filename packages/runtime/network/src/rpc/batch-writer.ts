@@ -26,8 +26,8 @@ export class BatchWriter {
   }
 
   /**
-   * Queues a message. One that is larger than a frame is sent on its own. The caller hands over a `Buffer`, which may be
-   * borrowed; any other array is copied.
+   * Queues a message. One that is larger than a frame is sent on its own. The caller hands over a `Buffer`, which may
+   * be borrowed; any other array is copied.
    */
   add(bytes: Uint8Array): void {
     if (this.#last.length > 0 && this.#last.length + bytes.length > FRAME_PAYLOAD)

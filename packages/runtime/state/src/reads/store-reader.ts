@@ -80,7 +80,7 @@ export class StoreReader {
     return this.#log.entryAt(locator);
   }
 
-  /** Returns an entry in place, with its value if that is at most `maxValueBytes` long. The next read may overwrite it. */
+  /** Returns an entry in place until the next read, with its value if that is at most `maxValueBytes` long. */
   viewAt(locator: number, maxValueBytes: number): RecordView {
     return this.#log.viewAt(locator, maxValueBytes);
   }
