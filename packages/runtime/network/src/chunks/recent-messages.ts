@@ -23,9 +23,11 @@ export class RecentMessages {
   readonly #entries = new Map<Uint8Array, Entry>();
   readonly #limit = Math.min(MAX_TOTAL_BYTES, memoryBudget().replication / 4);
   #cost = 0;
+  #traffic = { second: 0, bytes: 0, previousBytes: 0 };
 
   add(bytes: Uint8Array, now: () => number): void {
     if (bytes.length < MIN_BYTES || this.#entries.has(bytes)) return;
+    if (this.#isTrafficFast(bytes.length, now())) return;
     const cost = bytes.buffer.byteLength;
     if (cost > this.#limit) return;
     this.#entries.set(bytes, { addedAt: now(), cost, chunks: null });
@@ -53,6 +55,16 @@ export class RecentMessages {
       }
     }
     return found;
+  }
+
+  /** At such a rate, a message would be evicted before a slow link could ask for it, but too late to die young. */
+  #isTrafficFast(bytes: number, now: number): boolean {
+    const second = Math.floor(now / 1_000_000);
+    const last = this.#traffic;
+    if (second !== last.second)
+      this.#traffic = { second, bytes: 0, previousBytes: second === last.second + 1 ? last.bytes : 0 };
+    this.#traffic.bytes += bytes;
+    return this.#traffic.previousBytes > MAX_TOTAL_BYTES;
   }
 
   #evictWhile(isDue: (entry: Entry) => boolean): void {

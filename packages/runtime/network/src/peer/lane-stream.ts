@@ -277,7 +277,7 @@ export class LaneStream implements FrameReader {
     const parts = this.#outbox.take(window.frameBytes);
     for (const { payload } of parts) window.sent += payload.length;
     const endsBacklog = this.backlog.exists && this.#outbox.length === 0;
-    if (endsBacklog || window.unmarked >= window.frameBytes) this.#needsMark = true;
+    if (endsBacklog || window.isMarkDue) this.#needsMark = true;
     return parts;
   }
 

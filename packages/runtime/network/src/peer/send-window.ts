@@ -72,6 +72,11 @@ export class SendWindow {
     return this.sent - this.#marked;
   }
 
+  /** Each mark costs a frame in reply, so a large window has no more of them than a small one. */
+  get isMarkDue(): boolean {
+    return this.unmarked >= Math.max(MIN_FRAME, Math.floor(this.#size / FRAMES_PER_WINDOW));
+  }
+
   /** When the oldest unacknowledged mark was sent; null if there is none. */
   get waitingSince(): number | null {
     return this.#marks[0]?.sentAt ?? null;

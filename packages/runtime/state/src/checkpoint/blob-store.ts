@@ -18,7 +18,7 @@ export interface BlobStore extends DamageListener {
   readonly indexFile: string;
   /** Returns the hashes of all blobs. Call it first: it also discards what a crash left incomplete. */
   list(): Promise<readonly string[]>;
-  /** Stores or replaces a blob atomically and durably. The caller must not change `bytes` afterwards. */
+  /** Stores or replaces a blob atomically and durably. It needs `bytes` only until it has finished. */
   write(hash: string, bytes: Uint8Array): Promise<void>;
   /**
    * Returns `length` bytes, or fewer at the end of the blob. The caller must not change them.

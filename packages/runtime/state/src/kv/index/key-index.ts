@@ -17,8 +17,8 @@ import type { Geometry } from '../model/settings.ts';
 
 /**
  * Entries go to the file in sorted batches. A batch ends after this many segments, or at half as many keys as they can
- * hold, or sooner if memory is short. Random keys touch most blocks of the file, so writing each segment by itself would
- * saturate the disk.
+ * hold, or sooner if memory is short. Random keys touch most blocks of the file, so writing each segment by itself
+ * would saturate the disk.
  */
 const BATCH_SEGMENTS = 16;
 /** The memory of a memtable's entry with a short key. */

@@ -1,4 +1,5 @@
 import { crc32 } from 'node:zlib';
+import { freeBuffer } from '@hypersync/base/buffer-memory';
 import type { AbiReader, AbiWriter } from '@hypersync/interface';
 import { readVerified, refOf, type BlobRef, type BlobStore } from '../../checkpoint/blob-store.ts';
 import { damagedBlob } from '../../checkpoint/damage.ts';
@@ -72,6 +73,8 @@ export class SegmentLog {
   #readAhead = 0;
   /** The content of sealed segments that are not on disk yet, by hash. */
   readonly #unwritten = new Map<string, Buffer>();
+  /** The buffers of open and unwritten segments of which a reader may keep a view. The others are freed at once. */
+  readonly #lent = new WeakSet<ArrayBufferLike>();
   /** The number of the open segment. */
   #number = 1;
   #open = Buffer.alloc(4096);
@@ -103,7 +106,7 @@ export class SegmentLog {
 
   /** A view of the open segment. It starts with the hash of the last sealed one, and so identifies the whole log. */
   get openSegment(): Uint8Array {
-    return this.#open.subarray(0, this.#length);
+    return this.#lend(this.#open).subarray(0, this.#length);
   }
 
   get bytes(): number {
@@ -132,6 +135,7 @@ export class SegmentLog {
     const segment = { ...refOf(bytes), ...facts };
     this.#segments.push(segment);
     this.#unwritten.set(segment.hash, bytes);
+    this.#rememberChecksums(segment, bytes);
     this.#begin(Buffer.from(segment.hash, 'hex'), bytes.length + (bytes.length >> 3));
     return segment;
   }
@@ -145,8 +149,10 @@ export class SegmentLog {
   async persist(segments: readonly Segment[], write: WriteBlob): Promise<void> {
     for (const segment of segments) {
       const bytes = this.#unwritten.get(segment.hash);
-      if (bytes !== undefined) await write(segment, bytes);
+      if (bytes === undefined) continue;
+      await write(segment, bytes);
       this.#unwritten.delete(segment.hash);
+      this.#freeUnlessLent(bytes);
     }
   }
 
@@ -195,7 +201,7 @@ export class SegmentLog {
   *records(number: number, from = 0, segment = this.segment(number)): Generator<LogRecord> {
     const bytes =
       segment === undefined
-        ? this.#open.subarray(0, number === this.#number ? this.#length : 0)
+        ? this.#lend(this.#open).subarray(0, number === this.#number ? this.#length : 0)
         : this.#content(segment);
     for (let at = Math.max(from, LINK_BYTES); at < bytes.length;) {
       const record = readRecord(bytes, at, number * SEGMENT_SPAN + at);
@@ -232,7 +238,7 @@ export class SegmentLog {
   #content(segment: Segment): Buffer {
     const bytes = this.#unwritten.get(segment.hash) ?? readVerified(this.#blobs, segment);
     this.#rememberChecksums(segment, bytes);
-    return bytes;
+    return this.#lend(bytes);
   }
 
   #rememberChecksums(segment: Segment, content: Buffer): Buffer {
@@ -247,12 +253,12 @@ export class SegmentLog {
 
   /** Returns bytes that include those from `from` up to but excluding `to`. */
   #extent(segment: Segment | undefined, from: number, to: number, isTransient = false): Extent {
-    if (segment === undefined) return { start: 0, bytes: this.#open };
+    if (segment === undefined) return { start: 0, bytes: this.#lend(this.#open) };
     const last = isTransient || this.#lastRead?.isTransient === false ? this.#lastRead : null;
     const lastEnd = last?.segment === segment && from >= last.start ? last.start + last.bytes.length : null;
     if (last !== null && lastEnd !== null && to <= lastEnd) return last;
     const unwritten = this.#unwritten.get(segment.hash);
-    if (unwritten !== undefined) return { start: 0, bytes: unwritten };
+    if (unwritten !== undefined) return { start: 0, bytes: this.#lend(unwritten) };
     const continues = lastEnd !== null && from < lastEnd + PAGE_BYTES;
     this.#readAhead = continues ? Math.min(2 * this.#readAhead + PAGE_BYTES, MAX_READ_AHEAD) : 0;
     return this.#readPages(segment, from, Math.max(to, from + this.#expectedBytes + this.#readAhead), isTransient);
@@ -288,6 +294,16 @@ export class SegmentLog {
   #reallocate(capacity: number): void {
     const larger = Buffer.allocUnsafeSlow(capacity);
     this.#open.copy(larger, 0, 0, this.#length);
+    this.#freeUnlessLent(this.#open);
     this.#open = larger;
+  }
+
+  #lend(bytes: Buffer): Buffer {
+    this.#lent.add(bytes.buffer);
+    return bytes;
+  }
+
+  #freeUnlessLent({ buffer }: Buffer): void {
+    if (!this.#lent.has(buffer)) freeBuffer(new Uint8Array(buffer));
   }
 }
