@@ -17,10 +17,11 @@ it('starts one collection at a time, once the heap and its buffers have outgrown
 });
 
 it('collects near the limit of the process, but not while the thread has gathered nothing', () => {
-  const collect = vi.fn();
+  const collect = vi.fn<() => void>();
   let resident = 100;
   const pacer = new CollectionPacer({ limit: 256, isProportional: false, collect, residentBytes: () => resident });
-  const observe = (mb) => pacer.observe({ ...getHeapStatistics(), used_heap_size: 0, external_memory: mb * 2 ** 20 });
+  const observe = (mb: number) =>
+    pacer.observe({ ...getHeapStatistics(), used_heap_size: 0, external_memory: mb * 2 ** 20 });
   observe(1);
   observe(60);
   resident = 230;

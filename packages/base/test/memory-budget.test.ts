@@ -6,11 +6,11 @@ import { budgetFor, controlGroupLimit, memoryLimit } from '../src/memory-budget.
 
 const MIB = 2 ** 20;
 
-function system(groups, limits) {
+function system(groups: string, limits: object) {
   const root = mkdtempSync(join(tmpdir(), 'hs-cgroup-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
-  const files = Object.entries(limits).map(([path, text]) => [`sys/fs/cgroup/${path}`, text]);
-  for (const [path, text] of [['proc/self/cgroup', groups], ...files]) {
+  const files = Object.entries(limits).map(([path, text]) => [`sys/fs/cgroup/${path}`, text] as const);
+  for (const [path, text] of [['proc/self/cgroup', groups] as const, ...files]) {
     mkdirSync(dirname(join(root, path)), { recursive: true });
     writeFileSync(join(root, path), `${text}\n`);
   }

@@ -37,7 +37,7 @@ export interface Environment {
   readonly catalog: () => Catalog;
   /** Defaults to the real `openHost`. */
   readonly openHost?: typeof openHost;
-  /** Keeps the garbage of this process within its memory limit. It is absent if the program has no process of its own. */
+  /** Keeps the garbage of this process within its memory limit. Absent if the program shares its process. */
   readonly paceCollection?: () => Promise<void>;
   /** Aborted by SIGINT and SIGTERM, and by SIGHUP except in `serve` and in the federation's agent and forge. */
   readonly interrupted: AbortSignal;

@@ -5,6 +5,10 @@ import { CollectionPacer } from '@hypersync/base/collection-pacer';
 import { memoryBudget } from '@hypersync/base/memory-budget';
 import { releaseMemoryWhenIdle } from './idle-memory.ts';
 
+/** Large strings and the buffers of sockets cause no collection, so the heap is polled for a while after each. */
+const POLL_MS = 10;
+const POLLS = 100;
+
 /**
  * Collects the main thread's garbage before the process reaches its memory limit. Call it only from a program's entry
  * point, before any plugin is loaded: a sandbox that was created at the same moment would refuse to start.
@@ -14,8 +18,19 @@ export function paceMainThread(): void {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;
   setFlagsFromString('--no-expose-gc');
-  const pacer = new CollectionPacer({ limit: memoryBudget().limit, isProportional: false, collect });
-  // The young generation is collected after every few megabytes, so this follows the load and needs no timer.
-  new PerformanceObserver(() => pacer.observe(getHeapStatistics())).observe({ type: 'gc' });
+  const { limit } = memoryBudget();
+  const pacer = new CollectionPacer({ limit, isProportional: false, collect });
+  let pollsLeft = 0;
+  const timer = setTimeout(() => {
+    pacer.observe(getHeapStatistics());
+    pollsLeft--;
+    if (pollsLeft > 0) timer.refresh();
+  }, POLL_MS).unref();
+  // Only a node that allocates collects its young generation, so an idle one is not polled.
+  new PerformanceObserver(() => {
+    if (process.memoryUsage.rss() < limit / 2) return;
+    if (pollsLeft <= 0) timer.refresh();
+    pollsLeft = POLLS;
+  }).observe({ type: 'gc' });
   releaseMemoryWhenIdle();
 }

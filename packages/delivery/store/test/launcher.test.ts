@@ -81,7 +81,7 @@ it('gives the node a larger heap if asked to, and refuses an unknown choice', as
   expect(start('fast')).toMatchObject({ status: 78, stderr: expect.stringContaining('memory or throughput') });
 });
 
-const HEAP_FLAGS = {
+const HEAP_FLAGS: Record<string, string> = {
   memory: '--max-semi-space-size=2 ',
   balanced: '--initial-old-space-size=72 ',
   throughput: '--initial-old-space-size=128 ',

@@ -461,7 +461,8 @@ describe('a backlog of decisions', () => {
     const large = { ...decision(1), value: new Uint8Array(replicationLimits().deliveryBytes) };
     const answers = [{ deliver: [large] }];
     const { driver, batches, step } = stage(() => answers.shift() ?? {}, { paused: disk.promise });
-    const received = () => batches.flatMap(({ inputs }) => inputs.map((input) => input.bytes[0]));
+    const received = () =>
+      batches.flatMap(({ inputs }) => inputs.map((input) => input.t === 'message' && input.bytes[0]));
     await driver.start();
     driver.receive('b', Uint8Array.of(1), 'bulk');
     await step();

@@ -6,8 +6,8 @@ import { DEFAULT_SNAPSHOT_BYTES } from './features.ts';
 
 /**
  * Lowers this member's `maxSnapshotBytes` to its memory budget, if the mechanism has that setting. Use it only with
- * checkpoints. A snapshot is then a small descriptor, and the setting only limits the log that is kept for a member that
- * fetches one. If that log is gone, the member fetches what a later checkpoint has added.
+ * checkpoints. A snapshot is then a small descriptor, and the setting only limits the log that is kept for a member
+ * that fetches one. If that log is gone, the member fetches what a later checkpoint has added.
  */
 export async function limitLogRetention(
   init: MechanismInit,

@@ -111,10 +111,9 @@ export class Node {
     this.#notifier = notifier;
     this.record = new NodeStats(deps.time);
     const { attemptMs, retries } = deps.retryPolicy ?? DEFAULT_RETRY_POLICY;
-    const timeoutMs = attemptMs * (1 + retries);
     this.#context = {
       attemptMs,
-      timeoutMs,
+      timeoutMs: attemptMs * (1 + retries),
       notifier,
       window: new ProposalWindow(),
       record: this.record,

@@ -8,8 +8,6 @@ const MIB = 2 ** 20;
  * members may differ in them.
  */
 export interface ReplicationLimits {
-  /** This member's undecided writes. Every member holds several copies of them. */
-  readonly proposalBytes: number;
   /** The messages on one lane that wait for the mechanism. */
   readonly inboxBytes: number;
   /** The decisions that wait to be applied. */
@@ -29,7 +27,6 @@ export function replicationLimits({ replication }: MemoryBudget = memoryBudget()
   const share = (divisor: number, lowest: number, highest: number): number =>
     Math.min(highest, Math.max(lowest, Math.floor(replication / divisor)));
   return {
-    proposalBytes: share(8, 2 * MIB, 6 * MIB),
     inboxBytes: share(1, 16 * MIB, 64 * MIB),
     deliveryBytes: share(6, 2 * MIB, 64 * MIB),
     unwrittenCheckpoints: share(18 * MIB, 1, 4),
@@ -37,4 +34,13 @@ export function replicationLimits({ replication }: MemoryBudget = memoryBudget()
     retainedLogBytes: share(3, 4 * MIB, Infinity),
     parallelBlobs: share(9 * MIB, 1, 4),
   };
+}
+
+/**
+ * Returns the limit on one member's undecided writes. Every member holds those of all, and a Byzantine mechanism holds
+ * each both as a request and in a block.
+ */
+export function proposalLimit(members: number, isByzantine: boolean, { replication } = memoryBudget()): number {
+  const share = replication / 3 / members / (isByzantine ? 2 : 1);
+  return Math.min(6 * MIB, Math.max(MIB / 2, share));
 }

@@ -1,5 +1,7 @@
 import { MAX_TIMER_MS } from '@hypersync/base/duration';
-import { replicationLimits } from '../primitives/replication-limits.ts';
+import { memoryBudget, type MemoryBudget } from '@hypersync/base/memory-budget';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import { proposalLimit } from '../primitives/replication-limits.ts';
 
 /** What a pending write costs besides its value, in the host and in the mechanism. */
 const OVERHEAD_BYTES = 256;
@@ -21,12 +23,21 @@ interface Queue {
  * have given up. Small writes have a window of their own, so that a lease's renewal does not wait behind large values.
  */
 export class ProposalWindow {
-  readonly #limit: number;
+  readonly #budget: MemoryBudget;
+  #limit = 0;
+  #epoch = 0;
   readonly #small: Queue = { usedBytes: 0, waiting: new Set() };
   readonly #large: Queue = { usedBytes: 0, waiting: new Set() };
 
-  constructor(limit = replicationLimits().proposalBytes) {
-    this.#limit = limit;
+  constructor(budget = memoryBudget()) {
+    this.#budget = budget;
+  }
+
+  /** Sizes the window for a member's epoch. */
+  fit({ genesis: { epoch }, descriptor }: EpochMember): void {
+    if (epoch.number === this.#epoch) return;
+    this.#epoch = epoch.number;
+    this.#limit = proposalLimit(epoch.members.length, descriptor.faults.model !== 'crash', this.#budget);
   }
 
   /** Returns false, and acquires nothing, if the write would have to wait. */

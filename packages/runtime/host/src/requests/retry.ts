@@ -158,6 +158,7 @@ class RetryLoop {
       const member = this.#member(this.#since !== null);
       if (this.#attempts === 1 && request.what === 'propose') this.#target.admitWrite?.();
       this.#admittedBy ??= member;
+      this.#target.window?.fit(member);
       if (!member.state.complete) {
         this.#attemptAfterChange(left);
         return false;

@@ -1,4 +1,4 @@
-/** @file Keeps a state that lives in memory within the member's budget. The built-in store is on disk, and needs none. */
+/** @file Keeps a state that lives in memory within the member's budget. The built-in store is on disk. */
 import { codes, formatSize, HyperSyncError } from '@hypersync/base';
 import { memoryBudget } from '@hypersync/base/memory-budget';
 import type { Outcome } from '@hypersync/interface';

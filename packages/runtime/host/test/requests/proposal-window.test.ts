@@ -1,11 +1,13 @@
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { budgetFor } from '@hypersync/base/memory-budget';
 import { KeyValue, ReplicatedState } from '@hypersync/state';
+import type { OutcomeListener } from '../../src/driver/outcome-listener.ts';
 import { ChangeNotifier } from '../../src/primitives/notifier.ts';
 import { ProposalWindow } from '../../src/requests/proposal-window.ts';
 import { submitWithRetries } from '../../src/requests/retry.ts';
 
 const MB = 1_000_000;
-const COMMITTED = { kind: 'committed', position: { class: 'register' } };
+const COMMITTED = { kind: 'committed', position: { class: 'register' } } as never;
 
 // Attempts share their timers, so all tests need the same clock.
 beforeAll(() => void vi.useFakeTimers());
@@ -14,24 +16,30 @@ afterAll(() => void vi.useRealTimers());
 /** A node whose mechanism holds every write until the test resolves it. */
 function setUp() {
   const state = new ReplicatedState(new KeyValue());
-  const member = { state, descriptor: { id: 'x', guarantee: 'total-order' }, self: 'a', dedupSince: -Infinity };
-  const window = new ProposalWindow(2.5 * MB);
+  const descriptor = { id: 'x', guarantee: 'total-order', faults: { model: 'crash' } };
+  const genesis = { epoch: { number: 1, members: ['a', 'b', 'c'] } };
+  const member = { state, descriptor, genesis, self: 'a', dedupSince: -Infinity };
+  const window = new ProposalWindow(budgetFor(2 ** 28));
   const target = {
     attemptMs: 1000,
     window,
     notifier: new ChangeNotifier(),
     hasEnded: () => false,
-    member: () => member,
+    member: () => member as never,
   };
-  const held = [];
-  const write = (name, bytes, { timeoutMs = 60_000, submit = (_, listener) => held.push({ name, listener }) } = {}) =>
+  const held: { name: unknown; listener: OutcomeListener }[] = [];
+  const write = (
+    name: unknown,
+    bytes: number,
+    { timeoutMs = 60_000, submit = (_: unknown, listener: OutcomeListener) => held.push({ name, listener }) } = {},
+  ) =>
     new Promise((resolve) => {
-      const ends = { answered: () => resolve('committed'), failed: (error) => resolve(error.code) };
+      const ends = { answered: () => resolve('committed'), failed: (error: { code: string }) => resolve(error.code) };
       const until = performance.now() + timeoutMs;
       submitWithRetries({ what: 'propose', bytes, timeoutMs, until, submit, ...ends }, target);
     });
   const commitOldest = async () => {
-    held.shift().listener.resolve(COMMITTED);
+    held.shift()!.listener.resolve(COMMITTED);
     await vi.advanceTimersByTimeAsync(0);
   };
   return { write, commitOldest, names: () => held.map(({ name }) => name) };
@@ -40,7 +48,7 @@ function setUp() {
 it('submits large writes in order as room becomes free, and small ones at once', async () => {
   const { write, commitOldest, names } = setUp();
   for (const name of ['a', 'b', 'c']) void write(name, MB);
-  void write('medium', 100_000);
+  void write('medium', 20_000);
   void write('small', 100);
   expect(names()).toEqual(['a', 'b', 'small']);
   await commitOldest();

@@ -1,12 +1,12 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { StateMemory } from '../../src/requests/state-memory.ts';
 
-function setUp(stateBytes) {
+function setUp(stateBytes: number) {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const detail = { stateBytes };
-  const memory = new StateMemory({ self: 'a', driver: { status: async () => ({ detail }) } }, 1000);
-  const write = async (bytes) => {
+  const memory = new StateMemory({ self: 'a', driver: { status: async () => ({ detail }) } as never }, 1000);
+  const write = async (bytes: number | null) => {
     while (!memory.admit(bytes)) await vi.advanceTimersByTimeAsync(1);
   };
   return { detail, memory, write };
