@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { getHeapStatistics, type HeapInfo } from 'node:v8';
 import { measureMemory } from 'node:vm';
 
@@ -5,10 +6,11 @@ const MIB = 1024 * 1024;
 /** The growth that is always allowed. It covers the young generation, which V8 collects often by itself. */
 const MIN_GROWTH_BYTES = 24 * MIB;
 const GROWTH_FACTOR = 1.3;
-/** The rest of the limit is for the kernel's buffers, and for what is allocated until a collection has ended. */
-const PRESSURE_SHARE = 0.8;
-/** Less growth than this is not worth a collection, however short memory is. */
-const MIN_GROWTH_UNDER_PRESSURE = 8 * MIB;
+/** The rest of the limit is for the program's code, the kernel's buffers, and the growth until a collection ends. */
+const PRESSURE_SHARE = 0.7;
+/** Beyond that share, a thread may grow by this part of the memory that is left, and by no less than the minimum. */
+const PART_OF_REST = 1 / 6;
+const MIN_GROWTH_UNDER_PRESSURE = 4 * MIB;
 
 export interface PacerOptions {
   /** The memory limit of the process. */
@@ -25,6 +27,17 @@ export interface PacerOptions {
 /** Unlike `gc`, this neither blocks nor needs a flag for the whole process. */
 const collectIncrementally = (): Promise<unknown> => measureMemory({ execution: 'eager' });
 
+/** Returns the resident memory that the kernel cannot drop. */
+function anonymousBytes(): number {
+  try {
+    const [, kibibytes] = /^RssAnon:\s*(\d+)/m.exec(readFileSync('/proc/self/status', 'latin1')) ?? [];
+    if (kibibytes !== undefined) return 1024 * Number(kibibytes);
+  } catch {
+    // Only Linux has the file.
+  }
+  return process.memoryUsage.rss();
+}
+
 const usedBytes = (heap: HeapInfo): number => heap.used_heap_size + heap.external_memory;
 
 /**
@@ -39,7 +52,7 @@ export class CollectionPacer {
   #isCollecting = false;
 
   constructor(options: PacerOptions) {
-    this.#options = { collect: collectIncrementally, residentBytes: () => process.memoryUsage.rss(), ...options };
+    this.#options = { collect: collectIncrementally, residentBytes: anonymousBytes, ...options };
   }
 
   /** Starts a collection if the heap has grown enough since the last one. */
@@ -55,7 +68,8 @@ export class CollectionPacer {
     if (isProportional && growth > MIN_GROWTH_BYTES && used > GROWTH_FACTOR * this.#liveBytes) return true;
     if (growth < MIN_GROWTH_UNDER_PRESSURE || Math.abs(used - this.#checkedAt) < MIB) return false;
     this.#checkedAt = used;
-    return residentBytes() > PRESSURE_SHARE * limit;
+    const resident = residentBytes();
+    return resident > PRESSURE_SHARE * limit && growth > PART_OF_REST * (limit - resident);
   }
 
   async #collect(): Promise<void> {

@@ -59,8 +59,8 @@ export function runtimeScript(node: LauncherNode, entry: string): string {
 ${CHOOSE_DEFAULT}
 case \${HYPERSYNC_OPTIMIZE:-$optimize} in
 memory) buffers=2 mapped=131072 heap='--max-semi-space-size=2' ;;
-balanced) buffers=4 mapped=1048576 heap='${BALANCED_HEAP}' ;;
-throughput) buffers=4 mapped=8388608 heap='--max-semi-space-size=8 --initial-old-space-size=128 --no-memory-reducer' ;;
+balanced) buffers=8 mapped=1048576 heap='${BALANCED_HEAP}' ;;
+throughput) buffers=8 mapped=8388608 heap='--max-semi-space-size=8 --initial-old-space-size=128 --no-memory-reducer' ;;
 *)
   printf 'hypersync: HYPERSYNC_OPTIMIZE is invalid.\\nnext: set it to balanced, memory or throughput, or unset it.\\n' >&2
   exit 78
