@@ -24,6 +24,9 @@ const definitionOf = (table: Table): string => `CREATE TABLE ${table} (id INTEGE
 /** How long a connection waits for the lock of another one. */
 const BUSY_TIMEOUT_MS = 10_000;
 
+/** The thread takes about 10 MiB, and is needed only for a moment after each batch. */
+const CHECKPOINTER_IDLE_MS = 1000;
+
 const JOURNAL_BYTES = 64 * 1024 * 1024;
 
 const MAX_CACHE_BYTES = 6 * 1024 * 1024;
@@ -50,6 +53,8 @@ export class IndexDatabase {
   readonly #statements = new Map<string, StatementSync>();
   readonly #selects: Partial<Record<Table, StatementSync>> = {};
   #checkpointer: Worker | null = null;
+  #idleTimer: NodeJS.Timeout | undefined;
+  #stopping: Promise<unknown> | undefined;
 
   private constructor(path: string, mode: 'rw' | 'rwc', damaged: ReportDamage) {
     this.#path = path;
@@ -152,6 +157,7 @@ export class IndexDatabase {
   async checkpoint(mode: CheckpointMode): Promise<void> {
     if (this.#path === ':memory:') return;
     this.#checkIdentity();
+    clearTimeout(this.#idleTimer);
     this.#checkpointer ??= startCheckpointer(locationOf(this.#path, 'rw'), BUSY_TIMEOUT_MS);
     const worker = this.#checkpointer;
     worker.ref();
@@ -159,6 +165,7 @@ export class IndexDatabase {
     try {
       await reportSync(this.#path, JOURNAL_BYTES, once(worker, 'message'));
       worker.unref();
+      this.#idleTimer = setTimeout(() => this.#stopCheckpointer(), CHECKPOINTER_IDLE_MS).unref();
     } catch (thrown) {
       this.#checkpointer = null;
       throw this.#classify(thrown);
@@ -166,8 +173,15 @@ export class IndexDatabase {
   }
 
   async close(): Promise<void> {
-    await this.#checkpointer?.terminate();
+    this.#stopCheckpointer();
+    await this.#stopping;
     this.#database.close();
+  }
+
+  #stopCheckpointer(): void {
+    clearTimeout(this.#idleTimer);
+    this.#stopping = this.#checkpointer?.terminate() ?? this.#stopping;
+    this.#checkpointer = null;
   }
 
   #configure(statements: string): this {
