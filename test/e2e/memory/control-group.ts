@@ -6,10 +6,11 @@ import { join } from 'node:path';
 const ROOT = '/sys/fs/cgroup';
 const IS_V2 = existsSync(join(ROOT, 'cgroup.controllers'));
 
-function ownGroup(): string {
+/** In version 2, a group with processes cannot have limited children, so `.ci/delegate-cgroups` moves them to `job`. */
+function parentGroup(): string {
   const line = IS_V2 ? /^0::(.*)$/m : /^\d+:memory:(.*)$/m;
   const path = line.exec(readFileSync('/proc/self/cgroup', 'utf8'))?.[1] ?? '';
-  return join(ROOT, IS_V2 ? '' : 'memory', path);
+  return join(ROOT, IS_V2 ? '' : 'memory', IS_V2 && path === '/job' ? '' : path);
 }
 
 /** Returns why this process cannot limit the memory of its children, or null if it can. */
@@ -24,7 +25,7 @@ export function withoutMemoryGroups(): string | null {
 
 /** A group without swap. Its processes must have ended before it is disposed of. */
 export class MemoryGroup implements Disposable {
-  readonly #path = join(ownGroup(), `hypersync-${randomUUID()}`);
+  readonly #path = join(parentGroup(), `hypersync-${randomUUID()}`);
 
   constructor(limit: number) {
     mkdirSync(this.#path);

@@ -133,6 +133,15 @@ async function runLoad(name: LoadName, { nodes, flooded, acknowledged }: Cluster
   return `${name}: ${Math.round((performance.now() - began) / 1000)} s, ${calls}, peaks of ${peaks.join(', ')} MiB`;
 }
 
+/** Reads a full page on each of many connections, and leaves them open. */
+async function readOnManyConnections(node: LimitedNode): Promise<void> {
+  using clients = new DisposableStack();
+  for (let i = 0; i < 25; i++) {
+    const each = clientsOf(node.as('greedy')).map((client) => clients.use(client));
+    await Promise.all(each.map((client) => client.list('large/')));
+  }
+}
+
 async function keysAt(node: LimitedNode): Promise<Set<string>> {
   const keys = new Set<string>();
   for (let cursor: string | null = ''; cursor !== null;) {
@@ -184,6 +193,7 @@ export async function flood(
       assert.deepEqual(await node.leadership(), before, `There was an election during ${name}.`);
     }
   }
+  await readOnManyConnections(nodes[0]!);
   for (const node of nodes.filter(({ process }) => process !== null)) {
     await node.untilReady();
     const keys = await keysAt(node);

@@ -30,6 +30,9 @@ export interface ListenerClient extends Disposable {
   neglect(prefix: string, times: number): void;
 }
 
+/** Go's client grows its window to this size. */
+const LARGE_WINDOW = 16 * 2 ** 20;
+
 const ignore = (): void => {};
 const base64 = (bytes: Uint8Array = new Uint8Array()): string => Buffer.from(bytes).toString('base64');
 
@@ -55,8 +58,13 @@ class Grpc implements Disposable {
     this.#secureContext = contextOf(target);
   }
 
-  connect(): ClientHttp2Session {
-    const session = connect(`https://${this.#address}`, { secureContext: this.#secureContext, maxSessionMemory: 4000 });
+  connect(window = 65_535): ClientHttp2Session {
+    const session = connect(`https://${this.#address}`, {
+      secureContext: this.#secureContext,
+      maxSessionMemory: 4000,
+      settings: { initialWindowSize: window },
+    });
+    session.once('connect', () => session.setLocalWindowSize(window));
     this.#sessions.push(session.on('error', ignore));
     return session;
   }
@@ -107,10 +115,10 @@ function etcdRange(prefix: string): { key: Uint8Array; rangeEnd: Uint8Array } {
 
 function etcdClient(target: Target): ListenerClient {
   const grpc = new Grpc(target.etcd, target);
-  let session = grpc.connect();
+  let session = grpc.connect(LARGE_WINDOW);
   const call = (method: string, message: Uint8Array): Promise<void> =>
     new Promise((resolve, reject) => {
-      if (session.destroyed || session.closed) session = grpc.connect();
+      if (session.destroyed || session.closed) session = grpc.connect(LARGE_WINDOW);
       const onStatus = ({ 'grpc-status': code, 'grpc-message': reason }: IncomingHttpHeaders): void => {
         if (code === '0') resolve();
         else if (code !== undefined) reject(new Error(decodeURI(String(reason))));

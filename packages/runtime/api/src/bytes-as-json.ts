@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer';
 import { bytesToJson, codes, HyperSyncError, LIMITS, toUtf8, type JsonBytes, type JsonValue } from '@hypersync/base';
 
 /**
@@ -8,13 +9,25 @@ const ESCAPED_BYTES = LIMITS.requestBytes / 4;
 
 /** The longest JSON escape, such as `\u0000`, in bytes. */
 const ESCAPE_BYTES = 6;
+/** What each byte of UTF-8 takes in a JSON string. */
+const BYTE_LENGTHS = Uint8Array.from(
+  { length: 256 },
+  (_, byte) => JSON.stringify(String.fromCharCode(byte)).length - 2,
+);
 
 /** Returns the JSON form of a value. Text that escaping would make too long to send back is returned as base64. */
 export function toJson(bytes: Uint8Array): JsonBytes {
-  const json = bytesToJson(bytes);
-  if (typeof json !== 'string' || ESCAPE_BYTES * bytes.length <= ESCAPED_BYTES) return json;
-  const base64 = Buffer.from(bytes).toString('base64');
-  return Buffer.byteLength(JSON.stringify(json)) <= Math.max(ESCAPED_BYTES, base64.length) ? json : { base64 };
+  if (ESCAPE_BYTES * bytes.length <= ESCAPED_BYTES) return bytesToJson(bytes);
+  const maxLength = Math.max(ESCAPED_BYTES, 4 * Math.ceil(bytes.length / 3));
+  if (isUtf8(bytes) && quotedLength(bytes) <= maxLength) return bytesToJson(bytes);
+  return { base64: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('base64') };
+}
+
+/** Returns the size of UTF-8 text as a JSON string, without building that. */
+function quotedLength(text: Uint8Array): number {
+  let length = 2;
+  for (let at = 0; at < text.length; at++) length += BYTE_LENGTHS[text[at]!]!;
+  return length;
 }
 
 /**

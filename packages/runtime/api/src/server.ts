@@ -4,7 +4,7 @@ import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { returnBuffer } from '@hypersync/base/buffer-memory';
 import { PATIENCE, ReadinessWatchdog, type Unreadiness } from '@hypersync/host';
 import { ConnectionLimiter, trustAnchors } from '@hypersync/network';
-import { ANONYMOUS, noMemoryFor, paceConnections } from '@hypersync/network/server';
+import { ANONYMOUS, noMemoryFor, paceConnections, sliceWrites } from '@hypersync/network/server';
 import { addPages } from '@hypersync/web';
 import { createHttpServer } from '@hypersync/http-server';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
@@ -139,6 +139,8 @@ function send(reply: FastifyReply, answer: unknown, memory: CallMemory): Fastify
   const { type, body } =
     answer instanceof RawResponse ? answer : { type: 'application/json; charset=utf-8', body: JSON.stringify(answer) };
   void reply.type(type);
+  const { socket } = reply.request.raw;
+  if ('encrypted' in socket) sliceWrites(socket);
   if (body instanceof Readable) return reply.send(body);
   memory.sending(body.length);
   if (body.length <= PIECE_BYTES || reply.request.method === 'HEAD') return reply.send(body);

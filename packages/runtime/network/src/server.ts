@@ -17,6 +17,7 @@ export { memoryMetrics } from './memory/metrics.ts';
 export { overheadOf } from './memory/overhead.ts';
 export type { Claim, Holder } from './memory/pool.ts';
 export { Room } from './memory/response-room.ts';
+export { MIN_SLICE_BYTES, sliceWrites } from './memory/slice-writes.ts';
 export { SocketHolder } from './memory/socket-holder.ts';
 export { requireLoopbackHost, requireSameOrigin } from './primitives/browser-guard.ts';
 export { Accounts, type Account } from './rpc-server/accounts.ts';

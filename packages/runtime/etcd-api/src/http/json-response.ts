@@ -23,6 +23,9 @@ export class JsonTranscoder {
   #offset = 0;
   #at = 0;
   #text = '{';
+  /** The pieces after `#bytes`, which are joined only once the field has the bytes that it was missing. */
+  readonly #pieces: Buffer[] = [];
+  #missingBytes = 0;
 
   constructor(schema: DescMessage, length: number) {
     this.#levels = [{ schema, end: length, last: null }];
@@ -34,14 +37,21 @@ export class JsonTranscoder {
 
   /** Takes the next bytes, which may end anywhere, and returns the JSON that they complete. */
   push(piece: Uint8Array): string {
+    this.#missingBytes -= piece.length;
+    if (this.#missingBytes > 0) {
+      this.#pieces.push(Buffer.from(piece));
+      return '';
+    }
+
     const view = Buffer.from(piece.buffer, piece.byteOffset, piece.length);
-    this.#bytes = this.#bytes.length === 0 ? view : Buffer.concat([this.#bytes, view]);
+    this.#bytes = this.#bytes.length === 0 ? view : Buffer.concat([this.#bytes, ...this.#pieces.splice(0), view]);
     for (let level = this.#levels.at(-1); level !== undefined; level = this.#levels.at(-1)) {
       const start = this.#at;
       if (this.#offset + start >= level.end) {
         this.#text += level.last?.fieldKind === 'list' ? ']}' : '}';
         this.#levels.pop();
       } else if (!this.#readField(level)) {
+        this.#missingBytes = this.#at - this.#bytes.length;
         this.#at = start;
         break;
       }

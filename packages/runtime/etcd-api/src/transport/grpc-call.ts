@@ -1,7 +1,14 @@
 import { constants, type IncomingHttpHeaders, type OutgoingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
 import { MAX_TIMER_MS } from '@hypersync/base/duration';
 import { status } from '@grpc/grpc-js';
-import { MessageReader, PREFIX_BYTES, type InputErrors, type Intake } from '@hypersync/network/server';
+import {
+  MessageReader,
+  MIN_SLICE_BYTES,
+  PREFIX_BYTES,
+  sliceWrites,
+  type InputErrors,
+  type Intake,
+} from '@hypersync/network/server';
 import type { Call } from '../call.ts';
 import { EtcdError, etcdError, MessageTooLarge } from '../errors.ts';
 import type { ClientConnection } from './client-connection.ts';
@@ -132,6 +139,7 @@ export class GrpcCall implements Call {
   sendPiece(piece: Uint8Array, taken: () => void): void {
     if (!this.#isWritable) return;
     this.sendHeaders();
+    if (this.#stream.writableLength + piece.length > MIN_SLICE_BYTES) sliceWrites(this.#stream);
     this.#stream.write(piece, taken);
   }
 

@@ -8,7 +8,7 @@ import type { IncomingHttpHeaders, ServerHttp2Stream, ServerOptions } from 'node
 import type { Socket } from 'node:net';
 import { TLSSocket, type SecureContextOptions } from 'node:tls';
 import { LIMITS } from '@hypersync/base';
-import { openSocketServer, type ClientMemory, type SocketServerOptions } from '@hypersync/network/server';
+import { openSocketServer, sliceWrites, type ClientMemory, type SocketServerOptions } from '@hypersync/network/server';
 import type { Call, Connection } from '../call.ts';
 import { ClientConnection, type ConnectionDeps } from './client-connection.ts';
 import { GrpcCall } from './grpc-call.ts';
@@ -88,6 +88,7 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
     detectProtocol(socket, (isHttp2) => {
       if (isHttp2) return serveHttp2(connection, options);
       socket.setKeepAlive(true, options.keepalive.intervalMs);
+      if (socket instanceof TLSSocket) sliceWrites(socket);
       http1.emit('connection', socket);
       socket.resume();
     });
@@ -135,8 +136,10 @@ function serveHttp2(connection: ClientConnection, { streams, serveCall, serveHtt
   session.on('stream', (stream: ServerHttp2Stream, headers: IncomingHttpHeaders, _: number, rawHeaders: string[]) => {
     if (headers['content-type']?.startsWith('application/grpc') === true)
       serveCall(headers[':path'] ?? '', new GrpcCall(stream, headers, connection));
-    else
+    else {
+      sliceWrites(stream);
       serveHttp(new Http2ServerRequest(stream, headers, {}, rawHeaders), new Http2ServerResponse(stream), connection);
+    }
   });
   connection.attach(session);
 }

@@ -40,7 +40,7 @@ import type { Genesis } from './epoch.ts';
 import { featureVersionOf, mechanismConfigOf } from './features.ts';
 import { InlineSnapshots } from './inline-snapshots.ts';
 import { frontierOf } from './lineage.ts';
-import { limitLogRetention } from './log-retention.ts';
+import { limitLogRetention } from '../plugins/log-retention.ts';
 import type { Snapshots } from './snapshots.ts';
 
 export type RealmRecorder = (realm: Realm, plugin: AdmittedPlugin, epoch: number) => Promise<Realm>;

@@ -2,6 +2,7 @@
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { hasFeature } from '@hypersync/kv-model';
 import { DEFAULT_STORE_SETTINGS, STORE_SETTING_RANGES, type StoreSettings } from '@hypersync/state';
+import { DEFAULT_SNAPSHOT_BYTES } from '../plugins/log-retention.ts';
 import { FEATURE_VERSION, isStoreSettings, type Epoch } from './epoch.ts';
 import { isSecuritySettings, packSecurity, type SecuritySettings } from './security-settings.ts';
 import { isKnownTimeZone, isUpgradePolicy, type UpgradePolicy } from './upgrade-policy.ts';
@@ -108,8 +109,6 @@ export function withSecurity(next: Epoch, current: Epoch, change: SecuritySettin
 
 /** The share of the snapshot size limit that the state may use. The rest is for writes in flight and deduplication. */
 const QUOTA_SHARE = 3 / 4;
-/** The default `maxSnapshotBytes` of the mechanisms that have this setting. */
-export const DEFAULT_SNAPSHOT_BYTES = 256 * 1024 * 1024;
 
 /** Returns the quota of a state whose snapshots pass through the mechanism. */
 export function inlineQuotaOf({ config }: Epoch): number {

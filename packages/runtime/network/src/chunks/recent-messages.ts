@@ -21,7 +21,7 @@ interface Entry {
 export class RecentMessages {
   /** Oldest first. */
   readonly #entries = new Map<Uint8Array, Entry>();
-  readonly #limit = Math.min(MAX_TOTAL_BYTES, memoryBudget().replication / 4);
+  readonly #limit = Math.min(MAX_TOTAL_BYTES, memoryBudget().replication / 8);
   #cost = 0;
   #traffic = { second: 0, bytes: 0, previousBytes: 0 };
 

@@ -1,4 +1,5 @@
 import type { Server, Socket } from 'node:net';
+import { constants } from 'node:os';
 import type { ClientMemory } from '../memory/client-memory.ts';
 import { ANONYMOUS, COSTS } from '../memory/connection-memory.ts';
 
@@ -9,6 +10,17 @@ const OVER_LIMIT = new Error('too many connections');
 
 /** A listener may have this many unauthenticated connections even if those of the others have taken the memory. */
 const MIN_UNAUTHENTICATED = 8;
+
+const SWEEP_MS = 1000;
+
+/**
+ * Whether the other end has reset a connection. If a write of HTTP/2 over TLS meets that first, Node.js stops reading
+ * and emits no event. Its public properties are cached, so this asks the handle.
+ */
+function isReset(socket: Socket): boolean {
+  const handle = Reflect.get(socket, '_handle') as { getpeername?: (address: object) => number } | null;
+  return handle?.getpeername?.({}) === -constants.errno.ENOTCONN;
+}
 
 /**
  * Limits the number of connections to a server, and their memory. At a limit it closes the oldest unauthenticated
@@ -29,6 +41,7 @@ export class ConnectionLimiter {
     memory?: ClientMemory,
   ) {
     this.#memory = memory;
+    if (memory !== undefined) this.#sweepWhileListening(server);
     server.on('connection', (socket: Socket) => {
       this.#track(socket);
       const hasMemory =
@@ -68,6 +81,17 @@ export class ConnectionLimiter {
   /** Closes all connections. */
   clear(): void {
     for (const socket of this.#all.keys()) socket.destroy();
+  }
+
+  /** Frees the memory of a client that has crashed, which would otherwise count against it once it is back. */
+  #sweepWhileListening(server: Server): void {
+    const sweep = (): void => {
+      for (const socket of this.#all.keys()) if (isReset(socket)) socket.destroy();
+    };
+    server.once('listening', () => {
+      const timer = setInterval(sweep, SWEEP_MS).unref();
+      server.once('close', () => clearInterval(timer));
+    });
   }
 
   #track(socket: Socket): void {

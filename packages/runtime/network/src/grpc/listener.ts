@@ -2,6 +2,7 @@ import type { Socket } from 'node:net';
 import type { SecureContextOptions } from 'node:tls';
 import { Server, ServerCredentials, type ServerDuplexStream, type ServiceDefinition, type status } from '@grpc/grpc-js';
 import { LIMITS } from '@hypersync/base';
+import { sliceWrites } from '../memory/slice-writes.ts';
 import { peerOf } from './connection-limiter.ts';
 import { ServedConnection, watchSessions, type RawStream } from './served-connection.ts';
 import { openSocketServer, type SocketServerOptions } from './socket-server.ts';
@@ -103,6 +104,7 @@ export async function listen(options: ListenOptions): Promise<GrpcListener> {
     const serve = (call: Call): void => {
       const connection = connections.get(call.getPeer());
       if (connection?.opening == null) return;
+      if (options.memory !== undefined && options.tls !== null) sliceWrites(connection.opening.stream);
       const admit = (client: string): boolean => server.admit(connection.socket, client);
       const accepted = accept(call, connection.socket, { ...connection.opening, admit });
       if (accepted === false) return;

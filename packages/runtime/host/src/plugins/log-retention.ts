@@ -1,8 +1,10 @@
 import type { MechanismInit } from '@hypersync/interface';
 import type { Realm } from '@hypersync/sandbox';
-import { configProblems } from '../plugins/config.ts';
+import { configProblems } from './config.ts';
 import { replicationLimits } from '../primitives/replication-limits.ts';
-import { DEFAULT_SNAPSHOT_BYTES } from './features.ts';
+
+/** The default `maxSnapshotBytes` of the mechanisms that have this setting. */
+export const DEFAULT_SNAPSHOT_BYTES = 256 * 1024 * 1024;
 
 /**
  * Lowers this member's `maxSnapshotBytes` to its memory budget, if the mechanism has that setting. Use it only with
