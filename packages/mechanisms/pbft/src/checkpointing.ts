@@ -9,7 +9,7 @@ import { encodeStatement, makeCertificate, type StableCheckpoint } from './wire/
 
 type CheckpointMessage = Extract<Message, { t: 'CHECKPOINT' }>;
 
-/** Takes a checkpoint. Called every `checkpointInterval` sequence numbers and at the end of the epoch. */
+/** Takes a checkpoint. Called every `checkpointInterval` batches, after large ones and at the end of the epoch. */
 export function takeCheckpoint(s: State, number: number, chain: Uint8Array): void {
   if (number > s.slots.low && s.maySign) s.outbox.push({ t: 'CHECKPOINT', number, digest: chain });
   else if (number === s.stable.statement.number) checkAgainstStable(s);

@@ -89,6 +89,16 @@ export class ExecutedLog {
     return open.findLast(({ statement }) => statement.number <= number + reach && this.at(statement.number)) ?? null;
   }
 
+  /** Returns the lowest sequence number such that the entries after it, up to `last`, have at most `maxBytes`. */
+  reachBack(last: number, maxBytes: number): number {
+    let bytes = 0;
+    for (let number = last; number > this.#floor.number; number--) {
+      bytes += this.at(number)?.batch.size ?? 0;
+      if (bytes > maxBytes) return number;
+    }
+    return 0;
+  }
+
   /** Removes and returns the entries up to and including `number`. */
   trim(number: number): readonly LogEntry[] {
     const chain = this.chainAt(number);

@@ -177,6 +177,24 @@ describe('a replica that lags behind', () => {
     expect(cluster.detail('n1', 'logBatches')).toBe(16);
   });
 
+  it('gets a snapshot once large batches have been dropped within one checkpoint interval', () => {
+    const cluster = new Cluster(4, { checkpointInterval: 128, watermarkWindow: 256, checkpointRetention: 1 });
+    withoutN4(cluster);
+    for (let index = 1; index <= 8; index++) {
+      cluster.propose('n1', String(index).repeat(800_000));
+      cluster.settle();
+      if (index % 4 === 0) cluster.compact(index);
+    }
+    expect(cluster.detail('n1', 'logBatches')).toBeLessThanOrEqual(4);
+
+    cluster.restart('n2');
+    cluster.passes = () => true;
+    cluster.advance(1_500_000);
+    decideMany(cluster, 1);
+    expect(cluster.host('n4').installed).toBe(8);
+    expect(cluster.values('n4')).toEqual(cluster.values('n2').slice(-1));
+  });
+
   it('fetches from other peers if the first does not answer', () => {
     const cluster = new Cluster();
     withoutN4(cluster);

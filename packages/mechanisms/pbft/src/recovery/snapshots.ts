@@ -10,13 +10,14 @@ import {
 } from '@hypersync/consensus-kit';
 import { verifyPendingEvidence } from '@hypersync/governance';
 import type { NodeId } from '@hypersync/interface';
-import { checkAgainstStable } from '../checkpointing.ts';
+import { checkAgainstStable, takeCheckpoint } from '../checkpointing.ts';
 import { executeReady } from '../executing.ts';
 import { makeGuard } from '../setup.ts';
 import type { State } from '../state.ts';
 import { encodeMessage } from '../wire/messages.ts';
 
-// Application snapshots, which allow the executed log to be truncated.
+/** The most that a checkpoint interval keeps in memory after a snapshot, however few batches that is. */
+const INTERVAL_BYTES = 3 * 1024 * 1024;
 
 /**
  * Proposes a snapshot of `state`, the application state at decision `index`. The log is truncated once a quorum signs
@@ -24,8 +25,14 @@ import { encodeMessage } from '../wire/messages.ts';
  */
 export function compact(s: State, index: number, state: Uint8Array): void {
   if (index <= s.compaction.stableIndex || index > s.ledger.index || !s.maySign) return;
-  const statement = s.compaction.propose(snapshotAt(s, index, state));
-  if (statement !== null) s.authenticator.sign(s.fx, statement);
+  const snapshot = snapshotAt(s, index, state);
+  const statement = s.compaction.propose(snapshot);
+  if (statement === null) return;
+  s.authenticator.sign(s.fx, statement);
+
+  // Batches stay until a checkpoint is stable. All replicas take the same snapshots, so they can agree on one here.
+  const { place } = snapshot;
+  if (s.log.reachBack(place, INTERVAL_BYTES) > s.slots.low) takeCheckpoint(s, place, metaOf(snapshot).chain);
 }
 
 /** Builds the snapshot for decision `index` by replaying the log from the preceding savepoint. */
@@ -89,8 +96,9 @@ function rebase(s: State, snapshot: Snapshot): void {
   if (stable === null) return;
   s.writes.push(s.setup.journal.snapshot(encodeStable(stable)));
   const { checkpointRetention, checkpointInterval } = s.setup.config;
-  const keep = Math.min(number, s.slots.low) - checkpointRetention * checkpointInterval;
-  forgetLog(s, keep);
+  const byCount = Math.min(number, s.slots.low) - checkpointRetention * checkpointInterval;
+  const bySize = Math.min(s.log.reachBack(number, checkpointRetention * INTERVAL_BYTES), s.slots.low);
+  forgetLog(s, Math.max(byCount, bySize));
 }
 
 function forgetLog(s: State, number: number): void {
