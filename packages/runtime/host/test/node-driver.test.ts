@@ -12,6 +12,7 @@ import { HyperSyncError } from '@hypersync/base';
 import { describe, expect, it } from 'vitest';
 import type { Realm } from '@hypersync/sandbox';
 import { MemoryDisk } from '@hypersync/storage';
+import { BatchLimit } from '../src/driver/batch-limit.ts';
 import type { KeyRing } from '../src/driver/key-ring.ts';
 import { NodeDriver } from '../src/driver/node-driver.ts';
 import { outcomeOf } from '../src/driver/outcome-listener.ts';
@@ -23,7 +24,7 @@ type Answer = Partial<Effects> & { deadline?: number | null };
 /** Sets up a driver with a scripted mechanism, and logs its outputs in order. */
 function stage(
   answers: (inputs: readonly Input[]) => Answer,
-  options: { wantsWallTime?: boolean; keys?: KeyRing; paused?: Promise<void> } = {},
+  options: { wantsWallTime?: boolean; keys?: KeyRing; paused?: Promise<void>; storesOwnState?: boolean } = {},
 ) {
   const log: string[] = [];
   const batches: { now: number; inputs: readonly Input[] }[] = [];
@@ -53,6 +54,7 @@ function stage(
     realm,
     disk,
     time,
+    batchLimit: options.storesOwnState === true ? new BatchLimit(new Map()) : null,
     wantsWallTime: options.wantsWallTime ?? false,
     init: { self: 'a', members: [], epoch: 1, seed: 1, now, config: {}, applied: 0 },
     keys: options.keys ?? { sign: async () => Uint8Array.of(9), verify: async () => true },
@@ -477,4 +479,16 @@ describe('a backlog of decisions', () => {
     disk.resolve();
     await expect.poll(received).toContain(2);
   });
+});
+
+it('gives a mechanism with large records no more queries in one step than it has memory to answer', async () => {
+  const writes = [{ op: 'put' as const, key: 'k', value: new Uint8Array(2 ** 20) }];
+  const answers = [{ persist: [{ token: 1, sync: false, writes }] }];
+  const { driver, batches, step } = stage(() => answers.shift() ?? {}, { storesOwnState: true });
+  await driver.start();
+  driver.receive('b', Uint8Array.of(1), 'bulk');
+  await step();
+  for (let i = 0; i < 300; i++) driver.receive('b', Uint8Array.of(2), 'control');
+  await expect.poll(() => batches.flatMap(({ inputs }) => inputs).length).toBe(301);
+  expect(Math.max(...batches.map(({ inputs }) => inputs.length))).toBeLessThanOrEqual(64);
 });

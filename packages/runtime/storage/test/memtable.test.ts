@@ -2,6 +2,7 @@ import type { StoreOp } from '@hypersync/interface';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Memtable } from '../src/wal/memtable.ts';
+import { WriteGroupBuilder } from '../src/wal/write-group.ts';
 import { applyTo, groupOf, sorted } from './storage-workload.ts';
 
 const keyOf = (number: number): string => String(number).padStart(2, '0');
@@ -37,4 +38,13 @@ it('frees the buffer of a deleted run at once, unless a view of it was handed ou
   image.apply(groupOf([{ op: 'delete-range', from: '00', to: '99' }]));
   expect(unseen.content.buffer.byteLength).toBe(0);
   expect(shown.get('01')).toEqual(Uint8Array.of(7));
+});
+
+it('does not keep a deleted large value alive through a small one of the same group', () => {
+  const [table, builder] = [new Memtable(), new WriteGroupBuilder()];
+  builder.add({ op: 'put', key: 'value', value: new Uint8Array(500_000) });
+  builder.add({ op: 'put', key: 'clock', value: Uint8Array.of(7) });
+  builder.add({ op: 'delete', key: 'value' });
+  table.apply(builder.take());
+  expect(new Uint8Array(table.sorted().get('clock')!.buffer)).toEqual(Uint8Array.of(7));
 });

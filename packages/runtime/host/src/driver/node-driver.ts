@@ -31,6 +31,7 @@ import type { PackedWrite, Work } from '@hypersync/state';
 import type { Disk } from '@hypersync/storage';
 import { replicationLimits } from '../primitives/replication-limits.ts';
 import { Alarm, type Time } from '../primitives/time.ts';
+import { MAX_BATCH_INPUTS, type BatchLimit } from './batch-limit.ts';
 import { DeliveryQueue } from './delivery-queue.ts';
 import { DurableReports } from './durable-reports.ts';
 import { GroupCommit } from './group-commit.ts';
@@ -38,7 +39,7 @@ import { InputQueue } from './input-queue.ts';
 import { performCrypto, type KeyRing } from './key-ring.ts';
 import type { NodePort } from './node-port.ts';
 import { outcomeOf, type OutcomeListener } from './outcome-listener.ts';
-import { readReply } from './step-reply.ts';
+import { readReply, reportTo } from './step-reply.ts';
 import type { WriteFence } from './write-fence.ts';
 import { WritePacker } from './write-packer.ts';
 
@@ -51,12 +52,12 @@ export interface NodeOptions {
   readonly keys: KeyRing;
   readonly time: Time;
   readonly port: NodePort;
+  readonly batchLimit?: BatchLimit | null;
   readonly fence?: WriteFence | null;
 }
 
-/** A batch ends when it reaches either limit. A single input may exceed the byte limit. */
+/** A batch ends when it reaches this size, which a single input may exceed. */
 const BATCH_BYTES = 1024 * 1024;
-const BATCH_INPUTS = 4096;
 const REQUEST_BYTES = 1024 * 1024 * 1024;
 const MAX_PENDING = 65_536;
 /**
@@ -362,8 +363,9 @@ export class NodeDriver {
       encodeInput(this.#writer, { t: 'clock', earliest: at - uncertainty, latest: at + uncertainty });
     }
     for (const token of this.#durable.take()) encodeInput(this.#writer, { t: 'durable', token });
-    this.#urgent.take(BATCH_INPUTS, this.#addToBatch);
-    if (!this.#deliveries.isLong) this.#normal.take(BATCH_INPUTS, this.#addToBatch);
+    const inputs = this.#options.batchLimit?.inputs ?? MAX_BATCH_INPUTS;
+    this.#urgent.take(inputs, this.#addToBatch);
+    if (!this.#deliveries.isLong) this.#normal.take(inputs, this.#addToBatch);
     const isLarge = this.#writer.length > BATCH_BYTES;
     return realm.call('step', isLarge ? this.#writer.take() : this.#writer.written(), isLarge);
   }
@@ -411,13 +413,14 @@ export class NodeDriver {
     const { effects } = reply;
     const { port } = this.#options;
     this.#commit.persist(effects.persist);
+    this.#options.batchLimit?.notePersisted(effects.persist);
     for (const send of effects.send) if (send.after === undefined) port.send(send.to, send.bytes, send.lane);
     for (const request of effects.crypto) this.#crypto(request);
     if (effects.install !== null) port.install(effects.install);
     if (effects.deliver.length > 0 || effects.resolve.length > 0) this.#deliveries.add(this.#deliver(effects), bytes);
     for (const send of effects.send) if (send.after !== undefined) this.#commit.sendAfter(send, send.after);
     const hasReports = effects.evidence.length > 0 || effects.membership !== null || effects.sealed !== null;
-    if (hasReports) this.#deliveries.add(this.#report(effects), bytes);
+    if (hasReports) this.#deliveries.add(reportTo(port, effects), bytes);
     if (reply.status !== null) {
       this.#status = reply.status;
       port.status(reply.status);
@@ -434,14 +437,6 @@ export class NodeDriver {
       yield;
     }
     for (const { ticket, outcome } of resolve) this.#resolve(ticket, outcome);
-  }
-
-  // oxlint-disable-next-line require-yield -- It is work only so that it waits behind the deliveries.
-  *#report({ evidence, membership, sealed }: Effects): Work {
-    const { port } = this.#options;
-    for (const report of evidence) port.evidence(report);
-    if (membership !== null) port.membership(membership);
-    if (sealed !== null) port.sealed(sealed);
   }
 
   #crypto(request: CryptoRequest): void {

@@ -27,6 +27,7 @@ import {
   type Work,
 } from '@hypersync/state';
 import type { Disk } from '@hypersync/storage';
+import { BatchLimit } from '../driver/batch-limit.ts';
 import { withFormerKeys, type KeyRing } from '../driver/key-ring.ts';
 import { NodeDriver } from '../driver/node-driver.ts';
 import type { NodePort } from '../driver/node-port.ts';
@@ -40,7 +41,7 @@ import type { Genesis } from './epoch.ts';
 import { featureVersionOf, mechanismConfigOf } from './features.ts';
 import { InlineSnapshots } from './inline-snapshots.ts';
 import { frontierOf } from './lineage.ts';
-import { limitLogRetention } from '../plugins/log-retention.ts';
+import { limitLogRetention, retentionSetting } from '../plugins/log-retention.ts';
 import type { Snapshots } from './snapshots.ts';
 
 export type RealmRecorder = (realm: Realm, plugin: AdmittedPlugin, epoch: number) => Promise<Realm>;
@@ -225,13 +226,16 @@ export class EpochMember {
     const { plugin, keys, time, openRealm, openDisk, record } = this.deps;
     const { number } = this.genesis.epoch;
     this.#disk = await openDisk(number);
-    const storedBytes = imageBytes(this.#disk.image());
+    const image = this.#disk.image();
+    const storedBytes = imageBytes(image);
     this.#realm = await openRealm(plugin, memberCapacity(plugin.descriptor, this.genesis, storedBytes));
     if (record !== undefined) this.#realm = await record(this.#realm, plugin, number);
-    const isInline = this.snapshots instanceof InlineSnapshots;
-    const init = isInline ? this.#init() : await limitLogRetention(this.#init(), this.#realm);
+    const setting = retentionSetting(plugin.descriptor, !(this.snapshots instanceof InlineSnapshots));
+    const init = await limitLogRetention(this.#init(), this.#realm, setting);
     this.#recordsAtStart ??= this.#disk.records ?? 0;
     if (storedBytes === 0) await this.#importState(init);
+    const records = storedBytes === 0 ? this.#disk.image() : image;
+    const batchLimit = storesOwnState(plugin.descriptor) ? new BatchLimit(records) : null;
     this.#log = this.#disk;
     this.#driver = new NodeDriver({
       realm: this.#realm,
@@ -239,6 +243,7 @@ export class EpochMember {
       wantsWallTime: wantsClock(plugin.descriptor),
       disk: this.#disk,
       keys: withFormerKeys(keys, this.deps.formerKeys ?? []),
+      batchLimit,
       fence: this.fence,
       time,
       port: this.#openPort(),

@@ -1,4 +1,4 @@
-import type { MechanismInit } from '@hypersync/interface';
+import type { Descriptor, MechanismInit } from '@hypersync/interface';
 import type { Realm } from '@hypersync/sandbox';
 import { configProblems } from './config.ts';
 import { replicationLimits } from '../primitives/replication-limits.ts';
@@ -6,18 +6,29 @@ import { replicationLimits } from '../primitives/replication-limits.ts';
 /** The default `maxSnapshotBytes` of the mechanisms that have this setting. */
 export const DEFAULT_SNAPSHOT_BYTES = 256 * 1024 * 1024;
 
+/** The settings that limit the log which a mechanism keeps for members that are behind, and their defaults. */
+const DEFAULTS = { maxSnapshotBytes: DEFAULT_SNAPSHOT_BYTES, maxUnstableBytes: 32 * 1024 * 1024 } as const;
+
+type RetentionSetting = keyof typeof DEFAULTS;
+
+/** With checkpoints, a snapshot is a small descriptor, so `maxSnapshotBytes` limits nothing but that log. */
+export function retentionSetting({ guarantee }: Descriptor, hasCheckpoints: boolean): RetentionSetting | null {
+  if (guarantee === 'causal') return 'maxUnstableBytes';
+  return hasCheckpoints ? 'maxSnapshotBytes' : null;
+}
+
 /**
- * Lowers this member's `maxSnapshotBytes` to its memory budget, if the mechanism has that setting. Use it only with
- * checkpoints. A snapshot is then a small descriptor, and the setting only limits the log that is kept for a member
- * that fetches one. If that log is gone, the member fetches what a later checkpoint has added.
+ * Lowers a setting to this member's memory budget, if the mechanism has it. A member that needs more of the log gets
+ * the state instead.
  */
 export async function limitLogRetention(
   init: MechanismInit,
   realm: Realm,
-  maxSnapshotBytes = replicationLimits().retainedLogBytes,
+  setting: RetentionSetting | null,
 ): Promise<MechanismInit> {
-  if (maxSnapshotBytes >= Number(init.config['maxSnapshotBytes'] ?? DEFAULT_SNAPSHOT_BYTES)) return init;
-  const config = { ...init.config, maxSnapshotBytes };
+  const { retainedLogBytes } = replicationLimits();
+  if (setting === null || retainedLogBytes >= Number(init.config[setting] ?? DEFAULTS[setting])) return init;
+  const config = { ...init.config, [setting]: retainedLogBytes };
   const problems = await configProblems(realm, config, init.members.length);
   return problems.length === 0 ? { ...init, config } : init;
 }

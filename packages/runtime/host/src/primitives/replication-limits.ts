@@ -16,7 +16,7 @@ export interface ReplicationLimits {
   readonly unwrittenCheckpoints: number;
   /** The checkpoints that wait for a peer's confirmation. The mechanism keeps their log entries meanwhile. */
   readonly unconfirmedCheckpoints: number;
-  /** The log that a mechanism keeps for a member that is fetching a checkpoint. */
+  /** The log that a mechanism keeps for a member that is behind. */
   readonly retainedLogBytes: number;
   /** The blobs of a checkpoint that are fetched at once over a fast link. */
   readonly parallelBlobs: number;

@@ -1,3 +1,4 @@
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { LeaseActor, StoreResponse } from '@hypersync/kv-model';
 import { decodeRenewResult, MAX_RENEWALS, Refusal } from '@hypersync/state';
 import { CommandOp, type Caller, type Committed, type ProposeOptions } from './calls.ts';
@@ -57,7 +58,8 @@ export class LeaseRenewals {
     let allowed = renewals;
     const readmit = (): void => {
       allowed = allowed.filter(readmitOrReject);
-      if (allowed.length < renewals.length) throw new Error('A renewal of the command is no longer allowed.');
+      if (allowed.length < renewals.length)
+        throw new HyperSyncError(codes.operationRejected, 'A renewal of the command is no longer allowed.');
     };
     try {
       const actor = owner === undefined ? undefined : { owner };

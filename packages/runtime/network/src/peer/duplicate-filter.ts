@@ -1,4 +1,5 @@
 import { crc32 } from 'node:zlib';
+import { memoryBudget } from '@hypersync/base/memory-budget';
 
 /** Smaller messages are cheap to repeat. */
 const MIN_BYTES = 1024;
@@ -24,11 +25,16 @@ interface Original {
 export class DuplicateFilter {
   /** In the order of sending. */
   readonly #originals = new Map<string, Original>();
+  readonly #limit = memoryBudget().replication / 3;
+  /** The size of the buffers that the originals keep alive. */
+  #cost = 0;
 
   add(channel: number, bytes: Uint8Array, end: number, now: number): void {
     if (bytes.length < MIN_BYTES) return;
     const key = keyOf(channel, bytes);
-    this.#originals.delete(key);
+    this.#delete(key);
+    if (this.#cost + bytes.buffer.byteLength > this.#limit) return;
+    this.#cost += bytes.buffer.byteLength;
     this.#originals.set(key, { bytes, end, queuedAt: now, expiresAt: null });
   }
 
@@ -45,8 +51,13 @@ export class DuplicateFilter {
     for (const [key, original] of this.#originals) {
       if (original.end > offset) return;
       original.expiresAt ??= now + Math.min(MAX_ANSWER_MICROS, now - original.queuedAt);
-      if (original.expiresAt <= now) this.#originals.delete(key);
+      if (original.expiresAt <= now) this.#delete(key);
     }
+  }
+
+  #delete(key: string): void {
+    this.#cost -= this.#originals.get(key)?.bytes.buffer.byteLength ?? 0;
+    this.#originals.delete(key);
   }
 }
 

@@ -2,6 +2,9 @@ import { freeBuffer } from '@hypersync/base/buffer-memory';
 import type { DurableImage } from '@hypersync/interface';
 import { readGroup, type WriteGroup } from './write-group.ts';
 
+/** A group with a value of this size has few values, and any of them could keep much garbage alive. */
+const LARGE_VALUE_BYTES = 32 * 1024;
+
 /** A value's range within a shared buffer. One buffer per value would cost more than the rest of a write. */
 interface ValueRef {
   readonly content: Uint8Array;
@@ -76,6 +79,8 @@ export class Memtable {
   }
 
   #applyEach({ content, writes }: WriteGroup): void {
+    const hasLargeValue = writes.some((write) => write.op === 'put' && write.to - write.from >= LARGE_VALUE_BYTES);
+    const refTo = hasLargeValue ? separateRef : sharedRef;
     for (const write of writes) {
       if (write.op === 'delete-range') {
         this.#deleteRange(write.from, write.to);
@@ -83,7 +88,7 @@ export class Memtable {
       }
       const { key } = write;
       if (this.#runs.length > 0 && key >= this.#runs[0]!.first && key <= this.#runs.at(-1)!.last) this.#indexRuns();
-      if (write.op === 'put') this.#put(key, { content, from: write.from, to: write.to });
+      if (write.op === 'put') this.#put(key, refTo(content, write.from, write.to));
       else this.#delete(key);
     }
   }
@@ -126,6 +131,14 @@ export class Memtable {
     this.#bytes -= key.length + lengthOf(ref);
     this.#index.delete(key);
   }
+}
+
+const sharedRef = (content: Uint8Array, from: number, to: number): ValueRef => ({ content, from, to });
+
+/** Copies a value unless it takes most of its buffer. */
+function separateRef(content: Uint8Array, from: number, to: number): ValueRef {
+  if (to - from >= 0.9 * content.length) return sharedRef(content, from, to);
+  return sharedRef(new Uint8Array(content.subarray(from, to)), 0, to - from);
 }
 
 const lengthOf = ({ from, to }: ValueRef): number => to - from;

@@ -1,0 +1,33 @@
+import { LIMITS } from '@hypersync/base';
+import type { DurableImage, Persist } from '@hypersync/interface';
+import { replicationLimits } from '../primitives/replication-limits.ts';
+
+export const MAX_BATCH_INPUTS = 4096;
+const MIN_BATCH_INPUTS = 4;
+
+/**
+ * Limits the inputs of one step of a mechanism that stores the data itself. It may answer each small query with its
+ * largest record, and all answers of a step are in memory at once.
+ */
+export class BatchLimit {
+  readonly #replyBytes = replicationLimits().deliveryBytes;
+  #largestRecord = 1;
+
+  constructor(image: DurableImage) {
+    for (const value of image.values()) this.#note(value);
+  }
+
+  get inputs(): number {
+    const fitting = Math.floor(this.#replyBytes / this.#largestRecord);
+    return Math.min(MAX_BATCH_INPUTS, Math.max(MIN_BATCH_INPUTS, fitting));
+  }
+
+  notePersisted(batches: readonly Persist[]): void {
+    for (const { writes } of batches) for (const write of writes) if (write.op === 'put') this.#note(write.value);
+  }
+
+  /** A record that is larger than any value holds several of them. */
+  #note({ length }: Uint8Array): void {
+    this.#largestRecord = Math.min(LIMITS.proposalBytes, Math.max(this.#largestRecord, length));
+  }
+}
