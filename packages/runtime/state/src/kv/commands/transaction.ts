@@ -7,7 +7,6 @@ import {
   type LeaseActor,
   type PutRequest,
   type RangeRequest,
-  type TxnRequest,
 } from '@hypersync/kv-model';
 import type { Work } from '../../machine/work.ts';
 import { checkKeyCount, Deletions, type PlannedDelete } from './deletions.ts';
@@ -63,9 +62,6 @@ export class Transaction {
 
   /** @throws Refusal */
   *run(request: KeyRequest, quotaBytes: number): Work<KeyResult<Locator>> {
-    const swapped = request.type === 'txn' ? this.#runSwap(request, quotaBytes) : null;
-    if (swapped !== null) return swapped;
-
     const step = yield* this.#plan(request);
     this.#checkQuota(quotaBytes);
     const result = yield* this.#perform(step);
@@ -80,23 +76,6 @@ export class Transaction {
     const result = this.#put(request);
     this.#updateLeases();
     return result;
-  }
-
-  /**
-   * Like `run` for the usual compare-and-swap, which never pauses: a comparison of one key that leads to one put.
-   * Returns null, and has done nothing, for any other transaction.
-   */
-  #runSwap({ compare, success, failure }: TxnRequest, quotaBytes: number): KeyResult<Locator> | null {
-    const [comparison] = compare;
-    if (comparison === undefined || compare.length > 1 || comparison.end !== undefined) return null;
-    const version = this.#keyspace.get(keyOf(comparison.key));
-    const succeeded =
-      version === undefined
-        ? holdsWithoutKeys(comparison)
-        : satisfies(this.#compare(version, comparison), comparison.operator);
-    const branch = succeeded ? success : failure;
-    if (branch.length > 1 || branch[0]?.type !== 'put') return null;
-    return { type: 'txn', succeeded, results: [this.runPut(branch[0], quotaBytes)] };
   }
 
   #checkQuota(quotaBytes: number): void {

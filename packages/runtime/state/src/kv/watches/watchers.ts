@@ -78,7 +78,7 @@ class SharedState {
     if (known !== undefined) return known;
     const record = keyspace.recordAt(locator);
     if (record === null) return null;
-    const shared = new SharedRecord(record, entryOf(record.key, record, record.value, true));
+    const shared = new SharedRecord(record, entryOf(record.key, record, record.value));
     this.records.add(locator, shared);
     return shared;
   }
