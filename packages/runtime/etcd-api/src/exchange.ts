@@ -283,7 +283,7 @@ export class Exchange implements Holder {
     }
   }
 
-  /** Keeps the room for the rest of the turn, by when the caller has sent the result or reserved what it keeps. */
+  /** Keeps the memory for the rest of the turn, by when the caller has sent the result or reserved what it keeps. */
   async #executeWithRoom<Request extends StoreRequest>(
     request: Request,
     options?: StoreOptions,

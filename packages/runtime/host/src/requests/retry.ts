@@ -127,7 +127,7 @@ class RetryLoop {
     else this.#awaitWindow(window, bytes).catch((thrown: unknown) => this.#fail(thrown));
   }
 
-  /** Frees the room of an attempt that the mechanism does not hold. */
+  /** Releases the bytes of an attempt that the mechanism does not hold. */
   leaveWindow(): void {
     const { bytes } = this.#request;
     if (bytes !== undefined) this.#target.window?.release(bytes);

@@ -78,7 +78,7 @@ it('does not repeat a write whose first attempt succeeds while the retry waits',
   expect(names()).toEqual(['next']);
 });
 
-it('frees the room of an invalid write', async () => {
+it('releases the bytes of an invalid write', async () => {
   const { write, names } = setUp();
   const submit = () => {
     throw Object.assign(new Error('too large'), { code: 'HS-1008' });
