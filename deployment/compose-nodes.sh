@@ -10,18 +10,18 @@ container_of() {
 # inspect NODE TEMPLATE: prints nothing if the node has no container.
 inspect() { "$engine" inspect --format "$2" "$(container_of "$1")" 2>/dev/null | grep . || true; }
 
-# in_node NODE COMMAND...
+# in_node NODE COMMAND...: prints nothing if the command fails. Docker writes some of its own errors to stdout, such as
+# that for a container that is just ending.
 in_node() (
   container=$(container_of "$1")
   shift
-  "$engine" exec "$container" "$@" 2>/dev/null
+  output=$("$engine" exec --interactive "$container" "$@" 2>/dev/null) && printf '%s\n' "$output"
 )
 
 # Prints "SERVICE ID READY MAY_STILL_FAIL MECHANISM MEMBERS_THAT_ARE_UP..." for each of these nodes that answers.
 views_of() (
   for node; do
-    "$engine" exec --interactive "$(container_of "$node")" node --input-type=module-typescript <"$here/compose-probe.ts" 2>/dev/null |
-      sed "s/^/$node /" &
+    in_node "$node" node --input-type=module-typescript <"$here/compose-probe.ts" | sed "s/^/$node /" &
   done
   wait
 )
@@ -62,7 +62,7 @@ role_of() {
 
 # Prints the combination that the node has started with. A compose.yaml of release 0.3.0 or older has it in labels.
 combination_of() {
-  in_node "$1" cat /tmp/container-deployed ||
+  in_node "$1" cat /tmp/container-deployed </dev/null ||
     inspect "$1" '{{index .Config.Labels "hypersync.installation"}}
       {{- with index .Config.Labels "hypersync.release"}}, release {{.}}{{end}}
       {{- with index .Config.Labels "hypersync.channel"}}, channel {{.}}{{end}}'
@@ -73,7 +73,7 @@ is_outdated() {
   [ "$(combination_of "$1")" = "$2" ] || return 0
   # A node reloads its certificates and tokens by itself.
   edited=$(in_node "$1" find /etc/hypersync/ -type f ! -name '*.crt' ! -name node.key ! -name '*tokens' \
-    -newerct "$(inspect "$1" '{{json .State.StartedAt}}' | tr -d '"')") || return 0
+    -newerct "$(inspect "$1" '{{json .State.StartedAt}}' | tr -d '"')" </dev/null) || return 0
   [ -z "$edited" ] || return 0
   plan=$(plan_for "$1") || return 0
   case $plan in *Recreate*) return 0 ;; *) return 1 ;; esac
