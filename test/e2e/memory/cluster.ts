@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { MIN_MEMORY_LIMIT } from '@hypersync/base/memory-budget';
 import { parseDocument } from 'yaml';
@@ -76,11 +76,10 @@ export class LimitedNode implements AsyncDisposable {
 }
 
 /** Starts three Raft members with all listeners, and adds them to `cleanup`. */
-export async function startCluster(
-  launcher: string,
-  folder: string,
-  cleanup: AsyncDisposableStack,
-): Promise<LimitedNode[]> {
+export async function startCluster(launcher: string, cleanup: AsyncDisposableStack): Promise<LimitedNode[]> {
+  // The usual temporary directory may be a tmpfs, whose files count against the memory limit of their writer.
+  const folder = mkdtempSync('/var/tmp/hypersync-memory-');
+  cleanup.defer(() => rmSync(folder, { recursive: true }));
   const peers = await Promise.all(IDS.map(async (id) => `${id}=${await freeAddress()}`));
   const flags = ['--nodes', peers.join(), '--clients', 'greedy=admin,modest=write', '--mechanism', 'raft'];
   const made = await runToCompletion(launcher, ['certs', ...flags, '--out', folder]);

@@ -167,12 +167,11 @@ async function untilFreed(node: LimitedNode): Promise<void> {
 /** One member is down until the load `catch-up`. The report lists the leader's peak first, and that member's last. */
 export async function flood(
   launcher: string,
-  folder: string,
   loads: readonly LoadName[],
   report: (line: string) => void,
 ): Promise<void> {
   await using cleanup = new AsyncDisposableStack();
-  const nodes = await startCluster(launcher, folder, cleanup);
+  const nodes = await startCluster(launcher, cleanup);
   // This also loads the code of each listener.
   for (const client of nodes.flatMap((node) => clientsOf(node.as('modest')))) {
     using _ = client;

@@ -1,6 +1,4 @@
 /** @file Runs the loads of the memory test against any installation: `main.ts ROOT [LOAD...]`. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ALL_LOADS, flood } from './flood.ts';
 
@@ -9,9 +7,4 @@ const loads = ALL_LOADS.filter((name) => names.length === 0 || names.includes(na
 if (root === undefined || loads.length < names.length)
   throw new Error(`Usage: main.ts ROOT [${ALL_LOADS.join('] [')}]`);
 
-const folder = mkdtempSync(join(tmpdir(), 'hypersync-memory-'));
-try {
-  await flood(join(root, 'bin/hypersync'), folder, loads, (line) => process.stdout.write(`${line}\n`));
-} finally {
-  rmSync(folder, { recursive: true });
-}
+await flood(join(root, 'bin/hypersync'), loads, (line) => process.stdout.write(`${line}\n`));

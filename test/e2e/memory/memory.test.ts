@@ -11,9 +11,7 @@ it('members with 256 MiB bear a flood on all listeners, and keep serving another
   onTestFinished(() => host.remove());
   const report: string[] = [];
   try {
-    await flood(join(host.folder, 'root/bin/hypersync'), join(host.folder, 'cluster'), ALL_LOADS, (line) =>
-      report.push(line),
-    );
+    await flood(join(host.folder, 'root/bin/hypersync'), ALL_LOADS, (line) => report.push(line));
   } finally {
     await context.annotate(report.join('\n'));
   }
