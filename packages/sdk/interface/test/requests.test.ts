@@ -64,3 +64,15 @@ it('a lineage crosses the ABI unchanged, and stays absent if there is none', () 
   for (const init of [first, { ...first, featureVersion: 4, lineage }])
     expect(decodeInit(encoded((writer) => encodeInit(writer, init, new Map()))).init).toEqual(init);
 });
+
+it('sizes the buffer for a step that persists a whole state, instead of doubling it', () => {
+  const value = new Uint8Array(500_000);
+  const writes = Array.from({ length: 17 }, (_, i) => ({ op: 'put' as const, key: `k${i}`, value }));
+  const effects = { ...noEffects(), persist: [{ token: 1, sync: true, writes }] };
+  // The estimate exceeds the second limit, but the effects do not.
+  for (const limit of [2 ** 30, 8_501_000]) {
+    const writer = new AbiWriter(limit);
+    encodeEffects(writer, { deadline: null, status: null, effects });
+    expect(writer.buffer.byteLength).toBeLessThan(1.2 * writer.length);
+  }
+});

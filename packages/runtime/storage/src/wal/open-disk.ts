@@ -148,7 +148,7 @@ class LogDisk implements Disk {
       throw new RangeError(`Persist token ${token} is not greater than the previous token ${this.#newest}.`);
     this.#newest = token;
     try {
-      for (const write of writes) this.#builder.add(write);
+      this.#builder.addAll(writes);
     } catch (thrown) {
       // Part of the batch is already buffered and must never reach the disk.
       this.#fail(thrown);

@@ -3,6 +3,8 @@ import { AbiReader, AbiWriter, type StoreOp } from '@hypersync/interface';
 
 /** Limit on buffered writes. It equals the most that one step can produce; more means that the disk is far too slow. */
 const MAX_CONTENT = MAX_REPLY_BYTES;
+/** Covers the type and the lengths of a write. */
+const FRAMING_BYTES = 12;
 
 /**
  * The writes that go into one log record. `content` is their encoding, and a put refers to its value by offsets into
@@ -28,6 +30,17 @@ export class WriteGroupBuilder {
   /** The encoded size so far, in bytes. */
   get length(): number {
     return this.#writer.length;
+  }
+
+  /** Like `add` for each write, but grows the buffer only once. */
+  addAll(writes: readonly StoreOp[]): void {
+    let bytes = 0;
+    for (const write of writes) {
+      bytes += FRAMING_BYTES + (write.op === 'delete-range' ? write.from.length + write.to.length : write.key.length);
+      if (write.op === 'put') bytes += write.value.length;
+    }
+    this.#writer.expect(bytes);
+    for (const write of writes) this.add(write);
   }
 
   /**

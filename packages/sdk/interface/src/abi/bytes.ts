@@ -65,6 +65,11 @@ export class AbiWriter {
     return this.#bytes.subarray(0, this.#length);
   }
 
+  /** Grows once for about `bytes` more. Growing by doubling leaves as much garbage as is written, or twice that. */
+  expect(bytes: number): void {
+    this.#reserve(Math.min(bytes, this.#maxBytes - this.#length));
+  }
+
   byte(value: number): void {
     this.#reserve(1);
     this.#bytes[this.#length++] = value;

@@ -56,12 +56,16 @@ const REASONS = [
 /** The maximum length of a storage key. The limit is 256 UTF-8 bytes, which implies at most 256 UTF-16 code units. */
 const MAX_KEY_UNITS = 256;
 
+/** Allows for the keys and positions around values. */
+const FRAMING_FACTOR = 1.125;
+
 export function encodeEffects(writer: AbiWriter, reply: StepReply): void {
   writer.flag(reply.deadline !== null);
   if (reply.deadline !== null) writer.uint(reply.deadline);
   writer.flag(reply.status !== null);
   if (reply.status !== null) writeStatus(writer, reply.status);
   const { effects } = reply;
+  writer.expect(estimatedBytes(effects));
   writer.list(effects.persist, (persist) => writePersist(writer, persist));
   writer.list(effects.send, (send) => writeSend(writer, send));
   writer.list(effects.crypto, (request) => writeCrypto(writer, request));
@@ -87,6 +91,17 @@ export function encodeEffects(writer: AbiWriter, reply: StepReply): void {
   writer.flag(membership !== null);
   if (membership !== null) writeMembership(writer, membership);
 }
+
+/** Estimates the effects that can hold a whole state, as when a member has merged that of a peer. */
+function estimatedBytes({ persist, deliver }: Effects): number {
+  let bytes = 0;
+  for (const { writes } of persist) for (const write of writes) if (write.op === 'put') bytes += lengthOf(write.value);
+  for (const { value } of deliver) bytes += lengthOf(value);
+  return Math.ceil(bytes * FRAMING_FACTOR);
+}
+
+/** A value of another type is reported when it is written. */
+const lengthOf = (value: unknown): number => (value instanceof Uint8Array ? value.length : 0);
 
 /** Decodes a step's result. Byte strings are views of `bytes`, because the driver owns the whole buffer. */
 export function decodeEffects(bytes: Uint8Array): StepReply {
