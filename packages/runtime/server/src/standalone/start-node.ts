@@ -85,7 +85,7 @@ export async function startStandaloneNode(
   deps: StandaloneDeps,
 ): Promise<StandaloneNode | null> {
   const { host, catalog, root, env, signal, onReload } = deps;
-  logMemoryLimit(memoryBudget().limit, log);
+  const memory = memoryBudget();
   const dataDir = dataDirOf(root, configuration);
   const options = nodeOptions(host, configuration, dataDir, env);
 
@@ -122,6 +122,7 @@ export async function startStandaloneNode(
   const named = await withPeerNames(configuration, { dataDir, log, signal, onWaiting: deps.onWaiting });
   if (named === null) return null;
 
+  logMemoryLimit(memory.limit, log);
   deps.onLoading?.();
   const traces = openTraces(configuration, env, log);
   opened.defer(() => traces?.close());
