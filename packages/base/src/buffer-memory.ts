@@ -39,8 +39,8 @@ const borrowed = new WeakSet<ArrayBufferLike>();
 /** The buffer that was returned last. The next full collection frees it. */
 let spare: WeakRef<ArrayBufferLike> | null = null;
 
-/** Like `Buffer.allocUnsafe`, but a large buffer is used again after {@link returnBuffer}, which is optional. */
-export function borrowBuffer(length: number): Buffer {
+/** Returns uninitialized bytes. A large buffer is used again after {@link returnBuffer}, which is optional. */
+export function borrowBuffer(length: number): Uint8Array {
   if (length < MIN_BORROWED_BYTES) return Buffer.allocUnsafe(length);
   const capacity = Math.ceil(length / BORROWED_UNIT) * BORROWED_UNIT;
   let buffer = spare?.deref();

@@ -121,7 +121,7 @@ export function createServer(deps: ServerDeps): ApiServer {
       // Authenticate before the body is read.
       onRequest: async (request, reply) => {
         const { name } = pipeline.admit(request, reply, operation);
-        if (operation.role !== null && !limiter.admit(request.socket, name)) throw noMemoryFor('another connection');
+        if (operation.role !== null && !limiter.admitAs(request.socket, name)) throw noMemoryFor('another connection');
         checkBodyLength(request, operation, context);
       },
       handler: async (request, reply) => {

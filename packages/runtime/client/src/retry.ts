@@ -4,7 +4,7 @@ import { backoffDelay, equalJitter } from '@hypersync/base/backoff';
 import { isStoreRefusal, withDeadline } from '@hypersync/network';
 
 /** Delay before retrying after a transient error. */
-const RETRY_MS = 50;
+export const RETRY_MS = 50;
 /** The delays after a node has refused a call because it is overloaded. */
 const OVERLOAD_BACKOFF = { firstMs: 2 * RETRY_MS, maxMs: 2000 };
 /** The most that the progress of large messages adds to a call's default timeout. */

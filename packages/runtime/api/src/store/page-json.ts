@@ -58,7 +58,7 @@ class JsonWriter {
   #length = 0;
 
   constructor(capacity: number) {
-    this.#bytes = borrowBuffer(capacity);
+    this.#bytes = borrow(capacity);
     this.#words = new DataView(this.#bytes.buffer, this.#bytes.byteOffset);
   }
 
@@ -106,10 +106,15 @@ class JsonWriter {
   #reserve(bytes: number): void {
     if (this.#length + bytes <= this.#bytes.length) return;
     const { written } = this;
-    this.#bytes = borrowBuffer(this.#length + (this.#length >> 1) + bytes + ENTRY_OVERHEAD);
+    this.#bytes = borrow(this.#length + (this.#length >> 1) + bytes + ENTRY_OVERHEAD);
     this.#words = new DataView(this.#bytes.buffer, this.#bytes.byteOffset);
     this.#bytes.set(written);
   }
+}
+
+function borrow(length: number): Buffer {
+  const { buffer, byteOffset } = borrowBuffer(length);
+  return Buffer.from(buffer, byteOffset, length);
 }
 
 /** Whether bytes are ASCII that needs no escapes. It tests four at a time. */

@@ -65,8 +65,13 @@ export class ConnectionLimiter {
     });
   }
 
-  /** Marks a connection as authenticated, which exempts it from eviction. Returns false if its client has no room. */
-  admit(socket: Socket, client = ''): boolean {
+  /** Marks a connection as authenticated, which exempts it from eviction. */
+  admit(socket: Socket): void {
+    this.admitAs(socket, '');
+  }
+
+  /** Like `admit`, and counts the connection as that of a client. Returns false if the client has no memory for it. */
+  admitAs(socket: Socket, client: string): boolean {
     const peer = peerOf(socket);
     const tracked = this.#unauthenticated.get(peer);
     if (tracked === undefined) return true;

@@ -20,6 +20,11 @@ export interface Method {
    * does not protect its connection from eviction. Destroying `socket`, the call's connection, ends the call
    * immediately.
    */
+  readonly accept: (call: Call, socket: Socket) => boolean | 'anonymous';
+}
+
+/** A method that also uses the transport below its calls. */
+export interface TransportMethod extends Pick<Method, 'path'> {
   readonly accept: (call: Call, socket: Socket, transport: CallTransport) => boolean | 'anonymous';
 }
 
@@ -60,14 +65,14 @@ function streamMethod(path: string): ServiceDefinition[string] {
 }
 
 /** A listener's main method and settings. */
-interface ListenOptions extends Method, Pick<SocketServerOptions, 'memory' | 'clientOf'> {
+interface ListenOptions extends TransportMethod, Pick<SocketServerOptions, 'memory' | 'clientOf'> {
   readonly address: string;
   /** Null for plaintext, which is allowed on loopback only. */
   readonly tls: SecureContextOptions | null;
   /** Whether to reject connections without a client certificate from the CA. */
   readonly certificateNeeded: boolean;
   /** Methods to serve besides the main one. */
-  readonly otherMethods?: readonly Method[];
+  readonly otherMethods?: readonly TransportMethod[];
   /** Maximum size of a gRPC message, in bytes. */
   readonly frameBytes: number;
   /** Maximum number of open connections. */

@@ -51,7 +51,7 @@ export async function openSocketServer(options: SocketServerOptions): Promise<So
   const wanted = listenAddress(options.address, tls !== null);
   const open = (socket: Socket): void => {
     const client = socket instanceof TLSSocket && socket.authorized ? options.clientOf?.(socket) : null;
-    if (client !== null) limiter.admit(socket, client);
+    if (client !== null) limiter.admitAs(socket, client);
     socket.setNoDelay(true);
     options.open(socket);
   };
@@ -69,7 +69,7 @@ export async function openSocketServer(options: SocketServerOptions): Promise<So
   return {
     address: formatAddress({ host: wanted.host, port: (server.address() as AddressInfo).port }),
     reload: (next) => 'setSecureContext' in server && server.setSecureContext(next),
-    admit: (socket, client) => limiter.admit(socket, client),
+    admit: (socket, client = '') => limiter.admitAs(socket, client),
     async close(graceMs) {
       const closed = new Promise<void>((resolve) => server.close(() => resolve()));
       const timer = setTimeout(() => limiter.clear(), Math.max(graceMs, 0));

@@ -9,7 +9,7 @@ import { HealthService } from './health.ts';
 import { REFLECTION_METHODS, serveReflection } from './reflection.ts';
 import { ClientSession, type ClientLimits, type SessionDeps } from './session.ts';
 import { tlsOptions, type Credentials } from '../tls/credentials.ts';
-import { failCall, listen, type Call, type CallTransport, type Method } from '../grpc/listener.ts';
+import { failCall, listen, type Call, type CallTransport, type TransportMethod } from '../grpc/listener.ts';
 import { FRAME_PAYLOAD } from '../grpc/frame-writer.ts';
 import { clientMemory, noMemoryFor, type ClientMemory } from '../memory/client-memory.ts';
 import { COSTS } from '../memory/connection-memory.ts';
@@ -73,7 +73,7 @@ function authenticated(
   refusals: Refusals,
   { connections }: ClientMemory,
   serve: (call: Call, caller: Caller) => void,
-): Method['accept'] {
+): TransportMethod['accept'] {
   return (call, socket, transport) => {
     try {
       const authorization = String(call.metadata.get('authorization')[0] ?? '');

@@ -46,7 +46,8 @@ export function encodePage(id: number, page: StoreResponse<RangeRequest>): Uint8
   const position = page.position === undefined ? [] : nest(2, [Buffer.from(JSON.stringify(page.position))]);
   const executed = [numberField(1, page.revision), ...position, fieldPrefix(RANGE, length)];
   const head = Buffer.concat(nest(1, [numberField(1, id), ...nest(EXECUTED, executed, length)], length));
-  const reply = borrowBuffer(head.length + length);
+  const borrowed = borrowBuffer(head.length + length);
+  const reply = Buffer.from(borrowed.buffer, borrowed.byteOffset, borrowed.length);
   let at = head.copy(reply);
   for (const entry of entries) at = 'key' in entry ? writePlainEntry(reply, at, entry) : at + entry.copy(reply, at);
   tail.copy(reply, at);
