@@ -36,6 +36,8 @@ export interface MemoryBudget {
    * copies take the place of the store's caches and checkpoints.
    */
   readonly state: number;
+  /** The keys that one command deletes. That is rare and brief, so they may take half of what the shares have. */
+  readonly deletion: number;
 }
 
 /** Divides a limit. What the shares leave is room for garbage. */
@@ -49,6 +51,7 @@ export function budgetFor(limit: number): MemoryBudget {
     replication: 3 * sixteenth,
     caches: sixteenth,
     state: 2 * sixteenth,
+    deletion: 8 * sixteenth,
   };
 }
 
@@ -73,7 +76,7 @@ export function memoryLimit(variable = process.env['HYPERSYNC_MEMORY_LIMIT'], al
   if (bytes !== null && bytes >= MIN_MEMORY_LIMIT) return Math.min(bytes, allowed);
   throw new HyperSyncError(
     codes.invalidUsage,
-    `HYPERSYNC_MEMORY_LIMIT must be a size of at least ${formatSize(MIN_MEMORY_LIMIT)}.`,
+    `HYPERSYNC_MEMORY_LIMIT must be a size of at least ${formatSize(MIN_MEMORY_LIMIT)}, with the unit MiB or GiB.`,
     { hint: 'Set it to a size such as 512MiB or 2GiB, or unset it.' },
   );
 }

@@ -20,6 +20,7 @@ export { decodePartResult, decodeRenewResult, pageOf, readResponse, resultLost }
 export { ResponseBudget } from './kv/commands/transaction.ts';
 export { isWithin } from './kv/index/memtable.ts';
 export { boundsOf } from './kv/keyspace/keyspace.ts';
+export { checkDeletionSize } from './reads/deletion-size.ts';
 export { countKeys, readLeasedKeys } from './kv/keyspace/queries.ts';
 export { StepMeter } from './kv/keyspace/scans.ts';
 export { isVisibleTo, type LeaseTerm } from './kv/leases/lease-term.ts';

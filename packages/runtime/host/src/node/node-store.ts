@@ -1,4 +1,5 @@
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { memoryBudget } from '@hypersync/base/memory-budget';
 import type { ReadLevel } from '@hypersync/interface';
 import {
   checkKeyWatch,
@@ -22,6 +23,7 @@ import {
 import type { PacedWatch, ResponseRoom } from '@hypersync/network';
 import {
   CHANGED,
+  checkDeletionSize,
   commandAt,
   complete,
   countKeys,
@@ -323,6 +325,12 @@ export class NodeStore {
       throw new HyperSyncError(codes.unsupportedOperation, 'Skipping revisions needs feature version 4.', {
         hint: 'Upgrade every member, and then run hypersync feature-version raise.',
       });
+    const checking = checkDeletionSize(store, request, memoryBudget(), this.#pacer);
+    if (checking === null) return this.#command(store, request, options);
+    return checking.then(() => this.#command(this.#store(), request, options));
+  }
+
+  #command(store: Store, request: StoreCommand, options: StoreOptions): Promise<StoreResponse> {
     if ((request.type === 'delete' || request.type === 'txn') && skipsReserved(request))
       return this.#proposeAroundReserved(store, request, options).catch(asError);
     return this.#propose(store, request, options);
