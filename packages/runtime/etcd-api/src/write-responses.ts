@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import type * as store from '@hypersync/network';
 import { Answer } from './answers/answer.ts';
 import { join, nest, type Body } from './answers/body.ts';
@@ -18,6 +19,9 @@ type Respond<Request extends store.KeyRequest> = (
 ) => Promise<Body>;
 
 const OPERATION = etcd.ResponseOpSchema.field;
+const NO_FIELDS = join();
+/** The responses to this many operations are built in one turn of the event loop. */
+const TURN_OPERATIONS = 512;
 
 /** Carries out a command and sends the response that `respond` builds, which may have any number of entries. */
 export async function answerCommand<Request extends store.KeyRequest>(
@@ -65,6 +69,7 @@ class WriteResponses {
   readonly #after: number;
   /** What the operations so far have changed. */
   readonly #written: store.KeyRange[] = [];
+  #operations = 0;
 
   constructor(answer: Answer, response: store.KeyResult & { readonly revision: number }) {
     this.#answer = answer;
@@ -100,6 +105,8 @@ class WriteResponses {
   }
 
   async #operation({ request }: etcd.RequestOp, result: store.KeyResult): Promise<Body> {
+    this.#operations++;
+    if (this.#operations % TURN_OPERATIONS === 0) await setImmediate();
     if (request.case === 'requestPut' && result.type === 'put')
       return nest(OPERATION.responsePut.number, await this.put(request.value, result));
     if (request.case === 'requestDeleteRange' && result.type === 'delete')
@@ -108,8 +115,8 @@ class WriteResponses {
       return nest(OPERATION.responseTxn.number, await this.txn(request.value, result));
     if (request.case !== 'requestRange' || result.type !== 'range') throw new TypeError('The result does not match.');
     const [range, revision] = [rangeOf(request.value), clamp(request.value.revision)];
-    const stored = revision === 0 ? this.#asSeen(range) : { range, revision };
-    const entries = result.more ? stored : { returned: result.entries };
+    const stored = (): Entries => (revision === 0 ? this.#asSeen(range) : { range, revision });
+    const entries = result.more ? stored() : { returned: result.entries };
     const header = encode(etcd.RangeResponseSchema, { header: this.#header() });
     return nest(OPERATION.responseRange.number, await rangeBody(this.#answer, request.value, entries, header));
   }
@@ -120,6 +127,7 @@ class WriteResponses {
   }
 
   async #field(field: number, entries: Entries): Promise<Body> {
+    if ('returned' in entries && entries.returned.length === 0) return NO_FIELDS;
     const { selection } = await select(this.#answer, entries);
     return selection.finish(field);
   }

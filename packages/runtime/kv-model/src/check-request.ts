@@ -163,9 +163,11 @@ function checkDisjoint(all: readonly Writes[]): void {
     const first = puts[at]?.writer === writer ? nextOfOther[at] : puts[at]?.key;
     return first !== undefined && rangeContains(range, first);
   };
-  for (const writer of all)
-    if (writer.puts.some((key) => overlaps({ key }, writer)) || writer.deletes.some((range) => overlaps(range, writer)))
-      throw invalid('A transaction cannot put a key that it also puts or deletes elsewhere.');
+  const isPutTwice = puts.some(
+    ({ key }, i) => nextOfOther[i] !== undefined && Buffer.compare(key, nextOfOther[i]) === 0,
+  );
+  if (isPutTwice || all.some((writer) => writer.deletes.some((range) => overlaps(range, writer))))
+    throw invalid('A transaction cannot put a key that it also puts or deletes elsewhere.');
 }
 
 /** Returns the index of the first sorted item whose key is not less than this one. */

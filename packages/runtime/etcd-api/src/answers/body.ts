@@ -7,25 +7,26 @@ export interface Body {
   chunks(): Iterable<Chunk>;
 }
 
-/** Joins fields of a message, of which some are encoded already. */
+/**
+ * Joins fields of a message, of which some are encoded already. A transaction has several bodies for each operation, so
+ * they share their generator functions, each of which would have a prototype of its own.
+ */
 export function join(...parts: readonly (Body | Uint8Array)[]): Body {
-  return {
-    length: parts.reduce((sum, { length }) => sum + length, 0),
-    *chunks() {
-      for (const part of parts) yield* part instanceof Uint8Array ? [part, null] : part.chunks();
-    },
-  };
+  return { length: parts.reduce((sum, { length }) => sum + length, 0), chunks: () => joinedChunks(parts) };
+}
+
+function* joinedChunks(parts: readonly (Body | Uint8Array)[]): Iterable<Chunk> {
+  for (const part of parts) yield* part instanceof Uint8Array ? [part, null] : part.chunks();
 }
 
 /** Makes a message a field of another. */
 export function nest(field: number, message: Body): Body {
-  return {
-    length: fieldBytes(message.length),
-    *chunks() {
-      yield fieldPrefix(field, message.length);
-      yield* message.chunks();
-    },
-  };
+  return { length: fieldBytes(message.length), chunks: () => nestedChunks(field, message) };
+}
+
+function* nestedChunks(field: number, message: Body): Iterable<Chunk> {
+  yield fieldPrefix(field, message.length);
+  yield* message.chunks();
 }
 
 /** A piece ends after this many chunks, which keeps its step short if the entries are tiny. */
