@@ -1,7 +1,7 @@
 /** @file Reads the JSON body of a request, within the limits of its operation and of the memory. */
 import type { IncomingMessage } from 'node:http';
 import { codes, HyperSyncError, LIMITS, parseJson, type JsonValue } from '@hypersync/base';
-import { CountedBody, type Intake } from '@hypersync/network/server';
+import { CountedBody, overheadOfJson, type Intake } from '@hypersync/network/server';
 import type { FastifyRequest } from 'fastify';
 import type { ApiContext } from './call.ts';
 import { bodyLimitsOf, type BodyLimits } from './contract/body-limits.ts';
@@ -40,7 +40,7 @@ export async function readBody(
   const body = Buffer.concat(chunks.splice(0));
   // Some clients name a content type on every request, also on a DELETE without a body.
   if (body.length === 0) return undefined;
-  await intake.admit(body.length);
+  await intake.admit(body.length, overheadOfJson(body));
   if (request.socket.destroyed) throw cutOff();
   return parseJson(body, { ...limits, source: 'The request body' });
 }

@@ -118,3 +118,25 @@ describe.each(Object.entries(LISTENERS))('%s', (_, open) => {
     await expect(setUp().client.put('large', LARGE)).rejects.toThrow(/no memory|too many requests/);
   });
 });
+
+describe('a short request with too many items for the memory', () => {
+  const REFUSAL = /more operations or JSON items than the node's memory limit of 256 MiB/;
+  const items = Array.from({ length: 300_000 }, () => ({}));
+
+  it('is refused by the REST API', async ({ signal }) => {
+    const url = `${running.apis[0]!.address}/v1/values/items`;
+    await expect(send(url, 'PUT', { value: items }, signal)).rejects.toThrow(REFUSAL);
+    await send(url, 'PUT', { value: JSON.stringify(items) }, signal);
+  });
+
+  it('is refused by the JSON gateway', async ({ signal }) => {
+    await expect(send(`http://${addresses.etcd}/v3/kv/txn`, 'POST', { success: items }, signal)).rejects.toThrow(
+      REFUSAL,
+    );
+  });
+
+  it('is refused by the etcd API', async () => {
+    const client = opened.use(new TestClient(addresses.etcd));
+    await expect(client.txn({ success: items.slice(0, 80_000) })).rejects.toThrow(REFUSAL);
+  });
+});

@@ -14,7 +14,7 @@ export { ANONYMOUS, COSTS, type Tenure } from './memory/connection-memory.ts';
 export { CountedBody } from './memory/counted-body.ts';
 export { Intake } from './memory/intake.ts';
 export { memoryMetrics } from './memory/metrics.ts';
-export { overheadOf } from './memory/overhead.ts';
+export { overheadOf, overheadOfJson } from './memory/overhead.ts';
 export type { Claim, Holder } from './memory/pool.ts';
 export { Room } from './memory/response-room.ts';
 export { MIN_SLICE_BYTES, sliceWrites } from './memory/slice-writes.ts';

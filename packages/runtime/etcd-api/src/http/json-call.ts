@@ -44,7 +44,6 @@ export class JsonCall implements Call {
   /** Null once they have been called. */
   #closeListeners: (() => void)[] | null = [];
   #intake: Intake | null = null;
-  #overheadOf: ((request: Buffer) => number) | undefined;
   #hasReceived = false;
   /** The response that has begun, and its text that has not been written. */
   #message: JsonTranscoder | null = null;
@@ -70,9 +69,8 @@ export class JsonCall implements Call {
     return String(this.#headers[`grpc-metadata-${name}`] ?? plain ?? '');
   }
 
-  open(intake: Intake, overheadOf?: (request: Buffer) => number): void {
+  open(intake: Intake): void {
     this.#intake = intake;
-    this.#overheadOf = overheadOf;
   }
 
   async receive(maxBytes: number): Promise<Buffer | null> {
@@ -86,7 +84,6 @@ export class JsonCall implements Call {
       if (text === null || this.#isOver) return null;
       const message = encodeJson(this.#route.request, text);
       if (message.length > maxBytes) throw new MessageTooLarge(message.length, maxBytes);
-      await intake.admit(text.length, this.#overheadOf?.(message));
       return message;
     } catch (thrown) {
       intake.take()?.release();

@@ -1,5 +1,5 @@
 import type { Readable } from 'node:stream';
-import { CountedBody, type Intake } from '@hypersync/network/server';
+import { CountedBody, overheadOfJson, type Intake } from '@hypersync/network/server';
 import { MessageTooLarge } from '../errors.ts';
 import { invalidJson, ObjectScanner } from './json-request.ts';
 
@@ -48,10 +48,14 @@ export class RequestBody {
       // Base64 has three bytes in four characters.
       if (length > maxLength) throw new MessageTooLarge(Math.ceil(0.75 * length), maxBytes);
       parts.push(chunk);
-      await (end === -1 ? counted.add(chunk.length) : intake.admit(length));
-      if (end === -1) continue;
+      if (end === -1) {
+        await counted.add(chunk.length);
+        continue;
+      }
       this.#rest = chunk.subarray(end);
-      return Buffer.concat(parts, length).toString();
+      const json = Buffer.concat(parts.splice(0), length);
+      await intake.admit(length, overheadOfJson(json));
+      return json.toString();
     }
     if (this.#refusal !== null) throw this.#refusal;
     if (this.#scanner.isInObject && !this.#isDiscarded) throw invalidJson('it ends within an object');

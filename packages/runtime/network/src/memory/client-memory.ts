@@ -1,5 +1,5 @@
-import { codes, HyperSyncError } from '@hypersync/base';
-import { memoryBudget, type MemoryBudget } from '@hypersync/base/memory-budget';
+import { codes, formatSize, HyperSyncError } from '@hypersync/base';
+import { budgetFor, memoryBudget, MIN_MEMORY_LIMIT, type MemoryBudget } from '@hypersync/base/memory-budget';
 import { ConnectionMemory } from './connection-memory.ts';
 import { MemoryPool } from './pool.ts';
 import { SendQueues } from './send-queues.ts';
@@ -49,6 +49,8 @@ export class ClientMemory {
   readonly window: number;
   /** What a client can send on a stream that is not being read. */
   readonly backlogBytes: number;
+  /** The most that one request may need beyond its size. Any frame of the client port is within it. */
+  readonly maxOverhead: number;
 
   constructor(budget: MemoryBudget) {
     this.budget = budget;
@@ -58,6 +60,7 @@ export class ClientMemory {
     this.sendQueues = new SendQueues(this.responses.large);
     this.window = Math.min(MAX_WINDOW_BYTES, Math.max(STREAM_BUFFER_BYTES, Math.floor(budget.connections / WINDOWS)));
     this.backlogBytes = this.window + STREAM_BUFFER_BYTES;
+    this.maxOverhead = 2 * Math.max(budget.requests, budgetFor(MIN_MEMORY_LIMIT).requests);
   }
 }
 
@@ -74,4 +77,13 @@ export function noMemoryFor(what: string): HyperSyncError {
   return new HyperSyncError(codes.inFlightLimitReached, `The node has no memory for ${what} of this client now.`, {
     hint: 'Retry after a pause, keep fewer connections, calls and watches open, or give the node more memory.',
   });
+}
+
+/** Returns the refusal for a request that would not fit even if it ran alone. */
+export function tooManyItems({ limit }: MemoryBudget): HyperSyncError {
+  return new HyperSyncError(
+    codes.limitExceeded,
+    `The request has more operations or JSON items than the node's memory limit of ${formatSize(limit)} allows.`,
+    { hint: 'Split the request, send a JSON value as a string, or give the node more memory.' },
+  );
 }

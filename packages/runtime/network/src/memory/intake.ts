@@ -1,8 +1,11 @@
-import { noMemoryFor, type ClientMemory } from './client-memory.ts';
+import { noMemoryFor, tooManyItems, type ClientMemory } from './client-memory.ts';
 import type { Claim } from './pool.ts';
 
 /** The cost of a call covers a request up to this size. */
 export const FREE_REQUEST_BYTES = 1024;
+
+/** A request that was admitted by its length waits again if it turns out to need more than this multiple. */
+const FREE_GROWTH = 1.5;
 
 /** How long an upload keeps its admission while others wait, and what must arrive in that time to count as progress. */
 const UPLOAD_MS = 1000;
@@ -72,13 +75,19 @@ export class Intake {
    * Admits a request that has arrived.
    * @param extra What its work needs beyond its own size.
    * @param heldBytes Its size while it waits, if it is compressed.
-   * @throws HS-2212 if there is no memory to wait.
+   * @throws HS-2212 if there is no memory to wait, or HS-1008 if the work can never fit.
    */
   admit(bytes: number, extra = 0, heldBytes = bytes): Promise<void> | null {
     clearInterval(this.#timer);
-    if (this.#claim !== null) {
-      this.#claim.settle(bytes + extra);
-      return null;
+    if (extra > this.#memory.maxOverhead) throw tooManyItems(this.#memory.budget);
+    const claim = this.#claim;
+    if (claim !== null) {
+      if (bytes + extra <= FREE_GROWTH * claim.bytes || claim.pool.tryReserve(claim, bytes + extra - claim.bytes)) {
+        claim.settle(bytes + extra);
+        return null;
+      }
+      // Requests that kept their memory while they waited for more could wait for each other.
+      this.take()?.release();
     }
     if (bytes + extra <= FREE_REQUEST_BYTES || this.#isClosed) return null;
     const waiting = this.#reserve(bytes, extra);

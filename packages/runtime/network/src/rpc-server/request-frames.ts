@@ -4,6 +4,7 @@ import { MessageReader, type InputErrors } from '../grpc/message-reader.ts';
 import type { RawStream } from '../grpc/served-connection.ts';
 import type { Intake } from '../memory/intake.ts';
 import { overheadOf } from '../memory/overhead.ts';
+import { MAX_MESSAGES } from '../rpc/codec.ts';
 
 /** Ends a stream with a gRPC status. */
 export class InputError extends Error {
@@ -34,7 +35,7 @@ export function readFrames({ stream, headers }: RawStream, intake: Intake, minOv
     encoding: String(headers['grpc-encoding']),
     intake,
     errors: ERRORS,
-    overheadOf: (frame) => Math.max(overheadOf(RequestsSchema, frame), minOverhead()),
+    overheadOf: (frame) => Math.max(overheadOf(RequestsSchema, frame, MAX_MESSAGES), minOverhead()),
   });
   stream.removeAllListeners('data');
   stream.on('data', (chunk: Buffer) => reader.add(chunk));

@@ -110,7 +110,7 @@ function decodeList<T>(frame: Uint8Array, maxFields: number, decode: (item: Uint
 const MAX_REQUESTS = 16_384;
 
 /** Limit on the messages of a frame at any depth, for the same reason. A message takes at least two bytes. */
-const MAX_MESSAGES = 4 * MAX_REQUESTS;
+export const MAX_MESSAGES = 4 * MAX_REQUESTS;
 
 /** Adds the messages inside an encoded one to `count` without decoding them, and throws if there are too many. */
 function countMessages(schema: DescMessage, bytes: Uint8Array, count: number): number {

@@ -6,6 +6,7 @@ import { RequestsSchema } from '../../src/generated/client_pb.ts';
 import { MessageReader } from '../../src/grpc/message-reader.ts';
 import { ClientMemory } from '../../src/memory/client-memory.ts';
 import { Intake } from '../../src/memory/intake.ts';
+import { overheadOfJson } from '../../src/memory/overhead.ts';
 import { countMessages } from '../../src/protobuf/count-messages.ts';
 import { encodeRequest } from '../../src/rpc/codec.ts';
 
@@ -100,4 +101,24 @@ it('counts the messages of a frame, but not what looks like one in a value', () 
   const frame = Buffer.concat([status, encodeRequest(300, { case: 'propose', value: { value: status } })]);
   expect([10, 3].map((limit) => countMessages(RequestsSchema, frame, limit))).toEqual([4, 3]);
   expect(countMessages(RequestsSchema, Buffer.of(0x0a, 0xff, 0xff), 10)).toBe(1);
+});
+
+it('runs requests one at a time that need much more than the length by which they were admitted', async () => {
+  const intakes = [new Intake(memory, 'a'), new Intake(memory, 'b')] as const;
+  for (const intake of intakes) expect(intake.expect(1e6, invalid)).toBeNull();
+  const [first, second] = intakes.map((intake) => intake.admit(1e6, 1e7));
+  await first;
+  expect([memory.requests.large.used, intakes[1].isWaiting]).toEqual([1.1e7, true]);
+  intakes[0].close();
+  await second;
+  expect(memory.requests.large.used).toBe(1.1e7);
+  intakes[1].close();
+});
+
+it('counts the items of JSON, but not the punctuation in its strings', () => {
+  const overhead = (json: unknown): number => overheadOfJson(Buffer.from(JSON.stringify(json)));
+  expect(overhead(['{"a":[1,2]}', '\\', ',\\",', {}])).toBe(overhead([1, 2, 3, {}]));
+  expect(overhead([[], []])).toBe(4 * overhead([]));
+  expect(overhead({ a: 1 })).toBeGreaterThan(overhead([1]));
+  expect(overheadOfJson(Buffer.from('"[,'))).toBe(0);
 });
