@@ -144,3 +144,15 @@ it('reports every change to each of more watchers than can queue them all', asyn
   while (watcher.isBehind) keys.push(...watcher.next(keyspace).changes.map(({ entry }) => entry.key.join()));
   expect([keys.length, new Set(keys).size]).toEqual([3000, 3000]);
 });
+
+it.each([5, 20, 60])('pauses while it scans keys of %i bytes at a revision before their delete', (size) => {
+  const replica = new Replica(GEOMETRY, { ...DEFAULT_RULES, featureVersion: 3 });
+  onTestFinished(() => replica.store.close());
+  for (let i = 0; i < KEYS; i++)
+    replica.apply(encodeCommand({ type: 'put', key: Buffer.from(keyAt(i).padEnd(size)), value: Buffer.of(1) }));
+  replica.apply(encodeCommand({ type: 'delete', ...ALL }));
+  const reader = new StoreReader(replica.store, new Pacer());
+  const pages = Array.from(reader.scan(ALL, reader.revision - 1), ({ length }) => length);
+  expect(pages.reduce((sum, keys) => sum + keys)).toBe(KEYS);
+  expect(Math.max(...pages)).toBeLessThanOrEqual(256);
+});

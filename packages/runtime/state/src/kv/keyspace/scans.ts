@@ -18,9 +18,14 @@ const BYTES_PER_KEY = 4096;
 export class StepMeter {
   #keys = 0;
 
-  /** Counts a key or a record, and returns whether the step is over. */
-  isFullAfter(bytes = 0): boolean {
+  /** Counts a key or a record. */
+  add(bytes: number): void {
     this.#keys += 1 + bytes / BYTES_PER_KEY;
+  }
+
+  /** Like `add`, and returns whether the step is over. The caller must then pause, because the next one has begun. */
+  isFullAfter(bytes = 0): boolean {
+    this.add(bytes);
     if (this.#keys < STEP_KEYS) return false;
     this.#keys = 0;
     return true;
@@ -151,9 +156,11 @@ export function nearVersion(
 ): LogRecord | null {
   let record = keyspace.recordAt(from.locator);
   while (record !== null && record.modRevision > revision) {
-    const isFull = meter.isFullAfter(record.length);
+    const { length } = record;
     record = keyspace.recordAt(record.previous);
-    if (isFull) break;
+    // The caller pauses only if the revision has not been reached.
+    if (record === null || record.modRevision <= revision) meter.add(length);
+    else if (meter.isFullAfter(length)) break;
   }
   return record;
 }
