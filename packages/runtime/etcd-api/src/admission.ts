@@ -81,7 +81,7 @@ export function authenticated(
 ): (path: string, handler: Handler) => Method {
   const accounts = new Accounts({ requests: settings.clientRequests, ...limits }, time);
   const watchAccounts = new Accounts({ requests: settings.clientWatches }, time);
-  const responses = new ResponseMemory(responseLanes(memory, settings));
+  const responses = new ResponseMemory(responseLanes(memory, settings), 2 * memory.budget.responses);
   const known = new WeakMap<Socket, ExchangeDeps>();
   /** The calls of a connection share what depends only on their client, for as long as that is the same. */
   const depsFor = (client: ClientIdentity, socket: Socket): ExchangeDeps => {

@@ -40,6 +40,14 @@ const STATUSES = {
     status.RESOURCE_EXHAUSTED,
     `${codes.limitExceeded}: The request has taken effect, but its response would exceed 4 GiB, the size of the largest gRPC message.`,
   ],
+  responseExceedsMemory: [
+    status.RESOURCE_EXHAUSTED,
+    `${codes.limitExceeded}: The response would have more keys than the node's memory limit allows. Read the range in pages with a limit.`,
+  ],
+  resultExceedsMemory: [
+    status.RESOURCE_EXHAUSTED,
+    `${codes.limitExceeded}: The request has taken effect, but its response would have more keys than the node's memory limit allows.`,
+  ],
   malformed: [status.INVALID_ARGUMENT, `${codes.protocolViolation}: The request is not a valid message of its method.`],
 } as const satisfies Record<string, readonly [status, string]>;
 

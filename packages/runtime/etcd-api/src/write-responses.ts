@@ -55,6 +55,7 @@ function roomOf(answer: Answer): store.ResponseRoom {
 
 /** The command has been applied, so a failure to read its result must not look like a refusal. */
 function asApplied(thrown: unknown): never {
+  if (isCondition(thrown, 'responseExceedsMemory')) throw etcdError('resultExceedsMemory');
   throw etcdError(isCondition(thrown, 'responseTooLarge') ? 'resultTooLarge' : 'timeout');
 }
 

@@ -2,10 +2,12 @@
 import { LIMITS } from '@hypersync/base';
 import { budgetFor, MIN_MEMORY_LIMIT } from '@hypersync/base/memory-budget';
 import { clientHandler } from '@hypersync/host';
+import type { KeyRequest } from '@hypersync/kv-model';
 import { connectClient, openClientService } from '@hypersync/network';
 import { ClientMemory } from '@hypersync/network/server';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startRunning, type Running } from '../../api/test/running.ts';
+import { withinMemory } from '../../host/src/requests/member-limits.ts';
 import { openEtcdApi } from '../src/index.ts';
 import { bytes, TestClient } from './client.ts';
 
@@ -139,4 +141,34 @@ describe('a short request with too many items for the memory', () => {
     const client = opened.use(new TestClient(addresses.etcd));
     await expect(client.txn({ success: items.slice(0, 80_000) })).rejects.toThrow(REFUSAL);
   });
+});
+
+it('refuses a transaction with more operations than the memory allows', async () => {
+  const { store } = running.nodes[0]!;
+  const limits = withinMemory(store.limits, memory.budget);
+  using _ = vi.spyOn(store, 'limits', 'get').mockReturnValue(limits);
+  const txn = (one: KeyRequest): KeyRequest => ({
+    type: 'txn',
+    compare: [],
+    success: Array(24).fill(one),
+    failure: [],
+  });
+  const small = txn(txn({ type: 'range', key: bytes('none') }));
+  await store.execute(small);
+  await expect(store.execute(txn(small))).rejects.toThrow('at most 12288 operations');
+});
+
+it('refuses a response with more keys than the memory allows, and says if its command has taken effect', async () => {
+  const node = running.nodes[0]!;
+  const tiny = new ClientMemory({ ...memory.budget, responses: 512 });
+  const etcd = await openEtcdApi({ listen: '127.0.0.1:0', insecure: true, tokens: null, memory: tiny, node });
+  onTestFinished(() => etcd.close({ drainMs: 0 }));
+  const client = opened.use(new TestClient(etcd.address));
+  const put = (i: number) => node.store.execute({ type: 'put', key: bytes(`m${i}`), value: new Uint8Array(200) });
+  await Promise.all(Array.from({ length: 100 }, (_, i) => put(i)));
+  const range = { key: bytes('m'), rangeEnd: bytes('n') };
+  await expect(client.range(range)).rejects.toThrow('Read the range in pages');
+  expect((await client.range({ ...range, limit: 10n })).kvs).toHaveLength(10);
+  const request = { case: 'requestDeleteRange', value: { ...range, prevKv: true } } as const;
+  await expect(client.txn({ success: [{ request }] })).rejects.toThrow(/has taken effect.*memory limit/);
 });

@@ -13,6 +13,8 @@ export interface RequestLimits {
    */
   readonly txnOperations: number;
   readonly leaseSeconds: number;
+  /** The operations in all branches, if a member's memory allows fewer than the cluster. */
+  readonly memberOperations?: number;
 }
 
 /** The limits below feature version 3. They are part of the log's format. */
@@ -103,6 +105,11 @@ function checkOperations(txn: TxnRequest, outer: Nested, total: number, limits: 
     throw tooManyOperations(
       `${LIMITS.txnTotalOperations} operations in all, nested ${LIMITS.txnDepth} deep`,
       'Split the transaction.',
+    );
+  if (total > (limits.memberOperations ?? total))
+    throw tooManyOperations(
+      `${limits.memberOperations} operations in all under this node's memory limit`,
+      'Split the transaction, or give every member more memory.',
     );
 }
 

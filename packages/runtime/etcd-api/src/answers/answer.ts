@@ -62,8 +62,12 @@ export class Answer implements Disposable {
     this.#used += bytes;
   }
 
-  /** Waits until the listener has granted the memory in use, and `bytes` more. */
+  /**
+   * Waits until the listener has granted the memory in use, and `bytes` more.
+   * @throws If the answer has more keys than fit even while no other is prepared.
+   */
   async reserve(bytes = 0): Promise<void> {
+    if (this.#used > this.#exchange.memory.maxAnswerBytes) throw etcdError('responseExceedsMemory');
     const missing = this.#used + bytes - FREE_BYTES - this.#claim.bytes;
     if (missing <= 0) return;
     if (!this.#exchange.isOver) await this.#claim.pool.reserve(this.#claim, missing + GROWTH_BYTES);

@@ -11,9 +11,12 @@ const PIECES_SHARE = 1 / 16;
 /** The memory of a listener's responses, and the size of the pieces in which the long ones are sent. */
 export class ResponseMemory {
   readonly lanes: Lanes;
+  /** What the one answer that may exceed its lane can use. */
+  readonly maxAnswerBytes: number;
   #longResponses = 0;
 
-  constructor(lanes: Lanes) {
+  constructor(lanes: Lanes, maxAnswerBytes = Infinity) {
+    this.maxAnswerBytes = maxAnswerBytes;
     this.lanes = lanes;
   }
 

@@ -62,6 +62,7 @@ import { featureVersionOf } from '../epoch/features.ts';
 import { isKeyed } from '../plugins/requests.ts';
 import { CommandOp, type CallOptions, type Committed, type ProposeOptions } from '../requests/calls.ts';
 import { findLargeWrite, transactionOf } from '../requests/large-write.ts';
+import { withinMemory } from '../requests/member-limits.ts';
 import { roomForQuery, roomForResult } from '../requests/response-room.ts';
 import { canShareCommand, LeaseRenewals } from '../requests/lease-renewals.ts';
 import { LargeCommands } from './large-commands.ts';
@@ -164,7 +165,7 @@ export class NodeStore {
     if (!this.#node.isMember) return requestLimitsOf(FEATURE_VERSION);
     const { epoch } = this.#node.member.genesis;
     if (this.#limits?.epoch !== epoch)
-      this.#limits = { epoch, limits: requestLimitsOf(featureVersionOf(epoch), epoch.store) };
+      this.#limits = { epoch, limits: withinMemory(requestLimitsOf(featureVersionOf(epoch), epoch.store)) };
     return this.#limits.limits;
   }
 

@@ -51,7 +51,7 @@ export async function openSocketServer(options: SocketServerOptions): Promise<So
   const wanted = listenAddress(options.address, tls !== null);
   const open = (socket: Socket): void => {
     const client = socket instanceof TLSSocket && socket.authorized ? options.clientOf?.(socket) : null;
-    if (client !== null) limiter.admitAs(socket, client);
+    if (client !== null) limiter.admitAs(socket, client ?? '');
     socket.setNoDelay(true);
     options.open(socket);
   };
