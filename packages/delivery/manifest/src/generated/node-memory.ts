@@ -7,7 +7,7 @@ export const NODE_MEMORY_MIB: ReadonlyMap<string, number> = new Map([
   ['simple-bft', 160],
   ['quorum', 160],
   ['raft', 160],
-  ['paxos', 160],
+  ['paxos', 176],
   ['proof-of-stake', 176],
   ['pbft', 160],
   ['tendermint', 160],
