@@ -7,9 +7,10 @@ import { nodeUptimes } from '../../src/nodes/processes.ts';
 test.runIf(process.platform === 'linux')('measures the uptime of this installation’s nodes only', async () => {
   const root = `/installation-${process.pid}`;
   const start = performance.now();
-  const node = spawn('sh', ['-c', 'read line', `${root}/current/runtime/runtime.mjs`, 'serve']);
+  const node = spawn('sh', ['-c', 'echo; read line', `${root}/current/runtime/runtime.mjs`, 'serve']);
   onTestFinished(() => void node.kill());
-  await once(node, 'spawn');
+  // The event `spawn` can come before the kernel shows the new command line.
+  await once(node.stdout, 'data');
   await setTimeout(200);
   const [uptime] = nodeUptimes(root);
   expect(uptime).toBeGreaterThan(150);

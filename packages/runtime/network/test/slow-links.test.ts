@@ -20,7 +20,8 @@ async function linkedPair({ expect, onTestFinished }: TestContext, heartbeatInte
   return { link, n1, n2 };
 }
 
-it.concurrent('sends a retransmitted message once over a slow link, and lets control messages pass it', async (test) => {
+// It runs alone, because the link shares the event loop. Other tests would make it deliver in bursts, like a fast one.
+it('sends a retransmitted message once over a slow link, and lets control messages pass it', async (test) => {
   const { link, n1, n2 } = await linkedPair(test, 1000);
   const large = new Uint8Array(1_000_000);
   link.bytesPerSecond = 250_000;
