@@ -79,7 +79,7 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
     ...options,
     handshakeMs,
     window: options.memory.window,
-    admit: (socket, client) => server.admit(socket, client),
+    admit: (socket, client) => server.admitAs(socket, client),
   };
   const open = (socket: Socket): void => {
     const connection = new ClientConnection(socket, deps);

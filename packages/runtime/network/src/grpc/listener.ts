@@ -110,7 +110,7 @@ export async function listen(options: ListenOptions): Promise<GrpcListener> {
       const connection = connections.get(call.getPeer());
       if (connection?.opening == null) return;
       if (options.memory !== undefined && options.tls !== null) sliceWrites(connection.opening.stream);
-      const admit = (client: string): boolean => server.admit(connection.socket, client);
+      const admit = (client: string): boolean => server.admitAs(connection.socket, client);
       const accepted = accept(call, connection.socket, { ...connection.opening, admit });
       if (accepted === false) return;
       connection.track(call);

@@ -36,8 +36,10 @@ export interface SocketServer {
   readonly address: string;
   /** Replaces the certificates for new connections. Open connections are kept. */
   reload(tls: SecureContextOptions): void;
-  /** See `ConnectionLimiter.admit`. */
-  admit(socket: Socket, client?: string): boolean;
+  /** Marks a connection as authenticated, which exempts it from eviction. */
+  admit(socket: Socket): void;
+  /** See `ConnectionLimiter.admitAs`. */
+  admitAs(socket: Socket, client: string): boolean;
   /** Stops accepting connections, waits at most `graceMs` for the open ones to end, and then closes them. */
   close(graceMs: number): Promise<void>;
 }
@@ -69,7 +71,8 @@ export async function openSocketServer(options: SocketServerOptions): Promise<So
   return {
     address: formatAddress({ host: wanted.host, port: (server.address() as AddressInfo).port }),
     reload: (next) => 'setSecureContext' in server && server.setSecureContext(next),
-    admit: (socket, client = '') => limiter.admitAs(socket, client),
+    admit: (socket) => limiter.admit(socket),
+    admitAs: (socket, client) => limiter.admitAs(socket, client),
     async close(graceMs) {
       const closed = new Promise<void>((resolve) => server.close(() => resolve()));
       const timer = setTimeout(() => limiter.clear(), Math.max(graceMs, 0));
