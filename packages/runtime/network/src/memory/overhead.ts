@@ -7,8 +7,9 @@ import { countMessages } from '../protobuf/count-messages.ts';
 
 /** A decoded message and the work for it. An operation of a transaction is two messages. */
 const MESSAGE_BYTES = 160;
-/** An array, an object or an element of JSON, and the name of a property. An operation has four and three of them. */
+/** An array, an object or an element of JSON. */
 const ITEM_BYTES = 24;
+/** The name of a property. With it, a put in JSON counts about as much as one in protobuf. */
 const NAME_BYTES = 72;
 
 const [QUOTE, BACKSLASH, COMMA, COLON, OPEN_OBJECT, OPEN_ARRAY] = [0x22, 0x5c, 0x2c, 0x3a, 0x7b, 0x5b];
