@@ -195,6 +195,16 @@ export function becomeLeader(node: RaftNode): void {
   resendReads(node);
 }
 
+/**
+ * Excludes the time by which a heartbeat is overdue from CheckQuorum, because followers cannot answer what the leader
+ * has not sent. Reads and leases do not depend on when a leader steps down.
+ */
+export function discountLateHeartbeat(node: RaftNode): void {
+  const delay = node.now - node.heartbeatAt;
+  node.quorumCheckAt += delay;
+  for (const p of node.progress.values()) p.contactAt = Math.min(node.now, p.contactAt + delay);
+}
+
 /** CheckQuorum: steps down if no quorum responded within an election timeout, so that clients notice (thesis 6.2). */
 export function checkQuorum(node: RaftNode): void {
   node.quorumCheckAt = node.now + node.settings.electionTimeout;

@@ -16,6 +16,7 @@ import { descriptor } from './descriptor.ts';
 import {
   becomeFollower,
   checkQuorum,
+  discountLateHeartbeat,
   onHardStateDurable,
   onSuspicion,
   onVote,
@@ -258,6 +259,7 @@ function fromPeer(node: RaftNode, from: NodeId, m: FromPeer): void {
 }
 
 function fireTimers(node: RaftNode): void {
+  if (node.role === 'leader' && node.now > node.heartbeatAt) discountLateHeartbeat(node);
   if (node.role === 'leader' && node.now >= node.quorumCheckAt) checkQuorum(node);
   if (node.role === 'leader' && node.now >= node.heartbeatAt) heartbeat(node);
   if (node.role !== 'leader' && node.now >= node.electionAt) {
