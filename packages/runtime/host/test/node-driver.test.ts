@@ -242,6 +242,41 @@ describe('the order of effects', () => {
   });
 });
 
+describe('reads under total order', () => {
+  it('share one request for each level, but never one that the mechanism has seen', async () => {
+    const tickets: number[] = [];
+    const position = (index: number) => ({ class: 'total-order' as const, epoch: 1, index });
+    const world = stage((inputs) => {
+      for (const input of inputs) if (input.t === 'read') tickets.push(input.ticket);
+      const resolve = tickets.map((ticket, i) => ({
+        ticket,
+        outcome: { kind: 'values' as const, position: position(i), values: [] },
+      }));
+      return world.batches.length === 1 ? {} : { resolve };
+    });
+    await world.driver.start();
+    const read = (level: 'linearizable' | 'sequential') =>
+      outcomeOf((listener) => world.driver.readPosition(listener, level));
+    const outcomes = [read('sequential'), read('linearizable'), read('linearizable'), read('sequential')];
+    await world.step();
+    outcomes.push(read('linearizable'));
+    expect(world.driver.pendingRequests).toBe(5);
+
+    expect(await Promise.all(outcomes)).toMatchObject([0, 1, 1, 0, 2].map((index) => ({ position: { index } })));
+    expect(world.driver.pendingRequests).toBe(0);
+  });
+
+  it('all end when the node stops', async () => {
+    const world = stage(() => ({}));
+    await world.driver.start();
+    const read = () => outcomeOf((listener) => world.driver.readPosition(listener, 'linearizable'));
+    const outcomes = [read(), read()];
+    world.driver.stop(new HyperSyncError('HS-2020', 'stopped'));
+    outcomes.push(read());
+    expect((await Promise.all(outcomes)).map(({ kind }) => kind)).toEqual(['unknown', 'unknown', 'rejected']);
+  });
+});
+
 describe('pending requests', () => {
   it('stop the node if an unknown one is answered, or one is answered twice', async () => {
     const world = stage((inputs) => ({

@@ -39,6 +39,7 @@ import { InputQueue } from './input-queue.ts';
 import { performCrypto, type KeyRing } from './key-ring.ts';
 import type { NodePort } from './node-port.ts';
 import { outcomeOf, type OutcomeListener } from './outcome-listener.ts';
+import { SharedReads } from './shared-reads.ts';
 import { readReply, reportTo } from './step-reply.ts';
 import type { WriteFence } from './write-fence.ts';
 import { WritePacker } from './write-packer.ts';
@@ -106,6 +107,7 @@ export class NodeDriver {
   readonly #packer = new WritePacker((listener, { session, sequence, value }) =>
     this.propose(listener, { kind: 'append', value }, session, sequence),
   );
+  readonly #reads = new SharedReads((listener, level) => this.read(listener, level, ''));
   readonly #commit: GroupCommit;
   readonly #durable: DurableReports;
   readonly #deliveries = new DeliveryQueue({
@@ -158,7 +160,7 @@ export class NodeDriver {
   }
 
   get pendingRequests(): number {
-    return this.#pending.size + this.#packer.uncountedWrites;
+    return this.#pending.size + this.#packer.uncountedWrites + this.#reads.uncountedReads;
   }
 
   /**
@@ -207,6 +209,11 @@ export class NodeDriver {
   read(listener: OutcomeListener, level: ReadLevel, key: string, after?: VersionVector): void {
     const input = { t: 'read', ticket: this.#nextTicket++, level, key } as const;
     this.#submit(listener, after === undefined ? input : { ...input, after });
+  }
+
+  /** @internal Asks a total-order mechanism for the position at which a read of any key may be answered. */
+  readPosition(listener: OutcomeListener, level: ReadLevel): void {
+    if (!this.#rejectIfUnavailable(listener)) this.#reads.add(listener, level);
   }
 
   /** Submits a request that the mechanism has declared. */
@@ -356,6 +363,7 @@ export class NodeDriver {
     const { realm, time, wantsWallTime } = this.#options;
     this.#now = Math.max(this.#now, time.monotonic());
     this.#packer.flush();
+    this.#reads.close();
     this.#writer.reset();
     encodeNow(this.#writer, this.#now);
     if (wantsWallTime) {

@@ -296,7 +296,11 @@ export class ReadCall implements RetryableRequest {
   submit(member: EpochMember, listener: OutcomeListener): void {
     const after = causalDependencies(member, this.#options.after);
     if (after === null) return listener.resolve(BEHIND);
-    member.driver.read(listener, toLevel(member.descriptor, this.#options.level), this.#key, after);
+    const level = toLevel(member.descriptor, this.#options.level);
+    // A key that cannot be encoded goes alone, and is rejected.
+    const canShare = member.descriptor.guarantee === 'total-order' && this.#key.isWellFormed();
+    if (canShare) member.driver.readPosition(listener, level);
+    else member.driver.read(listener, level, this.#key, after);
   }
 
   answered(member: EpochMember, outcome: Success): void {
