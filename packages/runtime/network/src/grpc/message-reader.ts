@@ -2,6 +2,7 @@ import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { gunzip, inflate } from 'node:zlib';
 import { FREE_REQUEST_BYTES, type Intake } from '../memory/intake.ts';
+import { RequestPacer } from './request-pacer.ts';
 
 /** A gRPC message starts with a flag for compression and its length as 32 bits. */
 export const PREFIX_BYTES = 5;
@@ -12,6 +13,9 @@ const DECOMPRESSORS = new Map([
 ]);
 /** The highest ratio that the deflate format can reach. */
 const MAX_EXPANSION = 1032;
+
+/** All listeners of a process share its event loop. */
+const pacer = new RequestPacer();
 
 /** How a service words the errors of its input. */
 export interface InputErrors {
@@ -173,10 +177,11 @@ export class MessageReader {
 
   #admit(message: Buffer): void {
     const { intake, overheadOf } = this.#deps;
-    this.#after(intake.admit(message.length, overheadOf?.(message)), () => {
+    const deliver = (): void => {
       this.#phase = PREFIX;
       this.#takeReceiver()?.resolve(message);
-    });
+    };
+    this.#after(intake.admit(message.length, overheadOf?.(message)), () => this.#after(pacer.admit(), deliver));
   }
 
   #refuseSize(length: number, maxBytes: number): void {
