@@ -10,9 +10,14 @@ import type { Addresses, Target } from './listeners.ts';
 const IDS = ['n1', 'n2', 'n3'];
 /**
  * The election timeout is the default, so the flood and other tests must not take a node's processor time. Linux
- * divides that among sessions first, so each node gets its own, and is killed with this process.
+ * may divide that among sessions first, by a nice value of their own. So each node gets a session, and is killed with
+ * this process. It also gets the default scheduling policy, which `.ci/run` changes.
  */
-const PRIORITY = ['setsid', 'setpriv', '--pdeathsig', 'KILL', 'nice', '-n', '-5'];
+const PRIORITY = [
+  ['setsid', 'setpriv', '--pdeathsig', 'KILL'],
+  ['chrt', '--other', '0', 'nice', '-n', '-5'],
+  ['sh', '-c', '[ ! -e "$0" ] || echo -5 >"$0"; exec "$@"', '/proc/self/autogroup'],
+].flat();
 const freeAddress = async (): Promise<string> => `127.0.0.1:${await freePort()}`;
 
 /** An installed node that its launcher starts within the lowest supported memory limit. */

@@ -64,7 +64,9 @@ class Grpc implements Disposable {
       maxSessionMemory: 4000,
       settings: { initialWindowSize: window },
     });
-    session.once('connect', () => session.setLocalWindowSize(window));
+    session.once('connect', () => {
+      if (!session.destroyed) session.setLocalWindowSize(window);
+    });
     this.#sessions.push(session.on('error', ignore));
     return session;
   }
