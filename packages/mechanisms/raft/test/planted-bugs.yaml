@@ -112,7 +112,7 @@
   anchor: return isQuorum(node.log.configuration, (id) => node.votes.has(id));
   replacement: 'return isQuorum({ ...node.log.configuration, outgoing: [] }, (id) => node.votes.has(id));'
   story: During a change of members the new side elects alone; the old side may elect another leader for the same term.
-  run: { nodes: 5, config: { electionTimeoutMs: 100, heartbeatIntervalMs: 12, leaseMs: 0 }, latency: [10000, 30000], faults: { partition-symmetric: 16, partition-partial: 8 } }
+  run: { nodes: 5, config: { electionTimeoutMs: 60, heartbeatIntervalMs: 12, leaseMs: 0, proposalTimeoutMs: 3000 }, latency: [10000, 25000], faults: { partition-symmetric: 16 }, recoverWithin: 30000000 }
 - id: final-configuration-before-joint-is-committed
   file: src/membership.ts
   anchor: if (log.configurationIndex <= node.commit) finishJoint(node, log.at(log.configurationIndex));

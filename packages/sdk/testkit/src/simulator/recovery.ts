@@ -103,12 +103,14 @@ export class Recovery<G extends Guarantee> {
           const node = this.#world.nodes[owed[1].node]!;
           return `Node "${node.id}" has not resolved ticket ${owed[0]} (operation ${owed[1].operation.id}).`;
         }
-        return oracle.unsettled();
+        // A removal that timed out can take effect this late, and the node must then be added again.
+        return administration.unsettled() ?? oracle.unsettled();
       }
       case 'reading':
-        return this.#outstanding === 0
-          ? null
-          : `${this.#outstanding} reads at level "${clients.bestLevel}" are unanswered.`;
+        if (this.#outstanding === 0) return null;
+        return (
+          administration.unsettled() ?? `${this.#outstanding} reads at level "${clients.bestLevel}" are unanswered.`
+        );
       case 'sealing': {
         const open = live.filter((node) => !this.#sealed.has(node)).map((node) => node.id);
         if (open.length > 0) return `These nodes did not seal the epoch: ${open.join(', ')}.`;
