@@ -39,10 +39,21 @@ for (const [file, correct, wrong] of [bug, IGNORES_OBJECTIONS]) {
 }
 
 const { wipes } = await import('../../packages/runtime/host/test/identity/wipes.ts');
-try {
-  for (let seed = 1; seed <= SEEDS; seed++) await wipes({ seed }, ['raft']);
-  console.log('The bug was not found.');
-  process.exitCode = 1;
-} catch (thrown) {
-  console.log(`The bug was found: ${(thrown as Error).message.split('\n')[0]}`);
+
+/** Only a vote counts. Under some schedules, another check of the host stops the node before it casts one. */
+async function findVote(): Promise<string | null> {
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    try {
+      await wipes({ seed }, ['raft']);
+    } catch (thrown) {
+      const [failure = ''] = (thrown as Error).message.split('\n');
+      if (failure.includes('as its former self')) return failure;
+      console.error(`Another check failed first: ${failure}`);
+    }
+  }
+  return null;
 }
+
+const vote = await findVote();
+console.log(vote === null ? 'The bug was not found.' : `The bug was found: ${vote}`);
+if (vote === null) process.exitCode = 1;
