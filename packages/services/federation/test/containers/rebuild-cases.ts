@@ -1,4 +1,5 @@
 /** @file Deploys after a build has taken the tag of a running container's image. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import type { HandoverOptions } from '../../src/containers/handover.ts';
 import { EngineProxy } from './engine-proxy.ts';
@@ -18,6 +19,7 @@ function containerdStore(rig: Rig, real: RealEngine) {
   const image = `${rig.image}-${rig.environment}`;
   return {
     image,
+    proxy,
     build: (n: number) => real.importImage(image, `ENV BUILD=${n} SAME=1`, `EXPOSE ${n}`, `CMD ["sleep","60${n}"]`),
     leader: (token: number, options: Partial<HandoverOptions> = {}) =>
       rig.leader('a', token, { engine: proxy.address, ...options }),
@@ -60,6 +62,27 @@ export const REBUILD_CASES: Readonly<Record<string, (rig: Rig, real: RealEngine)
     await third.handover.deploy({ image });
     await expectSecondBuild(rig);
     await third.lead(4);
+    expect(await rig.engine.inspectImage(imageId)).toBeNull();
+  },
+
+  async 'an adoption waits for the tags that an overlapping pass is updating'(rig, real) {
+    using store = containerdStore(rig, real);
+    const { imageId } = await dockerRun(rig, real, '--network=none', await store.build(1));
+    const agent = await store.leader(1);
+    await agent.handover.deploy({ image: await store.build(2) });
+
+    // A new token starts one pass for the demotion and one for the promotion. The second overtakes the first.
+    const untagging = Promise.withResolvers<void>();
+    let listings = 0;
+    store.proxy.intercept = async (call) => {
+      if (call.includes('/containers/json') && ++listings === 1) await untagging.promise;
+      if (/^DELETE .*\/images\//.test(call)) {
+        untagging.resolve();
+        await sleep(500);
+      }
+      return 'forward' as const;
+    };
+    await agent.lead(2);
     expect(await rig.engine.inspectImage(imageId)).toBeNull();
   },
 

@@ -15,14 +15,23 @@ export class ImageKeeper {
   /** The ID of the image that each container needs, or null, by the container's ID. */
   #needs = new Map<string, string | null>();
   #mayHaveTags = true;
-  #isBusy = false;
+  #updating: Promise<void> | null = null;
   #lastFailure: string | null = null;
 
-  /** Adds and removes tags to suit the environment's containers. A failure is only logged. */
+  /**
+   * Adds and removes tags to suit the environment's containers, or waits for the update that is in progress. A failure
+   * is only logged.
+   */
   async update(leadership: Leadership, containers: readonly Container[]): Promise<void> {
     // Podman keeps the image of every container.
-    if (this.#isBusy || leadership.engine.isPodman) return;
-    this.#isBusy = true;
+    if (leadership.engine.isPodman) return;
+    this.#updating ??= this.#tryUpdate(leadership, containers).finally(() => {
+      this.#updating = null;
+    });
+    await this.#updating;
+  }
+
+  async #tryUpdate(leadership: Leadership, containers: readonly Container[]): Promise<void> {
     try {
       const images = await this.#neededImages(leadership, containers);
       if (images.length > 0 || this.#mayHaveTags) await this.#setTags(leadership, images);
@@ -32,8 +41,6 @@ export class ImageKeeper {
       if (error !== this.#lastFailure && !leadership.signal.aborted)
         leadership.log('warn', 'Cannot update the tags that keep the images of containers.', { code, error });
       this.#lastFailure = error;
-    } finally {
-      this.#isBusy = false;
     }
   }
 
