@@ -1,3 +1,4 @@
+import { resolveCommand, withDescendants } from '@hypersync/base/command-line';
 import { Command, CommanderError, Option } from 'commander';
 import about from '../package.json' with { type: 'json' };
 import { addAccess } from './command-line/access.ts';
@@ -12,6 +13,7 @@ import { addMultisig } from './command-line/multisig.ts';
 import { addPersonalData } from './command-line/personal-data.ts';
 import { addGovernance } from './command-line/governance.ts';
 import { addSnapshot } from './command-line/snapshot.ts';
+import { SPELLINGS } from './command-line/spellings.ts';
 import { addUpgrade } from './command-line/upgrade.ts';
 import { addNodes } from './command-line/nodes.ts';
 import { addDiagnostics } from './command-line/diagnostics.ts';
@@ -89,7 +91,7 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
     command.configureOutput({ writeOut: (text) => out.write(text), writeErr: (text) => err.write(text) });
   }
   try {
-    program.parse([...argv], { from: 'user' });
+    program.parse(resolveCommand(program, SPELLINGS, argv).argv, { from: 'user' });
   } catch (thrown) {
     if (thrown instanceof CommanderError) return thrown.exitCode === 0 ? 0 : EXIT_USAGE;
     throw thrown;
@@ -105,11 +107,6 @@ function withArguments<Flags>(
 ): CommandLine['perform'] {
   return (context) => perform(context, flags, args);
 }
-
-const withDescendants = (command: Command): readonly Command[] => [
-  command,
-  ...command.commands.flatMap(withDescendants),
-];
 
 /** Duplicated from the exit code table in base, which this module must not load. */
 const EXIT_USAGE = 64;

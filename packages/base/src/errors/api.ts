@@ -116,7 +116,7 @@ export const API_ERRORS = {
   'HS-2316': {
     title: 'Key has no value',
     cause: 'The key was never written or has been deleted, and the read was run with --fail-if-missing.',
-    hint: 'Check the spelling of the key, or write it with hypersync propose.',
+    hint: 'Check the spelling of the key, or write it with hypersync put.',
     exit: 66,
     http: 404,
   },

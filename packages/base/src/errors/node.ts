@@ -65,7 +65,7 @@ export const NODE_ERRORS = {
     title: 'Write outcome is unknown',
     cause:
       'The node or connection failed before the reply arrived. Only total order mechanisms deduplicate retries, so retrying could apply the write twice. The cluster may also have decided the write and dropped its result since.',
-    hint: 'Read the key with hypersync read. Write again only if the value is missing or the write is idempotent.',
+    hint: 'Read the key with hypersync get. Write again only if the value is missing or the write is idempotent.',
     exit: 83,
     http: 503,
   },

@@ -1,5 +1,5 @@
 import { Option, type Command } from 'commander';
-import type { ProposeFlags } from '../commands/data.ts';
+import type { PutFlags } from '../commands/data.ts';
 import type { TimedFlags } from '../commands/store/flags.ts';
 import type { DeleteFlags, ReadKeysFlags } from '../commands/store/keys.ts';
 import type { LeaseFlags } from '../commands/store/lease.ts';
@@ -24,10 +24,10 @@ export function addValues(add: Add): void {
 
 function addWrites(add: Add): void {
   withTimeout(
-    add<ProposeFlags>(
-      'propose <key> <value>',
+    add<PutFlags>(
+      'put <key> <value>',
       'write a value and wait for the decision; - reads the value from stdin',
-      async (context, flags, args) => (await online()).propose(context, flags, args),
+      async (context, flags, args) => (await online()).put(context, flags, args),
     )
       .option('--expected <value>', 'write only if the key holds this value; if empty, only if it has no value')
       .option('--lease <id>', 'attach the key to this lease, whose end deletes it'),
@@ -61,11 +61,11 @@ Example input:
 function addReads(add: Add): void {
   withTimeout(
     add<ReadKeysFlags>(
-      'read <key>',
+      'get <key>',
       'read the value of a key, or list keys by prefix; a pipe or file gets the exact bytes of a single value',
       async (context, flags, [key]) =>
         (flags.prefix ?? flags.revision ?? flags.keysOnly ?? flags.count ?? flags.limit) === undefined
-          ? (await online()).read(context, flags, key!)
+          ? (await online()).get(context, flags, key!)
           : (await store()).readKeys(context, flags, key!),
     )
       .addOption(

@@ -9,15 +9,15 @@ import type { Result } from '../report.ts';
 import { optionalInteger, timeoutOf, type TimedFlags } from './store/flags.ts';
 import { typedJson } from './store/format.ts';
 
-export interface ProposeFlags extends TimedFlags {
+export interface PutFlags extends TimedFlags {
   readonly expected?: string;
   readonly lease?: string;
 }
 
 /** Writes a value and waits until the cluster has agreed on it. `-` reads it from standard input. */
-export async function propose(context: Context, flags: ProposeFlags, [key, value]: readonly string[]): Promise<number> {
+export async function put(context: Context, flags: PutFlags, [key, value]: readonly string[]): Promise<number> {
   if (key === undefined || value === undefined)
-    throw usageError('A key and a value are required, for example: hypersync propose color blue');
+    throw usageError('A key and a value are required, for example: hypersync put color blue');
   const { expected } = flags;
   const { stdin } = context.environment;
   const lease = optionalInteger(flags.lease, '--lease');
@@ -70,7 +70,7 @@ const SHOWN_BYTES = 200;
 function comparisonFailed(key: string, current: Value | null | undefined): HyperSyncError {
   const message = `Key ${JSON.stringify(key)} does not hold the --expected value.`;
   if (current === undefined) {
-    const hint = 'Nothing was changed. Run hypersync read to see the current value.';
+    const hint = 'Nothing was changed. Run hypersync get to see the current value.';
     return new HyperSyncError(codes.operationRejected, message, { hint });
   }
   return new HyperSyncError(codes.operationRejected, `${message} It ${describeValue(current)}.`, {
@@ -92,7 +92,7 @@ export interface ReadFlags extends TimedFlags {
 }
 
 /** Prints the current value of a key. */
-export async function read(context: Context, flags: ReadFlags, key: string): Promise<number> {
+export async function get(context: Context, flags: ReadFlags, key: string): Promise<number> {
   const { level } = flags;
   const options = { ...timeoutOf(flags), ...(level === undefined ? {} : { level }) };
   const found = await withClient(context, flags, (client) => client.read(key, options));

@@ -5,7 +5,7 @@ export { featureVersion } from './feature-version.ts';
 export { leader } from './leader/index.ts';
 export { quota } from './quota.ts';
 export { select } from './select.ts';
-export { propose, read } from './data.ts';
+export { get, put } from './data.ts';
 export { watch } from './watch.ts';
 export { recover } from './data-directory/recover.ts';
 export { wipe } from './data-directory/wipe.ts';

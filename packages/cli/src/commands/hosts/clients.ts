@@ -53,7 +53,7 @@ export async function issueClient(context: Context, flags: IssueFlags, name: str
     .map(({ host, port }) => formatAddress({ host, port: port + CLIENT_PORT_OFFSET }));
   const lines = [
     `${folder} has the credentials of the client "${name}", with the role ${flags.role}, until ${expires}. For example:`,
-    `  ${shellCommand(['read', 'greeting'], { clients: clients.join(','), ...files })}`,
+    `  ${shellCommand(['get', 'greeting'], { clients: clients.join(','), ...files })}`,
   ];
   const facts = { name, role: flags.role, folder, expires, clients };
   report.result({ schemaVersion: 1, kind: 'client-credentials', ...facts }, lines.map(plain).join('\n'));

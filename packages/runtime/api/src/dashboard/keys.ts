@@ -89,7 +89,7 @@ function details({ key, entry, lease }: OpenKey): HTMLElement {
     ]),
     h('pre', { class: 'value', tabindex: 0, role: 'region', 'aria-label': 'Value' }, h('code', {}, valueText(value))),
     length > SHOWN_BYTES
-      ? quiet(`Only the first ${bytes(SHOWN_BYTES)} are shown. Use hypersync read for the rest.`)
+      ? quiet(`Only the first ${bytes(SHOWN_BYTES)} are shown. Use hypersync get for the rest.`)
       : null,
   );
 }

@@ -145,7 +145,7 @@ function keyed(descriptor: Descriptor, proposal: KeyedValue): Op {
         codes.unsupportedOperation,
         `Mechanism "${descriptor.id}" broadcasts values and does not store them under keys. Omit the key, or give an empty one.`,
         {
-          hint: 'Run hypersync propose "" VALUE, or migrate to a mechanism with keys, such as crdt or raft.',
+          hint: 'Run hypersync put "" VALUE, or migrate to a mechanism with keys, such as crdt or raft.',
           details: { mechanism: descriptor.id, has: kinds },
         },
       );

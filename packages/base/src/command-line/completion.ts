@@ -1,13 +1,13 @@
 /** @file Generates shell completion scripts from a commander program. */
-import { HyperSyncError } from './error.ts';
-import { codes } from './errors/codes.ts';
+import { HyperSyncError } from '../error.ts';
+import { codes } from '../errors/codes.ts';
 
 /** The parts of a commander `Command` that completion needs. */
 export interface CompletableCommand {
   name(): string;
   description(): string;
   readonly commands: readonly CompletableCommand[];
-  readonly options: readonly { readonly long?: string | undefined }[];
+  readonly options: readonly { readonly long?: string | undefined; readonly hidden?: boolean }[];
   readonly registeredArguments: readonly { name(): string }[];
 }
 
@@ -40,7 +40,7 @@ function levelsOf(command: CompletableCommand, path: readonly string[], values: 
   const own: Level = {
     path,
     subcommands: command.commands,
-    flags: command.options.flatMap(({ long }) => long ?? []),
+    flags: command.options.filter(({ hidden }) => hidden !== true).flatMap(({ long }) => long ?? []),
     values: command.registeredArguments.flatMap((argument) => values[argument.name()] ?? []),
   };
   return [...command.commands.flatMap((child) => levelsOf(child, [...path, child.name()], values)), own];

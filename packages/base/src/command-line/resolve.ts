@@ -1,0 +1,147 @@
+/** @file Translates every accepted spelling of a command line into the one that the command tree defines. */
+import { pathOf, withDescendants, type CommandNode, type Flag, type Spellings } from './tree.ts';
+
+/** Verbs that people use for the same action. Commander itself only suggests names with similar letters. */
+const SYNONYMS = [
+  ['list', 'ls'],
+  ['remove', 'delete', 'revoke', 'rm', 'del'],
+  ['show', 'status', 'get', 'info', 'describe', 'inspect', 'health'],
+  ['add', 'issue', 'grant', 'create', 'new'],
+  ['set', 'put', 'update', 'configure'],
+  ['save', 'backup', 'create', 'dump'],
+  ['abort', 'cancel', 'stop'],
+  ['verify', 'check', 'validate'],
+  ['prune', 'gc', 'clean'],
+  ['start', 'run', 'serve'],
+  ['move', 'switchover', 'transfer'],
+  ['list', 'show', 'status', 'ls'],
+];
+
+export interface Resolved<C> {
+  /** The command that the arguments select, or the last group on the way to it. */
+  readonly command: C;
+  /** The arguments for the parser. */
+  readonly argv: readonly string[];
+  /** The aliases that were replaced. */
+  readonly aliases: readonly string[];
+}
+
+/**
+ * Finds the command that the arguments name, and adds its former flags to it as hidden ones. Flags may precede the name
+ * of a subcommand. A wrong guess for which there is a suggestion is reported as an error of the parser.
+ */
+export function resolveCommand<C extends CommandNode>(
+  program: C,
+  spellings: Spellings,
+  given: readonly string[],
+): Resolved<C> {
+  let command: CommandNode = program;
+  const head: string[] = [];
+  const rest = [...given];
+  const aliases: string[] = [];
+  for (let at = findOperand(command, rest); at >= 0; at = findOperand(command, rest)) {
+    const word = rest[at]!;
+    if (command.commands.length > 0 && (word === 'help' || (word === 'version' && command === program))) {
+      rest[at] = `--${word}`;
+      continue;
+    }
+    const path = pathOf(command);
+    const typed = [...path, word].join(' ');
+    const alias = lookUp(spellings.aliases, typed);
+    const words = alias?.split(' ').slice(path.length) ?? [word];
+    const next = descend(command, words);
+    if (next === undefined) {
+      refuseGuess(command, word, lookUp(spellings.suggestions, typed) ?? similarTo(command, word), program.name());
+      break;
+    }
+    if (alias !== undefined) aliases.push(typed);
+    rest.splice(at, 1);
+    // A command with both flags and subcommands keeps the flags that precede the subcommand.
+    const { options } = command;
+    if (rest.slice(0, at).some((one) => findFlag(options, one) !== undefined)) head.push(...rest.splice(0, at));
+    head.push(...words);
+    command = next;
+  }
+
+  const implied = chooseDefault(command, spellings, rest);
+  if (implied !== undefined) head.push(implied.name());
+  const chosen = implied ?? command;
+  addFormerFlags(chosen, spellings);
+  // Commander would complain about a flag of a subcommand instead of the missing or unknown subcommand.
+  const lacksCommand = chosen !== program && chosen.options.length === 0 && chosen.commands.length > 0;
+  const operand = findOperand(chosen, rest);
+  const tail = lacksCommand ? rest.filter((word, at) => at === operand || ANSWERED_AT_ONCE.has(word)) : rest;
+  return { command: chosen as C, argv: [...head, ...tail], aliases };
+}
+
+const ANSWERED_AT_ONCE: ReadonlySet<string> = new Set(['-h', '--help', '-V', '--version']);
+
+function lookUp<T>(table: Readonly<Record<string, T>> | undefined, key: string): T | undefined {
+  return table !== undefined && Object.hasOwn(table, key) ? table[key] : undefined;
+}
+
+function descend(command: CommandNode, [name, ...others]: readonly string[]): CommandNode | undefined {
+  if (name === undefined) return command;
+  const child = command.commands.find((one) => one.name() === name);
+  return child && descend(child, others);
+}
+
+function findFlag(options: readonly Flag[], word: string): Flag | undefined {
+  const [name] = word.split('=');
+  return options.find(({ long, short }) => long === name || short === word.slice(0, 2));
+}
+
+/** Returns the position of the first word that is neither a flag nor a flag's value, or -1. */
+function findOperand(command: CommandNode, words: readonly string[]): number {
+  for (let at = 0; at < words.length; at++) {
+    const word = words[at]!;
+    if (word === '--') return at + 1 < words.length && command.commands.length > 0 ? at + 1 : -1;
+    if (word === '-' || !word.startsWith('-')) return at;
+    const options = withDescendants(command).flatMap((one) => one.options);
+    if (options.find(({ long, short }) => long === word || short === word)?.required === true) at++;
+  }
+  return -1;
+}
+
+function similarTo({ commands }: CommandNode, word: string): readonly string[] {
+  const matches = SYNONYMS.filter((verbs) => verbs.includes(word)).map((verbs) =>
+    commands.filter((one) => verbs.includes(one.name())),
+  );
+  return matches.find(({ length }) => length > 0)?.map((one) => pathOf(one).join(' ')) ?? [];
+}
+
+function refuseGuess(command: CommandNode, word: string, suggestions: readonly string[], program: string): void {
+  if (suggestions.length === 0) return;
+  const lines = suggestions.map((line) => `\n  ${program} ${line}`).join('');
+  command.error(`error: unknown command '${word}'\nDid you mean:${lines}`);
+}
+
+function chooseDefault(group: CommandNode, { defaults }: Spellings, words: readonly string[]): CommandNode | undefined {
+  const names = lookUp(defaults, pathOf(group).join(' '));
+  if (names === undefined || words.some((word) => ANSWERED_AT_ONCE.has(word))) return undefined;
+  const hasOperand = findOperand(group, words) >= 0;
+  const candidates = names
+    .flatMap((name) => descend(group, [name]) ?? [])
+    .filter(({ registeredArguments }) => !hasOperand || registeredArguments.length > 0);
+  const flags = words.filter((word) => /^--./.test(word));
+  return (
+    candidates.find(({ options }) => flags.every((flag) => findFlag(options, flag) !== undefined)) ?? candidates[0]
+  );
+}
+
+function addFormerFlags(command: CommandNode, { sharedFlags = [], unitFlags = [] }: Spellings): void {
+  const has = (flag: string | undefined): boolean => command.options.some(({ long }) => long === flag);
+  const { parent } = command;
+  if (parent !== null && sharedFlags.includes(pathOf(parent).join(' ')))
+    for (const { long, flags } of parent.commands.flatMap(({ options }) => options))
+      if (!has(long)) command.addOption(command.createOption(flags).hideHelp());
+
+  for (const [path, former, current, unit] of unitFlags) {
+    if (path !== pathOf(command).join(' ') || has(former)) continue;
+    const name = command.createOption(current).attributeName();
+    command.addOption(command.createOption(`${former} <number>`).hideHelp());
+    command.on(`option:${former.slice(2)}`, (value) => {
+      command.setOptionValue(name, /^[\d.]+$/.test(value) ? value + unit : value);
+    });
+  }
+}

@@ -1,0 +1,48 @@
+/** The parts of a commander `Option` that this package needs. */
+export interface Flag {
+  readonly flags: string;
+  readonly long?: string | undefined;
+  readonly short?: string | undefined;
+  /** Whether a value must follow. */
+  readonly required: boolean;
+  attributeName(): string;
+  hideHelp(): Flag;
+}
+
+/** The parts of a commander `Command` that this package needs. */
+export interface CommandNode {
+  readonly parent: CommandNode | null;
+  readonly commands: readonly CommandNode[];
+  readonly options: readonly Flag[];
+  readonly registeredArguments: readonly unknown[];
+  name(): string;
+  createOption(flags: string): Flag;
+  addOption(option: Flag): unknown;
+  setOptionValue(name: string, value: string): unknown;
+  on(event: string, listener: (value: string) => void): unknown;
+  addHelpText(position: 'afterAll', text: (context: { readonly command: CommandNode }) => string): unknown;
+  error(message: string): never;
+}
+
+/** What a program accepts beyond the names in its help. A command is named by its path, such as `members add`. */
+export interface Spellings {
+  /** Former names and likely guesses, each with the command that it runs. */
+  readonly aliases: Readonly<Record<string, string>>;
+  /** Guesses that are ambiguous or need other arguments, each with the command lines to suggest. */
+  readonly suggestions?: Readonly<Record<string, readonly string[]>>;
+  /** What a group runs without a subcommand: the first of these that takes the given flags and arguments. */
+  readonly defaults?: Readonly<Record<string, readonly string[]>>;
+  /** The groups that were released as one command. Each subcommand still accepts the flags of the others. */
+  readonly sharedFlags?: readonly string[];
+  /** Released flags that had their unit in their name. */
+  readonly unitFlags?: readonly (readonly [command: string, former: string, current: string, unit: 's' | 'd'])[];
+}
+
+/** Returns the names that lead to a command, without that of the program. */
+export function pathOf(command: CommandNode): readonly string[] {
+  return command.parent === null ? [] : [...pathOf(command.parent), command.name()];
+}
+
+export function withDescendants<C extends { readonly commands: readonly C[] }>(command: C): readonly C[] {
+  return [command, ...command.commands.flatMap((child) => withDescendants(child))];
+}
