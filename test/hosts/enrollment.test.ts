@@ -107,7 +107,7 @@ it('a join that the cluster refuses at the last step is taken back', async () =>
 });
 
 it("the manual's steps turn on audit checkpoints, and status warns while they cannot be written", async () => {
-  const [steps] = blocksOf('packages/docs/operations/founding-and-joining.md', 'With signed audit checkpoints');
+  const [steps] = blocksOf('packages/docs/reference/operations/enrollment.md', 'With signed audit checkpoints');
   const blocked = '/var/lib/hypersync-nodes/h1/audit-checkpoints';
   await h1.run(`touch ${blocked}\n${steps!.replaceAll('NAME', 'h1')}`);
   await h1.until(`hypersync status | grep 'checkpoint task fails.*${blocked}'`);

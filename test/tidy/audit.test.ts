@@ -44,9 +44,9 @@ it('lists no event that is never emitted', () => {
 });
 
 it('names only tests that exist on the page of audit controls', () => {
-  const page = read('packages/docs/operations/audit-controls.md');
+  const page = read('packages/docs/reference/audit-controls.md');
   const named = [...page.matchAll(/\[([^\]]+)\]\(([^)]+\.test\.ts)\)/g)];
   expect(named.length).toBeGreaterThan(20);
-  const stale = named.filter(([, title, path]) => !read(`packages/docs/operations/${path}`).includes(`it('${title}'`));
+  const stale = named.filter(([, title, path]) => !read(`packages/docs/reference/${path}`).includes(`it('${title}'`));
   expect(stale.map(([link]) => link)).toEqual([]);
 });

@@ -11,7 +11,7 @@ import { KEY_STEPS, type Step } from './key-steps.ts';
 import { OWN_STEPS } from './own-steps.ts';
 
 const OPERATIONS_PAGE = new URL('../../../packages/docs/applications/operations.md', import.meta.url);
-const RECOVERY_PAGE = new URL('../../../packages/docs/operations/disaster-recovery.md', import.meta.url);
+const RECOVERY_PAGE = new URL('../../../packages/docs/reference/operations/recovery.md', import.meta.url);
 
 let host: NodeHost;
 beforeAll(async () => void (host = await NodeHost.create()));

@@ -8,7 +8,7 @@ import { assessMigration } from '../../../src/migration/compatibility.ts';
 import { inWorld, type World } from '../harness/world.ts';
 import { read, savedAt, TYPED, writeSiblings, writeTyped, type Contents } from './samples.ts';
 
-const PAGE = new URL('../../../../../docs/operations/migration.md', import.meta.url);
+const PAGE = new URL('../../../../../docs/reference/operations/migration.md', import.meta.url);
 const IDS = loadCatalog().mechanisms.map(({ id }) => id);
 const NODES = ['a', 'b', 'c', 'd'];
 const PATIENCE = { timeoutMs: 60_000 };
