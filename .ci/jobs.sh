@@ -5,7 +5,7 @@
 readonly JOBS=(quickstart check unit sim kubernetes e2e compat integration hosts)
 # These take too long for every change. They run on a schedule, or when they are named. Their random inputs
 # start at HYPERSYNC_FIRST_SEED.
-readonly LONG_JOBS=(coverage samples searches planted-bugs migrations chaos life)
+readonly LONG_JOBS=(coverage samples searches planted-bugs migrations chaos life as-macos)
 
 job_quickstart() { npm run -s quickstart; }
 
@@ -15,7 +15,10 @@ job_check() {
   npm test -s -- check tidy
 }
 
-job_unit() { npm test -s -- unit attacks; }
+job_unit() {
+  install_debian lsof procps
+  npm test -s -- unit attacks
+}
 
 job_sim() { npm test -s -- sim; }
 
@@ -90,6 +93,11 @@ job_chaos() {
 
 job_life() {
   npm run -s life -- --seeds "$HYPERSYNC_FIRST_SEED-$((HYPERSYNC_FIRST_SEED + 19))" --parallel 2
+}
+
+job_as-macos() {
+  install_debian lsof procps
+  npm run -s as-macos -- .ci/development
 }
 
 # Runs a job. A scheduled job gets a new seed unless one is set, and prints the command that repeats it at its start and

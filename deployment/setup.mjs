@@ -1,4 +1,4 @@
-// Installs the dependencies of a fresh clone. This is plain JavaScript because it runs on the system's Node (18 or
+// Installs the dependencies of a fresh clone. This is plain JavaScript because it runs on the system's Node (20 or
 // newer). Every other script runs on the Node version that the lock file pins.
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmdirSync, statSync } from 'node:fs';
@@ -105,14 +105,16 @@ function checkNode() {
   }
 }
 
-/** The Node binaries in the lock file, like the installer and the runtime, need Linux on x64 or arm64 with glibc. */
+/** Accepts the platforms for which the lock file has a Node binary. They are those of `describePlatform`. */
 function checkPlatform() {
   const { platform, arch } = process;
-  const isLinux = platform === 'linux' && (arch === 'x64' || arch === 'arm64');
+  const isKnownArch = arch === 'x64' || arch === 'arm64';
+  if (platform === 'darwin' && isKnownArch) return;
+  const isLinux = platform === 'linux' && isKnownArch;
   if (isLinux && process.report.getReport().header.glibcVersionRuntime !== undefined) return;
   fail(
-    `HyperSync needs Linux on x64 or arm64 with glibc, but this is ${platform} on ${arch}${isLinux ? ' without glibc' : ''}.`,
-    'Use a container or virtual machine with a distribution such as Debian; on Windows, use WSL 2.',
+    `HyperSync needs Linux with glibc or macOS, on x64 or arm64, but this is ${platform} on ${arch}${isLinux ? ' without glibc' : ''}.`,
+    'Open the dev container in .devcontainer, or use a virtual machine with Debian; on Windows, use WSL 2.',
   );
 }
 

@@ -1,6 +1,6 @@
 // `npm test`: runs the static checks and Vitest, and prints one summary. README.md in this folder lists the arguments.
 import { spawnSync } from 'node:child_process';
-import { existsSync, globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, globSync, mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -66,7 +66,8 @@ function runVitest({ suites, vitestArgs, isQuick }: Selection): readonly FileRep
   process.once('SIGINT', () => process.exit(130));
   const isClean = execute(command, {
     ...cache,
-    ...(memoryFolder !== null && { TMPDIR: memoryFolder }),
+    // Tests compare paths, and the temporary directory of macOS is behind a symbolic link.
+    TMPDIR: memoryFolder ?? realpathSync(tmpdir()),
     HYPERSYNC_REPORT: report,
     HYPERSYNC_QUICK: isQuick ? '1' : '0',
   });

@@ -7,18 +7,39 @@ set -eu
 action=$1
 cd "$2"
 
-# The node inherits the lock on node.lock, which is therefore free exactly when its process has ended.
-exec 8>service.lock 9>node.lock
-flock 8
-if ! flock -n 9; then
+# One call runs at a time. macOS has no flock, so the lock is a directory.
+until mkdir service.lock 2>/dev/null; do
+  [ -e node.yaml ] || exit 1
+  sleep 0.05
+done
+trap 'rmdir service.lock' EXIT
+trap 'exit 1' HUP INT TERM
+
+if pid=$(cat node.pid 2>/dev/null); then
   signal=TERM
   [ "$action" != kill ] || signal=KILL
-  kill -s "$signal" "$(cat node.pid)" || true
-  flock -w 30 9 || { kill -s KILL "$(cat node.pid)"; flock 9; }
+  kill -s "$signal" "$pid" || true
+  deadline=$(($(date +%s) + 30))
+  while [ -e node.pid ] && [ "$(date +%s)" -lt "$deadline" ]; do sleep 0.05; done
+  if [ -e node.pid ]; then
+    kill -s KILL "$pid" || rm -f node.pid
+    while [ -e node.pid ]; do sleep 0.05; done
+  fi
 fi
 
 # A restart that an updater has already launched must not bring the node back after the quick start has ended.
 [ "$action" = restart ] || : >stopped
 [ ! -e stopped ] || exit 0
-"$3/bin/hypersync" serve --config node.yaml --data-dir data </dev/null >>node.log 2>&1 8>&- &
-echo $! >node.pid
+
+# The subshell waits for the node, so node.pid exists exactly while its process does.
+rm -f started
+(
+  trap '' HUP
+  "$3/bin/hypersync" serve --config node.yaml --data-dir data &
+  echo $! >node.pid
+  trap '' INT TERM
+  : >started
+  wait || true
+  rm -f node.pid
+) </dev/null >>node.log 2>&1 &
+until [ -e started ]; do sleep 0.05; done

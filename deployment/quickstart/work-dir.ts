@@ -1,5 +1,6 @@
 import { chmodSync, existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { listProcesses } from '../../packages/base/src/platform/index.ts';
 import { CHECKOUT } from './programs.ts';
 
 /** The directory for all files that the quick start creates. Each run empties it first. */
@@ -28,10 +29,9 @@ export function stopKeptRegistry(): boolean {
   if (!existsSync(PID_FILE)) return false;
   const pid = Number(readFileSync(PID_FILE, 'utf8'));
   rmSync(PID_FILE);
+  const registry = join(CHECKOUT, 'registry/src/main.ts');
+  if (!listProcesses().some((one) => one.pid === pid && one.hasArgument(registry))) return false;
   try {
-    const proc = `/proc/${pid}/cmdline`;
-    if (existsSync('/proc/self') && !(existsSync(proc) && readFileSync(proc, 'utf8').includes('registry/src/main.ts')))
-      return false;
     process.kill(pid, 'SIGTERM');
     return true;
   } catch {

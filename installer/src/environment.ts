@@ -19,6 +19,8 @@ export interface Machine {
   readonly home: string;
   /** Describes the platform if HyperSync does not support it. */
   readonly unsupportedPlatform?: string | null;
+  /** Whether the platform is supported for development only. */
+  readonly isForDevelopment?: boolean;
   /** Whether the user is root. It determines the default installation directory. */
   readonly isAdministrator: boolean;
 }

@@ -32,6 +32,8 @@ export async function runCommand(environment: InstallerEnvironment, line: Comman
     }
     refuseUnsupportedPlatform(environment, request);
     const context = { ...(await contextOf(environment, line)), attempt };
+    if (environment.machine.isForDevelopment === true && request.command === 'install')
+      context.report.progress({ event: 'warning', message: FOR_DEVELOPMENT });
     finishWatch = await watchForReport(request, context);
     return await runInInstallation(request, context);
   } catch (thrown) {
@@ -46,6 +48,8 @@ export async function runCommand(environment: InstallerEnvironment, line: Comman
 
 /** The commands that work with an installation. */
 type InstallationRequest = Exclude<Request, { readonly command: 'completion' }>;
+
+const FOR_DEVELOPMENT = 'HyperSync supports macOS for development only. Run production clusters on Linux.';
 
 const INSTALLING: ReadonlySet<Request['command']> = new Set(['install', 'apply', 'upgrade']);
 const SWITCHING: ReadonlySet<Request['command']> = new Set([...INSTALLING, 'rollback', 'gc', 'uninstall']);

@@ -3,9 +3,9 @@ import os from 'node:os';
 import { join } from 'node:path';
 import tty from 'node:tty';
 import { readUserFile, systemClock } from '@hypersync/base';
+import { describePlatform } from '@hypersync/base/platform';
 import { nodeFileSystem } from '@hypersync/store';
 import { anchor } from './anchor.ts';
-import { unsupportedPlatform } from './platform.ts';
 import type { CommandLine } from './program.ts';
 import { runCommand } from './run.ts';
 
@@ -15,6 +15,7 @@ export function runOnThisMachine(line: CommandLine): Promise<number> {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => interrupted.abort());
   // Check the file descriptors directly, because initializing the stdin stream would slow down startup.
   const canAsk = tty.isatty(0) && tty.isatty(2);
+  const platform = describePlatform();
   return runCommand(
     {
       argv: process.argv.slice(2),
@@ -32,7 +33,8 @@ export function runOnThisMachine(line: CommandLine): Promise<number> {
         // In a container or service, the cgroup's limit is what a node can use. It is 0 if there is none.
         memoryBytes: Math.min(os.totalmem(), process.constrainedMemory() || Infinity),
         home: homeDirectory(),
-        unsupportedPlatform: unsupportedPlatform(process),
+        unsupportedPlatform: platform.support === 'none' ? platform.name : null,
+        isForDevelopment: platform.support === 'development',
         isAdministrator: process.getuid?.() === 0,
       },
       nodePath: process.execPath,

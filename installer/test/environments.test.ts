@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { describePlatform } from '@hypersync/base/platform';
 import type { FileSystem } from '@hypersync/store';
 import { createFakeVendor, faultyDisk } from '@hypersync/testkit';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { COMPILE_CACHE } from '../../test/runner/compile-cache.ts';
-import { unsupportedPlatform } from '../src/platform.ts';
 import { bundledInstaller } from './bundled-installer.ts';
 import { Host, ROOT } from './fixture.ts';
 import { removeAll } from './real-host.ts';
@@ -153,26 +153,36 @@ describe('the platform', () => {
     ['linux', 'arm64', glibc, null],
     ['linux', 'x64', other, 'linux on x64 without glibc'],
     ['linux', 's390x', glibc, 'linux on s390x'],
-    ['darwin', 'arm64', other, 'darwin on arm64'],
+    ['darwin', 'arm64', other, null],
+    ['darwin', 'x64', other, null],
     ['win32', 'x64', other, 'win32 on x64'],
   ])(
     'the installer and the set-up script agree on whether %s on %s is supported',
     (platform, arch, report, refusal) => {
-      expect(unsupportedPlatform({ platform, arch, report }, () => '')).toBe(refusal);
-      if (refusal === null) return;
+      const { name, support } = describePlatform({ platform, arch, report }, '');
+      expect(support === 'none' ? name : null).toBe(refusal);
       const pretend = `Object.defineProperties(process, { platform: { value: '${platform}' }, arch: { value: '${arch}' } });
       process.report.getReport = () => (${JSON.stringify(report.getReport())});`;
       const setup = fileURLToPath(new URL('../../deployment/setup.mjs', import.meta.url));
       const argv = ['--import', `data:text/javascript,${encodeURIComponent(pretend)}`, setup];
       const ended = spawnSync(process.execPath, argv, { encoding: 'utf8' });
-      expect(ended).toMatchObject({ status: 78, stderr: expect.stringContaining(`this is ${refusal}.`) });
+      const refused = { status: 78, stderr: expect.stringContaining(`this is ${refusal}.`) };
+      expect(ended).toMatchObject(refusal === null ? { status: 0 } : refused);
     },
   );
+
+  it('installs on a development platform, with a warning', async () => {
+    const host = new Host(await createFakeVendor({ mechanisms: ['gossip'], tiers: ['core'] }));
+    const machine = { node: 'v24.21.0', cores: 8, memoryBytes: 2 ** 40, home: '/home/u', isAdministrator: true };
+    host.overrides = { machine: { ...machine, isForDevelopment: true } };
+    const stderr = expect.stringContaining('for development only');
+    expect(await host.run('--tier', 'core')).toMatchObject({ code: 0, stderr });
+  });
 
   it('if unsupported, allows making a bundle but no installation', async () => {
     const host = new Host(await createFakeVendor({ mechanisms: ['gossip'], tiers: ['core'] }));
     const machine = { node: 'v24.21.0', cores: 8, memoryBytes: 2 ** 40, home: '/home/u', isAdministrator: true };
-    host.overrides = { machine: { ...machine, unsupportedPlatform: 'darwin on arm64' } };
+    host.overrides = { machine: { ...machine, unsupportedPlatform: 'win32 on x64' } };
     expect((await host.json('--tier', 'core')).json.error.code).toBe('HS-1620');
     expect(host.opened).toEqual([]);
     expect((await host.run('bundle', '--tier', 'core')).code).toBe(0);

@@ -11,7 +11,7 @@ const MIN_MEMORY_BYTES = 6 * 2 ** 30;
  * has chosen a folder, or if the machine has no such file system that is large enough and can run programs.
  */
 export function createMemoryFolder(): string | null {
-  if (process.env['TMPDIR'] !== undefined) return null;
+  if (process.env['TMPDIR'] !== undefined || process.platform !== 'linux') return null;
   const mounts = readFileSync('/proc/self/mounts', 'utf8').split('\n');
   const mount = mounts.findLast((line) => line.includes(` ${MEMORY_DISK} tmpfs rw`));
   if (mount === undefined || mount.includes('noexec')) return null;

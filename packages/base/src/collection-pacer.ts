@@ -1,6 +1,6 @@
-import { readFileSync } from 'node:fs';
 import { getHeapStatistics, type HeapInfo } from 'node:v8';
 import { measureMemory } from 'node:vm';
+import { anonymousBytes } from './platform/kernel.ts';
 
 const MIB = 1024 * 1024;
 /** The growth that is always allowed. It covers the young generation, which V8 collects often by itself. */
@@ -26,17 +26,6 @@ export interface PacerOptions {
 
 /** Unlike `gc`, this neither blocks nor needs a flag for the whole process. */
 const collectIncrementally = (): Promise<unknown> => measureMemory({ execution: 'eager' });
-
-/** Returns the resident memory that the kernel cannot drop. */
-function anonymousBytes(): number {
-  try {
-    const [, kibibytes] = /^RssAnon:\s*(\d+)/m.exec(readFileSync('/proc/self/status', 'latin1')) ?? [];
-    if (kibibytes !== undefined) return 1024 * Number(kibibytes);
-  } catch {
-    // Only Linux has the file.
-  }
-  return process.memoryUsage.rss();
-}
 
 const usedBytes = (heap: HeapInfo): number => heap.used_heap_size + heap.external_memory;
 

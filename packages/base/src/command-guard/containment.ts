@@ -1,5 +1,6 @@
 import { readlink } from 'node:fs/promises';
 import { codes, HyperSyncError } from '../index.ts';
+import { requireLinux } from '../platform/index.ts';
 import { findHostTools, NO_OPERATION, probe, SHELL, type HostTools } from './host-tools.ts';
 
 const CONTAINMENTS = ['process-tree', 'pid-namespace', 'strongest'] as const;
@@ -26,13 +27,14 @@ const USER_NAMESPACE = ['--user', '--map-current-user'];
 /** The init process of a namespace must reap orphans, which a waiting shell does and Node.js does not. */
 const INIT = [SHELL, '-c', '"$@"; exit', 'guard-init'];
 
-/** @throws HS-2563 if the choice is unknown, or the host does not permit it. */
+/** @throws HS-2563 if the choice is unknown, or the host does not permit it; HS-1620 outside Linux. */
 export async function resolveContainment(choice: ContainmentChoice = 'process-tree'): Promise<Containment> {
   if (!CONTAINMENTS.includes(choice))
     throw new HyperSyncError(
       codes.containmentUnavailable,
       `The containment must be one of ${CONTAINMENTS.join(', ')}.`,
     );
+  requireLinux('Running a command under a lock or as the leader');
   await checkProcMount();
   const tools = await findHostTools();
   const missingTools = Object.entries(tools).flatMap(([name, path]) => (path === undefined ? [name] : []));

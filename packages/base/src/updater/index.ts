@@ -2,4 +2,5 @@
 export { installationIdentity } from './identity.ts';
 export * from './messages.ts';
 export * as shape from '../shape.ts';
-export { receiveLines, socketAddress, type SocketAddress } from './socket.ts';
+export type { SocketAddress } from '../platform/index.ts';
+export { receiveLines, socketAddress } from './socket.ts';

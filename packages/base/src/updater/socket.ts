@@ -1,22 +1,12 @@
-import { closeSync, openSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { LIMITS } from '../limits.ts';
+import { unixSocketAddress, type SocketAddress } from '../platform/index.ts';
 
-const NAME = 'updater.sock';
-const MAX_PATH_BYTES = 100;
 const NEWLINE = 10;
 
-/** The address of a node's Unix socket. It is valid until it is disposed of. */
-export interface SocketAddress extends Disposable {
-  readonly path: string;
-}
-
-/** Returns the address of the socket in a data directory. A long path is shortened through a file descriptor. */
+/** Returns the address of the node's socket in a data directory. */
 export function socketAddress(dataDir: string): SocketAddress {
-  const path = `${dataDir}/${NAME}`;
-  if (Buffer.byteLength(path) <= MAX_PATH_BYTES) return { path, [Symbol.dispose]: () => {} };
-  const directory = openSync(dataDir, 'r');
-  return { path: `/proc/self/fd/${directory}/${NAME}`, [Symbol.dispose]: () => closeSync(directory) };
+  return unixSocketAddress(dataDir, 'updater.sock');
 }
 
 /** Calls back with each line that arrives. A line that is too long, like any error, closes the connection. */

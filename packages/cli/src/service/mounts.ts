@@ -6,6 +6,7 @@ import { existsSync, lstatSync, readdirSync, readFileSync, readlinkSync, realpat
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { replaceFileSync } from '@hypersync/base/durable-write';
+import { mountTable } from '@hypersync/base/platform';
 
 export interface MountCheck {
   /** The directories that the process writes. */
@@ -18,17 +19,12 @@ export interface MountCheck {
 
 /** Returns the mount points that this process sees. */
 export function mountPoints(systemRoot = ''): ReadonlySet<string> {
-  return new Set(mountPointsIn(readMountTable(systemRoot)));
-}
-
-/** Returns the text of the mount table; empty on a system that has none. */
-function readMountTable(systemRoot: string): string {
-  return textOf(`${systemRoot}/proc/self/mountinfo`);
+  return new Set(mountPointsIn(mountTable(systemRoot)));
 }
 
 /** @throws HS-2921 if a directory belongs on a file system that is not mounted. */
 export function checkMounted({ directories, record, systemRoot = '' }: MountCheck): void {
-  const table = readMountTable(systemRoot);
+  const table = mountTable(systemRoot);
   if (table === '') return;
   const mounted = mountPointsIn(table);
   const configured = configuredMountPoints(systemRoot);
@@ -57,7 +53,7 @@ export function checkMounted({ directories, record, systemRoot = '' }: MountChec
 /** Records the mount point of each directory that is not on the root file system. Throws the system's errors. */
 export function recordMounts({ directories, record, systemRoot = '' }: MountCheck): void {
   if (record === null) return;
-  const mounted = mountPointsIn(readMountTable(systemRoot)).toSorted((a, b) => b.length - a.length);
+  const mounted = mountPointsIn(mountTable(systemRoot)).toSorted((a, b) => b.length - a.length);
   const entries = directories.map(resolveLinks).flatMap((path) => {
     const point = mounted.find((one) => contains(one, path)) ?? '/';
     return point === '/' ? [] : [[path, point] as const];

@@ -1,7 +1,7 @@
 /** @file What a process does because it is a service of systemd: it reports its state, and waits out a bad boot. */
-import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { codes, errorFrom, formatSize, HyperSyncError } from '@hypersync/base';
+import { bytesRead } from '@hypersync/base/platform';
 import type { Context } from '../context.ts';
 import { awaitedAfter, type Awaited } from './faults.ts';
 import { mountPoints } from './mounts.ts';
@@ -203,13 +203,4 @@ function waitingText(awaited: Awaited, { code, message }: HyperSyncError): strin
 
 function retryError(message: string, cause: HyperSyncError): HyperSyncError {
   return new HyperSyncError(codes.serviceRetries, message, { cause });
-}
-
-/** Returns how much this process has read; 0 if the kernel does not count that. */
-function bytesRead(): number {
-  try {
-    return Number(/^rchar: (\d+)$/m.exec(readFileSync('/proc/self/io', 'utf8'))?.[1] ?? 0);
-  } catch {
-    return 0;
-  }
 }

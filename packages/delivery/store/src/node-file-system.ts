@@ -1,5 +1,6 @@
 import fs from 'node:fs';
 import { createOwnedFile, otherOwner } from '@hypersync/base/owned-file';
+import { renameEntry } from '@hypersync/base/platform';
 import { isAbsent } from './disk-error.ts';
 import type { FileStat, FileSystem } from './file-system.ts';
 
@@ -57,7 +58,7 @@ export const nodeFileSystem: FileSystem = {
     ),
 
   makeLink: (target, path) => fs.symlinkSync(target, path),
-  rename: (from, to) => fs.renameSync(from, to),
+  rename: renameEntry,
   remove: (path) => fs.unlinkSync(path),
   removeDirectory: (path) => fs.rmdirSync(path),
 

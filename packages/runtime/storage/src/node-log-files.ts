@@ -2,15 +2,13 @@ import fs from 'node:fs';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
 import { reportSync } from '@hypersync/base/sync-observers';
+import { HAS_DURABLE_DSYNC } from '@hypersync/base/platform';
 import type { LogFile, LogFiles } from './log-files.ts';
 
 const { O_CREAT, O_DSYNC, O_NOFOLLOW, O_RDWR, O_TRUNC } = fs.constants;
 
-/**
- * On Linux, O_DSYNC makes each write durable in one thread pool task, where a write and an fdatasync take two. On other
- * platforms the flag is missing or does not flush the drive's cache, which libuv's fdatasync does.
- */
-const WRITES_ARE_DURABLE = process.platform === 'linux';
+/** With O_DSYNC, a write is durable after one thread pool task, where a write and an fdatasync take two. */
+const WRITES_ARE_DURABLE = HAS_DURABLE_DSYNC;
 
 const write = promisify(fs.write) as (
   handle: number,

@@ -1,8 +1,8 @@
 /** @file Parses the flags of the commands that set up hosts, and chooses their defaults. */
-import { existsSync, readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { hostname, networkInterfaces } from 'node:os';
 import { parseDuration } from '@hypersync/base/duration';
+import { routeTable } from '@hypersync/base/platform';
 import { isName } from '@hypersync/enrollment';
 import { API_PORT_OFFSET } from '@hypersync/enrollment/ports';
 import { formatAddress, splitAddress } from '@hypersync/network';
@@ -64,10 +64,7 @@ export function addressFlag(text: string, defaultPort: number, flag = '--address
 const PRIVATE_INTERFACE = /^(docker|br-|virbr|veth|cni|podman|lxc|lxd|flannel|cali|kube)/;
 
 /** Returns the address of the interface with the default route, or else of the first one that other hosts may reach. */
-export function defaultHost(
-  interfaces = networkInterfaces(),
-  routes = existsSync('/proc/net/route') ? readFileSync('/proc/net/route', 'utf8') : '',
-): string {
+export function defaultHost(interfaces = networkInterfaces(), routes = routeTable()): string {
   const [routed] = routes
     .split('\n')
     .map((line) => line.split(/\s+/))

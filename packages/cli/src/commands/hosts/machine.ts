@@ -5,6 +5,7 @@ import { createServer } from 'node:net';
 import { codes, describeError, HyperSyncError, type ErrorCode } from '@hypersync/base';
 import { nodeLockFiles } from '@hypersync/base/lock-files';
 import { decode, record, text } from '@hypersync/base/shape';
+import { requireLinux } from '@hypersync/base/platform';
 import { listenAddress } from '@hypersync/network';
 import type { Context } from '../../context.ts';
 
@@ -18,8 +19,9 @@ export function requireRoot(command: string): void {
   throw new HyperSyncError(codes.hostNotReady, `hypersync ${command} needs root.`, { hint: 'Run it with sudo.' });
 }
 
-/** @throws HS-2906 unless this command can manage the host's services. */
+/** @throws HS-1620 or HS-2906 unless this command can manage the host's services. */
 export function requireServices({ root }: Context, command: string): void {
+  requireLinux(`hypersync ${command}`, 'For a cluster on this machine, run hypersync demo.');
   requireRoot(command);
   if (!existsSync('/run/systemd/system'))
     throw new HyperSyncError(

@@ -83,6 +83,7 @@ done
 case $(uname -s)-$(uname -m) in
   Linux-x86_64) platform=linux-x64 ;;
   Linux-aarch64 | Linux-arm64) platform=linux-arm64 ;;
+  Darwin-*) fail 78 'This script sets up Linux hosts.' 'to develop on macOS, ask your vendor for the hyper-install directory.' ;;
   *) fail 78 "HyperSync needs Linux on x64 or arm64, but this is $(uname -s) on $(uname -m)." 'use another host.' ;;
 esac
 case $(ldd --version 2>&1 || true) in

@@ -1,6 +1,6 @@
-import { readFile } from 'node:fs/promises';
 import { SocketAddress, type Socket } from 'node:net';
 import { endianness } from 'node:os';
+import { tcpTable } from '@hypersync/base/platform';
 import type { Claim, MemoryPool } from './pool.ts';
 import { SocketHolder } from './socket-holder.ts';
 
@@ -25,11 +25,9 @@ function addressOf(hex: string): string {
 
 /** Returns the sizes of the send queues by the ends of their connections. Only Linux tells them. */
 async function readQueues(): Promise<ReadonlyMap<string, number>> {
-  const tables = await Promise.all(
-    ['tcp', 'tcp6'].map((name) => readFile(`/proc/self/net/${name}`, 'latin1').catch(() => '')),
-  );
+  const table = await tcpTable();
   const queues = new Map<string, number>();
-  for (const [, localPort, address = '', port, bytes] of tables.join('').matchAll(ROW))
+  for (const [, localPort, address = '', port, bytes] of table.matchAll(ROW))
     queues.set(`${Number(`0x${localPort}`)} ${addressOf(address)} ${Number(`0x${port}`)}`, Number(`0x${bytes}`));
   return queues;
 }

@@ -1,5 +1,6 @@
 import { randomInt } from 'node:crypto';
 import { createServer } from 'node:net';
+import { reserveName } from '@hypersync/base/platform';
 import { loopbackHost } from './address.ts';
 
 /** Below the ephemeral port range, so that no outgoing connection takes a port before its owner listens on it. */
@@ -16,22 +17,9 @@ export async function freePort(): Promise<number> {
     const port = randomInt(RANGE.first, RANGE.end);
     if (given.has(port)) continue;
     given.add(port);
-    if ((await reserve(port)) && (await isFree(port))) return port;
+    // The reservation keeps other processes from choosing the port while its owner starts or restarts.
+    if ((await reserveName(`hypersync-port-${port}`)) && (await isFree(port))) return port;
   }
-}
-
-/**
- * Keeps other processes that call `freePort` from choosing a port while its owner starts or restarts. The reservation
- * is an abstract socket of Linux, which ends with this process. Returns false if another process has it.
- */
-async function reserve(port: number): Promise<boolean> {
-  if (process.platform !== 'linux') return true;
-  return new Promise((resolve) => {
-    createServer((socket) => socket.destroy())
-      .once('error', ({ code }: NodeJS.ErrnoException) => resolve(code !== 'EADDRINUSE'))
-      .listen(`\0hypersync-port-${port}`, () => resolve(true))
-      .unref();
-  });
 }
 
 async function isFree(port: number): Promise<boolean> {

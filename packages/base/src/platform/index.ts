@@ -1,0 +1,9 @@
+/**
+ * @file Everything that differs between operating systems. Linux is the platform for production. On macOS, which is for
+ * development, each function here has a fallback, and a feature that has none calls {@link requireLinux}.
+ */
+export { HAS_DURABLE_DSYNC, renameEntry } from './files.ts';
+export { anonymousBytes, bytesRead, mountTable, openFileLimit, routeTable, tcpTable } from './kernel.ts';
+export { listProcesses, openFilesOf, uptimeOf } from './processes.ts';
+export { reserveName, unixSocketAddress, type SocketAddress } from './sockets.ts';
+export { describePlatform, IS_LINUX, requireLinux } from './support.ts';

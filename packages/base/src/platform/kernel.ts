@@ -1,0 +1,35 @@
+/** @file The counters and tables that only Linux offers. Elsewhere, the tables are empty. */
+import { readFile } from 'node:fs/promises';
+import { readProc } from './proc.ts';
+
+/** Returns the resident memory that the kernel cannot drop, or else all resident memory. */
+export function anonymousBytes(): number {
+  const [, kibibytes] = /^RssAnon:\s*(\d+)/m.exec(readProc('self/status')) ?? [];
+  return kibibytes === undefined ? process.memoryUsage.rss() : 1024 * Number(kibibytes);
+}
+
+/** Returns how much this process has read; 0 if the kernel does not count that. */
+export function bytesRead(): number {
+  return Number(/^rchar: (\d+)$/m.exec(readProc('self/io'))?.[1] ?? 0);
+}
+
+/** Returns infinity if there is no limit, or the system does not tell it. */
+export function openFileLimit(): number {
+  return Number(/^Max open files +(\d+)/m.exec(readProc('self/limits'))?.[1] ?? Number.POSITIVE_INFINITY);
+}
+
+/** Returns the mounts that this process sees, in the format of proc_pid_mountinfo(5). */
+export function mountTable(systemRoot = ''): string {
+  return readProc('self/mountinfo', systemRoot);
+}
+
+/** Returns the IPv4 routes, one in each line. */
+export function routeTable(): string {
+  return readProc('net/route');
+}
+
+/** Returns the TCP sockets of this network namespace, one in each line. */
+export async function tcpTable(): Promise<string> {
+  const tables = ['tcp', 'tcp6'].map((name) => readFile(`/proc/self/net/${name}`, 'latin1').catch(() => ''));
+  return (await Promise.all(tables)).join('');
+}
