@@ -104,7 +104,7 @@ job_as-macos() {
 # at its end.
 start_job() (
   if [[ " ${LONG_JOBS[*]} " == *" $1 "* ]]; then
-    export HYPERSYNC_FIRST_SEED=${HYPERSYNC_FIRST_SEED:-$(shuf --input-range 10001-99999999 --head-count 1)}
+    export HYPERSYNC_FIRST_SEED=${HYPERSYNC_FIRST_SEED:-$((10001 + (RANDOM * 32768 + RANDOM) % 99989999))}
     repeat="To repeat this run: HYPERSYNC_FIRST_SEED=$HYPERSYNC_FIRST_SEED .ci/run $1"
     echo "$repeat"
     trap 'echo "$repeat"' EXIT

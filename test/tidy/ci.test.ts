@@ -11,7 +11,7 @@ const DRY_RUN = `
   set -euo pipefail
   source .ci/tools.sh
   source .ci/jobs.sh
-  for name in $(compgen -A function install_) build_pkcs11_binding actionlint npx; do eval "$name() { :; }"; done
+  for name in $(compgen -A function install_) build_pkcs11_binding actionlint nproc npx; do eval "$name() { :; }"; done
   npm() { echo "npm $*"; return "\${NPM_STATUS:-0}"; }
 `;
 

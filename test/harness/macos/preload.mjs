@@ -3,7 +3,7 @@
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 
-const LINUX_ONLY = /^\/(proc|sys|dev\/shm|dev\/full|run\/systemd)(\/|$)/;
+const LINUX_ONLY = /^\/(proc|sys|dev\/full|run\/systemd)(\/|$)/;
 const PATH_FUNCTIONS = ['access', 'exists', 'lstat', 'open', 'readdir', 'readFile', 'readlink', 'stat', 'statfs'];
 
 /** Node.js and the libraries with native code must still see Linux. */
