@@ -1,11 +1,13 @@
 import { existsSync, globSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { DEPLOYMENT_FILES } from '../../packages/delivery/publisher/src/installer/deployment-files.ts';
+import { manualPlaces } from '../../packages/delivery/publisher/src/manual/pages.ts';
+import { siteFiles } from '../../packages/delivery/publisher/src/manual/site.ts';
 
 type Manifest = Readonly<Record<string, Readonly<Record<string, string>> | undefined>>;
 
 /**
- * Lists the files of a checkout that `hyper-publish` reads to build the plugins, the runtime and the installer. They
+ * Lists the files of a checkout that `hyper-publish` reads to build the packages, the installer and the manual. They
  * include the locked version of every bundled library at its place in `node_modules`, because both affect the output.
  */
 export function buildInputs(checkout: string): string[] {
@@ -23,11 +25,14 @@ export function buildInputs(checkout: string): string[] {
     }
   }
   const files = [...packages].flatMap((folder) => filesOf(folder, relative(root, folder).startsWith('node_modules')));
-  return [
+  const inputs = new Set([
+    ...manualPlaces(root).keys(),
+    ...siteFiles(root),
     ...globSync(['LICENSE', 'package.json', 'tsconfig.json'], { cwd: root }),
     ...globSync(DEPLOYMENT_FILES, { cwd: join(root, 'deployment') }).map((path) => join('deployment', path)),
     ...[...files, ...links].map((path) => relative(root, path)),
-  ].sort();
+  ]);
+  return [...inputs].sort();
 }
 
 /** Lists the directories of a package's dependencies. Optional ones are bundled too if they are installed. */

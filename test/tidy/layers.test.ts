@@ -83,7 +83,7 @@ describe('the package layers', () => {
   it('name every package of the workspace', () => {
     const packages = filesBelow('.', (path) => path.endsWith('/package.json'))
       .map((path) => dirname(path))
-      .filter((path) => path !== '.' && !/^(test|deployment|packages\/examples)(\/|$)/.test(path));
+      .filter((path) => path !== '.' && !/^(test|deployment|packages\/docs|packages\/examples)(\/|$)/.test(path));
     expect(packages.filter((path) => !PACKAGES.some((rules) => rules.path === path))).toEqual([]);
   });
 

@@ -1,6 +1,8 @@
 // @module-tag slow
 import { spawnSync } from 'node:child_process';
 import {
+  existsSync,
+  globSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -11,7 +13,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { toUtf8 } from '@hypersync/base';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { packTarball } from '../src/build/tarball.ts';
@@ -60,9 +62,20 @@ describe('the deployment files for customers', () => {
     );
     // These programs run in the customer's containers.
     const programs = /^(compose-probe|helm\/files\/[\w-]+)\.ts$/;
-    expect(paths.filter((path) => /\.(ts|mjs)$|test/.test(path) && !programs.test(path))).toEqual([]);
+    expect(paths.filter((path) => /\.(ts|mjs)$|test(?!kit)/.test(path) && !programs.test(path))).toEqual([]);
     for (const script of ['deploy.sh', 'validate.sh', 'rollback.sh'])
       expect(spawnSync(at('deployment', script), ['--help']).status).toBe(0);
+  });
+
+  it('include every page that their READMEs link to', () => {
+    writeDeploymentFiles(ownCheckout(), box);
+    const targetsOf = (page: string) => {
+      const prose = readFileSync(page, 'utf8').replaceAll(/^ *```.*?^ *```|`[^`\n]*`/gms, '');
+      return [...prose.matchAll(/\]\((?!https?:)([^)#]+)/g)].map(([, path]) => join(dirname(page), path!));
+    };
+    expect(targetsOf(at('deployment/README.md'))).toContain(at('deployment/manual/operations/kubernetes.md'));
+    const targets = globSync(at('deployment/**/*.md')).flatMap(targetsOf);
+    expect(targets.filter((path) => !existsSync(path))).toEqual([]);
   });
 
   it('leave out secrets that lie in the checkout, and keep what was added to the output', () => {

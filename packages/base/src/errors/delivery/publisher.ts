@@ -136,6 +136,13 @@ export const PUBLISHER_ERRORS = {
     exit: 70,
     http: 500,
   },
+  'HS-1719': {
+    title: 'Site could not be built',
+    cause: 'hyper-publish manual installs VitePress with npm and runs it. One of these steps failed.',
+    hint: 'The output directory is unchanged. Check that npm is on the PATH and can reach its registry or your mirror.',
+    exit: 69,
+    http: 500,
+  },
   'HS-1730': {
     title: 'Output file already exists',
     cause: 'The file may hold another license, which writing this one would destroy.',
@@ -243,6 +250,7 @@ export const PUBLISHER_CODES = {
   nodeBinaryMissing: 'HS-1716',
   keyNotRotatable: 'HS-1717',
   publicationCheckFailed: 'HS-1718',
+  siteBuildFailed: 'HS-1719',
   outputExists: 'HS-1730',
   keyNotFound: 'HS-1731',
   tokenUnusable: 'HS-1740',

@@ -1,5 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { Option, type Command } from 'commander';
+import { addManualCommand } from '../manual/command.ts';
 import { ownCheckout } from '../own-checkout.ts';
 import type { AddCommand } from './command.ts';
 
@@ -8,10 +9,11 @@ interface PackageVersion {
   readonly version: string;
 }
 
-/** Adds the `build` and `installer` commands. */
+/** Adds the `build`, `installer` and `manual` commands. */
 export function addBuildCommands(program: Command, add: AddCommand): void {
   addBuild(program, add);
   addInstaller(program, add);
+  addManualCommand(program, add);
 }
 
 function addBuild(program: Command, add: AddCommand): void {

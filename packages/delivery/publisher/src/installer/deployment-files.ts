@@ -2,6 +2,8 @@ import { existsSync, globSync, readFileSync, realpathSync, statSync } from 'node
 import { join } from 'node:path';
 import { codes, HyperSyncError, toUtf8 } from '@hypersync/base';
 import { writeFiles } from '../build/write-files.ts';
+import { moveLinks } from '../manual/links.ts';
+import { manualPlaces, readManual } from '../manual/pages.ts';
 
 /**
  * The files in `deployment/` that customers receive. The patterns are narrow because operators keep certificates and
@@ -24,7 +26,8 @@ export const DEPLOYMENT_FILES = [
 const MARKER = '.hyper-publish';
 
 /**
- * Copies the customers' deployment files to `<out>/deployment/`. Other files in that directory are kept.
+ * Copies the customers' deployment files to `<out>/deployment/`, and the manual that they link to into `manual/` there.
+ * Other files in that directory are kept.
  * @throws HS-1002 if the directory exists and was not written by this function.
  */
 export function writeDeploymentFiles(checkout: string, out: string): void {
@@ -36,10 +39,23 @@ export function writeDeploymentFiles(checkout: string, out: string): void {
     });
   }
   const paths = globSync(DEPLOYMENT_FILES, { cwd: source });
+  const manual = manualPlaces(checkout);
+  const places = new Map([
+    ...[...manual].map(([path, place]) => [path, `manual/${place}`] as const),
+    ...paths.map((path) => [`deployment/${path}`, path] as const),
+  ]);
   const files = new Map<string, Uint8Array>([
     [MARKER, toUtf8('"hyper-publish installer" wrote this directory, and overwrites its files on the next run.\n')],
-    ...paths.map((path) => [path, readFileSync(join(source, path))] as const),
+    ...paths.map((path) => [path, readRelinked(checkout, path, places)] as const),
+    ...[...readManual(checkout, manual)].map(([place, bytes]) => [`manual/${place}`, bytes] as const),
   ]);
   const programs = paths.filter((path) => (statSync(join(source, path)).mode & 0o100) !== 0);
   writeFiles(target, files, programs);
+}
+
+function readRelinked(checkout: string, path: string, places: ReadonlyMap<string, string>): Uint8Array {
+  const from = `deployment/${path}`;
+  const bytes = readFileSync(join(checkout, from));
+  if (!path.endsWith('.md')) return bytes;
+  return toUtf8(moveLinks(bytes.toString(), { from, to: path }, (target) => places.get(target)));
 }

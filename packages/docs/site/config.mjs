@@ -1,0 +1,45 @@
+// The VitePress settings. `hyper-publish manual` copies this folder to `.vitepress`, and the manual to `pages`. These
+// files are plain JavaScript because the types of VitePress are not installed in a checkout.
+import { cpSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { markdown } from './markdown.mjs';
+import { navigationOf } from './navigation.mjs';
+
+const sidebar = navigationOf(readFileSync('pages/index.md', 'utf8'));
+const firstLink = (item) => item.link ?? firstLink(item.items[0]);
+
+/** Browsers enforce that the site loads nothing from other hosts. VitePress needs inline scripts and `Function`. */
+const POLICY = "default-src 'self' data: 'unsafe-inline' 'unsafe-eval'";
+
+const miniSearch = {
+  searchOptions: {
+    combineWith: 'AND',
+    // A number that is one digit off is another error code.
+    fuzzy: (term) => (/\d/.test(term) ? false : 0.2),
+    boostDocument: (id) => (/\/(errors|reference|benchmarks|runtime|CHANGELOG)\b/.test(id) ? 0.4 : 1),
+  },
+};
+
+export default {
+  title: 'HyperSync',
+  description: 'The manual of HyperSync',
+  srcDir: 'pages',
+  outDir: 'dist',
+  metaChunk: true,
+  head: [
+    ['meta', { 'http-equiv': 'Content-Security-Policy', content: POLICY }],
+    ['link', { rel: 'icon', href: 'data:,' }],
+  ],
+  markdown,
+  themeConfig: {
+    nav: sidebar.map((reader) => ({ text: reader.text, link: firstLink(reader) })),
+    sidebar,
+    outline: [2, 3],
+    search: { provider: 'local', options: { detailedView: true, miniSearch } },
+  },
+  vite: { build: { reportCompressedSize: false, chunkSizeWarningLimit: Infinity } },
+  buildEnd({ outDir }) {
+    cpSync('pages', outDir, { recursive: true, filter: (path) => !path.endsWith('.md') });
+    cpSync('node_modules/@mermaid-js/tiny/dist/mermaid.tiny.js', join(outDir, 'mermaid.js'));
+  },
+};
