@@ -91,6 +91,13 @@ it.each(['sha256', 'sha384', 'sha512'])('verifies a timestamp that is signed wit
   expect(() => verify('public-key', corrupted)).toThrow('timestamp could not be verified');
 });
 
+it.each([2, 6])('verifies a timestamp with %i fractional digits', async (fractionalDigits) => {
+  const precise = await startSigstoreServices({ key: 'rsa:2048', digest: 'sha256', fractionalDigits });
+  onTestFinished(() => precise.close());
+  const { bundles, verify } = await witnessedSamples(precise);
+  expect(verify('public-key', bundles['public-key']).timestamps).toHaveLength(1);
+});
+
 const CLOSED = 'http://127.0.0.1:1';
 const CAN_ISOLATE = spawnSync('unshare', ['-rn', 'true']).status === 0;
 

@@ -42,6 +42,7 @@ export function identityToken(sub = IDENTITY, iss = ISSUER, claims: object = {})
 interface AuthoritySigning {
   readonly key: string;
   readonly digest: string;
+  readonly fractionalDigits?: number;
 }
 const P256: AuthoritySigning = { key: 'ec -pkeyopt ec_paramgen_curve:P-256', digest: 'sha256' };
 
@@ -176,7 +177,8 @@ digests = sha256
 `;
 
 function openSslAuthority(cwd: string, signing: AuthoritySigning) {
-  writeFileSync(join(cwd, 'openssl.cnf'), `${OPENSSL_CONFIGURATION}signer_digest = ${signing.digest}\n`);
+  const settings = `signer_digest = ${signing.digest}\nclock_precision_digits = ${signing.fractionalDigits ?? 0}\n`;
+  writeFileSync(join(cwd, 'openssl.cnf'), OPENSSL_CONFIGURATION + settings);
   const openssl = (command: string): Buffer =>
     execFileSync('openssl', `${command} -config openssl.cnf`.split(' '), { cwd, stdio: 'pipe' });
   const certificate = (name: string, issuer = ''): Buffer => {

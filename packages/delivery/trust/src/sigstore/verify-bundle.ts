@@ -6,6 +6,7 @@ import { PolicyError, toSignedEntity, Verifier, type SignedEntity } from '@sigst
 import { trustError, withTrustError } from '../trust-error.ts';
 import { memoizeCertificate } from './memoize-certificate.ts';
 import { selectTimestampDigests } from './timestamp-digest.ts';
+import { readTimestampTimes } from './timestamp-time.ts';
 import type { SigstoreRoot } from './trusted-root.ts';
 
 export const IN_TOTO_PAYLOAD_TYPE = 'application/vnd.in-toto+json';
@@ -69,7 +70,10 @@ export function verifySigstoreBundle(request: BundleRequest): VerifiedBundle {
   const entity = withTrustError(codes.invalidSignatureBundle, what, () =>
     toSignedEntity(bundle, artifact === undefined ? undefined : Buffer.from(artifact)),
   );
-  withTrustError(codes.invalidSignatureBundle, what, () => selectTimestampDigests(entity, what));
+  withTrustError(codes.invalidSignatureBundle, what, () => {
+    selectTimestampDigests(entity, what);
+    readTimestampTimes(entity);
+  });
   try {
     verifyEntity(entity, root, policy);
   } catch (thrown) {
