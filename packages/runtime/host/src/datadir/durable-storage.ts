@@ -43,6 +43,7 @@ interface StorageOptions {
  * ```text
  * node                the node that owns the directory, and its feature version (see owner-file.ts)
  * application         marker: the state belongs to a custom state machine, not the built-in key-value store
+ * application.copy    a second such marker
  * lives               the storage IDs of this directory and of the other members (see storage-ids.ts)
  * lives.copy          a second copy of them
  * checkpointed        the length of the write-ahead log at the latest checkpoint (see checkpoint-mark.ts)
@@ -143,7 +144,7 @@ class DirectoryStorage implements Omit<NodeStorage, 'readExclusion' | 'writeExcl
   readonly #epochs: string;
   readonly #files: OpenedFiles;
   readonly #options: StorageOptions;
-  readonly #application: GuardedFile;
+  readonly #markers: readonly GuardedFile[];
   readonly #folders = new Map<number, EpochFolder>();
   /** The size of the cluster; null until an epoch has been read. */
   #members: number | null = null;
@@ -155,7 +156,7 @@ class DirectoryStorage implements Omit<NodeStorage, 'readExclusion' | 'writeExcl
     this.#epochs = join(directory, 'epochs');
     this.#files = files;
     this.#options = options;
-    this.#application = new GuardedFile(join(directory, 'application'));
+    this.#markers = markersIn(directory).map((path) => new GuardedFile(path));
   }
 
   async latest(): Promise<EpochEntry | null> {
@@ -180,7 +181,7 @@ class DirectoryStorage implements Omit<NodeStorage, 'readExclusion' | 'writeExcl
 
   openDisk(epoch: number): Promise<Disk> {
     const { mark, repairs } = this.#files;
-    if (existsSync(this.#application.path)) this.#application.holds(() => MARKER);
+    if (this.#markers.some(({ path }) => existsSync(path))) for (const file of this.#markers) file.holds(() => MARKER);
     const opening = this.#folderOf(epoch).openLog({
       beforeWrite: () => this.storageIds.flush(),
       checkAgainstState: (records, directory) => mark.check(epoch, records, directory),
@@ -213,7 +214,7 @@ class DirectoryStorage implements Omit<NodeStorage, 'readExclusion' | 'writeExcl
   async *scrub(onFinding: OnFinding): AsyncGenerator<number, void> {
     const { owner, lives, mark, repairs } = this.#files;
     for (const finding of repairs.splice(0)) onFinding(finding);
-    const parts = [owner.file, ...lives, mark.file, this.#application, ...this.#folders.values()];
+    const parts = [owner.file, ...lives, mark.file, ...this.#markers, ...this.#folders.values()];
     for (const part of parts) yield* part.scrub(onFinding);
     if (this.#options.scrubOthers !== undefined) yield* this.#options.scrubOthers(onFinding);
   }
@@ -249,6 +250,11 @@ class DirectoryStorage implements Omit<NodeStorage, 'readExclusion' | 'writeExcl
   };
 }
 
+/** Either of these files marks the directory of a custom state machine. A scrub restores the other one. */
+function markersIn(directory: string): readonly [string, string] {
+  return [join(directory, 'application'), join(directory, 'application.copy')];
+}
+
 /**
  * Checks that the data directory was written by the same kind of state machine (built-in or custom), and marks a new
  * one. The wrong kind would apply the log without an error, and its snapshot would then replace the log.
@@ -257,9 +263,14 @@ class DirectoryStorage implements Omit<NodeStorage, 'readExclusion' | 'writeExcl
  * @throws HS-2051 on a mismatch.
  */
 export async function claimForMachine(directory: string, machine: StateMachine, isNew: boolean): Promise<void> {
-  const marker = join(directory, 'application');
-  const [isMarked, isCustom] = [existsSync(marker), !(machine instanceof KeyValue)];
-  if (isMarked === isCustom) return;
+  const [marker, copy] = markersIn(directory);
+  const [isMarked, isCustom] = [existsSync(marker) || existsSync(copy), !(machine instanceof KeyValue)];
+  if (!isMarked && !isCustom) return;
+  if (isCustom && (isMarked || isNew)) {
+    if (!isMarked) await writeDurably(marker, MARKER);
+    if (!existsSync(copy)) await writeDurably(copy, MARKER);
+    return;
+  }
   if (isMarked)
     throw new HyperSyncError(
       codes.dataDirectoryMismatch,
@@ -268,7 +279,6 @@ export async function claimForMachine(directory: string, machine: StateMachine, 
         hint: 'Only that application can open it. After registerStateMachine(), it calls start(), or recover() if a majority is permanently lost.',
       },
     );
-  if (isNew) return writeDurably(marker, MARKER);
   throw new HyperSyncError(
     codes.dataDirectoryMismatch,
     `The data directory ${directory} belongs to the built-in key-value store, not to a custom state machine.`,

@@ -14,7 +14,17 @@ import { OwnerFile } from '../datadir/owner-file.ts';
 /** Only these are deleted, because the directory may also hold the operator's files. */
 const FOLDERS = ['epochs', 'state', 'before-recovery', 'set-aside', 'dropped'];
 /** The exclusion comes last, so that an interrupted wipe can be repeated. */
-const FILES = ['checkpointed', 'lives', 'lives.copy', 'upgrade', 'etcd-members', 'application', 'node', 'excluded'];
+const FILES = [
+  'checkpointed',
+  'lives',
+  'lives.copy',
+  'upgrade',
+  'etcd-members',
+  'application',
+  'application.copy',
+  'node',
+  'excluded',
+];
 
 export interface WipeOptions {
   readonly nodeId: NodeId;

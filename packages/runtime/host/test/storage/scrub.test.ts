@@ -89,7 +89,15 @@ const DAMAGES = {
   deletion: (path: string) => rmSync(path),
   'an older copy': (path: string, older: string) => renameSync(older, path),
 };
-const EXPENDABLE = ['node', 'application', 'lives', 'lives.copy', 'epochs/1/used', 'epochs/1/length'];
+const EXPENDABLE = [
+  'node',
+  'application',
+  'application.copy',
+  'lives',
+  'lives.copy',
+  'epochs/1/used',
+  'epochs/1/length',
+];
 const CHANGING = ['lives', 'lives.copy', 'epochs/1/length', SEGMENT];
 
 function casesFor(files: readonly string[]): (readonly [string, keyof typeof DAMAGES])[] {
@@ -174,9 +182,7 @@ describe('while the node runs', () => {
 });
 
 describe('while the node is stopped', () => {
-  const harmless = casesFor(EXPENDABLE).filter(([file, kind]) => file !== 'application' || kind !== 'deletion');
-
-  it.for(harmless)('%s is restored after %s', async ([file, kind]) => {
+  it.for(casesFor(EXPENDABLE))('%s is restored after %s', async ([file, kind]) => {
     const { directory, older, disk, storage } = await running();
     await disk.close();
     const intact = readFileSync(join(directory, file));
@@ -243,10 +249,10 @@ describe('while the node is stopped', () => {
     await expect(start(directory)).rejects.toThrow('it belongs to epoch 1');
   });
 
-  it('a lost marker of a custom state machine can be created again as the error says', async () => {
+  it('a directory that has lost both markers of its state machine can be marked as the error says', async () => {
     const { directory, disk } = await running();
     await disk.close();
-    rmSync(join(directory, 'application'));
+    for (const name of ['application', 'application.copy']) rmSync(join(directory, name));
     await expect(start(directory)).rejects.toMatchObject({ hint: expect.stringContaining('create it empty') });
     writeFileSync(join(directory, 'application'), '');
     expect((await start(directory)).disk.image().size).toBe(WRITES);
