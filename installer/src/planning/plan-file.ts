@@ -75,9 +75,24 @@ function differences(saved: Saved, now: Readonly<Record<string, unknown>>): read
   const keys = new Set([...Object.keys(saved), ...Object.keys(now)]);
   keys.delete('warnings');
   keys.delete('releaseNamed');
+  // It follows from the other fields and the routine records.
+  keys.delete('pending');
   // Plans saved by earlier releases lack these fields.
   for (const key of ['withdrawn', 'channel', 'pinned', 'name', 'notes', 'skipped', 'settings'])
     if (!(key in saved)) keys.delete(key);
   const text = (value: unknown): string => (value === undefined ? '' : canonicalJson(value as JsonValue));
-  return [...keys].filter((key) => text(saved[key]) !== text(now[key]));
+  const [before, after] = [withoutRoutineRecords(saved), withoutRoutineRecords(now)];
+  return [...keys].filter((key) => text(before[key]) !== text(after[key]));
+}
+
+/**
+ * These change with renewals, and with licenses and recalls that concern other hosts. What they mean for this host is
+ * in the plan's other fields, or is checked anew.
+ */
+const ROUTINE_RECORD = /^(license-keys|revocations|targets|tier-[\w-]+)\.json$/;
+
+function withoutRoutineRecords(plan: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
+  const { records } = plan;
+  if (!Array.isArray(records)) return plan;
+  return { ...plan, records: records.filter((name) => typeof name !== 'string' || !ROUTINE_RECORD.test(name)) };
 }
