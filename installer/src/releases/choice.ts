@@ -16,7 +16,7 @@ export const DEFAULT_CHOICE: Choice = { channel: STABLE, pin: null, declined: []
 
 const FILE = 'choice.json';
 const MAX_BYTES = 4096;
-const MAX_DECLINED = 50;
+export const MAX_DECLINED = 50;
 
 /**
  * Reads the choice.

@@ -10,9 +10,9 @@ import { installedTier } from '../installed.ts';
 import { makePlan, type Plan } from '../planning/plan.ts';
 import { skippedLines } from '../planning/plan-text.ts';
 import { describeWithdrawal } from '../planning/withdrawals.ts';
-import { afterRollback, intactChoice, isSaved, withChoice, type Choice } from '../releases/choice.ts';
+import { afterRollback, intactChoice, isSaved, MAX_DECLINED, withChoice, type Choice } from '../releases/choice.ts';
 import { contentsOf, findLock } from '../releases/generation.ts';
-import { declineRelease, updateHistory } from '../releases/history.ts';
+import { declineRelease, declinesInForce, updateHistory } from '../releases/history.ts';
 import type { Selection } from '../releases/select.ts';
 import { hasConsentFile } from '../reports/consent-file.ts';
 import { watchCommand } from '../reports/watch.ts';
@@ -37,7 +37,8 @@ export class HostInstallation implements Installation {
   }
 
   /** Says what the host would install, without changing a generation. */
-  offer(selector: Selector): Promise<Offer> {
+  async offer(selector: Selector): Promise<Offer> {
+    await this.#decline(selector.declined ?? []);
     return this.#withOrigin(selector, async (origin) => {
       const plan = await this.#plan(origin);
       const recalled = plan.withdrawn.filter(({ installed, level }) => installed && level !== 'hidden');
@@ -47,6 +48,7 @@ export class HostInstallation implements Installation {
         notes: notesOf(plan),
         target: plan.target?.release,
         isBehind: await origin.selection.isBehind(),
+        declined: this.#rolledBack().slice(-MAX_DECLINED),
         channel: plan.pinned ? null : plan.channel,
         changesChoice: !isSaved(this.#context, origin.selection.choice),
         generation: installedGeneration(plan),
@@ -55,6 +57,17 @@ export class HostInstallation implements Installation {
         warnings: plan.warnings.map((warning) => shape.clip(warning)),
       };
     });
+  }
+
+  #rolledBack(): readonly number[] {
+    return declinesInForce(this.#context).flatMap(({ release, reason }) => (reason === 'rolled-back' ? [release] : []));
+  }
+
+  async #decline(releases: readonly number[]): Promise<void> {
+    for (const release of releases.slice(-MAX_DECLINED)) {
+      if (this.#rolledBack().includes(release)) continue;
+      await this.#write(() => declineRelease(this.#context, { release, contents: null, reason: 'rolled-back' }));
+    }
   }
 
   prepare(order: Order, onWrite: (generation: number) => Promise<void>): Promise<Prepared> {

@@ -220,3 +220,31 @@ test('a host waits before a required step with a recalled package, also if it na
   const license = await world.license('Globex');
   expect(await host.run('--tier', 'basic', '--license', license, '--yes')).toMatchObject(refusal);
 });
+
+test('a host that joins after a rollback by hand declines what the others have gone back from', async () => {
+  await using world = await World.create();
+  const host = await world.installed();
+  await world.release('gossip', '1.1.0');
+  await host.upgrade();
+  await host.ok('rollback');
+  const joined = await updaterOf(await world.installed(null, '--release', '1', '--channel', 'stable'), 1);
+  expect(await joined.offer(FOLLOW)).toMatchObject({ release: 2, declined: [] });
+
+  const { declined } = await (await updaterOf(host, 1)).offer(FOLLOW);
+  expect(await joined.offer({ ...FOLLOW, declined })).toMatchObject({ release: 1 });
+  expect(await joined.offer(FOLLOW)).toMatchObject({ release: 1, declined: [2] });
+  await world.release('gossip', '1.2.0');
+  expect(await joined.offer(FOLLOW)).toMatchObject({ release: 3 });
+});
+
+test("a saved plan survives the revocation of another customer's license, but not of its own", async () => {
+  await using world = await World.create();
+  const host = await world.installed(await world.license('Globex'));
+  const other = await world.installed(await world.license('Initech'));
+  await world.release('gossip', '1.1.0');
+  for (const one of [host, other]) await one.ok('plan', '--out', 'plan.json');
+  await world.run('license', 'revoke', (await other.ok('status')).license.serial);
+  await host.ok('apply', 'plan.json');
+  expect(await host.versionOf(GOSSIP)).toBe('1.1.0');
+  expect(await other.errorOf('apply', 'plan.json')).toMatch(/^HS-13/);
+});

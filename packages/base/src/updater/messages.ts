@@ -14,6 +14,8 @@ export interface Selector {
   readonly isAsked: boolean;
   /** A required step that some members have yet to take. A host that is on it offers to stay there. */
   readonly step?: number | undefined;
+  /** The releases that the cluster has gone back from. A host that has joined since declines them too. */
+  readonly declined?: readonly number[] | undefined;
 }
 
 /** What a node wants its updater to do for an upgrade. */
@@ -86,6 +88,8 @@ export interface Offer {
   readonly target?: number | undefined;
   /** Whether the release would take the node back. Updaters of 0.3.0 do not say. */
   readonly isBehind?: boolean | undefined;
+  /** The latest releases that the host has gone back from. Updaters of 0.3.0 do not say. */
+  readonly declined?: readonly number[] | undefined;
   /** The channel that the host would follow; null if it would be pinned. */
   readonly channel: string | null;
   /** Whether that channel or pin differs from the saved one. */
@@ -120,6 +124,7 @@ export const isSelector = record<Selector>({
   channel: nullable(textUpTo(80)),
   isAsked: flag,
   step: optional(count),
+  declined: optional(list(count)),
 });
 
 export const isNodeState = record<NodeState>({
@@ -159,6 +164,7 @@ export const isOffer = record<Offer>({
   channel: nullable(text),
   target: optional(count),
   isBehind: optional(flag),
+  declined: optional(list(count)),
   changesChoice: flag,
   generation: nullable(count),
   changes: list(record<Offer['changes'][number]>({ id: text, from: nullable(text), to: nullable(text) })),

@@ -1,6 +1,6 @@
 import type { Offer } from '@hypersync/base/updater';
 import { expect, it } from 'vitest';
-import { collectAnswers, planOf, selectorOf, upgradeFrom, type Answer } from '../src/upgrade/plan.ts';
+import { collectAnswers, planOf, selectorFromPeer, selectorOf, upgradeFrom, type Answer } from '../src/upgrade/plan.ts';
 import type { ClusterView } from '../src/upgrade/turn.ts';
 
 const CLUSTER: ClusterView = {
@@ -54,7 +54,7 @@ it('records which members do not run the release at the start', () => {
   expect(upgradeFrom(plan, { by: 'admin' }, { number: 1, cluster: '', startedAt: 0 }).outdated).toEqual(['a']);
 });
 
-function answerOf(running: number, offered: Pick<Offer, 'release' | 'target' | 'isBehind'>): Answer {
+function answerOf(running: number, offered: Pick<Offer, 'release' | 'target' | 'isBehind' | 'declined'>): Answer {
   const about = { name: null, notes: null, channel: 'stable', changesChoice: false, generation: null };
   const offer = { ...about, changes: [], recalls: [], warnings: [], ...offered };
   return { offer, problem: null, running: { generation: 1, release: running } };
@@ -78,4 +78,31 @@ it('keeps a member on a required step until the others have passed it', async ()
   );
   const cluster = { ...CLUSTER, members: ['a', 'b'], up: ['a', 'b'] };
   expect(planOf(answers, cluster, 'raft')).toMatchObject({ ...toStep, problems: [] });
+});
+
+it.each([
+  ['the others have rolled back', 'ab', 1, true, 1],
+  ['only one host has rolled back', 'a', 1, true, 2],
+  ['it still runs the release', 'ab', 2, true, 2],
+  ['the others lack the weight', 'ab', 1, false, 2],
+])(
+  'a host learns to skip a release only from a rollback of the cluster: %s',
+  async (_, knowing, runs, hasWeight, offered) => {
+    const answers = await collectAnswers(
+      selectorOf({}),
+      async ({ declined }) => {
+        const offerOf = (id: string) =>
+          knowing.includes(id) || declined?.includes(2) ? { release: 1, declined: [2] } : { release: 2 };
+        return new Map(['a', 'b', 'c'].map((id) => [id, answerOf(id === 'c' ? runs : 1, offerOf(id))]));
+      },
+      () => hasWeight,
+    );
+    expect(answers.get('c')?.offer?.release).toBe(offered);
+  },
+);
+
+it('a Byzantine peer cannot make a host decline a release', () => {
+  const selector = { ...selectorOf({}), declined: [2] };
+  expect(selectorFromPeer(selector, CLUSTER).declined).toEqual([2]);
+  expect(selectorFromPeer(selector, { ...CLUSTER, canAuthorize: () => true }).declined).toBeUndefined();
 });

@@ -61,19 +61,44 @@ function goesBack({ offer, running }: Answer): boolean {
 
 /**
  * Asks every host what it would install. If only some have a required step before them, it asks the others to wait on
- * that step, so that all members pass it before any goes beyond it.
+ * that step, so that all members pass it before any goes beyond it. If only some know of a rollback, it tells the
+ * others.
  */
 export async function collectAnswers(
   selector: Selector,
   askAll: (selector: Selector) => Promise<ReadonlyMap<NodeId, Answer>>,
+  canAuthorize?: ClusterView['canAuthorize'],
 ): Promise<ReadonlyMap<NodeId, Answer>> {
-  const answers = await askAll(selector);
+  let answers = await askAll(selector);
+  const declined = disagreement(answers).length === 0 ? [] : declinesToShare(answers, canAuthorize);
+  if (declined.length > 0) answers = await askAll({ ...selector, declined });
   if (disagreement(answers).length === 0) return answers;
   for (const step of stepsIn(answers)) {
     const atStep = await askAll({ ...selector, step });
     if (disagreement(atStep).length === 0) return atStep;
   }
   return answers;
+}
+
+/**
+ * Returns the releases that the cluster has gone back from and that some host does not decline. A rollback counts as
+ * the cluster's if all members run one release, and at least half of them remember it.
+ */
+function declinesToShare(
+  answers: ReadonlyMap<NodeId, Answer>,
+  canAuthorize: ClusterView['canAuthorize'],
+): readonly number[] {
+  const all = [...answers.values()];
+  if (new Set(all.map(({ running }) => running?.release)).size > 1) return [];
+  return [...new Set(all.flatMap(({ offer }) => offer?.declined ?? []))].filter((release) => {
+    const ids = [...answers].filter(([, { offer }]) => offer?.declined?.includes(release)).map(([id]) => id);
+    return ids.length < all.length && 2 * ids.length >= all.length && canAuthorize?.(ids) !== false;
+  });
+}
+
+/** A host keeps what it is told to decline, so a Byzantine member takes that only from its own plans. */
+export function selectorFromPeer(selector: Selector, cluster: ClusterView | null): Selector {
+  return cluster !== null && cluster.canAuthorize === undefined ? selector : { ...selector, declined: undefined };
 }
 
 function stepsIn(answers: ReadonlyMap<NodeId, Answer>): ReadonlySet<number> {

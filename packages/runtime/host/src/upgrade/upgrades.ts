@@ -8,7 +8,7 @@ import type { UpgradePlan, UpgradeProgress, UpgradeRequest, Upgrades, UpgradeSta
 import { UpgradeExchange } from './exchange.ts';
 import { UpgradeMember, type MemberDeps } from './member.ts';
 import { abortReason, stopped, stoppedInPlace, UNATTENDED, type Part, type Upgrade } from './part.ts';
-import { collectAnswers, planOf, selectorOf, settingsOf, upgradeFrom, type Answer } from './plan.ts';
+import { collectAnswers, planOf, selectorFromPeer, selectorOf, settingsOf, upgradeFrom, type Answer } from './plan.ts';
 import type { ClusterView } from './turn.ts';
 import type { UpdaterLink } from './updater-link.ts';
 
@@ -46,7 +46,11 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
       this.#schedule(0);
     };
     this.#member = new UpgradeMember({ ...deps, onChange, run: link.run, updater: () => link.updater }, stored);
-    this.#exchange = new UpgradeExchange({ calls, member: this.#member, answer: (selector) => this.#answer(selector) });
+    this.#exchange = new UpgradeExchange({
+      calls,
+      member: this.#member,
+      answer: (selector) => this.#answer(selectorFromPeer(selector, this.#deps.cluster())),
+    });
     link.onChange = () => this.#schedule(0);
     link.tell({ phase: 'running', ...this.#member.instruct() });
     this.#schedule(0);
@@ -68,6 +72,7 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
     const answers = await collectAnswers(
       wanted,
       async (selector) => new Map(await Promise.all(this.#cluster().members.map((id) => ask(id, selector)))),
+      this.#cluster().canAuthorize,
     );
     await this.#outwaitRenewal();
     this.requireIdle();
