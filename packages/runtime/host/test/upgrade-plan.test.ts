@@ -1,6 +1,6 @@
 import type { Offer } from '@hypersync/base/updater';
 import { expect, it } from 'vitest';
-import { collectAnswers, planOf, selectorFromPeer, selectorOf, upgradeFrom, type Answer } from '../src/upgrade/plan.ts';
+import { answerPeer, collectAnswers, planOf, selectorOf, upgradeFrom, type Answer } from '../src/upgrade/plan.ts';
 import type { ClusterView } from '../src/upgrade/turn.ts';
 
 const CLUSTER: ClusterView = {
@@ -101,8 +101,21 @@ it.each([
   },
 );
 
-it('a Byzantine peer cannot make a host decline a release', () => {
-  const selector = { ...selectorOf({}), declined: [2] };
-  expect(selectorFromPeer(selector, CLUSTER).declined).toEqual([2]);
-  expect(selectorFromPeer(selector, { ...CLUSTER, canAuthorize: () => true }).declined).toBeUndefined();
+it.each([
+  ['a', []],
+  ['abc', [2]],
+])('a Byzantine member declines a release on the word of enough members: %s', async (knowing, expected) => {
+  const cluster = {
+    ...CLUSTER,
+    members: ['a', 'b', 'c', 'd'],
+    canAuthorize: (ids: readonly string[]) => ids.length > 1,
+  };
+  const declining = (declined: readonly number[] = []) => answerOf(1, { release: 1, declined });
+  const { offer } = await answerPeer(
+    { ...selectorOf({}), declined: [2, 3] },
+    cluster,
+    async ({ declined }) => declining(declined),
+    async (_, members) => new Map(members.map((id) => [id, declining(knowing.includes(id) ? [2] : [])])),
+  );
+  expect(offer?.declined).toEqual(expected);
 });

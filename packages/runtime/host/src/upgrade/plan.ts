@@ -96,9 +96,18 @@ function declinesToShare(
   });
 }
 
-/** A host keeps what it is told to decline, so a Byzantine member takes that only from its own plans. */
-export function selectorFromPeer(selector: Selector, cluster: ClusterView | null): Selector {
-  return cluster !== null && cluster.canAuthorize === undefined ? selector : { ...selector, declined: undefined };
+/** Answers a peer. A host keeps what it declines, so a Byzantine member first asks the others whether that is right. */
+export async function answerPeer(
+  selector: Selector,
+  cluster: ClusterView | null,
+  answer: (selector: Selector) => Promise<Answer>,
+  askAll: (selector: Selector, members: readonly NodeId[]) => Promise<ReadonlyMap<NodeId, Answer>>,
+): Promise<Answer> {
+  if (cluster !== null && cluster.canAuthorize === undefined) return answer(selector);
+  const { declined = [], ...plain } = selector;
+  const own = await answer(plain);
+  if (cluster === null || declined.every((release) => own.offer?.declined?.includes(release) !== false)) return own;
+  return answer({ ...plain, declined: declinesToShare(await askAll(plain, cluster.members), cluster.canAuthorize) });
 }
 
 function stepsIn(answers: ReadonlyMap<NodeId, Answer>): ReadonlySet<number> {

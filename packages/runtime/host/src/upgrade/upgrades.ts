@@ -8,7 +8,7 @@ import type { UpgradePlan, UpgradeProgress, UpgradeRequest, Upgrades, UpgradeSta
 import { UpgradeExchange } from './exchange.ts';
 import { UpgradeMember, type MemberDeps } from './member.ts';
 import { abortReason, stopped, stoppedInPlace, UNATTENDED, type Part, type Upgrade } from './part.ts';
-import { collectAnswers, planOf, selectorFromPeer, selectorOf, settingsOf, upgradeFrom, type Answer } from './plan.ts';
+import { answerPeer, collectAnswers, planOf, selectorOf, settingsOf, upgradeFrom, type Answer } from './plan.ts';
 import type { ClusterView } from './turn.ts';
 import type { UpdaterLink } from './updater-link.ts';
 
@@ -49,7 +49,8 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
     this.#exchange = new UpgradeExchange({
       calls,
       member: this.#member,
-      answer: (selector) => this.#answer(selectorFromPeer(selector, this.#deps.cluster())),
+      answer: (selector) =>
+        answerPeer(selector, this.#deps.cluster(), this.#answer.bind(this), this.#askAll.bind(this)),
     });
     link.onChange = () => this.#schedule(0);
     link.tell({ phase: 'running', ...this.#member.instruct() });
@@ -62,21 +63,15 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
 
   async plan(target: UpgradeTarget): Promise<UpgradePlan> {
     const wanted = selectorOf(target);
-    const { self, mechanism } = this.#deps;
-    const ask = async (id: NodeId, selector: Selector): Promise<readonly [NodeId, Answer]> => {
-      if (id === self) return [id, await this.#answer(selector)];
-      const [answer] = await Promise.all([this.#exchange.ask(id, selector), this.#exchange.sync(id)]);
-      return [id, answer];
-    };
     this.requireIdle();
     const answers = await collectAnswers(
       wanted,
-      async (selector) => new Map(await Promise.all(this.#cluster().members.map((id) => ask(id, selector)))),
+      (selector) => this.#askAll(selector, this.#cluster().members),
       this.#cluster().canAuthorize,
     );
     await this.#outwaitRenewal();
     this.requireIdle();
-    return planOf(answers, this.#cluster(), mechanism());
+    return planOf(answers, this.#cluster(), this.#deps.mechanism());
   }
 
   async start(request: UpgradeRequest): Promise<UpgradeProgress> {
@@ -170,6 +165,15 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
     const { upgrade } = this.status;
     if (upgrade !== null) return upgrade;
     throw new HyperSyncError(codes.nodeNotRunning, `Node "${this.#deps.self}" has left its cluster.`);
+  }
+
+  async #askAll(selector: Selector, members: readonly NodeId[]): Promise<ReadonlyMap<NodeId, Answer>> {
+    const ask = async (id: NodeId): Promise<readonly [NodeId, Answer]> => {
+      if (id === this.#deps.self) return [id, await this.#answer(selector)];
+      const [answer] = await Promise.all([this.#exchange.ask(id, selector), this.#exchange.sync(id)]);
+      return [id, answer];
+    };
+    return new Map(await Promise.all(members.map(ask)));
   }
 
   async #answer(selector: Selector): Promise<Answer> {
