@@ -36,7 +36,14 @@ function project(suite: Suite): TestProjectInlineConfiguration {
       root,
       include: [...include],
       exclude: ['**/node_modules/**', '**/dist/**', '.*/**', ...(isIntegration ? [] : [INTEGRATION_FILES]), ...exclude],
-      tags: [{ name: 'slow', description: 'A plain `npm test` skips it.', skip: IS_QUICK }],
+      tags: [
+        { name: 'slow', description: 'A plain `npm test` skips it.', skip: IS_QUICK },
+        {
+          name: 'linux',
+          description: 'It runs a script that is written for Linux.',
+          skip: process.platform !== 'linux',
+        },
+      ],
       // Each compliance test then simulates one seed. Seed 2 has faults in every test that takes any.
       env: IS_QUICK && name === 'sim' ? { HYPERSYNC_SEED: process.env['HYPERSYNC_SEED'] ?? '2' } : {},
       // The e2e and chaos suites add network addresses, which makes Chromium drop its queued requests.

@@ -37,6 +37,8 @@ function noteOf(test: TestCase): string | undefined {
 }
 
 function describeSkip(test: TestCase): Skip {
+  if (test.tags.includes('linux') && process.platform !== 'linux')
+    return { name: test.name, reason: 'they need Linux' };
   const isLeftOut = test.tags.includes('slow') && IS_QUICK;
   const fallback = isLeftOut ? 'they are slow' : 'their set-up failed or skipped';
   return { name: test.name, reason: noteOf(test) ?? fallback };

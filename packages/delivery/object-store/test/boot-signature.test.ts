@@ -1,3 +1,4 @@
+// @module-tag linux
 // The boot script of AWS instances signs its own requests. This compares it with the signer of the S3 driver.
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';

@@ -77,7 +77,7 @@ describe('the installer bundle', () => {
   });
 });
 
-describe('the single-executable installer', () => {
+describe('the single-executable installer', { tags: ['linux'] }, () => {
   it('runs without a Node on the PATH, passes arguments and exit code on, and unpacks once', async () => {
     const file = await make();
     const first = start(file, '--tier', 'QM Venture');

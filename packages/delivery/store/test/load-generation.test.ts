@@ -10,6 +10,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { canonicalJsonBytes, fromUtf8, sha512Hex, type JsonValue } from '@hypersync/base';
+import { renameEntry } from '@hypersync/base/platform';
 import { loadGeneration, nodeFileSystem, type FileSystem } from '@hypersync/store';
 import { installFake, type FakeVendor } from '@hypersync/testkit';
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -173,7 +174,7 @@ describe('tampering is refused with exit 80', () => {
       (root) => {
         const store = join(root, 'store');
         const [name] = readdirSync(store);
-        renameSync(join(store, name ?? ''), `${root}-elsewhere`);
+        renameEntry(join(store, name ?? ''), `${root}-elsewhere`);
         symlinkSync(`${root}-elsewhere`, join(store, name ?? ''));
       },
       (root) => {
