@@ -78,6 +78,8 @@ describe("HyperSync's JSON gateway and that of real etcd", () => {
         return { statusCode, type: headers['content-type'], body: view(await text(response)) };
       }),
     );
+    // etcd 3.4 answers a failed precondition with 412. The version that we report answers it with 400.
+    if (expected!.statusCode === 412) expected!.statusCode = 400;
     expect(actual, `${path} ${body}`).toEqual(expected);
     return expected!.body as Message;
   }

@@ -92,8 +92,7 @@ function only(action: Action, ...leases: readonly LeaseAccess[]): StoreAccess {
 }
 
 function accessToKeys(root: KeyRequest): StoreAccess {
-  // Even a transaction that only reads goes through the log.
-  const permissions: Permission[] = root.type === 'txn' ? [{ action: 'keys:write' }] : [];
+  const permissions: Permission[] = [];
   const leases: LeaseAccess[] = [];
   const pending = [root];
   for (const request of pending) {
@@ -113,6 +112,8 @@ function accessToKeys(root: KeyRequest): StoreAccess {
     // A foreign key on a lease would keep its holder from renewing it, and so delete the lease's other keys.
     if (!leases.some((one) => one.lease === lease)) leases.push({ action: 'keys:delete', lease });
   }
+  const onlyReads = permissions.length > 0 && permissions.every(({ action }) => action === 'keys:read');
+  if (root.type === 'txn' && !onlyReads) permissions.unshift({ action: 'keys:write' });
   return { permissions, leases };
 }
 

@@ -15,6 +15,7 @@ import {
 } from '@hypersync/network/server';
 import type { ClientAuthenticator, ClientMemory, Tenure } from '@hypersync/network/server';
 import { ResponseMemory } from './answers/memory.ts';
+import { authorizationOf } from './authenticate.ts';
 import type { Backend } from './backend.ts';
 import type { Call, Method } from './call.ts';
 import { etcdError } from './errors.ts';
@@ -107,7 +108,7 @@ export function authenticated(
     const overhead = path.endsWith('/Txn') ? txnOverhead : undefined;
     return (call) => {
       const { socket } = call.connection;
-      const token = call.header('token') || call.header('authorization');
+      const token = authorizationOf(call);
       let client: ClientIdentity;
       try {
         client = access.identify(token, socket);

@@ -13,18 +13,37 @@ export const AUTHENTICATE = '/etcdserverpb.Auth/Authenticate';
 /** The size of the largest request from a client that has not authenticated. */
 const ANONYMOUS_REQUEST_BYTES = 4096;
 
+/** Starts a token that stands for a password which a header cannot carry. */
+const ENCODED = 'hypersync-base64.';
+
+/** The values of gRPC's metadata are printable ASCII, without spaces at either end. */
+function tokenFor(password: string): string {
+  const fitsHeader = /^[ -~]+$/.test(password) && password.trim() === password;
+  const isAmbiguous = /^Bearer /i.test(password) || password.startsWith(ENCODED);
+  return fitsHeader && !isAmbiguous ? password : ENCODED + Buffer.from(password).toString('base64url');
+}
+
+/** Returns the token of a call as `ClientAuthenticator` takes it, or an empty string. */
+export function authorizationOf(call: Call): string {
+  const header = call.header('token') || call.header('authorization');
+  const token = header.replace(/^Bearer /i, '');
+  if (!token.startsWith(ENCODED)) return header;
+  return `Bearer ${Buffer.from(token.slice(ENCODED.length), 'base64url').toString()}`;
+}
+
 /**
  * `Authenticate` of the Auth service, which is how most etcd clients obtain the token for their calls. The user is the
- * name of a client and the password is its token, which is returned as it is.
+ * name of a client and the password is its token, so what is returned is valid on every member.
  */
 export function authenticateMethod(access: ClientAuthenticator, refusals: Refusals, metrics: CallMetrics): Method {
   const counts = metrics.add(AUTHENTICATE);
   const answer = async (call: Call): Promise<Uint8Array> => {
     const frame = await call.receive(ANONYMOUS_REQUEST_BYTES);
     if (frame === null) throw etcdError('malformed');
-    const { name, password: token } = decode(AuthenticateRequestSchema, frame);
+    const { name, password } = decode(AuthenticateRequestSchema, frame);
     if (access.tokens === null) throw etcdError('authNotEnabled');
-    if (holderOf(token, access.tokens)?.name === name) return encode(AuthenticateResponseSchema, { header: {}, token });
+    if (holderOf(password, access.tokens)?.name === name)
+      return encode(AuthenticateResponseSchema, { header: {}, token: tokenFor(password) });
     refusals.add(
       codes.clientUnauthenticated,
       'The user or the token is unknown.',

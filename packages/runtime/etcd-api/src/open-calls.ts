@@ -46,7 +46,7 @@ export class OpenCalls {
    */
   add(call: OpenCall): void {
     const { exchange } = call;
-    if (this.#isClosing) throw etcdError('stopped');
+    if (this.#isClosing && call.isLasting) throw etcdError('stopped');
     if (this.#hasNoLeader && requiresLeader(exchange) && !(call.isLasting && this.#isStalled))
       throw etcdError('noLeader');
     const id = ++this.#lastId;
@@ -59,13 +59,14 @@ export class OpenCalls {
       if (!isStillValid()) exchange.fail(etcdError('invalidToken'));
   }
 
-  /** Refuses new calls, ends the lasting ones, and waits at most `drainMs` for the other calls. */
+  /** Ends and refuses lasting calls, and waits at most `drainMs` for the others, which are still served. */
   async close(drainMs: number): Promise<void> {
     this.#isClosing = true;
     clearInterval(this.#timer);
     for (const { exchange, isLasting } of this.#each()) if (isLasting) exchange.fail(etcdError('stopped'));
     const until = performance.now() + drainMs;
-    while (this.#calls.size > 0 && performance.now() < until) await sleep(DRAIN_POLL_MS);
+    const isBusy = (): boolean => this.#each().some(({ isLasting }) => !isLasting);
+    while (isBusy() && performance.now() < until) await sleep(DRAIN_POLL_MS);
   }
 
   get #hasNoLeader(): boolean {

@@ -53,6 +53,11 @@ export interface EtcdApi extends Omit<ClientService, 'clients'> {
   metrics(): string;
 }
 
+/** How long the calls in progress may take at a stop. One of them may have to wait for an election. */
+const DRAIN_MS = 5000;
+/** How long clients then have to read what is left and disconnect. */
+const DISCONNECT_MS = 1000;
+
 /** etcdctl 3.4 has no TLS 1.3. Of TLS 1.2, only the ciphers that HTTP/2 permits are offered, without renegotiation. */
 function etcdTlsOptions(credentials: Credentials): SecureContextOptions {
   return {
@@ -135,12 +140,13 @@ export async function openEtcdApi(options: EtcdApiOptions): Promise<EtcdApi> {
     refusals: () => refusals.counts,
     unsupported: () => backend.unsupported,
     metrics: () => metrics.text(),
-    async close({ drainMs = 1000 } = {}) {
-      const until = performance.now() + drainMs;
+    async close({ drainMs = DRAIN_MS } = {}) {
+      // Clients must get GOAWAY before any call ends, so that they make their next one at another member.
+      const closed = listener.close(drainMs);
       health.close();
       await calls.close(drainMs);
       directory[Symbol.dispose]();
-      await listener.close(Math.max(0, until - performance.now()));
+      await Promise.all([closed, listener.close(Math.min(drainMs, DISCONNECT_MS))]);
     },
   };
 }

@@ -29,6 +29,9 @@ const RESERVED_FILES = 5120;
  */
 const STREAMS_SHARE = 0.55;
 
+/** As in etcd. A client that is only busy cannot answer a ping, and some never open a lost watch again. */
+const KEEPALIVE_INTERVAL_MS = 2 * 3_600_000;
+
 /** Fills in the defaults, and lowers the number of connections to what the process can open. */
 export function resolveSettings(given: Partial<ListenerSettings>, openFiles = openFileLimit()): ListenerSettings {
   const affordable = Math.max(openFiles - RESERVED_FILES, LIMITS.connections);
@@ -41,7 +44,7 @@ export function resolveSettings(given: Partial<ListenerSettings>, openFiles = op
     clientRequests: given.clientRequests ?? LIMITS.etcdClientRequests,
     clientWatches: given.clientWatches ?? LIMITS.etcdClientWatches,
     progressMs: given.progressMs ?? 5000,
-    keepaliveIntervalMs: given.keepaliveIntervalMs ?? 10_000,
+    keepaliveIntervalMs: given.keepaliveIntervalMs ?? KEEPALIVE_INTERVAL_MS,
     keepaliveTimeoutMs: given.keepaliveTimeoutMs ?? 20_000,
     responseMemoryBytes: given.responseMemoryBytes ?? budget.responses,
   };

@@ -77,6 +77,25 @@ describe('authentication', () => {
     await expect(authenticate({ name: 'admin', password: 'read-token' })).rejects.toThrow('authentication failed');
   });
 
+  it.each(['pässwörd', '密码', ' padded ', 'a\tb', 'Bearer x'])(
+    'serves a client with the password %j',
+    async (password) => {
+      const { api, connectWith } = await open({
+        tokens: [{ name: 'app', role: 'read', sha256: sha256Hex(bytes(password)) }],
+      });
+      const authenticate = connectWith({}).method(
+        '/etcdserverpb.Auth/Authenticate',
+        etcd.AuthenticateRequestSchema,
+        etcd.AuthenticateResponseSchema,
+      );
+      const { token } = await authenticate({ name: 'app', password });
+      const client = connectWith({ token });
+      expect((await client.range({ key: bytes('absent') })).count).toBe(0n);
+      api.changeTokens([]);
+      await expect(client.range(KEY)).rejects.toMatchObject({ code: status.UNAUTHENTICATED });
+    },
+  );
+
   it('ends the watches of a revoked token', async () => {
     const { api, as } = await open();
     const { failure } = await as('read').watch(KEY);
@@ -110,6 +129,35 @@ describe('authentication', () => {
 });
 
 describe('the access policy', () => {
+  it('lets a reader run a transaction unless some branch writes', async () => {
+    const client = (await open()).as('read');
+    const success = [{ request: { case: 'requestRange', value: KEY } } as const];
+    expect((await client.txn({ success })).responses).toHaveLength(1);
+    const value = { failure: [{ request: { case: 'requestDeleteRange', value: KEY } } as const] };
+    await expect(client.txn({ success, failure: [{ request: { case: 'requestTxn', value } }] })).rejects.toMatchObject(
+      DENIED,
+    );
+  });
+
+  it.each([
+    ['keys:read', 'fulfilled'],
+    ['cluster:read', 'fulfilled'],
+    ['leases:read', 'rejected'],
+  ])('with only %s, requests for the status and the alarms are %s', async (granted, outcome) => {
+    const policy: DecisionPoint = {
+      allows: (_, { action }) => action === granted,
+      decide: (_, all) => (all.every(({ action }) => action === granted) ? null : { message: 'Denied.' }),
+      onChange: () => () => {},
+    };
+    const client = (await open({ policy })).as('read');
+    const alarm = client.method('/etcdserverpb.Maintenance/Alarm', etcd.AlarmRequestSchema, etcd.AlarmResponseSchema);
+    expect(await Promise.allSettled([client.status({}), alarm({})])).toMatchObject([
+      { status: outcome },
+      { status: outcome },
+    ]);
+    await expect(alarm({ action: etcd.AlarmRequest_AlarmAction.DEACTIVATE })).rejects.toMatchObject(DENIED);
+  });
+
   it('lets only an administrator compact, and audits it', async () => {
     const acts: AuditedAct[] = [];
     const note = (act: AuditedAct): void => void acts.push(act);

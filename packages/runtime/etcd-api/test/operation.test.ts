@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 // @module-tag slow
 import { connect } from 'node:http2';
 import { status } from '@grpc/grpc-js';
@@ -9,6 +10,7 @@ import * as etcd from '../src/generated/rpc_pb.ts';
 import { openEtcdApi } from '../src/index.ts';
 import { encode } from '../src/methods.ts';
 import { bytes, TestClient, under } from './client.ts';
+import { connectRaw, frameOf, RawCall } from './raw-client.ts';
 
 let running: Running;
 beforeAll(async () => void (running = await startRunning({ nodes: 1 })));
@@ -69,7 +71,51 @@ describe('a cluster that cannot serve the API', () => {
   });
 });
 
+describe("a call that breaks gRPC's protocol", () => {
+  const key = bytes('invalid');
+  const put = frameOf(encode(etcd.PutRequestSchema, { key }));
+  const flagged = (flag: number): Buffer => Buffer.concat([Buffer.of(flag), put.subarray(1)]);
+
+  it.each<[string, Record<string, string>, Buffer[], number, status]>([
+    ['the method PUT', { ':method': 'PUT' }, [put], 405, status.INTERNAL],
+    ['the type of gRPC-Web', { 'content-type': 'application/grpc-web' }, [put], 415, status.INVALID_ARGUMENT],
+    ['a malformed timeout', { 'grpc-timeout': 'soon' }, [put], 400, status.INTERNAL],
+    ['a second message', {}, [put, put], 200, status.INTERNAL],
+    ['compression without an encoding', {}, [flagged(1)], 200, status.INTERNAL],
+    ['an unknown flag', { 'grpc-encoding': 'gzip' }, [flagged(2)], 200, status.INTERNAL],
+    ['an unknown encoding', { 'grpc-encoding': 'zstd' }, [flagged(1)], 200, status.UNIMPLEMENTED],
+  ])('has no effect if it has %s', async (_, headers, frames, httpStatus, code) => {
+    const { api, client } = await open();
+    const call = new RawCall(connectRaw(api.address), 'KV/Put', headers);
+    for (const frame of frames) {
+      call.stream.write(frame);
+      await client.put(KEY);
+    }
+    call.stream.end();
+    expect(await call.answered).toMatchObject({ ':status': httpStatus, 'grpc-status': String(code) });
+    expect((await client.range({ key })).count).toBe(0n);
+  });
+});
+
 describe('a listener that closes', () => {
+  it('tells its clients to leave first, and then completes their writes', async () => {
+    const { api, node } = await open();
+    const { held, release } = holdBack(node, 'put');
+    const session = connectRaw(api.address);
+    const call = new RawCall(session, 'KV/Put');
+    call.stream.end(frameOf(encode(etcd.PutRequestSchema, KEY)));
+    const posted = fetch(`http://${api.address}/v3/kv/put`, { method: 'POST', body: '{"key":"YQ=="}' });
+    await expect.poll(held).toBe(2);
+
+    const closed = api.close({ drainMs: 600_000 });
+    await once(session, 'goaway');
+    release();
+    expect((await call.finish(etcd.PutResponseSchema)).code).toBe(status.OK);
+    const response = await posted;
+    expect([response.status, response.headers.get('connection')]).toEqual([200, 'close']);
+    await closed;
+  });
+
   it("ends its watches and pending locks, and keeps a waiter's place in the queue for its retry", async () => {
     const [first, second] = [await open(), await open()];
     const name = bytes('closing');

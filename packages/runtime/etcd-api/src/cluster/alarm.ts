@@ -1,6 +1,6 @@
 /** @file `Alarm` of the Maintenance service. */
 import { status } from '@grpc/grpc-js';
-import { permissionsFor } from '@hypersync/access';
+import { permissionsFor, type AccessGuard } from '@hypersync/access';
 import { codes } from '@hypersync/base';
 import { idOf } from '../backend.ts';
 import { EtcdError, etcdError } from '../errors.ts';
@@ -13,6 +13,12 @@ const { AlarmType, AlarmRequest_AlarmAction: Action } = etcd;
 /** Returns an alarm as etcd writes it among the errors of `Status`. */
 export function describeAlarm({ member, alarm }: MemberAlarm): string {
   return `memberID:${idOf(member)} alarm:${alarm} `;
+}
+
+/** etcd's clients check a member's status and alarms before they use it, so the right to any key is enough. */
+export function requireHealthAccess(guard: AccessGuard): void {
+  const usesKeys = guard.anyKeyAccess().every((permission) => guard.allows(permission));
+  if (!usesKeys) guard.require(permissionsFor('cluster:read'));
 }
 
 const refusal = (message: string): EtcdError =>
@@ -36,7 +42,8 @@ export function alarmMethod(directory: MemberDirectory): Handler {
   return unary(etcd.AlarmRequestSchema, etcd.AlarmResponseSchema, async (request, { backend, guard }) => {
     const { action, alarm: type } = request;
     if (action >>> 0 > Action.DEACTIVATE) throw etcdError('malformed');
-    guard.require(permissionsFor(action === Action.GET ? 'cluster:read' : 'cluster:admin'));
+    if (action === Action.GET) requireHealthAccess(guard);
+    else guard.require(permissionsFor('cluster:admin'));
     // In etcd, raising an alarm stops all writes. Accepting the request would promise that.
     if (action === Action.ACTIVATE && type !== AlarmType.NONE)
       throw refusal('Alarms report the state of the store, and cannot be raised by hand.');

@@ -6,7 +6,7 @@ import { etcdError, statusOf } from '../errors.ts';
 import type { Exchange } from '../exchange.ts';
 import * as etcd from '../generated/rpc_pb.ts';
 import { unary, type Fields, type Service } from '../methods.ts';
-import { alarmMethod, describeAlarm } from './alarm.ts';
+import { alarmMethod, describeAlarm, requireHealthAccess } from './alarm.ts';
 import { hashService } from './hash.ts';
 import type { MemberDirectory } from './member-directory.ts';
 import { moveLeaderMethod } from './move-leader.ts';
@@ -51,7 +51,7 @@ async function memberStatus(
   { directory }: ClusterDeps,
   { backend, guard }: Exchange,
 ): Promise<Fields<typeof etcd.StatusResponseSchema>> {
-  guard.require(CLUSTER_READ);
+  requireHealthAccess(guard);
   await directory.refresh();
   const { node } = backend;
   const { store, leader } = node;

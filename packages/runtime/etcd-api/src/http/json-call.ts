@@ -5,7 +5,7 @@ import { status } from '@grpc/grpc-js';
 import type { Intake } from '@hypersync/network/server';
 import type { Call, Connection } from '../call.ts';
 import { MessageTooLarge } from '../errors.ts';
-import { parseTimeout } from '../transport/grpc-call.ts';
+import { parseTimeout } from '../transport/grpc-headers.ts';
 import { encodeJson } from './json-request.ts';
 import { JsonTranscoder } from './json-response.ts';
 import { RequestBody } from './request-body.ts';

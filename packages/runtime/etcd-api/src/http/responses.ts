@@ -43,7 +43,7 @@ const HTTP_STATUSES: Partial<Record<status, number>> = {
   [status.ALREADY_EXISTS]: 409,
   [status.PERMISSION_DENIED]: 403,
   [status.RESOURCE_EXHAUSTED]: 429,
-  [status.FAILED_PRECONDITION]: 412,
+  [status.FAILED_PRECONDITION]: 400,
   [status.ABORTED]: 409,
   [status.OUT_OF_RANGE]: 400,
   [status.UNIMPLEMENTED]: 501,

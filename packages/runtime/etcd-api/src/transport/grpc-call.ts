@@ -12,6 +12,7 @@ import {
 import type { Call } from '../call.ts';
 import { EtcdError, etcdError, MessageTooLarge } from '../errors.ts';
 import type { ClientConnection } from './client-connection.ts';
+import { parseTimeout, type Violation } from './grpc-headers.ts';
 
 const RESPONSE_HEADERS = {
   ':status': 200,
@@ -28,10 +29,12 @@ const OK: OutgoingHttpHeaders = { 'grpc-status': status.OK };
 const COPIED_BYTES = 4096;
 /** How long a client may go on sending after it was told the status. */
 const LINGER_MS = 1000;
-const TIMEOUT_UNIT_MS: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 };
+/** The methods that are not unary. */
+const STREAMING = /\/(Watch|LeaseKeepAlive|Observe|Snapshot)$/;
 
 const INPUT_ERRORS: InputErrors = {
   malformed: () => etcdError('malformed'),
+  violation: (message) => new EtcdError(status.INTERNAL, `grpc: ${message}`),
   unknownEncoding: () =>
     new EtcdError(status.UNIMPLEMENTED, 'grpc: Only the encodings gzip and deflate are supported.'),
   tooLarge: (length, maxBytes) => new MessageTooLarge(length, maxBytes),
@@ -108,7 +111,15 @@ export class GrpcCall implements Call {
 
   open(intake: Intake, overheadOf?: (request: Buffer) => number): void {
     const encoding = this.header('grpc-encoding');
-    this.#reader = new MessageReader({ stream: this.#stream, encoding, intake, errors: INPUT_ERRORS, overheadOf });
+    const isUnary = !STREAMING.test(this.header(':path'));
+    this.#reader = new MessageReader({
+      stream: this.#stream,
+      encoding,
+      isUnary,
+      intake,
+      errors: INPUT_ERRORS,
+      overheadOf,
+    });
   }
 
   receive(maxBytes: number): Promise<Buffer | null> {
@@ -149,6 +160,11 @@ export class GrpcCall implements Call {
 
   fail(code: status, message: string): void {
     this.#finish({ 'grpc-status': code, 'grpc-message': encodeURI(message.toWellFormed()) });
+  }
+
+  /** Answers a call that will not be served. */
+  refuse({ httpStatus, code, message }: Violation): void {
+    this.#finish({ ':status': httpStatus, 'grpc-status': code, 'grpc-message': message });
   }
 
   close(): void {
@@ -211,12 +227,4 @@ function frameFor(length: number, room: number): Buffer {
   frame[0] = 0;
   frame.writeUInt32BE(length, 1);
   return frame;
-}
-
-/** Converts `grpc-timeout` to ms. Without a valid one, the call has no deadline. */
-export function parseTimeout(header: string): number {
-  if (header === '') return Number.POSITIVE_INFINITY;
-  const [, amount, unit = ''] = /^(\d{1,8})([HMSmun])$/.exec(header) ?? [];
-  const unitMs = TIMEOUT_UNIT_MS[unit];
-  return unitMs === undefined ? Number.POSITIVE_INFINITY : Number(amount) * unitMs;
 }

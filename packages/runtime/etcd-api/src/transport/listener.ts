@@ -12,6 +12,7 @@ import { openSocketServer, sliceWrites, type ClientMemory, type SocketServerOpti
 import type { Call, Connection } from '../call.ts';
 import { ClientConnection, type ConnectionDeps } from './client-connection.ts';
 import { GrpcCall } from './grpc-call.ts';
+import { findViolation } from './grpc-headers.ts';
 
 /** Serves a request that is not gRPC, in HTTP/1.1 or HTTP/2. It does not throw. */
 export type HttpHandler = (
@@ -39,7 +40,7 @@ export interface Listener {
   readonly address: string;
   /** Replaces the certificates for new connections. */
   reload(tls: SecureContextOptions): void;
-  /** Closes all connections, after at most `graceMs` for their calls to finish. */
+  /** Tells clients to leave, and closes their connections after at most `graceMs`. Another call can shorten that. */
   close(graceMs: number): Promise<void>;
 }
 
@@ -55,21 +56,34 @@ const STREAM_RESETS = 1_000_000;
 /** A client is pinged every second during an upload, and its answers wait behind that. */
 const OUTSTANDING_PINGS = 300;
 
+/** TCP's probes find a host that is gone. Its kernel answers them even while the client stands still. */
+const TCP_KEEPALIVE_MS = 30_000;
+
+/** HTTP/1.1 can announce a close only in a response, so an idle connection gets this long to make a last request. */
+const LAST_REQUEST_MS = 250;
+
 /** @throws HS-2201 if it cannot listen, HS-2203 for plaintext on a non-loopback address. */
 export async function listen(options: ListenerOptions): Promise<Listener> {
   const { handshakeMs = LIMITS.handshakeMs } = options;
   const connections = new Map<Socket, ClientConnection>();
-  /** The connections with an HTTP/1.1 response in progress. */
-  const busy = new Set<Socket>();
+  /** The latest HTTP/1.1 response of each connection that has one in progress. */
+  const busy = new Map<Socket, ServerResponse>();
   let isClosing = false;
+  const closeIfIdle = (connection: ClientConnection): void => {
+    setTimeout(() => {
+      if (!connection.isHttp2 && !busy.has(connection.socket)) connection.socket.destroySoon();
+    }, LAST_REQUEST_MS).unref();
+  };
   const http1 = createServer((request, response) => {
     const { socket } = request;
     const connection = connections.get(socket);
     if (connection === undefined) return;
-    busy.add(socket);
+    busy.set(socket, response);
+    if (isClosing) announceClose(response);
     response.once('close', () => {
+      if (busy.get(socket) !== response) return;
       busy.delete(socket);
-      if (isClosing) socket.destroySoon();
+      if (isClosing) closeIfIdle(connection);
     });
     options.serveHttp(request, response, connection);
   });
@@ -85,9 +99,14 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
     const connection = new ClientConnection(socket, deps);
     connections.set(socket, connection);
     socket.once('close', () => connections.delete(socket));
+    socket.setKeepAlive(true, Math.min(options.keepalive.intervalMs, TCP_KEEPALIVE_MS));
     detectProtocol(socket, (isHttp2) => {
-      if (isHttp2) return serveHttp2(connection, options);
-      socket.setKeepAlive(true, options.keepalive.intervalMs);
+      if (isHttp2) {
+        serveHttp2(connection, options);
+        if (isClosing) connection.goAway();
+        return;
+      }
+
       if (socket instanceof TLSSocket) sliceWrites(socket);
       http1.emit('connection', socket);
       socket.resume();
@@ -100,13 +119,18 @@ export async function listen(options: ListenerOptions): Promise<Listener> {
     reload: (tls) => server.reload(tls),
     close(graceMs) {
       isClosing = true;
-      for (const [socket, connection] of connections) {
+      for (const response of busy.values()) announceClose(response);
+      for (const connection of connections.values()) {
         if (connection.isHttp2) connection.goAway();
-        else if (!busy.has(socket)) socket.destroySoon();
+        else closeIfIdle(connection);
       }
       return server.close(graceMs);
     },
   };
+}
+
+function announceClose(response: ServerResponse): void {
+  if (!response.headersSent) response.setHeader('connection', 'close');
 }
 
 /** Tells HTTP/2 from HTTP/1.1 by ALPN, or else by the first bytes, which it leaves to be read. */
@@ -134,9 +158,12 @@ function serveHttp2(connection: ClientConnection, { streams, serveCall, serveHtt
   const session = performServerHandshake(connection.socket, limits);
   session.on('error', () => connection.socket.destroy());
   session.on('stream', (stream: ServerHttp2Stream, headers: IncomingHttpHeaders, _: number, rawHeaders: string[]) => {
-    if (headers['content-type']?.startsWith('application/grpc') === true)
-      serveCall(headers[':path'] ?? '', new GrpcCall(stream, headers, connection));
-    else {
+    if (headers['content-type']?.startsWith('application/grpc') === true) {
+      const violation = findViolation(headers);
+      const call = new GrpcCall(stream, headers, connection);
+      if (violation === null) serveCall(headers[':path'] ?? '', call);
+      else call.refuse(violation);
+    } else {
       sliceWrites(stream);
       serveHttp(new Http2ServerRequest(stream, headers, {}, rawHeaders), new Http2ServerResponse(stream), connection);
     }

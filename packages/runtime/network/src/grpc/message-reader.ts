@@ -20,6 +20,8 @@ const pacer = new RequestPacer();
 /** How a service words the errors of its input. */
 export interface InputErrors {
   malformed(): Error;
+  /** The client has broken a rule of gRPC's framing. */
+  violation(message: string): Error;
   unknownEncoding(): Error;
   tooLarge(length: number, maxBytes: number): Error;
 }
@@ -27,8 +29,10 @@ export interface InputErrors {
 export interface ReaderDeps {
   /** Its owner passes its events on to `add` and `end`. */
   readonly stream: Pick<Readable, 'pause' | 'resume'>;
-  /** The call's `grpc-encoding`. */
+  /** The call's `grpc-encoding`, or an empty string. */
   readonly encoding: string;
+  /** Holds the message back until the input has ended without a second one. */
+  readonly isUnary?: boolean;
   readonly intake: Intake;
   readonly errors: InputErrors;
   /** Returns the memory that the work for a message needs beyond its size. */
@@ -134,6 +138,11 @@ export class MessageReader {
     this.#deps.intake.noteArrival(length);
     phase.filled += length;
     if (phase.filled < message.length) return;
+    if (this.#deps.isUnary === true) {
+      if (this.#buffered > 0) throw this.#deps.errors.violation('A unary call must have exactly one message.');
+      if (!this.#hasEnded) return;
+    }
+
     if (phase.isCompressed) this.#decompress(message, maxBytes);
     else this.#admit(message);
   }
@@ -142,6 +151,7 @@ export class MessageReader {
     const first = this.#chunks[0]!;
     const prefix = first.length >= PREFIX_BYTES ? first : Buffer.concat(this.#chunks, PREFIX_BYTES);
     const length = prefix.readUInt32BE(1);
+    if (prefix[0]! > 1) throw this.#deps.errors.violation('The compressed flag of a message must be 0 or 1.');
     const isCompressed = prefix[0] !== 0;
     this.#consume(PREFIX_BYTES);
     if (length > maxBytes) {
@@ -161,6 +171,8 @@ export class MessageReader {
 
   #decompress(message: Buffer, maxBytes: number): void {
     const { encoding, intake, errors } = this.#deps;
+    if (encoding === '' || encoding === 'identity')
+      throw errors.violation('The message is marked as compressed, but the call names no compression.');
     const decompress = DECOMPRESSORS.get(encoding);
     if (decompress === undefined) throw errors.unknownEncoding();
     this.#after(intake.admit(Math.min(maxBytes, MAX_EXPANSION * message.length), 0, message.length), () => {

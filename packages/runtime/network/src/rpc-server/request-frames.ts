@@ -18,6 +18,7 @@ export class InputError extends Error {
 
 const ERRORS: InputErrors = {
   malformed: () => new InputError(status.INTERNAL, 'The message is incomplete or cannot be decompressed.'),
+  violation: (message) => new InputError(status.INTERNAL, message),
   unknownEncoding: () => new InputError(status.UNIMPLEMENTED, 'Only the encodings gzip and deflate are supported.'),
   tooLarge: (length, maxBytes) =>
     new InputError(status.RESOURCE_EXHAUSTED, `Received message larger than max (${length} vs ${maxBytes})`),
@@ -32,7 +33,7 @@ const ERRORS: InputErrors = {
 export function readFrames({ stream, headers }: RawStream, intake: Intake, minOverhead: () => number): MessageReader {
   const reader = new MessageReader({
     stream,
-    encoding: String(headers['grpc-encoding']),
+    encoding: String(headers['grpc-encoding'] ?? ''),
     intake,
     errors: ERRORS,
     overheadOf: (frame) => Math.max(overheadOf(RequestsSchema, frame, MAX_MESSAGES), minOverhead()),

@@ -12,7 +12,7 @@ import { encodeRequest } from '../../src/rpc/codec.ts';
 
 const LARGEST = 10 * 2 ** 20;
 const invalid = (): Error => new Error('invalid');
-const errors = { malformed: invalid, unknownEncoding: invalid, tooLarge: invalid };
+const errors = { malformed: invalid, violation: invalid, unknownEncoding: invalid, tooLarge: invalid };
 
 let memory: ClientMemory;
 const readers: MessageReader[] = [];

@@ -15,7 +15,7 @@ function openCall(memory: ClientMemory) {
     stream: { pause() {}, resume() {} } as never,
     encoding: '',
     intake: new Intake(memory, 'client'),
-    errors: { malformed: error, unknownEncoding: error, tooLarge: error },
+    errors: { malformed: error, violation: error, unknownEncoding: error, tooLarge: error },
   });
   const request = reader.next(2048);
   reader.add(Buffer.concat([Buffer.of(0, 0, 0, 8, 0), Buffer.alloc(2048)]));
