@@ -135,7 +135,7 @@ export const LIMITS = {
   allKeyWatchBytes: 128 * MIB,
   /** Per caller of the REST API. */
   requestsPerSecond: 2000,
-  /** Concurrent subscribers to a node's events. */
+  /** One client's event streams on a node. All clients together can have twice as many. */
   eventReaders: 256,
   /** Idempotency keys cached by one node. Those of proposals are also deduplicated by the cluster. */
   idempotencyKeys: 10_000,

@@ -118,6 +118,11 @@ export function createServer(deps: ServerDeps): ApiServer {
       config: { operation },
       // Load balancers probe with HEAD. Streaming routes do not offer it, because the response would never end.
       exposeHeadRoute: operation.method === 'GET' && !isStreaming(operation),
+      errorHandler: (error, request, reply) => {
+        const retry = isStreaming(operation) && wantsStream(request) ? askToReconnect(errorOf(error)) : null;
+        if (retry === null) void refuse(reply, error, logger);
+        else void reply.code(200).type(retry.type).send(retry.body);
+      },
       // Authenticate before the body is read.
       onRequest: async (request, reply) => {
         const { name } = pipeline.admit(request, reply, operation);
@@ -141,7 +146,8 @@ function send(reply: FastifyReply, answer: unknown, memory: CallMemory): Fastify
   void reply.type(type);
   const { socket } = reply.request.raw;
   if ('encrypted' in socket) sliceWrites(socket);
-  if (body instanceof Readable) return reply.send(body);
+  // Without this header, nginx holds a stream back until its buffer is full.
+  if (body instanceof Readable) return reply.header('x-accel-buffering', 'no').send(body);
   memory.sending(body.length);
   if (body.length <= PIECE_BYTES || reply.request.method === 'HEAD') return reply.send(body);
   const bytes = typeof body === 'string' ? Buffer.from(body) : body;
@@ -217,15 +223,10 @@ class Pipeline {
       once: (write) => (idempotencyKey === null ? write() : this.#idempotency.once(caller, idempotencyKey, write)),
       lastEventId: headers['last-event-id']?.toString() ?? null,
       trace: traceOf(request),
-      wantsStream: headers.accept?.includes('text/event-stream') === true,
+      wantsStream: wantsStream(request),
     };
-    if (this.#early.has(request)) {
-      if (needsNode(operation) && this.#context.nodeOrNull() === null) {
-        const starting = new HyperSyncError(codes.nodeNotReady, 'The node is starting.');
-        if (call.wantsStream && isStreaming(operation)) return askToReconnect(starting);
-        throw starting;
-      }
-    }
+    if (this.#early.has(request) && needsNode(operation) && this.#context.nodeOrNull() === null)
+      throw new HyperSyncError(codes.nodeNotReady, 'The node is starting.');
     // The policy may have changed while the body arrived.
     if (body !== undefined || this.#early.has(request)) admitted.guard.require(admitted.held);
     if (idempotencyKey !== null) this.#idempotency.register(caller, idempotencyKey, requestOf(call));
@@ -235,7 +236,7 @@ class Pipeline {
     const isCached = idempotencyKey !== null && operation.idempotent !== 'cluster';
     // The cache must get the real outcome, also of a call that the watchdog gives up.
     const answer = isCached ? this.#idempotency.answer(caller, idempotencyKey, perform) : perform();
-    if (isStreaming(operation)) return call.wantsStream ? answer.catch(askToReconnect) : answer;
+    if (isStreaming(operation)) return answer;
     return operation.errors?.includes(codes.noQuorum) === true ? watchdog.guard(answer) : answer;
   }
 }
@@ -259,6 +260,10 @@ function monitored(answer: unknown, call: Call): unknown {
 /** Whether the operation fails until the node has started. The selection of a mechanism is what starts it. */
 function needsNode(operation: Operation): boolean {
   return operation !== OPERATIONS.selectMechanism && errorsOf(operation).includes(codes.nodeNotReady);
+}
+
+function wantsStream({ headers }: FastifyRequest): boolean {
+  return headers.accept?.includes('text/event-stream') === true;
 }
 
 function isStreaming({ answers }: Operation): boolean {

@@ -1,8 +1,10 @@
 import { PassThrough } from 'node:stream';
-import { codes, ERRORS, HyperSyncError, isHyperSyncError, LIMITS } from '@hypersync/base';
+import { codes, ERRORS, HyperSyncError, LIMITS } from '@hypersync/base';
 import { PATIENCE, ReadinessWatchdog, type Lagged, type Unreadiness } from '@hypersync/host';
+import type { ClientIdentity } from '@hypersync/access';
 import { PIECE_BYTES, piecesOf } from './memory/pieces.ts';
 import { RawResponse } from './raw-response.ts';
+import { LOCAL_CALLER } from './tokens.ts';
 
 /**
  * A server-sent event: an ID to resume after, a name and data. Without a name it only updates the client's last event
@@ -25,6 +27,16 @@ const KEEPALIVE_MS = 5000;
 
 /** How long a client waits before it reconnects to a node that was unavailable. */
 const RECONNECT_MS = 1000;
+/** The same for a client that is over a limit. */
+const OVER_LIMIT_RECONNECT_MS = 3000;
+
+/** A client gets another stream only while it has fewer than are free, so one alone gets half of these. */
+const MAX_STREAMS = 2 * LIMITS.eventReaders;
+
+interface Reader {
+  readonly caller: ClientIdentity;
+  readonly address: string;
+}
 
 /** What each side of a stream holds for a client that does not read. */
 const BUFFER_BYTES = 16 * 1024;
@@ -32,17 +44,20 @@ const BUFFER_BYTES = 16 * 1024;
 const MEDIA_TYPE = 'text/event-stream; charset=utf-8';
 
 /**
- * Turns "service unavailable" or a timeout into a stream that ends at once, and rethrows any other error. An
- * EventSource reconnects when a stream ends, but gives up for good on any status other than 200.
+ * Turns a temporary refusal into a stream that ends at once, and returns null for any other error. An EventSource
+ * reconnects when a stream ends, but gives up for good on any status other than 200.
  */
-export function askToReconnect(error: unknown): RawResponse {
-  if (!isHyperSyncError(error) || ![503, 504].includes(ERRORS[error.code].http)) throw error;
-  return new RawResponse(MEDIA_TYPE, `: ${error.code} ${ERRORS[error.code].title}\nretry: ${RECONNECT_MS}\n\n`);
+export function askToReconnect({ code }: HyperSyncError): RawResponse | null {
+  const { http, title } = ERRORS[code];
+  if (![429, 503, 504].includes(http)) return null;
+  const delayMs = http === 429 ? OVER_LIMIT_RECONNECT_MS : RECONNECT_MS;
+  return new RawResponse(MEDIA_TYPE, `: ${code} ${title}\nretry: ${delayMs}\n\n`);
 }
 
 /** Server-sent event streams (HTML standard, section 9.2) for a bounded number of clients. */
 export class Streams {
-  readonly #open = new Set<Source<unknown>>();
+  /** The client of each open stream. */
+  readonly #open = new Map<Source<unknown>, string>();
   readonly #watchdog: ReadinessWatchdog;
 
   constructor(unreadiness: () => Unreadiness | null = () => null) {
@@ -55,8 +70,8 @@ export class Streams {
   }
 
   /** Opens a stream of the cluster's data. It ends if the node is not ready, so that the client resumes elsewhere. */
-  answerWhileReady<T>(open: () => Source<T>, toEvent: ToEvent<T>): RawResponse {
-    const { source, out } = this.#start(open, toEvent, []);
+  answerWhileReady<T>(reader: Reader, open: () => Source<T>, toEvent: ToEvent<T>): RawResponse {
+    const { source, out } = this.#start(reader, open, toEvent, []);
     const closed = new Promise((resolve) => out.once('close', resolve));
     this.whileReady(closed).catch(() => void source.return?.());
     return new RawResponse(MEDIA_TYPE, out);
@@ -66,20 +81,33 @@ export class Streams {
    * Opens a stream that sends `past` and then the source's items. The source is closed with the connection.
    * @throws HS-2305 if too many streams are open.
    */
-  answer<T>(open: () => Source<T>, toEvent: ToEvent<T>, past: readonly T[] = []): RawResponse {
-    return new RawResponse(MEDIA_TYPE, this.#start(open, toEvent, past).out);
+  answer<T>(reader: Reader, open: () => Source<T>, toEvent: ToEvent<T>, past: readonly T[] = []): RawResponse {
+    return new RawResponse(MEDIA_TYPE, this.#start(reader, open, toEvent, past).out);
   }
 
-  #start<T>(open: () => Source<T>, toEvent: ToEvent<T>, past: readonly T[]): { source: Source<T>; out: PassThrough } {
-    if (this.#open.size >= LIMITS.eventReaders)
-      throw new HyperSyncError(
-        codes.rateLimited,
-        `The limit of ${LIMITS.eventReaders} open event streams has been reached.`,
-      );
+  /** Returns the name under which a reader's streams are counted. Only their address tells anonymous callers apart. */
+  #admit({ caller, address }: Reader): string {
+    const client = caller === LOCAL_CALLER ? `${caller.name} at ${address}` : caller.name;
+    const held = [...this.#open.values()].filter((one) => one === client).length;
+    if (held < MAX_STREAMS - this.#open.size) return client;
+    throw new HyperSyncError(
+      codes.rateLimited,
+      `The limit of open event streams has been reached: client "${client}" has ${held} of the node's ${MAX_STREAMS}.`,
+      { hint: 'Close streams that you no longer need, watch one prefix instead of many keys, or use another node.' },
+    );
+  }
+
+  #start<T>(
+    reader: Reader,
+    open: () => Source<T>,
+    toEvent: ToEvent<T>,
+    past: readonly T[],
+  ): { source: Source<T>; out: PassThrough } {
+    const client = this.#admit(reader);
     const source = open();
     const out = new PassThrough({ highWaterMark: BUFFER_BYTES });
     const beat = setInterval(() => void (out.writableNeedDrain || out.write(': no news\n\n')), KEEPALIVE_MS);
-    this.#open.add(source);
+    this.#open.set(source, client);
     out.once('close', () => {
       clearInterval(beat);
       this.#open.delete(source);
@@ -92,7 +120,7 @@ export class Streams {
 
   /** Ends all streams. */
   close(): void {
-    for (const source of this.#open) void source.return?.();
+    for (const source of this.#open.keys()) void source.return?.();
   }
 }
 

@@ -1,5 +1,13 @@
+import { once } from 'node:events';
+import { mkdtempDisposable, writeFile } from 'node:fs/promises';
+import { get } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { LIMITS } from '@hypersync/base';
 import type { Node } from '@hypersync/host';
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { freePort } from '@hypersync/network';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { BackgroundProcess } from '../../../../test/harness/process.ts';
 import { launchChromium } from '../../web/test/chromium.ts';
 import { openApi, type Api } from '../src/index.ts';
 import { catalog, startRunning, type Running } from './running.ts';
@@ -43,3 +51,45 @@ it('an EventSource in Chromium misses nothing while its node restarts', async ()
   await sees('1', '2', '3');
   await after.close();
 }, 60_000);
+
+/** Starts nginx with its default settings for proxying, and returns its URL. */
+async function startProxy(target: string, folder: string): Promise<string> {
+  const address = `127.0.0.1:${await freePort()}`;
+  const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((kind) => `${kind}_temp_path ${kind};`);
+  await writeFile(
+    join(folder, 'nginx.conf'),
+    `daemon off; master_process off; pid nginx.pid; events {}
+    http { ${temporary.join(' ')} access_log off; server { listen ${address}; location / { proxy_pass ${target}; } } }`,
+  );
+  const nginx = new BackgroundProcess('nginx', ['-p', folder, '-c', 'nginx.conf', '-e', 'stderr'], { stdio: 'ignore' });
+  onTestFinished(() => nginx.stop('SIGKILL'));
+  await nginx.untilReady(() => fetch(`http://${address}/livez`), { intervalMs: 20 });
+  return `http://${address}`;
+}
+
+it('an EventSource behind nginx waits for a free stream, and then gets changes and idle progress', async () => {
+  const { address } = running.apis[0]!;
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'hypersync-nginx-'));
+  await using browser = await launchChromium();
+  const page = await browser.newPage();
+  await page.goto(await startProxy(address, folder.path));
+  const others = Array.from({ length: LIMITS.eventReaders }, () =>
+    get(`${address}/v1/decisions`).on('error', () => {}),
+  );
+  await Promise.all(others.map((request) => once(request, 'response')));
+
+  const stateAfterRefusal = await page.evaluate(`new Promise((resolve) => {
+    globalThis.seen = [];
+    const source = new EventSource('/v1/watch?prefix=n');
+    for (const type of ['put', 'progress']) source.addEventListener(type, () => seen.push(type));
+    source.onerror = () => resolve(source.readyState === EventSource.CLOSED ? 'closed' : 'reconnecting');
+  })`);
+  expect(stateAfterRefusal).toBe('reconnecting');
+  for (const request of others) request.destroy();
+
+  const sees = (events: string) =>
+    vi.waitFor(async () => expect(await page.evaluate('seen.join()')).toContain(events), 30_000);
+  await sees('progress');
+  await write('proxied');
+  await sees('put,progress');
+}, 90_000);

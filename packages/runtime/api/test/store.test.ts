@@ -2,6 +2,7 @@
 import { LIMITS } from '@hypersync/base';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { openApi } from '../src/index.ts';
+import { complaints } from './contract.ts';
 import { ask, catalog, startRunning, tokenFor, type Asking, type Running } from './running.ts';
 
 let running: Running;
@@ -150,7 +151,10 @@ describe('key watches over REST', () => {
       text = blocks.pop()!;
       for (const block of blocks) {
         const [, id, event, data] = /^(?:id: (.*)\n)?event: (.*)\ndata: (.*)$/.exec(block) ?? [];
-        if (event !== undefined) yield { id, event, data: JSON.parse(data!) as Event['data'] };
+        if (event === undefined) continue;
+        const answer = { status: 200, type: 'text/event-stream', body: JSON.parse(data!) as unknown };
+        expect(complaints({ method: 'GET', path: '/v1/watch' }, answer)).toEqual([]);
+        yield { id, event, data: JSON.parse(data!) as Event['data'] };
       }
     }
   }

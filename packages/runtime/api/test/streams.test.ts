@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { EventStream } from '../../host/src/primitives/event-stream.ts';
 import type { Api } from '../src/index.ts';
 import { Streams } from '../src/streams.ts';
+import { complaints } from './contract.ts';
 import { ask, startRunning, type Running } from './running.ts';
 
 interface Received {
@@ -18,11 +19,16 @@ async function follow(api: Api, path: string, headers: Record<string, string> = 
   const { signal } = controller;
   const answer = await fetch(`${api.address}${path}`, { headers: { accept: 'text/event-stream', ...headers }, signal });
   expect(answer.headers.get('content-type')).toContain('text/event-stream');
+  expect(answer.headers.get('x-accel-buffering')).toBe('no');
   // Piping locks the body at once. Node.js cancels an unlocked body when its response is garbage collected.
-  return eventsOf(answer.body!.pipeThrough(new TextDecoderStream()), controller);
+  return eventsOf(answer.body!.pipeThrough(new TextDecoderStream()), controller, path);
 }
 
-async function* eventsOf(body: ReadableStream<string>, controller: AbortController): AsyncGenerator<Received> {
+async function* eventsOf(
+  body: ReadableStream<string>,
+  controller: AbortController,
+  path: string,
+): AsyncGenerator<Received> {
   let text = '';
   try {
     for await (const part of body) {
@@ -32,6 +38,9 @@ async function* eventsOf(body: ReadableStream<string>, controller: AbortControll
         const field = (name: string): string | undefined => new RegExp(`^${name}: (.*)$`, 'm').exec(block)?.[1];
         const data = field('data');
         if (data === undefined) continue;
+        expect(
+          complaints({ method: 'GET', path }, { status: 200, type: 'text/event-stream', body: JSON.parse(data) }),
+        ).toEqual([]);
         const id = field('id');
         yield { id: id ?? null, event: field('event')!, data: JSON.parse(data) as never };
       }
@@ -41,19 +50,22 @@ async function* eventsOf(body: ReadableStream<string>, controller: AbortControll
   }
 }
 
-it('limits the number of streams, and frees a slot when one closes', async () => {
+const readerNamed = (name: string) => ({ caller: { name, role: 'read' }, address: '127.0.0.1' }) as const;
+
+it("limits a client's streams, leaves room for others, and frees a slot when one closes", async () => {
   const streams = new Streams();
-  const open = (): Readable => {
+  const open = (name = 'greedy'): Readable => {
     const { body } = streams.answer(
+      readerNamed(name),
       () => new EventStream<object>(1).subscribe(),
       () => null,
     );
     return body as Readable;
   };
-  const readers = Array.from({ length: LIMITS.eventReaders }, open);
+  const readers = Array.from({ length: LIMITS.eventReaders }, () => open());
   expect(open).toThrow(/open event streams has been reached/);
   await new Promise((resolve) => readers[0]!.once('close', resolve).destroy());
-  readers.push(open());
+  readers.push(open(), open('second'), open('third'));
   for (const reader of readers) reader.destroy();
 });
 
@@ -65,7 +77,7 @@ it('leaks no listeners while waiting for a slow client', async () => {
       listeners.push(body.listenerCount('close'));
     }
   }
-  const body = new Streams().answer(large, (event) => event).body as Readable;
+  const body = new Streams().answer(readerNamed('slow'), large, (event) => event).body as Readable;
   await body.toArray();
   expect(listeners).toHaveLength(8);
   expect(listeners.at(-1)).toBe(listeners[0]);

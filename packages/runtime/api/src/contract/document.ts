@@ -102,7 +102,7 @@ function parameterObjects({ parameters = {} }: Operation): readonly object[] {
   }));
 }
 
-function answerObject({ description, schema, type, stream }: Answer, example: unknown): object {
+function answerObject({ description, schema, type, stream, notices = [] }: Answer, example: unknown): object {
   const content = {
     ...(schema === null
       ? {}
@@ -112,7 +112,7 @@ function answerObject({ description, schema, type, stream }: Answer, example: un
       ? {}
       : {
           'text/event-stream': {
-            schema: { type: 'string', description: `The data of each event follows the ${stream} schema.` },
+            schema: { description: 'The data of one event.', anyOf: [stream, ...notices].map(refTo) },
           },
         }),
   };

@@ -22,6 +22,8 @@ export interface Answer {
   readonly type?: string;
   /** Schema component of each event, if the operation can respond with `text/event-stream`. */
   readonly stream?: string;
+  /** Schema components of the events that report on the stream itself. */
+  readonly notices?: readonly string[];
 }
 
 /** One method on one path. It drives both request validation and the published OpenAPI documents. */

@@ -81,14 +81,15 @@ export const getActivity: Handler = async (_call, { node }) => ({
     .map((second) => ({ ...second, at: timeOf(second.at) })),
 });
 
-export const listEvents: Handler = async ({ parameters, lastEventId, wantsStream }, { node, streams }) => {
+export const listEvents: Handler = async (call, { node, streams }) => {
+  const { parameters, lastEventId, wantsStream } = call;
   const { record } = node();
   const last = Number(lastEventId ?? Number.NaN);
   const seen = Number.isSafeInteger(last) ? last : Number(parameters['after'] ?? 0);
   // Event numbers restart with the process, so a number above the newest one is from before a restart.
   const after = seen > (record.noted.at(-1)?.number ?? 0) ? 0 : seen;
   const past = record.noted.filter(({ number }) => number > after);
-  if (wantsStream) return streams.answer<NumberedEvent>(() => record.follow(), streamed, past);
+  if (wantsStream) return streams.answer<NumberedEvent>(call, () => record.follow(), streamed, past);
   return { events: past.map(eventAsJson) };
 };
 

@@ -111,7 +111,8 @@ const sizeOfItem = (item: WatchItem): number => (item.type === 'decision' ? (ite
  * Streams decisions, with log positions as event IDs. Without total order, an ID only shows that the client is
  * reconnecting.
  */
-export const watchDecisions: Handler = async ({ guard, parameters, lastEventId, memory }, { node, streams }) => {
+export const watchDecisions: Handler = async (call, { node, streams }) => {
+  const { guard, parameters, lastEventId, memory } = call;
   const asked = node();
   if (asked.ended !== null) throw asked.ended;
   const from = positionAfter(lastEventId ?? String(parameters['after'] ?? ''));
@@ -119,6 +120,7 @@ export const watchDecisions: Handler = async ({ guard, parameters, lastEventId, 
   const idBefore = (next: ResumePosition, checksum: string | undefined): string =>
     formatCursor(withChecksums ? { ...next, checksum } : next);
   return streams.answerWhileReady<WatchItem>(
+    call,
     () => countedItems(watchNode(asked, from), sizeOfItem, memory),
     (event) => {
       if (event.type === 'bearing') {

@@ -6,6 +6,7 @@ import { RawResponse } from '../raw-response.ts';
 import { pageAsJson } from '../store/page-json.ts';
 import { KeyEvents, parseEventId } from '../store/key-events.ts';
 import { execute, invalidRequest, keyAsText, keyIn, optionsOf, rangeIn } from '../store/parameters.ts';
+import { requirePrevious } from '../store/previous-values.ts';
 import { readablePrefixes } from '../store/readable-prefixes.ts';
 import { putOf, transactionOf, type PutBody, type TransactionBody } from '../store/requests.ts';
 import { deleteAsJson, putAsJson, transactionAsJson } from '../store/responses.ts';
@@ -105,7 +106,9 @@ export const watchKeys: Handler = async (call, { node, streams }) => {
   try {
     // A watch that cannot start gets an error status, on which an EventSource stops reconnecting.
     const first = (await streams.whileReady(watch.next())).value as KeyWatchBatch;
+    if (previous === true) await requirePrevious(node().store, { ...range, revision: first.revision + 1 }, call.memory);
     return streams.answerWhileReady<readonly StreamedEvent[]>(
+      call,
       () => new KeyEvents(countedChanges(watch, call.memory), first, resumed),
       (events) => events,
     );

@@ -5,6 +5,7 @@ const EVENTS = {
   description: 'The recent events. With `Accept: text/event-stream`, new events follow as they occur.',
   schema: 'Events',
   stream: 'Event',
+  notices: ['StreamLag'],
 } as const;
 
 /** Operations on the running cluster, as seen by the queried node. */

@@ -89,6 +89,7 @@ export const DATA = {
         description: 'The decisions, in the order in which this node delivers them.',
         schema: null,
         stream: 'Decision',
+        notices: ['DecisionGap', 'StreamLag'],
       },
     },
     errors: [codes.nodeNotReady, codes.rateLimited, codes.nodeNotRunning, codes.nodeNotInCluster],

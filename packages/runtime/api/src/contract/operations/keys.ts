@@ -165,7 +165,9 @@ export const KEYS = {
       },
       previous: option('Includes the entry that each change replaced.'),
     },
-    answers: { 200: { description: 'The changes.', schema: null, stream: 'Change' } },
+    answers: {
+      200: { description: 'The changes.', schema: null, stream: 'Change', notices: ['WatchProgress', 'Problem'] },
+    },
     errors: [...READ_ERRORS, codes.watchInterrupted],
   },
 } as const satisfies Readonly<Record<string, Operation>>;

@@ -137,6 +137,9 @@ export const STORE_SCHEMAS: Properties = {
     },
     ['entry', 'previous'],
   ),
+  WatchProgress: object('The data of a `progress` event.', {
+    revision: count('All changes up to this revision have been sent.'),
+  }),
   LeaseRequest: object(
     'A lease to grant.',
     {

@@ -136,6 +136,15 @@ export const VALUE_SCHEMAS: Readonly<Record<string, Schema>> = {
     },
     ['revision', 'typed', 'session', ...Object.keys(ENTRY_METADATA)],
   ),
+  DecisionGap: object('The data of a `gap` event.', {
+    next: object('The position at which the stream continues.', {
+      epoch: count('The epoch.'),
+      index: count('The index in its log.'),
+    }),
+  }),
+  StreamLag: object('The data of a `lagged` event.', {
+    lost: count('The number of events that the client was too slow to get.'),
+  }),
   Decision: object('A decision, as delivered by this node.', {
     key: orNull(text('Null if the value was proposed without a key.')),
     value: refOrNull('Value', 'Null if the key was deleted.'),
