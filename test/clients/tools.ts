@@ -30,3 +30,15 @@ export function stockTools(): Tools {
 export function etcdClientHome(): string {
   return installedOnDemand(TOOL_CACHE, readFileSync(join(folder, 'etcd/package.json')));
 }
+
+/** Returns the paths of the oldest Node.js that the client library supports, and of the folder with its types. */
+export function oldestNode(): { readonly program: string; readonly typeRoot: string } {
+  const modules = join(
+    installedOnDemand(TOOL_CACHE, readFileSync(join(folder, 'oldest-node/package.json'))),
+    'node_modules',
+  );
+  return {
+    program: join(modules, `node-${process.platform}-${process.arch}/bin/node`),
+    typeRoot: join(modules, '@types'),
+  };
+}

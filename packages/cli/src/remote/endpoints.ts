@@ -2,7 +2,13 @@ import { LIMITS, readUserText, tokenIn, type HyperSyncError } from '@hypersync/b
 import { connect, type Client } from '@hypersync/client';
 import { isApiGuarded, readCredentials } from '@hypersync/server/configuration';
 import type { NodeConfiguration } from '@hypersync/settings';
-import { formatAddress, loopbackHost, parseAddress, type ClientCredentials } from '@hypersync/network';
+import {
+  formatAddress,
+  loopbackHost,
+  parseAddress,
+  readClientCredentials,
+  type ClientCredentials,
+} from '@hypersync/network';
 import { findConfiguration, readConfiguration, uncheckedOffer } from '../configuration.ts';
 import { aborted, absolute, usageError, type Context } from '../context.ts';
 import { explainMissingNode } from '../host-nodes.ts';
@@ -132,9 +138,11 @@ function credentialsOf(
   if ((certificate === null) !== (key === null)) throw usageError('--cert and --key must be given together.');
   const own = configuration === null ? null : readCredentials(configuration);
   const ca = textOf(context, flags.ca) ?? own?.ca;
-  if (certificate === null || key === null) return own ?? (ca === undefined ? null : { ca });
+  const sources = { ca: flags.ca || 'ca_file', certificate: flags.cert ?? '', key: flags.key ?? '' };
+  if (certificate === null || key === null)
+    return own ?? (ca === undefined ? null : readClientCredentials({ ca }, sources));
   if (ca === undefined) throw usageError('--cert requires --ca, the CA certificate of the cluster.');
-  return { ca, certificate, key };
+  return readClientCredentials({ ca, certificate, key }, sources);
 }
 
 /** Returns the configuration of the node on this host, from its file or its variables; null if there is none. */

@@ -11,7 +11,15 @@ import {
   type ErrorCode,
   type JsonValue,
 } from '@hypersync/base';
-import { checkNodeIdentity, tlsOptions, type ClientCredentials } from '@hypersync/network';
+import {
+  checkNodeIdentity,
+  findMisconfiguration,
+  misconfigurationError,
+  probeMisconfiguration,
+  tlsOptions,
+  wrongPort,
+  type ClientCredentials,
+} from '@hypersync/network';
 import { tryHandshake, type Handshake } from './present-certificate.ts';
 import { allOf, linesOf } from './read-stream.ts';
 
@@ -46,6 +54,9 @@ const CLUSTER_TIMEOUT_MS = 60_000;
 
 /** Says in a request that a certificate could not be presented, and in a response that the credential was ignored. */
 const CREDENTIAL_HEADER = 'hypersync-credential';
+
+/** Every error response of a node is a JSON object. */
+const OPENING_BRACE = 0x7b;
 
 /** Client for a node's REST API. An error response is thrown as an error with the same code. */
 export class Remote {
@@ -109,8 +120,11 @@ export class Remote {
   async #json(answer: IncomingMessage, path: string, timeout: IdleTimeout): Promise<JsonValue> {
     const source = `${this.address}${path}`;
     const bytes = await allOf(chunksOf(answer, timeout), LIMITS.answerBytes, source);
+    const { statusCode = 500, headers } = answer;
+    if (statusCode >= 300 && bytes[0] !== OPENING_BRACE) throw foreignResponse(source, statusCode);
+    if (headers['content-type']?.startsWith('text/html') === true) throw foreignResponse(source, statusCode);
     const value = parseJson(bytes, { maxBytes: LIMITS.answerBytes, maxDepth: 32, source });
-    if ((answer.statusCode ?? 500) < 400) return value;
+    if (statusCode < 400) return value;
     throw problemFrom(value, source);
   }
 
@@ -138,7 +152,11 @@ export class Remote {
       sent.once('response', resolve).on('error', reject);
     });
     sent.end(text ?? undefined);
-    const answer = await timeout.with(answered, sent);
+    const answer = await timeout
+      .with(answered, sent)
+      .catch((error: HyperSyncError) =>
+        rethrowWithCause(error, url, url.protocol === 'http:' && socket === null && !sent.reusedSocket),
+      );
     if (!triesTls || socket !== null) this.#reportIfIgnored(answer);
     return answer;
   }
@@ -226,6 +244,26 @@ function unreachable(api: string, thrown: unknown): HyperSyncError {
     cause: thrown,
     hint: 'Check that the node is running (hypersync serve) and that this is its api_address, or use --api URL to reach another node.',
   });
+}
+
+/** Rethrows the failure of a request. If the URL or the CA is wrong, the error says so. */
+async function rethrowWithCause(error: HyperSyncError, url: URL, mayNeedTls: boolean): Promise<never> {
+  const address = { host: url.hostname.replace(/^\[(.*)\]$/, '$1'), port: Number(url.port || 80) };
+  const mistake = mayNeedTls
+    ? await probeMisconfiguration(error.message, 'api_address', address)
+    : findMisconfiguration(error.message, 'api_address');
+  throw mistake === null ? error : misconfigurationError(url.origin, mistake);
+}
+
+function foreignResponse(source: string, status: number): HyperSyncError {
+  const evidence = `It has answered with status ${status} and without JSON.`;
+  // A proxy answers so while its node is down.
+  if (status >= 500)
+    return new HyperSyncError(
+      codes.connectionLost,
+      `The response from ${source} is not from a HyperSync node. ${evidence}`,
+    );
+  return misconfigurationError(source, wrongPort('api_address', evidence));
 }
 
 /** Converts an RFC 9457 problem to an error. A response without a known code is not from a node. */

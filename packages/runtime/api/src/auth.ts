@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { codes, errorFrom, HyperSyncError, type Clock } from '@hypersync/base';
 import { certifiedClient, Refusals, type ClientToken, type Roster } from '@hypersync/network';
-import { requireLoopbackHost, requireSameOrigin } from '@hypersync/network/server';
+import { describeRefusedCertificate, requireLoopbackHost, requireSameOrigin } from '@hypersync/network/server';
 import {
   type ClientIdentity,
   type Role,
@@ -139,8 +139,8 @@ export class Authenticator {
     try {
       const isCertified = authorization === undefined && socket instanceof TLSSocket;
       const certified = isCertified ? certifiedClient(socket, tokens, this.#roster) : null;
-      if (certified === null && isCertified && socket.authorized)
-        throw new HyperSyncError(codes.apiUnauthenticated, 'The client certificate has no role or was revoked.');
+      const refusal = certified === null && isCertified ? describeRefusedCertificate(socket) : null;
+      if (refusal !== null) throw new HyperSyncError(codes.apiUnauthenticated, refusal);
       return certified ?? identify(tokens, authorization);
     } catch (error) {
       this.#rate.take(`guesses ${address}`, FAILED_AUTH_COST);

@@ -11,6 +11,21 @@ export function abortable<T>(result: Promise<T>, signal: AbortSignal | undefined
   });
 }
 
+/** Returns a signal that aborts with the first of these. Node.js has that function only from 20.3 on. */
+export function anySignal(signals: AbortSignal[]): AbortSignal {
+  if (typeof AbortSignal.any === 'function') return AbortSignal.any(signals);
+  const controller = new AbortController();
+  const check = (): void => {
+    const first = signals.find(({ aborted }) => aborted);
+    if (first === undefined) return;
+    for (const signal of signals) signal.removeEventListener('abort', check);
+    controller.abort(first.reason);
+  };
+  for (const signal of signals) signal.addEventListener('abort', check);
+  check();
+  return controller.signal;
+}
+
 /** Converts the items of a watch, and ends it when `signal` aborts. Unlike a generator, it can end while it waits. */
 export function mapWatch<From, To>(
   source: AsyncIterableIterator<From>,

@@ -1,6 +1,7 @@
 import { codes, HyperSyncError, isHyperSyncError, toHex, type JsonValue } from '@hypersync/base';
 import {
   connectClient,
+  isMisconfigured,
   type StoreConnection,
   type ExecuteOptions,
   type ClientWatchEvent,
@@ -35,6 +36,8 @@ import { fingerprintOf, lowestOf } from './agreed-response.ts';
 export class ByzantineConnection implements StoreConnection {
   readonly #connections: readonly (NodeConnection & StoreConnection)[];
   readonly #threshold: number;
+  /** The connections that have failed because of their address or the CA. */
+  readonly #misconfigured = new Set<StoreConnection>();
   #keyWatches = 0;
   #personalChanges = 0;
 
@@ -81,8 +84,8 @@ export class ByzantineConnection implements StoreConnection {
 
   /** Watches a single node, which may omit or forge events. Treat an event only as a cue to read the key. */
   watch(from?: ResumePosition): AsyncIterableIterator<ClientWatchEvent> {
-    const open = this.#connections.find(({ address }) => address !== null) ?? this.#connections[0]!;
-    return open.watch(from);
+    const connection = this.#candidates[0]!;
+    return this.#watchAt(connection, connection.watch(from));
   }
 
   execute(request: StoreRequest, options?: ExecuteOptions): Promise<StoreResponse> {
@@ -97,18 +100,20 @@ export class ByzantineConnection implements StoreConnection {
 
   /** Watches a single node, like `watch`. Each call takes the next one, so that a failed watch resumes elsewhere. */
   watchKeys(request: KeyWatchRequest): AsyncIterableIterator<KeyWatchBatch> {
-    const connected = this.#connections.filter(({ address }) => address !== null);
-    const candidates = connected.length > 0 ? connected : this.#connections;
-    return candidates[this.#keyWatches++ % candidates.length]!.watchKeys(request);
+    const candidates = this.#candidates;
+    const connection = candidates[this.#keyWatches++ % candidates.length]!;
+    return this.#watchAt(connection, connection.watchKeys(request));
   }
 
   /** Each change goes to the next node, so that a retry does not depend on a faulty one. */
   personalData(request: PersonalDataRequest): Promise<PersonalDataResult> {
-    const connected = this.#connections.filter(({ address }) => address !== null);
-    const candidates = connected.length > 0 ? connected : this.#connections;
+    const candidates = this.#candidates;
     return askForPersonalData(
       request,
-      (change) => candidates[this.#personalChanges++ % candidates.length]!.personalData(change),
+      (change) => {
+        const connection = candidates[this.#personalChanges++ % candidates.length]!;
+        return this.#from(connection, connection.personalData(change));
+      },
       (query) => this.#agreed((connection) => connection.personalData(query), personalFingerprintOf),
     );
   }
@@ -129,7 +134,7 @@ export class ByzantineConnection implements StoreConnection {
   }
 
   status(): Promise<JsonValue> {
-    return Promise.any(this.#connections.map((connection) => connection.status())).catch(firstReason);
+    return Promise.any(this.#connections.map((one) => this.#from(one, one.status()))).catch(firstReason);
   }
 
   /**
@@ -149,6 +154,39 @@ export class ByzantineConnection implements StoreConnection {
 
   close(): void {
     for (const connection of this.#connections) connection.close();
+  }
+
+  /** The connections to choose from for a request to a single node. */
+  get #candidates(): readonly StoreConnection[] {
+    const connected = this.#connections.filter(({ address }) => address !== null);
+    if (connected.length > 0) return connected;
+    const possible = this.#connections.filter((connection) => !this.#misconfigured.has(connection));
+    return possible.length > 0 ? possible : this.#connections;
+  }
+
+  #watchAt<T>(connection: StoreConnection, watch: AsyncIterableIterator<T>): AsyncIterableIterator<T> {
+    return {
+      [Symbol.asyncIterator]() {
+        return this;
+      },
+      next: () => this.#from(connection, watch.next()),
+      return: async () => (await watch.return?.()) ?? { done: true, value: undefined },
+    };
+  }
+
+  /** Settles like one node's answer. A wrong address counts as a node that is down, until more than f are wrong. */
+  #from<T>(connection: StoreConnection, answer: Promise<T>): Promise<T> {
+    if (connection.address !== null) {
+      this.#misconfigured.delete(connection);
+      return answer;
+    }
+
+    return answer.catch((error: HyperSyncError) => {
+      if (!isMisconfigured(error)) throw error;
+      this.#misconfigured.add(connection);
+      if (this.#misconfigured.size >= this.#threshold) throw error;
+      throw new HyperSyncError(error.code, error.message, { hint: error.hint });
+    });
   }
 
   /**
@@ -171,10 +209,10 @@ export class ByzantineConnection implements StoreConnection {
         votes.set(what, voters);
         open--;
         if (voters.size >= this.#threshold) return settle();
-        if (votes.values().every(({ size }) => size + open < this.#threshold)) reject(disagreement(votes.size));
+        if ([...votes.values()].every(({ size }) => size + open < this.#threshold)) reject(disagreement(votes.size));
       };
       for (const from of this.#connections) {
-        ask(from)
+        this.#from(from, ask(from))
           .then((answer) => {
             const what = `value ${fingerprint(answer)}`;
             const matching = [...(answers.get(what) ?? []), answer];
@@ -211,7 +249,7 @@ function disagreement(distinct: number): HyperSyncError {
 }
 
 function firstReason(error: unknown): never {
-  throw error instanceof AggregateError ? error.errors[0] : error;
+  throw error instanceof AggregateError ? (error.errors.find(isMisconfigured) ?? error.errors[0]) : error;
 }
 
 /** Without total order, each node would carry the request out, and correct nodes may answer differently. */

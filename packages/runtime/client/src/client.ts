@@ -26,13 +26,9 @@ import { Siblings } from './operations/siblings.ts';
 import { Agreement } from './operations/agreement.ts';
 import { Tree } from './operations/tree.ts';
 import { PersonalData } from './personal-data.ts';
-import {
-  migrationBody,
-  type MigrationRequest,
-  type MigrationSummary,
-  type NodeStatus,
-} from './requests/administration.ts';
+import { migrationBody, type MigrationRequest, type MigrationSummary } from './requests/administration.ts';
 import { Dispatcher } from './requests/dispatcher.ts';
+import type { NodeStatus } from './requests/node-status.ts';
 import {
   deleteRequest,
   putRequest,
@@ -284,28 +280,30 @@ export class Client {
   }
 
   /** Returns the node's status: mechanism, leader, members and remaining fault tolerance. */
-  async nodeStatus(): Promise<NodeStatus> {
-    return (await this.status()) as NodeStatus;
+  status(): Promise<NodeStatus> {
+    return this.#retrier.run(undefined, () => this.#connection.status()) as Promise<NodeStatus>;
+  }
+
+  /** The same as {@link status}. */
+  nodeStatus(): Promise<NodeStatus> {
+    return this.status();
   }
 
   /** Returns what a migration would do and what prevents it, without starting it. */
   async planMigration(request: MigrationRequest): Promise<MigrationSummary> {
-    return (await this.admin('plan', migrationBody(request))) as MigrationSummary;
+    return this.admin('plan', migrationBody(request));
   }
 
   /** Asks the node to migrate the cluster to another mechanism. The request is not retried. */
   async migrate(request: MigrationRequest): Promise<MigrationSummary> {
-    return (await this.admin('migrate', migrationBody(request))) as MigrationSummary;
+    return this.admin('migrate', migrationBody(request));
   }
 
-  /** Like {@link nodeStatus}, as plain JSON. */
-  status(): Promise<JsonValue> {
-    return this.#retrier.run(undefined, () => this.#connection.status());
-  }
-
-  /** Like {@link planMigration} for the command `plan` and {@link migrate} for `migrate`, as plain JSON. */
-  admin(command: string, body: JsonValue): Promise<JsonValue> {
-    return this.#connection.admin(command, body);
+  /** Like {@link planMigration} for the command `plan` and {@link migrate} for `migrate`. */
+  admin(command: 'plan' | 'migrate', body: MigrationRequest | JsonValue): Promise<MigrationSummary>;
+  admin(command: string, body: JsonValue): Promise<JsonValue>;
+  admin(command: string, body: MigrationRequest | JsonValue): Promise<JsonValue> {
+    return this.#connection.admin(command, body as JsonValue);
   }
 
   /** Closes the connections. Leases and locks are no longer renewed, and expire. */

@@ -2,11 +2,12 @@
 import { Client, type ConnectOptions } from './client.ts';
 
 export { Client, type ConnectOptions } from './client.ts';
-export type { MigrationRequest, MigrationSummary, NodeStatus } from './requests/administration.ts';
+export type { MigrationRequest, MigrationSummary } from './requests/administration.ts';
+export type { NodeStatus } from './requests/node-status.ts';
 export type { Found, WriteOptions, Written } from './requests/values.ts';
 export type { WatchEvent } from './resumable-watch.ts';
 export { HyperSyncError, isHyperSyncError } from '@hypersync/base';
-export type { LogPosition, ResumePosition } from '@hypersync/network';
+export type { LogPosition, Pem, PemCredentials, ResumePosition } from '@hypersync/network';
 export type { Position, ReadLevel, SessionToken } from '@hypersync/interface';
 export { asDecided, Value, type Writable } from './value.ts';
 export type { CommandOptions, RequestOptions } from './store-access.ts';
@@ -68,6 +69,7 @@ export type { Place, WatchNews } from './deprecated.ts';
 
 /**
  * Creates a client. It connects in the background, and calls wait for the connection.
+ * If the CA or every address is wrong, they fail at once with HS-2213 and `details.misconfigured`.
  * @throws HS-2202 for invalid credentials, HS-2203 if there are neither credentials nor `insecure`.
  */
 export function connect(options: ConnectOptions): Client {

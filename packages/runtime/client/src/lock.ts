@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import type { ClaimResult, Comparison } from '@hypersync/kv-model';
-import { abortable } from './abort.ts';
+import { abortable, anySignal } from './abort.ts';
 import type { KeyValueStore } from './key-value-store.ts';
 import { keyBytes, type Entry } from './keys.ts';
 import { sentNow, type Lease, type SendTime } from './lease.ts';
@@ -77,7 +77,7 @@ export class Lock implements AsyncDisposable {
     });
     const claim = Leases.createClaim(deps.leases, deps.queue.name, lease);
     const key = deps.queue.keyFor(lease.id);
-    const ended = AbortSignal.any([lease.signal, ...(signal === undefined ? [] : [signal])]);
+    const ended = anySignal([lease.signal, ...(signal === undefined ? [] : [signal])]);
     try {
       for (;;) {
         const { revision } = await abortable(deps.kv.put(key, value, { lease }), ended);

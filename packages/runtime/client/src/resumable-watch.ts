@@ -1,5 +1,5 @@
 import { codes, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
-import type { ClientWatchEvent, LogPosition, ResumePosition } from '@hypersync/network';
+import { isMisconfigured, type ClientWatchEvent, type LogPosition, type ResumePosition } from '@hypersync/network';
 import { isNodeFailure } from './retry.ts';
 
 /** Event of a watch: a decision, a node event, or a gap in the decisions. */
@@ -88,5 +88,6 @@ export class ResumableWatch implements AsyncIterableIterator<WatchEvent> {
 }
 
 function isResumable(error: unknown): error is HyperSyncError {
+  if (isMisconfigured(error)) return false;
   return isHyperSyncError(error) && (error.details['retryable'] === true || RESUMABLE.includes(error.code));
 }

@@ -1,7 +1,7 @@
 /** @file Which errors a client retries, and what they say about a write. */
 import { codes, HyperSyncError, isHyperSyncError, systemRandom, type ErrorCode } from '@hypersync/base';
 import { backoffDelay, equalJitter } from '@hypersync/base/backoff';
-import { isStoreRefusal, withDeadline } from '@hypersync/network';
+import { isMisconfigured, isStoreRefusal, withDeadline } from '@hypersync/network';
 
 /** Delay before retrying after a transient error. */
 export const RETRY_MS = 50;
@@ -40,7 +40,7 @@ export function isClosed(error: unknown): boolean {
 
 /** Whether the same call may succeed later. */
 export function isTransient(error: unknown): error is HyperSyncError {
-  if (!isHyperSyncError(error) || isClosed(error) || isStoreRefusal(error)) return false;
+  if (!isHyperSyncError(error) || isClosed(error) || isStoreRefusal(error) || isMisconfigured(error)) return false;
   return error.details['retryable'] === true || TRANSIENT.includes(error.code);
 }
 

@@ -1,5 +1,7 @@
 // @module-tag slow
-import { expect, it } from 'vitest';
+import type { NodeReport } from '@hypersync/host';
+import { expect, expectTypeOf, it } from 'vitest';
+import type { NodeStatus } from '../src/index.ts';
 import { serveCluster } from './served-cluster.ts';
 
 it('plans a migration without starting it, and reports the new epoch after one', async () => {
@@ -25,4 +27,9 @@ it('a malformed migration request is refused with the name of the field', async 
   await expect(client.migrate({ mechanism: 'raft', confg: {} } as never)).rejects.toThrow('no field "confg"');
   await expect(client.admin('move', { mechanism: 'raft' })).rejects.toThrow('"move" is unknown');
   expect((await client.nodeStatus()).epoch).toBe(1);
+});
+
+it('the type of a status names every field that a node reports', () => {
+  type Named = keyof { [Field in keyof NodeStatus as string extends Field ? never : Field]: unknown };
+  expectTypeOf<Named>().toEqualTypeOf<keyof NodeReport | 'forwardsTo'>();
 });

@@ -23,6 +23,14 @@ export {
   splitAddress,
 } from './primitives/address.ts';
 export { memberTlsOptions, tlsOptions, type ClientCredentials, type Credentials } from './tls/credentials.ts';
+export { readClientCredentials, type Pem, type PemCredentials } from './tls/client-credentials.ts';
+export {
+  findMisconfiguration,
+  isMisconfigured,
+  misconfigurationError,
+  probeMisconfiguration,
+  wrongPort,
+} from './rpc-client/misconfiguration.ts';
 export { trustAnchors } from './tls/chain.ts';
 export { checkCredentials, firstToExpire } from './tls/check-credentials.ts';
 export { describeCertificate } from './tls/credential-file.ts';

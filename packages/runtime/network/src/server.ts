@@ -26,3 +26,4 @@ export { pollWithin } from './rpc-server/paced-watch.ts';
 export { roomForPersonalData } from './rpc-server/personal-data.ts';
 export type { Reader } from './rpc-server/quota.ts';
 export { guardOf } from './rpc-server/service.ts';
+export { describeRefusedCertificate } from './tls/refused-certificate.ts';

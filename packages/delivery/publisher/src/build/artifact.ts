@@ -1,7 +1,7 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { codes, fromUtf8, HyperSyncError, sha512Hex, toUtf8, type JsonObject } from '@hypersync/base';
-import { OLDEST_NODE } from '@hypersync/base/old-node';
+import { OLDEST_CLIENT_NODE, OLDEST_NODE } from '@hypersync/base/old-node';
 import type { ArtifactFile, CatalogEntry } from '@hypersync/manifest';
 import { capabilityPath } from '@hypersync/manifest/builds';
 import { bundle, readSourcePackage, type SourcePackage } from './bundle.ts';
@@ -126,7 +126,9 @@ export async function buildRuntime(
     for (const [name, text] of made.files) code.set(name, text);
   }
   const libraries = await buildLibraries({ ...request, packageName: request.name, kind: 'program', replace });
-  const files = filesWithLibraries(request, subject, [...modules], libraries);
+  // Only applications install the runtime with npm. The installer goes by the version in the signed statement.
+  const engines = { node: `>=${OLDEST_CLIENT_NODE}` };
+  const files = filesWithLibraries(request, subject, [...modules], libraries, { engines });
   for (const [name, text] of code) files.set(name, toUtf8(text));
   for (const [name, path] of copiedFiles(directory, copied)) files.set(name, readSourceFile(path));
   for (const name of capabilities) files.set(capabilityPath(name), toUtf8(`${name}\n`));
@@ -228,8 +230,12 @@ function filesWithLibraries(
   subject: SourcePackage,
   modules: readonly string[],
   { exports, ...libraries }: Libraries,
+  fields: JsonObject = {},
 ): Map<string, Uint8Array> {
-  const files = commonFiles(request, subject, [...modules, ...libraries.modules], exports === null ? {} : { exports });
+  const files = commonFiles(request, subject, [...modules, ...libraries.modules], {
+    ...fields,
+    ...(exports !== null && { exports }),
+  });
   for (const [name, text] of libraries.files) files.set(name, toUtf8(text));
   return files;
 }

@@ -3,12 +3,22 @@ import { isBuiltin } from 'node:module';
 /** How the bundler begins the call for an external `require`. */
 const REQUIRE = '__require(';
 
+const LOADER = 'globalThis.process.getBuiltinModule';
+const PORTABLE_LOADER = '__loadBuiltin';
+/** Unlike an import, `require` tolerates the names that an old Node.js lacks, and that only other libraries use. */
+const PORTABLE_PRELUDE = `import { createRequire as __createBuiltinLoader } from "node:module";
+const ${PORTABLE_LOADER} = ${LOADER} ?? __createBuiltinLoader(globalThis.process.execPath);
+`;
+
 /**
  * Rewrites imports of Node.js built-ins to `process.getBuiltinModule`, to speed up startup. An ES import evaluates
  * every export of a module, including getters that load many others. Bundled `require` calls are rewritten too, which
  * avoids starting the CommonJS loader. Side-effect imports are left alone.
+ *
+ * @param isPortable Whether the code must also load on Node.js before 20.16, which lacks that function.
  */
-export async function rewriteBuiltinImports(name: string, code: string): Promise<string> {
+export async function rewriteBuiltinImports(name: string, code: string, isPortable = false): Promise<string> {
+  const taken = (id: string): string => `${isPortable ? PORTABLE_LOADER : LOADER}(${JSON.stringify(id)})`;
   const { parseSync } = await import('rolldown/utils');
   // The parser lists dynamic imports without building the syntax tree, which takes seconds for the runtime. It is
   // therefore given a text of the same length in which each call of `require` is a dynamic import.
@@ -21,14 +31,14 @@ export async function rewriteBuiltinImports(name: string, code: string): Promise
       const isNamed = importName.kind === 'Name' && importName.name !== 'default';
       return { local: localName.value, imported: isNamed ? (importName.name ?? localName.value) : null };
     });
-    edits.push({ start, end, text: declarations(moduleRequest.value, bindings) });
+    edits.push({ start, end, text: declarations(taken(moduleRequest.value), bindings) });
   }
   for (const { start, end, moduleRequest } of module.dynamicImports) {
     if (!code.startsWith(REQUIRE, start)) continue;
     const [, , id = ''] = /^(["'])([\w:/]+)\1\s*\)$/.exec(code.slice(moduleRequest.start, end)) ?? [];
     if (isBuiltin(id)) edits.push({ start, end, text: taken(id) });
   }
-  let [text, done] = ['', 0];
+  let [text, done] = [isPortable && edits.length > 0 ? PORTABLE_PRELUDE : '', 0];
   for (const edit of edits.toSorted((a, b) => a.start - b.start)) {
     text += code.slice(done, edit.start) + edit.text;
     done = edit.end;
@@ -48,14 +58,10 @@ interface Binding {
   readonly imported: string | null;
 }
 
-const taken = (id: string): string => `globalThis.process.getBuiltinModule(${JSON.stringify(id)})`;
-
-function declarations(id: string, bindings: readonly Binding[]): string {
-  const whole = bindings
-    .filter(({ imported }) => imported === null)
-    .map(({ local }) => `const ${local} = ${taken(id)};`);
+function declarations(module: string, bindings: readonly Binding[]): string {
+  const whole = bindings.filter(({ imported }) => imported === null).map(({ local }) => `const ${local} = ${module};`);
   const named = bindings
     .filter(({ imported }) => imported !== null)
     .map(({ local, imported }) => (local === imported ? local : `${imported}: ${local}`));
-  return [...whole, ...(named.length === 0 ? [] : [`const { ${named.join(', ')} } = ${taken(id)};`])].join('\n');
+  return [...whole, ...(named.length === 0 ? [] : [`const { ${named.join(', ')} } = ${module};`])].join('\n');
 }

@@ -29,6 +29,8 @@ export interface BundleRequest {
    * @default false
    */
   readonly readable?: boolean;
+  /** Whether a program's files must load on every Node.js that the client library supports. @default false */
+  readonly portable?: boolean;
   /**
    * Absolute paths of lazily loaded modules that each get one chunk with all their imports, except those in an earlier
    * module's chunk. Otherwise the bundler creates dozens of small shared chunks, and each file slows down startup.
@@ -127,7 +129,8 @@ export async function bundle(request: BundleRequest): Promise<Bundle> {
         name: 'replace',
         resolveId: (id) => (request.replace.has(id) ? id : null),
         load: (id) => request.replace.get(id) ?? null,
-        renderChunk: (code, chunk) => (request.kind === 'program' ? rewriteBuiltinImports(chunk.fileName, code) : null),
+        renderChunk: (code, chunk) =>
+          request.kind === 'program' ? rewriteBuiltinImports(chunk.fileName, code, request.portable) : null,
       },
     ],
   });

@@ -43,7 +43,9 @@ export function declarationsOf(request: {
     ([name, entry]) =>
       [`${name}.d.ts`, `/// <reference path="./types.d.ts" />\nexport * from '${ambient(entry)}';\n`] as const,
   );
-  return new Map([['types.d.ts', types.join('')], ...own]);
+  // The types of Node.js 20 lack this module, and the client library does not use it.
+  const portable = types.join('').replaceAll(/^import .* from ['"]node:sqlite['"]/gm, '// @ts-ignore\n$&');
+  return new Map([['types.d.ts', portable], ...own]);
 }
 
 /**

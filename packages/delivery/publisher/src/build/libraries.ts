@@ -50,7 +50,9 @@ export async function buildLibraries(
   const folder = outside ? directory : undefined;
   const [compiled, ...made] = await Promise.all([
     request.types ?? compileTypes(checkout, Object.values(entries), folder),
-    ...groups.map((group) => bundle({ checkout, entries: group, replace, kind, outside, readable: true })),
+    ...groups.map((group) =>
+      bundle({ checkout, entries: group, replace, kind, outside, readable: true, portable: true }),
+    ),
   ]);
   const types = declarationsOf({ checkout, folder, compiled, libraries: entries, packageName });
   return {

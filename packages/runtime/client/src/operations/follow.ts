@@ -1,6 +1,6 @@
 import { codes, HyperSyncError, type JsonObject, type JsonValue } from '@hypersync/base';
 import { unknownOperation, type OperationList } from '@hypersync/kv-model';
-import { abortable } from '../abort.ts';
+import { abortable, anySignal } from '../abort.ts';
 import { isClosed } from '../retry.ts';
 import type { CommandOptions } from '../store-access.ts';
 
@@ -26,7 +26,7 @@ export function follow(
   options: FollowOptions & { readonly timeoutMs: number },
 ): AsyncIterableIterator<JsonObject> {
   const ended = new AbortController();
-  const signal = options.signal === undefined ? ended.signal : AbortSignal.any([ended.signal, options.signal]);
+  const signal = options.signal === undefined ? ended.signal : anySignal([ended.signal, options.signal]);
   const outputs = poll(client, name, input, { timeoutMs: options.timeoutMs, signal });
   return {
     [Symbol.asyncIterator]() {

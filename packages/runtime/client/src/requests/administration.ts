@@ -1,19 +1,6 @@
-/** @file The requests and answers about the cluster itself. They name only the fields that every release supports. */
+/** @file The requests and answers about a migration. */
 import { codes, HyperSyncError, type JsonObject } from '@hypersync/base';
-import type { Guarantee, NodeId } from '@hypersync/interface';
-
-/** A node's view of itself and its cluster. */
-export interface NodeStatus extends JsonObject {
-  readonly node: NodeId;
-  readonly epoch: number;
-  readonly mechanism: { readonly id: string; readonly version: string; readonly guarantee: Guarantee };
-  readonly leader: NodeId | null;
-  readonly members: readonly { readonly id: NodeId; readonly weight: number }[];
-  /** How many more members can fail before the quorum is lost. It is negative if the quorum is lost. */
-  readonly mayStillFail: number;
-  /** Why the mechanism is not running, or null if it is. */
-  readonly fault: { readonly code: string; readonly message: string } | null;
-}
+import type { NodeId } from '@hypersync/interface';
 
 export interface MigrationRequest {
   readonly mechanism: string;
@@ -40,12 +27,34 @@ export function migrationBody(request: MigrationRequest): JsonObject {
 /** What a migration does, and what prevents it. */
 export interface MigrationSummary extends JsonObject {
   readonly from: { readonly epoch: number; readonly mechanism: string };
-  readonly to: { readonly number: number; readonly mechanism: string };
+  /** The next epoch. */
+  readonly to: {
+    readonly number: number;
+    readonly mechanism: string;
+    readonly config: Readonly<Record<string, string | number | boolean>>;
+    readonly members: {
+      readonly id: NodeId;
+      readonly address: string;
+      readonly weight: number;
+      readonly publicKey: string;
+    }[];
+    readonly featureVersion?: number;
+  };
+  /** Why each member is not ready for it, or an empty string if it is. */
+  readonly members: Readonly<Record<NodeId, string>>;
+  /** The members without which the epoch ends. */
+  readonly lost?: NodeId[];
   /** Whether the migration keeps every guarantee, loses some and so needs `allowWeaker`, or is impossible. */
   readonly move:
     | { readonly kind: 'direct' }
-    | { readonly kind: 'consent'; readonly losses: readonly string[] }
+    | { readonly kind: 'consent'; readonly losses: string[] }
     | { readonly kind: 'refused'; readonly reason: string };
+  /** The data on the answering node that the migration drops or changes. */
+  readonly data?: { readonly kind: string; readonly count: number }[];
+  /** The operations and read levels that the next mechanism lacks. */
+  readonly stoppedOperations?: string[];
+  /** The file on that node that holds the dropped or changed data. */
+  readonly savedTo?: string;
   /** The number of members that must each receive the request. */
   readonly askers: number;
   /** Why the migration cannot start, or null if it can. */

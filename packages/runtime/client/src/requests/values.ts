@@ -26,8 +26,7 @@ export interface Written<T> {
   readonly position: Position;
   /**
    * Transferable proof of the decision, verified with `isDecided` from the mechanism's package. Empty if the mechanism
-   * has no such proof, if the write exceeds 1 MiB, or if the node that answered has caught up on the decision
-   * without it.
+   * has no such proof, or if the write exceeds 1 MiB.
    */
   readonly certificate: Uint8Array;
   readonly node: NodeId;

@@ -30,7 +30,8 @@ import type {
 } from '@hypersync/kv-model';
 import { ClientWatch, sizeOfBatch, sizeOfEvent } from './watch.ts';
 import type { Answer, Rejected } from '../generated/client_pb.ts';
-import { tlsOptions, type ClientCredentials } from '../tls/credentials.ts';
+import { readClientCredentials, type PemCredentials } from '../tls/client-credentials.ts';
+import { tlsOptions } from '../tls/credentials.ts';
 import { PendingCalls } from '../primitives/pending-calls.ts';
 import { encodeProposal, encodeRead } from '../rpc/fast-codec.ts';
 import { encodeExecute } from '../rpc/fast-store-codec.ts';
@@ -39,7 +40,7 @@ import type { TransportTime } from '../primitives/time.ts';
 export interface ClientOptions {
   /** `host:port` of the client service of one or more nodes, tried in this order. */
   readonly addresses: readonly string[];
-  readonly credentials?: ClientCredentials;
+  readonly credentials?: PemCredentials;
   /** Use plaintext instead of `credentials`. Allowed on loopback only. */
   readonly insecure?: true;
   readonly token?: string;
@@ -118,7 +119,7 @@ export function connectClient(options: ClientOptions): NodeConnection & StoreCon
   }
   return new Connection(
     { ...options, ...(token === undefined ? {} : { token }) },
-    credentials === undefined ? null : tlsOptions(credentials),
+    credentials === undefined ? null : tlsOptions(readClientCredentials(credentials)),
   );
 }
 

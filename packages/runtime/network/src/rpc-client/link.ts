@@ -18,6 +18,12 @@ import { checkNodeIdentity, serverIdOf } from '../tls/member-identity.ts';
 import { systemTime, type TransportTime } from '../primitives/time.ts';
 import { RECEIPTS_HEADER, SAMPLE_MS } from '../rpc/progress.ts';
 import { Liveness } from './liveness.ts';
+import {
+  findMisconfiguration,
+  isMisconfigured,
+  misconfigurationError,
+  probeMisconfiguration,
+} from './misconfiguration.ts';
 
 export interface LinkOptions {
   readonly addresses: readonly string[];
@@ -57,6 +63,9 @@ export class ClientLink {
   #next = 0;
   /** Number of consecutive failed dials. */
   #failures = 0;
+  /** Why each address has failed in the current round. */
+  #round: HyperSyncError[] = [];
+  #hasConnected = false;
   #cancel = (): void => {};
   #closed = false;
 
@@ -127,6 +136,8 @@ export class ClientLink {
       cancelLimit();
       this.maxRequestBytes = declaredFrameBytes(metadata, UNDECLARED_REQUEST_BYTES);
       [this.writer, this.address, this.#failures] = [writer, address, 0];
+      this.#round = [];
+      this.#hasConnected = true;
       this.#liveness = new Liveness(traffic);
       checks = setInterval(() => this.#check(socket()), SAMPLE_MS).unref();
       this.#owner.opened();
@@ -145,11 +156,21 @@ export class ClientLink {
       const open = this.writer !== null;
       [this.writer, this.address] = [null, null];
       if (this.#closed) return;
-      const error = errorOf(address, plainReason(details));
-      if (!open) return this.#failed(error);
-      this.#owner.lost(error);
+      if (!open) return void this.#diagnose(address, plainReason(details));
+      this.#owner.lost(errorOf(address, plainReason(details)));
       this.#dialLater(0);
     });
+  }
+
+  /** Reports a failed dial with its cause. */
+  async #diagnose(address: string, reason: string): Promise<void> {
+    const error = errorOf(address, reason);
+    if (error.code !== codes.connectionLost) return this.#failed(error);
+    const mistake =
+      this.#tls === null && !this.#hasConnected
+        ? await probeMisconfiguration(reason, 'client_address', parseAddress(address))
+        : findMisconfiguration(reason, 'client_address');
+    if (!this.#closed) this.#failed(mistake === null ? error : misconfigurationError(address, mistake));
   }
 
   #check(socket: Socket | null): void {
@@ -167,8 +188,9 @@ export class ClientLink {
   /** Tries the next address, and backs off after a full round. */
   #failed(error: HyperSyncError): void {
     const { addresses } = this.#options;
+    this.#round.push(error);
     if (++this.#failures % addresses.length !== 0) return this.#dial();
-    this.#owner.unreachable(error);
+    this.#owner.unreachable(errorOfRound(this.#round.splice(0), this.#hasConnected));
     this.#dialLater(this.#failures / addresses.length);
   }
 
@@ -182,18 +204,21 @@ export class ClientLink {
 function errorOf(address: string, reason: string): HyperSyncError {
   const [, code = '', message = ''] = /^(HS-\d{4}): (.*)$/s.exec(reason) ?? [];
   if (describeError(code) !== null) return new HyperSyncError(code as ErrorCode, `${address}: ${message}`);
-  const hint = HINTS.find(([sign]) => sign.test(reason))?.[1];
-  return new HyperSyncError(codes.connectionLost, `${address}: ${reason}`, hint === undefined ? {} : { hint });
+  return new HyperSyncError(codes.connectionLost, `${address}: ${reason}`);
 }
 
-/** Hints for configuration errors, matched on the messages of the TLS and gRPC libraries. */
-const HINTS: readonly (readonly [RegExp, string])[] = [
-  [
-    /certificate in certificate chain|unable to verify|unable to get (local )?issuer/,
-    'The CA certificate (ca) does not belong to this cluster. Use the ca.crt of the cluster.',
-  ],
-  [
-    /does not implement the method|wrong version number|packet length too long|HTTP\/?1/,
-    'This address does not serve clients. Use the client_address from the node.yaml of a node.',
-  ],
-];
+/**
+ * Returns the error for a round in which every address has failed. It ends the caller's retries if a node has refused
+ * the client, or if every address is wrong. Settings that have worked before get the time to work again.
+ */
+function errorOfRound(errors: readonly HyperSyncError[], hasConnected: boolean): HyperSyncError {
+  const refusal = errors.find(({ code }) => code === codes.clientUnauthenticated);
+  if (refusal !== undefined) return refusal;
+  const failures = errors.filter(({ code }) => code === codes.connectionLost);
+  if (failures.length === 0) return errors.at(-1)!;
+
+  const { hint, details } = failures.find(isMisconfigured) ?? failures[0]!;
+  const isFinal = !hasConnected && failures.every(isMisconfigured);
+  const causes = errors.map(({ message }) => (message.endsWith('.') ? message : `${message}.`));
+  return new HyperSyncError(codes.connectionLost, causes.join(' '), { hint, details: isFinal ? details : {} });
+}

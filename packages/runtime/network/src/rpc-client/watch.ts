@@ -12,7 +12,7 @@ export class ClientWatch<Event> implements AsyncIterableIterator<Event> {
   #buffer: Event[] = [];
   #bytes = 0;
   #end: { readonly error: HyperSyncError | null } | null = null;
-  #waiting: PromiseWithResolvers<IteratorResult<Event>> | null = null;
+  #waiting: { resolve(result: IteratorResult<Event>): void; reject(error: unknown): void } | null = null;
 
   /** @param sizeOf Estimates the memory that an event holds, in bytes. */
   constructor(stop: () => void, sizeOf: (event: Event) => number) {
@@ -60,8 +60,7 @@ export class ClientWatch<Event> implements AsyncIterableIterator<Event> {
     }
     if (this.#end?.error != null) return Promise.reject(this.#end.error);
     if (this.#end !== null) return Promise.resolve({ done: true, value: undefined });
-    this.#waiting = Promise.withResolvers();
-    return this.#waiting.promise;
+    return new Promise((resolve, reject) => (this.#waiting = { resolve, reject }));
   }
 
   return(): Promise<IteratorResult<Event>> {

@@ -5,6 +5,7 @@ import { codes, HyperSyncError, sha256Hex } from '@hypersync/base';
 import { clientOf, nodeOf } from '../tls/identity.ts';
 import type { ClientIdentity, Role } from '@hypersync/access';
 import { identifyMember, type CertificateNames, type Roster } from '../tls/member-identity.ts';
+import { describeRefusedCertificate } from '../tls/refused-certificate.ts';
 
 /**
  * Access list entry: grants a role to a bearer token, or overrides the role in a certificate. Only the digest of a
@@ -54,9 +55,7 @@ export class ClientAuthenticator {
     if (identity === null)
       throw new HyperSyncError(
         codes.clientUnauthenticated,
-        socket.authorized
-          ? 'The client certificate has no role or was revoked.'
-          : 'A token or a client certificate is required.',
+        describeRefusedCertificate(socket) ?? 'A token or a client certificate is required.',
       );
     return identity;
   }

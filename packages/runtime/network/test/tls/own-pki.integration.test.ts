@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { checkCredentials, issueCertificates, tryHandshake, type Credentials, type KeyPair } from '../../src/index.ts';
+import { client, closeAll, FakeNode, serve } from '../clients.ts';
 import { allConnected, eventually, introduce, openMember, type Member } from '../members.ts';
 import { authority, issue, KEYS, leaf, openssl } from './openssl.ts';
 
@@ -65,6 +66,15 @@ describe('certificates from openssl', () => {
     const bare = issue(null, { subject: '/CN=ca' });
     const issued = issueCertificates({ nodes: [{ id: 'n1', hosts: [] }], authority: bare }).nodes.get('n1')!;
     await expectToConnect({ ca: bare.certificate, ...issued }, { ca: bare.certificate, ...leaf(bare, 'DNS:n2') });
+  });
+
+  it('tell a client that it uses a host name which they do not list', async () => {
+    onTestFinished(closeAll);
+    const service = await serve(new FakeNode(), { credentials: fromRoot('DNS:n1.example') });
+    await expect(client(service, { credentials: { ca: root.certificate } }).status()).rejects.toMatchObject({
+      message: expect.stringContaining('not valid for this host name'),
+      details: { misconfigured: 'host-name' },
+    });
   });
 
   it('do not let a trusted intermediate vouch for the rest of its root', async () => {

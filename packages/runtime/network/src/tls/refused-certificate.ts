@@ -1,0 +1,22 @@
+import type { TLSSocket } from 'node:tls';
+import { quotedName } from './chain.ts';
+
+/** OpenSSL's results for a chain that does not lead to a trusted CA. */
+const UNTRUSTED = /^UNABLE_TO_(VERIFY|GET_ISSUER)|SELF_SIGNED|^CERT_SIGNATURE_FAILURE$/;
+
+/** Says why a connection's certificate identifies no client. Returns null if the client has presented none. */
+export function describeRefusedCertificate(socket: TLSSocket): string | null {
+  if (socket.authorized) return 'The client certificate has no role or was revoked.';
+  const certificate = socket.getPeerX509Certificate();
+  if (certificate === undefined) return null;
+
+  const { issuer, validFromDate, validToDate } = certificate;
+  const result = String(socket.authorizationError);
+  if (UNTRUSTED.test(result))
+    return `The client certificate was refused, because another CA than this cluster's issued it: ${quotedName(issuer?.slice(0, 200))}.`;
+  if (validToDate.getTime() < Date.now()) return `The client certificate expired on ${validToDate.toISOString()}.`;
+  if (validFromDate.getTime() > Date.now())
+    return `The client certificate is not valid before ${validFromDate.toISOString()}. Check the clocks.`;
+  if (result === 'INVALID_PURPOSE') return 'The client certificate lacks the extended key usage clientAuth.';
+  return `The client certificate was refused, because its chain is invalid (${result}).`;
+}
