@@ -1,4 +1,5 @@
 /** @file The command line. It is loaded before all other modules, so it imports little, to make --help fast. */
+import { addGroupHelp, examples, resolveCommand, withDescendants } from '@hypersync/base/command-line';
 import { Command, CommanderError } from 'commander';
 import about from '../package.json' with { type: 'json' };
 import { addMaintenanceCommands } from './command-line/maintenance.ts';
@@ -18,6 +19,7 @@ import { addReportCommands } from './command-line/reports.ts';
 import type { Choose, Options, Request } from './command-line/request.ts';
 import { addServicesCommand } from './command-line/services.ts';
 import { settingUp, setupIn } from './command-line/setup.ts';
+import { SPELLINGS } from './command-line/spellings.ts';
 import { addUpdaterCommand } from './command-line/updater.ts';
 import type { Output } from './environment.ts';
 import type { RawSettings } from './settings.ts';
@@ -33,19 +35,19 @@ export interface CommandLine {
 /** Parses the command line. Returns an exit code instead if it printed help, the version or a usage error. */
 export function readCommandLine(argv: readonly string[], out: Output, err: Output): CommandLine | number {
   let found: CommandLine | null = null;
-  const program = build((request, options) => {
+  const program = commandTree((request, options) => {
     const { verbose, yes: _yes, ...rest } = options;
     const flags: Record<string, string> = {};
     for (const [name, value] of Object.entries(rest)) if (typeof value === 'string') flags[name] = value;
     if (options['allowWeakerEvidence'] === true) flags['allowWeakerEvidence'] = 'true';
     found = { request, flags, verbose: verbose === true };
   });
-  for (const command of [program, ...program.commands]) {
+  for (const command of withDescendants(program)) {
     command.exitOverride();
     command.configureOutput({ writeOut: (text) => out.write(text), writeErr: (text) => err.write(text) });
   }
   try {
-    program.parse([...argv], { from: 'user' });
+    program.parse(resolveCommand(program, SPELLINGS, argv).argv, { from: 'user' });
   } catch (thrown) {
     if (thrown instanceof CommanderError) return thrown.exitCode === 0 ? 0 : EXIT_USAGE;
     throw thrown;
@@ -56,7 +58,8 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
 /** Duplicated from `@hypersync/base`, which this module must not load. */
 const EXIT_USAGE = 64;
 
-function build(choose: Choose): Command {
+/** Builds the parser, which passes the command that it finds to `choose`. */
+export function commandTree(choose: Choose): Command {
   const program = new Command('hyper-install')
     .description('Verifies and atomically installs the runtime and consensus plugins of a HyperSync tier.')
     .version(about.version, '-V, --version')
@@ -77,21 +80,24 @@ function build(choose: Choose): Command {
       // one.
       (program as unknown as { unknownCommand(): never }).unknownCommand();
     });
-  addChanging(program, choose);
+  addInstalling(program, choose);
+  addRemoving(program, choose);
   addReleasesCommand(program, choose);
   addMaintenanceCommands(program, choose);
   addReportCommands(program, choose);
   addServicesCommand(program, choose);
   addUpdaterCommand(program, choose);
   addReading(program, choose);
+  addGroupHelp(program, SPELLINGS);
   return program;
 }
 
-function addChanging(program: Command, choose: Choose): void {
+function addInstalling(program: Command, choose: Choose): void {
   common(vendor(choosing(program.command('plan').description('show what would change, without changing anything'))))
     .addOption(allowWeakerEvidence())
     .option('--out <file>', 'save the plan to a file for "apply <file>"')
     .option('--detailed-exitcode', 'exit with code 2 if there are changes to apply')
+    .addHelpText('after', examples('hyper-install plan --tier PRO --license license.jwt --out plan.json'))
     .action(({ out, detailedExitcode, ...options }: Options) =>
       choose(
         { command: 'plan', out: text(out), detailedExitcode: detailedExitcode === true, wanted: wantedIn(options) },
@@ -108,6 +114,7 @@ function addChanging(program: Command, choose: Choose): void {
     ),
   )
     .argument('[file]', 'a plan saved with "plan --out"')
+    .addHelpText('after', examples('hyper-install apply plan.json'))
     .action((file: string | undefined, options: Options) =>
       choose(
         { command: 'apply', file: file ?? null, yes: options['yes'] === true, wanted: wantedIn(options) },
@@ -123,9 +130,14 @@ function addChanging(program: Command, choose: Choose): void {
       ),
       false,
     ),
-  ).action((options: Options) =>
-    choose({ command: 'upgrade', yes: options['yes'] === true, wanted: wantedIn(options) }, options),
-  );
+  )
+    .addHelpText('after', examples('hyper-install upgrade', 'hyper-install upgrade --channel beta --wait 5m'))
+    .action((options: Options) =>
+      choose({ command: 'upgrade', yes: options['yes'] === true, wanted: wantedIn(options) }, options),
+    );
+}
+
+function addRemoving(program: Command, choose: Choose): void {
   common(
     waiting(
       program.command('rollback').description('activate the last generation that ran something else, or that of --to'),
@@ -133,66 +145,73 @@ function addChanging(program: Command, choose: Choose): void {
   )
     .addOption(abandonNodes())
     .option('--to <generation>', 'generation to activate, as listed by "generations"')
+    .addHelpText('after', examples('hyper-install rollback', 'hyper-install rollback --to 3'))
     .action(({ to, ...options }: Options) => choose({ command: 'rollback', to: text(to) }, options));
-  common(waiting(program.command('gc').description('remove old generations and unused packages')))
+  common(waiting(program.command('prune').description('remove old generations and unused packages')))
     .option('--keep <count>', 'number of generations to keep in addition to the active one', '2')
+    .addHelpText('after', examples('hyper-install prune --keep 1'))
     .action(({ keep, ...options }: Options) => choose({ command: 'gc', keep: text(keep) ?? '2' }, options));
   common(program.command('uninstall').description('remove the installation, but no configuration backups or node data'))
     .addOption(wait())
     .option('--yes', 'do not ask for confirmation')
+    .addHelpText('after', examples('hyper-install uninstall --yes'))
     .action((options: Options) => choose({ command: 'uninstall', yes: options['yes'] === true }, options));
 }
 
 function addReading(program: Command, choose: Choose): void {
-  common(program.command('status').description('show what is installed, its health, recalls and expiry dates')).action(
-    (options: Options) => choose({ command: 'status' }, options),
-  );
+  common(program.command('status').description('show what is installed, its health, recalls and expiry dates'))
+    .addHelpText('after', examples('hyper-install status'))
+    .action((options: Options) => choose({ command: 'status' }, options));
   common(program.command('verify').description('verify every file and signature, and show the signer of each package'))
     .option('--generation <generation>', 'generation to verify (default: the active one)')
+    .addHelpText('after', examples('hyper-install verify --output json'))
     .action(({ generation, ...options }: Options) =>
       choose({ command: 'verify', generation: text(generation) }, options),
     );
   common(program.command('validate').description('verify the installation, then run the self-test of every plugin'))
     .addOption(selfTestTimeout())
+    .addHelpText('after', examples('hyper-install validate --self-test-timeout 5m'))
     .action((options: Options) => choose({ command: 'validate' }, options));
-  common(program.command('generations').description('list the installed generations and mark the active one')).action(
-    (options: Options) => choose({ command: 'generations' }, options),
-  );
+  common(program.command('generations').description('list the installed generations and mark the active one'))
+    .addHelpText('after', examples('hyper-install generations'))
+    .action((options: Options) => choose({ command: 'generations' }, options));
   common(
     vendor(
       choosing(program.command('bundle').description('download a release into one file for offline installation')),
     ),
   )
     .option('--out <file>', 'output file (default: ./hypersync-<tier>-<release>.tgz)')
+    .addHelpText('after', examples('hyper-install bundle --tier CORE --out core.tgz'))
     .action(({ out, ...options }: Options) =>
       choose({ command: 'bundle', out: text(out), wanted: wantedIn(options) }, options),
     );
-  common(vendor(program.command('doctor').description('check the machine, registry, license and installation'))).action(
-    (options: Options) => choose({ command: 'doctor' }, options),
-  );
+  common(vendor(program.command('doctor').description('check the machine, registry, license and installation')))
+    .addHelpText('after', examples('hyper-install doctor'))
+    .action((options: Options) => choose({ command: 'doctor' }, options));
   program
     .command('completion')
     .description('print the completion script for bash, zsh or fish')
     .argument('<shell>', 'bash, zsh or fish')
     .option('--output <form>', 'output format: text, json or ndjson')
+    .addHelpText('after', examples('source <(hyper-install completion bash)'))
     .action((shell: string, options: Options) => choose({ command: 'completion', shell, program }, options));
 }
 
 const EXAMPLES = `
 Examples:
-  hyper-install --tier CORE                              install without a license
-  hyper-install plan --tier PRO --license license.jwt    preview the changes
-  hyper-install --tier PRO --license license.jwt         install atomically and self-test
-  hyper-install --tier PRO --license license.jwt --init  install, and found a cluster on this host
-  hyper-install --join invitation.txt                    install what a cluster runs, and join it
-  hyper-install releases                                 list the releases and channels
-  hyper-install upgrade --release 2027.1                 install one release and stay on it
-  hyper-install upgrade --channel beta                   follow a channel
-  hyper-install status                                   show health, recalls and expiry dates
-  hyper-install verify --output json                     show the signer of each package
-  hyper-install rollback                                 activate the previous generation
-  hyper-install bundle --tier CORE --out core.tgz        create an offline bundle
-  hyper-install --tier CORE --offline core.tgz           install from it without a network
+  hyper-install --tier CORE                              # install without a license
+  hyper-install plan --tier PRO --license license.jwt    # preview the changes
+  hyper-install --tier PRO --license license.jwt         # install atomically and self-test
+  hyper-install --tier PRO --license license.jwt --init  # install, and found a cluster on this host
+  hyper-install --join invitation.txt                    # install what a cluster runs, and join it
+  hyper-install releases                                 # list the releases and channels
+  hyper-install upgrade --release 2027.1                 # install one release and stay on it
+  hyper-install upgrade --channel beta                   # follow a channel
+  hyper-install status                                   # show health, recalls and expiry dates
+  hyper-install verify --output json                     # show the signer of each package
+  hyper-install rollback                                 # activate the previous generation
+  hyper-install bundle --tier CORE --out core.tgz        # create an offline bundle
+  hyper-install --tier CORE --offline core.tgz           # install from it without a network
 
 Settings can also come from the environment (--root is HYPERSYNC_ROOT) or the YAML file (root:).
 Exit codes: 0 success, 2 changes pending, 64 invalid usage, 65 invalid data, 69 registry unreachable,

@@ -1,4 +1,5 @@
 import { codes, containsJwt, HyperSyncError } from '@hypersync/base';
+import { readDuration } from '@hypersync/base/duration-flag';
 import type { InstallerEnvironment } from './environment.ts';
 
 export type OutputForm = 'text' | 'json' | 'ndjson';
@@ -72,7 +73,8 @@ type Name = keyof typeof KEYS;
 type Found = { readonly value: string; readonly source: string; readonly base: string };
 
 const PATH_FLAGS: ReadonlySet<string> = new Set(['root', 'config', 'offline', 'license', 'tokenFile', 'ca']);
-const SELF_TEST_SECONDS = 120;
+const SELF_TEST_MS = 120_000;
+const MAX_DURATION_MS = 12 * 86_400_000;
 const MAX_RETRIES = 100;
 
 export async function resolveSettings(environment: InstallerEnvironment, flags: RawSettings): Promise<Settings> {
@@ -104,8 +106,8 @@ export async function resolveSettings(environment: InstallerEnvironment, flags: 
     tokenFile: path('tokenFile'),
     ca: path('ca'),
     output: oneOf(find('output'), ['text', 'json', 'ndjson'], 'text'),
-    waitMs: 1000 * seconds(find('wait'), 0),
-    selfTestTimeoutMs: 1000 * seconds(find('selfTestTimeout'), SELF_TEST_SECONDS),
+    waitMs: durationMs(find('wait'), 0),
+    selfTestTimeoutMs: durationMs(find('selfTestTimeout'), SELF_TEST_MS),
     network: {
       connectTimeoutMs: timeLimitMs(find('connectTimeout')),
       idleTimeoutMs: timeLimitMs(find('timeout')),
@@ -181,16 +183,18 @@ function oneOf<T extends string>(found: Found | null, allowed: readonly T[], oth
   throw wrong(found, `is ${JSON.stringify(found.value.slice(0, 40))}; use one of: ${allowed.join(', ')}`);
 }
 
-function seconds(found: Found | null, otherwise: number): number {
+/** Parses a duration. A bare number means seconds. */
+function durationMs(found: Found | null, otherwise: number): number {
   if (found === null) return otherwise;
-  if (/^\d{1,6}(\.\d{1,3})?$/.test(found.value)) return Number(found.value);
-  throw wrong(found, `is ${JSON.stringify(found.value.slice(0, 40))}, not a number of seconds`);
+  const ms = readDuration(found.value, 's');
+  if (ms !== null && ms <= MAX_DURATION_MS) return Math.round(ms);
+  throw wrong(found, `is ${JSON.stringify(found.value.slice(0, 40))}, not a duration of up to 12d, such as 30s or 5m`);
 }
 
 /** Parses a time limit. Zero is refused, because every phase of a request must have a limit. */
 function timeLimitMs(found: Found | null): number | null {
   if (found === null) return null;
-  const limit = Math.round(1000 * seconds(found, 0));
+  const limit = durationMs(found, 0);
   if (limit > 0) return limit;
   throw wrong(found, 'must be more than 0 seconds');
 }

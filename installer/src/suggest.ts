@@ -38,6 +38,7 @@ const CARRIED: Readonly<Record<string, readonly string[]>> = {
   status: PLACE,
   verify: PLACE,
   generations: PLACE,
+  prune: PLACE,
   gc: PLACE,
 };
 

@@ -41,7 +41,7 @@ const COMMANDS = [
   'apply',
   'upgrade',
   'rollback',
-  'gc',
+  'prune',
   'uninstall',
   'releases',
   'license',
@@ -61,12 +61,12 @@ const COMMANDS = [
 describe('every command', () => {
   it('is listed here', async () => {
     const { stdout } = await host.run('--help');
-    const listed = [...stdout.matchAll(/^ {2}([a-z-]+) .*\[options\]/gm)].map((match) => match[1]);
+    const listed = [...stdout.matchAll(/^ {2}(?!hyper-)([a-z][a-z-]*) /gm)].map((match) => match[1]);
     expect(listed).toEqual([...COMMANDS, 'completion']);
   });
 
   it.each(COMMANDS)('%s has help with its options, on stdout, exit 0', async (command) => {
-    const run = await host.run(command, '--help');
+    const run = await host.run(command, ...(['reports', 'services'].includes(command) ? ['status'] : []), '--help');
     expect(run).toMatchObject({ code: 0, stderr: '' });
     for (const option of ['--root', '--output', '--config']) expect(run.stdout).toContain(option);
   });

@@ -91,7 +91,7 @@ it.each(Object.entries(DAMAGE))(
       damage(path, before);
 
       const [first] = await complaints(host);
-      const named = first?.fix.startsWith('Run hyper-install gc') === true ? 'run: hyper-install gc' : first?.fix;
+      const named = first?.fix.startsWith('Run hyper-install prune') === true ? 'run: hyper-install prune' : first?.fix;
       // Damage that has no effect on the installed software need not be reported, but it must not block an upgrade.
       await follow(host, named ?? 'run: hyper-install upgrade', name);
       expect(await complaints(host), name).toEqual([]);

@@ -63,7 +63,7 @@ describe('invalid settings', () => {
     ['root: [1]', 'HS-1007', /must be a string or a number/],
     ['- x', 'HS-1007', /must be a YAML mapping of/],
     ['registry_kind: x', 'HS-1007', /install.yaml: registry_kind is "x"; use one of/],
-    ['wait: soon', 'HS-1007', /not a number of seconds/],
+    ['wait: soon', 'HS-1007', /not a duration/],
     ['a: &x 1\nb: *x', 'HS-1104', /./],
     ['root: "', 'HS-1104', /./],
   ])('refuses %j in a file: %s', async (text, code, words) => {

@@ -102,6 +102,6 @@ it('bash completion completes commands and flags, regardless of the settings', a
     const call = `COMP_WORDS=(hyper-install ${words.join(' ')}); COMP_CWORD=${words.length}; _hyper_install`;
     return execFileSync('bash', ['-c', `${stdout}\n${call}; echo "\${COMPREPLY[*]}"`], { encoding: 'utf8' }).trim();
   };
-  expect([complete('unin'), complete('gc', '--k')]).toEqual(['uninstall', '--keep']);
+  expect([complete('unin'), complete('prune', '--k')]).toEqual(['uninstall', '--keep']);
   expect((await host.run('completion', 'csh')).code).toBe(64);
 });

@@ -1,4 +1,6 @@
 import { codes, errorFrom, HyperSyncError, LIMITS, readUserText, type Clock } from '@hypersync/base';
+import { examples, resolveCommand, type Spellings } from '@hypersync/base/command-line';
+import { durationFlag } from '@hypersync/base/duration-flag';
 import { completionScript } from '@hypersync/base/completion';
 import { openStore, type Environment, type ObjectStore } from '@hypersync/object-store';
 import { Command, CommanderError, Option } from 'commander';
@@ -24,14 +26,17 @@ export interface ProgramEnvironment {
 
 type Form = 'text' | 'json';
 
+/** What `hyper-registry` accepts beyond the names in its help. */
+export const SPELLINGS: Spellings = {
+  aliases: { fsck: 'verify', save: 'backup' },
+  unitFlags: [['serve', '--signed-url-seconds', '--signed-url-lifetime', 's']],
+};
+
 const EXIT_USAGE = 64;
 const EXAMPLES = `
 Examples:
   hyper-registry serve --tree ./tree
-  hyper-registry serve --tree /srv/tree --host 0.0.0.0 --tls-cert cert.pem --tls-key key.pem
-  hyper-registry serve --tree s3://acme-registry/tree --endpoint https://s3.example --rate-limit 20
-  hyper-registry serve --tree /srv/tree --reports /srv/reports
-  hyper-registry fsck --tree /srv/tree --output json
+  hyper-registry verify --tree /srv/tree --output json
   hyper-registry backup --tree /srv/tree --to /backup/tree-monday.tar
   source <(hyper-registry completion bash)`;
 
@@ -39,14 +44,14 @@ Examples:
 export async function runProgram(environment: ProgramEnvironment): Promise<number> {
   const { argv, stdout, stderr } = environment;
   let exitCode = 0;
-  const program = build(environment, (code) => void (exitCode = code));
+  const program = commandTree(environment, (code) => void (exitCode = code));
   for (const command of [program, ...program.commands]) {
     command
       .exitOverride()
       .configureOutput({ writeOut: (text) => stdout.write(text), writeErr: (text) => stderr.write(text) });
   }
   try {
-    await program.parseAsync([...argv], { from: 'user' });
+    await program.parseAsync(resolveCommand(program, SPELLINGS, argv).argv, { from: 'user' });
     return exitCode;
   } catch (thrown) {
     if (thrown instanceof CommanderError) return thrown.exitCode === 0 ? 0 : EXIT_USAGE;
@@ -61,7 +66,8 @@ export async function runProgram(environment: ProgramEnvironment): Promise<numbe
   }
 }
 
-function build(environment: ProgramEnvironment, exit: (code: number) => void): Command {
+/** Builds the parser. A command passes its exit code to `exit`. */
+export function commandTree(environment: ProgramEnvironment, exit: (code: number) => void): Command {
   const program = new Command('hyper-registry')
     .description('Serves a published registry tree to licensed clients, and checks and backs up the tree.')
     .version(about.version, '-V, --version')
@@ -69,6 +75,37 @@ function build(environment: ProgramEnvironment, exit: (code: number) => void): C
     .addHelpText('after', EXAMPLES);
   const output = (): Option => new Option('--output <form>', 'output format').choices(['text', 'json']).default('text');
 
+  addServe(program, environment);
+
+  withTree(program.command('verify'))
+    .description(
+      'check the integrity of every file in the tree and list expiry dates; exits with 65 if it finds a problem',
+    )
+    .addHelpText('after', examples('hyper-registry verify --tree /srv/tree'))
+    .action(async (options: TreeFlags) => exit(await check(environment, options)));
+
+  withTree(program.command('backup'))
+    .description('create a consistent, verified copy of the tree in a new directory or .tar file')
+    .requiredOption('--to <path>', 'new directory, or new file ending in .tar')
+    .addHelpText('after', examples('hyper-registry backup --tree /srv/tree --to /backup/tree-monday.tar'))
+    .action(async (options: TreeFlags & { to: string }) => copy(environment, options));
+
+  addBucketCommands(program, environment);
+
+  program
+    .command('completion <shell>')
+    .description('print the completion script for bash, zsh or fish')
+    .addOption(output())
+    .addHelpText('after', examples('source <(hyper-registry completion bash)'))
+    .action((shell: string, options: { output: Form }) => {
+      const script = completionScript(program, shell);
+      const value = { schemaVersion: 1, kind: 'completion', shell, script };
+      environment.stdout.write(options.output === 'json' ? `${JSON.stringify(value, null, 2)}\n` : script);
+    });
+  return program;
+}
+
+function addServe(program: Command, environment: ProgramEnvironment): void {
   withTree(program.command('serve'))
     .description('serve the tree, reloading it after each publication; shuts down gracefully on SIGINT or SIGTERM')
     .option('--host <address>', 'address to listen on', '127.0.0.1')
@@ -82,7 +119,7 @@ function build(environment: ProgramEnvironment, exit: (code: number) => void): C
       'requests per second for each customer, or CUSTOMER=RATE for one; repeatable (default: no limit)',
       (value: string, before: readonly string[] | undefined) => [...(before ?? []), value],
     )
-    .option('--signed-url-seconds <number>', 'with an object store: how long a download URL is valid', '120')
+    .option('--signed-url-lifetime <duration>', 'with an object store: how long a download URL is valid', '2m')
     .option('--usage-metrics <host:port>', 'serve the download metrics of each customer at this private address')
     .option(
       '--reports <location>',
@@ -99,35 +136,20 @@ function build(environment: ProgramEnvironment, exit: (code: number) => void): C
         .choices(['silent', 'error', 'warn', 'info'])
         .default('info'),
     )
-    .action(async (options: ServeOptions) => serve(environment, options));
-
-  withTree(program.command('fsck'))
-    .description(
-      'check the integrity of every file in the tree and list expiry dates; exits with 65 if it finds a problem',
+    .addHelpText(
+      'after',
+      examples(
+        'hyper-registry serve --tree ./tree',
+        'hyper-registry serve --tree /srv/tree --host 0.0.0.0 --tls-cert cert.pem --tls-key key.pem',
+        'hyper-registry serve --tree s3://acme-registry/tree --endpoint https://s3.example --rate-limit 20',
+        'hyper-registry serve --tree /srv/tree --reports /srv/reports',
+      ),
     )
-    .action(async (options: TreeFlags) => exit(await check(environment, options)));
-
-  withTree(program.command('backup'))
-    .description('create a consistent, verified copy of the tree in a new directory or .tar file')
-    .requiredOption('--to <path>', 'new directory, or new file ending in .tar')
-    .action(async (options: TreeFlags & { to: string }) => copy(environment, options));
-
-  addBucketCommands(program, environment);
-
-  program
-    .command('completion <shell>')
-    .description('print the completion script for bash, zsh or fish')
-    .addOption(output())
-    .action((shell: string, options: { output: Form }) => {
-      const script = completionScript(program, shell);
-      const value = { schemaVersion: 1, kind: 'completion', shell, script };
-      environment.stdout.write(options.output === 'json' ? `${JSON.stringify(value, null, 2)}\n` : script);
-    });
-  return program;
+    .action(async (options: ServeOptions) => serve(environment, options));
 }
 
 interface ServeOptions extends TreeFlags {
-  readonly signedUrlSeconds: string;
+  readonly signedUrlLifetime: string;
   readonly host: string;
   readonly port: string;
   readonly origin?: string;
@@ -153,7 +175,7 @@ async function serve({ clock, stdout, stderr, stop, env }: ProgramEnvironment, o
   if (!local && tls === null && options.behindProxy !== true) {
     throw new HyperSyncError(codes.plainHttpRejected, `--host ${options.host} would serve remote clients without TLS.`);
   }
-  const signedUrlSeconds = wholeNumber('--signed-url-seconds', options.signedUrlSeconds, 1, 3600);
+  const signedUrlSeconds = durationFlag(options.signedUrlLifetime, '--signed-url-lifetime', { unit: 's', most: 3600 });
   const store = storeOptionsOf(options, env);
   const reports = reportOptionsOf(options, env);
   if (store === null) await mustBeFolder(options.tree);

@@ -92,7 +92,7 @@ test('completion lists the commands and flags', async () => {
   const { stdout } = await run(0, 'completion', 'bash', '--output', 'json');
   const result = JSON.parse(stdout) as { script: string };
   checkOutput(result);
-  expect(result.script).toMatch(/--behind-proxy[^]*serve fsck backup/);
+  expect(result.script).toMatch(/--behind-proxy[^]*serve verify backup/);
   expect((await run(0, 'completion', 'tcsh')).exitCode).toBe(64);
 });
 

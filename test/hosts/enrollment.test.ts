@@ -55,7 +55,7 @@ it('init refuses a Byzantine mechanism without enough founders, and leaves nothi
 it('init founds a cluster with defaults, and is safe to repeat', async () => {
   const founded = await json(h1, `sudo ${HYPERSYNC} init`, { user: 'admin' });
   expect(founded).toMatchObject({ node: 'h1', address: '10.0.0.1:7000', mechanism: 'raft', members: ['h1'] });
-  await h1.run('sudo hypersync propose color blue', { user: 'admin' });
+  await h1.run('sudo hypersync put color blue', { user: 'admin' });
   const pid = await h1.unit('hypersync@h1', 'MainPID');
 
   expect(await json(h1, 'hyper-install --tier basic --init')).toMatchObject({ changed: false, members: ['h1'] });
@@ -71,7 +71,7 @@ it("validate.sh probes the node's API over TLS", async () => {
 it('other users cannot use the API, and the node cannot read the key of the CA', async () => {
   const status = 'curl -sk -o /dev/null -w "%{http_code}" https://127.0.0.1:8000/v1/cluster';
   expect(await h1.run(status, { user: 'guest' })).toBe('401');
-  expect((await h1.attempt('hypersync read color', { user: 'guest' })).stderr).toContain('sudo');
+  expect((await h1.attempt('hypersync get color', { user: 'guest' })).stderr).toContain('sudo');
   expect((await h1.attempt('cat /etc/hypersync/h1/node.key', { user: 'guest' })).code).toBe(1);
   expect(
     (await h1.attempt(`setpriv --reuid hypersync --regid hypersync --clear-groups cat ${ISSUER}/ca.key`)).code,
@@ -90,7 +90,7 @@ it('a refused join names its cause, leaves nothing, and does not use up the invi
     expect((await join(h2, input, flags)).stderr).toMatch(error);
     await expectNoNode(h2);
   }
-  expect((await json(h1, 'hypersync invite --list')).invitations).toMatchObject([{ state: 'open', usedBy: [] }]);
+  expect((await json(h1, 'hypersync invite list')).invitations).toMatchObject([{ state: 'open', usedBy: [] }]);
 });
 
 it('a join that the cluster refuses at the last step is taken back', async () => {
@@ -125,7 +125,7 @@ it("two hosts join at once, and a bare one gets the cluster's license, release, 
 
   expect(await memberNames()).toEqual(['h1', 'h2', 'h3']);
   for (const host of [h2, h3]) {
-    expect(await host.run('hypersync read color')).toBe('blue');
+    expect(await host.run('hypersync get color')).toBe('blue');
     expect(await host.json('hyper-install status --output json')).toMatchObject({
       release: 1,
       channel: 'stable',
@@ -143,7 +143,7 @@ it('a revoked client is refused by every member, also by one that was down', asy
   const { folder } = await json(h1, 'sudo hypersync clients issue shop --role read', { user: 'admin' });
   const read = (host: Host) =>
     h1.attempt(
-      `hypersync read color --clients ${host.address}:7100 --ca ${folder}/ca.crt --cert ${folder}/client.crt --key ${folder}/client.key`,
+      `hypersync get color --clients ${host.address}:7100 --ca ${folder}/ca.crt --cert ${folder}/client.crt --key ${folder}/client.key`,
       { user: 'admin' },
     );
   expect((await read(h3)).stdout).toBe('blue');
@@ -170,7 +170,7 @@ it('the cluster comes back after all hosts were off until their certificates exp
   }
   await Promise.all([h1, h2, h3].map((host) => host.start()));
   for (const host of [h1, h2, h3]) await host.until('hypersync status', 180);
-  expect(await h2.run('hypersync read color')).toBe('blue');
+  expect(await h2.run('hypersync get color')).toBe('blue');
 });
 
 it('a new CA replaces a lost issuer while the cluster serves', async () => {
@@ -188,7 +188,7 @@ it('a new CA replaces a lost issuer while the cluster serves', async () => {
     await host.run('hypersync renew');
     expect(await host.run(`grep -c BEGIN /etc/hypersync/${host.name}/ca.crt`)).toBe('1');
   }
-  await h1.run('systemctl restart hypersync@h1; hypersync status --wait 90; hypersync propose color green');
+  await h1.run('systemctl restart hypersync@h1; hypersync status --wait 90; hypersync put color green');
 });
 
 it('the first commands are still safe to repeat after that', async () => {
@@ -228,7 +228,7 @@ it('a host leaves, is refused by a full license, and joins again', async () => {
   await expectNoNode(h1);
   await install('3');
   expect(await join(h1, invitation)).toMatchObject({ code: 0, stderr: expect.stringContaining('h1/audit.pub') });
-  expect(await h1.run('hypersync read color')).toBe('green');
+  expect(await h1.run('hypersync get color')).toBe('green');
 });
 
 it('the last member leaves only with --force, and takes the CA with it', async () => {

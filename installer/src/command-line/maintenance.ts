@@ -91,20 +91,20 @@ function registry(command: Command): Command {
 
 const LICENSE_EXAMPLES = `
 Examples:
-  hyper-install license                          show the customer, tier and expiry date
-  hyper-install license renewed.jwt              replace the license; needs no network
-  hyper-install license renewed.jwt --refresh    the same, after the vendor has changed its license key
+  hyper-install license                          # show the customer, tier and expiry date
+  hyper-install license renewed.jwt              # replace the license; needs no network
+  hyper-install license renewed.jwt --refresh    # the same, after the vendor has changed its license key
 `;
 
 const SELF_UPDATE_EXAMPLES = `
 Examples:
-  hyper-install self-update --check       see whether there is a newer installer
-  hyper-install self-update               verify it, try it and switch to it
-  hyper-install self-update --rollback    go back; needs no network
+  hyper-install self-update --check       # see whether there is a newer installer
+  hyper-install self-update               # verify it, try it and switch to it
+  hyper-install self-update --rollback    # go back; needs no network
 `;
 
 const FINGERPRINT_EXAMPLES = `
 Examples:
-  hyper-install fingerprint                   print it; needs no network
-  hyper-install fingerprint "$FINGERPRINT"    fail unless it is this one
+  hyper-install fingerprint                   # print it; needs no network
+  hyper-install fingerprint "$FINGERPRINT"    # fail unless it is this one
 `;

@@ -21,8 +21,8 @@ export function vendor(command: Command, withTier = true): Command {
     .option('--registry-kind <kind>', 'registry type: auto, hypersync or npm (default: auto)')
     .option('--token-file <file>', 'file with the access token for a standard npm registry')
     .option('--ca <file>', 'PEM file with additional trusted CA certificates')
-    .option('--connect-timeout <seconds>', 'time allowed for connecting, including the proxy tunnel and TLS')
-    .option('--timeout <seconds>', 'time that a request may go without receiving data')
+    .option('--connect-timeout <duration>', 'time allowed for connecting, including the proxy tunnel and TLS')
+    .option('--timeout <duration>', 'time that a request may go without receiving data')
     .option('--retries <count>', 'number of times to repeat a request that failed without progress');
 }
 
@@ -31,10 +31,10 @@ export function waiting(command: Command): Command {
 }
 
 export const wait = (): Option =>
-  new Option('--wait <seconds>', 'time to wait if another command has locked the installation (default: 0)');
+  new Option('--wait <duration>', 'time to wait if another command has locked the installation (default: 0s)');
 
 export const selfTestTimeout = (): Option =>
-  new Option('--self-test-timeout <seconds>', 'timeout for the self-test (default: 120)');
+  new Option('--self-test-timeout <duration>', 'timeout for the self-test (default: 2m)');
 
 export const allowWeakerEvidence = (): Option =>
   new Option('--allow-weaker-evidence', 'accept a release that demands less evidence than an earlier one');

@@ -1,3 +1,4 @@
+import { examples } from '@hypersync/base/command-line';
 import { Option, type Command } from 'commander';
 import { common, text, vendor } from './options.ts';
 import type { Choose, Options, Wanted } from './request.ts';
@@ -36,6 +37,7 @@ export function addReleasesCommand(program: Command, choose: Choose): void {
     ),
   )
     .argument('[release]', 'name or number of a release')
+    .addHelpText('after', examples('hyper-install releases', 'hyper-install releases 2027.1'))
     .action((release: string | undefined, options: Options) =>
       choose(
         {

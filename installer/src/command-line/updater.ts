@@ -11,10 +11,10 @@ export function addUpdaterCommand(program: Command, choose: Choose): void {
     .requiredOption('--node <file>', 'the configuration file of the node')
     .requiredOption('--restart <command>', 'shell command that restarts the node, and starts it if it is stopped')
     .option('--data-dir <dir>', 'the data directory of the node, if the file does not name it')
-    .option('--start-timeout <seconds>', 'roll back if no process of the node appears within this time', '30')
+    .option('--start-timeout <duration>', 'roll back if no process of the node appears within this time', '30s')
     .option(
-      '--recall-interval <seconds>',
-      'how often to fetch recalls; 0 turns it off (default: HYPERSYNC_RECALL_INTERVAL, or 900)',
+      '--recall-interval <duration>',
+      'how often to fetch recalls; 0s turns it off (default: HYPERSYNC_RECALL_INTERVAL, or 15m)',
     );
   common(vendor(command, false))
     .addHelpText('after', EXAMPLES)

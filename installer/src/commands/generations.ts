@@ -49,7 +49,7 @@ function worthKeeping(context: Context, revocations: RevocationList | null): rea
     .map(({ id }) => id);
 }
 
-/** `hyper-install gc`: removes old generations and the package trees that no remaining generation uses. */
+/** `hyper-install prune`: removes old generations and the package trees that no remaining generation uses. */
 export async function collectGarbage(context: Context, keep: number): Promise<number> {
   const { store, settings, report, environment } = context;
   if (environment.fs.stat(settings.root) === null) {

@@ -12,7 +12,7 @@ import { repairCommand, withRepairHint } from './repair-hint.ts';
 export function rootFindings(context: Context): readonly Finding[] {
   const { root } = context.settings;
   const { pending, problem, current } = context.store.state();
-  const recover = 'Run hyper-install gc, or any other command that modifies the installation, to complete recovery.';
+  const recover = 'Run hyper-install prune, or any other command that modifies the installation, to complete recovery.';
   const lost = current === null && installedTier(context) !== null ? `No generation is active in ${root}.` : null;
   const damage = problem ?? lost;
   const active = current === null ? `nothing is installed in ${root}` : `generation ${current} is active in ${root}`;

@@ -58,7 +58,7 @@ function repairHint(context: Context, { code, details }: HyperSyncError, generat
   const hasLostCurrent = code === codes.notInstalled && installedTier(context) !== null;
   if (!DAMAGE.has(code) && !hasLostCurrent) return null;
   if (generation !== null && generation !== store.state().current) {
-    return `${SUSPECT} Generation ${generation} is not active, so choose another one. To remove all inactive generations, run: hyper-install gc --keep 0 --root ${shellWord(store.root)}`;
+    return `${SUSPECT} Generation ${generation} is not active, so choose another one. To remove all inactive generations, run: hyper-install prune --keep 0 --root ${shellWord(store.root)}`;
   }
   const offline = settings.offline === null ? ' (with --offline BUNDLE if there is no network)' : '';
   return `${SUSPECT} To repair the installation${offline}, run: ${repairCommand(context)}`;

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { durationFlag } from '@hypersync/base/duration-flag';
 import {
   installationIdentity,
   isNodeState,
@@ -105,17 +106,14 @@ async function takeStep({ environment, report }: Context, updater: Updater): Pro
 function checkedRecallInterval({ environment }: Context, { recallInterval }: UpdaterFlags): number {
   const { usual, max } = RECALL_INTERVAL_SECONDS;
   const text = recallInterval ?? (environment.env['HYPERSYNC_RECALL_INTERVAL'] || String(usual));
-  if (/^\d{1,6}$/.test(text) && Number(text) <= max) return Number(text);
   const source = recallInterval === null ? 'HYPERSYNC_RECALL_INTERVAL' : '--recall-interval';
-  throw new HyperSyncError(codes.invalidUsage, `${source} must be a number of seconds from 0 to ${max}.`);
+  return durationFlag(text, source, { unit: 's', bare: 's', least: 0, most: max });
 }
 
 function checkedTimeout({ startTimeout, restart }: UpdaterFlags): number {
   const { min, max } = START_TIMEOUT_SECONDS;
-  const seconds = /^\d{1,4}$/.test(startTimeout) ? Number(startTimeout) : 0;
   if (restart.trim() === '') throw new HyperSyncError(codes.invalidUsage, '--restart needs a command.');
-  if (seconds >= min && seconds <= max) return seconds;
-  throw new HyperSyncError(codes.invalidUsage, `--start-timeout must be a number of seconds from ${min} to ${max}.`);
+  return durationFlag(startTimeout, '--start-timeout', { unit: 's', bare: 's', least: min, most: max });
 }
 
 /** The command has its own process group, so that a node that it starts outlives the updater. */

@@ -9,7 +9,7 @@ beforeAll(async () => {
 
 it.each([
   ['--connect-timeout', '0', 'must be more than 0 seconds'],
-  ['--timeout', '1m', 'not a number of seconds'],
+  ['--timeout', '1w', 'not a duration'],
   ['--retries', '1.5', 'not a whole number from 0 to 100'],
   ['--retries', '101', 'not a whole number from 0 to 100'],
 ])('refuses %s %s', async (flag, value, words) => {

@@ -1,4 +1,5 @@
 import { codes, HyperSyncError, LIMITS, parseJson, toUtf8 } from '@hypersync/base';
+import { durationFlag } from '@hypersync/base/duration-flag';
 import type { Environment } from './environment.ts';
 import type { OutputForm, Reporter } from './report.ts';
 
@@ -33,6 +34,18 @@ export function integerFlag(text: string, flag: string, { least = 1, most = 100_
   const value = Number(text);
   if (/^\d+$/.test(text) && value >= least && value <= most) return value;
   throw usageError(`${flag} must be an integer from ${least} to ${most}, not ${JSON.stringify(text.slice(0, 40))}.`);
+}
+
+const WEEK_SECONDS = 7 * 86_400;
+
+/** Parses a time limit, and returns it in ms. A bare number means seconds, as it did before flags took units. */
+export function timeoutFlag(text: string, flag: string, { least = 1, most = 1000 * WEEK_SECONDS } = {}): number {
+  return durationFlag(text, flag, { unit: 'ms', bare: 's', least, most });
+}
+
+/** Parses a duration that the cluster keeps in whole seconds, and returns those. A bare number means seconds. */
+export function secondsFlag(text: string, flag: string, { least = 1, most = WEEK_SECONDS } = {}): number {
+  return durationFlag(text, flag, { unit: 's', bare: 's', least, most });
 }
 
 /**

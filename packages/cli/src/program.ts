@@ -1,9 +1,10 @@
-import { resolveCommand, withDescendants } from '@hypersync/base/command-line';
+import { addGroupHelp, examples, pathOf, resolveCommand, withDescendants } from '@hypersync/base/command-line';
 import { Command, CommanderError, Option } from 'commander';
 import about from '../package.json' with { type: 'json' };
 import { addAccess } from './command-line/access.ts';
 import type { Add, AddGroup } from './command-line/add.ts';
 import { addAgents } from './command-line/agents.ts';
+import { addAudit } from './command-line/audit.ts';
 import { addBackups } from './command-line/backups.ts';
 import { addCatalogue } from './command-line/catalogue.ts';
 import { addCluster } from './command-line/cluster.ts';
@@ -15,6 +16,8 @@ import { addGovernance } from './command-line/governance.ts';
 import { addSnapshot } from './command-line/snapshot.ts';
 import { SPELLINGS } from './command-line/spellings.ts';
 import { addUpgrade } from './command-line/upgrade.ts';
+import { addValues } from './command-line/values.ts';
+import { overview } from './command-line/overview.ts';
 import { addNodes } from './command-line/nodes.ts';
 import { addDiagnostics } from './command-line/diagnostics.ts';
 import type { CommonFlags, Context } from './context.ts';
@@ -35,71 +38,116 @@ export interface CommandLine {
 /** Parses the arguments. Returns an exit code instead if it has already printed help, the version or a usage error. */
 export function readCommandLine(argv: readonly string[], out: Output, err: Output): CommandLine | number {
   let found: CommandLine | null = null;
+  let complaint = '';
+  const program = commandTree((line) => void (found = line), !argv.includes('--all'));
+  for (const command of withDescendants(program)) {
+    command.configureOutput({ writeOut: (text) => out.write(text), writeErr: (text) => void (complaint += text) });
+    command.exitOverride((error) => {
+      found = codedUsageError(command, error, argv);
+      if (found === null && complaint !== '') err.write(complaint);
+      throw error;
+    });
+  }
+  try {
+    program.parse(resolveCommand(program, SPELLINGS, argv).argv, { from: 'user' });
+  } catch (thrown) {
+    if (thrown instanceof CommanderError) return found ?? (thrown.exitCode === 0 ? 0 : EXIT_USAGE);
+    throw thrown;
+  }
+  return found ?? 0;
+}
+
+/** The groups that were released as one command report a wrong action or argument as HS-1002, also in JSON. */
+function codedUsageError(
+  command: Command,
+  { code, message }: CommanderError,
+  argv: readonly string[],
+): CommandLine | null {
+  const name = pathOf(command).join(' ');
+  const wasOneCommand = SPELLINGS.sharedFlags?.some((group) => `${name} `.startsWith(`${group} `)) === true;
+  if (!wasOneCommand || !/\.(error|unknownCommand|missingArgument|excessArguments)$/.test(code)) return null;
+  const output = /--output[ =](json|text)\b/.exec(argv.join(' '))?.[1] as CommonFlags['output'];
+  const text = message
+    .replace(/^error: (.)/, (_, first: string) => first.toUpperCase())
+    .replace(/'$/m, "'.")
+    .replaceAll(/\n */g, ' ');
+  const perform = async (): Promise<never> => {
+    throw (await import('./context.ts')).usageError(text, `Run hypersync ${name} --help for usage and examples.`);
+  };
+  return { name, flags: output === undefined ? {} : { output }, perform };
+}
+
+/**
+ * Builds the parser, which passes the command that it finds to `choose`.
+ * @param isBrief Whether the program's own help is the overview instead of the full list.
+ */
+export function commandTree(choose: (line: CommandLine) => void, isBrief = false): Command {
   const program = new Command('hypersync')
     .description('Runs consensus clusters with the mechanisms that hyper-install has installed on this host.')
     .version(about.version, '-V, --version')
     .showSuggestionAfterError()
-    .showHelpAfterError('(add --help for usage)')
-    .addHelpText('after', EXAMPLES);
-  const runnable: Command[] = [];
+    .showHelpAfterError('(add --help for usage)');
   const addTo =
     (parent: Command): Add =>
     (usage, summary, perform) => {
       const command = parent.command(usage).description(summary);
-      runnable.push(command);
-      command.action(() => {
+      return command.action(() => {
         const flags = command.opts<Parameters<typeof perform>[1]>();
         const args = command.processedArgs.flat().filter((arg) => typeof arg === 'string');
-        const name = parent === program ? command.name() : `${parent.name()} ${command.name()}`;
-        found = { name, flags, perform: withArguments(perform, flags, args) };
+        choose({ name: pathOf(command).join(' '), flags, perform: withArguments(perform, flags, args) });
       });
-      return command;
     };
-  const add = addTo(program);
-  const addGroup: AddGroup = (name, summary) => addTo(program.command(name).description(summary));
-  program.commandsGroup('Choose a mechanism:');
-  addCatalogue(add);
+  const groups = new Map<string, Command>();
+  addCommands(program, addTo(program), (path, summary) => {
+    const names = path.split(' ');
+    const parent = groups.get(names.slice(0, -1).join(' ')) ?? program;
+    const group = parent.command(names.at(-1)!).description(summary);
+    groups.set(path, group);
+    return addTo(group);
+  });
+
+  const common = [
+    new Option('--root <dir>', 'installation root (default: the installation that contains this program)'),
+    new Option('--output <form>', 'output format').choices(['text', 'json']),
+    new Option('--verbose', 'print stack traces for errors'),
+  ];
+  for (const command of withDescendants(program))
+    if (command.commands.length === 0) for (const option of common) command.addOption(option);
+  addGroupHelp(program, SPELLINGS);
+  return isBrief ? program.configureHelp({ formatHelp: overview }) : program.addHelpText('after', EXAMPLES);
+}
+
+function addCommands(program: Command, add: Add, addGroup: AddGroup): void {
   program.commandsGroup('Run a cluster:');
   addHosts(add, addGroup);
   addNodes(add);
-  program.commandsGroup('Work with a cluster:');
-  addCluster(add);
-  addUpgrade(add, addTo);
-  addSnapshot(add);
-  addBackups(addGroup);
+  program.commandsGroup('Work with keys:');
+  addValues(add, addGroup);
+  program.commandsGroup('Manage a cluster:');
+  addCluster(add, addGroup);
+  addUpgrade(addGroup);
   addGovernance(addGroup);
+  program.commandsGroup('Back up and restore:');
+  addSnapshot(addGroup);
+  addBackups(addGroup);
+  program.commandsGroup('Choose a mechanism:');
+  addCatalogue(add);
   program.commandsGroup('Coordinate applications:');
   addFederation(addGroup);
   addAgents(addGroup);
   program.commandsGroup('Protect data:');
   addAccess(addGroup);
+  addAudit(addGroup);
   addPersonalData(addGroup);
   addMultisig(addGroup);
   program.commandsGroup('Test, diagnose and recover:');
   addDiagnostics(add);
   add('completion <shell>', 'print the completion script for bash, zsh or fish', async (context, _, [shell]) =>
     (await import('./commands/offline.ts')).completion(context, program, shell!),
-  );
-  for (const command of runnable) {
-    command
-      .option('--root <dir>', 'installation root (default: the installation that contains this program)')
-      .addOption(new Option('--output <form>', 'output format').choices(['text', 'json']))
-      .option('--verbose', 'print stack traces for errors');
-  }
-  for (const command of withDescendants(program)) {
-    command.exitOverride();
-    command.configureOutput({ writeOut: (text) => out.write(text), writeErr: (text) => err.write(text) });
-  }
-  try {
-    program.parse(resolveCommand(program, SPELLINGS, argv).argv, { from: 'user' });
-  } catch (thrown) {
-    if (thrown instanceof CommanderError) return thrown.exitCode === 0 ? 0 : EXIT_USAGE;
-    throw thrown;
-  }
-  return found ?? 0;
+  ).addHelpText('after', examples('source <(hypersync completion bash)'));
 }
 
-/** A closure inside `readCommandLine` would keep the parser of every command in memory while a service runs. */
+/** A closure inside `commandTree` would keep the parser of every command in memory while a service runs. */
 function withArguments<Flags>(
   perform: (context: Context, flags: Flags, args: readonly string[]) => Promise<number>,
   flags: Flags,

@@ -17,6 +17,8 @@ export interface Reporter {
   /** Prints a progress or diagnostic message to stderr. */
   note(text: string): void;
   error(error: HyperSyncError, verbose?: boolean): void;
+  /** Sends all later results to stderr, because stdout carries data. */
+  reserveStdout(): void;
   readonly style: Style;
 }
 
@@ -28,12 +30,14 @@ interface BinaryOutput {
 }
 
 export function createReporter(environment: Environment, form: OutputForm): Reporter {
-  const { stdout, stderr, env } = environment;
+  const { stderr, env } = environment;
+  let { stdout } = environment;
   const style = styleFor(wantsColour(stdout, env));
   const errorStyle = styleFor(wantsColour(stderr, env));
   return {
     form,
     style,
+    reserveStdout: () => void (stdout = stderr),
     result: (value, text) => {
       if (form === 'json') stdout.write(`${JSON.stringify(value, null, 2)}\n`);
       else if (typeof text === 'string') stdout.write(ended(text));

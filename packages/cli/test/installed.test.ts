@@ -107,7 +107,7 @@ describe('usage', () => {
     [['list', 'PRO', 'more'], /too many arguments/],
     [['list', '--output', 'yaml'], /'yaml' is invalid/],
     [['run'], /one --mechanism/],
-    [['self-test', '--timeout', 'soon'], /--timeout must be an integer .* not "soon"/],
+    [['self-test', '--timeout', 'soon'], /--timeout must be a duration .* not "soon"/],
     [['list', '--unknown'], /unknown option/],
     [['run', '--mechanism', 'sequencer', '--config', '[]'], /--config/],
   ])('%j is refused with 64', async (argv, message) => {

@@ -1,5 +1,6 @@
 /** @file The flags that locate a tree, and the commands that restore and prune one. */
 import { codes, HyperSyncError, type Clock } from '@hypersync/base';
+import { examples } from '@hypersync/base/command-line';
 import { isStoreLocation, openStore, type Environment, type StoreOptions } from '@hypersync/object-store';
 import { Option, type Command } from 'commander';
 
@@ -49,6 +50,7 @@ export function addBucketCommands(program: Command, { stdout, clock, env }: Comm
     .description('check a backup and make it the tree in an object store or a new folder, in one step')
     .requiredOption('--from <path>', 'directory or .tar file that backup wrote')
     .option('--replace', 'replace a different or damaged tree in an object store')
+    .addHelpText('after', examples('hyper-registry restore --from /backup/tree-monday.tar --tree /srv/tree'))
     .action(async (flags: TreeFlags & { from: string; replace?: boolean }) => {
       const { restoreBucket, restoreFolder } = await import('./maintenance.ts');
       const replace = flags.replace === true;
@@ -63,6 +65,10 @@ export function addBucketCommands(program: Command, { stdout, clock, env }: Comm
     .description('remove old metadata versions and unreferenced objects from an object store')
     .option('--keep <count>', 'versions to keep of each role; all roots are kept', '10')
     .option('--dry-run', 'only count what would be removed')
+    .addHelpText(
+      'after',
+      examples('hyper-registry prune --tree s3://acme-registry/tree --endpoint https://s3.example --dry-run'),
+    )
     .action(async (flags: TreeFlags & { keep: string; dryRun?: boolean }) => {
       const options = { keep: wholeNumber('--keep', flags.keep, 2, 1_000_000), dryRun: flags.dryRun === true };
       const report = await (await import('./prune.ts')).prune(await storeOf(flags), options);

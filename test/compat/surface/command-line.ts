@@ -1,39 +1,60 @@
-/** @file Lists the commands, flags and flag values that the programs of a checkout offer in their help. */
+/** @file Lists the commands, flags and flag values that the programs of a checkout offer. */
 import { join } from 'node:path';
-import { systemClock } from '@hypersync/base';
-import { readCommandLine as readInstallerCommandLine } from '../../../installer/src/program.ts';
-import { readCommandLine } from '../../../packages/cli/src/program.ts';
+import { pathOf, resolveCommand, withDescendants } from '@hypersync/base/command-line';
+import { loadPrograms, type Program } from '../../../packages/docs/commands/programs.ts';
 import { run, type Run } from '../../e2e/harness/vendor.ts';
-import { capture, publisherInProcess, registryInProcess, type Finished } from '../../harness/in-process.ts';
 import { CURRENT, type Checkout } from '../harness/checkout.ts';
-
-const SURROUNDINGS = { clock: systemClock, env: {} };
-
-/** The programs of the working tree that run in this process. A process for each command would take much longer. */
-const LOADED: Readonly<Record<string, (args: readonly string[]) => Promise<Finished>>> = {
-  hypersync: (args) => capture(({ stdout, stderr }) => Number(readCommandLine(args, stdout, stderr))),
-  'hyper-install': (args) => capture(({ stdout, stderr }) => Number(readInstallerCommandLine(args, stdout, stderr))),
-  'hyper-publish': (args) => publisherInProcess(args, SURROUNDINGS),
-  'hyper-registry': (args) => registryInProcess(args, SURROUNDINGS),
-};
 
 /** Returns one line per command, flag and allowed flag value, such as `hypersync read --output json`. */
 export async function commandLineSurface(checkout: Checkout): Promise<readonly string[]> {
   const lines: string[] = [];
   const visit = async (script: string, program: string, command: readonly string[]): Promise<void> => {
     const name = [program, ...command].join(' ');
-    const args = [...command, '--help'];
-    const loaded = checkout === CURRENT ? LOADED[program] : undefined;
-    const help = helpIn(name, await (loaded?.(args) ?? run(process.execPath, [script, ...args])));
+    const help = helpIn(
+      name,
+      await run(process.execPath, [script, ...command, '--help', ...(name === 'hypersync' ? ['--all'] : [])]),
+    );
     lines.push(name, ...flagsIn(help).map((flag) => `${name} ${flag}`));
     for (const subcommand of subcommandsIn(help)) await visit(script, program, [...command, subcommand]);
   };
-  for (const [program, script] of checkout.programs()) await visit(script, program, []);
+  const loaded = checkout === CURRENT ? await loadPrograms() : undefined;
+  for (const [name, script] of checkout.programs()) {
+    const program = loaded?.get(name);
+    if (program === undefined) await visit(script, name, []);
+    else lines.push(...acceptedBy(program));
+  }
   for (const script of checkout.find('deployment/{deploy,validate,rollback,compose,helm}.sh')) {
     const help = helpIn(script, await run('bash', [join(checkout.root, script), '--help']));
     lines.push(script, ...[...help.matchAll(/--[a-z][\w-]*/g)].map(([flag]) => `${script} ${flag}`));
   }
   return lines;
+}
+
+/** Asks the parser, because the help leaves out former names. A group that was one command stands for its first. */
+function acceptedBy({ root, spellings }: Program): readonly string[] {
+  const paths = [
+    ...withDescendants(root).map(pathOf),
+    ...Object.keys(spellings.aliases).map((alias) => alias.split(' ')),
+  ];
+  return paths.flatMap((path) => {
+    const key = path.join(' ');
+    const { command } = resolveCommand(root, spellings, [...path, '--help']);
+    const first = spellings.sharedFlags?.includes(key) === true ? [command.commands[0]!.name()] : [];
+    const implied = (spellings.defaults?.[key] ?? first).map(
+      (name) => resolveCommand(root, spellings, [...path, name]).command,
+    );
+    const options = [
+      ...command.createHelp().visibleOptions(command),
+      ...[command, ...implied].flatMap((one) => one.options),
+    ];
+    const flags = options.flatMap(({ short, long, required, optional, argChoices = [] }) => [
+      ...(short === undefined ? [] : [`${short} (${long})`]),
+      required || optional ? `${long} VALUE` : long!,
+      ...argChoices.map((choice) => `${long} ${choice}`),
+    ]);
+    const name = [root.name(), ...path].join(' ');
+    return [name, ...new Set(flags.map((flag) => `${name} ${flag}`))];
+  });
 }
 
 function helpIn(command: string, { code, stdout, stderr }: Omit<Run, 'json'>): string {

@@ -55,18 +55,19 @@ export function resolveCommand<C extends CommandNode>(
       break;
     }
     if (alias !== undefined) aliases.push(typed);
-    rest.splice(at, 1);
-    // A command with both flags and subcommands keeps the flags that precede the subcommand.
-    const { options } = command;
-    if (rest.slice(0, at).some((one) => findFlag(options, one) !== undefined)) head.push(...rest.splice(0, at));
-    head.push(...words);
+    const { kept, passed } = divideFlags(command, next, rest.slice(0, at));
+    rest.splice(0, at + 1, ...passed);
+    head.push(...kept, ...words);
     command = next;
+    addFormerFlags(command, spellings);
   }
 
   const implied = chooseDefault(command, spellings, rest);
-  if (implied !== undefined) head.push(implied.name());
+  if (implied !== undefined) {
+    head.push(implied.name());
+    addFormerFlags(implied, spellings);
+  }
   const chosen = implied ?? command;
-  addFormerFlags(chosen, spellings);
   // Commander would complain about a flag of a subcommand instead of the missing or unknown subcommand.
   const lacksCommand = chosen !== program && chosen.options.length === 0 && chosen.commands.length > 0;
   const operand = findOperand(chosen, rest);
@@ -91,16 +92,41 @@ function findFlag(options: readonly Flag[], word: string): Flag | undefined {
   return options.find(({ long, short }) => long === name || short === word.slice(0, 2));
 }
 
+const flagsBelow = (command: CommandNode): readonly Flag[] =>
+  withDescendants(command).flatMap(({ options }) => options);
+
+function isFollowedByValue(command: CommandNode, word: string): boolean {
+  return flagsBelow(command).find(({ long, short }) => long === word || short === word)?.required === true;
+}
+
 /** Returns the position of the first word that is neither a flag nor a flag's value, or -1. */
 function findOperand(command: CommandNode, words: readonly string[]): number {
   for (let at = 0; at < words.length; at++) {
     const word = words[at]!;
     if (word === '--') return at + 1 < words.length && command.commands.length > 0 ? at + 1 : -1;
     if (word === '-' || !word.startsWith('-')) return at;
-    const options = withDescendants(command).flatMap((one) => one.options);
-    if (options.find(({ long, short }) => long === word || short === word)?.required === true) at++;
+    if (isFollowedByValue(command, word)) at++;
   }
   return -1;
+}
+
+/** Passes the flags that precede a subcommand on to it, except those that only its parent has. */
+function divideFlags(
+  parent: CommandNode,
+  child: CommandNode,
+  words: readonly string[],
+): Record<'kept' | 'passed', string[]> {
+  const kept: string[] = [];
+  const passed: string[] = [];
+  for (let at = 0; at < words.length;) {
+    const word = words[at]!;
+    const isWanted = !ANSWERED_AT_ONCE.has(word) && findFlag(flagsBelow(child), word) !== undefined;
+    const target = isWanted || findFlag(parent.options, word) === undefined ? passed : kept;
+    const end = at + (isFollowedByValue(parent, word) ? 2 : 1);
+    target.push(...words.slice(at, end));
+    at = end;
+  }
+  return { kept, passed };
 }
 
 function similarTo({ commands }: CommandNode, word: string): readonly string[] {
@@ -132,9 +158,12 @@ function chooseDefault(group: CommandNode, { defaults }: Spellings, words: reado
 function addFormerFlags(command: CommandNode, { sharedFlags = [], unitFlags = [] }: Spellings): void {
   const has = (flag: string | undefined): boolean => command.options.some(({ long }) => long === flag);
   const { parent } = command;
-  if (parent !== null && sharedFlags.includes(pathOf(parent).join(' ')))
-    for (const { long, flags } of parent.commands.flatMap(({ options }) => options))
-      if (!has(long)) command.addOption(command.createOption(flags).hideHelp());
+  const isShared = parent !== null && sharedFlags.includes(pathOf(parent).join(' '));
+  for (const { long, flags, argChoices } of isShared ? flagsBelow(parent) : []) {
+    if (has(long)) continue;
+    const hidden = command.createOption(flags).hideHelp();
+    command.addOption(argChoices === undefined ? hidden : hidden.choices(argChoices));
+  }
 
   for (const [path, former, current, unit] of unitFlags) {
     if (path !== pathOf(command).join(' ') || has(former)) continue;

@@ -5,6 +5,8 @@ export interface Flag {
   readonly short?: string | undefined;
   /** Whether a value must follow. */
   readonly required: boolean;
+  readonly argChoices?: readonly string[] | undefined;
+  choices(values: readonly string[]): Flag;
   attributeName(): string;
   hideHelp(): Flag;
 }

@@ -34,7 +34,7 @@ export const BASE_ERRORS = {
     title: 'No space left, or cannot create file',
     cause:
       'The disk is full, a quota is exhausted, the file system is read-only, or a backup cannot be created at its path.',
-    hint: 'Free disk space (hyper-install gc removes unused files) or choose another --root, then run the command again.',
+    hint: 'Free disk space (hyper-install prune removes unused files) or choose another --root, then run the command again.',
     exit: 73,
     http: 507,
   },

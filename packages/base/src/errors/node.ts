@@ -56,7 +56,7 @@ export const NODE_ERRORS = {
   },
   'HS-2057': {
     title: 'Migration was cancelled',
-    cause: 'Someone ran hypersync migrate cancel while the members were still preparing.',
+    cause: 'Someone ran hypersync migrate abort while the members were still preparing.',
     hint: 'Nothing was changed. Run hypersync migrate start to try again.',
     exit: 75,
     http: 409,
@@ -80,7 +80,7 @@ export const NODE_ERRORS = {
   'HS-2060': {
     title: 'State size limit reached',
     cause: 'The write would grow the state beyond its quota. It did not take effect. Reads and deletes still work.',
-    hint: 'Delete keys, or raise the quota with hypersync quota SIZE. That needs feature version 2; see hypersync feature-version. A mechanism without total order has its own limits, which hypersync info shows.',
+    hint: 'Delete keys, or raise the quota with hypersync quota set SIZE. That needs feature version 2; see hypersync feature-version. A mechanism without total order has its own limits, which hypersync info shows.',
     exit: 73,
     http: 507,
   },

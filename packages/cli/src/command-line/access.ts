@@ -2,8 +2,7 @@ import { Option, type Command } from 'commander';
 import type { ChangeFlags } from '../commands/access/change.ts';
 import type { ExplainFlags } from '../commands/access/explain.ts';
 import type { SetFlags, ShowFlags } from '../commands/access/settings.ts';
-import type { AuditFlags } from '../commands/audit/flags.ts';
-import { collect, type Add, type AddGroup } from './add.ts';
+import type { Add, AddGroup } from './add.ts';
 import { PARTIAL, viaApi } from './cluster.ts';
 
 const settings = () => import('../commands/access/settings.ts');
@@ -68,7 +67,7 @@ function addSettings(add: Add): void {
       .option('--no-audit-reads', 'record no reads')
       .option('--audit-writes <prefix...>', 'record writes under exactly these prefixes with their client')
       .option('--no-audit-writes', 'record no writes')
-      .option('--audit-retention-days <days>', 'how long audit entries are kept, or "forever"')
+      .option('--audit-retention <duration>', 'how long audit entries are kept, such as 400d, or "forever"')
       .addOption(whenFull.choices(['continue', 'refuse-writes', 'refuse-all']))
       .addOption(onOff('--audit-checkpoints', 'whether every member must sign its audit log'))
       .option('--remove-policy', 'let the roles of tokens and certificates decide, for all keys alike'),
@@ -84,32 +83,6 @@ function changing(command: Command): Command {
       .option('--yes', 'do not ask on a terminal')
       .option('--partial', PARTIAL),
   );
-}
-
-/** Registers the `audit` command. */
-export function addAudit(add: Add): void {
-  add<AuditFlags>(
-    'audit <action> [data-dir]',
-    'verify, query, export, checkpoint, hold, release or holds: work with the audit log of a node',
-    async (context, flags, args) => (await import('../commands/audit/index.ts')).audit(context, flags, args),
-  )
-    .option('--config <file>', 'configuration file of the node, instead of its data directory')
-    .option('--head <number:hash>', 'verify: an entry that you recorded earlier and that the log must contain')
-    .option('--checkpoints <path>', 'verify: a signed checkpoint of the node, or a directory of them')
-    .option('--public-key <file>', 'verify: PEM file with a key that signs checkpoints (repeatable)', collect)
-    .option('--archived', 'verify: accept that files were moved away by hand')
-    .option('--event <id>', 'query, export: only this event, or a group such as access.* (repeatable)', collect)
-    .option('--by <name>', 'query, export: only entries of this actor')
-    .option('--prefix <prefix>', 'query, export: only reads and writes of keys that start with this')
-    .option('--since <time>', 'query, export: only entries at or after this date or time')
-    .option('--until <time>', 'query, export: only entries before this date or time')
-    .option('--after <number>', 'query, export: only entries with a higher number')
-    .option('--limit <count>', 'query: print at most this many entries (default: 1000)')
-    .option('--out <path>', 'export: the new file; checkpoint: the directory')
-    .option('--key <file>', 'checkpoint: PEM file with the Ed25519 private key')
-    .option('--name <name>', 'hold, release: name of the legal hold')
-    .option('--reason <text>', 'hold, release: why it is placed or released')
-    .addHelpText('after', AUDIT);
 }
 
 const SHOW = `
@@ -132,7 +105,7 @@ Examples:
 const SET = `
 Examples:
   hypersync access set --personal-data on
-  hypersync access set --audit-writes '' --audit-reads secrets/ tenants/acme/ --audit-retention-days 400
+  hypersync access set --audit-writes '' --audit-reads secrets/ tenants/acme/ --audit-retention 400d
 `;
 
 const EXPLAIN = `
@@ -144,13 +117,4 @@ Examples:
   hypersync access explain shop personal-data:read --purpose billing --policy policy.yaml
   hypersync access explain ops backup:read --role admin --address 10.0.0.7 --config node.yaml
   hypersync access explain shop keys:read --key tenants/acme/cart --cert ops.crt --cert-key ops.key
-`;
-
-const AUDIT = `
-Examples:
-  hypersync audit verify --config node.yaml --checkpoints /mnt/vault/n1 --public-key audit.pub
-  hypersync audit query --config node.yaml --event 'access.*' --since 2030-01-31
-  hypersync audit query --config node.yaml --event keys.written --prefix tenants/acme/
-  hypersync audit export --config node.yaml --out audit.jsonl
-  hypersync audit hold --config node.yaml --name case-17 --reason 'Preservation order'
 `;

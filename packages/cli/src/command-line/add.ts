@@ -7,8 +7,8 @@ export type Perform<F> = (context: Context, flags: F & CommonFlags, args: readon
 /** Registers a command and returns it, so that flags can be added. */
 export type Add = <F = CommonFlags>(usage: string, summary: string, perform: Perform<F>) => Command;
 
-/** Registers a command that only has subcommands, and returns the function that registers those. */
-export type AddGroup = (name: string, summary: string) => Add;
+/** Registers a group by its path, such as `upgrade auto`, and returns the function that registers its subcommands. */
+export type AddGroup = (path: string, summary: string) => Add;
 
 /** Collects the values of a repeatable flag. */
 export const collect = (value: string, before: readonly string[] = []): readonly string[] => [...before, value];

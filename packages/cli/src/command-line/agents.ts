@@ -34,10 +34,10 @@ function addRegistry(add: Add): void {
     .option('--limit <count>', 'page size', '100')
     .option('--after <cursor>', 'continue after the previous page');
   withNats(list, 'list --capability resize');
-  const lookup = add<GatewayFlags>('lookup <id>', 'show an agent and its presence', async (context, flags, [id]) =>
+  const show = add<GatewayFlags>('show <id>', 'show an agent and its presence', async (context, flags, [id]) =>
     (await commands()).lookup(context, flags, id!),
   );
-  withNats(lookup, 'lookup worker-1');
+  withNats(show, 'show worker-1');
   const remove = add<GatewayFlags>('remove <id>', 'remove an offline agent', async (context, flags, [id]) =>
     (await commands()).remove(context, flags, id!),
   );
@@ -70,8 +70,8 @@ function withNats(command: Command, example: string): void {
     .option('--ca <file>', "CA of the servers' certificates; requires TLS (NATS_CA)")
     .option('--cert <file>', 'client certificate (NATS_CERT)')
     .option('--key <file>', 'key of the client certificate (NATS_KEY)')
-    .option('--presence-ttl <seconds>', 'for a new namespace: how long a silent gateway stays online (default: 30)')
+    .option('--presence-ttl <duration>', 'for a new namespace: how long a silent gateway stays online (default: 30s)')
     .option('--replicas <count>', 'for a new namespace: copies of the registry (default: 3 in a cluster, else 1)')
-    .option('--timeout <seconds>', 'timeout for a reply and for each exchange with NATS', '5')
+    .option('--timeout <duration>', 'timeout for a reply and for each exchange with NATS', '5s')
     .addHelpText('after', `\nExamples:\n  hypersync agents ${example} --server tls://nats.example.com:4222\n`);
 }

@@ -1,3 +1,4 @@
+import { examples } from '@hypersync/base/command-line';
 import type { Command } from 'commander';
 import type { RunFlags } from '../commands/backups/run.ts';
 import type { ScheduleFlags } from '../commands/backups/schedule.ts';
@@ -12,8 +13,8 @@ const CONFIG = 'configuration file of the local node';
 const NAMES =
   '\nA backup is named latest, CLUSTER, CLUSTER/MEMBER or CLUSTER/MEMBER/NUMBER. Without a number, the newest with keys is taken.\n';
 
-const examples = (...lines: readonly string[]): string =>
-  `\nExamples:\n${lines.map((line) => `  hypersync backups ${line}\n`).join('')}`;
+const backupExamples = (...lines: readonly string[]): string =>
+  examples(...lines.map((line) => `hypersync backups ${line}`));
 
 /** Registers the commands for scheduled backups. */
 export function addBackups(addGroup: AddGroup): void {
@@ -31,7 +32,7 @@ export function addBackups(addGroup: AddGroup): void {
     .option('--config <file>', CONFIG)
     .addHelpText(
       'after',
-      examples(
+      backupExamples(
         'schedule --to /srv/backups --every 6h --keep 28',
         'schedule --to s3://backups/shop --endpoint https://s3.example --credentials bucket.env',
       ),
@@ -41,20 +42,22 @@ export function addBackups(addGroup: AddGroup): void {
     (await commands()).runBackup(context, flags),
   )
     .option('--if-due', 'do nothing unless the schedule asks for a backup')
-    .option('--wait <seconds>', 'wait up to this long for the node to become ready (default: 5)');
-  withCredentials(run).addHelpText('after', examples('run', 'run --if-due --wait 60'));
+    .option('--wait <duration>', 'wait up to this long for the node to become ready (default: 5s)');
+  withCredentials(run).addHelpText('after', backupExamples('run', 'run --if-due --wait 1m'));
 
   const list = add<SourceFlags>('list', 'list the backups of all members at a destination', async (context, flags) =>
     (await commands()).listBackups(context, flags),
   );
-  withSource(list).option('--config <file>', CONFIG).addHelpText('after', examples('list', 'list --from /srv/backups'));
+  withSource(list)
+    .option('--config <file>', CONFIG)
+    .addHelpText('after', backupExamples('list', 'list --from /srv/backups'));
 
   const verify = add<SourceFlags>(
     'verify <backup>',
     'read a stored backup, and check it',
     async (context, flags, [name]) => (await commands()).useBackup(context, flags, 'verify', name!),
   );
-  viaApi(withSource(verify)).addHelpText('after', NAMES + examples('verify latest', 'verify 5f3a9c01d2e4/h1/12'));
+  viaApi(withSource(verify)).addHelpText('after', NAMES + backupExamples('verify latest', 'verify 5f3a9c01d2e4/h1/12'));
 
   const restore = add<RestoreFlags>(
     'restore <backup>',
@@ -62,12 +65,12 @@ export function addBackups(addGroup: AddGroup): void {
     async (context, flags, [name]) => (await commands()).useBackup(context, flags, 'restore', name!),
   )
     .option('--exact', 'replace all keys and leases with the saved ones, instead of merging')
-    .addOption(securityOption(''))
+    .addOption(securityOption())
     .option('--clients <list>', 'comma-separated host:port of client services');
   viaApi(withSource(restore)).addHelpText(
     'after',
     NAMES +
-      examples(
+      backupExamples(
         'restore latest --exact',
         'restore 5f3a9c01d2e4 --exact --from s3://backups/shop --endpoint https://s3.example --credentials bucket.env',
       ),

@@ -1,3 +1,4 @@
+import { examples } from '@hypersync/base/command-line';
 import { Option } from 'commander';
 import type { Needs } from '../commands/advice.ts';
 import type { Add } from './add.ts';
@@ -14,22 +15,27 @@ export function addCatalogue(add: Add): void {
         : (await offline()).listOfTier(context, tier),
   )
     .option('--tier <tier>', 'list the mechanisms of this tier, whether installed or not')
-    .option('--generation <number>', 'use this generation instead of the current one');
+    .option('--generation <number>', 'use this generation instead of the current one')
+    .addHelpText('after', examples('hypersync list', 'hypersync list PRO'));
   add<{ tier?: string }>(
     'info <mechanism>',
     'show the guarantees, requirements and settings of a mechanism',
     async (context, flags, [id]) => (await offline()).info(context, flags, id!),
-  ).option('--tier <tier>', 'show the defaults of this tier');
+  )
+    .option('--tier <tier>', 'show the defaults of this tier')
+    .addHelpText('after', examples('hypersync info raft'));
   add(
     'tier-info [tier]',
     'show the mechanisms, node limit, required evidence and support of one tier or all',
     async (context, _, [id]) => (await offline()).tierInfo(context, id),
-  );
+  ).addHelpText('after', examples('hypersync tier-info PRO'));
   add<{ nodes?: string }>(
     'compare <mechanism...>',
     'compare two or more mechanisms side by side',
     async (context, flags, ids) => (await offline()).compare(context, flags, ids),
-  ).option('--nodes <count>', 'cluster size (default: the smallest that meets the minimum of each)');
+  )
+    .option('--nodes <count>', 'cluster size (default: the smallest that meets the minimum of each)')
+    .addHelpText('after', examples('hypersync compare raft pbft --nodes 4'));
   add<Needs>('recommend', 'recommend a mechanism for your requirements, with reasons', async (context, flags) =>
     (await offline()).recommendation(context, flags),
   )
@@ -43,8 +49,12 @@ export function addCatalogue(add: Add): void {
       new Option('--faults <kind>', 'fault model to tolerate').choices(['crash', 'byzantine']).default('crash'),
     )
     .option('--failures <count>', 'simultaneous member failures to tolerate', '1')
-    .option('--latency <ms>', 'round-trip time between the most distant members')
+    .option('--latency <duration>', 'round-trip time between the most distant members')
     .option('--memory <MiB>', 'memory per machine')
     .option('--cores <count>', 'CPU cores per machine')
-    .option('--tier <tier>', 'consider only the mechanisms of this tier');
+    .option('--tier <tier>', 'consider only the mechanisms of this tier')
+    .addHelpText(
+      'after',
+      examples('hypersync recommend --nodes 5 --latency 40ms', 'hypersync recommend --nodes 4 --faults byzantine'),
+    );
 }

@@ -1,107 +1,168 @@
+import { examples } from '@hypersync/base/command-line';
 import type { Command } from 'commander';
 import type { CheckFlags } from '../commands/check.ts';
-import type { MembersFlags, MigrateFlags } from '../commands/cluster.ts';
+import type { MembersAction, MembersFlags, MigrateAction, MigrateFlags } from '../commands/cluster.ts';
 import type { FeatureVersionFlags } from '../commands/feature-version.ts';
 import type { QuotaFlags } from '../commands/quota.ts';
 import type { SelectFlags } from '../commands/select.ts';
 import type { StatusFlags } from '../commands/status/index.ts';
 import type { AuthorizerFlags } from '../remote/authorizers.ts';
-import type { Add } from './add.ts';
+import type { Add, AddGroup } from './add.ts';
 import { withCredentials } from './credentials.ts';
-import { addValues } from './values.ts';
 
 const online = () => import('../commands/online.ts');
 
 export const PARTIAL = 'in a Byzantine cluster, ask only this node; run the same command on other members within 30 s';
 
 /** Registers the commands that talk to a running cluster. */
-export function addCluster(add: Add): void {
+export function addCluster(add: Add, addGroup: AddGroup): void {
   addStatus(add);
-  addValues(add);
-  addAdministration(add);
-  addLeader(add);
-  addStateSettings(add);
+  addMembers(addGroup('members', 'list, add, move and remove members'));
+  addSelect(add);
+  addMigrate(addGroup('migrate', 'migrate a running cluster to another mechanism'));
+  addLeader(addGroup('leader', 'show or move the leader'));
+  addFeatureVersion(addGroup('feature-version', 'show or raise the cluster feature version'));
+  addQuota(addGroup('quota', 'show or set the limits of the state'));
 }
 
 function addStatus(add: Add): void {
   viaApi(
     add<StatusFlags>('status', 'show the desired, installed and running state of a node', async (context, flags) =>
       (await online()).status(context, flags),
-    ).option('--wait <seconds>', 'wait up to this long for the node to become ready'),
+    )
+      .option('--wait <duration>', 'wait up to this long for the node to become ready')
+      .addHelpText('after', examples('hypersync status', 'hypersync status --wait 1m --output json')),
   );
   viaApi(
     add<CheckFlags>('check', 'have every member verify its files, and compare their states', async (context, flags) =>
       (await online()).check(context, flags),
-    ).option('--timeout <seconds>', 'how long the members may take to verify their files (default: 300)'),
+    )
+      .option('--timeout <duration>', 'how long the members may take to verify their files (default: 5m)')
+      .addHelpText('after', examples('hypersync check', 'hypersync check --timeout 20m')),
   );
 }
 
-function addAdministration(add: Add): void {
-  viaApi(
-    add<MembersFlags>(
-      'members [action] [members...]',
-      'list the members, or change one or several: add name=host:port, update name=host:port, remove name',
-      async (context, flags, args) => (await online()).members(context, flags, args),
-    )
+function addMembers(add: Add): void {
+  const action = (name: MembersAction, operand: string, summary: string): Command =>
+    add<MembersFlags>(`${name} ${operand}`, summary, async (context, flags, named) =>
+      (await online()).members(context, flags, name, named),
+    );
+  viaApi(action('list', '', 'list the members and their health')).addHelpText(
+    'after',
+    examples('hypersync members list'),
+  );
+  const changes = [
+    action('add', '<name=host:port...>', 'add nodes that were started with --join true')
       .option(
         '--public-key <hex>',
         'public keys of the new members, separated by commas; required if the members have keys',
       )
       .option('--weight <votes>', 'voting weight of each new member')
-      .option('--allow-weaker', 'remove permanently lost members, losing any writes that only they had')
-      .option('--partial', PARTIAL),
-  );
+      .addHelpText('after', examples('hypersync members add d=10.0.0.4:7000 --public-key "$KEY"')),
+    action('update', '<name=host:port...>', 'change the addresses of members').addHelpText(
+      'after',
+      examples('hypersync members update c=10.0.1.3:7000'),
+    ),
+    action('remove', '<name...>', 'remove members').addHelpText('after', examples('hypersync members remove c')),
+  ];
+  for (const command of changes)
+    asChange(
+      command.option('--allow-weaker', 'go on without permanently lost members, losing any writes that only they had'),
+    );
+}
+
+const PROTOCOL_CONFIG = [
+  '--protocol-config <json>',
+  'overrides for the default configuration of the mechanism',
+] as const;
+
+function addSelect(add: Add): void {
   viaApi(
     add<SelectFlags>(
       'select <mechanism> [tier]',
       'select the mechanism for a cluster that has not formed yet; a tier, if given, must include it',
       async (context, flags, [id, tier]) => (await online()).select(context, flags, id!, tier),
-    ).option('--protocol-config <json>', 'overrides for the default configuration of the mechanism'),
+    ).option(...PROTOCOL_CONFIG),
+  ).addHelpText('after', examples('hypersync select raft --api http://127.0.0.1:8000'));
+}
+
+function addMigrate(add: Add): void {
+  const action = (name: MigrateAction, summary: string, example: string = name): Command =>
+    add<MigrateFlags>(name, summary, async (context, flags) =>
+      (await online()).migrate(context, flags, name),
+    ).addHelpText('after', examples(`hypersync migrate ${example}`));
+  const withTarget = (name: MigrateAction, summary: string): Command =>
+    action(name, summary, `${name} --to paxos`)
+      .option('--to <mechanism>', 'target mechanism (required)')
+      .option(...PROTOCOL_CONFIG);
+  viaApi(withTarget('plan', 'show whether a migration is possible and what it loses, without changing anything'));
+  asChange(
+    withTarget('start', 'migrate, and wait until the new mechanism runs').option(
+      '--allow-weaker',
+      'accept the losses that migrate plan lists',
+    ),
   );
-  viaApi(
-    add<MigrateFlags>(
-      'migrate <action>',
-      'migrate a running cluster to another mechanism: plan, start, status, verify, cancel',
-      async (context, flags, [action]) => (await online()).migrate(context, flags, action!),
-    )
-      .option('--to <mechanism>', 'target mechanism')
-      .option('--protocol-config <json>', 'overrides for the default configuration of the mechanism')
-      .option('--allow-weaker', 'accept the losses that migrate plan lists')
-      .option('--partial', PARTIAL),
-  );
+  viaApi(action('status', 'show the progress of a migration'));
+  viaApi(action('verify', 'check that all members started the current epoch with the same state'));
+  viaApi(action('abort', 'stop a migration while the members are still preparing'));
 }
 
 function addLeader(add: Add): void {
   viaApi(
+    add<AuthorizerFlags>('show', 'show the leader', async (context, flags) =>
+      (await online()).leader(context, flags, 'show'),
+    ),
+  ).addHelpText('after', examples('hypersync leader show'));
+  asChange(
     add<AuthorizerFlags>(
-      'leader [action] [member]',
-      'show the leader, or move it to a member, by default the next healthy one: move [name]',
-      async (context, flags, args) => (await online()).leader(context, flags, args),
-    ).option('--partial', PARTIAL),
-  );
+      'move [member]',
+      'move the leadership to a member, by default the next healthy one',
+      async (context, flags, [member]) => (await online()).leader(context, flags, 'move', member),
+    ),
+  ).addHelpText('after', examples('hypersync leader move', 'hypersync leader move b'));
 }
 
-function addStateSettings(add: Add): void {
-  viaApi(
-    add<FeatureVersionFlags>(
-      'feature-version [action]',
-      'show the cluster feature version, or raise it after upgrading every member: raise',
-      async (context, flags, [action]) => (await online()).featureVersion(context, flags, action),
-    )
-      .option('--yes', 'confirm the raise, which cannot be undone')
-      .option('--partial', PARTIAL),
+function addFeatureVersion(add: Add): void {
+  const action = (name: 'show' | 'raise', summary: string): Command =>
+    add<FeatureVersionFlags>(name, summary, async (context, flags) =>
+      (await online()).featureVersion(context, flags, name),
+    );
+  viaApi(action('show', 'show the feature version, and whether it can be raised')).addHelpText(
+    'after',
+    examples('hypersync feature-version show'),
   );
-  viaApi(
+  asChange(
+    action('raise', 'raise the feature version after upgrading every member').option(
+      '--yes',
+      'confirm the raise, which cannot be undone',
+    ),
+  ).addHelpText('after', examples('hypersync feature-version raise --yes'));
+}
+
+function addQuota(add: Add): void {
+  const show = add<QuotaFlags>('show', 'show the size of the state and its limits', async (context, flags) =>
+    (await online()).showQuota(context, flags),
+  );
+  // The released `quota` ignored this flag when it changed nothing.
+  viaApi(show.addOption(show.createOption('--partial').hideHelp())).addHelpText(
+    'after',
+    examples('hypersync quota show'),
+  );
+  asChange(
     add<QuotaFlags>(
-      'quota [size]',
-      'show the size and the quota of the state, or set the quota to a size such as 4GiB',
-      async (context, flags, [size]) => (await online()).quota(context, flags, size),
+      'set [size]',
+      'set the quota to a size such as 4GiB, or change another limit',
+      async (context, flags, [size]) => (await online()).setQuota(context, flags, size),
     )
-      .option('--history <revisions>', 'set the number of revisions that automatic compaction keeps')
-      .option('--request-size <size>', 'set the limit on the keys and values of one request, up to 10MiB')
-      .option('--txn-operations <number>', 'set the limit on the operations in a branch of a transaction')
-      .option('--partial', PARTIAL),
-  );
+      .option('--history <revisions>', 'the number of revisions that automatic compaction keeps')
+      .option('--request-size <size>', 'the limit on the keys and values of one request, up to 10MiB')
+      .option('--txn-operations <number>', 'the limit on the operations in a branch of a transaction'),
+  ).addHelpText('after', examples('hypersync quota set 4GiB', 'hypersync quota set --history 50000'));
+}
+
+/** Adds the flags of a change for which a Byzantine cluster needs the word of several members. */
+export function asChange(command: Command): Command {
+  return viaApi(command.option('--partial', PARTIAL));
 }
 
 /** Adds `--api` and the credential flags, for administrative commands. These use the audited REST API. */

@@ -1,11 +1,16 @@
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
+
+/** Most commands have these flags. Creating them once shortens the start of the program. */
+const CREDENTIALS = [
+  new Option('--config <file>', 'configuration file of the local node, which supplies address and credentials'),
+  new Option('--token-file <file>', 'file that contains a bearer token'),
+  new Option('--cert <file>', 'client certificate (PEM), as an alternative to a token'),
+  new Option('--key <file>', 'private key of the client certificate (PEM)'),
+  new Option('--ca <file>', 'CA certificate of the cluster (PEM)'),
+].map((option) => option.helpGroup('Credentials:'));
 
 /** Adds the flags that name the local node and the credentials. */
 export function withCredentials(command: Command): Command {
-  return command
-    .option('--config <file>', 'configuration file of the local node, which supplies address and credentials')
-    .option('--token-file <file>', 'file that contains a bearer token')
-    .option('--cert <file>', 'client certificate (PEM), as an alternative to a token')
-    .option('--key <file>', 'private key of the client certificate (PEM)')
-    .option('--ca <file>', 'CA certificate of the cluster (PEM)');
+  for (const option of CREDENTIALS) command.addOption(option);
+  return command;
 }

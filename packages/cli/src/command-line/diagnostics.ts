@@ -1,9 +1,9 @@
+import { examples } from '@hypersync/base/command-line';
 import type { RunFlags, SelfTestFlags } from '../commands/installed.ts';
 import type { RecoverFlags } from '../commands/data-directory/recover.ts';
 import type { WipeFlags } from '../commands/data-directory/wipe.ts';
 import type { ReplayFlags } from '../commands/replay.ts';
 import type { BundleFlags } from '../commands/support-bundle.ts';
-import { addAudit } from './access.ts';
 import { collect, type Add } from './add.ts';
 import { viaApi } from './cluster.ts';
 
@@ -17,8 +17,9 @@ export function addDiagnostics(add: Add): void {
     async (context, flags) => (await installed()).selfTestInstalled(context, flags),
   )
     .option('--mechanism <id>', 'test only this mechanism (repeatable)', collect)
-    .option('--timeout <seconds>', 'timeout for the whole test', '60')
-    .option('--generation <number>', 'use this generation instead of the current one');
+    .option('--timeout <duration>', 'timeout for the whole test', '1m')
+    .option('--generation <number>', 'use this generation instead of the current one')
+    .addHelpText('after', examples('hypersync self-test', 'hypersync self-test --mechanism raft --timeout 2m'));
   add<RunFlags>(
     'run',
     'run a cluster in this process, propose values and print the decisions of each node',
@@ -29,12 +30,12 @@ export function addDiagnostics(add: Add): void {
     .option('--propose <value>', 'value to propose (repeatable)', collect)
     .option('--key <key>', 'propose the values under this key')
     .option('--config <json>', 'overrides for the default configuration of the mechanism, as a JSON object')
-    .option('--timeout <seconds>', 'timeout for each proposal', '30')
-    .option('--generation <number>', 'use this generation instead of the current one');
+    .option('--timeout <duration>', 'timeout for each proposal', '30s')
+    .option('--generation <number>', 'use this generation instead of the current one')
+    .addHelpText('after', examples('hypersync run --mechanism raft --nodes 3 --propose hello'));
   add('explain <code>', 'show the cause and remedy of an error code', async (context, _, [code]) =>
     (await import('../commands/offline.ts')).explain(context, code!),
-  );
-  addAudit(add);
+  ).addHelpText('after', examples('hypersync explain HS-2213'));
   add<RecoverFlags>(
     'recover',
     'restart a cluster from one member after its quorum is permanently lost',
@@ -69,7 +70,9 @@ export function addDiagnostics(add: Add): void {
       'support-bundle',
       'write diagnostic information to one JSON file for support',
       async (context, flags) => (await online()).supportBundle(context, flags),
-    ).option('--out <file>', 'output file'),
+    )
+      .option('--out <file>', 'output file')
+      .addHelpText('after', examples('hypersync support-bundle --out support.json')),
   );
 }
 

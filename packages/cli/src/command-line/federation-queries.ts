@@ -29,7 +29,7 @@ export function addFederationQueries(add: Add): void {
     async (context, flags) => (await commands()).switchover(context, flags),
   )
     .requiredOption('--to <node>', 'node ID of the agent that should lead')
-    .option('--wait <seconds>', 'how long to wait until it leads', '120');
+    .option('--wait <duration>', 'how long to wait until it leads', '2m');
   withSettings(switchover, QUERY_SETTINGS).addHelpText('after', SWITCHOVER);
 }
 

@@ -1,7 +1,14 @@
 import type { FederationSetting } from '@hypersync/settings/federation-setting-names';
 import type { Command } from 'commander';
 
-const PLACEHOLDERS = { text: 'value', file: 'path', url: 'url', number: 'number', seconds: 'seconds', switch: 'bool' };
+const PLACEHOLDERS = {
+  text: 'value',
+  file: 'path',
+  url: 'url',
+  number: 'number',
+  seconds: 'duration',
+  switch: 'true|false',
+};
 
 /** Adds `--config` and a flag for each of the settings. */
 export function withSettings(command: Command, settings: readonly FederationSetting[]): Command {

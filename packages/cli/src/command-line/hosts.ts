@@ -1,3 +1,4 @@
+import { examples } from '@hypersync/base/command-line';
 import { Option } from 'commander';
 import type { IssueFlags, RevokeFlags } from '../commands/hosts/clients.ts';
 import type { InitFlags } from '../commands/hosts/init.ts';
@@ -30,14 +31,7 @@ export function addHosts(add: Add, addGroup: AddGroup): void {
     .option('--invitation <file>', 'also write an invitation for the other founders, or else for two more hosts')
     .option('--certificate-lifetime <duration>', LIFETIME)
     .addHelpText('after', INIT);
-  add<InviteFlags>('invite', 'print an invitation with which another host can join', async (context, flags) =>
-    (await hosts()).invite(context, flags),
-  )
-    .option('--uses <count>', 'number of hosts that it admits (default: 1)')
-    .option('--expires <duration>', 'how long it is valid, such as 30m or 7d (default: 24h)')
-    .addOption(new Option('--list', 'list the invitations instead').conflicts(['uses', 'expires', 'revoke']))
-    .addOption(new Option('--revoke <id>', 'revoke an invitation instead').conflicts(['uses', 'expires']))
-    .addHelpText('after', INVITE);
+  addInvitations(addGroup('invite', 'issue, list and revoke the invitations with which other hosts join'));
   add<JoinFlags>(
     'join [file]',
     'make this host a member, with the invitation in a file or, for -, on standard input',
@@ -64,6 +58,24 @@ export function addHosts(add: Add, addGroup: AddGroup): void {
     .addHelpText('after', '\nExample:\n  sudo hypersync renew --now\n');
   addClients(addGroup('clients', 'issue, list and revoke the certificates of clients'));
   addIssuer(addGroup('issuer', "run, move or replace the service that holds the cluster's CA"));
+}
+
+function addInvitations(add: Add): void {
+  add<InviteFlags>('issue', 'print an invitation with which another host can join', async (context, flags) =>
+    (await hosts()).invite(context, flags),
+  )
+    .option('--uses <count>', 'number of hosts that it admits (default: 1)')
+    .option('--expires <duration>', 'how long it is valid, such as 30m or 7d (default: 24h)')
+    .addOption(new Option('--list').conflicts(['uses', 'expires', 'revoke']).hideHelp())
+    .addOption(new Option('--revoke <id>').conflicts(['uses', 'expires']).hideHelp())
+    .addHelpText('after', INVITE);
+  add('list', 'list the invitations', async (context) => (await hosts()).invite(context, { list: true })).addHelpText(
+    'after',
+    examples('sudo hypersync invite list'),
+  );
+  add('revoke <id>', 'revoke an invitation', async (context, _, [id]) =>
+    (await hosts()).invite(context, { revoke: id! }),
+  ).addHelpText('after', examples('sudo hypersync invite revoke 5f0c2a9e'));
 }
 
 function addClients(add: Add): void {
@@ -114,7 +126,7 @@ function addIssuer(add: Add): void {
   ).addHelpText('after', '\nExample:\n  sudo hypersync issuer retire\n');
   add('serve', 'run the issuer until SIGTERM or SIGINT, as its service does', async (context) =>
     (await import('../commands/hosts/serve-issuer.ts')).serveIssuer(context),
-  ).addHelpText('after', '\nExample:\n  systemctl status hypersync-issuer\n');
+  ).addHelpText('after', examples('hypersync issuer serve    # what hypersync-issuer.service runs'));
 }
 
 const INIT = `
@@ -131,8 +143,7 @@ Anyone with an invitation can become a member, and so an administrator. Run this
 
 Examples:
   sudo hypersync invite > invitation.txt
-  sudo hypersync invite --uses 10 --expires 7d
-  sudo hypersync invite --revoke 5f0c2a9e
+  sudo hypersync invite issue --uses 10 --expires 7d
 `;
 
 const JOIN = `

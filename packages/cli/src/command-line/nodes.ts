@@ -1,7 +1,8 @@
-import { NODE_SETTINGS } from '@hypersync/settings/node-setting-names';
+import { examples } from '@hypersync/base/command-line';
 import type { CertsFlags } from '../commands/certs.ts';
 import type { DemoFlags } from '../commands/demo.ts';
 import type { ConfigurationFlags } from '../configuration.ts';
+import { NUMERIC_DURATIONS, SERVE_FLAGS } from '../generated/serve-flags.ts';
 import type { Add } from './add.ts';
 
 /** Registers the commands that set up and run nodes. */
@@ -10,7 +11,8 @@ export function addNodes(add: Add): void {
     (await import('../commands/demo.ts')).demo(context, flags),
   )
     .option('--nodes <count>', 'number of nodes (default: 3, or what the mechanism, tier and license allow)')
-    .option('--mechanism <id>', 'mechanism to run (default: the installed one with the strongest guarantee)');
+    .option('--mechanism <id>', 'mechanism to run (default: the installed one with the strongest guarantee)')
+    .addHelpText('after', examples('hypersync demo', 'hypersync demo --nodes 5 --mechanism raft'));
   add<CertsFlags>(
     'certs',
     'generate certificates, keys and configurations for nodes, and certificates for clients',
@@ -20,21 +22,34 @@ export function addNodes(add: Add): void {
     .option('--clients <list>', 'comma-separated name=role of each client; roles are read, write and admin')
     .option('--dns-names <list>', 'comma-separated further names for every node, such as that of a load balancer')
     .option('--out <dir>', 'output directory', 'cluster')
-    .option('--mechanism <id>', 'initial mechanism (default: the recommended one for the cluster size)');
+    .option('--mechanism <id>', 'initial mechanism (default: the recommended one for the cluster size)')
+    .addHelpText(
+      'after',
+      examples('hypersync certs --nodes a=10.0.0.1:7000,b=10.0.0.2:7000,c=10.0.0.3:7000 --clients shop=write'),
+    );
   add('validate [file]', 'check that a node can start with a configuration file', async (context, _, [file]) =>
     (await import('../commands/online.ts')).validate(context, file),
-  );
+  ).addHelpText('after', examples('hypersync validate cluster/a/node.yaml'));
   const serve = add<ConfigurationFlags>(
     'serve',
     'run one node until SIGTERM or SIGINT',
-    async (context, { checkGeneration: generation, ...flags }) =>
-      typeof generation === 'string'
-        ? (await import('../commands/serve.ts')).checkGeneration(context, flags, generation)
-        : (await import('../commands/serve.ts')).serve(context, flags),
+    async (context, { checkGeneration: generation, ...given }) => {
+      const commands = await import('../commands/serve.ts');
+      const flags = commands.convertDurations(given);
+      return typeof generation === 'string'
+        ? commands.checkGeneration(context, flags, generation)
+        : commands.serve(context, flags);
+    },
   ).option('--config <file>', CONFIG);
   serve.addOption(serve.createOption('--check-generation <number>', 'check a generation and exit').hideHelp());
-  for (const { name, path } of NODE_SETTINGS) serve.option(`--${name} <value>`, `overrides ${path.join('.')}`);
-  serve.addHelpText('after', SERVE);
+  for (const [heading, flags, description] of SERVE_FLAGS)
+    serve.addOption(serve.createOption(flags, description).helpGroup(heading));
+  for (const { setting } of NUMERIC_DURATIONS) serve.addOption(serve.createOption(`--${setting} <number>`).hideHelp());
+  serve.addHelpText('after', SERVE).configureHelp({
+    // The flags are too long to leave room for a second column.
+    formatItem: (term, _width, description, help) =>
+      `  ${term}\n${help.boxWrap(description, (help.helpWidth ?? 80) - 6).replaceAll(/^/gm, '      ')}`,
+  });
 }
 
 const CONFIG =
@@ -42,11 +57,13 @@ const CONFIG =
 
 const SERVE = `
 Flags override environment variables (--node-id overrides CONSENSUS_NODE_ID), which override the file.
+The name in brackets is the setting's key in the file, below consensus.
 SIGTERM and SIGINT stop the node gracefully: it transfers leadership and answers open requests.
 SIGHUP reloads certificates and tokens.
 As a service of systemd, the node waits for an address, a file, a mount or a valid certificate instead of exiting.
 
 Examples:
   hypersync serve --config /etc/hypersync/node.yaml
+  hypersync serve --config cluster/d/node.yaml --join true --log-level debug
   hypersync certs --nodes a=127.0.0.1:7001,b=127.0.0.1:7002,c=127.0.0.1:7003 --out cluster    # generate three configurations
 `;

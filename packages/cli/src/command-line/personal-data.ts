@@ -1,6 +1,7 @@
+import { examples } from '@hypersync/base/command-line';
 import type { Command } from 'commander';
 import type * as Commands from '../commands/personal-data/index.ts';
-import type { KeysFlags } from '../commands/personal-data/keys.ts';
+import type { KeysAction, KeysFlags } from '../commands/personal-data/keys.ts';
 import type { Add, AddGroup } from './add.ts';
 import { viaApi } from './cluster.ts';
 
@@ -25,7 +26,7 @@ export function addPersonalData(addGroup: AddGroup): void {
     'write a value; - reads it from stdin',
     'put',
     'put customer-4711 billing address "12 Harbour Road" --retain 365d',
-  ).option('--retain <period>', 'start or extend the retention period of this subject and purpose, such as 90d');
+  ).option('--retain <duration>', 'start or extend the retention period of this subject and purpose, such as 90d');
   add('get <subject> <purpose> <name>', 'read a value', 'get', 'get customer-4711 billing address');
   add('delete <subject> <purpose> <name>', 'delete one value', 'remove', 'delete customer-4711 billing address');
   add('list <subject>', 'list what is stored about a subject', 'list', 'list customer-4711').option(...PURPOSE);
@@ -33,7 +34,7 @@ export function addPersonalData(addGroup: AddGroup): void {
     ...PURPOSE,
   );
   add(
-    'retention <subject> <period>',
+    'retention <subject> <duration>',
     'erase the data of a subject after a period from now; none keeps it',
     'retention',
     'retention customer-4711 30d --purpose newsletter',
@@ -42,28 +43,32 @@ export function addPersonalData(addGroup: AddGroup): void {
     .option(...PURPOSE)
     .option('--yes', 'confirm the erasure, which cannot be undone');
   addPlain('status', "show the state of a node's data keys", 'status', 'status');
-  addKeys(addCommand);
+  addKeys(addGroup('personal-data keys', 'save and restore the data keys, which no snapshot contains'));
 }
 
-const KEYS_EXAMPLES = `
-Examples:
-  hypersync personal-data keys backup keys.backup --passphrase-file passphrase
-  hypersync personal-data keys restore keys.backup --passphrase-file passphrase
-  hypersync personal-data keys forget 5f0c9a1be2d47a63
-  hypersync personal-data keys discard-missing --yes
-`;
-
 function addKeys(add: Add): void {
-  viaApi(
-    add<KeysFlags>(
-      'keys <action> [target]',
-      'protect the data keys: backup FILE, restore FILE, forget ID, discard-missing',
-      async (context, flags, args) => (await import('../commands/personal-data/keys.ts')).keys(context, flags, args),
-    )
+  const action = (name: KeysAction, operand: string, summary: string, example: string): Command =>
+    add<KeysFlags>(`${name} ${operand}`, summary, async (context, flags, [target]) =>
+      (await import('../commands/personal-data/keys.ts')).keys(context, flags, name, target),
+    ).addHelpText('after', examples(`hypersync personal-data keys ${name} ${example}`));
+  const withFile = (name: KeysAction, summary: string): Command =>
+    action(name, '<file>', summary, 'keys.backup --passphrase-file passphrase')
       .option('--passphrase-file <file>', 'file with the passphrase (default: $HYPERSYNC_KEY_BACKUP_PASSPHRASE)')
-      .option('--passphrase-stdin', 'read the passphrase from standard input')
-      .option('--valid-for <period>', 'for backup: how long a restore accepts the file (default: 30d)')
-      .option('--accept-expired', 'for restore: accept an expired file, which may bring back erased subjects')
-      .option('--yes', 'for discard-missing: confirm the erasure, which cannot be undone'),
-  ).addHelpText('after', KEYS_EXAMPLES);
+      .option('--passphrase-stdin', 'read the passphrase from standard input');
+  const commands = [
+    withFile('save', 'write an encrypted backup of the data keys').option(
+      '--valid-for <duration>',
+      'how long a restore accepts the file (default: 30d)',
+    ),
+    withFile('restore', 'restore the data keys from a backup').option(
+      '--accept-expired',
+      'accept an expired file, which may bring back erased subjects',
+    ),
+    action('forget', '<id>', 'take a destroyed key backup off the record', '5f0c9a1be2d47a63'),
+    action('discard-missing', '', 'erase the values whose data keys are lost', '--yes').option(
+      '--yes',
+      'confirm the erasure, which cannot be undone',
+    ),
+  ];
+  for (const command of commands) viaApi(command);
 }

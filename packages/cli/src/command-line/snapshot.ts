@@ -1,25 +1,43 @@
-import { Option } from 'commander';
-import type { SnapshotFlags } from '../commands/snapshot.ts';
-import type { Add } from './add.ts';
+import { examples } from '@hypersync/base/command-line';
+import { Option, type Command } from 'commander';
+import type { SnapshotAction, SnapshotFlags } from '../commands/snapshot.ts';
+import type { AddGroup } from './add.ts';
 import { viaApi } from './cluster.ts';
 
-/** Registers the command that backs up and restores the state. */
-export function addSnapshot(add: Add): void {
-  viaApi(
-    add<SnapshotFlags>(
-      'snapshot <action> <file>',
-      'back up all keys and values: save, verify or restore a snapshot file; verify and restore also take one of etcd',
-      async (context, flags, args) => (await import('../commands/online.ts')).snapshot(context, flags, args),
-    )
-      .option('--clients <list>', 'for restore: comma-separated host:port of client services')
-      .option('--exact', 'for restore: replace all keys and leases with the saved ones, instead of merging')
-      .option('--skip-unfit', 'for restore of an etcd snapshot: go on without the keys that the cluster cannot take')
-      .addOption(securityOption('for restore: ')),
+/** Registers the commands that back up and restore the state. */
+export function addSnapshot(addGroup: AddGroup): void {
+  const add = addGroup('snapshot', 'save, verify and restore a backup of all keys and values');
+  const action = (name: SnapshotAction, summary: string): Command =>
+    add<SnapshotFlags>(`${name} <file>`, summary, async (context, flags, [file]) =>
+      (await import('../commands/online.ts')).snapshot(context, flags, name, file!),
+    );
+  viaApi(action('save', 'write a snapshot to a file or a pipe; - is standard output')).addHelpText(
+    'after',
+    examples('hypersync snapshot save monday.snapshot', 'hypersync snapshot save - | gzip > monday.snapshot.gz'),
   );
+  action('verify', 'check a snapshot of HyperSync or etcd, without a cluster; - is standard input').addHelpText(
+    'after',
+    examples('hypersync snapshot verify monday.snapshot', 'gunzip < monday.snapshot.gz | hypersync snapshot verify -'),
+  );
+  viaApi(
+    action('restore', 'restore a snapshot of HyperSync or etcd into a running cluster; - is standard input')
+      .option('--exact', 'replace all keys and leases with the saved ones, instead of merging')
+      .option('--skip-unfit', 'for a snapshot of etcd: go on without the keys that the cluster cannot take')
+      .addOption(securityOption())
+      .option('--clients <list>', 'comma-separated host:port of client services'),
+  ).addHelpText('after', RESTORE);
 }
 
-/** The flag that decides about the security settings in a backup. `scope` starts its description. */
-export function securityOption(scope: string): Option {
-  const description = `${scope}take the saved security settings or not (default: only if the cluster has no policy)`;
+const RESTORE = `
+The whole snapshot is verified before the first write. One from a pipe therefore needs room in TMPDIR (default: /var/tmp).
+
+Examples:
+  hypersync snapshot restore monday.snapshot
+  gunzip < monday.snapshot.gz | hypersync snapshot restore - --exact
+`;
+
+/** The flag that decides about the security settings in a backup. */
+export function securityOption(): Option {
+  const description = 'take the saved security settings or not (default: only if the cluster has no policy)';
   return new Option('--security <settings>', description).choices(['restore', 'keep']);
 }

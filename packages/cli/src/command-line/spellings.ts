@@ -1,3 +1,80 @@
 import type { Spellings } from '@hypersync/base/command-line';
 
-export const SPELLINGS: Spellings = { aliases: { propose: 'put', read: 'get' } };
+const RELEASED = {
+  propose: 'put',
+  read: 'get',
+  'migrate cancel': 'migrate abort',
+  'agents lookup': 'agents show',
+  'personal-data keys backup': 'personal-data keys save',
+};
+
+const GUESSED = {
+  set: 'put',
+  write: 'put',
+  del: 'delete',
+  rm: 'delete',
+  health: 'status',
+  member: 'members',
+  leases: 'lease',
+  snapshots: 'snapshot',
+  client: 'clients',
+  migration: 'migrate',
+  'move-leader': 'leader move',
+  'members ls': 'members list',
+  'members rm': 'members remove',
+  'lease ls': 'lease list',
+  'lease timetolive': 'lease show',
+  'snapshot status': 'snapshot verify',
+  'upgrade cancel': 'upgrade abort',
+};
+
+/** What `hypersync` accepts beyond the names in its help. */
+export const SPELLINGS: Spellings = {
+  aliases: { ...RELEASED, ...GUESSED },
+  suggestions: {
+    ls: ["get --prefix '' --keys-only", 'members list', 'list'],
+    keys: ["get --prefix '' --keys-only"],
+    kv: ['put KEY VALUE', 'get KEY', 'delete KEY'],
+    backup: ['snapshot save FILE', 'backups run'],
+    save: ['snapshot save FILE'],
+    restore: ['snapshot restore FILE', 'backups restore latest'],
+    nodes: ['members list'],
+    cluster: ['status', 'members list'],
+    endpoint: ['status'],
+    start: ['demo', 'init', 'serve'],
+    update: ['upgrade', 'put KEY VALUE'],
+    elect: ['lock NAME', 'federation run -- COMMAND'],
+    user: ['clients list', 'access show'],
+    role: ['access show'],
+    auth: ['access show'],
+    doctor: ['status', 'check', 'support-bundle'],
+    'lease renew': ['lease keep-alive ID --once'],
+    'backups create': ['backups run'],
+    'backups save': ['backups run'],
+    'audit list': ['audit query', 'audit holds'],
+  },
+  defaults: {
+    members: ['list'],
+    leader: ['show'],
+    'feature-version': ['show'],
+    quota: ['show', 'set'],
+    invite: ['issue'],
+    upgrade: ['start'],
+    'upgrade auto': ['show'],
+  },
+  sharedFlags: [
+    'lease',
+    'members',
+    'migrate',
+    'leader',
+    'feature-version',
+    'snapshot',
+    'audit',
+    'upgrade auto',
+    'personal-data keys',
+  ],
+  unitFlags: [
+    ['access set', '--audit-retention-days', '--audit-retention', 'd'],
+    ['governance enable', '--epoch-seconds', '--epoch-length', 's'],
+  ],
+};

@@ -1,78 +1,91 @@
-import type { Command } from 'commander';
+import { examples } from '@hypersync/base/command-line';
+import { Option, type Command } from 'commander';
+import type { AutoFlags } from '../commands/unattended/policy.ts';
 import type { AbortFlags, UpgradeFlags } from '../commands/upgrade/index.ts';
 import type { NodeFlags } from '../remote/endpoints.ts';
-import type { Add } from './add.ts';
-import { PARTIAL, viaApi } from './cluster.ts';
-import { addUnattended } from './unattended.ts';
+import type { Add, AddGroup } from './add.ts';
+import { asChange, viaApi } from './cluster.ts';
 
 const online = () => import('../commands/online.ts');
 
-const EXAMPLES = `
+const DOWNTIME = ['--allow-downtime', 'restart a member even if the others are no quorum without it'] as const;
+const SOAK = ['--soak <duration>', 'how long a restarted member must stay healthy (default: 10s)'] as const;
+
+const START = `
 Examples:
-  hypersync upgrade --dry-run                 # show what would change
-  hypersync upgrade --channel stable          # follow a channel from now on
-  hypersync upgrade --release 8 --yes         # pin the hosts to a release, without a prompt
-  hypersync upgrade watch --api URL1,URL2     # follow an upgrade through whichever member is up
+  hypersync upgrade start --channel stable     # follow a channel from now on
+  hypersync upgrade start --release 8 --yes    # pin the hosts to a release, without a prompt
 
 Exit codes: 0 upgraded or nothing to do, 65 not possible, 75 another upgrade is in progress, 82 failed, 83 stuck.
 `;
 
-/**
- * Registers the command that upgrades a cluster, and its subcommands.
- * @param addTo Returns the function that registers the subcommands of a command.
- */
-export function addUpgrade(add: Add, addTo: (parent: Command) => Add): void {
-  const upgrade = viaApi(
-    add<UpgradeFlags>('upgrade', 'upgrade the members to a release, one at a time', async (context, flags) =>
-      (await online()).upgrade(context, flags),
-    )
-      .option('--release <release>', 'name or number of the release, to which the hosts are then pinned')
-      .option('--channel <channel>', 'channel that the hosts then follow (default: their saved channel or pin)')
-      .option('--dry-run', 'only show the plan')
-      .option('--yes', 'start without asking for confirmation')
-      .option('--allow-downtime', 'restart a member even if the others are no quorum without it')
-      .option('--soak <seconds>', 'how long a restarted member must stay healthy (default: 10)')
-      .option('--step-timeout <seconds>', 'how long a step may take before the upgrade stops (default: 300)')
-      .option('--partial', PARTIAL),
-  )
-    .addHelpText('after', EXAMPLES)
-    .hook('preAction', forwardFlags);
-  const addSubcommand = addTo(upgrade);
-  viaApi(
-    addSubcommand<NodeFlags>(
-      'status',
-      'show the latest upgrade and the release of each member',
-      async (context, flags) => (await online()).upgradeStatus(context, flags),
-    ),
+/** Registers the `upgrade` commands. */
+export function addUpgrade(addGroup: AddGroup): void {
+  const add = addGroup('upgrade', 'upgrade the members to a release, one at a time');
+  const plan = add<UpgradeFlags>(
+    'plan',
+    'show what an upgrade would do, without changing anything',
+    async (context, flags) => (await online()).upgrade(context, { ...flags, dryRun: true }),
   );
+  viaApi(withTarget(plan)).addHelpText('after', examples('hypersync upgrade plan'));
+  const start = add<UpgradeFlags>('start', 'upgrade the members, and follow the progress', async (context, flags) =>
+    (await online()).upgrade(context, flags),
+  );
+  withTarget(start)
+    .addOption(new Option('--dry-run', 'the released spelling of upgrade plan').hideHelp())
+    .option('--yes', 'start without asking for confirmation')
+    .option(...DOWNTIME)
+    .option(...SOAK)
+    .option('--step-timeout <duration>', 'how long a step may take before the upgrade stops (default: 5m)');
+  asChange(start).addHelpText('after', START);
   viaApi(
-    addSubcommand<NodeFlags>('watch', 'follow the upgrade in progress until it ends', async (context, flags) =>
+    add<NodeFlags>('status', 'show the latest upgrade and the release of each member', async (context, flags) =>
+      (await online()).upgradeStatus(context, flags),
+    ),
+  ).addHelpText('after', examples('hypersync upgrade status'));
+  viaApi(
+    add<NodeFlags>('watch', 'follow the upgrade in progress until it ends', async (context, flags) =>
       (await online()).watchUpgrade(context, flags),
     ),
+  ).addHelpText(
+    'after',
+    examples('hypersync upgrade watch', 'hypersync upgrade watch --api URL1,URL2    # through whichever member is up'),
   );
-  viaApi(
-    addSubcommand<AbortFlags>(
-      'abort',
-      'stop the upgrade in progress and roll the members back',
-      async (context, flags) => (await online()).abortUpgrade(context, flags),
-    )
-      .option('--keep', 'leave each member on the release that it runs')
-      .option('--partial', PARTIAL),
-  );
-  addUnattended(addSubcommand);
+  asChange(
+    add<AbortFlags>('abort', 'stop the upgrade in progress and roll the members back', async (context, flags) =>
+      (await online()).abortUpgrade(context, flags),
+    ).option('--keep', 'leave each member on the release that it runs'),
+  ).addHelpText('after', examples('hypersync upgrade abort'));
+  addUnattended(addGroup('upgrade auto', 'show, enable or disable unattended upgrades'));
 }
 
-/**
- * Passes flags on to the subcommand that runs, and rejects those that it does not have. Commander gives a command its
- * flags even if they follow the name of a subcommand, so a subcommand cannot declare one of them as required.
- */
-function forwardFlags(parent: Command, running: Command): void {
-  if (running === parent) return;
-  for (const option of parent.options) {
-    const name = option.attributeName();
-    if (parent.getOptionValueSource(name) !== 'cli') continue;
-    if (!running.options.some(({ long }) => long === option.long))
-      running.error(`error: unknown option '${option.long ?? name}'`);
-    running.setOptionValueWithSource(name, parent.getOptionValue(name), 'cli');
-  }
+function withTarget(command: Command): Command {
+  return command
+    .option('--release <release>', 'name or number of the release, to which the hosts are then pinned')
+    .option('--channel <channel>', 'channel that the hosts then follow (default: their saved channel or pin)');
+}
+
+function addUnattended(add: Add): void {
+  const action = (name: 'show' | 'enable' | 'disable', summary: string, example: string = name): Command =>
+    add<AutoFlags>(name, summary, async (context, flags) =>
+      (await import('../commands/unattended/policy.ts')).auto(context, flags, name),
+    ).addHelpText('after', examples(`hypersync upgrade auto ${example}`));
+  const onRecall = new Option('--on-recall <when>', 'when to replace a recalled version (default: window)');
+  viaApi(action('show', 'show the policy and the next window'));
+  asChange(
+    action(
+      'enable',
+      'follow a channel within a maintenance window',
+      "enable --channel stable --window 'sat,sun 02:00 3h Europe/Berlin' --on-recall now",
+    )
+      .option('--channel <name>', 'channel that the cluster follows')
+      .option(
+        '--window <window>',
+        "days, start, length and time zone (default: UTC), as in 'mon-fri 23:00 2h Asia/Tokyo'",
+      )
+      .addOption(onRecall.choices(['now', 'window']))
+      .option(...DOWNTIME)
+      .option(...SOAK),
+  );
+  asChange(action('disable', 'stop upgrading unattended'));
 }

@@ -1,13 +1,14 @@
+import { examples } from '@hypersync/base/command-line';
 import { Option, type Command } from 'commander';
 import type { PutFlags } from '../commands/data.ts';
 import type { TimedFlags } from '../commands/store/flags.ts';
 import type { DeleteFlags, ReadKeysFlags } from '../commands/store/keys.ts';
-import type { LeaseFlags } from '../commands/store/lease.ts';
+import type { LeaseAction, LeaseFlags } from '../commands/store/lease.ts';
 import type { LockFlags } from '../commands/store/lock.ts';
 import type { CallFlags } from '../commands/store/operations.ts';
 import type { ProofFlags } from '../commands/store/verify-proof.ts';
 import type { WatchKeysFlags } from '../commands/store/watch-keys.ts';
-import type { Add } from './add.ts';
+import type { Add, AddGroup } from './add.ts';
 import { containmentOption } from './containment.ts';
 import { withCredentials } from './credentials.ts';
 
@@ -15,11 +16,12 @@ const online = () => import('../commands/online.ts');
 const store = () => import('../commands/store/index.ts');
 
 /** Registers the commands that work with keys and values. */
-export function addValues(add: Add): void {
+export function addValues(add: Add, addGroup: AddGroup): void {
   addWrites(add);
   addReads(add);
   addOperations(add);
-  addCoordination(add);
+  addLeases(addGroup('lease', 'grant, renew and revoke leases, whose end deletes their keys'));
+  addLock(add);
 }
 
 function addWrites(add: Add): void {
@@ -30,14 +32,23 @@ function addWrites(add: Add): void {
       async (context, flags, args) => (await online()).put(context, flags, args),
     )
       .option('--expected <value>', 'write only if the key holds this value; if empty, only if it has no value')
-      .option('--lease <id>', 'attach the key to this lease, whose end deletes it'),
+      .option('--lease <id>', 'attach the key to this lease, whose end deletes it')
+      .addHelpText(
+        'after',
+        examples(
+          'hypersync put color blue',
+          'hypersync put color green --expected blue',
+          'hypersync put config/app - < app.json',
+        ),
+      ),
   );
   withTimeout(
     add<DeleteFlags>('delete [key]', 'delete a key, or the keys with a prefix', async (context, flags, [key]) =>
       (await store()).deleteKeys(context, flags, key),
     )
       .option('--prefix', 'delete all keys that start with the argument')
-      .option('--all', 'delete every key'),
+      .option('--all', 'delete every key')
+      .addHelpText('after', examples('hypersync delete color', 'hypersync delete sessions/ --prefix')),
   );
   withTimeout(
     add<TimedFlags>('txn', 'run a transaction that is given as JSON on stdin', async (context, flags) =>
@@ -47,11 +58,14 @@ function addWrites(add: Add): void {
   withTimeout(
     add<TimedFlags>('compact <revision>', 'discard the history before a revision', async (context, flags, [revision]) =>
       (await store()).compact(context, flags, revision!),
-    ),
+    ).addHelpText('after', examples('hypersync compact 1200')),
   );
 }
 
 const TXN_EXAMPLE = `
+Example:
+  hypersync txn < transaction.json
+
 Example input:
   {"compare": [{"key": "owner", "target": "version", "operator": "=", "operand": 0}],
    "success": [{"put": {"key": "owner", "value": "worker-1"}}],
@@ -78,7 +92,11 @@ function addReads(add: Add): void {
       .option('--keys-only', 'with --prefix: leave out the values')
       .addOption(new Option('--count', 'with --prefix: print only the number of keys').conflicts(['keysOnly', 'limit']))
       .option('--limit <count>', 'with --prefix: list at most this many keys')
-      .option('--revision <number>', 'read the state as it was at this revision'),
+      .option('--revision <number>', 'read the state as it was at this revision')
+      .addHelpText(
+        'after',
+        examples('hypersync get color', 'hypersync get config/ --prefix', "hypersync get --prefix '' --keys-only"),
+      ),
   );
   viaClients(
     add<WatchKeysFlags>(
@@ -92,7 +110,8 @@ function addReads(add: Add): void {
       .option('--after <cursor>', 'resume after this decision: its cursor from --output json, or <epoch>-<index>')
       .option('--prefix', 'watch all keys that start with the argument')
       .option('--revision <number>', 'with a key: start at this revision instead of the next one')
-      .option('--previous', 'with a key: also print the value that each change replaced'),
+      .option('--previous', 'with a key: also print the value that each change replaced')
+      .addHelpText('after', examples('hypersync watch color', 'hypersync watch config/ --prefix --output json')),
   );
 }
 
@@ -102,7 +121,7 @@ function addOperations(add: Add): void {
       'operations [name]',
       "list the mechanism's own operations, or show the fields of one",
       async (context, flags, [name]) => (await store()).operations(context, flags, name),
-    ),
+    ).addHelpText('after', examples('hypersync operations', 'hypersync operations counter.add')),
   );
   withTimeout(
     add<CallFlags>(
@@ -137,27 +156,43 @@ Examples:
   hypersync call siblings.get key=cart
 `;
 
-function addCoordination(add: Add): void {
-  withTimeout(
-    add<LeaseFlags>(
-      'lease <action> [argument]',
-      'manage leases: grant SECONDS, keep-alive ID, revoke ID, show ID or list',
-      async (context, flags, args) => (await store()).lease(context, flags, args),
-    )
-      .option('--once', 'with keep-alive: renew once instead of until interrupted')
+function addLeases(add: Add): void {
+  const action = (name: LeaseAction, operand: string, summary: string): Command =>
+    add<LeaseFlags>(`${name} ${operand}`, summary, async (context, flags, [argument]) =>
+      (await store()).lease(context, flags, name, argument),
+    );
+  const commands = [
+    action('grant', '<duration>', 'create a lease with this time to live, and print its ID').addHelpText(
+      'after',
+      examples('hypersync lease grant 1m', 'hypersync put workers/a alive --lease "$(hypersync lease grant 30s)"'),
+    ),
+    action('keep-alive', '<id>', 'renew a lease until interrupted')
+      .option('--once', 'renew it once and exit')
+      .addHelpText('after', examples('hypersync lease keep-alive 4711', 'hypersync lease keep-alive 4711 --once')),
+    action('revoke', '<id>', 'end a lease, and delete its keys')
       .option(
         '--holder-stopped',
-        "with revoke: state that the holder of the lease's lock has stopped, so that the next need not wait",
-      ),
-  );
+        "state that the holder of the lease's lock has stopped, so that the next need not wait",
+      )
+      .addHelpText('after', examples('hypersync lease revoke 4711')),
+    action('show', '<id>', 'show the remaining time and the keys of a lease').addHelpText(
+      'after',
+      examples('hypersync lease show 4711'),
+    ),
+    action('list', '', 'list the leases').addHelpText('after', examples('hypersync lease list')),
+  ];
+  for (const command of commands) withTimeout(command);
+}
+
+function addLock(add: Add): void {
   viaClients(
     add<LockFlags>(
       'lock <name> [command...]',
       'hold a lock while the command after -- runs, or without one until interrupted',
       async (context, flags, args) => (await store()).lock(context, flags, args),
     )
-      .option('--ttl <seconds>', 'how long the lock outlives a holder that has died', '60')
-      .option('--wait <seconds>', 'give up if the lock is not acquired in this time (default: no limit)')
+      .option('--ttl <duration>', 'how long the lock outlives a holder that has died', '1m')
+      .option('--wait <duration>', 'give up if the lock is not acquired in this time (default: no limit)')
       .addOption(containmentOption())
       .addHelpText('after', LOCK),
   );
@@ -168,12 +203,14 @@ The command gets HYPERSYNC_FENCING_TOKEN. It and all its descendants are stopped
 dies, and the lock is released only when they are gone.
 
 Examples:
-  hypersync lock nightly --ttl 30 --wait 600 -- ./backup.sh --full
+  hypersync lock nightly --ttl 30s --wait 10m -- ./backup.sh --full
   hypersync lock nightly --containment pid-namespace -- ./backup.sh
 `;
 
 function withTimeout(command: Command): Command {
-  return viaClients(command.option('--timeout <seconds>', 'deadline including retries (default: 30 without progress)'));
+  return viaClients(
+    command.option('--timeout <duration>', 'deadline including retries (default: 30s without progress)'),
+  );
 }
 
 /** Adds `--clients` and the credential flags, for commands that read or write over gRPC, which deduplicates retries. */

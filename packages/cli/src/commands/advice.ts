@@ -1,3 +1,4 @@
+import { durationFlag } from '@hypersync/base/duration-flag';
 import {
   compareMechanisms,
   offeredMechanism,
@@ -72,7 +73,8 @@ export async function recommendation(context: Context, flags: Needs): Promise<nu
     consistency: flags.consistency,
     faults: flags.faults,
     failures: integerFlag(flags.failures, '--failures', { least: 0 }),
-    roundTripMs: amount(flags.latency, '--latency'),
+    roundTripMs:
+      flags.latency === undefined ? null : durationFlag(flags.latency, '--latency', { unit: 'ms', bare: 'ms' }),
     memoryBytes: memory === null ? null : memory * 2 ** 20,
     cpuCores: amount(flags.cores, '--cores'),
     tier: flags.tier === undefined ? null : parseTier(flags.tier),

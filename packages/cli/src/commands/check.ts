@@ -1,6 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { ClusterCheck, MemberCheck } from '@hypersync/host';
-import { integerFlag, type Context } from '../context.ts';
+import { secondsFlag, type Context } from '../context.ts';
 import { remoteOf, type NodeFlags } from '../remote/endpoints.ts';
 import { plain, quotedList, table, type Style } from '../report.ts';
 
@@ -13,7 +13,7 @@ const DIGEST_LENGTH = 16;
 /** Has every member verify its files, and compares their states. Exits with an error unless all are sound. */
 export async function check(context: Context, flags: CheckFlags): Promise<number> {
   const { report } = context;
-  const timeoutMs = 1000 * integerFlag(flags.timeout ?? '300', '--timeout', { least: 1, most: 3600 });
+  const timeoutMs = 1000 * secondsFlag(flags.timeout ?? '5m', '--timeout', { least: 1, most: 3600 });
   const remote = remoteOf(context, flags);
   report.note('The members are verifying their files.');
   const result = await remote.request<ClusterCheck>(

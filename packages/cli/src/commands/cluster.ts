@@ -46,6 +46,8 @@ interface NewMember {
   readonly weight?: number;
 }
 
+export type MembersAction = 'list' | 'add' | 'update' | 'remove';
+
 export interface MembersFlags extends AuthorizerFlags {
   readonly publicKey?: string;
   readonly weight?: string;
@@ -53,17 +55,21 @@ export interface MembersFlags extends AuthorizerFlags {
 }
 
 /** Lists the members. `add`, `update` and `remove` change any number of them in one new epoch. */
-export async function members(context: Context, flags: MembersFlags, args: readonly string[]): Promise<number> {
-  const [action, ...named] = args;
+export async function members(
+  context: Context,
+  flags: MembersFlags,
+  action: MembersAction,
+  named: readonly string[],
+): Promise<number> {
   let remote: Remote;
   try {
     remote = remoteOf(context, flags);
   } catch (thrown) {
-    if (action !== 'remove' || named.length === 0 || errorFrom(thrown).code !== codes.notFounded) throw thrown;
+    if (action !== 'remove' || errorFrom(thrown).code !== codes.notFounded) throw thrown;
     return (await import('./hosts/founders.ts')).removeFounders(context, named);
   }
   const present = await remote.request<Members>('GET', '/v1/cluster/members');
-  if (action === undefined) {
+  if (action === 'list') {
     const { epoch, mayStillFail } = present;
     const all = present.members.map(({ id, weight, peer, address }) => ({
       id,
@@ -77,11 +83,7 @@ export async function members(context: Context, flags: MembersFlags, args: reado
     context.report.result(body, membersText(present, context.report.style));
     return 0;
   }
-  if (action === 'update' && named.length > 0) return updateAddresses(context, flags, named, present);
-  if (named.length === 0 || (action !== 'add' && action !== 'remove'))
-    throw usageError(
-      'The command must be one of: members, members add name=host:port..., members update name=host:port..., members remove name...',
-    );
+  if (action === 'update') return updateAddresses(context, flags, named, present);
   const added = action === 'add' ? newMembers(named, flags, present) : [];
   const removes = action === 'remove' ? named : [];
   const stranger = removes.find((name) => !present.members.some(({ id }) => id === name));
@@ -246,6 +248,8 @@ function membersText(present: Members, style: Style): string {
   return [memberTable, '', `Epoch ${epoch}. ${spare}`, ...upgradeLines(upgrade, style)].join('\n');
 }
 
+export type MigrateAction = 'plan' | 'start' | 'status' | 'verify' | 'abort';
+
 export interface MigrateFlags extends AuthorizerFlags {
   readonly to?: string;
   readonly protocolConfig?: string;
@@ -268,16 +272,14 @@ interface Plan {
 
 /**
  * Runs a migration subcommand. `plan` is a dry run, `start` migrates the running cluster, `status` shows progress,
- * `verify` checks that all members started the epoch with the same state, and `cancel` aborts while that is still
+ * `verify` checks that all members started the epoch with the same state, and `abort` stops it while that is still
  * possible.
  */
-export async function migrate(context: Context, flags: MigrateFlags, action: string): Promise<number> {
+export async function migrate(context: Context, flags: MigrateFlags, action: MigrateAction): Promise<number> {
   const remote = remoteOf(context, flags);
   if (action === 'status') return migrationStatus(context, remote);
   if (action === 'verify') return verifyMigration(context, remote);
-  if (action === 'cancel') return cancelMigration(context, remote);
-  if (action !== 'plan' && action !== 'start')
-    throw usageError('The action of migrate must be plan, start, status, verify or cancel.');
+  if (action === 'abort') return cancelMigration(context, remote);
   if (flags.to === undefined) throw usageError('The target mechanism is missing. Pass it with --to.');
   const target = targetOf(flags.to, flags);
   const { to, protocolConfig, allowWeaker } = flags;

@@ -1,7 +1,7 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { FEATURE_VERSION } from '@hypersync/host';
 import type { AuthorizerFlags } from '../remote/authorizers.ts';
-import { usageError, type Context } from '../context.ts';
+import type { Context } from '../context.ts';
 import { remoteOf } from '../remote/endpoints.ts';
 import { changeEpoch } from '../remote/epoch-change.ts';
 import type { Remote } from '../remote/remote.ts';
@@ -41,9 +41,11 @@ const ADDITIONS: ReadonlyMap<number, string> = new Map([
 ]);
 
 /** Shows the cluster feature version and whether it can be raised. The action `raise` raises it to the newest. */
-export async function featureVersion(context: Context, flags: FeatureVersionFlags, action?: string): Promise<number> {
-  if (action !== undefined && action !== 'raise')
-    throw usageError('The command must be one of: feature-version, feature-version raise.');
+export async function featureVersion(
+  context: Context,
+  flags: FeatureVersionFlags,
+  action: 'show' | 'raise',
+): Promise<number> {
   const remote = remoteOf(context, flags);
   const inUse = await remote.request<InUse>('GET', '/v1/cluster/mechanism');
   const { mechanism, epoch, featureVersion: current = 1 } = inUse;
@@ -55,7 +57,7 @@ export async function featureVersion(context: Context, flags: FeatureVersionFlag
   if (current >= FEATURE_VERSION)
     return print(current, READY, `The cluster is at feature version ${current}, the newest.`);
   const readiness = await readinessOf(remote, inUse);
-  if (action === undefined) return print(current, readiness, readinessText(current, readiness));
+  if (action === 'show') return print(current, readiness, readinessText(current, readiness));
   if (readiness.reason !== null)
     throw new HyperSyncError(codes.migrationNotPossible, `The feature version cannot be raised: ${readiness.reason}.`, {
       hint: `${remedyFor(readiness)} Nothing has changed.`,

@@ -1,6 +1,6 @@
 import { codes, ERRORS } from '@hypersync/base';
 import { selfTest, type MechanismResult, type SelfTestResult } from '@hypersync/host';
-import { jsonObjectFlag, integerFlag, usageError, type Context } from '../context.ts';
+import { jsonObjectFlag, integerFlag, timeoutFlag, usageError, type Context } from '../context.ts';
 import { withInstallation } from '../installation.ts';
 import { decisionLine, runOnce } from './run-once.ts';
 
@@ -19,7 +19,7 @@ export function selfTestInstalled(context: Context, flags: SelfTestFlags): Promi
   return withInstallation(context, flags.generation, async (host) => {
     const result = await selfTest({
       host,
-      timeoutMs: 1000 * integerFlag(flags.timeout, '--timeout'),
+      timeoutMs: timeoutFlag(flags.timeout, '--timeout'),
       ...(flags.mechanism === undefined ? {} : { mechanisms: flags.mechanism.map((id) => host.plugin(id).id) }),
       onProgress: (done) => report.note(lineOf(done)),
     });
@@ -69,7 +69,7 @@ export function run(context: Context, flags: RunFlags): Promise<number> {
       config,
       values: flags.propose ?? [],
       key: flags.key ?? null,
-      timeoutMs: 1000 * integerFlag(flags.timeout, '--timeout'),
+      timeoutMs: timeoutFlag(flags.timeout, '--timeout'),
       interrupted: environment.interrupted,
       onProgress: (line) => report.note(line),
     });

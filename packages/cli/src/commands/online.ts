@@ -3,7 +3,7 @@ export { check } from './check.ts';
 export { members, migrate } from './cluster.ts';
 export { featureVersion } from './feature-version.ts';
 export { leader } from './leader/index.ts';
-export { quota } from './quota.ts';
+export { setQuota, showQuota } from './quota.ts';
 export { select } from './select.ts';
 export { get, put } from './data.ts';
 export { watch } from './watch.ts';

@@ -5,7 +5,6 @@ import type { AuthorizerFlags } from '../remote/authorizers.ts';
 import { integerFlag, usageError, type Context } from '../context.ts';
 import { remoteOf } from '../remote/endpoints.ts';
 import { changeEpoch } from '../remote/epoch-change.ts';
-import type { Remote } from '../remote/remote.ts';
 import { usageText } from '../state-text.ts';
 
 export interface QuotaFlags extends AuthorizerFlags {
@@ -14,22 +13,27 @@ export interface QuotaFlags extends AuthorizerFlags {
   readonly txnOperations?: string;
 }
 
-/** Shows the size of the state and the limits of the store. A size or a flag changes a limit in a new epoch. */
-export async function quota(context: Context, flags: QuotaFlags, size?: string): Promise<number> {
+/** Changes limits of the store in a new epoch, and shows the result. */
+export async function setQuota(context: Context, flags: QuotaFlags, size?: string): Promise<number> {
   const store = wantedSettings(size, flags);
-  const remote = remoteOf(context, flags);
-  if (Object.keys(store).length > 0) {
-    const cluster = await remote.request<NodeReport>('GET', '/v1/cluster');
-    requireStore(cluster);
-    if ((store.requestBytes ?? store.txnOperations) !== undefined) requireRequestLimits(cluster);
-    const given = { history: flags.history, 'request-size': flags.requestSize, 'txn-operations': flags.txnOperations };
-    const change = { words: size === undefined ? ['quota'] : ['quota', size], flags: given };
-    await changeEpoch(context, flags, change, { mechanism: cluster.mechanism.id, fromEpoch: cluster.epoch, store });
-  }
-  return showQuota(context, remote);
+  if (Object.keys(store).length === 0)
+    throw usageError(
+      'No limit was given.',
+      'Give a size such as 4GiB, or run hypersync quota set --help for the others.',
+    );
+  const cluster = await remoteOf(context, flags).request<NodeReport>('GET', '/v1/cluster');
+  requireStore(cluster);
+  if ((store.requestBytes ?? store.txnOperations) !== undefined) requireRequestLimits(cluster);
+  const given = { history: flags.history, 'request-size': flags.requestSize, 'txn-operations': flags.txnOperations };
+  const change = { words: ['quota', 'set', ...(size === undefined ? [] : [size])], flags: given };
+  await changeEpoch(context, flags, change, { mechanism: cluster.mechanism.id, fromEpoch: cluster.epoch, store });
+  return showQuota(context, flags);
 }
 
-async function showQuota({ report }: Context, remote: Remote): Promise<number> {
+/** Shows the size of the state and the limits of the store. */
+export async function showQuota(context: Context, flags: QuotaFlags): Promise<number> {
+  const { report } = context;
+  const remote = remoteOf(context, flags);
   const [{ state = null, mechanism }, inUse] = await Promise.all([
     remote.request<NodeReport>('GET', '/v1/cluster'),
     remote.request<{ readonly store?: StoreSettings }>('GET', '/v1/cluster/mechanism'),

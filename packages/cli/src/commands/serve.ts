@@ -1,3 +1,4 @@
+import { durationFlag } from '@hypersync/base/duration-flag';
 import { checkDataDirectory, type Host, type Log, type Node } from '@hypersync/host';
 import { startStandaloneNode, type StandaloneNode } from '@hypersync/server';
 import { checkConfiguration } from '@hypersync/server/configuration';
@@ -6,6 +7,7 @@ import { catalogOfHost } from '../catalog.ts';
 import { offerOf, type ConfigurationFlags } from '../configuration.ts';
 import { aborted, type Context } from '../context.ts';
 import { openEventLog } from '../event-log.ts';
+import { NUMERIC_DURATIONS } from '../generated/serve-flags.ts';
 import { openInstallation, withInstallation } from '../installation.ts';
 import { plain, quotedList } from '../report.ts';
 import { logLicenseChanges } from '../service/license-notices.ts';
@@ -125,4 +127,13 @@ function addressesText({ addresses }: StandaloneNode, { bindAddress }: NodeConfi
 function membershipOf({ epoch, descriptor }: Node) {
   const mechanism = { id: descriptor.id, version: descriptor.version };
   return { epoch: epoch.number, mechanism, members: epoch.members.map(({ id }) => id) };
+}
+
+/** Converts the durations whose settings are plain numbers of days or seconds. */
+export function convertDurations(flags: ConfigurationFlags): ConfigurationFlags {
+  const converted = NUMERIC_DURATIONS.flatMap(({ flag, attribute, setting, ...rule }) => {
+    const text = flags[attribute];
+    return typeof text === 'string' ? [[setting, String(durationFlag(text, `--${flag}`, rule))] as const] : [];
+  });
+  return { ...flags, ...Object.fromEntries(converted) };
 }

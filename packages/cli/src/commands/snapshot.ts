@@ -1,13 +1,16 @@
 import { requireWholeState } from '@hypersync/host';
 import { absolute, usageError, type Context } from '../context.ts';
 import { remoteOf, withClient } from '../remote/endpoints.ts';
-import { detectFileKind } from '../snapshot/file-kind.ts';
 import { keysText, verifyFile, type SnapshotResult } from '../snapshot/file.ts';
+import { withInput, type SnapshotInput } from '../snapshot/input.ts';
+import { detectStream, streamSnapshot } from '../snapshot/output.ts';
 import { reportMovedLeases } from '../snapshot/moved-leases.ts';
 import { prepareRestore, restoreSnapshot } from '../snapshot/restore.ts';
 import { restoreSecurity, type SecurityFlags } from '../snapshot/restore-security.ts';
 import { saveSnapshot } from '../snapshot/save.ts';
 import { reportRestoredValues } from './personal-data/missing-values.ts';
+
+export type SnapshotAction = 'save' | 'verify' | 'restore';
 
 export interface SnapshotFlags extends SecurityFlags {
   readonly exact?: boolean;
@@ -21,19 +24,15 @@ export interface SnapshotFlags extends SecurityFlags {
 export async function snapshot(
   context: Context,
   flags: SnapshotFlags,
-  args: readonly string[],
+  action: SnapshotAction,
+  name: string,
   backup?: string,
 ): Promise<number> {
-  const [action = '', name = ''] = args;
-  const file = absolute(context.environment, name);
-  const perform = new Map(Object.entries({ save, verify, restore })).get(action);
-  if (perform === undefined) throw usageError('The action of snapshot must be save, verify or restore.');
-  if (flags.exact === true && perform !== restore) throw usageError('--exact applies only to snapshot restore.');
-  if (flags.security !== undefined && perform !== restore)
-    throw usageError('--security applies only to snapshot restore.');
-  if (flags.skipUnfit === true && (perform !== restore || (await detectFileKind(file)) === 'snapshot'))
-    throw usageError('--skip-unfit applies only to snapshot restore of a snapshot of etcd.');
-  const { head, entries, outcome, fields } = await perform(context, flags, file);
+  const standard = action === 'save' ? '/dev/stdout' : '/dev/stdin';
+  const file = name === '-' ? standard : absolute(context.environment, name);
+  const { head, entries, outcome, fields } = await (action === 'save'
+    ? save(context, flags, file)
+    : read(context, flags, action, file));
   const { mechanism, position, at, revision } = head;
   context.report.result(
     {
@@ -53,23 +52,49 @@ export async function snapshot(
   return 0;
 }
 
-async function save(context: Context, flags: SnapshotFlags, file: string): Promise<SnapshotResult> {
-  return { ...(await saveSnapshot(context, remoteOf(context, flags), file)), outcome: 'was saved' };
+const ONLY_ETCD = '--skip-unfit applies only to snapshot restore of a snapshot of etcd.';
+
+function refuseRestoreFlags({ exact, security, skipUnfit }: SnapshotFlags): void {
+  if (exact === true) throw usageError('--exact applies only to snapshot restore.');
+  if (security !== undefined) throw usageError('--security applies only to snapshot restore.');
+  if (skipUnfit === true) throw usageError(ONLY_ETCD);
 }
 
-async function verify(context: Context, _flags: SnapshotFlags, file: string): Promise<SnapshotResult> {
-  if ((await detectFileKind(file)) !== 'etcd') return { ...(await verifyFile(context, file)), outcome: 'is intact' };
+async function save(context: Context, flags: SnapshotFlags, path: string): Promise<SnapshotResult> {
+  const kind = await detectStream(context, path);
+  if (kind === 'stdout') context.report.reserveStdout();
+  refuseRestoreFlags(flags);
+  if (kind === null) return { ...(await saveSnapshot(context, remoteOf(context, flags), path)), outcome: 'was saved' };
+  const summary = await streamSnapshot(context, () => remoteOf(context, flags), { kind, path });
+  return { ...summary, outcome: 'has received the snapshot' };
+}
+
+function read(
+  context: Context,
+  flags: SnapshotFlags,
+  action: 'verify' | 'restore',
+  path: string,
+): Promise<SnapshotResult> {
+  if (action === 'restore')
+    return withInput(context, { path, isReadOnce: false }, (input) => restore(context, flags, input));
+  refuseRestoreFlags(flags);
+  return withInput(context, { path, isReadOnce: true }, (input) => verify(context, input));
+}
+
+async function verify(context: Context, input: SnapshotInput): Promise<SnapshotResult> {
+  if (input.kind !== 'etcd') return { ...(await verifyFile(context, input)), outcome: 'is intact' };
   const { verifyEtcdSnapshot } = await import('../snapshot/etcd/import.ts');
-  return verifyEtcdSnapshot(context, file);
+  return verifyEtcdSnapshot(context, input);
 }
 
-async function restore(context: Context, flags: SnapshotFlags, file: string): Promise<SnapshotResult> {
-  if ((await detectFileKind(file)) === 'etcd') {
+async function restore(context: Context, flags: SnapshotFlags, input: SnapshotInput): Promise<SnapshotResult> {
+  if (input.kind === 'etcd') {
     const { importEtcdSnapshot } = await import('../snapshot/etcd/import.ts');
-    return withClient(context, flags, (client) => importEtcdSnapshot(context, client, file, flags));
+    return withClient(context, flags, (client) => importEtcdSnapshot(context, client, input, flags));
   }
+  if (flags.skipUnfit === true && input.kind === 'snapshot') throw usageError(ONLY_ETCD);
   const { exact = false } = flags;
-  const source = await prepareRestore(context, file);
+  const source = await prepareRestore(context, input);
   if (exact) requireWholeState(source.head);
   const security = await restoreSecurity(context, flags, source);
   const { atomic, losses, moved } = await withClient(context, flags, async (client) => {

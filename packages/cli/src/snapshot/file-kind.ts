@@ -20,7 +20,13 @@ export async function detectFileKind(path: string): Promise<FileKind> {
   if (await isKeyBackup(path)) return 'key-backup';
   await using handle = await open(path, 'r').catch(() => null);
   const read = await handle?.read({ length: SNAPSHOT_START.length }).catch(() => undefined);
-  if (read === undefined) return 'unknown';
-  if (read.buffer.readUInt32LE(BOLT_MAGIC.at) === BOLT_MAGIC.value) return 'etcd';
-  return SNAPSHOT_START.startsWith(read.buffer.toString('latin1', 0, read.bytesRead)) ? 'snapshot' : 'other';
+  return read === undefined ? 'unknown' : kindOfStart(read.buffer.subarray(0, read.bytesRead));
+}
+
+/** The number of bytes that `kindOfStart` needs, unless the data is shorter. */
+export const START_BYTES = SNAPSHOT_START.length;
+
+export function kindOfStart(start: Buffer): FileKind {
+  if (start.length >= BOLT_MAGIC.at + 4 && start.readUInt32LE(BOLT_MAGIC.at) === BOLT_MAGIC.value) return 'etcd';
+  return SNAPSHOT_START.startsWith(start.toString('latin1', 0, START_BYTES)) ? 'snapshot' : 'other';
 }

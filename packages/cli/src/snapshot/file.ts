@@ -1,9 +1,8 @@
-import { createReadStream } from 'node:fs';
-import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { SnapshotReader, type SnapshotEntry, type SnapshotHead } from '@hypersync/host';
 import type { Context } from '../context.ts';
 import { linesOf } from '../remote/read-stream.ts';
-import { detectFileKind } from './file-kind.ts';
+import { notASnapshot, readFailure, type SnapshotInput } from './input.ts';
 
 /** What a complete snapshot file contains. */
 export interface SnapshotSummary {
@@ -21,15 +20,14 @@ export interface SnapshotResult extends SnapshotSummary {
 }
 
 /** Yields the lines of a file until the process is interrupted. */
-export async function* linesIn({ environment }: Context, file: string): AsyncGenerator<string> {
+export async function* linesIn(context: Context, input: SnapshotInput): AsyncGenerator<string> {
   try {
-    for await (const line of linesOf(createReadStream(file), file)) {
-      environment.interrupted.throwIfAborted();
+    for await (const line of linesOf(input.chunks(), input.name)) {
+      context.environment.interrupted.throwIfAborted();
       yield line;
     }
   } catch (cause) {
-    if (isHyperSyncError(cause) || environment.interrupted.aborted) throw cause;
-    throw new HyperSyncError(codes.fileUnreadable, `${file} cannot be read: ${(cause as Error).message}.`, { cause });
+    throw readFailure(context, input.name, cause);
   }
 }
 
@@ -39,39 +37,31 @@ export async function* linesIn({ environment }: Context, file: string): AsyncGen
  */
 export async function verifyFile(
   context: Context,
-  file: string,
+  input: SnapshotInput,
   inspect: (entry: SnapshotEntry) => void = () => {},
 ): Promise<SnapshotSummary> {
-  const reader = new SnapshotReader(file);
+  const reader = new SnapshotReader(input.name);
   const progress = progressOf(context, 'Verified');
   try {
-    for await (const line of linesIn(context, file)) {
+    for await (const line of linesIn(context, input)) {
       const entry = reader.read(line);
       if (entry !== null) inspect(entry);
       progress(reader.entries);
     }
     return summaryOf(reader);
   } catch (thrown) {
-    if (reader.head === null) await refuseOtherKinds(file, thrown);
+    if (reader.head === null) refuseOtherKinds(input);
     throw thrown;
   }
 }
 
 /** @throws HS-2029 if a file is not even a damaged snapshot. */
-async function refuseOtherKinds(file: string, cause: unknown): Promise<void> {
-  const kind = await detectFileKind(file);
+function refuseOtherKinds({ name, kind }: SnapshotInput): void {
   if (kind === 'key-backup')
-    throw new HyperSyncError(codes.snapshotCorrupt, `${file} is a backup of the data keys, and not a snapshot.`, {
+    throw new HyperSyncError(codes.snapshotCorrupt, `${name} is a backup of the data keys, and not a snapshot.`, {
       hint: 'Pass it to hypersync personal-data keys restore. This command takes a file from hypersync snapshot save.',
     });
-  if (kind === 'special' && isHyperSyncError(cause) && cause.code === codes.snapshotCorrupt)
-    throw new HyperSyncError(codes.snapshotCorrupt, `${file} does not start like a snapshot of HyperSync.`, {
-      hint: 'A snapshot of etcd cannot be read from a pipe. Save it to a regular file first.',
-    });
-  if (kind === 'other')
-    throw new HyperSyncError(codes.snapshotCorrupt, `${file} is not a snapshot, or its start is damaged.`, {
-      hint: 'Name a file that hypersync snapshot save or etcdctl snapshot save has written. Decompress or decrypt it first if necessary.',
-    });
+  if (kind === 'other') throw notASnapshot(name);
 }
 
 /**
@@ -80,18 +70,18 @@ async function refuseOtherKinds(file: string, cause: unknown): Promise<void> {
  */
 export async function* entriesIn(
   context: Context,
-  file: string,
+  input: SnapshotInput,
   verified: SnapshotSummary,
 ): AsyncGenerator<SnapshotEntry> {
-  const reader = new SnapshotReader(file);
+  const reader = new SnapshotReader(input.name);
   const progress = progressOf(context, 'Sent', verified.entries);
-  for await (const line of linesIn(context, file)) {
+  for await (const line of linesIn(context, input)) {
     const entry = reader.read(line);
     if (entry !== null) yield entry;
     progress(reader.entries);
   }
   if (summaryOf(reader).sha256 !== verified.sha256)
-    throw new HyperSyncError(codes.snapshotCorrupt, `The snapshot ${file} was replaced while it was being read.`);
+    throw new HyperSyncError(codes.snapshotCorrupt, `The snapshot ${input.name} was replaced while it was being read.`);
 }
 
 export function summaryOf(reader: SnapshotReader): SnapshotSummary {

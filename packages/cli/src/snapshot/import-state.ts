@@ -5,6 +5,7 @@ import type { Client } from '@hypersync/client';
 import type { RestoreSummary } from '@hypersync/kv-model';
 import type { Context } from '../context.ts';
 import { linesIn, progressOf, type SnapshotSummary } from './file.ts';
+import type { SnapshotInput } from './input.ts';
 
 const PART_BYTES = 512 * 1024;
 
@@ -14,7 +15,7 @@ export type ImportResult =
   | { readonly kind: 'not-offered' }
   | { readonly kind: 'refused'; readonly error: HyperSyncError };
 
-type Source = SnapshotSummary & { readonly file: string };
+type Source = SnapshotSummary & { readonly input: SnapshotInput };
 
 export async function importState(
   context: Context,
@@ -47,12 +48,12 @@ export async function importState(
   }
 }
 
-async function* partsOf(context: Context, { file, entries, sha256 }: Source): AsyncGenerator<Uint8Array> {
+async function* partsOf(context: Context, { input, entries, sha256 }: Source): AsyncGenerator<Uint8Array> {
   const progress = progressOf(context, 'Sent', entries);
   let buffered = '';
   let lastLine = '';
   let lines = 0;
-  for await (const line of linesIn(context, file)) {
+  for await (const line of linesIn(context, input)) {
     buffered += `${line}\n`;
     lastLine = line;
     progress(Math.min(lines, entries));
@@ -62,7 +63,7 @@ async function* partsOf(context: Context, { file, entries, sha256 }: Source): As
     buffered = '';
   }
   if (!lastLine.includes(sha256))
-    throw new HyperSyncError(codes.snapshotCorrupt, `The snapshot ${file} was replaced while it was being read.`);
+    throw new HyperSyncError(codes.snapshotCorrupt, `The snapshot ${input.name} was replaced while it was being read.`);
   yield* cut(buffered);
 }
 

@@ -38,9 +38,12 @@ export async function restoreSecurity(
   let target: SecurityState | null = null;
   try {
     if (!isSecuritySettings(saved))
-      throw new HyperSyncError(codes.snapshotCorrupt, `${source.file} has settings that this release cannot use.`);
+      throw new HyperSyncError(
+        codes.snapshotCorrupt,
+        `${source.input.name} has settings that this release cannot use.`,
+      );
     target = await readTarget(context, flags);
-    return await restoreInto(context, flags, saved, target, source.file);
+    return await restoreInto(context, flags, saved, target, source.input.name);
   } catch (thrown) {
     const { code, message, hint } = errorFrom(thrown);
     const isOutOfReach = target === null ? OUT_OF_REACH.has(code) : code === codes.unsupportedOperation;

@@ -22,6 +22,7 @@ import { plain } from '../report.ts';
 import { commitRestore } from './commit.ts';
 import { concurrently } from './concurrently.ts';
 import { entriesIn, keysText, leaseOwnersIn, verifyFile, type SnapshotSummary } from './file.ts';
+import type { SnapshotInput } from './input.ts';
 import { revisionToPass, skipRevisions } from './fencing-tokens.ts';
 import { importState } from './import-state.ts';
 import { LeasedKeys, OmittedKeys } from './live-keys.ts';
@@ -76,7 +77,7 @@ class Survey {
 
 /** A file that has been verified. */
 export interface Restorable extends SnapshotSummary {
-  readonly file: string;
+  readonly input: SnapshotInput;
   readonly survey: Survey;
 }
 
@@ -87,10 +88,10 @@ export interface SavedLeases {
 }
 
 /** Verifies the whole file, which must happen before the first write. */
-export async function prepareRestore(context: Context, file: string): Promise<Restorable> {
+export async function prepareRestore(context: Context, input: SnapshotInput): Promise<Restorable> {
   const survey = new Survey();
-  const summary = await verifyFile(context, file, (entry) => survey.add(entry));
-  return { ...summary, file, survey };
+  const summary = await verifyFile(context, input, (entry) => survey.add(entry));
+  return { ...summary, input, survey };
 }
 
 /** The numbers of keys that a restore has not given back as they were saved. Those of 0 are absent. */
@@ -149,7 +150,7 @@ async function restorePlainValues(
 ): Promise<{ readonly atomic: boolean }> {
   const { head, sha256, survey } = source;
   checkKeyLength(source, LIMITS.storeKeyBytes);
-  await survey.versionFit.check(client, source.file, head, exact);
+  await survey.versionFit.check(client, source.input.name, head, exact);
   const leases = await leasesToDeclare(context, client, source, exact);
   const omitted = exact ? new OmittedKeys() : await survey.leasedKeys.findInUse(context, client);
   // An upload that declares leases has other offsets, so it must not continue one that does not.
@@ -161,7 +162,7 @@ async function restorePlainValues(
     const { offset } = start;
     if (offset > 0) context.report.note('Continuing an interrupted restore of this file.');
     const length = await new Upload(client, id, offset).send(
-      encoded(leases, entriesIn(context, source.file, source), omitted),
+      encoded(leases, entriesIn(context, source.input, source), omitted),
     );
     await commitRestore(context, client, { id, exact, offset, length });
     if (exact && leases.length === 0) await grantEmptyLeases(client, source);
@@ -268,7 +269,7 @@ async function writeEachKey(
   omitted: OmittedKeys,
   reason: string,
 ): Promise<void> {
-  const { file, survey } = source;
+  const { input, survey } = source;
   const needsStore = survey.longestKey > LIMITS.keyBytes || survey.binaryKeys > 0 || survey.oversized !== null;
   const usesStore = needsStore && (await storeTakesLargest(client, source));
   if (!usesStore) checkProposals(source);
@@ -276,11 +277,11 @@ async function writeEachKey(
   if (state != null && survey.bytes > state.quotaBytes)
     throw new HyperSyncError(
       codes.stateFull,
-      `${file} holds ${survey.bytes} bytes, and the quota is ${state.quotaBytes}. Nothing was restored.`,
+      `${input.name} holds ${survey.bytes} bytes, and the quota is ${state.quotaBytes}. Nothing was restored.`,
     );
   reportNotAtomic(context, survey, reason);
   await skipRevisions(context, client, source.head);
-  await concurrently(entriesIn(context, file, source), async ({ key, keyBytes, values }) => {
+  await concurrently(entriesIn(context, input, source), async ({ key, keyBytes, values }) => {
     const value = values.at(-1);
     if (value === undefined || isReserved(key) || omitted.has(keyBytes)) return;
     await (usesStore ? client.kv.put(keyBytes, value) : client.propose(key, value));
@@ -291,7 +292,7 @@ async function writeEachKey(
  * Tries the largest entry in a branch that never runs. Returns false if the cluster has no built-in store.
  * @throws HS-1008 if the entry exceeds the store's limit.
  */
-async function storeTakesLargest(client: Client, { file, survey }: Restorable): Promise<boolean> {
+async function storeTakesLargest(client: Client, { input, survey }: Restorable): Promise<boolean> {
   const { key, valueBytes } = survey.largest;
   const put = { type: 'put', key, value: new Uint8Array(valueBytes) } as const;
   try {
@@ -301,18 +302,18 @@ async function storeTakesLargest(client: Client, { file, survey }: Restorable): 
     const { code } = errorFrom(thrown);
     if (code === codes.unsupportedOperation) return false;
     if (code !== codes.limitExceeded) throw thrown;
-    throw unfit(file, `a value of ${valueBytes} bytes under ${quoted(key)}, which exceeds the limit on a request`);
+    throw unfit(input, `a value of ${valueBytes} bytes under ${quoted(key)}, which exceeds the limit on a request`);
   }
 }
 
 /** @throws HS-1008 unless a cluster without the built-in store takes every entry. */
 function checkProposals(source: Restorable): void {
-  const { file, survey } = source;
+  const { input, survey } = source;
   checkKeyLength(source, LIMITS.keyBytes);
-  if (survey.binaryKeys > 0) throw unfit(file, `${keysText(survey.binaryKeys)} with bytes that are not UTF-8`);
+  if (survey.binaryKeys > 0) throw unfit(input, `${keysText(survey.binaryKeys)} with bytes that are not UTF-8`);
   if (survey.oversized !== null)
     throw unfit(
-      file,
+      input,
       `a key and value of more than ${LIMITS.proposalBytes} bytes together, under ${JSON.stringify(survey.oversized)}`,
     );
 }
@@ -330,13 +331,13 @@ function reportNotAtomic(context: Context, survey: Survey, reason: string): void
     );
 }
 
-function checkKeyLength({ file, survey }: Restorable, maxBytes: number): void {
+function checkKeyLength({ input, survey }: Restorable, maxBytes: number): void {
   if (survey.longestKey > maxBytes)
-    throw unfit(file, `a key of ${survey.longestKey} bytes, where the limit is ${maxBytes}`);
+    throw unfit(input, `a key of ${survey.longestKey} bytes, where the limit is ${maxBytes}`);
 }
 
-function unfit(file: string, what: string): HyperSyncError {
-  return new HyperSyncError(codes.limitExceeded, `${file} has ${what}. Nothing was restored.`, {
+function unfit({ name }: SnapshotInput, what: string): HyperSyncError {
+  return new HyperSyncError(codes.limitExceeded, `${name} has ${what}. Nothing was restored.`, {
     hint: `Restore with the admin role, into a total-order cluster. From feature version 2 on, that takes any key of up to ${LIMITS.storeKeyBytes} bytes, and from version 3 on values above 1 MiB.`,
   });
 }

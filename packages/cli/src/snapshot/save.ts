@@ -8,6 +8,7 @@ import type { Remote } from '../remote/remote.ts';
 import { plain } from '../report.ts';
 import { detectFileKind, type FileKind } from './file-kind.ts';
 import { keysText, linesIn, progressOf, summaryOf, type SnapshotSummary } from './file.ts';
+import { fileInput } from './input.ts';
 
 const WRITE_BYTES = 1024 * 1024;
 /** An older partial file is discarded, so that a scheduled backup does not complete that of the day before. */
@@ -83,7 +84,7 @@ async function resume(context: Context, remote: Remote, partial: string): Promis
   const entryDigest = createHash('sha256');
   let length = 0;
   try {
-    for await (const line of linesIn(context, partial)) {
+    for await (const line of linesIn(context, await fileInput(partial))) {
       const end = length + Buffer.byteLength(line) + 1;
       // The last line may be incomplete, and a trailer comes again.
       if (end > found.size || isTrailer(line)) break;

@@ -238,6 +238,6 @@ it.each(['gossip', 'riemannian-barycenter'])(
 it('a cluster with personal data is told that its backups lack the data keys', async () => {
   const member = await startMember();
   await member.succeed('access set --personal-data on --yes');
-  expect((await member.run('backups run')).err).toContain('personal-data keys backup');
+  expect((await member.run('backups run')).err).toContain('personal-data keys save');
   expect(await member.json('status')).toMatchObject({ backups: { lacksDataKeys: true } });
 });

@@ -160,7 +160,7 @@ describe('at the newest feature version', () => {
   it('sends nothing if the quota is too small, the revision too high or the file damaged', async () => {
     const execute = vi.spyOn(served.store, 'execute');
     const large = await fileOf({ key: [put(2, 'a', Buffer.alloc(4 * MIB - 16))] });
-    expect((await served.restore(large)).err).toMatch(/HS-2060.*hypersync quota 6MiB/s);
+    expect((await served.restore(large)).err).toMatch(/HS-2060.*hypersync quota set 6MiB/s);
     const high = await fileOf({ key: [put(LIMITS.savedRevision + 1, 'a', '')] });
     expect((await served.restore(high)).err).toMatch(/HS-1008.*revision/s);
     const cut = await fileOf(GROWN, (bytes) => bytes.subarray(0, 20_000));

@@ -46,7 +46,10 @@ export async function makeOfflineBundle(
   { tier, days, out, ...wanted }: BundleRequest,
 ): Promise<SignedBundle> {
   if (!Number.isInteger(days) || days < 1 || days > MAX_PERMIT_DAYS)
-    throw new HyperSyncError(codes.invalidUsage, `--days must be from 1 to ${MAX_PERMIT_DAYS}, but it is ${days}.`);
+    throw new HyperSyncError(
+      codes.invalidUsage,
+      `--valid-for must be from 1d to ${MAX_PERMIT_DAYS}d, but it is ${days}d.`,
+    );
   const { catalog, manifest, metadata, steps, ...carried } = await readRelease(workspace, tier, wanted);
   const now = workspace.clock.now();
   const permit: OfflinePermit = {

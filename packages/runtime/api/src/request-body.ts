@@ -22,7 +22,7 @@ export function checkBodyLength({ headers }: FastifyRequest, operation: Operatio
 function tooLarge(operation: Operation, maxBytes: number): HyperSyncError {
   const message = `The request body exceeds the limit of ${maxBytes} bytes.`;
   const hint =
-    'Store less, or send text that needs many escapes as base64. An operator can raise the limit with hypersync quota --request-size.';
+    'Store less, or send text that needs many escapes as base64. An operator can raise the limit with hypersync quota set --request-size.';
   return new HyperSyncError(codes.limitExceeded, message, operation.body?.carries === undefined ? {} : { hint });
 }
 

@@ -84,7 +84,7 @@ function checkBytes(bytes: number, limits: RequestLimits): void {
     `The request has ${bytes} bytes of keys and values; the limit is ${limits.requestBytes}.`,
     {
       details: { limit: 'requestBytes' },
-      hint: 'Store less under one key. An operator can raise the limit with hypersync quota --request-size.',
+      hint: 'Store less under one key. An operator can raise the limit with hypersync quota set --request-size.',
     },
   );
 }
@@ -99,7 +99,7 @@ function checkOperations(txn: TxnRequest, outer: Nested, total: number, limits: 
   if (Math.max(operations, outer.comparisons + txn.compare.length) > txnOperations)
     throw tooManyOperations(
       `${txnOperations} operations in a branch and as many comparisons`,
-      'Split the transaction. An operator can raise the limit with hypersync quota --txn-operations.',
+      'Split the transaction. An operator can raise the limit with hypersync quota set --txn-operations.',
     );
   if (total > LIMITS.txnTotalOperations || outer.depth > LIMITS.txnDepth)
     throw tooManyOperations(

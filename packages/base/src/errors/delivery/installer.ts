@@ -12,7 +12,7 @@ export const INSTALLER_ERRORS = {
   'HS-1602': {
     title: 'Not enough disk space',
     cause: 'The file system that holds the installation does not have enough free space for the release.',
-    hint: 'Free disk space (hyper-install gc removes unused generations) or choose another --root.',
+    hint: 'Free disk space (hyper-install prune removes unused generations) or choose another --root.',
     exit: 73,
     http: 507,
   },
@@ -63,7 +63,7 @@ export const INSTALLER_ERRORS = {
   'HS-1609': {
     title: 'Self-test timed out',
     cause: 'The installed runtime did not finish its self-test within the timeout.',
-    hint: 'If this happened during an installation, the previous generation was restored. On a slow machine, raise --self-test-timeout SECONDS, and ask for the release again with --channel or --release.',
+    hint: 'If this happened during an installation, the previous generation was restored. On a slow machine, raise --self-test-timeout DURATION, and ask for the release again with --channel or --release.',
     exit: 83,
     http: 504,
   },

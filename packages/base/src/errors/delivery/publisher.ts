@@ -72,7 +72,7 @@ export const PUBLISHER_ERRORS = {
   'HS-1710': {
     title: 'Registry tree is inconsistent',
     cause: 'A previously published file is missing or modified, or the tree belongs to a different vendor.',
-    hint: 'Check the tree with hyper-registry fsck, and restore the file named in the message from a backup.',
+    hint: 'Check the tree with hyper-registry verify, and restore the file named in the message from a backup.',
     exit: 65,
     http: 500,
   },
@@ -109,7 +109,7 @@ export const PUBLISHER_ERRORS = {
   'HS-1715': {
     title: 'License not found',
     cause: 'This workspace has not issued a license with that serial number.',
-    hint: 'Run hyper-publish license show without a serial number to list the issued licenses.',
+    hint: 'Run hyper-publish license list to list the issued licenses.',
     exit: 65,
     http: 404,
   },
@@ -209,7 +209,7 @@ export const PUBLISHER_ERRORS = {
   'HS-1760': {
     title: 'Invalid Sigstore settings',
     cause: "The workspace's Sigstore settings are incomplete or damaged, or the trusted root does not cover a service.",
-    hint: 'Run hyper-publish sigstore configure with all settings; --help lists them.',
+    hint: 'Run hyper-publish sigstore set with all settings; --help lists them.',
     exit: 78,
     http: 400,
   },

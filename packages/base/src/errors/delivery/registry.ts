@@ -48,7 +48,7 @@ export const REGISTRY_ERRORS = {
   'HS-1807': {
     title: 'File in the registry tree is damaged',
     cause: 'The file is missing or does not match the digest in its packument, so the registry does not serve it.',
-    hint: 'Run hyper-registry fsck, then restore the tree from a backup or publish the version again.',
+    hint: 'Run hyper-registry verify, then restore the tree from a backup or publish the version again.',
     exit: 65,
     http: 503,
   },
@@ -56,14 +56,14 @@ export const REGISTRY_ERRORS = {
     title: 'Invalid registry tree',
     cause:
       'A file that controls access is missing, malformed or inconsistent with another, so the registry cannot serve this tree.',
-    hint: 'Run hyper-registry fsck --tree DIR. To create a new tree, run hyper-publish init.',
+    hint: 'Run hyper-registry verify --tree DIR. To create a new tree, run hyper-publish init.',
     exit: 78,
     http: 503,
   },
   'HS-1809': {
     title: 'Registry tree failed its integrity check',
     cause: 'The fsck command found files that are missing, modified, unsigned, unreferenced or unexpected.',
-    hint: 'Restore the reported files from a backup or publish them again, then rerun hyper-registry fsck.',
+    hint: 'Restore the reported files from a backup or publish them again, then rerun hyper-registry verify.',
     exit: 65,
     http: 500,
   },

@@ -12,7 +12,7 @@ export const STORE_ERRORS = {
   'HS-1502': {
     title: 'Installation is locked',
     cause: 'Another command is modifying this installation. Only one can do so at a time.',
-    hint: 'Wait for the other command to finish, or pass --wait SECONDS. The lock is released when its process exits, so there is nothing to remove.',
+    hint: 'Wait for the other command to finish, or pass --wait DURATION. The lock is released when its process exits, so there is nothing to remove.',
     exit: 75,
     http: 409,
   },

@@ -13,7 +13,7 @@ export const VENDOR_LICENSE_ERRORS = {
   'HS-1751': {
     title: 'License cannot be renewed',
     cause: 'The license is revoked or superseded, or it has already been renewed in another way.',
-    hint: 'Run hyper-publish license show to find the current license of the customer.',
+    hint: 'Run hyper-publish license list to find the current license of the customer.',
     exit: 65,
     http: 409,
   },

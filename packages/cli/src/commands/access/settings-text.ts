@@ -10,7 +10,7 @@ const onOff = (isOn: boolean): string => (isOn ? 'on' : 'off');
 const prefixList = (prefixes: readonly string[]): string =>
   prefixes.length === 0 ? 'none' : prefixes.map((prefix) => JSON.stringify(prefix)).join(', ');
 
-/** Returns each setting but the policy, by the flag of `access set` that changes it. */
+/** Returns each setting but the policy, by a flag of `access set` that changes it. */
 export function settingRows({ personalData, multiSignatures, audit }: SecuritySettings): readonly [string, string][] {
   return [
     ['personal-data', onOff(personalData)],

@@ -1,8 +1,9 @@
 /** @file `hypersync access show`, `apply`, `adopt` and `set`. */
 import { LIMITS, readUserText } from '@hypersync/base';
+import { durationFlag } from '@hypersync/base/duration-flag';
 import { SECURITY_LIMITS, type AuditRequirements, type SecurityChange } from '@hypersync/host';
 import { Policy } from '@hypersync/server/policy';
-import { absolute, integerFlag, usageError, type Context } from '../../context.ts';
+import { absolute, usageError, type Context } from '../../context.ts';
 import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { plain, table } from '../../report.ts';
 import { changeSettings, planChange, readSecurity, type ChangeFlags } from './change.ts';
@@ -21,7 +22,7 @@ export interface SetFlags extends ChangeFlags {
   /** False with `--no-audit-reads`. */
   readonly auditReads?: readonly string[] | false;
   readonly auditWrites?: readonly string[] | false;
-  readonly auditRetentionDays?: string;
+  readonly auditRetention?: string;
   readonly auditWhenFull?: AuditRequirements['whenFull'];
   readonly auditCheckpoints?: Switch;
 }
@@ -68,7 +69,7 @@ export async function set(context: Context, flags: SetFlags): Promise<number> {
   const change = changeOf(flags);
   if (Object.keys(change).length === 0)
     throw usageError('No setting was given.', 'Run hypersync access set --help for the settings.');
-  const { removePolicy, personalData, multiSignatures, auditRetentionDays, auditWhenFull, auditCheckpoints } = flags;
+  const { removePolicy, personalData, multiSignatures, auditRetention, auditWhenFull, auditCheckpoints } = flags;
   const command = {
     words: [
       'access',
@@ -76,7 +77,7 @@ export async function set(context: Context, flags: SetFlags): Promise<number> {
       ...prefixWords('audit-reads', flags.auditReads),
       ...prefixWords('audit-writes', flags.auditWrites),
     ],
-    flags: { removePolicy, personalData, multiSignatures, auditRetentionDays, auditWhenFull, auditCheckpoints },
+    flags: { removePolicy, personalData, multiSignatures, auditRetention, auditWhenFull, auditCheckpoints },
   };
   return changeSettings(context, flags, command, await planChange(context, flags, change));
 }
@@ -87,12 +88,12 @@ function prefixWords(flag: string, prefixes: SetFlags['auditReads']): readonly s
 }
 
 function changeOf(flags: SetFlags): SecurityChange {
-  const { personalData, multiSignatures, auditReads, auditWrites, auditRetentionDays: days } = flags;
+  const { personalData, multiSignatures, auditReads, auditWrites, auditRetention } = flags;
   const { auditWhenFull: whenFull, auditCheckpoints: checkpoints } = flags;
   const audit = {
     ...(auditReads !== undefined && { reads: auditReads || [] }),
     ...(auditWrites !== undefined && { writes: auditWrites || [] }),
-    ...(days !== undefined && { retentionDays: parseRetention(days) }),
+    ...(auditRetention !== undefined && { retentionDays: parseRetention(auditRetention) }),
     ...(whenFull !== undefined && { whenFull }),
     ...(checkpoints !== undefined && { checkpoints: checkpoints === 'on' }),
   };
@@ -107,5 +108,5 @@ function changeOf(flags: SetFlags): SecurityChange {
 function parseRetention(text: string): number | null {
   return text === 'forever'
     ? null
-    : integerFlag(text, '--audit-retention-days', { most: SECURITY_LIMITS.retentionDays });
+    : durationFlag(text, '--audit-retention', { unit: 'd', most: SECURITY_LIMITS.retentionDays });
 }

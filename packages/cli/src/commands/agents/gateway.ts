@@ -1,7 +1,7 @@
 /** @file Opens a gateway on NATS from flags and environment variables. */
 import { openGateway, type AgentGateway, type GatewayOptions, type NatsOptions } from '@hypersync/agents';
 import { LIMITS, readUserText } from '@hypersync/base';
-import { aborted, absolute, integerFlag, usageError, type Context } from '../../context.ts';
+import { aborted, absolute, integerFlag, secondsFlag, timeoutFlag, usageError, type Context } from '../../context.ts';
 
 export interface GatewayFlags {
   readonly server?: string;
@@ -18,8 +18,6 @@ export interface GatewayFlags {
   readonly timeout: string;
 }
 
-const milliseconds = (seconds: string, flag: string): number => integerFlag(seconds, flag, { most: 3600 }) * 1000;
-
 /** Runs `use` with a gateway, which is closed afterwards or when the program is interrupted. */
 export async function withGateway<T>(
   context: Context,
@@ -28,7 +26,7 @@ export async function withGateway<T>(
   onError?: GatewayOptions['onError'],
 ): Promise<T> {
   const { interrupted } = context.environment;
-  const timeoutMs = milliseconds(flags.timeout, '--timeout');
+  const timeoutMs = timeoutFlag(flags.timeout, '--timeout', { most: 3_600_000 });
   const gateway = await openGateway({ nats: natsOptionsOf(context, flags), timeoutMs, onError });
   void aborted(interrupted).then(() => gateway.close());
   try {
@@ -64,7 +62,10 @@ function natsOptionsOf({ environment }: Context, flags: GatewayFlags): NatsOptio
     ca: read(flags.ca ?? variable('NATS_CA')),
     cert: read(flags.cert ?? variable('NATS_CERT')),
     key: read(flags.key ?? variable('NATS_KEY')),
-    presenceTtlMs: flags.presenceTtl === undefined ? undefined : milliseconds(flags.presenceTtl, '--presence-ttl'),
+    presenceTtlMs:
+      flags.presenceTtl === undefined
+        ? undefined
+        : 1000 * secondsFlag(flags.presenceTtl, '--presence-ttl', { most: 3600 }),
     replicas: flags.replicas === undefined ? undefined : integerFlag(flags.replicas, '--replicas', { most: 5 }),
   };
 }

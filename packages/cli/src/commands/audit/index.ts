@@ -11,21 +11,27 @@ interface AuditAction {
 
 const FILTERS = ['event', 'by', 'prefix', 'since', 'until', 'after'] as const;
 
-const ACTIONS = new Map<string, AuditAction>([
-  ['verify', { perform: verify, flags: ['head', 'checkpoints', 'publicKey', 'archived'] }],
-  ['query', { perform: query, flags: [...FILTERS, 'limit'] }],
-  ['export', { perform: exportEntries, flags: [...FILTERS, 'out'] }],
-  ['checkpoint', { perform: checkpoint, flags: ['key', 'out'] }],
-  ['hold', { perform: changing('placed'), flags: ['name', 'reason'] }],
-  ['release', { perform: changing('released'), flags: ['name', 'reason'] }],
-  ['holds', { perform: holds, flags: [] }],
-]);
+export type AuditActionName = 'verify' | 'query' | 'export' | 'checkpoint' | 'hold' | 'release' | 'holds';
+
+const ACTIONS: Readonly<Record<AuditActionName, AuditAction>> = {
+  verify: { perform: verify, flags: ['head', 'checkpoints', 'publicKey', 'archived'] },
+  query: { perform: query, flags: [...FILTERS, 'limit'] },
+  export: { perform: exportEntries, flags: [...FILTERS, 'out'] },
+  checkpoint: { perform: checkpoint, flags: ['key', 'out'] },
+  hold: { perform: changing('placed'), flags: ['name', 'reason'] },
+  release: { perform: changing('released'), flags: ['name', 'reason'] },
+  holds: { perform: holds, flags: [] },
+};
 
 /** Runs an action on the audit log of a node. The node may be running. */
-export async function audit(context: Context, flags: AuditFlags, [name, folder]: readonly string[]): Promise<number> {
-  const action = ACTIONS.get(name!);
-  if (action === undefined) throw usageError(`The action of audit must be one of: ${[...ACTIONS.keys()].join(', ')}.`);
-  const known = [...ACTIONS.values()].flatMap((one) => one.flags);
+export async function audit(
+  context: Context,
+  flags: AuditFlags,
+  name: AuditActionName,
+  folder?: string,
+): Promise<number> {
+  const action = ACTIONS[name];
+  const known = Object.values(ACTIONS).flatMap((one) => one.flags);
   const stray = known.find((flag) => flags[flag] !== undefined && !action.flags.includes(flag));
   if (stray !== undefined)
     throw usageError(`--${stray.replace(/[A-Z]/, '-$&').toLowerCase()} does not apply to the action ${name}.`);

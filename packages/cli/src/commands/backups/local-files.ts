@@ -6,7 +6,7 @@ import { cannotWrite, codes, formatSize, HyperSyncError } from '@hypersync/base'
 const MAX_RESERVE_BYTES = 512 * 1024 * 1024;
 
 /** @throws HS-2942 unless the folder's disk can take this many bytes beside its reserve. */
-export async function requireRoom(folder: string, bytes: number): Promise<void> {
+export async function requireRoom(folder: string, bytes: number, hint?: string): Promise<void> {
   const { bavail, blocks, bsize } = await writing(folder, () => statfs(folder));
   // Some network file systems report no size.
   if (blocks === 0) return;
@@ -15,6 +15,7 @@ export async function requireRoom(folder: string, bytes: number): Promise<void> 
   throw new HyperSyncError(
     codes.noRoomForBackup,
     `The backup does not fit into ${folder}, where it must leave ${formatSize(reserve)} free.`,
+    hint === undefined ? {} : { hint },
   );
 }
 

@@ -1,7 +1,7 @@
 import { codes, errorFrom, formatSize, isHyperSyncError } from '@hypersync/base';
 import { clip } from '@hypersync/base/shape';
 import { readBackupStatus } from '@hypersync/server/configuration';
-import { integerFlag, type Context } from '../../context.ts';
+import { timeoutFlag, type Context } from '../../context.ts';
 import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { plain } from '../../report.ts';
 import { keysText } from '../../snapshot/file.ts';
@@ -30,7 +30,7 @@ const NOT_DUE: Outcome = { backup: null, deleted: [] };
 
 /** Takes a backup, deletes those that retention no longer keeps, and records the outcome. */
 export async function runBackup(context: Context, flags: RunFlags): Promise<number> {
-  const waitSeconds = integerFlag(flags.wait ?? '5', '--wait', { least: 0 });
+  const waitSeconds = timeoutFlag(flags.wait ?? '5s', '--wait', { least: 0 }) / 1000;
   const paths = requireBackupPaths(context, flags);
   using _ = await lockHome(context, paths);
   const outcome = await attempt(withoutNamedApi(context), flags, paths, waitSeconds).catch(async (thrown: unknown) => {

@@ -2,7 +2,7 @@ import type { BackupStatus } from '@hypersync/server/configuration';
 import { plain, type Style } from '../../report.ts';
 
 export const DATA_KEYS_TEXT =
-  'The backups hold personal data only as ciphertext. Save its keys with hypersync personal-data keys backup.';
+  'The backups hold personal data only as ciphertext. Save its keys with hypersync personal-data keys save.';
 
 const UNITS = [
   ['day', 86_400],

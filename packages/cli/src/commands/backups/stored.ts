@@ -48,7 +48,7 @@ export async function useBackup(
   const ownCluster = name === 'latest' ? await askCluster(context, flags) : null;
   const backup = choose(backups, { name, ownCluster, location: source.location });
   context.report.note(plain(`Reading backup ${nameOf(backup)} from ${source.location}.`));
-  return source.withFile(backup, (file) => snapshot(context, flags, [action, file], nameOf(backup)));
+  return source.withFile(backup, (file) => snapshot(context, flags, action, file, nameOf(backup)));
 }
 
 async function askCluster(context: Context, flags: NodeFlags): Promise<string> {

@@ -4,6 +4,7 @@ import { isObject } from '@hypersync/base/shape';
 import type { Context } from '../../context.ts';
 import type { Remote } from '../../remote/remote.ts';
 import { verifyFile } from '../../snapshot/file.ts';
+import { fileInput } from '../../snapshot/input.ts';
 import { downloadSnapshot } from '../../snapshot/save.ts';
 import type { Backup, Series } from './backup.ts';
 import type { Destination } from './destination.ts';
@@ -28,7 +29,7 @@ export async function takeBackup(
   const file = await destination.begin(next);
   try {
     await downloadSnapshot(context, remote.address, whileRoom(remote.lines('/v1/snapshot'), dirname(file)), file);
-    const { head, entries } = await verifyFile(context, file);
+    const { head, entries } = await verifyFile(context, await fileInput(file));
 
     const at = new Date(head.at).toISOString().replace(/\.\d+Z$/, 'Z');
     const backup = { ...next, at, entries, bytes: (await stat(file)).size };

@@ -18,7 +18,7 @@ const MAX_WAIT_SECONDS = 86_400;
 export async function switchover(context: Context, flags: SwitchoverFlags): Promise<number> {
   const seconds = readSeconds(flags.wait);
   if (typeof seconds !== 'number' || seconds <= 0 || seconds > MAX_WAIT_SECONDS)
-    throw usageError('--wait must be a time of up to one day, such as 90 or 5m.');
+    throw usageError('--wait must be a time of up to one day, such as 90s or 5m.');
   const settings = readSettings(context, flags, QUERY_SETTINGS);
   const environment = required(settings, 'environment', settings.values.environment);
   const request = { environment, nodeId: flags.to };

@@ -1,5 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import { GOVERNANCE_RANGES, MAX_STAKE, type GovernanceReport, type GovernanceSettings } from '@hypersync/host';
+import { durationFlag } from '@hypersync/base/duration-flag';
+import { GOVERNANCE_RANGES, MAX_STAKE, type GovernanceReport } from '@hypersync/host';
 import type { AuthorizerFlags, EpochChange } from '../../remote/authorizers.ts';
 import { integerFlag, type Context } from '../../context.ts';
 import { remoteOf } from '../../remote/endpoints.ts';
@@ -8,24 +9,31 @@ import { contactOf } from '../../remote/member-apis.ts';
 import { plain } from '../../report.ts';
 import { GOVERNANCE_PATH, status } from './queries.ts';
 
-export type EnableFlags = AuthorizerFlags & { readonly [Name in keyof GovernanceSettings]?: string };
+export interface EnableFlags extends AuthorizerFlags {
+  readonly minimumStake?: string;
+  readonly slashPercent?: string;
+  readonly epochLength?: string;
+}
 
 export interface DisableFlags extends AuthorizerFlags {
   readonly yes?: boolean;
 }
 
 export function enable(context: Context, flags: EnableFlags): Promise<number> {
-  const setting = (name: keyof GovernanceSettings, flag: string): object => {
+  const setting = (name: 'minimumStake' | 'slashPercent', flag: string): object => {
     const [text, { min: least, max: most }] = [flags[name], GOVERNANCE_RANGES[name]];
     return text === undefined ? {} : { [name]: integerFlag(text, flag, { least, most }) };
   };
-  const { minimumStake, slashPercent, epochSeconds } = flags;
-  const command = { words: ['governance', 'enable'], flags: { minimumStake, slashPercent, epochSeconds } };
+  const { minimumStake, slashPercent, epochLength } = flags;
+  const { min, max } = GOVERNANCE_RANGES.epochSeconds;
+  const command = { words: ['governance', 'enable'], flags: { minimumStake, slashPercent, epochLength } };
   return change(context, flags, command, {
     enabled: true,
     ...setting('minimumStake', '--minimum-stake'),
     ...setting('slashPercent', '--slash-percent'),
-    ...setting('epochSeconds', '--epoch-seconds'),
+    ...(epochLength !== undefined && {
+      epochSeconds: durationFlag(epochLength, '--epoch-length', { unit: 's', least: min, most: max }),
+    }),
   });
 }
 

@@ -12,7 +12,7 @@ import { plain, table } from '../../report.ts';
 import { shellCommand } from '../../shell-command.ts';
 import { changeSettings, planChange, readSecurity, type ChangeFlags } from '../access/change.ts';
 import { createFolderForCaller, writeForCaller } from './caller-files.ts';
-import { checkedName, durationFlag } from './flags.ts';
+import { checkedName, lifetimeFlag } from './flags.ts';
 import { requireIssuer } from './host-issuer.ts';
 import { CLIENT_PORT_OFFSET } from './host-node.ts';
 
@@ -29,7 +29,7 @@ export interface RevokeFlags extends ChangeFlags {
 export async function issueClient(context: Context, flags: IssueFlags, name: string): Promise<number> {
   const { environment, report } = context;
   checkedName(name, 'The client name');
-  const lifetimeMs = durationFlag(flags.expires ?? '365d', '--expires', '1m', '1825d');
+  const lifetimeMs = lifetimeFlag(flags.expires ?? '365d', '--expires', '1m', '1825d');
   const issuer = requireIssuer('clients issue');
   const { members, founders } = issuer.readState();
   const nodes = members.length > 0 ? members : founders;

@@ -1,6 +1,7 @@
 /** @file Parses the flags of the commands that set up hosts, and chooses their defaults. */
 import { isIP } from 'node:net';
 import { hostname, networkInterfaces } from 'node:os';
+import { durationFlag } from '@hypersync/base/duration-flag';
 import { parseDuration } from '@hypersync/base/duration';
 import { routeTable } from '@hypersync/base/platform';
 import { isName } from '@hypersync/enrollment';
@@ -15,15 +16,13 @@ export interface NodeIdentityFlags {
 
 export const PEER_PORT = 7000;
 
-export function durationFlag(text: string, flag: string, least: string, most: string): number {
-  const ms = parseDuration(text);
-  if (ms !== null && ms >= parseDuration(least)! && ms <= parseDuration(most)!) return Math.round(ms);
-  throw usageError(`${flag} must be a duration from ${least} to ${most}, not ${JSON.stringify(text.slice(0, 40))}.`);
+export function lifetimeFlag(text: string, flag: string, least: string, most: string): number {
+  return durationFlag(text, flag, { unit: 'ms', least: parseDuration(least)!, most: parseDuration(most)! });
 }
 
 /** Renewal is tried every hour, so a certificate must last much longer than that. */
 export function certificateLifetime(text = '365d'): number {
-  return durationFlag(text, '--certificate-lifetime', '1d', '1825d');
+  return lifetimeFlag(text, '--certificate-lifetime', '1d', '1825d');
 }
 
 export function checkedName(name: string, what: string): string {

@@ -4,7 +4,7 @@ import { createInvitation, listInvitations, revokeInvitation } from '@hypersync/
 import { integerFlag, usageError, type Context } from '../../context.ts';
 import type { Output } from '../../environment.ts';
 import { plain, table } from '../../report.ts';
-import { durationFlag } from './flags.ts';
+import { lifetimeFlag } from './flags.ts';
 import { requireIssuer } from './host-issuer.ts';
 
 export interface InviteFlags {
@@ -20,15 +20,12 @@ export const INVITATION_LIFETIME_MS = 86_400_000;
 export async function invite(context: Context, flags: InviteFlags): Promise<number> {
   const uses = integerFlag(flags.uses ?? '1', '--uses', { most: 500 });
   const lifetimeMs =
-    flags.expires === undefined ? INVITATION_LIFETIME_MS : durationFlag(flags.expires, '--expires', '1s', '365d');
+    flags.expires === undefined ? INVITATION_LIFETIME_MS : lifetimeFlag(flags.expires, '--expires', '1s', '365d');
   const folder = requireIssuer('invite');
   const { report, environment } = context;
   const now = environment.clock.now();
   if (flags.revoke !== undefined && !revokeInvitation(folder, flags.revoke))
-    throw usageError(
-      'There is no invitation with the ID in --revoke.',
-      'Run sudo hypersync invite --list to see the IDs.',
-    );
+    throw usageError('There is no invitation with this ID.', 'Run sudo hypersync invite list to see the IDs.');
 
   if (flags.list === true || flags.revoke !== undefined) {
     const invitations = listInvitations(folder, now)

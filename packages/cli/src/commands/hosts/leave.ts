@@ -102,7 +102,7 @@ async function removeMember(context: Context, node: HostNode): Promise<Departure
   // The advice of `members remove` is about steps that this command takes itself.
   const local = localContext(context);
   const note = (text: string): void => void (text.startsWith('Warning:') && context.report.note(text));
-  await members({ ...local, report: { ...local.report, note } }, { config: node.configuration }, ['remove', node.name]);
+  await members({ ...local, report: { ...local.report, note } }, { config: node.configuration }, 'remove', [node.name]);
   return 'removed';
 }
 

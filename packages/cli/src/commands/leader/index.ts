@@ -1,5 +1,5 @@
 import type { LeaderMove, LeaderStatus } from '@hypersync/host';
-import { usageError, type Context } from '../../context.ts';
+import type { Context } from '../../context.ts';
 import { askAuthorizers, authorizersOf, type AuthorizerFlags } from '../../remote/authorizers.ts';
 import { remotesOf } from '../../remote/endpoints.ts';
 import { plain } from '../../report.ts';
@@ -10,10 +10,9 @@ const PATH = '/v1/cluster/leader';
 export async function leader(
   context: Context,
   flags: AuthorizerFlags,
-  [action, member]: readonly (string | undefined)[],
+  action: 'show' | 'move',
+  member?: string,
 ): Promise<number> {
-  if (action !== undefined && action !== 'move')
-    throw usageError('The command must be one of: leader, leader move, leader move MEMBER.');
   const remote = remotesOf(context, flags)[0]!;
   const status = await remote.request<LeaderStatus>('GET', PATH);
   // A node of an earlier release names no mode, and cannot move its leader.
@@ -23,7 +22,7 @@ export async function leader(
     context.report.result({ schemaVersion: 1, kind: 'leader', ...facts }, plain(text));
     return 0;
   };
-  if (action === undefined) return print(status.leader, statusText(status));
+  if (action === 'show') return print(status.leader, statusText(status));
 
   // With a named target, a request that arrives late does not move the leadership a second time.
   const to = member ?? status.successor;

@@ -166,7 +166,7 @@ export const status: Command = async (context, flags) => {
   if (missingValues === null) lines.push('The cluster has not said in time whether the key of any value is missing.');
   else if (missingValues > 0) lines.push(missingValuesText(missingValues));
   if (backups?.length === 0 && liveKeys > 0)
-    lines.push('No key backup is on record. Make one with hypersync personal-data keys backup FILE.');
+    lines.push('No key backup is on record. Make one with hypersync personal-data keys save FILE.');
   lines.push(...backupLines(backups ?? []));
   return print(context, { keys }, lines.join('\n'));
 };

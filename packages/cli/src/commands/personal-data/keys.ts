@@ -3,28 +3,27 @@ import { usageError, type Context } from '../../context.ts';
 import { backUpKeys, restoreKeys, type BackupFlags } from './key-backup.ts';
 import { counted, post, print } from './shared.ts';
 
+export type KeysAction = 'save' | 'restore' | 'forget' | 'discard-missing';
+
 export interface KeysFlags extends BackupFlags {
   readonly yes?: boolean;
 }
 
 const ACTIONS_OF_FLAG = [
-  ['validFor', '--valid-for', ['backup']],
+  ['validFor', '--valid-for', ['save']],
   ['acceptExpired', '--accept-expired', ['restore']],
-  ['passphraseFile', '--passphrase-file', ['backup', 'restore']],
-  ['passphraseStdin', '--passphrase-stdin', ['backup', 'restore']],
+  ['passphraseFile', '--passphrase-file', ['save', 'restore']],
+  ['passphraseStdin', '--passphrase-stdin', ['save', 'restore']],
   ['yes', '--yes', ['discard-missing']],
 ] as const;
 
-/** Runs `backup FILE`, `restore FILE`, `forget ID` or `discard-missing`. */
-export async function keys(context: Context, flags: KeysFlags, [action, target]: readonly string[]): Promise<number> {
+/** Runs `save FILE`, `restore FILE`, `forget ID` or `discard-missing`. */
+export async function keys(context: Context, flags: KeysFlags, action: KeysAction, target = ''): Promise<number> {
   for (const [name, flag, only] of ACTIONS_OF_FLAG)
     if (flags[name] !== undefined && !only.some((one) => one === action))
       throw usageError(`${flag} applies only to keys ${only.join(' and ')}.`);
-  if (action === 'discard-missing' && target === undefined) return discardMissing(context, flags);
-  if (action === 'backup' && target !== undefined) return backUpKeys(context, flags, target);
-  if (action === 'restore' && target !== undefined) return restoreKeys(context, flags, target);
-  if (action === 'forget' && target !== undefined) return forget(context, flags, target);
-  throw usageError('The action of keys must be backup FILE, restore FILE, forget ID or discard-missing.');
+  const actions = { save: backUpKeys, restore: restoreKeys, forget, 'discard-missing': discardMissing };
+  return actions[action](context, flags, target);
 }
 
 async function forget(context: Context, flags: KeysFlags, id: string): Promise<number> {

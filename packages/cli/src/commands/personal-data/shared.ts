@@ -38,6 +38,6 @@ export function backupLines(backups: readonly BackupStatus[]): readonly string[]
   });
   if (backups.every(({ pendingErasures }) => pendingErasures === 0)) return lines;
   const advice =
-    'An erasure reaches a backup when you run hypersync personal-data keys backup on that file again, or delete it and run hypersync personal-data keys forget ID.';
+    'An erasure reaches a backup when you run hypersync personal-data keys save on that file again, or delete it and run hypersync personal-data keys forget ID.';
   return [...lines, advice];
 }

@@ -4,7 +4,7 @@ import { serviceOf } from '@hypersync/base/node-service';
 import type { Unreadiness } from '@hypersync/host';
 import { findConfiguration } from '../../configuration.ts';
 import { readBackupStatus } from '@hypersync/server/configuration';
-import { integerFlag, type Context } from '../../context.ts';
+import { timeoutFlag, type Context } from '../../context.ts';
 import { ENROLLMENT_FILE, serviceNames } from '../../host-nodes.ts';
 import { ownNode, remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { withInstallation } from '../../installation.ts';
@@ -22,10 +22,10 @@ export interface StatusFlags extends NodeFlags {
 
 /** Shows the desired, installed and running state side by side. Exits with an error if the node is not ready. */
 export async function status(context: Context, flags: StatusFlags): Promise<number> {
-  const seconds = flags.wait === undefined ? 0 : integerFlag(flags.wait, '--wait');
-  const deadline = performance.now() + seconds * 1000;
+  const limitMs = flags.wait === undefined ? 0 : timeoutFlag(flags.wait, '--wait');
+  const deadline = performance.now() + limitMs;
   const remote = await awaitFounding(context, flags, deadline);
-  const waitMs = seconds === 0 ? 0 : Math.max(1, deadline - performance.now());
+  const waitMs = limitMs === 0 ? 0 : Math.max(1, deadline - performance.now());
   const { running, problem } = await poll(remote, waitMs, context.environment.interrupted);
   const isHere = flags.api === undefined;
   const desired = isHere ? desiredOf(context, flags) : null;

@@ -1,7 +1,7 @@
 /** @file Parses the flags and arguments that the commands for keys share. */
 import { LIMITS } from '@hypersync/base';
 import { narrowLeaseId } from '@hypersync/kv-model';
-import { integerFlag, usageError } from '../../context.ts';
+import { integerFlag, secondsFlag, timeoutFlag, usageError } from '../../context.ts';
 import type { NodeFlags } from '../../remote/endpoints.ts';
 
 export interface TimedFlags extends NodeFlags {
@@ -9,7 +9,7 @@ export interface TimedFlags extends NodeFlags {
 }
 
 export function timeoutOf(flags: TimedFlags): { readonly timeoutMs?: number } {
-  return flags.timeout === undefined ? {} : { timeoutMs: 1000 * integerFlag(flags.timeout, '--timeout') };
+  return flags.timeout === undefined ? {} : { timeoutMs: timeoutFlag(flags.timeout, '--timeout') };
 }
 
 /** Parses a revision, a lease ID or a limit. */
@@ -30,5 +30,5 @@ export function optionalInteger(text: string | undefined, name: string): number 
 }
 
 export function ttlOf(text: string, name: string): number {
-  return integerFlag(text, name, { most: LIMITS.leaseSeconds });
+  return secondsFlag(text, name, { most: LIMITS.leaseSeconds });
 }

@@ -11,29 +11,31 @@ export interface LeaseFlags extends TimedFlags {
   readonly holderStopped?: boolean;
 }
 
+export type LeaseAction = 'grant' | 'keep-alive' | 'revoke' | 'show' | 'list';
+
 /** Carries out an action. `number` is its argument: a TTL or a lease ID. */
 type Action = (context: Context, client: Client, number: number, options: RevokeOptions) => Promise<void>;
 
 /** Grants, renews, revokes, shows or lists leases. */
-export async function lease(context: Context, flags: LeaseFlags, [name, argument]: readonly string[]): Promise<number> {
-  const actions: Record<string, Action> = {
+export async function lease(
+  context: Context,
+  flags: LeaseFlags,
+  name: LeaseAction,
+  argument?: string,
+): Promise<number> {
+  const actions: Record<LeaseAction, Action> = {
     grant,
     'keep-alive': flags.once === true ? renew : keepAlive,
     revoke,
     show,
     list,
   };
-  const action = new Map(Object.entries(actions)).get(name ?? '');
-  if (action === undefined || (name === 'list') !== (argument === undefined))
-    throw usageError(
-      'The forms are: lease grant SECONDS, lease keep-alive ID, lease revoke ID, lease show ID and lease list.',
-    );
   if (flags.once === true && name !== 'keep-alive') throw usageError('--once applies only to lease keep-alive.');
   const { holderStopped } = flags;
   if (holderStopped === true && name !== 'revoke') throw usageError('--holder-stopped applies only to lease revoke.');
   const number = name === 'grant' ? ttlOf(argument!, 'The TTL') : leaseIdOf(argument ?? '1');
   const options = { ...timeoutOf(flags), holderStopped };
-  await withClient(context, flags, (client) => action(context, client, number, options));
+  await withClient(context, flags, (client) => actions[name](context, client, number, options));
   return 0;
 }
 

@@ -1,7 +1,7 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { resolveContainment, type Containment, type ContainmentChoice } from '@hypersync/base/command-guard';
 import { LEASE_MARGIN, type Client, type Lock } from '@hypersync/client';
-import { aborted, integerFlag, usageError, type Context } from '../../context.ts';
+import { aborted, timeoutFlag, usageError, type Context } from '../../context.ts';
 import { clientOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { quoted } from '../../escape.ts';
 import { exitStatus, reportStartFailure } from '../../exit-status.ts';
@@ -64,7 +64,8 @@ async function acquire(
   flags: LockFlags,
 ): Promise<Lock> {
   const ttlSeconds = ttlOf(flags.ttl, '--ttl');
-  const late = flags.wait === undefined ? [] : [AbortSignal.timeout(1000 * integerFlag(flags.wait, '--wait'))];
+  const waitMs = flags.wait === undefined ? Infinity : timeoutFlag(flags.wait, '--wait');
+  const late = waitMs === Infinity ? [] : [AbortSignal.timeout(waitMs)];
   const onDelay = (ms: number, lease: number): void => {
     report.note(`Waiting up to ${Math.ceil(ms / 1000)} s, because the previous holder may still be acting.`);
     report.note(`If it has stopped, end the wait with: hypersync lease revoke ${lease} --holder-stopped`);
@@ -77,7 +78,7 @@ async function acquire(
     });
   } catch (error) {
     if (late[0]?.aborted !== true || error !== late[0].reason) throw error;
-    const message = `Lock ${quoted(Buffer.from(name))} was not acquired within ${flags.wait} s.`;
+    const message = `Lock ${quoted(Buffer.from(name))} was not acquired within ${waitMs / 1000} s.`;
     throw new HyperSyncError(codes.requestTimeout, message, { hint: 'Try again later, or raise --wait.' });
   }
 }

@@ -9,7 +9,7 @@ import {
   type UpgradePlan,
   type UpgradePolicy,
 } from '@hypersync/host';
-import { integerFlag, usageError, type Context } from '../../context.ts';
+import { secondsFlag, usageError, type Context } from '../../context.ts';
 import type { AuthorizerFlags } from '../../remote/authorizers.ts';
 import { remoteOf, remotesOf } from '../../remote/endpoints.ts';
 import { changeEpoch } from '../../remote/epoch-change.ts';
@@ -32,7 +32,7 @@ export interface AutoFlags extends AuthorizerFlags {
 }
 
 /** Shows the policy. `enable` and `disable` first change it in a new epoch. */
-export async function auto(context: Context, flags: AutoFlags, action = 'show'): Promise<number> {
+export async function auto(context: Context, flags: AutoFlags, action: 'show' | 'enable' | 'disable'): Promise<number> {
   const { channel, window, onRecall, allowDowntime, soak } = flags;
   const settings = { channel, window, onRecall, allowDowntime, soak };
   if (action !== 'enable' && Object.values(settings).some((value) => value !== undefined))
@@ -96,7 +96,7 @@ function parsePolicy({ channel, window, onRecall = 'window', allowDowntime = fal
   if (!RULES.channel.test(channel))
     throw usageError(`${JSON.stringify(channel.slice(0, 40))} is not the name of a channel, such as stable.`);
   const { min: least, max: most } = RULES.soakSeconds;
-  const soaking = soak === undefined ? {} : { soakSeconds: integerFlag(soak, '--soak', { least, most }) };
+  const soaking = soak === undefined ? {} : { soakSeconds: secondsFlag(soak, '--soak', { least, most }) };
   return { channel, window: parseWindow(window), onRecall, allowDowntime, ...soaking };
 }
 

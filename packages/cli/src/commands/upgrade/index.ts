@@ -2,7 +2,7 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import type { UpgradePlan, UpgradeProgress, UpgradeStatus, UpgradeTarget } from '@hypersync/host';
 import { confirm } from '../../confirm.ts';
-import { integerFlag, usageError, type Context } from '../../context.ts';
+import { secondsFlag, usageError, type Context } from '../../context.ts';
 import { askAuthorizers, type AuthorizerFlags } from '../../remote/authorizers.ts';
 import { remotesOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { discoverMembers } from '../../remote/member-apis.ts';
@@ -130,10 +130,10 @@ function targetOf({ release, channel }: UpgradeFlags): UpgradeTarget {
 function startOptionsOf({ allowDowntime, soak, stepTimeout }: UpgradeFlags): object {
   return {
     ...(allowDowntime === true ? { allowDowntime } : {}),
-    ...(soak === undefined ? {} : { soakSeconds: integerFlag(soak, '--soak', { least: 0, most: 3600 }) }),
+    ...(soak === undefined ? {} : { soakSeconds: secondsFlag(soak, '--soak', { least: 0, most: 3600 }) }),
     ...(stepTimeout === undefined
       ? {}
-      : { timeoutSeconds: integerFlag(stepTimeout, '--step-timeout', { most: 86_400 }) }),
+      : { timeoutSeconds: secondsFlag(stepTimeout, '--step-timeout', { most: 86_400 }) }),
   };
 }
 

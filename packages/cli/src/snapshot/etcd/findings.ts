@@ -77,7 +77,7 @@ function warningsOf({ facts }: EtcdSnapshotFile, { largestBytes }: EtcdSurvey): 
     facts.isAuthEnabled &&
       'etcd restricted access by user and role. Give its clients certificates or tokens, and restrict them with an access policy.',
     largestBytes > LIMITS.defaultStoreRequestBytes &&
-      `The largest key has ${formatSize(largestBytes)} with its value. To let clients write that much, raise the limit with hypersync quota --request-size.`,
+      `The largest key has ${formatSize(largestBytes)} with its value. To let clients write that much, raise the limit with hypersync quota set --request-size.`,
   ].filter((line) => line !== false);
 }
 

@@ -14,6 +14,7 @@ import { counted } from '../../commands/personal-data/shared.ts';
 import type { Context } from '../../context.ts';
 import { commitRestore, type Uploaded } from '../commit.ts';
 import { keysText, progressOf, type SnapshotResult } from '../file.ts';
+import type { SnapshotInput } from '../input.ts';
 import { OmittedKeys } from '../live-keys.ts';
 import { reportMovedLeases } from '../moved-leases.ts';
 import { beginRestore, grantEmptyLeases } from '../restore.ts';
@@ -39,9 +40,9 @@ interface Source {
 }
 
 /** Checks a file, and reports what a cluster at the newest feature version would leave out. */
-export async function verifyEtcdSnapshot(context: Context, path: string): Promise<SnapshotResult> {
-  await using file = await EtcdSnapshotFile.open(path, context.environment.interrupted);
-  const { head, survey, findings } = await readSource(context, path, file, FEATURE_VERSION);
+export async function verifyEtcdSnapshot(context: Context, input: SnapshotInput): Promise<SnapshotResult> {
+  await using file = await EtcdSnapshotFile.open(input.path, context.environment.interrupted, input.name);
+  const { head, survey, findings } = await readSource(context, input, file, FEATURE_VERSION);
   context.report.note(`The keys take ${formatSize(survey.bytes)} of a cluster's quota.`);
   const entries = survey.entries + survey.unfitKeys.length;
   const outcome = findings.checksum ? 'is an intact snapshot of etcd' : 'is a well-formed database of etcd';
@@ -52,11 +53,11 @@ export async function verifyEtcdSnapshot(context: Context, path: string): Promis
 export async function importEtcdSnapshot(
   context: Context,
   client: Client,
-  path: string,
+  input: SnapshotInput,
   flags: ImportFlags,
 ): Promise<SnapshotResult> {
-  await using file = await EtcdSnapshotFile.open(path, context.environment.interrupted);
-  const source = await readSource(context, path, file, (await readTarget(client)).featureVersion);
+  await using file = await EtcdSnapshotFile.open(input.path, context.environment.interrupted, input.name);
+  const source = await readSource(context, input, file, (await readTarget(client)).featureVersion);
   const { head, survey, findings } = source;
   if (flags.skipUnfit !== true) refuseUnfit(source);
   const { state } = await readTarget(client);
@@ -80,10 +81,14 @@ export async function importEtcdSnapshot(
 
 async function readSource(
   context: Context,
-  path: string,
+  { name: path, isPiped }: SnapshotInput,
   file: EtcdSnapshotFile,
   featureVersion: number,
 ): Promise<Source> {
+  if (isPiped && !file.facts.hasChecksum)
+    throw new HyperSyncError(codes.snapshotCorrupt, `The etcd snapshot ${path} ends without its checksum.`, {
+      hint: 'Check the command that writes to the pipe. A copy of member/snap/db has no checksum, so pass that as a file.',
+    });
   const survey = await surveyFile(context, { path, file }, featureVersion);
   const { revision, term, index, modifiedAt } = file.facts;
   const head: SnapshotHead = {
@@ -147,7 +152,7 @@ function checkQuota({ path, survey: { bytes } }: Source, { quotaBytes }: StateUs
   const wanted = Math.min(LIMITS.quotaBytes, Math.ceil((1.25 * bytes) / MIB) * MIB);
   const hint =
     bytes <= wanted
-      ? `Raise it with hypersync quota ${wanted / MIB}MiB.`
+      ? `Raise it with hypersync quota set ${wanted / MIB}MiB.`
       : `The largest quota is ${formatSize(wanted)}. Delete keys in etcd, and take another snapshot.`;
   throw new HyperSyncError(
     codes.stateFull,

@@ -43,9 +43,9 @@ export function addCeremonyCommands(keys: Command, add: AddCommand): void {
   );
   add<{ token?: string; role: OfflineRole }>(
     ceremony,
-    'new-key <name>',
+    'keygen <name>',
     'create a root or targets key on a holder’s machine, as <name>.pem and <name>.pub',
-    ['hyper-publish keys ceremony new-key holder-a --passphrase-file ~/passphrase'],
+    ['hyper-publish keys ceremony keygen holder-a --passphrase-file ~/passphrase'],
     async (context, { token, role }, [name = '']) => {
       const { makeHolderKey } = await import('./holder-key.ts');
       const key = makeHolderKey(
@@ -73,7 +73,7 @@ function addStart(ceremony: Command, add: AddCommand): void {
       'hyper-publish keys ceremony start ceremony.json --passphrase-file ~/passphrase',
       'hyper-publish keys ceremony start ceremony.json --passphrase-file ~/passphrase -- keys rotate --role root --public-key holder-a.pub',
       'hyper-publish keys ceremony start ceremony.json --passphrase-file ~/passphrase -- license revoke L-0a1b2c3d4e5f6071',
-      'hyper-publish keys ceremony start ceremony.json -- bundle --tier PRO --days 365 --out pro.tgz',
+      'hyper-publish keys ceremony start ceremony.json -- bundle --tier PRO --valid-for 365d --out pro.tgz',
     ],
     async (context, _flags, [path = '', ...command]) => {
       checkCommand(command);

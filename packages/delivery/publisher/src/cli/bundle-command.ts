@@ -2,24 +2,22 @@ import { shellWord } from '@hypersync/base';
 import { parseTier, tierName, TIERS } from '@hypersync/manifest';
 import { Option, type Command } from 'commander';
 import type { SignedBundle } from '../offline-bundle.ts';
-import { wholeNumber, type AddCommand, type CommandContext } from './command.ts';
-
-const DEFAULT_DAYS = 90;
+import { wholeDays, type AddCommand, type CommandContext } from './command.ts';
 
 /** Adds the `bundle` command. */
 export function addBundleCommand(program: Command, add: AddCommand): void {
-  add<{ tier: string; days?: string; out?: string; release?: string; channel?: string }>(
+  add<{ tier: string; validFor: string; out?: string; release?: string; channel?: string }>(
     program,
     'bundle',
     'sign an offline bundle of a published tier that stays valid for up to a year',
     [
-      'hyper-publish bundle --tier PRO --days 365 --out pro.tgz --passphrase-file ~/passphrase',
+      'hyper-publish bundle --tier PRO --valid-for 365d --out pro.tgz --passphrase-file ~/passphrase',
       'hyper-publish bundle --tier PRO --release 2027.1 --passphrase-file ~/passphrase',
-      'hyper-publish keys ceremony start ceremony.json -- bundle --tier PRO --days 365 --out pro.tgz',
+      'hyper-publish keys ceremony start ceremony.json -- bundle --tier PRO --valid-for 365d --out pro.tgz',
     ],
     async (context, flags) => {
       const { makeOfflineBundle } = await import('../offline-bundle.ts');
-      const days = wholeNumber('--days', flags.days, DEFAULT_DAYS);
+      const days = wholeDays('--valid-for', flags.validFor);
       const request = {
         tier: parseTier(flags.tier),
         days,
@@ -34,7 +32,7 @@ export function addBundleCommand(program: Command, add: AddCommand): void {
     .requiredOption('--tier <tier>', 'tier to include, such as CORE or PRO')
     .addOption(new Option('--release <release>', 'name or number of the release').conflicts('channel'))
     .option('--channel <name>', 'channel whose release to include (default: stable)')
-    .option('--days <number>', `days of validity, up to a year (default: ${DEFAULT_DAYS})`)
+    .option('--valid-for <duration>', 'validity in whole days, up to a year', '90d')
     .option('--out <file>', 'output file (default: hypersync-<tier>-<release>.tgz)');
 }
 

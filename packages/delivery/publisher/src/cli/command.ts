@@ -1,5 +1,6 @@
 /** @file What every command of `hyper-publish` is given, and how it is declared. */
 import { codes, HyperSyncError } from '@hypersync/base';
+import { durationFlag } from '@hypersync/base/duration-flag';
 import { Command } from 'commander';
 import type { Console, OutputForm, PublisherEnvironment } from './console.ts';
 import type { Secret } from '@hypersync/registry-client';
@@ -49,4 +50,9 @@ export function wholeNumber(flag: string, text: string | undefined, otherwise: n
     codes.invalidUsage,
     `${flag} must be a whole number, 0 or more, but it is ${JSON.stringify(text.slice(0, 40))}.`,
   );
+}
+
+/** Parses a duration of whole days, such as `90d`, and returns their number. It throws HS-1002 for anything else. */
+export function wholeDays(flag: string, text: string): number {
+  return durationFlag(text, flag, { unit: 'd', least: 0 });
 }

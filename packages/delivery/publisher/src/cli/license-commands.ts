@@ -1,19 +1,20 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { durationFlag } from '@hypersync/base/duration-flag';
 import { parseTier, tierName } from '@hypersync/manifest';
-import { Option, type Command } from 'commander';
+import type { Command } from 'commander';
 import { openKeyring, readKeys } from '../keyring.ts';
 import type { IssuedLicense } from '../licenses.ts';
 import { cleanName } from '../licenses/customers.ts';
 import { requireRecords } from '../licenses/records.ts';
 import type { Workspace } from '../workspace.ts';
 import { report } from './catalog-commands.ts';
-import { wholeNumber, type AddCommand, type CommandContext } from './command.ts';
+import { wholeDays, wholeNumber, type Action, type AddCommand, type CommandContext } from './command.ts';
 import { warnIfRefused } from './reissue-warning.ts';
 
 interface IssueFlags {
   readonly customer: string;
   readonly tier: string;
-  readonly days: string;
+  readonly validFor: string;
   readonly nodes?: string;
   readonly grace?: string;
   readonly serial?: string;
@@ -22,13 +23,14 @@ interface IssueFlags {
   readonly trial?: boolean;
 }
 
-interface RenewFlags extends Partial<Pick<IssueFlags, 'customer' | 'days' | 'serial' | 'out'>> {
+interface RenewFlags extends Partial<Pick<IssueFlags, 'customer' | 'serial' | 'out'>> {
+  readonly extendBy?: string;
   readonly force?: boolean;
 }
 
 /** Adds the `license` commands. */
 export function addLicenseCommands(program: Command, add: AddCommand): void {
-  const license = program.command('license').description('issue, renew, show and revoke licenses');
+  const license = program.command('license').description('issue, renew, list and revoke licenses');
   for (const addCommand of [addIssue, addRenew, addShow, addExport, addRevoke, addSync]) addCommand(license, add);
 }
 
@@ -38,7 +40,7 @@ function addIssue(license: Command, add: AddCommand): void {
     'issue',
     'issue a license and write its token to a file that only you can read',
     [
-      'hyper-publish license issue --customer "Globex" --tier PRO --days 365 --passphrase-file ~/passphrase --out ~/globex.jwt',
+      'hyper-publish license issue --customer "Globex" --tier PRO --valid-for 365d --passphrase-file ~/passphrase --out ~/globex.jwt',
     ],
     async (context, flags) => {
       const { issueWorkspaceLicense } = await import('../licenses.ts');
@@ -47,9 +49,9 @@ function addIssue(license: Command, add: AddCommand): void {
       const issued = await issueWorkspaceLicense(workspace, await context.neededPassphrase(), {
         customer: flags.customer,
         tier: parseTier(flags.tier),
-        days: wholeNumber('--days', flags.days, 365),
+        days: wholeDays('--valid-for', flags.validFor),
         nodes: wholeNumber('--nodes', flags.nodes, 0),
-        graceDays: wholeNumber('--grace', flags.grace, 14),
+        graceDays: durationFlag(flags.grace ?? '14d', '--grace', { unit: 'd', bare: 'd', least: 0 }),
         ...(flags.serial === undefined ? {} : { serial: flags.serial }),
         ...floor,
         out: flags.out,
@@ -63,9 +65,9 @@ function addIssue(license: Command, add: AddCommand): void {
   )
     .requiredOption('--customer <name>', 'name of the customer')
     .requiredOption('--tier <tier>', 'CORE, Basic, PRO, Advanced, "QM Venture", "QM Campaign" or "QM Imperium"')
-    .addOption(new Option('--days <number>', 'days of validity').default('365'))
+    .option('--valid-for <duration>', 'validity in whole days', '365d')
     .option('--nodes <number>', 'node limit (default: 0, the limit of the tier)')
-    .option('--grace <number>', 'days after expiry during which upgrades still work (default: 14)')
+    .option('--grace <duration>', 'whole days after expiry during which upgrades still work (default: 14d)')
     .option('--serial <text>', 'serial number (default: random)')
     .option('--floor <number>', 'lowest release number that the customer’s hosts accept (default: the current release)')
     .option('--trial', 'leave the paid license valid (default: for a short license of a higher tier)')
@@ -80,12 +82,12 @@ function addRenew(license: Command, add: AddCommand): void {
     'issue a license with the same terms that continues from the expiry date; safe to repeat',
     [
       'hyper-publish license renew --customer "Globex" --passphrase-file ~/passphrase --out ~/globex-renewed.jwt',
-      'hyper-publish license renew L-0a1b2c3d4e5f6071 --days 90 --passphrase-file ~/passphrase',
+      'hyper-publish license renew L-0a1b2c3d4e5f6071 --extend-by 90d --passphrase-file ~/passphrase',
     ],
     async (context, flags, [named]) => {
       const { renewLicense } = await import('../licenses.ts');
       const { serial, force, out } = flags;
-      const days = flags.days === undefined ? undefined : wholeNumber('--days', flags.days, 0);
+      const days = flags.extendBy === undefined ? undefined : wholeDays('--extend-by', flags.extendBy);
       const request = { of: renewalSubject(named, flags.customer), days, serial, force, out };
       const workspace = await context.workspace();
       const { license: renewed, changed } = await renewLicense(workspace, await context.neededPassphrase(), request);
@@ -95,7 +97,10 @@ function addRenew(license: Command, add: AddCommand): void {
     },
   )
     .option('--customer <name>', 'renew the paid license of this customer')
-    .option('--days <number>', 'days to add; 0 signs the same terms again (default: the term that was first issued)')
+    .option(
+      '--extend-by <duration>',
+      'whole days to add; 0d signs the same terms again (default: the term that was first issued)',
+    )
     .option('--serial <text>', 'serial number of the new license (default: random)')
     .option('--force', 'renew a license although a later one has superseded it')
     .option('--out <file>', 'also write the token to this new file');
@@ -159,28 +164,29 @@ function addRevoke(license: Command, add: AddCommand): void {
 }
 
 function addShow(license: Command, add: AddCommand): void {
+  add(license, 'list', 'list the issued licenses', ['hyper-publish license list'], showLicenses);
   add(
     license,
     'show [serial]',
-    'show the terms of one license, or list all; tokens are never printed',
-    ['hyper-publish license show', 'hyper-publish license show L-0a1b2c3d4e5f6071 --output json'],
-    async (context, _flags, [serial]) => {
-      const { hasRevokedKey, listLicenses, showLicense } = await import('../licenses.ts');
-      const workspace = await context.workspace({ readOnly: true });
-      requireRecords(workspace);
-      const licenses = serial === undefined ? listLicenses(workspace) : [showLicense(workspace, serial)];
-      const keys = readKeys(workspace);
-      const lines = licenses.map(
-        (one) => `${describe(one)}${hasRevokedKey(one, keys) ? `, INVALID: ${one.key} is revoked` : ''}`,
-      );
-      const body = licenses.map((one) => ({ ...shown(one), keyRevoked: hasRevokedKey(one, keys) }));
-      context.console.result(
-        { kind: 'licenses', licenses: body },
-        lines.join('\n') || 'No licenses have been issued yet.',
-      );
-    },
+    'show the terms of a license; its token is never printed',
+    ['hyper-publish license show L-0a1b2c3d4e5f6071 --output json'],
+    showLicenses,
   );
 }
+
+/** Shows one license, or all without a serial number. */
+const showLicenses: Action<object> = async (context, _flags, [serial]) => {
+  const { hasRevokedKey, listLicenses, showLicense } = await import('../licenses.ts');
+  const workspace = await context.workspace({ readOnly: true });
+  requireRecords(workspace);
+  const licenses = serial === undefined ? listLicenses(workspace) : [showLicense(workspace, serial)];
+  const keys = readKeys(workspace);
+  const lines = licenses.map(
+    (one) => `${describe(one)}${hasRevokedKey(one, keys) ? `, INVALID: ${one.key} is revoked` : ''}`,
+  );
+  const body = licenses.map((one) => ({ ...shown(one), keyRevoked: hasRevokedKey(one, keys) }));
+  context.console.result({ kind: 'licenses', licenses: body }, lines.join('\n') || 'No licenses have been issued yet.');
+};
 
 async function warnAboutNodes(context: CommandContext, workspace: Workspace, { terms }: IssuedLicense): Promise<void> {
   if (terms.nodes === 0) return;

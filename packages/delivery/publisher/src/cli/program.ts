@@ -1,16 +1,18 @@
 import { codes, errorFrom, HyperSyncError, redact } from '@hypersync/base';
+import { addGroupHelp, resolveCommand } from '@hypersync/base/command-line';
 import { Command, CommanderError, Option } from 'commander';
 import { createConsole, type Console, type PublisherEnvironment } from './console.ts';
 import type { Secret } from '@hypersync/registry-client';
 import about from '../../package.json' with { type: 'json' };
 import { writeGitRules } from '../gitignore.ts';
 import type { CommonFlags, CommandContext, AddCommand } from './command.ts';
+import { SPELLINGS } from './spellings.ts';
 import { commandCompleter } from './suggested-commands.ts';
 
 /** Runs `hyper-publish` and resolves to its exit code. Errors of a command are printed instead of thrown. */
 export async function runPublisher(argv: readonly string[], environment: PublisherEnvironment): Promise<number> {
   let exitCode = 0;
-  const program: Command = await createProgram(environment, async (flags, action) => {
+  const program: Command = await commandTree(environment, async (flags, action) => {
     const complete = commandCompleter(program, flags, defaultWorkspace(environment));
     const console = createConsole(environment, flags.output, complete);
     try {
@@ -24,7 +26,7 @@ export async function runPublisher(argv: readonly string[], environment: Publish
     }
   });
   try {
-    await program.parseAsync([...argv], { from: 'user' });
+    await program.parseAsync(resolveCommand(program, SPELLINGS, argv).argv, { from: 'user' });
   } catch (thrown) {
     if (!(thrown instanceof CommanderError)) throw thrown;
     return thrown.exitCode === 0 ? 0 : 64;
@@ -33,7 +35,7 @@ export async function runPublisher(argv: readonly string[], environment: Publish
 }
 
 /** Builds the command tree. `execute` supplies the chosen command's action with its context. */
-async function createProgram(
+export async function commandTree(
   environment: PublisherEnvironment,
   execute: (flags: CommonFlags, action: (context: CommandContext) => Promise<void>) => Promise<void>,
 ): Promise<Command> {
@@ -69,9 +71,10 @@ async function createProgram(
       outputError: (text, write) => write(withoutSecrets(text)),
     })
     .showHelpAfterError('(run with --help to see usage and examples)')
-    .addHelpText('after', EXIT_CODES);
+    .addHelpText('after', NOTES);
   const { addCommands } = await import('./commands.ts');
   addCommands(program, add);
+  addGroupHelp(program, SPELLINGS);
   return program;
 }
 
@@ -86,7 +89,12 @@ function withoutSecrets(usageError: string): string {
     .replace(/(too many arguments.* but got \d+).*/, '$1.');
 }
 
-const EXIT_CODES = `
+const NOTES = `
+Examples:
+  $ hyper-publish build
+  $ hyper-publish publish --passphrase-file ~/passphrase
+  $ hyper-publish status
+
 Exit codes: 0 success, 64 invalid usage, 65 invalid data, 69 registry unreachable, 70 internal error, 73 disk full,
 75 tree is locked, 78 invalid configuration or keys.
 Secrets are read from files or standard input. Only the credentials of a bucket and the PIN of a token
@@ -101,8 +109,8 @@ function contextFor(environment: PublisherEnvironment, console: Console, flags: 
     console,
     passphrase,
     run: async (argv, context) => {
-      const program = await createProgram(environment, (_flags, action) => action(context));
-      await program.parseAsync([...argv], { from: 'user' });
+      const program = await commandTree(environment, (_flags, action) => action(context));
+      await program.parseAsync(resolveCommand(program, SPELLINGS, argv).argv, { from: 'user' });
     },
     workspace: async ({ readOnly } = { readOnly: flags.dryRun ?? false }) => {
       const { openWorkspace } = await import('../workspace.ts');

@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import type { CommonFlags } from './command.ts';
 
 /** The commands that do not run in this workspace, or run on the machine of a key's holder. */
-const ELSEWHERE = /^(completion|keys ceremony (sign|new-key))$/;
+const ELSEWHERE = /^(completion|keys ceremony (sign|keygen))$/;
 const UNSIGNED = /(^| )(build|diff|export|list|new|show|status)$|^(fleet|installer)$/;
 
 /**

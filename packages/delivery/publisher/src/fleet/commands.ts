@@ -3,14 +3,14 @@ import { cannotWrite, codes, HyperSyncError, toUtf8 } from '@hypersync/base';
 import { MAX_TIMER_MS, parseDuration } from '@hypersync/base/duration';
 import { SILENT_DAYS } from '@hypersync/base/host-report';
 import type { Command } from 'commander';
-import { wholeNumber, type Action, type AddCommand, type CommonFlags } from '../cli/command.ts';
+import { wholeDays, wholeNumber, type Action, type AddCommand, type CommonFlags } from '../cli/command.ts';
 import { writeDurably } from '../durable-files.ts';
 import { describeStep } from './step-text.ts';
 import { fleetText } from './tables.ts';
 
 interface ViewFlags {
   readonly reports?: string;
-  readonly days?: string;
+  readonly seenWithin?: string;
   readonly html?: string;
 }
 
@@ -43,9 +43,8 @@ export function addFleetCommands(program: Command, add: AddCommand): void {
     showFleet,
   )
     .option('--reports <location>', REPORTS_HELP)
-    .option('--days <days>', `leave out hosts that have been silent for longer (default: ${SILENT_DAYS})`)
-    .option('--html <file>', 'also write a self-contained page with a chart')
-    .hook('preSubcommand', passFlagsOn);
+    .option('--seen-within <duration>', `leave out hosts that have been silent for longer (default: ${SILENT_DAYS}d)`)
+    .option('--html <file>', 'also write a self-contained page with a chart');
   add(
     fleet,
     'advance',
@@ -79,15 +78,9 @@ export function addFleetCommands(program: Command, add: AddCommand): void {
     .option('--dry-run', 'show what would happen, without changing anything');
 }
 
-/** Applies the flags before a subcommand's name to it, so that `fleet -w DIR advance` acts on that workspace. */
-function passFlagsOn(parent: Command, subcommand: Command): void {
-  for (const [name, value] of Object.entries(parent.opts()))
-    if (parent.getOptionValueSource(name) === 'cli') subcommand.setOptionValueWithSource(name, value, 'cli');
-}
-
-const showFleet: Action<ViewFlags> = async (context, { reports, days, html }) => {
+const showFleet: Action<ViewFlags> = async (context, { reports, seenWithin, html }) => {
   const { fleetStatus } = await import('./fleet-status.ts');
-  const options = { reports, days: wholeNumber('--days', days, SILENT_DAYS) };
+  const options = { reports, days: seenWithin === undefined ? SILENT_DAYS : wholeDays('--seen-within', seenWithin) };
   const status = await fleetStatus(await context.workspace({ readOnly: true }), options);
   if (html !== undefined) {
     const page = toUtf8((await import('./page.ts')).fleetPage(status));

@@ -41,6 +41,6 @@ function readPublicKey(path: string): string {
 }
 
 function refusal(message: string, cause?: unknown): HyperSyncError {
-  const hint = 'See hyper-publish keys ceremony new-key --help, and hyper-publish keys ceremony start --help.';
+  const hint = 'See hyper-publish keys ceremony keygen --help, and hyper-publish keys ceremony start --help.';
   return new HyperSyncError(codes.keyNotRotatable, message, { cause, hint });
 }

@@ -54,7 +54,7 @@ export function resolveCustomers(workspace: Workspace, names: readonly string[])
     const similar = findSimilar(known, name);
     const hint =
       similar === undefined
-        ? 'Spell the name as hyper-publish license show prints it.'
+        ? 'Spell the name as hyper-publish license list prints it.'
         : `Did you mean ${quote(similar)}? It differs only by case or spacing.`;
     throw new HyperSyncError(codes.licenseNotFound, `No license was issued to ${quote(name)}.`, { hint });
   });

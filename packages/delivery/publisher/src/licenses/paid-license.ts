@@ -21,7 +21,7 @@ export function requirePaidLicense(
   const newest = own.findLast((license) => isCurrentPaid(license, own));
   if (newest === undefined) {
     throw new HyperSyncError(codes.licenseNotRenewable, `${cleanName(customer)} has only had trials.`, {
-      hint: 'To extend a trial, name it by its serial number, which hyper-publish license show lists.',
+      hint: 'To extend a trial, name it by its serial number, which hyper-publish license list lists.',
     });
   }
   if (newest.revoked) throw revokedError(newest, own);

@@ -114,7 +114,7 @@ async function extend(
   if (request.days === undefined) {
     const contract = contractOf(old, all);
     await recoverToken(workspace, keyring, contract);
-    const detail = `adding the ${Math.round(term / DAY)}-day term of ${contract.terms.serial}; --days sets another`;
+    const detail = `adding the ${Math.round(term / DAY)}-day term of ${contract.terms.serial}; --extend-by sets another`;
     workspace.onProgress({ step: 'note', detail });
   }
 

@@ -44,7 +44,7 @@ export function licensesToReissue(workspace: Workspace, keys = readKeys(workspac
 
 /** Says how to replace a license whose key is revoked. It omits `--out`, which could put the token into a commit. */
 export function reissueAdvice({ terms }: IssuedLicense): string {
-  return `Send the customer a new token with the same terms: hyper-publish license renew ${terms.serial} --days 0`;
+  return `Send the customer a new token with the same terms: hyper-publish license renew ${terms.serial} --extend-by 0d`;
 }
 
 /** Checks whether the key that signed a license is revoked, so that registries and hosts refuse the license. */

@@ -18,7 +18,7 @@ export function checkDemands(published: SignedEvidence | undefined, next: Policy
   if (dropped.length === 0) return;
   throw recoveryRefused(
     `The published tiers demand evidence that the restored settings do not provide: ${dropped.join(', ')}.`,
-    'Repeat hyper-publish sigstore configure, or pass --token for the package key. To drop the demands, pass --allow-weaker-evidence.',
+    'Repeat hyper-publish sigstore set, or pass --token for the package key. To drop the demands, pass --allow-weaker-evidence.',
   );
 }
 

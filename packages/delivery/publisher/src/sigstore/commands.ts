@@ -23,10 +23,10 @@ export function addSigstoreCommands(program: Command, add: AddCommand): void {
     .description('configure timestamps, a transparency log and keyless signing');
   add<ConfigureFlags>(
     sigstore,
-    'configure',
+    'set',
     'replace the Sigstore settings; the next publish applies them',
     [
-      'hyper-publish sigstore configure --trusted-root trusted_root.json --timestamp-url https://tsa.example/tsr --rekor-url https://rekor.example',
+      'hyper-publish sigstore set --trusted-root trusted_root.json --timestamp-url https://tsa.example/tsr --rekor-url https://rekor.example',
     ],
     configure,
   )

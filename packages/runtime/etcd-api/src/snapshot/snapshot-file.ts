@@ -40,15 +40,15 @@ export class EtcdSnapshotFile implements AsyncDisposable {
   }
 
   /** Opens a file, and checks everything except its keys. */
-  static async open(path: string, signal: AbortSignal): Promise<EtcdSnapshotFile> {
+  static async open(path: string, signal: AbortSignal, shownPath = path): Promise<EtcdSnapshotFile> {
     let handle: FileHandle | undefined;
     try {
       handle = await open(path, 'r');
-      const file = { path, handle, signal, stats: await handle.stat() };
+      const file = { path: shownPath, handle, signal, stats: await handle.stat() };
       return new EtcdSnapshotFile(file, await readFacts(file));
     } catch (thrown) {
       await handle?.close();
-      throw explain(path, thrown);
+      throw explain(shownPath, thrown);
     }
   }
 

@@ -41,7 +41,7 @@ export interface Host {
   readonly quarantines?: Quarantines;
   /** Reads which generation a restart would open, without verifying it. Returns null if it is damaged. */
   activeGeneration?(): ActiveGeneration | null;
-  /** Releases the generation so that `hyper-install gc` may remove it. Running clusters are not affected. */
+  /** Releases the generation so that `hyper-install prune` may remove it. Running clusters are not affected. */
   close(): void;
   /** The verified code of the sandbox. */
   readonly parts: SandboxCode;
@@ -121,7 +121,7 @@ function readActiveGeneration(root: string): ActiveGeneration | null {
 }
 
 /**
- * Locks the generation against `hyper-install gc`. A user without write access to the installation cannot take the
+ * Locks the generation against `hyper-install prune`. A user without write access to the installation cannot take the
  * lock. The host then runs without it, since the verified bytes are already in memory.
  */
 function pinGeneration(root: string, generation: number): () => void {

@@ -100,7 +100,7 @@ export const PERSONAL_DATA = {
   readDataKeys: {
     ...post('keys/read'),
     summary: 'Read a page of the data keys for a backup',
-    description: 'The keys are in the clear. `hypersync personal-data keys backup` encrypts them.',
+    description: 'The keys are in the clear. `hypersync personal-data keys save` encrypts them.',
     role: 'admin',
     action: 'data-keys:backup',
     body: { schema: 'DataKeyQuery', example: { from: 0 } },

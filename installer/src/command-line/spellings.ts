@@ -1,0 +1,16 @@
+import type { Spellings } from '@hypersync/base/command-line';
+
+/** What `hyper-install` accepts beyond the names in its help. */
+export const SPELLINGS: Spellings = {
+  aliases: { gc: 'prune', install: 'apply', 'generations list': 'generations' },
+  suggestions: {
+    update: ['upgrade', 'self-update'],
+    list: ['generations', 'releases'],
+    ls: ['generations', 'releases'],
+    remove: ['uninstall', 'prune'],
+    init: ['--tier TIER --init'],
+    join: ['--join FILE'],
+  },
+  defaults: { reports: ['status'], services: ['status'] },
+  sharedFlags: ['reports', 'services'],
+};
