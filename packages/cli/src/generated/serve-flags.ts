@@ -14,7 +14,7 @@ export const SERVE_FLAGS = [
   ["The etcd API:","--etcd-max-client-requests <number>","the number of one client's open calls, other than watches (default: 65536) [etcd.max_client_requests]"],
   ["The etcd API:","--etcd-max-client-watches <number>","the number of one client's watches and watch streams (default: 262144) [etcd.max_client_watches]"],
   ["The etcd API:","--etcd-progress-notify-interval <duration>","the interval of a watch's progress notifications (default: 5s) [etcd.progress_notify_interval]"],
-  ["The etcd API:","--etcd-keepalive-interval <duration>","how long a connection may be silent before it is pinged (default: 10s) [etcd.keepalive_interval]"],
+  ["The etcd API:","--etcd-keepalive-interval <duration>","how long a connection may be silent before it is pinged (default: 2h) [etcd.keepalive_interval]"],
   ["The etcd API:","--etcd-keepalive-timeout <duration>","how long it may then stay silent before it is closed (default: 20s) [etcd.keepalive_timeout]"],
   ["The etcd API:","--etcd-response-memory <size>","a size of at least 16MiB (default and maximum: the node's share for responses): the memory for ranges and watch events, beyond which large ones wait [etcd.response_memory]"],
   ["Node:","--data-dir <dir>","the data directory, which no other node may share (default: nodes/NODE_ID in the installation) [data_dir]"],
