@@ -121,8 +121,8 @@ describe.concurrent('a developer with an installation and an empty folder', () =
 
   it('runs and type-checks the first program of the guide on a demo cluster', async () => {
     const guide = readFileSync(join(CHECKOUT, 'packages/docs/tutorials/first-application.md'), 'utf8');
-    const [, program = ''] = /```ts\n(\/\/ first\.ts\n.*?)```/s.exec(guide) ?? [];
-    const folder = project('first program', ['first.ts', program]);
+    const [, program = ''] = /```js\n(\/\/ first\.js\n.*?)```/s.exec(guide) ?? [];
+    const folder = project('first program', ['first.js', program], ['typed.ts', program]);
     expect(await npmInstall(folder, vendor.path('pro/current/runtime'))).toMatchObject({ code: 0 });
     expect(await typeCheck(folder)).toMatchObject({ code: 0, stdout: '' });
 
@@ -132,10 +132,10 @@ describe.concurrent('a developer with an installation and an empty folder', () =
     });
     const [line] = (await once(createInterface({ input: demo.stdout }), 'line')) as [string];
     const { client } = JSON.parse(line) as { client: { addresses: readonly string[]; folder: string } };
-    const ran = await run(process.execPath, [join(folder, 'first.ts'), client.addresses[0]!, client.folder]);
+    const ran = await run(process.execPath, [join(folder, 'first.js'), client.addresses[0]!, client.folder]);
     demo.kill('SIGINT');
     await once(demo, 'exit');
-    expect(ran).toMatchObject({ code: 0, stdout: 'true blue\n', stderr: '' });
+    expect(ran).toMatchObject({ code: 0, stdout: 'read blue\nchanged to red\n', stderr: '' });
   });
 
   it('runs an embedded cluster, and imports the library exports of a plugin', async () => {

@@ -36,8 +36,12 @@ it('concurrent processes get consecutive invoice numbers', async () => {
   expect(numbers.sort((a, b) => a - b)).toEqual([1, 2, 3, 4]);
 });
 
-it.each(['discovery', 'configuration', 'lock'])('the data model page shows %s.ts', (name) => {
+it.each([
+  ['leases', 'discovery'],
+  ['transactions', 'configuration'],
+  ['locks', 'lock'],
+])('the guide to %s shows %s.ts', (page, name) => {
   const read = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8');
-  const source = read(`../src/coordination/${name}.ts`).replace('@hypersync/client', '@hypersync/runtime/client');
-  expect(read('../../docs/applications/data-model.md')).toContain(source);
+  const source = read(`../src/coordination/${name}.ts`);
+  expect(read(`../../docs/applications/${page}.md`)).toContain(source);
 });

@@ -14,7 +14,7 @@ import { startRunning } from '../../../runtime/api/test/running.ts';
 import { serveNode } from '../../src/library/serve-node.ts';
 import { program, programWith } from '../program.ts';
 
-const manual = readFileSync(new URL('../../../docs/applications/personal-data.md', import.meta.url), 'utf8');
+const manual = readFileSync(new URL('../../../docs/applications/personal-data-access.md', import.meta.url), 'utf8');
 const STRICT = /```yaml\n(version: 1.*?)```/s.exec(manual)![1]!;
 /** Without its last rule, which keeps tenants from shared data. */
 const POLICY = STRICT.replace(/.*nothing-shared.*\n/, '');
