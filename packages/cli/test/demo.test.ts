@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, expect, it, vi } from 'vitest';
-import { hostWith } from '../../runtime/api/test/running.ts';
+import { hostWith, startRunning } from '../../runtime/api/test/running.ts';
 import { programWith } from './program.ts';
 
 afterEach(() => void vi.unstubAllEnvs());
@@ -21,4 +21,17 @@ it('demo says why its nodes do not start, and leaves nothing behind', async () =
   ]);
   expect(readdirSync(folder)).toEqual([]);
   rmSync(folder, { recursive: true });
+});
+
+it.for([
+  ['raft', 'hypersync put color blue'],
+  ['gossip', 'hypersync operations'],
+] as const)('demo of %s suggests %s', async ([mechanism, command]) => {
+  await using running = await startRunning({ mechanisms: [mechanism], nodes: 1 });
+  // Each process only announces the node that already runs.
+  const self = ['sh', '-c', `echo '{"api":"${running.apis[0]!.address}"}'; exec sleep 60`];
+  const printed = new AbortController();
+  const environment = { self, interrupted: printed.signal, stdout: { write: (text: string) => printed.abort(text) } };
+  const { code, err } = await programWith(environment, hostWith(mechanism), 'demo', '--mechanism', mechanism);
+  expect([code, printed.signal.reason], err).toEqual([0, expect.stringContaining(command)]);
 });

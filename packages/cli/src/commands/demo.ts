@@ -50,7 +50,7 @@ export async function demo(context: Context, flags: DemoFlags): Promise<number> 
       folder: join(folder, 'clients/app'),
     };
     const info = { mechanism, folder, nodes, client, value };
-    report.item({ schemaVersion: 1, kind: 'demo', ...info }, demoText(context, info));
+    report.item({ schemaVersion: 1, kind: 'demo', ...info, value: value ?? '' }, demoText(context, info));
     await aborted(environment.interrupted);
     return 0;
   } catch (thrown) {
@@ -127,7 +127,8 @@ async function ready(process: ChildProcess, id: string): Promise<DemoNode> {
   return { id, pid: process.pid ?? 0, api };
 }
 
-async function firstDecision(api: string): Promise<string> {
+/** Writes a key and returns its value, or null if the mechanism has no keys. */
+async function firstDecision(api: string): Promise<string | null> {
   const answer = await fetch(`${api}/v1/proposals`, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
@@ -135,6 +136,7 @@ async function firstDecision(api: string): Promise<string> {
   });
   const { value, code, detail } = (await answer.json()) as { value?: string; code?: string; detail?: string };
   if (answer.ok && value !== undefined) return value;
+  if (code === codes.unsupportedOperation) return null;
   throw new HyperSyncError(
     codes.requestTimeout,
     `The cluster started, but its first proposal failed: ${code ?? answer.status} ${detail ?? ''}`,
@@ -147,22 +149,22 @@ interface DemoInfo {
   readonly nodes: readonly DemoNode[];
   /** Client addresses and the directory with client credentials, for applications. */
   readonly client: { readonly addresses: readonly string[]; readonly folder: string };
-  readonly value: string;
+  readonly value: string | null;
 }
 
 function demoText({ root }: Context, { mechanism, folder, nodes, client, value }: DemoInfo): string {
   const launcher = `${root}/bin/hypersync`;
   const hypersync = root !== null && existsSync(launcher) ? launcher : 'hypersync';
+  const outcome = value === null ? 'It has operations of its own instead of keys.' : `First decision: hello = ${value}`;
+  const commands = value === null ? ['status', 'operations'] : ['status', 'put color blue', 'get color'];
   return [
-    `${nodes.length} nodes are running ${mechanism}. First decision: hello = ${value}`,
+    `${nodes.length} nodes are running ${mechanism}. ${outcome}`,
     '',
     table(nodes.map(({ id, pid, api }) => [`  ${id}`, `process ${pid}`, `dashboard ${api}`])),
     '',
     'Try in another terminal:',
     `  export CONSENSUS_CONFIG=${join(folder, nodes[0]?.id ?? '', 'node.yaml')}`,
-    `  ${hypersync} status`,
-    `  ${hypersync} put color blue`,
-    `  ${hypersync} get color`,
+    ...commands.map((command) => `  ${hypersync} ${command}`),
     ...(nodes.length > 2 ? [`  kill -9 ${nodes.at(-1)?.pid}    # the other nodes keep running`] : []),
     '',
     'Client address and credentials for your own program:',
