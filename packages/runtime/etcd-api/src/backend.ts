@@ -24,10 +24,10 @@ export class Backend {
   /** The encoded header of a term, without a revision. */
   #encoded: { readonly identity: Identity; readonly fields: Uint8Array } | null = null;
 
-  constructor(node: Node, clusterName: string, audit: AuditLog | null) {
+  constructor(node: Node, clusterName: string, audit: AuditLog | null, termFile?: string) {
     this.node = node;
     this.#audit = audit;
-    this.#identity = new ClusterIdentity(node, idOf(clusterName));
+    this.#identity = new ClusterIdentity(node, idOf(clusterName), termFile);
     this.#memberId = idOf(node.id);
   }
 

@@ -34,6 +34,8 @@ export interface EtcdApiOptions
   readonly clusterName?: string;
   /** The file that keeps the other members' addresses across restarts. */
   readonly membersFile?: string;
+  /** The file that keeps the reported term from falling at a restart. */
+  readonly termFile?: string;
   /** Records compactions and snapshots. */
   readonly audit?: AuditLog | null;
   /** Where a snapshot is sorted. @default The system's temporary directory */
@@ -90,7 +92,7 @@ export async function openEtcdApi(options: EtcdApiOptions): Promise<EtcdApi> {
   const access = new ClientAuthenticator(options.tokens, options.roster);
   const refusals = new Refusals();
   const calls = new OpenCalls(node);
-  const backend = new Backend(node, clusterName, audit);
+  const backend = new Backend(node, clusterName, audit, options.termFile);
   const metrics = new CallMetrics();
   const directory = new MemberDirectory(node, options.membersFile);
   const requiresCredentials = (): boolean => tls !== null || access.tokens !== null;

@@ -1,4 +1,8 @@
 // @module-tag slow
+import { mkdtempDisposable } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Node } from '@hypersync/host';
 import { expect, it } from 'vitest';
 import { inWorld } from '../../host/test/migration/harness/world.ts';
 import { ClusterIdentity } from '../src/cluster/identity.ts';
@@ -35,4 +39,16 @@ it('a cluster without an ID reports what its released members do', async () => {
     await world.node('a').readBarrier();
     expect(new ClusterIdentity(world.node('a'), 7n).current).toEqual({ clusterId: 7n, raftTerm: 1n });
   });
+});
+
+it('a Byzantine replica reports its former term after a restart, unless it is in another cluster', async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'hypersync-term-'));
+  const termAfterStart = (clusterId: string, term: number | null): bigint => {
+    const descriptor = { faults: { model: 'byzantine' } };
+    const node = { isMember: true, clusterId, epoch: { number: 1 }, leadership: { term }, descriptor };
+    return new ClusterIdentity(node as Node, 1n, join(folder.path, 'term')).current.raftTerm;
+  };
+  expect(termAfterStart('aa', 3)).toBe(1_000_000_003n);
+  await expect.poll(() => termAfterStart('aa', null)).toBe(1_000_000_003n);
+  expect(termAfterStart('bb', null)).toBe(1_000_000_000n);
 });

@@ -1,4 +1,5 @@
 import type { Node } from '@hypersync/host';
+import { TermFile, type Seen } from './term-file.ts';
 
 /** Each epoch has this many terms, so that the term keeps growing when the next mechanism starts counting anew. */
 const TERMS_PER_EPOCH = 1_000_000_000;
@@ -9,23 +10,20 @@ export interface Identity {
   readonly raftTerm: bigint;
 }
 
-interface Seen {
-  readonly clusterId: string | null;
-  readonly epoch: number;
-  readonly term: number;
-}
-
 /** Follows the cluster ID and the term of a node. Under one ID, the term never falls. */
 export class ClusterIdentity {
   readonly #node: Node;
   readonly #idOfName: bigint;
-  #seen: Seen = { clusterId: null, epoch: 0, term: 0 };
+  readonly #file: TermFile | null;
+  #seen: Seen;
   #identity: Identity;
 
   /** @param idOfName Stands for a cluster that has no random ID. Its term is its epoch, as on released members. */
-  constructor(node: Node, idOfName: bigint) {
+  constructor(node: Node, idOfName: bigint, termFile?: string) {
     this.#node = node;
     this.#idOfName = idOfName;
+    this.#file = termFile === undefined ? null : new TermFile(termFile);
+    this.#seen = this.#file?.read() ?? { clusterId: null, epoch: 0, term: 0 };
     this.#identity = this.#identityAt(this.#seen);
   }
 
@@ -37,6 +35,9 @@ export class ClusterIdentity {
     if (clusterId !== this.#seen.clusterId || epoch.number !== this.#seen.epoch || term > this.#seen.term) {
       this.#seen = { clusterId, epoch: epoch.number, term };
       this.#identity = this.#identityAt(this.#seen);
+      // After a restart, a Byzantine replica has no certain term until it is ready.
+      if (clusterId !== null && term > 0 && this.#node.descriptor.faults.model !== 'crash')
+        this.#file?.save(this.#seen);
     }
     return this.#identity;
   }

@@ -1,10 +1,10 @@
 /** @file What a node knows about the etcd listener of each member, and the file that keeps it across restarts. */
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { sha256Hex } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import { flush } from '@hypersync/base/durable-write';
 import * as shape from '@hypersync/base/shape';
+import { readVerified, withDigest } from './digest-file.ts';
 
 export interface MemberRecord {
   readonly id: string;
@@ -24,8 +24,6 @@ export const isMemberRecord = shape.record<MemberRecord>({
   address: shape.nullable(isAddress),
   generation: shape.count,
 });
-
-const DIGEST_LENGTH = 64;
 
 /**
  * The file holds a JSON array of records, preceded by its SHA-256 in hex. The members can supply its content again, so
@@ -64,7 +62,7 @@ export class MemberRecords {
     if (this.#isSaved || this.#file === undefined) return;
     const content = shape.encode([...this.#records.values()]);
     try {
-      writeFileSync(`${this.#file}.new`, Buffer.concat([Buffer.from(sha256Hex(content)), content]));
+      writeFileSync(`${this.#file}.new`, withDigest(content));
       renameSync(`${this.#file}.new`, this.#file);
       // Waiting here would stop the node for as long as its disk hangs.
       Promise.all([flush(this.#file), flush(dirname(this.#file))]).catch(this.#onFileError);
@@ -76,14 +74,7 @@ export class MemberRecords {
 
   #read(): readonly MemberRecord[] {
     if (this.#file === undefined) return [];
-    try {
-      const bytes = readFileSync(this.#file);
-      const content = bytes.subarray(DIGEST_LENGTH);
-      if (bytes.toString('latin1', 0, DIGEST_LENGTH) !== sha256Hex(content)) return [];
-      return shape.decode(content, shape.list(isMemberRecord)) ?? [];
-    } catch (thrown) {
-      this.#onFileError(thrown);
-      return [];
-    }
+    const content = readVerified(this.#file, this.#onFileError);
+    return (content && shape.decode(content, shape.list(isMemberRecord))) ?? [];
   }
 }

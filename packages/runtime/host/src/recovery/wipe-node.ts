@@ -20,6 +20,7 @@ const FILES = [
   'lives.copy',
   'upgrade',
   'etcd-members',
+  'etcd-term',
   'application',
   'application.copy',
   'node',

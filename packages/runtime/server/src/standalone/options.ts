@@ -94,6 +94,7 @@ function etcdListenerOf(configuration: NodeConfiguration, dataDir: string): Serv
     clusterName,
     spoolDirectory: configuration.dataDir,
     membersFile: join(dataDir, 'etcd-members'),
+    termFile: join(dataDir, 'etcd-term'),
     ...(etcdAdvertisedAddress === undefined ? {} : { advertisedAddress: etcdAdvertisedAddress }),
     ...(advertisedAddress == null ? {} : { peerAddress: advertisedAddress }),
   };
