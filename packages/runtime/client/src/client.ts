@@ -280,8 +280,11 @@ export class Client {
   }
 
   /** Returns the node's status: mechanism, leader, members and remaining fault tolerance. */
-  status(): Promise<NodeStatus> {
-    return this.#retrier.run(undefined, () => this.#connection.status()) as Promise<NodeStatus>;
+  status(): Promise<NodeStatus>;
+  /** The released signature, which keeps the types that programs derive from it with `ReturnType`. */
+  status(): Promise<JsonValue>;
+  status(): Promise<JsonValue> {
+    return this.#retrier.run(undefined, () => this.#connection.status());
   }
 
   /** The same as {@link status}. */
