@@ -24,7 +24,7 @@ it('exports exactly the documented metrics, including all that the alerts use', 
   const pages = await Promise.all([forge, agent].map(async ({ url }) => (await fetch(`${url}/metrics`)).text()));
   const exported = namesIn(pages.join(''), new RegExp(`^# TYPE ${PREFIX}(\\w+)`, 'gm'));
 
-  const firstCells = namesIn(read('packages/docs/federation/monitoring.md'), /^\| (`[a-z][^|]+)\|/gm);
+  const firstCells = namesIn(read('packages/docs/reference/federation/forge.md'), /^\| (`[a-z][^|]+)\|/gm);
   expect(namesIn(firstCells.join(), /`(\w+)`/g).sort()).toEqual(exported.toSorted());
   const alerted = namesIn(read('deployment/monitoring/alerts.yaml'), new RegExp(`${PREFIX}(\\w+)`, 'g'));
   expect(alerted.length).toBeGreaterThan(4);

@@ -21,7 +21,7 @@ function fieldsOf({ properties = {} }: Schema, prefix = ''): readonly string[] {
 
 /** Returns the first column of the manual's table that has this heading. */
 function documented(heading: string): readonly string[] {
-  const table = read('packages/docs/publishing/fleet.md')
+  const table = read('packages/docs/reference/publishing/reports.md')
     .split('\n\n')
     .find((block) => block.startsWith(`| ${heading} |`));
   return [...(table ?? '').matchAll(/^\| `(.+?)` \|/gm)].map(([, name]) => name!);

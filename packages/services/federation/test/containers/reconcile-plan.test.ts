@@ -5,7 +5,7 @@ import { LABELS } from '../../src/containers/engine/labels.ts';
 import { planAction, planRepair } from '../../src/containers/reconcile-plan.ts';
 import type { RecordedContainer, StoredRecord } from '../../src/containers/records/record.ts';
 
-const MANUAL = new URL('../../../../docs/federation/containers.md', import.meta.url);
+const MANUAL = new URL('../../../../docs/reference/federation/containers.md', import.meta.url);
 const VERSION = 5;
 
 function record(change: Partial<RecordedContainer> = {}): StoredRecord & { readonly isUsable: true } {

@@ -4,7 +4,7 @@ import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
 import { SEAL, testForge } from './fixture.ts';
 
-const MANUAL = readFileSync(new URL('../../../../docs/federation/forge.md', import.meta.url), 'utf8');
+const MANUAL = readFileSync(new URL('../../../../docs/reference/federation/forge.md', import.meta.url), 'utf8');
 
 it("the manual's curl and openssl example elects a leader", async () => {
   const { url, client, clock } = await testForge();

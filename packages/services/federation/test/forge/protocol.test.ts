@@ -13,7 +13,7 @@ import { NEWER_ROUTES, ROUTES } from '../../src/protocol/messages.ts';
 import { HEADERS, requestContent, Seals, signRequest } from '../../src/protocol/seal.ts';
 import { beat, clientOf, deploySummary, SEAL, testForge, vote, WEB } from './fixture.ts';
 
-const MANUAL = readFileSync(new URL('../../../../docs/federation/forge.md', import.meta.url), 'utf8');
+const MANUAL = readFileSync(new URL('../../../../docs/reference/federation/forge.md', import.meta.url), 'utf8');
 
 function signed(body: string, now: number, seal = SEAL) {
   const request = { method: 'POST', target: ROUTES.consensus, body: Buffer.from(body) };
