@@ -59,6 +59,14 @@ describe('the repository', () => {
     expect(generated.filter((path) => !path.includes('/generated/'))).toEqual([]);
   });
 
+  it('asks for Linux only in the platform module', () => {
+    // Guarded commands call requireLinux, the launcher is a shell script, and the benchmarks are not shipped.
+    const exempt = /\/(generated|test|benchmark|base\/src\/(platform|command-guard))\/|launcher-script\.ts$/;
+    const shipped = allCode.filter((path) => path.includes('/src/') && !exempt.test(path));
+    const linuxOnly = /['`}]\/(proc|sys)[/']|platform [!=]== '(linux|darwin)'/;
+    expect(shipped.filter((path) => linuxOnly.test(read(path)))).toEqual([]);
+  });
+
   it('has no catch-all files', () => {
     expect(allCode.filter((path) => /\/(utils?|helpers?|misc|common)\.ts$/.test(path))).toEqual([]);
   });

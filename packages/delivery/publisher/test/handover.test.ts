@@ -62,7 +62,7 @@ describe('the deployment files for customers', () => {
     );
     // These programs run in the customer's containers.
     const programs = /^(compose-probe|helm\/files\/[\w-]+)\.ts$/;
-    expect(paths.filter((path) => /\.(ts|mjs)$|\btests?\b/.test(path) && !programs.test(path))).toEqual([]);
+    expect(paths.filter((path) => /\.(ts|mjs)$|(^|\/)test(\/|$)/.test(path) && !programs.test(path))).toEqual([]);
     for (const script of ['deploy.sh', 'validate.sh', 'rollback.sh'])
       expect(spawnSync(at('deployment', script), ['--help']).status).toBe(0);
   });

@@ -1,6 +1,6 @@
-import { readFileSync } from 'node:fs';
 import { LIMITS } from '@hypersync/base';
 import { memoryBudget } from '@hypersync/base/memory-budget';
+import { openFileLimit } from '@hypersync/base/platform';
 import { COSTS } from '@hypersync/network/server';
 
 /** The resources of the listener, which each node sets for itself. */
@@ -48,14 +48,4 @@ export function resolveSettings(given: Partial<ListenerSettings>, openFiles = op
     keepaliveTimeoutMs: given.keepaliveTimeoutMs ?? 20_000,
     responseMemoryBytes: given.responseMemoryBytes ?? budget.responses,
   };
-}
-
-/** Returns infinity if there is no limit, or the system does not tell it. */
-function openFileLimit(): number {
-  try {
-    const [, soft] = /^Max open files +(\d+)/m.exec(readFileSync('/proc/self/limits', 'latin1')) ?? [];
-    return soft === undefined ? Number.POSITIVE_INFINITY : Number(soft);
-  } catch {
-    return Number.POSITIVE_INFINITY;
-  }
 }
