@@ -1,10 +1,11 @@
-import { cpSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { cpSync, globSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { OLDEST_CLIENT_NODE } from '@hypersync/base/old-node';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { NodeHost } from '../e2e/harness/nodes.ts';
-import { run } from '../e2e/harness/vendor.ts';
+import { run, Vendor } from '../e2e/harness/vendor.ts';
 import { oldestNode } from './tools.ts';
 
 const TSC = fileURLToPath(new URL('../../node_modules/.bin/tsc', import.meta.url));
@@ -51,44 +52,66 @@ client.close();
 console.log(JSON.stringify({ node: process.versions.node, mechanism, nextEpoch, members: members.length, causes }));
 `;
 
+const PACKAGES = ['client', 'base', 'interface'];
+
 let host: NodeHost;
-beforeAll(async () => void (host = await NodeHost.create()));
-afterAll(() => host?.remove());
+let addresses: string[];
+const inFolder = (path: string): string => join(host.folder, path);
+const installed = (name: string): string => inFolder(`node_modules/@hypersync/${name}`);
 
-it('an application compiles and runs on the oldest Node.js that the runtime package names', async () => {
-  const { program, typeRoot } = oldestNode();
-  const inFolder = (path: string): string => join(host.folder, path);
-  const runtime = inFolder('node_modules/@hypersync/runtime');
-  cpSync(realpathSync(inFolder('root/current/runtime')), runtime, { recursive: true });
-  expect(JSON.parse(readFileSync(join(runtime, 'package.json'), 'utf8')).engines).toEqual({
-    node: `>=${OLDEST_CLIENT_NODE}`,
-  });
-
-  const compilerOptions = {
-    strict: true,
-    target: 'es2022',
-    lib: ['es2023'],
-    module: 'nodenext',
-    types: ['node'],
-    typeRoots: [typeRoot],
-  };
-  writeFileSync(inFolder('app.mts'), APPLICATION);
-  writeFileSync(inFolder('tsconfig.json'), JSON.stringify({ compilerOptions, files: ['app.mts'] }));
-  expect.soft(await run(TSC, ['--project', host.folder])).toMatchObject({ code: 0, stdout: '' });
+beforeAll(async () => {
+  host = await NodeHost.create();
+  cpSync(realpathSync(inFolder('root/current/runtime')), installed('runtime'), { recursive: true });
+  const vendor = await Vendor.create();
+  const tarballs = globSync('**/*.tgz', { cwd: vendor.path('vendor/tree') });
+  for (const name of PACKAGES) {
+    const tarball = tarballs.find((path) => new RegExp(`\\b${name}\\b`).test(path))!;
+    mkdirSync(installed(name));
+    execFileSync('tar', ['-xzf', vendor.path(`vendor/tree/${tarball}`), '--strip-components=1', '-C', installed(name)]);
+  }
+  await vendor.close();
 
   const configurations = await host.configure('cluster', { role: 'admin' });
   const [node] = await Promise.all(configurations.map((path) => host.serve(path)));
-  const addresses = configurations.map((path) => /client_address: "(.*)"/.exec(readFileSync(path, 'utf8'))![1]!);
-  const { json, stderr } = await run(program, [inFolder('app.mjs'), new URL(node!.first.api).host, ...addresses]);
-  expect(stderr).toBe('');
-  expect(json).toEqual({
-    node: `${OLDEST_CLIENT_NODE}.0`,
-    mechanism: 'raft',
-    nextEpoch: 2,
-    members: 3,
-    causes: ['port', 'tls', 'ca'],
-  });
+  const ports = configurations.map((path) => /client_address: "(.*)"/.exec(readFileSync(path, 'utf8'))![1]!);
+  addresses = [new URL(node!.first.api).host, ...ports];
+});
+afterAll(() => host?.remove());
 
-  const refused = await run(program, [join(runtime, 'runtime.mjs'), '--version']);
+it.each(['runtime', ...PACKAGES])('the package %s allows the oldest Node.js', (name) => {
+  const { engines } = JSON.parse(readFileSync(join(installed(name), 'package.json'), 'utf8'));
+  expect(engines).toEqual({ node: `>=${OLDEST_CLIENT_NODE}` });
+});
+
+it.each(['@hypersync/client', '@hypersync/runtime/client'])(
+  '%s compiles and runs on the oldest Node.js',
+  async (name) => {
+    const { program, typeRoot } = oldestNode();
+    const compilerOptions = {
+      strict: true,
+      target: 'es2022',
+      lib: ['es2023'],
+      module: 'nodenext',
+      types: ['node'],
+      typeRoots: [typeRoot],
+    };
+    writeFileSync(inFolder('app.mts'), APPLICATION.replace('@hypersync/runtime/client', name));
+    writeFileSync(inFolder('tsconfig.json'), JSON.stringify({ compilerOptions, files: ['app.mts'] }));
+    expect.soft(await run(TSC, ['--project', host.folder])).toMatchObject({ code: 0, stdout: '' });
+
+    const { json, stderr } = await run(program, [inFolder('app.mjs'), ...addresses]);
+    expect(stderr).toBe('');
+    expect(json).toEqual({
+      node: `${OLDEST_CLIENT_NODE}.0`,
+      mechanism: 'raft',
+      nextEpoch: 2,
+      members: 3,
+      causes: ['port', 'tls', 'ca'],
+    });
+  },
+);
+
+it('the runtime itself refuses that Node.js', async () => {
+  const refused = await run(oldestNode().program, [join(installed('runtime'), 'runtime.mjs'), '--version']);
   expect(refused).toMatchObject({ code: 78, stderr: expect.stringContaining('HS-1601') });
 });

@@ -12,7 +12,7 @@ const TRANSFERS = Array.from({ length: 24 }, (_, i): Transfer => {
 });
 
 async function mechanismOf(client: Client): Promise<string> {
-  const { mechanism } = await client.nodeStatus();
+  const { mechanism } = await client.status();
   return mechanism.id;
 }
 

@@ -287,11 +287,6 @@ export class Client {
     return this.#retrier.run(undefined, () => this.#connection.status());
   }
 
-  /** The same as {@link status}. */
-  nodeStatus(): Promise<NodeStatus> {
-    return this.status();
-  }
-
   /** Returns what a migration would do and what prevents it, without starting it. */
   async planMigration(request: MigrationRequest): Promise<MigrationSummary> {
     return this.admin('plan', migrationBody(request));

@@ -12,9 +12,9 @@ it('plans a migration without starting it, and reports the new epoch after one',
   const summary = { from: { epoch: 1, mechanism: 'raft' }, to: { number: 2, ...request }, askers: 1, problem: null };
 
   expect(await client.planMigration(request)).toMatchObject(summary);
-  expect(await client.nodeStatus()).toMatchObject({ epoch: 1, mechanism: { id: 'raft' }, fault: null });
+  expect(await client.status()).toMatchObject({ epoch: 1, mechanism: { id: 'raft' }, fault: null });
   expect(await client.migrate(request)).toMatchObject(summary);
-  expect((await client.nodeStatus()).epoch).toBe(2);
+  expect((await client.status()).epoch).toBe(2);
 });
 
 it('a malformed migration request is refused with the name of the field', async () => {
@@ -26,7 +26,7 @@ it('a malformed migration request is refused with the name of the field', async 
   await expect(client.migrate({ mechanism: 'raft', config: 5 as never })).rejects.toThrow('the field "config"');
   await expect(client.migrate({ mechanism: 'raft', confg: {} } as never)).rejects.toThrow('no field "confg"');
   await expect(client.admin('move', { mechanism: 'raft' })).rejects.toThrow('"move" is unknown');
-  expect((await client.nodeStatus()).epoch).toBe(1);
+  expect((await client.status()).epoch).toBe(1);
 });
 
 it('the type of a status names every field that a node reports', () => {
