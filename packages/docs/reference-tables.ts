@@ -75,7 +75,7 @@ function configuration(): string {
     MARK,
     '# Node settings',
     '',
-    'These are the keys of the YAML file. A key that has an environment variable also has a flag of the same name, such as\n`CONSENSUS_BIND_ADDRESS` and `--bind-address`. See [configuring a node](../operations/configuration.md), and [memory](../operations/memory.md) for\n`HYPERSYNC_MEMORY_LIMIT`.',
+    'These are the keys of the YAML file. A key that has an environment variable also has a flag of the same name, such as\n`CONSENSUS_BIND_ADDRESS` and `--bind-address`. See [configuring a node](../operations/configuration.md), and [memory](../operations/memory.md) for\n`HYPERSYNC_MEMORY_LIMIT`. For the keys that count days or seconds, `--audit-retention` and `--governance-epoch-length` take a duration.',
     '',
     '| Key | Variable | Default | Description |',
     '|---|---|---|---|',
