@@ -44,7 +44,7 @@ install:
 mechanism: ""
 # Further settings under consensus in node.yaml, such as { log_level: debug, state: { quota: 4GiB } }.
 config: {}
-# The access policy, as in --set-file policy=policy.yaml.
+# The access policy, as in --set-file policy=policy.yaml. With generated identities, it must have the key unlisted.
 policy: ""
 # Other files to put beside node.yaml, by name. They are stored in a ConfigMap, so mount secret ones in extraVolumes.
 files: {}

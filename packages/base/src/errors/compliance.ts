@@ -60,7 +60,7 @@ export const COMPLIANCE_ERRORS = {
   'HS-2627': {
     title: 'Member cannot meet a security setting',
     cause:
-      'The member lacks a key that the setting needs, or it holds data keys that would be abandoned if personal data were turned off.',
+      'The member lacks a key or the total order that the setting needs, or it holds data keys that would be abandoned if personal data were turned off.',
     hint: 'Correct the configuration of that member and restart it, or leave the setting as it is.',
     exit: 78,
     http: 409,
@@ -71,6 +71,14 @@ export const COMPLIANCE_ERRORS = {
       'Someone else changed the security settings, the members or the mechanism after this change was planned, so it was not made.',
     hint: 'Repeat the command, and review the difference that it shows.',
     exit: 75,
+    http: 409,
+  },
+  'HS-2629': {
+    title: 'Policy may leave a client unconfined',
+    cause:
+      'The policy has warnings and --strict was given, or the node has security.explicit_policy and the policy omits unlisted or the roles of a principal that it confines.',
+    hint: 'Correct the policy. With unlisted: deny, also list your administrators, each member and, in a cluster from init, the issuer, as in "issuer: {}".',
+    exit: 65,
     http: 409,
   },
 } as const satisfies ErrorTable;
@@ -86,4 +94,5 @@ export const COMPLIANCE_CODES = {
   securitySettingsDiffer: 'HS-2626',
   securitySettingUnmet: 'HS-2627',
   securitySettingsChanged: 'HS-2628',
+  policyUnconfined: 'HS-2629',
 } as const satisfies Record<string, keyof typeof COMPLIANCE_ERRORS>;

@@ -1,6 +1,7 @@
 import { examples } from '@hypersync/base/command-line';
 import type { CertsFlags } from '../commands/certs.ts';
 import type { DemoFlags } from '../commands/demo.ts';
+import type { ValidateFlags } from '../commands/validate.ts';
 import type { ConfigurationFlags } from '../configuration.ts';
 import { NUMERIC_DURATIONS, SERVE_FLAGS } from '../generated/serve-flags.ts';
 import type { Add } from './add.ts';
@@ -21,15 +22,20 @@ export function addNodes(add: Add): void {
     .option('--nodes <list>', 'comma-separated name=host:port of each node')
     .option('--clients <list>', 'comma-separated name=role of each client; roles are read, write and admin')
     .option('--dns-names <list>', 'comma-separated further names for every node, such as that of a load balancer')
+    .option('--closed-api', "require credentials on each node's REST API (default: open to the users of its host)")
     .option('--out <dir>', 'output directory', 'cluster')
     .option('--mechanism <id>', 'initial mechanism (default: the recommended one for the cluster size)')
     .addHelpText(
       'after',
       examples('hypersync certs --nodes a=10.0.0.1:7000,b=10.0.0.2:7000,c=10.0.0.3:7000 --clients shop=write'),
     );
-  add('validate [file]', 'check that a node can start with a configuration file', async (context, _, [file]) =>
-    (await import('../commands/online.ts')).validate(context, file),
-  ).addHelpText('after', examples('hypersync validate cluster/a/node.yaml'));
+  add<ValidateFlags>(
+    'validate [file]',
+    'check that a node can start with a configuration file',
+    async (context, flags, [file]) => (await import('../commands/online.ts')).validate(context, file, flags),
+  )
+    .option('--strict', 'refuse an access policy that has warnings, such as a client that keeps all keys')
+    .addHelpText('after', examples('hypersync validate cluster/a/node.yaml'));
   const serve = add<ConfigurationFlags>(
     'serve',
     'run one node until SIGTERM or SIGINT',

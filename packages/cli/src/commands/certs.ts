@@ -18,6 +18,7 @@ export interface CertsFlags {
   readonly dnsNames?: string;
   readonly out: string;
   readonly mechanism?: string;
+  readonly closedApi?: boolean;
 }
 
 /**
@@ -34,12 +35,23 @@ export async function certs(context: Context, flags: CertsFlags): Promise<number
   const isSmall = members.length > 0 && members.length < 3 && members.every(({ joins }) => !joins);
   context.report.result(
     { schemaVersion: 1, kind: 'certificates', mechanism: members.length === 0 ? null : mechanism, ...made },
-    [textOf(made, addCommands), ...(isSmall ? [SMALL_CLUSTER] : [])].join('\n'),
+    [textOf(made, addCommands), ...apiAdvice(wanted, made), ...(isSmall ? [SMALL_CLUSTER] : [])].join('\n'),
   );
   return 0;
 }
 
 const SMALL_CLUSTER = 'A cluster of fewer than three nodes tolerates no failure. Use it for development only.';
+
+/** Says which configurations have an open API, or may still have one. */
+function apiAdvice({ members, closedApi }: CertsRequest, { kept }: Made): readonly string[] {
+  if (closedApi && kept.length > 0)
+    return [
+      '--closed-api does not change a file that was kept. Unless it has security.api_tokens_file, set that to api.tokens and restart the node.',
+    ];
+  const isOpen = members.some(({ id, apiAddress }) => apiAddress !== null && !kept.includes(`${id}/node.yaml`));
+  if (closedApi || !isOpen) return [];
+  return ["Each node's REST API is open to every user of its host. Files made with --closed-api require credentials."];
+}
 
 /** The nodes and clients to generate files for. */
 interface CertsRequest {
@@ -49,6 +61,7 @@ interface CertsRequest {
   readonly members: readonly NewMember[];
   readonly clients: readonly ClientIdentity[];
   readonly dnsNames: readonly string[];
+  readonly closedApi: boolean;
   /** Null if `--mechanism` was not given. */
   readonly mechanism: string | null;
 }
@@ -69,9 +82,13 @@ function parseRequest(context: Context, flags: CertsFlags): CertsRequest {
     );
   if (nodes === undefined && (clients.length === 0 || !hasAuthority))
     throw usageError(`--nodes is required, unless you only add --clients to a cluster whose ca.key is in ${folder}.`);
+  const closedApi = flags.closedApi === true;
+  if (closedApi && nodes === undefined)
+    throw usageError('--closed-api needs --nodes, because it applies to their configurations.');
   return {
     folder,
     hasAuthority,
+    closedApi,
     members: nodes === undefined ? [] : membersOf(nodes, folder),
     clients,
     dnsNames: dnsNamesOf(flags),
@@ -88,7 +105,7 @@ interface Made {
 
 /** Writes the requested files, and leaves those of other members unchanged. */
 function make(context: Context, wanted: CertsRequest): Made & { readonly mechanism: string } {
-  const { folder, hasAuthority, members, clients } = wanted;
+  const { folder, hasAuthority, members, clients, closedApi } = wanted;
   const { clock, random } = context.environment;
   const others =
     hasAuthority && members.length > 0
@@ -100,7 +117,7 @@ function make(context: Context, wanted: CertsRequest): Made & { readonly mechani
     ? { certificate: read(authoritySources.certificate), key: read(authoritySources.key) }
     : null;
   const issuing = { dnsNames: wanted.dnsNames, authority, authoritySources, clock, random };
-  const all = clusterFiles({ members: [...others.members, ...members], clients, mechanism, ...issuing });
+  const all = clusterFiles({ members: [...others.members, ...members], clients, mechanism, closedApi, ...issuing });
   const isTheirs = (path: string): boolean => others.members.some(({ id }) => path.startsWith(`${id}/`));
   return {
     mechanism,
@@ -236,8 +253,8 @@ function servicesBeside(address: string): Pick<NewMember, 'clientAddress' | 'api
 const read = (path: string): string => readUserText(path, LIMITS.keyFileBytes);
 
 /**
- * Writes the files. Certificates and their TLS keys are replaced. Existing signing keys and configurations are
- * kept, because other nodes depend on them.
+ * Writes the files. Certificates and their TLS keys are replaced. Existing signing keys, token files and
+ * configurations are kept, because other nodes and clients depend on them.
  * @returns The configurations that were kept.
  */
 export function writeFiles(folder: string, files: ReadonlyMap<string, ClusterFile>): readonly string[] {
@@ -246,7 +263,7 @@ export function writeFiles(folder: string, files: ReadonlyMap<string, ClusterFil
     for (const [path, { text, secret }] of files) {
       const target = join(folder, path);
       mkdirSync(dirname(target), { recursive: true });
-      if (existsSync(target) && /(?:signing\.key|node\.yaml)$/.test(path)) {
+      if (existsSync(target) && /(?:signing\.key|api\.tokens|node\.yaml)$/.test(path)) {
         if (path.endsWith('node.yaml')) kept.push(path);
         continue;
       }

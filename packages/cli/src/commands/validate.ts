@@ -5,14 +5,23 @@ import { findConfiguration, offerOf, offerOfVendor } from '../configuration.ts';
 import { usageError, type Context } from '../context.ts';
 import { withInstallation } from '../installation.ts';
 import { plain } from '../report.ts';
+import { refuseWarnings } from './access/strict.ts';
 import { locateNode } from './data-directory/locate.ts';
 import { checkGovernable, loneQuorumWarning } from './governance/check-configuration.ts';
+
+export interface ValidateFlags {
+  readonly strict?: boolean;
+}
 
 /**
  * Checks for anything that would prevent `serve` from starting with a file, or with the environment alone. If the
  * plugin is installed, it validates its own configuration too.
  */
-export async function validate(context: Context, file: string | undefined): Promise<number> {
+export async function validate(
+  context: Context,
+  file: string | undefined,
+  { strict }: ValidateFlags = {},
+): Promise<number> {
   const flags = file === undefined ? {} : { config: file };
   const path = findConfiguration(context, flags);
   if (path === null && context.environment.env['CONSENSUS_NODE_ID'] === undefined)
@@ -26,7 +35,7 @@ export async function validate(context: Context, file: string | undefined): Prom
   const { nodeId: node, protocol, peers } = configuration;
   const members = peers.length + 1;
   const loneQuorum = loneQuorumWarning(context, configuration);
-  const warnings = [...(loneQuorum === null ? [] : [loneQuorum]), ...(await accessWarnings(configuration))];
+  const warnings = [...(loneQuorum === null ? [] : [loneQuorum]), ...(await accessWarnings(configuration, strict))];
   for (const warning of warnings) warn(warning);
   const body = {
     schemaVersion: 1,
@@ -47,10 +56,12 @@ export async function validate(context: Context, file: string | undefined): Prom
   return 0;
 }
 
-async function accessWarnings(configuration: NodeConfiguration): Promise<readonly string[]> {
+async function accessWarnings(configuration: NodeConfiguration, strict = false): Promise<readonly string[]> {
   if (configuration.accessPolicy === undefined) return [];
   const { readPolicy, warningsAbout } = await import('@hypersync/server/policy');
-  return warningsAbout(await readPolicy(configuration.accessPolicy), configuration);
+  const warnings = warningsAbout(await readPolicy(configuration.accessPolicy), configuration);
+  if (strict) refuseWarnings(configuration.accessPolicy, warnings);
+  return warnings;
 }
 
 interface Examined {

@@ -41,6 +41,7 @@ export const SERVE_FLAGS = [
   ["Security:","--tls-ca <file>","the PEM file with the CA certificates that peers are verified against; reloaded on SIGHUP [security.ca_file]"],
   ["Security:","--api-tokens <file>","the file of tokens for the REST API and gRPC clients; each line has a role (read, write or admin), a name and the token's SHA-256; required if the API is reachable from other hosts; reloaded on SIGHUP [security.api_tokens_file]"],
   ["Security:","--access-policy <file>","the file of roles and rules that decide what each client may do; without it, the role of the token or certificate decides; reloaded on SIGHUP [security.access_policy_file]"],
+  ["Security:","--explicit-policy <true|false>","whether this node refuses a new access policy that omits unlisted, or the roles of a principal that it confines; init, join and the Helm chart turn it on [security.explicit_policy]"],
   ["Security:","--recovery-admin <name>","the name of a client with the role admin that may change the access policy through this node whatever the policy says; set it only to end a lock-out [security.recovery_admin]"],
   ["Security:","--signing-key <file>","the PEM file with this node's Ed25519 key, for mechanisms that sign messages [security.signing_key_file]"],
   ["Audit:","--audit-retention <duration>","the time from 1d to 36500d, after which audit files are removed unless a legal hold is in force; by default they are kept [audit.retention_days]"],

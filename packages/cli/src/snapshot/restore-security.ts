@@ -1,10 +1,17 @@
 /** @file Brings back the security settings of a backup, before its data. */
 import { codes, errorFrom, HyperSyncError, type ErrorCode } from '@hypersync/base';
 import { isSecuritySettings, withRevocations, type SecuritySettings } from '@hypersync/host';
-import { commitChange, planChange, readSecurity, type SecurityState } from '../commands/access/change.ts';
+import {
+  commitChange,
+  planChange,
+  readSecurity,
+  type ChangeFlags,
+  type SecurityState,
+} from '../commands/access/change.ts';
 import { differenceLines } from '../commands/access/settings-text.ts';
 import type { Context } from '../context.ts';
 import { namedApis, remoteOf, type NodeFlags } from '../remote/endpoints.ts';
+import { plain } from '../report.ts';
 import type { Restorable } from './restore.ts';
 
 export interface SecurityFlags extends NodeFlags {
@@ -23,6 +30,9 @@ const OUT_OF_REACH: ReadonlySet<ErrorCode> = new Set([
   codes.apiForbidden,
   codes.unsupportedOperation,
 ]);
+
+/** The refusals of new settings that do not apply to saved ones. A node that gives them knows `fromBackup`. */
+const WAIVED_FOR_BACKUPS: ReadonlySet<ErrorCode> = new Set([codes.policyUnconfined, codes.securitySettingUnmet]);
 
 const KEEP_ADVICE = "To restore the keys under the cluster's present settings, pass --security keep.";
 
@@ -98,9 +108,15 @@ async function restoreInto(
     report.note([head, ...difference].join('\n'));
     return 'kept';
   }
-  const plan = await planChange(context, flags, wanted);
   const command = { words: ['snapshot', 'restore', file], flags: { security: flags.security } };
-  const { epoch } = await commitChange(context, flags, command, plan);
+  const change = async (how: ChangeFlags): ReturnType<typeof commitChange> =>
+    commitChange(context, how, command, await planChange(context, how, wanted));
+  const { epoch } = await change(flags).catch((thrown: unknown) => {
+    const { code, message } = errorFrom(thrown);
+    if (!WAIVED_FOR_BACKUPS.has(code)) throw thrown;
+    report.note(plain(`Warning: The settings are restored as they were saved. ${message}`));
+    return change({ ...flags, fromBackup: true });
+  });
   report.note([`The security settings of the backup are in force from epoch ${epoch}:`, ...difference].join('\n'));
   return 'restored';
 }

@@ -178,7 +178,7 @@ class Pipeline {
 
   admit(request: FastifyRequest, reply: FastifyReply, operation: Operation): Call['caller'] {
     const { headers, ip, socket } = request;
-    const caller = this.#authenticator.admit({ headers, address: ip, socket }, operation.role);
+    const caller = this.#authenticator.admit({ headers, address: ip, socket }, operation.highestRole ?? operation.role);
     const access = this.#authenticator.guardOf(caller, ip);
     const needed = operation.anyKeyAction === true ? access.anyKeyAccess() : permissionsOf(operation);
     const admitted = { caller, guard: access, held: [...needed] };

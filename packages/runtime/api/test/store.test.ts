@@ -124,13 +124,23 @@ describe('keys over REST', () => {
   it.each([
     ['read', 'DELETE', '/v1/values/a'],
     ['read', 'DELETE', '/v1/values?prefix=a'],
-    ['read', 'POST', '/v1/transactions'],
     ['read', 'POST', '/v1/leases/1/keep-alive'],
     ['write', 'POST', '/v1/compaction'],
   ] as const)('does not let the %s role %s %s', async (role, method, path) => {
     const { host, nodes } = running;
     const api = await openApi({ host, catalog, node: nodes[0]!, listen: '127.0.0.1:0', tokens: [tokenFor(role)] });
     expect((await ask(api, path, { method, token: `secret-${role}` })).status).toBe(403);
+    await api.close();
+  });
+
+  it.each([
+    [200, { compare: [{ key: 'a', target: 'version', operator: '=', operand: 0 }], success: [{ get: { key: 'a' } }] }],
+    [403, { success: [{ get: { key: 'a' } }], failure: [{ put: { key: 'a', value: '1' } }] }],
+    [403, { success: [{ transaction: { success: [{ delete: { key: 'a' } }] } }] }],
+  ])('answers the read role with %i for the transaction %j', async (status, body) => {
+    const { host, nodes } = running;
+    const api = await openApi({ host, catalog, node: nodes[0]!, listen: '127.0.0.1:0', tokens: [tokenFor('read')] });
+    expect((await ask(api, '/v1/transactions', { body, token: 'secret-read' })).status).toBe(status);
     await api.close();
   });
 });

@@ -40,6 +40,8 @@ export interface AccessPolicyDocument {
 
 export interface AccessPolicyFile {
   readonly document: AccessPolicyDocument;
+  /** Whether the file has a key, as opposed to leaving it to its default. */
+  isGiven(path: SettingPath): boolean;
   /** Returns the file, line and column of a value. */
   originOf(path: SettingPath): string;
   /** Creates HS-1007 for a value, with its file, line and column. */
@@ -55,6 +57,7 @@ export function parseAccessPolicyFile(text: string, source: string): AccessPolic
   const layers = new LayeredSettings({ file, environment: {}, flags: {}, cwd: '/' }, []);
   return {
     document: layers.validated(ACCESS_VALIDATORS['access-policy'], () => null) as AccessPolicyDocument,
+    isGiven: (path) => layers.isGiven(path),
     originOf: (path) => layers.originOf(path),
     errorAt: (path, message, fix) => layers.errorAt(path, { message, fix }),
   };

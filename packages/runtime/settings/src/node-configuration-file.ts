@@ -77,6 +77,7 @@ export interface NodeConfigurationFile {
       readonly ca_file?: string;
       readonly api_tokens_file?: string;
       readonly access_policy_file?: string;
+      readonly explicit_policy?: boolean;
       readonly recovery_admin?: string;
       readonly signing_key_file?: string;
     };

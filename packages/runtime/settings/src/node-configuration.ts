@@ -62,6 +62,8 @@ export interface NodeConfiguration {
   readonly apiTokens: string | null;
   /** The path of the access policy, if there is one. */
   readonly accessPolicy?: string;
+  /** Set if this node refuses a new policy that grants access by omission. */
+  readonly explicitPolicy?: true;
   /** The client that may change the policy through this node, whatever the policy says. */
   readonly recoveryAdmin?: string;
   readonly audit?: AuditConfiguration;
@@ -172,6 +174,7 @@ export function readNodeConfiguration(sources: SettingSources, offer: MechanismO
     signingKey: file('signing_key_file'),
     apiTokens: file('api_tokens_file'),
     ...(security.access_policy_file !== undefined && { accessPolicy: file('access_policy_file')! }),
+    ...(security.explicit_policy === true && { explicitPolicy: true }),
     ...(security.recovery_admin !== undefined && { recoveryAdmin: security.recovery_admin }),
     ...(consensus.audit !== undefined && { audit: auditOf(settings) }),
     suspectThreshold: faults.suspect_threshold,

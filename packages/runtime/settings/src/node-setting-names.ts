@@ -60,6 +60,7 @@ export const NODE_SETTINGS: readonly NodeSetting[] = [
   setting('tls-ca', 'security.ca_file'),
   setting('api-tokens', 'security.api_tokens_file'),
   setting('access-policy', 'security.access_policy_file'),
+  setting('explicit-policy', 'security.explicit_policy', 'switch'),
   setting('recovery-admin', 'security.recovery_admin'),
   setting('signing-key', 'security.signing_key_file'),
   setting('audit-retention-days', 'audit.retention_days', 'number'),

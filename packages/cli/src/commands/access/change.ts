@@ -17,6 +17,8 @@ export interface ChangeFlags extends AuthorizerFlags {
   readonly override?: boolean;
   readonly replaces?: string;
   readonly yes?: boolean;
+  /** Set if the settings come from a backup. Nodes of release 0.3.0 refuse it. */
+  readonly fromBackup?: true;
 }
 
 export interface SecurityState extends SecurityReport {
@@ -37,7 +39,7 @@ export function readSecurity(remote: Remote): Promise<SecurityState> {
 }
 
 export function planChange(context: Context, flags: ChangeFlags, settings: SecurityChange): Promise<Planned> {
-  const body = { settings, override: flags.override === true };
+  const body = { settings, override: flags.override === true, fromBackup: flags.fromBackup };
   return remoteOf(context, flags).request<Planned>('POST', `${PATH}/plan`, body).catch(explainOlderNode);
 }
 
@@ -48,7 +50,7 @@ export function commitChange(
   command: EpochChange,
   plan: Planned,
 ): Promise<Changed> {
-  const body = { settings: plan.after, replaces: plan.replaces, override: true };
+  const body = { settings: plan.after, replaces: plan.replaces, override: true, fromBackup: flags.fromBackup };
   return changeEpoch<Changed>(context, flags, command, body, PATH);
 }
 

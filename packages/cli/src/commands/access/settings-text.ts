@@ -57,10 +57,17 @@ function policyDifference(before: string | null, after: string | null): readonly
 }
 
 /** Returns a sentence for each difference and problem in a report. */
-export function findingLines({ differences, problems }: SecurityReport): readonly string[] {
+export function findingLines(report: SecurityReport): readonly string[] {
+  const { differences, tokenDifferences = [], problems, isApiOpen, hasPolicy } = report;
   const lines = differences.map(
     ({ member, settings }) => `Node "${member}" differs from this node in ${describeSettings(settings)}.`,
   );
   if (lines.length > 0) lines.push('Make their files agree, or let the cluster decide with hypersync access adopt.');
+  for (const member of tokenDifferences) lines.push(`Node "${member}" differs from this node in its token file.`);
+  if (tokenDifferences.length > 0) lines.push('Give every member the same entries, or a revoked token may still work.');
+  if (isApiOpen === true) {
+    const caller = hasPolicy ? 'the client "local"' : 'an administrator';
+    lines.push(`The REST API is open: every user of its host is ${caller}. To close it, set security.api_tokens_file.`);
+  }
   return [...lines, ...problems.map(({ message }) => message)].map(plain);
 }

@@ -189,6 +189,7 @@ function configurationText(node: HostNode, { members, mechanism, joins }: Place)
     joins ? JOINS : FOUNDS,
     ...memberSettingLines(peerLines, mechanism),
     '    api_tokens_file: api.tokens',
+    '    explicit_policy: true',
     ...(checkpointDir === null
       ? []
       : ['  audit:', '    checkpoint_key_file: audit.key', `    checkpoint_dir: ${checkpointDir}`]),

@@ -43,6 +43,8 @@ interface Route {
   readonly checksKeys?: true;
   /** Set if the right to read, write or delete some key admits a request, in place of `action`. */
   readonly anyKeyAction?: true;
+  /** The role that some bodies need. Without a policy, an open API serves a certificate below it as `local`. */
+  readonly highestRole?: Role;
   readonly parameters?: Readonly<Record<string, Parameter>>;
   /** Schema component of the request body, and a valid example. `carries` gives it the limits of the store. */
   readonly body?: { readonly schema: string; readonly example: unknown; readonly carries?: 'value' | 'transaction' };

@@ -6,6 +6,7 @@ interface ChangeBody {
   readonly settings: SecurityChange;
   readonly replaces?: string | null;
   readonly override?: boolean;
+  readonly fromBackup?: boolean;
 }
 
 const CONFLICTS: ReadonlySet<ErrorCode> = new Set([codes.migrationSuperseded, codes.staleEpoch]);
@@ -49,8 +50,8 @@ export const changeSecuritySettings: Handler = async (call, context) => {
 };
 
 function plan(security: NodeSecurity, { body, caller, address }: Call): ReturnType<NodeSecurity['plan']> {
-  const { settings, override = false } = body as ChangeBody;
-  return security.plan(settings, { ...caller, address }, { override });
+  const { settings, override = false, fromBackup = false } = body as ChangeBody;
+  return security.plan(settings, { ...caller, address }, { override, fromBackup });
 }
 
 /** Returns the digest of the settings that the cluster has decided; null while files decide. */

@@ -35,6 +35,8 @@ export interface RuleSet {
   readonly roles: ReadonlyMap<string, readonly string[]>;
   readonly principals: ReadonlyMap<string, Principal>;
   readonly deniesUnlisted: boolean;
+  /** Whether the file has the key `unlisted`. */
+  readonly statesUnlisted: boolean;
 }
 
 export const TENANT = '${tenant}';
@@ -71,7 +73,13 @@ export function parseRules(text: string, source: string): RuleSet {
     return compileRule(file, ['rules', i], entry);
   });
   const deniesUnlisted = file.document.unlisted === 'deny';
-  return { rules: [...rules, ...BUILT_IN_RULES], roles, principals, deniesUnlisted };
+  return {
+    rules: [...rules, ...BUILT_IN_RULES],
+    roles,
+    principals,
+    deniesUnlisted,
+    statesUnlisted: file.isGiven(['unlisted']),
+  };
 }
 
 function rolesOf(file: AccessPolicyFile): RuleSet['roles'] {

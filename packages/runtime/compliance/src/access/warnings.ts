@@ -1,5 +1,6 @@
 /** @file Finds the clients to which a valid policy gives more than its author is likely to have meant. */
 import type { Action, ClientIdentity } from '@hypersync/access';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { nearestOf } from '@hypersync/settings/access-policy-file';
 import type { Policy } from './policy.ts';
 import { TENANT, type Principal } from './rules.ts';
@@ -36,6 +37,26 @@ export function policyWarnings(policy: Policy, { clients, acceptsCertificates }:
     ...policy.ruleSet.rules.flatMap(({ name, prefixes = [] }) => prefixes.map((prefix) => aboutPrefix(name, prefix))),
   ];
   return warnings.filter((warning) => warning !== null);
+}
+
+/**
+ * Checks that a policy gives no client all keys by omission. The result depends only on the policy, so that a new token
+ * cannot make a node refuse a file that it has accepted.
+ *
+ * @throws HS-2629 if it does.
+ */
+export function requireExplicit(policy: Policy, source: string): void {
+  const { principals, statesUnlisted } = policy.ruleSet;
+  const omissions = [...principals]
+    .filter(([, { roles }]) => roles === undefined)
+    .flatMap(([name, principal]) => aboutPrincipal(policy, { name, role: 'write' }, principal) ?? []);
+  if (!statesUnlisted)
+    omissions.unshift(
+      'Set unlisted: deny, or unlisted: credential-role to let unlisted clients keep their role on all keys.',
+    );
+  if (omissions.length === 0) return;
+  const problem = `${source} grants access by omission, which security.explicit_policy forbids.`;
+  throw new HyperSyncError(codes.policyUnconfined, [problem, ...omissions].join(' '));
 }
 
 /** A prefix that was meant as a pattern matches no key, which silently disables a deny rule. */

@@ -3,8 +3,12 @@ import { SECURITY_PROBLEM_KINDS } from '../security/api.ts';
 import { each, single, type Family } from './family.ts';
 
 /** Returns a node's metrics about its security settings. A node that is not served has no samples of them. */
-export function securityMetrics({ security }: Node): readonly Family[] {
+export function securityMetrics({ security, peers }: Node): readonly Family[] {
   const report = security?.report;
+  const differing = new Set([
+    ...(report?.differences.map(({ member }) => member) ?? []),
+    ...(report?.tokenDifferences ?? []),
+  ]);
   return [
     single(
       'gauge',
@@ -15,8 +19,18 @@ export function securityMetrics({ security }: Node): readonly Family[] {
     single(
       'gauge',
       'hypersync_security_members_differing',
-      'Number of members whose security settings differ from those of this node.',
-      report?.differences.length ?? null,
+      'Number of members whose security settings or token files differ from those of this node.',
+      report === undefined ? null : differing.size,
+    ),
+    each(
+      [
+        'gauge',
+        'hypersync_security_peer_differs',
+        "Whether a peer's security settings or token file differ from those of this node.",
+      ],
+      'peer',
+      report === undefined ? [] : peers,
+      ({ id }) => [id, differing.has(id)],
     ),
     each(
       [

@@ -37,6 +37,10 @@ export interface SecurityReport {
   readonly hasPolicy: boolean;
   readonly differences: readonly SettingsDifference[];
   readonly problems: readonly SecurityProblem[];
+  /** The members with another token file. Released commands fail on an unknown setting in `differences`. */
+  readonly tokenDifferences?: readonly NodeId[];
+  /** Whether this node's REST API serves callers without credentials. */
+  readonly isApiOpen?: boolean;
 }
 
 /** The settings to change. The others stay as they are. */
@@ -56,6 +60,8 @@ export interface SecurityPlan {
   readonly before: SecuritySettings;
   readonly after: SecuritySettings;
   readonly warnings: readonly string[];
+  /** The warnings about a policy that is new, or is the only setting in the change. */
+  readonly policyWarnings?: readonly string[];
 }
 
 export interface NodeSecurity {
@@ -70,9 +76,14 @@ export interface NodeSecurity {
    * Checks a change, and returns the settings that it leads to.
    *
    * @param options.override Takes this node's files although other members have different ones.
+   * @param options.fromBackup Accepts saved settings that would be refused as new ones, with HS-2627 or HS-2629.
    * @throws HS-2625 if the author would be locked out.
    * @throws HS-2626 if the members differ in a setting that the change does not name.
    * @throws HS-1007, HS-1008 or HS-1104 if the policy or a setting is invalid.
    */
-  plan(change: SecurityChange, author: SecurityAuthor, options: { readonly override: boolean }): Promise<SecurityPlan>;
+  plan(
+    change: SecurityChange,
+    author: SecurityAuthor,
+    options: { readonly override: boolean; readonly fromBackup?: boolean },
+  ): Promise<SecurityPlan>;
 }

@@ -32,9 +32,16 @@ export async function openEmbeddedSecurity(
   node: Node,
   policy: string | undefined,
   audit: AuditLog | null,
+  isApiOpen: boolean,
 ): Promise<EmbeddedSecurity> {
   const own = policy === undefined ? null : await openOwnPolicy(policy, audit);
-  const security = await ServedSecurity.open({ ownPolicy: own, ownSettings: DEFAULT_SECURITY, audit, log: null });
+  const security = await ServedSecurity.open({
+    ownPolicy: own,
+    ownSettings: DEFAULT_SECURITY,
+    audit,
+    log: null,
+    isApiOpen,
+  });
   await security.attach(node, NO_SERVICES);
   return {
     policy: security.policy,

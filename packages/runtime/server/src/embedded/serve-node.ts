@@ -14,7 +14,7 @@ export async function serveEmbeddedNode(node: Node, options: ServeOptions, catal
   await using opened = new AsyncDisposableStack();
   const audit = auditDir === undefined ? null : await openAuditLog({ directory: auditDir, node: node.id });
   opened.defer(() => audit?.close());
-  const security = await openEmbeddedSecurity(node, options.policy, audit);
+  const security = await openEmbeddedSecurity(node, options.policy, audit, apiAddress !== undefined && tokens === null);
   opened.defer(() => security.close());
 
   const configuration: ServerConfiguration = {

@@ -7,7 +7,7 @@ import {
   toUtf8,
   type JsonValue,
 } from '@hypersync/base';
-import { AccessController, Policy } from '@hypersync/compliance/access';
+import { AccessController, Policy, requireExplicit } from '@hypersync/compliance/access';
 import type { AuditLog, Log } from '@hypersync/host';
 import { parseAccessPolicyFile } from '@hypersync/settings/access-policy-file';
 
@@ -16,15 +16,22 @@ export { AccessController, Policy };
 interface PolicyFileDeps {
   readonly log: Pick<Log, 'info' | 'error'>;
   readonly audit: Pick<AuditLog, 'note'>;
+  readonly explicitPolicy?: boolean | undefined;
 }
 
 const POLL_MS = 1000;
 
 const readText = (path: string): string => readUserText(path, LIMITS.configBytes);
 
-/** @throws HS-1004 if the file is unreadable, and the errors of `Policy.parse`. */
-export function readPolicy(path: string): Promise<Policy> {
-  return Policy.parse(readText(path), path);
+/** @throws HS-1004 if the file is unreadable, and the errors of `Policy.parse` and `requireExplicit`. */
+export function readPolicy(path: string, mustBeExplicit = false): Promise<Policy> {
+  return parsePolicy(readText(path), path, mustBeExplicit);
+}
+
+async function parsePolicy(text: string, path: string, mustBeExplicit = false): Promise<Policy> {
+  const policy = await Policy.parse(text, path);
+  if (mustBeExplicit) requireExplicit(policy, path);
+  return policy;
 }
 
 /** Returns a digest of a valid policy that does not depend on its comments, line ends or layout. */
@@ -64,7 +71,7 @@ export class PolicyFile {
   /** @throws The errors of `readPolicy`. */
   static async open(path: string, deps: PolicyFileDeps): Promise<PolicyFile> {
     const text = readText(path);
-    return new PolicyFile(path, text, await Policy.parse(text, path), deps);
+    return new PolicyFile(path, text, await parsePolicy(text, path, deps.explicitPolicy), deps);
   }
 
   /** Reloads the file now. If it is unusable, the old policy stays in force. Never rejects. */
@@ -99,7 +106,7 @@ export class PolicyFile {
   #adopt(read: () => string): Promise<void> {
     const load = async (): Promise<void> => {
       const text = read();
-      const policy = await Policy.parse(text, this.#path);
+      const policy = await parsePolicy(text, this.#path, this.#deps.explicitPolicy);
       this.text = text;
       this.digest = policyDigest(text);
       this.refusal = null;

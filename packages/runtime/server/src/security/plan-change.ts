@@ -3,6 +3,7 @@ import { codes, HyperSyncError, systemClock } from '@hypersync/base';
 import type { Policy } from '@hypersync/compliance/access';
 import {
   describeSettings,
+  type Node,
   type SecurityAuthor,
   type SecurityChange,
   type SecuritySettings,
@@ -51,6 +52,26 @@ export function requireAgreement(
     const message = `The files of nodes "${self}" and "${member}" differ in ${describeSettings(inherited)}.`;
     throw new HyperSyncError(codes.securitySettingsDiffer, `${message} Nothing has changed.`);
   }
+}
+
+/** @throws HS-2627 if the running mechanism cannot store personal data. */
+export function requireTotalOrder({ descriptor }: Node): void {
+  if (descriptor.guarantee === 'total-order') return;
+  throw new HyperSyncError(
+    codes.securitySettingUnmet,
+    `Personal data needs total order, which mechanism "${descriptor.id}" does not give.`,
+    { hint: 'Migrate first, for example with hypersync migrate start --to raft.' },
+  );
+}
+
+/** Returns a warning if a policy shuts out the certificates with which members' hosts back up and run commands. */
+export function memberWarnings({ ruleSet }: Policy, { epoch }: Node): readonly string[] {
+  const unlisted = epoch.members.filter(({ id }) => !ruleSet.principals.has(id));
+  if (!ruleSet.deniesUnlisted || unlisted.length === 0) return [];
+  const entries = unlisted.map(({ id }) => `"${id}: {}"`).join(', ');
+  return [
+    `Backups and commands that use the certificate of an unlisted member are denied. Add ${entries} to principals.`,
+  ];
 }
 
 const ANONYMOUS_AUTHOR =

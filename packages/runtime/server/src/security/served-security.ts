@@ -20,8 +20,16 @@ import {
   type SettingsSummary,
 } from '@hypersync/host';
 import { buildEnforcement, withoutPolicy, type Enforcement, type EnforcementDeps } from './enforcement.ts';
-import { applyChange, checkPolicy, prefixWarnings, requireAgreement } from './plan-change.ts';
+import {
+  applyChange,
+  checkPolicy,
+  memberWarnings,
+  prefixWarnings,
+  requireAgreement,
+  requireTotalOrder,
+} from './plan-change.ts';
 import { SwitchedPolicy } from './switched-policy.ts';
+import { TokenComparison, type TokenFileDigest } from './token-comparison.ts';
 
 /** The policy that a member has from its file, or from the application that embeds it. */
 export interface OwnPolicy {
@@ -47,6 +55,11 @@ export interface SecurityDeps extends EnforcementDeps {
   /** The other settings in this member's files. */
   readonly ownSettings: Omit<SecuritySettings, 'policy'>;
   readonly log: Pick<Log, 'info' | 'error'> | null;
+  readonly isApiOpen: boolean;
+  /** Whether a new policy must grant nothing by omission. */
+  readonly explicitPolicy?: boolean | undefined;
+  /** It is absent if an application decides the access list. */
+  readonly tokenFile?: TokenFileDigest;
   /** Returns the likely mistakes in a policy, for the clients that this node knows. */
   readonly warningsAbout?: (policy: Policy) => Promise<readonly string[]>;
   /** Returns the problems that other parts of the node have found. */
@@ -74,6 +87,7 @@ export class ServedSecurity implements NodeSecurity, Disposable {
     readonly node: Node;
     readonly services: SecurityServices;
     readonly comparison: SettingsComparison;
+    readonly tokens: TokenComparison | undefined;
   } | null = null;
   #decided: Decided | null = null;
   #enforcement: Enforcement | null = null;
@@ -113,6 +127,8 @@ export class ServedSecurity implements NodeSecurity, Disposable {
       source: this.#decided === null ? 'files' : 'cluster',
       hasPolicy: this.settings.policy !== null,
       differences: this.#attached?.comparison.differences ?? [],
+      tokenDifferences: this.#attached?.tokens?.differing ?? [],
+      isApiOpen: this.#deps.isApiOpen,
       problems: [...this.#problems(), ...(this.#attached?.services.problems ?? [])],
     };
   }
@@ -120,7 +136,9 @@ export class ServedSecurity implements NodeSecurity, Disposable {
   /** Follows the epochs of a node that has started. Let its listeners serve only once this has resolved. */
   async attach(node: Node, services: SecurityServices): Promise<void> {
     const comparison = this.#opened.use(new SettingsComparison(node, () => this.#summary()));
-    this.#attached = { node, services, comparison };
+    const { tokenFile } = this.#deps;
+    const tokens = tokenFile && this.#opened.use(new TokenComparison(node, tokenFile));
+    this.#attached = { node, services, comparison, tokens };
     node.security = this;
     this.#opened.defer(() => void (node.security = node.security === this ? null : node.security));
     this.#opened.defer(node.epochChecks.add((next) => this.#prepare(next, services)));
@@ -139,7 +157,11 @@ export class ServedSecurity implements NodeSecurity, Disposable {
     await this.#attached?.comparison.refresh();
   }
 
-  async plan(change: SecurityChange, author: SecurityAuthor, options: { override: boolean }): Promise<SecurityPlan> {
+  async plan(
+    change: SecurityChange,
+    author: SecurityAuthor,
+    options: { override: boolean; fromBackup?: boolean },
+  ): Promise<SecurityPlan> {
     const { node, comparison } = this.#attached!;
     const silent = await comparison.refresh();
     const { source, differences } = this.report;
@@ -148,18 +170,37 @@ export class ServedSecurity implements NodeSecurity, Disposable {
     withSecurity(node.epoch, node.epoch, after);
     if (!options.override) requireAgreement(node.id, differences, change);
     const policy = await checkPolicy(after.policy, author);
+    if (options.fromBackup !== true) await this.#checkNewSettings(node, before, after, policy);
+
     const isNew = after.policy !== null && (source === 'files' || after.policy !== before.policy);
-    const warnings = isNew ? [...((await this.#deps.warningsAbout?.(policy)) ?? [])] : [];
+    // A commit repeats the policy in force, and must not fail on a token file that is being edited.
+    const isJudged = isNew || (after.policy !== null && Object.keys(change).join() === 'policy');
+    const policyWarnings = isJudged ? ((await this.#deps.warningsAbout?.(policy)) ?? []) : [];
+    const warnings = isNew ? [...policyWarnings] : [];
+    if (isNew && this.#deps.explicitPolicy === true) warnings.push(...memberWarnings(policy, node));
     warnings.push(...prefixWarnings(change));
     const names = silent.map((id) => `"${id}"`).join(', ');
     if (silent.length > 0) warnings.push(`The files of ${names} could not be compared.`);
-    return { source, before, after, warnings };
+    return { source, before, after, warnings, policyWarnings };
   }
 
   [Symbol.dispose](): void {
     this.#opened.dispose();
     this.#enforcement?.[Symbol.dispose]();
     this.#prepared?.enforcement[Symbol.dispose]();
+  }
+
+  /** Checks only what changes, so that settings in force never block an adoption or a revocation. */
+  async #checkNewSettings(
+    node: Node,
+    before: SecuritySettings,
+    after: SecuritySettings,
+    policy: Policy,
+  ): Promise<void> {
+    if (after.personalData && !before.personalData) requireTotalOrder(node);
+    if (this.#deps.explicitPolicy !== true || after.policy === null || after.policy === before.policy) return;
+    const { requireExplicit } = await import('@hypersync/compliance/access');
+    requireExplicit(policy, 'The policy');
   }
 
   async #prepare({ security }: Epoch, services: SecurityServices): Promise<void> {

@@ -6,6 +6,7 @@ import type { NodeConfiguration } from '@hypersync/settings';
 import type { ClientService, ClientToken, Credentials } from '@hypersync/network';
 import { checkHandshake, checkTls, readTokens } from '../configuration/check-start.ts';
 import { readCredentials } from '../configuration/key-files.ts';
+import { TokenFileDigest } from '../security/token-comparison.ts';
 import { ExpiryWarning } from './expiry-warning.ts';
 
 /** The contents of a node's TLS files and token file. Each is null if it is not configured. */
@@ -35,6 +36,7 @@ const POLL_MS = 1000;
  * notifications miss the symlink swap with which Kubernetes updates a Secret, and do not work on network file systems.
  */
 export class AccessReloader {
+  readonly tokenFile = new TokenFileDigest();
   readonly #configuration: NodeConfiguration;
   readonly #deps: Required<ReloaderDeps>;
   #listeners: Listeners = {};
@@ -54,6 +56,7 @@ export class AccessReloader {
     this.#deps = { log, audit, clock };
     this.#expiry = new ExpiryWarning(configuration, log);
     this.#seen = this.#current = this.#read();
+    this.tokenFile.update(this.#current.tokens ?? []);
   }
 
   /** The credentials in force; null for plaintext. */
@@ -149,6 +152,7 @@ export class AccessReloader {
     await checkHandshake(this.#configuration, changes.credentials);
     this.#apply(this.#listeners, { ...changes, tokens: changes.tokens && [...changes.tokens, ...this.#revoked] });
     this.#current = next;
+    if (changes.tokens !== null) this.tokenFile.update(changes.tokens);
     this.#refusal = null;
     const access = (next.tokens ?? []).map(({ name, role }) => `${role} ${name}`);
     audit.note({ by: 'local', event: 'access.read', facts: { access } });

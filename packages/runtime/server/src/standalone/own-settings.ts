@@ -1,9 +1,10 @@
 /** @file Reads the security settings that a member's own files give it. */
 import { DEFAULT_SECURITY, type AuditLog, type Log, type SecurityProblem } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/settings';
+import { isApiGuarded } from '../configuration/check-start.ts';
 import { ServedSecurity, type OwnPolicy, type SecurityDeps } from '../security/served-security.ts';
 
-interface OwnSettingsDeps extends Pick<SecurityDeps, 'revoke'> {
+interface OwnSettingsDeps extends Pick<SecurityDeps, 'revoke' | 'tokenFile'> {
   readonly audit: AuditLog;
   readonly log: Log;
   readonly opened: AsyncDisposableStack;
@@ -16,11 +17,11 @@ export async function openSecurity(
   configuration: NodeConfiguration,
   { opened, onReload, ...deps }: OwnSettingsDeps,
 ): Promise<ServedSecurity> {
-  const { accessPolicy, recoveryAdmin, audit, personalData, multiSignatures } = configuration;
+  const { accessPolicy, explicitPolicy, recoveryAdmin, audit, personalData, multiSignatures } = configuration;
   let ownPolicy: OwnPolicy | null = null;
   if (accessPolicy !== undefined) {
     const { PolicyFile } = await import('../policy/policy-file.ts');
-    const file = await PolicyFile.open(accessPolicy, deps);
+    const file = await PolicyFile.open(accessPolicy, { ...deps, explicitPolicy });
     opened.defer(() => file.close());
     opened.defer(onReload(() => void file.reload()));
     ownPolicy = file;
@@ -32,5 +33,7 @@ export async function openSecurity(
   };
   const warningsAbout: SecurityDeps['warningsAbout'] = async (policy) =>
     (await import('../policy/warnings.ts')).warningsAbout(policy, configuration);
-  return opened.use(await ServedSecurity.open({ ...deps, ownPolicy, ownSettings, recoveryAdmin, warningsAbout }));
+  const isApiOpen = configuration.apiAddress !== null && !isApiGuarded(configuration);
+  const own = { ownPolicy, ownSettings, recoveryAdmin, explicitPolicy, isApiOpen };
+  return opened.use(await ServedSecurity.open({ ...deps, ...own, warningsAbout }));
 }

@@ -175,7 +175,8 @@ async function openAccessControl(
   opened.defer(onReload(() => void access.reload()));
   const otherProblems = (): readonly SecurityProblem[] => [...access.problems, ...problems()];
   const revoke = access.revoke.bind(access);
-  const security = await openSecurity(configuration, { audit, log, opened, onReload, otherProblems, revoke });
+  const deps = { audit, log, opened, onReload, otherProblems, revoke, tokenFile: access.tokenFile };
+  const security = await openSecurity(configuration, deps);
   return { audit, access, security };
 }
 

@@ -9,6 +9,8 @@ const REFUSED = [
   codes.limitExceeded,
   codes.policyLocksOut,
   codes.securitySettingsDiffer,
+  codes.securitySettingUnmet,
+  codes.policyUnconfined,
 ] as const;
 const BODY = { schema: 'SecurityChange', example: { settings: { audit: { writes: ['tenants/'] } } } } as const;
 

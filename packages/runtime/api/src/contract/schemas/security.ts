@@ -53,6 +53,8 @@ const REPORT = {
     }),
     'It is empty if the cluster decides.',
   ),
+  tokenDifferences: list(text('Node ID.'), 'The members whose token files differ from that of this node.'),
+  isApiOpen: flag('Whether this API serves callers without credentials.'),
   problems: list(
     object('A condition of this node that needs an operator.', {
       kind: choice(SECURITY_PROBLEM_KINDS, 'The kind of problem.'),
@@ -62,14 +64,21 @@ const REPORT = {
   ),
 };
 
+/** Nodes of release 0.3.0 do not report these. */
+const LATER_FIELDS = ['tokenDifferences', 'isApiOpen'];
+
 export const SECURITY_SCHEMAS: Readonly<Record<string, Schema>> = {
   SecuritySettings: object('The settings on which all members must agree.', SETTINGS, ['revoked']),
-  SecurityReport: object('The state of the security settings on this node.', REPORT),
-  SecurityState: object('The security settings in force on this node.', {
-    ...REPORT,
-    sha256: orNull(text("The digest of the cluster's settings; null while files decide.")),
-    settings: ref('SecuritySettings'),
-  }),
+  SecurityReport: object('The state of the security settings on this node.', REPORT, LATER_FIELDS),
+  SecurityState: object(
+    'The security settings in force on this node.',
+    {
+      ...REPORT,
+      sha256: orNull(text("The digest of the cluster's settings; null while files decide.")),
+      settings: ref('SecuritySettings'),
+    },
+    LATER_FIELDS,
+  ),
   SecurityChange: object(
     'A change of the security settings.',
     {
@@ -80,16 +89,25 @@ export const SECURITY_SCHEMAS: Readonly<Record<string, Schema>> = {
       ),
       replaces: orNull(text('The `replaces` of the plan. The change is refused if the settings have changed since.')),
       override: flag("Takes the other settings from this node's files, although the files of other members differ."),
+      fromBackup: flag('Accepts saved settings that would be refused as new ones, with HS-2627 or HS-2629.'),
     },
-    ['replaces', 'override'],
+    ['replaces', 'override', 'fromBackup'],
   ),
-  SecurityPlan: object('What a change of the security settings would do.', {
-    source: SOURCE,
-    replaces: orNull(text("The digest of the cluster's current settings; null while files decide.")),
-    before: ref('SecuritySettings'),
-    after: ref('SecuritySettings'),
-    warnings: list(text('A warning.'), 'Likely mistakes, which do not prevent the change.'),
-  }),
+  SecurityPlan: object(
+    'What a change of the security settings would do.',
+    {
+      source: SOURCE,
+      replaces: orNull(text("The digest of the cluster's current settings; null while files decide.")),
+      before: ref('SecuritySettings'),
+      after: ref('SecuritySettings'),
+      warnings: list(text('A warning.'), 'Likely mistakes, which do not prevent the change.'),
+      policyWarnings: list(
+        text('A warning.'),
+        'The warnings about a policy that is new, or is the only setting given.',
+      ),
+    },
+    ['policyWarnings'],
+  ),
   SecurityChanged: object('The result of a change of the security settings.', {
     epoch: count('The current epoch.'),
     mechanism: text('Mechanism ID.'),
