@@ -32,7 +32,7 @@ export async function openEmbeddedSecurity(
   node: Node,
   policy: string | undefined,
   audit: AuditLog | null,
-  isApiOpen: boolean,
+  isApiOpen = false,
 ): Promise<EmbeddedSecurity> {
   const own = policy === undefined ? null : await openOwnPolicy(policy, audit);
   const security = await ServedSecurity.open({
