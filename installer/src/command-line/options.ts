@@ -1,29 +1,38 @@
 /** @file The flags that several commands share. */
 import { Option, type Command } from 'commander';
 
+// Creating these once, instead of for each command, shortens the start of the program.
+const COMMON = [
+  new Option(
+    '--root <dir>',
+    'installation directory (default: /var/lib/hypersync for root, else ~/.local/share/hypersync)',
+  ),
+  new Option('--config <file>', 'YAML file with settings'),
+  new Option('--output <form>', 'output format: text, json or ndjson'),
+  new Option('--verbose', 'print stack traces with errors'),
+];
+const VENDOR = [
+  new Option('--license <file>', 'license file from your vendor; it is saved for later commands'),
+  new Option('--offline <bundle>', 'use a file created by "bundle" instead of the registry'),
+  new Option('--registry <url>', 'registry or mirror URL (default: the vendor’s registry)'),
+  new Option('--registry-kind <kind>', 'registry type: auto, hypersync or npm (default: auto)'),
+  new Option('--token-file <file>', 'file with the access token for a standard npm registry'),
+  new Option('--ca <file>', 'PEM file with additional trusted CA certificates'),
+  new Option('--connect-timeout <duration>', 'time allowed for connecting, including the proxy tunnel and TLS'),
+  new Option('--timeout <duration>', 'time that a request may go without receiving data'),
+  new Option('--retries <count>', 'number of times to repeat a request that failed without progress'),
+];
+
 export function common(command: Command): Command {
-  return command
-    .option(
-      '--root <dir>',
-      'installation directory (default: /var/lib/hypersync for root, else ~/.local/share/hypersync)',
-    )
-    .option('--config <file>', 'YAML file with settings')
-    .option('--output <form>', 'output format: text, json or ndjson')
-    .option('--verbose', 'print stack traces with errors');
+  for (const option of COMMON) command.addOption(option);
+  return command;
 }
 
 export function vendor(command: Command, withTier = true): Command {
   if (withTier) command.option('--tier <tier>', 'CORE, Basic, PRO, Advanced, QM Venture, QM Campaign or QM Imperium');
-  return waiting(command)
-    .option('--license <file>', 'license file from your vendor; it is saved for later commands')
-    .option('--offline <bundle>', 'use a file created by "bundle" instead of the registry')
-    .option('--registry <url>', 'registry or mirror URL (default: the vendor’s registry)')
-    .option('--registry-kind <kind>', 'registry type: auto, hypersync or npm (default: auto)')
-    .option('--token-file <file>', 'file with the access token for a standard npm registry')
-    .option('--ca <file>', 'PEM file with additional trusted CA certificates')
-    .option('--connect-timeout <duration>', 'time allowed for connecting, including the proxy tunnel and TLS')
-    .option('--timeout <duration>', 'time that a request may go without receiving data')
-    .option('--retries <count>', 'number of times to repeat a request that failed without progress');
+  waiting(command);
+  for (const option of VENDOR) command.addOption(option);
+  return command;
 }
 
 export function waiting(command: Command): Command {

@@ -39,7 +39,7 @@ export interface CommandLine {
 export function readCommandLine(argv: readonly string[], out: Output, err: Output): CommandLine | number {
   let found: CommandLine | null = null;
   let complaint = '';
-  const program = commandTree((line) => void (found = line), !argv.includes('--all'));
+  const program = commandTree((line) => void (found = line), argv);
   for (const command of withDescendants(program)) {
     command.configureOutput({ writeOut: (text) => out.write(text), writeErr: (text) => void (complaint += text) });
     command.exitOverride((error) => {
@@ -79,9 +79,12 @@ function codedUsageError(
 
 /**
  * Builds the parser, which passes the command that it finds to `choose`.
- * @param isBrief Whether the program's own help is the overview instead of the full list.
+ * @param argv The arguments that it will parse. Groups that they do not mention stay empty, which shortens the start.
  */
-export function commandTree(choose: (line: CommandLine) => void, isBrief = false): Command {
+export function commandTree(choose: (line: CommandLine) => void, argv?: readonly string[]): Command {
+  const isWhole = argv === undefined || argv.includes('--all') || argv.includes('completion');
+  const isNeeded = (name: string): boolean =>
+    isWhole || argv.some((word) => word === name || SPELLINGS.aliases[word] === name);
   const program = new Command('hypersync')
     .description('Runs consensus clusters with the mechanisms that hyper-install has installed on this host.')
     .version(about.version, '-V, --version')
@@ -98,7 +101,7 @@ export function commandTree(choose: (line: CommandLine) => void, isBrief = false
       });
     };
   const groups = new Map<string, Command>();
-  addCommands(program, addTo(program), (path, summary) => {
+  addCommands(program, isNeeded, addTo(program), (path, summary) => {
     const names = path.split(' ');
     const parent = groups.get(names.slice(0, -1).join(' ')) ?? program;
     const group = parent.command(names.at(-1)!).description(summary);
@@ -114,10 +117,12 @@ export function commandTree(choose: (line: CommandLine) => void, isBrief = false
   for (const command of withDescendants(program))
     if (command.commands.length === 0) for (const option of common) command.addOption(option);
   addGroupHelp(program, SPELLINGS);
-  return isBrief ? program.configureHelp({ formatHelp: overview }) : program.addHelpText('after', EXAMPLES);
+  return isWhole ? program.addHelpText('after', EXAMPLES) : program.configureHelp({ formatHelp: overview });
 }
 
-function addCommands(program: Command, add: Add, addGroup: AddGroup): void {
+function addCommands(program: Command, isNeeded: (name: string) => boolean, add: Add, addGroup: AddGroup): void {
+  const onDemand = (name: string, register: (addGroup: AddGroup) => void): void =>
+    isNeeded(name) ? register(addGroup) : void program.command(name);
   program.commandsGroup('Run a cluster:');
   addHosts(add, addGroup);
   addNodes(add);
@@ -125,21 +130,21 @@ function addCommands(program: Command, add: Add, addGroup: AddGroup): void {
   addValues(add, addGroup);
   program.commandsGroup('Manage a cluster:');
   addCluster(add, addGroup);
-  addUpgrade(addGroup);
-  addGovernance(addGroup);
+  onDemand('upgrade', addUpgrade);
+  onDemand('governance', addGovernance);
   program.commandsGroup('Back up and restore:');
-  addSnapshot(addGroup);
-  addBackups(addGroup);
+  onDemand('snapshot', addSnapshot);
+  onDemand('backups', addBackups);
   program.commandsGroup('Choose a mechanism:');
   addCatalogue(add);
   program.commandsGroup('Coordinate applications:');
-  addFederation(addGroup);
-  addAgents(addGroup);
+  onDemand('federation', addFederation);
+  onDemand('agents', addAgents);
   program.commandsGroup('Protect data:');
-  addAccess(addGroup);
-  addAudit(addGroup);
-  addPersonalData(addGroup);
-  addMultisig(addGroup);
+  onDemand('access', addAccess);
+  onDemand('audit', addAudit);
+  onDemand('personal-data', addPersonalData);
+  onDemand('multisig', addMultisig);
   program.commandsGroup('Test, diagnose and recover:');
   addDiagnostics(add);
   add('completion <shell>', 'print the completion script for bash, zsh or fish', async (context, _, [shell]) =>

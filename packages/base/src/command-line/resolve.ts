@@ -96,7 +96,8 @@ const flagsBelow = (command: CommandNode): readonly Flag[] =>
   withDescendants(command).flatMap(({ options }) => options);
 
 function isFollowedByValue(command: CommandNode, word: string): boolean {
-  return flagsBelow(command).find(({ long, short }) => long === word || short === word)?.required === true;
+  const isNamed = ({ long, short }: Flag): boolean => long === word || short === word;
+  return (command.options.find(isNamed) ?? flagsBelow(command).find(isNamed))?.required === true;
 }
 
 /** Returns the position of the first word that is neither a flag nor a flag's value, or -1. */
@@ -105,7 +106,7 @@ function findOperand(command: CommandNode, words: readonly string[]): number {
     const word = words[at]!;
     if (word === '--') return at + 1 < words.length && command.commands.length > 0 ? at + 1 : -1;
     if (word === '-' || !word.startsWith('-')) return at;
-    if (isFollowedByValue(command, word)) at++;
+    if (at + 1 < words.length && isFollowedByValue(command, word)) at++;
   }
   return -1;
 }

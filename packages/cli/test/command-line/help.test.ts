@@ -1,5 +1,6 @@
 import { NODE_SETTINGS } from '@hypersync/settings/node-setting-names';
 import { expect, it } from 'vitest';
+import { SPELLINGS } from '../../src/command-line/spellings.ts';
 import { convertDurations } from '../../src/commands/serve.ts';
 import { settingSources } from '../../src/configuration.ts';
 import type { Environment } from '../../src/environment.ts';
@@ -15,6 +16,11 @@ it('names every command on one screen, and describes each with --all', async () 
     expect(brief.split(/[\s,]+/)).toContain(command.name());
     expect(full).toContain(`\n  ${command.name()} `);
   }
+});
+
+it('builds the group that an alias leads to', async () => {
+  for (const [alias, target] of Object.entries(SPELLINGS.aliases))
+    expect(await help(...alias.split(' '))).toMatch(new RegExp(`^Usage: hypersync ${target} .*Example`, 's'));
 });
 
 it('shows only the flags of the subcommand', async () => {
