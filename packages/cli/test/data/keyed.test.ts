@@ -201,9 +201,12 @@ describe('a mechanism with siblings', () => {
     const running = cluster.run('watch g --output json', { stdout, interrupted: stop.signal });
     await expect.poll(() => opened, { timeout: 20_000 }).toHaveBeenCalled();
     await cluster.node.restart();
-    await expect.poll(() => lines[0], { timeout: 20_000 }).toContain('watch.gap');
+    opened.mockClear();
+    await expect.poll(() => opened, { timeout: 20_000 }).toHaveBeenCalled();
     await cluster.node.call('siblings.put', { key: 'g', value: 'v' });
-    await expect.poll(() => lines[1], { timeout: 20_000 }).toContain('key-change');
+    await expect.poll(() => lines.at(-1), { timeout: 20_000 }).toContain('key-change');
+    // A slow restart interrupts the watch more than once, because the node is not ready meanwhile.
+    expect(lines.join('')).toMatch(/^(.*watch\.gap.*\n)+.*key-change.*\n$/);
     stop.abort();
     expect((await running).code).toBe(0);
     for (const line of lines) checkOutput(JSON.parse(line));
