@@ -12,6 +12,7 @@ import { addFederation } from './command-line/federation.ts';
 import { addHosts } from './command-line/hosts.ts';
 import { addMultisig } from './command-line/multisig.ts';
 import { addPersonalData } from './command-line/personal-data.ts';
+import { adviseOnUnknownFlag, warnOfTakenFlags } from './command-line/flag-advice.ts';
 import { addGovernance } from './command-line/governance.ts';
 import { addSnapshot } from './command-line/snapshot.ts';
 import { SPELLINGS } from './command-line/spellings.ts';
@@ -44,12 +45,15 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
     command.configureOutput({ writeOut: (text) => out.write(text), writeErr: (text) => void (complaint += text) });
     command.exitOverride((error) => {
       found = codedUsageError(command, error, argv);
-      if (found === null && complaint !== '') err.write(complaint);
+      if (found === null && complaint !== '') err.write(complaint + adviseOnUnknownFlag(command, error.message));
       throw error;
     });
   }
   try {
-    program.parse(resolveCommand(program, SPELLINGS, argv).argv, { from: 'user' });
+    const resolved = resolveCommand(program, SPELLINGS, argv);
+    program.parse(resolved.argv, { from: 'user' });
+    const warning = warnOfTakenFlags(resolved.command, argv);
+    if (warning !== '') err.write(warning);
   } catch (thrown) {
     if (thrown instanceof CommanderError) return found ?? (thrown.exitCode === 0 ? 0 : EXIT_USAGE);
     throw thrown;

@@ -36,7 +36,9 @@ export function durationFlag(text: string, name: string, { unit, least = 1, most
     most === undefined ? `of at least ${format(least, unit)}` : `from ${format(least, unit)} to ${format(most, unit)}`;
   const wanted = isInRange ? `a whole number of ${UNIT_NAMES[unit]}` : `a duration ${range}`;
   throw new HyperSyncError(codes.invalidUsage, `${name} must be ${wanted}, not ${JSON.stringify(text.slice(0, 40))}.`, {
-    hint: 'Write a number and one of the units ms, s, m, h and d, as in 30s, 1h30m or 90d.',
+    hint: isInRange
+      ? `Round it, as in ${format(Math.ceil(amount), unit)}.`
+      : 'Write a number and one of the units ms, s, m, h and d, as in 30s, 1h30m or 90d.',
   });
 }
 

@@ -101,7 +101,7 @@ export const API_ERRORS = {
     title: 'Origin or Host not allowed',
     cause:
       'The request has the Origin of another site or, on an API without tokens, a Host other than localhost. These checks block cross-site requests and DNS rebinding.',
-    hint: 'Use http://127.0.0.1 or http://localhost, or set api_tokens_file. Non-browser clients should not send an Origin header.',
+    hint: 'Use http://127.0.0.1 or http://localhost, or set api_tokens_file. A proxy must pass the Host header on. Non-browser clients should not send an Origin header.',
     exit: 77,
     http: 403,
   },

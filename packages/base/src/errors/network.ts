@@ -6,7 +6,7 @@ export const NETWORK_ERRORS = {
     title: 'Invalid or unavailable address',
     cause:
       'The address is not in host:port form or does not belong to this machine, or the port is in use or requires privileges.',
-    hint: 'Choose another address, or stop the process that uses the port.',
+    hint: 'Write it as host:port, without a scheme. If the port is in use, choose another or stop the process that uses it.',
     exit: 73,
     http: 500,
   },
@@ -97,7 +97,7 @@ export const NETWORK_ERRORS = {
     http: 429,
   },
   'HS-2213': {
-    title: 'Connection to the cluster was lost',
+    title: 'No connection to the cluster',
     cause:
       'Every node was unreachable, or the connection closed while requests were in flight. Those writes may have taken effect.',
     hint: 'Try again. With total order, a retry with the same session and sequence number is applied only once. With other mechanisms, read before you write again.',

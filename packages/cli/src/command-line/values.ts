@@ -200,7 +200,7 @@ function addLock(add: Add): void {
 
 const LOCK = `
 The command gets HYPERSYNC_FENCING_TOKEN. It and all its descendants are stopped if the lock is lost or this process
-dies, and the lock is released only when they are gone.
+dies, and the lock is released only when they are gone. To keep the lock while a node is down, name several in --clients.
 
 Examples:
   hypersync lock nightly --ttl 30s --wait 10m -- ./backup.sh --full

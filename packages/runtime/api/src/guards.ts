@@ -20,7 +20,7 @@ function requireTier({ catalog, host: { tier, manifest } }: ApiContext, id: stri
     codes.mechanismNotInTier,
     `This node was started with the tier ${tierName(tier)}, which does not include ${title}. When this runtime was built, it required the ${tierName(firstTier)} tier.`,
     {
-      hint: `On each host that lacks it, run hyper-install --tier "${tierName(firstTier)}" with a license for that tier. Then restart the nodes one at a time.`,
+      hint: `If hypersync list shows it, it is installed: restart the nodes one at a time. Otherwise, first run hyper-install --tier "${tierName(firstTier)}" on each host, with a license for that tier.`,
       details: { mechanism: id, tier: firstTier, installed: tier },
     },
   );

@@ -111,6 +111,7 @@ describe('the JSON gateway', () => {
     const inHttp2 = session.request({ ':method': 'POST', ':path': '/v3/watch' });
     for (const request of [inHttp1, inHttp2]) request.write(WATCH + WATCH.slice(0, 9));
     const [response] = (await once(inHttp1, 'response')) as [IncomingMessage];
+    expect(response.headers['x-accel-buffering']).toBe('no');
     await expect.poll(openWatches).toBe(2);
     for (const request of [inHttp1, inHttp2]) request.write(WATCH.slice(9));
     await expect.poll(openWatches).toBe(4);

@@ -19,8 +19,11 @@ export function positiveInteger(text: string, name: string): number {
 
 /** Parses a lease ID. The error for one that only the etcd API knows names the ID to use instead. */
 export function leaseIdOf(text: string): number {
-  const id = /^\d{16,19}$/.test(text) ? BigInt(text) : 0n;
-  if (id > Number.MAX_SAFE_INTEGER && id === BigInt.asIntN(64, id))
+  // etcdctl prints 16 hexadecimal digits.
+  const isHex = /^(?=.*[a-f])[\da-f]{16}$/.test(text);
+  const decimal = /^\d{16,19}$/.test(text) ? text : '0';
+  const id = BigInt(isHex ? `0x${text}` : decimal);
+  if ((isHex || id > Number.MAX_SAFE_INTEGER) && id === BigInt.asIntN(64, id))
     throw usageError(`Lease ${text} of the etcd API has the ID ${narrowLeaseId(id)} here.`);
   return positiveInteger(text, 'The lease ID');
 }

@@ -126,7 +126,7 @@ async function run(
 function lockLost(name: string, { signal }: Lock): HyperSyncError {
   const cause = errorFrom(signal.reason);
   return new HyperSyncError(codes.leaseNotFound, `Lock ${quoted(Buffer.from(name))} was lost. ${cause.message}`, {
-    hint: 'The work may be incomplete. Check the cluster with hypersync status, and then run it again.',
+    hint: 'The work may be incomplete. Check the cluster with hypersync status, and then run it again. To outlast the loss of a node, name several in --clients.',
     details: cause.details,
     cause,
   });

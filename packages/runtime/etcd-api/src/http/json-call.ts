@@ -115,6 +115,8 @@ export class JsonCall implements Call {
       else if (!this.#hasWritten) this.#response.setHeader('content-length', Buffer.byteLength(this.#text));
     } else if (this.#text === '' || (this.#isStream && this.#gather(text.length))) return void setImmediate(taken);
     if (!this.#hasWritten) this.#response.setHeader('content-type', JSON_TYPE);
+    // Without this header, nginx holds a stream back until its buffer is full.
+    if (!this.#hasWritten && this.#isStream) this.#response.setHeader('x-accel-buffering', 'no');
     this.#hasWritten = true;
     const gathered = Math.min(this.#gathered, this.#text.length);
     this.#response.write(this.#text, () => {

@@ -98,7 +98,7 @@ export async function probeMisconfiguration(
   return {
     kind: 'tls',
     message: 'The port uses TLS, but this client has connected in plaintext.',
-    hint: `Check that this is the ${port} of a node. If so, ${port === 'api_address' ? "use https:// with the cluster's CA as --ca" : "pass the cluster's CA as credentials.ca, or to a command as --ca"}.`,
+    hint: `Check that this is the ${port} of a node. If so, ${port === 'api_address' ? "use https:// with the cluster's CA as --ca" : "pass the cluster's CA as credentials.ca, or to a command as --ca. With --clients, a command uses a node's credentials only if --config names its file"}.`,
   };
 }
 

@@ -1,0 +1,41 @@
+/** @file Advice on flags that belong to another program. */
+import type { Command } from 'commander';
+
+/** What stands for the flags of etcdctl, and of this program's other commands. A command has at most some of these. */
+const COUNTERPARTS: ReadonlyMap<string, readonly string[]> = new Map([
+  ['--endpoints', ['--clients', '--api']],
+  ['--api', ['--clients']],
+  ['--clients', ['--api']],
+  ['--cacert', ['--ca']],
+  ['--rev', ['--revision']],
+  ['-w', ['--output']],
+  ['--write-out', ['--output']],
+  ['--json', ['--output']],
+  ['--command-timeout', ['--timeout']],
+  ['--ttl', ['--lease']],
+]);
+
+const SEPARATOR_ADVICE = 'Put -- before a command that has flags of its own.';
+
+const commandPlaceIn = ({ registeredArguments }: Command): number =>
+  registeredArguments.findIndex((argument) => argument.variadic && argument.name() === 'command');
+
+/** Returns a line to follow the parser's message about an unknown flag, or an empty string. */
+export function adviseOnUnknownFlag(command: Command, message: string): string {
+  const [, flag] = /unknown option '([^'=]+)/.exec(message) ?? [];
+  if (flag === undefined) return '';
+  if (commandPlaceIn(command) >= 0) return `${SEPARATOR_ADVICE}\n`;
+  const counterpart = command.options.find(
+    ({ long = '', hidden }) => !hidden && COUNTERPARTS.get(flag)?.includes(long),
+  );
+  return counterpart === undefined ? '' : `This command has ${counterpart.flags}: ${counterpart.description}\n`;
+}
+
+/** Returns a warning if flags were taken out of a command that is to be run. Released scripts may rely on that. */
+export function warnOfTakenFlags(parsed: Command, argv: readonly string[]): string {
+  const place = commandPlaceIn(parsed);
+  if (place < 0 || argv.includes('--')) return '';
+  const words = parsed.args.slice(place);
+  if (words.every((word, at) => word === argv.at(at - words.length))) return '';
+  return `Warning: The flags after the command apply to hypersync, not to that command. ${SEPARATOR_ADVICE}\n`;
+}
