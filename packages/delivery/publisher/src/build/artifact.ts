@@ -4,7 +4,7 @@ import { codes, fromUtf8, HyperSyncError, sha512Hex, toUtf8, type JsonObject } f
 import { OLDEST_CLIENT_NODE, OLDEST_NODE } from '@hypersync/base/old-node';
 import type { ArtifactFile, CatalogEntry } from '@hypersync/manifest';
 import { capabilityPath } from '@hypersync/manifest/builds';
-import { bundle, readSourcePackage, type SourcePackage } from './bundle.ts';
+import { bundle, isPortable, readSourcePackage, type SourcePackage } from './bundle.ts';
 import type { CompiledTypes } from './declarations.ts';
 import { findRuntimeSource } from './layout.ts';
 import { buildLibraries, type Libraries } from './libraries.ts';
@@ -127,7 +127,7 @@ export async function buildRuntime(
   }
   const libraries = await buildLibraries({ ...request, packageName: request.name, kind: 'program', replace });
   // Only applications install the runtime with npm. The installer goes by the version in the signed statement.
-  const engines = { node: `>=${OLDEST_CLIENT_NODE}` };
+  const engines = { node: `>=${isPortable(source) ? OLDEST_CLIENT_NODE : OLDEST_NODE}` };
   const files = filesWithLibraries(request, subject, [...modules], libraries, { engines });
   for (const [name, text] of code) files.set(name, toUtf8(text));
   for (const [name, path] of copiedFiles(directory, copied)) files.set(name, readSourceFile(path));

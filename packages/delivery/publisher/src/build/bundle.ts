@@ -236,3 +236,11 @@ export function readSourcePackage(directory: string): SourcePackage {
     throw new HyperSyncError(codes.invalidPackageSource, `Cannot read ${path}: ${(cause as Error).message}`, { cause });
   }
 }
+
+/**
+ * Whether a package declares that its libraries load on every Node.js that the client supports. Released sources do
+ * not, and so keep their bytes.
+ */
+export function isPortable(source: SourcePackage): boolean {
+  return (source as { readonly hypersync?: { readonly portable?: boolean } }).hypersync?.portable === true;
+}

@@ -29,6 +29,7 @@ export function declarationsOf(request: {
   readonly libraries: Readonly<Record<string, string>>;
   /** The npm name of the package that contains the libraries. */
   readonly packageName: string;
+  readonly portable?: boolean;
 }): Map<string, string> {
   const { checkout, folder, compiled, libraries, packageName } = request;
   const ambient = (module: string): string => `${packageName}/${module}`;
@@ -43,6 +44,7 @@ export function declarationsOf(request: {
     ([name, entry]) =>
       [`${name}.d.ts`, `/// <reference path="./types.d.ts" />\nexport * from '${ambient(entry)}';\n`] as const,
   );
+  if (request.portable !== true) return new Map([['types.d.ts', types.join('')], ...own]);
   // The types of Node.js 20 lack this module, and the client library does not use it.
   const portable = types.join('').replaceAll(/^import .* from ['"]node:sqlite['"]/gm, '// @ts-ignore\n$&');
   return new Map([['types.d.ts', portable], ...own]);

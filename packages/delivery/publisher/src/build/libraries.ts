@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { JsonObject } from '@hypersync/base';
-import { bundle, readSourcePackage, type BundleRequest } from './bundle.ts';
+import { bundle, isPortable, readSourcePackage, type BundleRequest } from './bundle.ts';
 import { compileTypes, declarationsOf, type CompiledTypes } from './declarations.ts';
 
 /** The importable libraries of a published package: every source export other than `.`, with type declarations. */
@@ -48,13 +48,12 @@ export async function buildLibraries(
   // A plugin's libraries are single files, like the plugin. A program's libraries share chunks.
   const groups = kind === 'plugin' ? names.map((name) => ({ [name]: entries[name]! })) : [entries];
   const folder = outside ? directory : undefined;
+  const portable = isPortable(readSourcePackage(directory));
   const [compiled, ...made] = await Promise.all([
     request.types ?? compileTypes(checkout, Object.values(entries), folder),
-    ...groups.map((group) =>
-      bundle({ checkout, entries: group, replace, kind, outside, readable: true, portable: true }),
-    ),
+    ...groups.map((group) => bundle({ checkout, entries: group, replace, kind, outside, readable: true, portable })),
   ]);
-  const types = declarationsOf({ checkout, folder, compiled, libraries: entries, packageName });
+  const types = declarationsOf({ checkout, folder, compiled, libraries: entries, packageName, portable });
   return {
     files: new Map([...made.flatMap(({ files }) => [...files]), ...types]),
     modules: made.flatMap(({ modules }) => modules),

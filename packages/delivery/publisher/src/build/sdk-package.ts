@@ -2,7 +2,7 @@ import { join, sep } from 'node:path';
 import { codes, HyperSyncError, toUtf8, type JsonObject } from '@hypersync/base';
 import { OLDEST_CLIENT_NODE } from '@hypersync/base/old-node';
 import { commonFiles, finish, runtimeInterfaceRange, type BuiltArtifact } from './artifact.ts';
-import { bundle } from './bundle.ts';
+import { bundle, isPortable } from './bundle.ts';
 import { declarationFilesOf, type CompiledTypes } from './declarations.ts';
 import { specifiersOf, type SdkSource } from './sdk-sources.ts';
 
@@ -51,7 +51,7 @@ async function buildPackage(
     replace: new Map(),
     kind: 'program',
     readable: true,
-    portable: isPortable(source),
+    portable: isPortable(manifest),
     external,
   });
   checkNothingCopied(source, others, made.modules);
@@ -72,18 +72,12 @@ async function buildPackage(
   return { artifact: await finish(about, files), dependencies };
 }
 
-/** Whether a package declares that it runs on every Node.js that the client library supports. */
-function isPortable({ manifest }: SdkSource): boolean {
-  return (manifest as { readonly hypersync?: { readonly portable?: boolean } }).hypersync?.portable === true;
-}
-
 function entryName(subpath: string): string {
   return subpath === '.' ? 'index' : subpath.slice('./'.length);
 }
 
 /** Returns the fields of package.json that describe the code. */
-function fieldsOf(source: SdkSource, dependencies: JsonObject): JsonObject {
-  const { manifest, exports } = source;
+function fieldsOf({ manifest, exports }: SdkSource, dependencies: JsonObject): JsonObject {
   const { bin, peerDependencies } = manifest;
   const targets = [...exports.keys()].map((subpath) => {
     const name = entryName(subpath);
@@ -91,7 +85,7 @@ function fieldsOf(source: SdkSource, dependencies: JsonObject): JsonObject {
   });
   const peers = Object.entries(peerDependencies ?? {});
   return {
-    ...(isPortable(source) && { engines: { node: `>=${OLDEST_CLIENT_NODE}` } }),
+    ...(isPortable(manifest) && { engines: { node: `>=${OLDEST_CLIENT_NODE}` } }),
     types: './index.d.ts',
     exports: { ...Object.fromEntries(targets), './package.json': './package.json' },
     ...(bin && { bin: Object.fromEntries(Object.keys(bin).map((name) => [name, `${name}.mjs`])) }),

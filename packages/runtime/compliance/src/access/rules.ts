@@ -36,7 +36,7 @@ export interface RuleSet {
   readonly principals: ReadonlyMap<string, Principal>;
   readonly deniesUnlisted: boolean;
   /** Whether the file has the key `unlisted`. */
-  readonly statesUnlisted: boolean;
+  readonly statesUnlisted?: boolean;
 }
 
 export const TENANT = '${tenant}';

@@ -50,7 +50,7 @@ export function requireExplicit(policy: Policy, source: string): void {
   const omissions = [...principals]
     .filter(([, { roles }]) => roles === undefined)
     .flatMap(([name, principal]) => aboutPrincipal(policy, { name, role: 'write' }, principal) ?? []);
-  if (!statesUnlisted)
+  if (statesUnlisted !== true)
     omissions.unshift(
       'Set unlisted: deny, or unlisted: credential-role to let unlisted clients keep their role on all keys.',
     );
