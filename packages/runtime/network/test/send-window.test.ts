@@ -16,6 +16,24 @@ it('keeps about a second in flight when acknowledgements wait behind the data in
   expect(window.size).toBeLessThan(300_000);
 });
 
+it.each([true, false])(
+  'does not grow when a recent mark follows the delayed ones (acknowledged apart: %s)',
+  (isApart) => {
+    const window = new SendWindow();
+    window.acknowledge(window.mark(0), 1000);
+    let now = 1000;
+    for (let round = 0; round < 20; round++) {
+      window.sent += window.size;
+      const delayed = window.mark(now);
+      now += window.size / BYTES_PER_MICROSECOND;
+      const recent = window.mark(now - 10_000);
+      if (isApart) window.acknowledge(delayed, now);
+      window.acknowledge(recent, now);
+    }
+    expect(window.size).toBeLessThan(300_000);
+  },
+);
+
 it('does not grow by the bytes that were left out of a message', () => {
   const window = new SendWindow();
   const { size } = window;

@@ -41,7 +41,7 @@ export class SendWindow {
   #nextMark = 0;
   #marked = 0;
   #minRoundTrip = Number.POSITIVE_INFINITY;
-  #sample = { since: Number.NEGATIVE_INFINITY, bytes: 0 };
+  #sample = { since: Number.NEGATIVE_INFINITY, bytes: 0, isDelayed: false };
   #peak = { current: 0, previous: 0, samples: 0 };
   #size = INITIAL_WINDOW;
   #writeTime = 0;
@@ -110,25 +110,28 @@ export class SendWindow {
     if (mark === undefined) return;
 
     const floor = this.isFull ? MIN_WINDOW : INITIAL_WINDOW;
-    this.#marks.splice(0, index + 1);
+    const [oldest = mark] = this.#marks.splice(0, index + 1);
     this.#minRoundTrip = Math.min(this.#minRoundTrip, now - mark.sentAt);
-    const isDelayed = now - mark.sentAt > this.#minRoundTrip + MAX_DELAY_MICROS;
+    const isDelayed = now - oldest.sentAt > this.#minRoundTrip + MAX_DELAY_MICROS;
     if (!isDelayed && this.#sample.bytes < FULL_FRAME_WINDOW) this.#sample.since += writeTime - this.#writeTime;
     this.#writeTime = writeTime;
-    this.#record(mark.offset - this.acknowledged, now, isDelayed ? this.#size / 2 : Number.POSITIVE_INFINITY);
+    this.#record(mark.offset - this.acknowledged, now, isDelayed);
     this.acknowledged = mark.offset;
     this.deliveredUpTo = mark.sentAt;
     this.#size = Math.max(floor, 2 * this.#peak.current, 2 * this.#peak.previous);
   }
 
-  #record(bytes: number, now: number, maxPeak: number): void {
+  #record(bytes: number, now: number, isDelayed: boolean): void {
     const slack = this.#size <= SMALL_WINDOW ? SLACK_MICROS / 2 : SLACK_MICROS;
     if (now - this.#sample.since > this.#minRoundTrip + slack) {
-      this.#sample = { since: now, bytes: 0 };
+      this.#sample = { since: now, bytes: 0, isDelayed: false };
       this.#peak.samples++;
     }
     if (this.#peak.samples === PEAK_INTERVALS) this.#peak = { current: 0, previous: this.#peak.current, samples: 0 };
     this.#sample.bytes += bytes;
+    // A mark that joined the queue late has a short round trip, but its sample also holds the bytes that have waited.
+    this.#sample.isDelayed ||= isDelayed;
+    const maxPeak = this.#sample.isDelayed ? this.#size / 2 : Number.POSITIVE_INFINITY;
     this.#peak.current = Math.max(this.#peak.current, Math.min(maxPeak, this.#sample.bytes));
   }
 }
