@@ -45,7 +45,7 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
     command.configureOutput({ writeOut: (text) => out.write(text), writeErr: (text) => void (complaint += text) });
     command.exitOverride((error) => {
       found = codedUsageError(command, error, argv);
-      if (found === null && complaint !== '') err.write(complaint + adviseOnUnknownFlag(command, error.message));
+      if (found === null && complaint !== '') err.write(adviseOnUnknownFlag(command, complaint));
       throw error;
     });
   }

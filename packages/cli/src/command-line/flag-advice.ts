@@ -8,6 +8,8 @@ const COUNTERPARTS: ReadonlyMap<string, readonly string[]> = new Map([
   ['--clients', ['--api']],
   ['--cacert', ['--ca']],
   ['--rev', ['--revision']],
+  ['--count-only', ['--count']],
+  ['--prev-kv', ['--previous']],
   ['-w', ['--output']],
   ['--write-out', ['--output']],
   ['--json', ['--output']],
@@ -20,15 +22,17 @@ const SEPARATOR_ADVICE = 'Put -- before a command that has flags of its own.';
 const commandPlaceIn = ({ registeredArguments }: Command): number =>
   registeredArguments.findIndex((argument) => argument.variadic && argument.name() === 'command');
 
-/** Returns a line to follow the parser's message about an unknown flag, or an empty string. */
+/** Adds advice to the parser's message if that is about an unknown flag. */
 export function adviseOnUnknownFlag(command: Command, message: string): string {
   const [, flag] = /unknown option '([^'=]+)/.exec(message) ?? [];
-  if (flag === undefined) return '';
-  if (commandPlaceIn(command) >= 0) return `${SEPARATOR_ADVICE}\n`;
+  if (flag === undefined) return message;
+  if (commandPlaceIn(command) >= 0) return `${message}${SEPARATOR_ADVICE}\n`;
   const counterpart = command.options.find(
     ({ long = '', hidden }) => !hidden && COUNTERPARTS.get(flag)?.includes(long),
   );
-  return counterpart === undefined ? '' : `This command has ${counterpart.flags}: ${counterpart.description}\n`;
+  if (counterpart === undefined) return message;
+  const withoutGuess = message.replace(/^\(Did you mean .*\n/m, '');
+  return `${withoutGuess}This command has ${counterpart.flags}: ${counterpart.description}\n`;
 }
 
 /** Returns a warning if flags were taken out of a command that is to be run. Released scripts may rely on that. */

@@ -6,7 +6,7 @@ import { withClient } from '../remote/endpoints.ts';
 import { forTerminal, keyInLine, quoted, valueInLine } from '../escape.ts';
 import { allOf } from '../remote/read-stream.ts';
 import type { Result } from '../report.ts';
-import { optionalInteger, timeoutOf, type TimedFlags } from './store/flags.ts';
+import { leaseIdOf, timeoutOf, type TimedFlags } from './store/flags.ts';
 import { typedJson } from './store/format.ts';
 
 export interface PutFlags extends TimedFlags {
@@ -20,7 +20,7 @@ export async function put(context: Context, flags: PutFlags, [key, value]: reado
     throw usageError('A key and a value are required, for example: hypersync put color blue');
   const { expected } = flags;
   const { stdin } = context.environment;
-  const lease = optionalInteger(flags.lease, '--lease');
+  const lease = flags.lease === undefined ? undefined : leaseIdOf(flags.lease, '--lease');
   const options = {
     ...timeoutOf(flags),
     ...(expected === undefined ? {} : { expected: expected === '' ? null : expected }),

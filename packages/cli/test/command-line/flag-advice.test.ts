@@ -29,4 +29,9 @@ it.each(['lock a --verbose', 'lock a --verbose echo hello', 'lock a -- echo --ve
 
 it("the error for a lease ID in etcdctl's form names the decimal one", () => {
   expect(() => leaseIdOf('00000000000000ff')).toThrow('has the ID 255 here');
+  expect(() => leaseIdOf('0000000000000042')).toThrow('has the ID 66 here');
+});
+
+it('a known counterpart replaces the guess by spelling', () => {
+  expect(stderrOf('get a --cacert f')).not.toContain('--cert?');
 });

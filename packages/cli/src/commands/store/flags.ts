@@ -18,14 +18,14 @@ export function positiveInteger(text: string, name: string): number {
 }
 
 /** Parses a lease ID. The error for one that only the etcd API knows names the ID to use instead. */
-export function leaseIdOf(text: string): number {
+export function leaseIdOf(text: string, name = 'The lease ID'): number {
   // etcdctl prints 16 hexadecimal digits.
-  const isHex = /^(?=.*[a-f])[\da-f]{16}$/.test(text);
+  const isHex = /^(?=0|.*[a-f])[\da-f]{16}$/.test(text);
   const decimal = /^\d{16,19}$/.test(text) ? text : '0';
   const id = BigInt(isHex ? `0x${text}` : decimal);
   if ((isHex || id > Number.MAX_SAFE_INTEGER) && id === BigInt.asIntN(64, id))
     throw usageError(`Lease ${text} of the etcd API has the ID ${narrowLeaseId(id)} here.`);
-  return positiveInteger(text, 'The lease ID');
+  return positiveInteger(text, name);
 }
 
 export function optionalInteger(text: string | undefined, name: string): number | undefined {

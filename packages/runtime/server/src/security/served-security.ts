@@ -56,6 +56,8 @@ export interface SecurityDeps extends EnforcementDeps {
   readonly ownSettings: Omit<SecuritySettings, 'policy'>;
   readonly log: Pick<Log, 'info' | 'error'> | null;
   readonly isApiOpen: boolean;
+  /** Whether commands on a member's host identify themselves with its certificate. */
+  readonly hasCertificate?: boolean;
   /** Whether a new policy must grant nothing by omission. */
   readonly explicitPolicy?: boolean | undefined;
   /** It is absent if an application decides the access list. */
@@ -177,7 +179,7 @@ export class ServedSecurity implements NodeSecurity, Disposable {
     const isJudged = isNew || (after.policy !== null && Object.keys(change).join() === 'policy');
     const policyWarnings = isJudged ? ((await this.#deps.warningsAbout?.(policy)) ?? []) : [];
     const warnings = isNew ? [...policyWarnings] : [];
-    if (isNew && this.#deps.explicitPolicy === true) warnings.push(...memberWarnings(policy, node));
+    if (isNew && this.#deps.hasCertificate === true) warnings.push(...memberWarnings(policy, node));
     warnings.push(...prefixWarnings(change));
     const names = silent.map((id) => `"${id}"`).join(', ');
     if (silent.length > 0) warnings.push(`The files of ${names} could not be compared.`);

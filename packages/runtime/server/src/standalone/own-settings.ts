@@ -34,6 +34,13 @@ export async function openSecurity(
   const warningsAbout: SecurityDeps['warningsAbout'] = async (policy) =>
     (await import('../policy/warnings.ts')).warningsAbout(policy, configuration);
   const isApiOpen = configuration.apiAddress !== null && !isApiGuarded(configuration);
-  const own = { ownPolicy, ownSettings, recoveryAdmin, explicitPolicy, isApiOpen };
+  const own = {
+    ownPolicy,
+    ownSettings,
+    recoveryAdmin,
+    explicitPolicy,
+    isApiOpen,
+    hasCertificate: configuration.tls !== null,
+  };
   return opened.use(await ServedSecurity.open({ ...deps, ...own, warningsAbout }));
 }
