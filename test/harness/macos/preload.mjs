@@ -6,13 +6,13 @@ import { syncBuiltinESMExports } from 'node:module';
 const LINUX_ONLY = /^\/(proc|sys|dev\/full|run\/systemd)(\/|$)/;
 const PATH_FUNCTIONS = ['access', 'exists', 'lstat', 'open', 'readdir', 'readFile', 'readlink', 'stat', 'statfs'];
 
-/** Node.js and the libraries with native code must still see Linux. */
+/** Node.js and the libraries with native code must still see Linux. Vite bundles our settings in .vite-temp. */
 function platformOfCaller() {
   const { stackTraceLimit, prepareStackTrace } = Error;
   Object.assign(Error, { stackTraceLimit: 2, prepareStackTrace: (_, sites) => sites[1]?.getFileName() ?? 'node:' });
   const caller = new Error().stack;
   Object.assign(Error, { stackTraceLimit, prepareStackTrace });
-  return /^node:|\/node_modules\/(?!@hypersync\/)|pinned-node\.mjs$/.test(caller) ? 'linux' : 'darwin';
+  return /^node:|\/node_modules\/(?!@hypersync\/|\.vite-temp\/)|pinned-node\.mjs$/.test(caller) ? 'linux' : 'darwin';
 }
 
 function hideLinuxPaths(owner, name) {
