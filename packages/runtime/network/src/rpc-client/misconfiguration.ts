@@ -102,7 +102,7 @@ export async function probeMisconfiguration(
   };
 }
 
-/** Starts a handshake, and sends nothing else. A certificate proves TLS, whoever has issued it. */
+/** Starts a handshake, and sends nothing else. A certificate from any issuer proves TLS. */
 function tryTls(
   address: { readonly host: string; readonly port: number },
   port: Port,
