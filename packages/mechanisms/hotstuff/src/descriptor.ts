@@ -2,7 +2,7 @@ import type { Descriptor } from '@hypersync/interface';
 
 export const DESCRIPTOR: Descriptor<'total-order'> = {
   id: 'hotstuff',
-  version: '1.0.3',
+  version: '1.0.4',
   interfaceVersion: '1.0.0',
   guarantee: 'total-order',
   operations: ['append'],

@@ -2,7 +2,7 @@ import { INTERFACE_VERSION, type Descriptor } from '@hypersync/interface';
 
 export const descriptor: Descriptor<'total-order'> = {
   id: 'paxos',
-  version: '1.0.3',
+  version: '1.0.4',
   interfaceVersion: INTERFACE_VERSION,
   guarantee: 'total-order',
   operations: ['append'],
