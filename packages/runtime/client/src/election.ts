@@ -14,7 +14,7 @@ export interface Leader {
 export class Election {
   readonly #deps: LockDeps;
 
-  /** @internal */
+  /** @private */
   constructor(deps: LockDeps) {
     this.#deps = deps;
   }

@@ -53,7 +53,7 @@ const DELETE_STEP = 10_000;
 export class KeyValueStore {
   readonly #store: StoreAccess;
 
-  /** @internal */
+  /** @private */
   constructor(store: StoreAccess) {
     this.#store = store;
   }

@@ -46,7 +46,7 @@ export class Lease implements AsyncDisposable {
   #timer: NodeJS.Timeout | undefined;
   #lastError: HyperSyncError | undefined;
 
-  /** @internal */
+  /** @private */
   constructor(store: StoreAccess, { id, ttlSeconds, sentAt, sentAtWall }: Renewal) {
     this.id = id;
     this.ttlSeconds = ttlSeconds;
@@ -88,7 +88,7 @@ export class Lease implements AsyncDisposable {
     await this.#requests.revoke(options).catch(ignoreMissingLease);
   }
 
-  /** @internal Goes on with other requests, of which one has been confirmed. Other renewals no longer count. */
+  /** @private Goes on with other requests, of which one has been confirmed. Other renewals no longer count. */
   continueWith(requests: LeaseRequests, { sentAt, sentAtWall }: SendTime): void {
     this.#requests = requests;
     this.#validUntil = sentAt + this.#validMs;
@@ -98,7 +98,7 @@ export class Lease implements AsyncDisposable {
     this.#tick();
   }
 
-  /** @internal Ends the lease if either clock says that its time is over. */
+  /** @private Ends the lease if either clock says that its time is over. */
   endIfOverdue(): void {
     if (this.remainingMs === 0) this.#end('not-renewed', 'could not be renewed in time');
   }

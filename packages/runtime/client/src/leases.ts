@@ -29,13 +29,13 @@ export class Leases {
   readonly #random: Random;
   readonly #kept = new Set<Lease>();
 
-  /** @internal */
+  /** @private */
   constructor(store: StoreAccess, random: Random) {
     this.#store = store;
     this.#random = random;
   }
 
-  /** @internal Prepares the claim on a lock for one of these leases. */
+  /** @private Prepares the claim on a lock for one of these leases. */
   static createClaim(leases: Leases, lock: string, lease: Lease): LockClaim {
     return new LockClaim(leases.#store, lock, lease);
   }

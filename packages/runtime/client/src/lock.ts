@@ -62,7 +62,7 @@ export class Lock implements AsyncDisposable {
     lease.signal.addEventListener('abort', () => this.#lost.abort(lease.signal.reason), { once: true });
   }
 
-  /** @internal Joins the queue with `value`, and resolves at its head once no former holder can be acting. */
+  /** @private Joins the queue with `value`, and resolves at its head once no former holder can be acting. */
   static async acquire(deps: LockDeps, value: Writable, options: LockOptions): Promise<Lock> {
     const { ttlSeconds = DEFAULT_TTL_SECONDS, signal } = options;
     signal?.throwIfAborted();

@@ -50,7 +50,7 @@ export class PersonalData {
   readonly #send: Send;
   readonly #retrier: Retrier;
 
-  /** @internal */
+  /** @private */
   constructor(send: Send, retrier: Retrier) {
     this.#send = send;
     this.#retrier = retrier;

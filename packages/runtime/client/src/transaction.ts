@@ -74,7 +74,7 @@ export class Transaction {
   /** The transaction as a request, which can also be an operation of another one. */
   readonly request: TxnRequest;
 
-  /** @internal */
+  /** @private */
   constructor(store: StoreAccess, request: TxnRequest = { type: 'txn', compare: [], success: [], failure: [] }) {
     this.#store = store;
     this.request = request;

@@ -78,7 +78,7 @@ export interface CreateNodeOptions extends BootstrapOptions {
   /** This node's data directory. It is locked from `start` until `stop`. */
   readonly dataDir: string;
   /**
-   * @internal The caller already holds `lockDataFolder`, because it opens its own files there before the node starts.
+   * @private The caller already holds `lockDataFolder`, because it opens its own files there before the node starts.
    */
   readonly holdsLock?: boolean;
   /** Credentials for mutual TLS. `null` disables TLS, which is allowed only on loopback. */

@@ -29,7 +29,7 @@ export type AgreementResult = Progress & (Point | { readonly status: 'waiting'; 
 export class Agreement {
   readonly #client: OperationAccess;
 
-  /** @internal */
+  /** @private */
   constructor(client: OperationAccess) {
     this.#client = client;
   }

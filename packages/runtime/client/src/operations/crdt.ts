@@ -48,7 +48,7 @@ export interface CrdtObject extends Edited {
 export class Crdt {
   readonly #client: OperationAccess;
 
-  /** @internal */
+  /** @private */
   constructor(client: OperationAccess) {
     this.#client = client;
   }

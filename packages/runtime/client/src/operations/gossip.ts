@@ -47,7 +47,7 @@ interface StreamAccess extends OperationAccess {
 export class Gossip {
   readonly #client: StreamAccess;
 
-  /** @internal */
+  /** @private */
   constructor(client: StreamAccess) {
     this.#client = client;
   }

@@ -14,7 +14,7 @@ export interface ConcurrentValues {
 export class Siblings {
   readonly #client: OperationAccess;
 
-  /** @internal */
+  /** @private */
   constructor(client: OperationAccess) {
     this.#client = client;
   }

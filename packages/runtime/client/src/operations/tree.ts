@@ -16,7 +16,7 @@ export interface ProvenKey {
 export class Tree {
   readonly #client: OperationAccess;
 
-  /** @internal */
+  /** @private */
   constructor(client: OperationAccess) {
     this.#client = client;
   }

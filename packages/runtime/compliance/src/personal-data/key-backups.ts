@@ -77,7 +77,7 @@ interface Deps {
 export class KeyBackups {
   readonly #deps: Deps;
 
-  /** @internal */
+  /** @private */
   constructor(deps: Deps) {
     this.#deps = deps;
   }

@@ -86,7 +86,7 @@ export interface PersonalDataDeps {
 export class PersonalData {
   readonly #deps: PersonalDataDeps;
 
-  /** @internal */
+  /** @private */
   constructor(deps: PersonalDataDeps) {
     this.#deps = deps;
   }
@@ -174,7 +174,7 @@ export class PersonalData {
     return { keyIds, unconfirmed, ...reportMissing(missingValues, keyIds.length > 0) };
   }
 
-  /** @internal Settles a subject's keys, destroys those whose retention has ended, and returns the others. */
+  /** @private Settles a subject's keys, destroys those whose retention has ended, and returns the others. */
   async syncAndExpireKeys(subjectHash: string, changes: readonly KeyEntry[] = []): Promise<readonly DataKey[]> {
     const { keys, now } = await this.#deps.replica.settle(subjectHash, changes, 'majority');
     const expired = keys.filter(({ expiresAt }) => expiresAt !== null && expiresAt <= now).map(({ id }) => id);

@@ -62,7 +62,7 @@ export class AuditLog {
   #problem: HyperSyncError | null = null;
   #cancelDigest: (() => void) | null = null;
 
-  /** @internal */
+  /** @private */
   constructor(deps: AuditLogDeps) {
     this.#deps = deps;
     this.#head = deps.head;
@@ -121,13 +121,13 @@ export class AuditLog {
     this.#append(act);
   }
 
-  /** @internal Logs that a file is damaged or lost. The loss of the newest file leaves no other trace in the chain. */
+  /** @private Logs that a file is damaged or lost. The loss of the newest file leaves no other trace in the chain. */
   noteDamage({ file, problem, isNewest = false }: { file: string; problem: string; isNewest?: boolean }): void {
     this.#append({ by: 'node', event: 'audit.damaged', facts: { file, problem, ...(isNewest && { newest: true }) } });
     this.#deps.onDamage?.(file, problem);
   }
 
-  /** @internal Call before a file is removed on purpose. */
+  /** @private Call before a file is removed on purpose. */
   async release(path: string): Promise<void> {
     await (this.#writing = this.#writing.then(() => this.#deps.inventory?.forget(path)));
   }

@@ -96,7 +96,7 @@ const MAX_OVERDUE_STEPS = 1000;
  * violation of the interface stops only this driver, and its pending requests resolve as `unknown`.
  */
 export class NodeDriver {
-  /** @internal The number of requests that have ended in each way. */
+  /** @private The number of requests that have ended in each way. */
   readonly outcomes: Record<Outcome['kind'], number> = { committed: 0, values: 0, result: 0, rejected: 0, unknown: 0 };
   readonly #options: NodeOptions;
   readonly #writer = new AbiWriter(REQUEST_BYTES, 64 * 1024);
@@ -211,7 +211,7 @@ export class NodeDriver {
     this.#submit(listener, after === undefined ? input : { ...input, after });
   }
 
-  /** @internal Asks a total-order mechanism for the position at which a read of any key may be answered. */
+  /** @private Asks a total-order mechanism for the position at which a read of any key may be answered. */
   readPosition(listener: OutcomeListener, level: ReadLevel): void {
     if (!this.#rejectIfUnavailable(listener)) this.#reads.add(listener, level);
   }

@@ -36,7 +36,7 @@ export interface ClusterReport {
   readonly nodes: readonly NodeReport[];
 }
 
-/** @internal */
+/** @private */
 export interface ClusterDeps {
   readonly nodes: ReadonlyMap<NodeId, { readonly node: Node; readonly machine: KeyValue }>;
   /** The event stream, notifier and source of randomness are shared by all nodes. */
@@ -52,7 +52,7 @@ export class Cluster {
   #turn = 0;
   #stopped = false;
 
-  /** @internal */
+  /** @private */
   constructor(deps: ClusterDeps) {
     this.#deps = deps;
     this.#sessions = new SessionPool(deps.random);
@@ -123,7 +123,7 @@ export class Cluster {
     return { applied, recent: machine.recent, read: (key) => this.#node(node).member.state.machine.read(key) };
   }
 
-  /** @internal Returns the number of log entries that a node has applied in its epoch. */
+  /** @private Returns the number of log entries that a node has applied in its epoch. */
   logIndexOf(node: NodeId): number {
     return this.#node(node).member.state.logIndex;
   }

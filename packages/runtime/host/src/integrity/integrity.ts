@@ -45,10 +45,10 @@ export class Integrity {
   readonly #comparison: Comparison;
   readonly #checker: ClusterChecker;
   #isStarted = false;
-  /** @internal */
+  /** @private */
   readonly observer: StateObserver;
 
-  /** @internal */
+  /** @private */
   constructor({ node, epochs, calls, emit }: IntegrityDeps) {
     const { self } = node;
     const context = { self, epochs, calls, findings: new Findings(self, emit), signal: this.#stopping.signal };
@@ -96,7 +96,7 @@ export class Integrity {
     return this.#node.storage.blobs.diskBytes();
   }
 
-  /** @internal */
+  /** @private */
   start(): void {
     if (this.#isStarted || this.#node.reporting === undefined) return;
     this.#isStarted = true;
@@ -105,7 +105,7 @@ export class Integrity {
     void this.#releaseWhenIdle();
   }
 
-  /** @internal Resolves when nothing here uses the data directory any more. */
+  /** @private Resolves when nothing here uses the data directory any more. */
   async stop(): Promise<void> {
     this.#stopping.abort();
     this.#context.findings.changes.notify();

@@ -21,18 +21,18 @@ export class MechanismState {
   #lastSave: Promise<unknown> = Promise.resolve();
   /** The save without options that has not started yet. */
   #nextSave: Promise<SavedState> | null = null;
-  /** @internal */
+  /** @private */
   readonly watches: KeyedWatches = new KeyedWatches(() => this.#node.member);
-  /** @internal */
+  /** @private */
   readonly uploads: SnapshotUploads = new SnapshotUploads();
 
-  /** @internal */
+  /** @private */
   constructor(node: StateHost, deps: RequestDeps) {
     this.#node = node;
     this.#deps = deps;
   }
 
-  /** @internal Sends requests to the current mechanism. */
+  /** @private Sends requests to the current mechanism. */
   get requests(): StateRequests {
     return new StateRequests(this.#node.member.deps.plugin, this.#deps);
   }
@@ -42,7 +42,7 @@ export class MechanismState {
     return listOperations(this.#node.member.deps.plugin);
   }
 
-  /** @internal Implements `Node.call`. */
+  /** @private Implements `Node.call`. */
   async call(name: string, input: object, options: ProposeOptions): Promise<OperationAnswer> {
     const { self: node, genesis } = this.#node.member;
     const call = { name, input: input as JsonObject };
@@ -50,7 +50,7 @@ export class MechanismState {
     return { output: result.output, position, node };
   }
 
-  /** @internal Each save copies the whole state, so they take turns, and callers that wait together share one. */
+  /** @private Each save copies the whole state, so they take turns, and callers that wait together share one. */
   save(options: CallOptions): Promise<SavedState> {
     const isShared = Object.keys(options).length === 0;
     if (isShared && this.#nextSave !== null) return this.#nextSave;

@@ -120,7 +120,7 @@ export class Migration {
     return this.#deps.behind().length > 0 ? 'draining' : 'idle';
   }
 
-  /** @internal Whether a scheduled epoch is about to begin or has just begun, so that members may briefly lag. */
+  /** @private Whether a scheduled epoch is about to begin or has just begun, so that members may briefly lag. */
   get isRenewing(): boolean {
     return this.#recent.isRenewing;
   }
@@ -142,7 +142,7 @@ export class Migration {
     return this.#isCancelled;
   }
 
-  /** @internal Whether this node itself is about to end the epoch. Unlike `phase`, no peer can influence it. */
+  /** @private Whether this node itself is about to end the epoch. Unlike `phase`, no peer can influence it. */
   get isCoordinating(): boolean {
     return this.#phase !== 'idle' && this.joining.length === 0;
   }
@@ -218,7 +218,7 @@ export class Migration {
     }
   }
 
-  /** @internal Follows the node from epoch to epoch. */
+  /** @private Follows the node from epoch to epoch. */
   onEvent(event: NodeEvent): void {
     if (event.type === 'epoch') this.#recent.enter(this.#deps.member().genesis);
     else if (event.type === 'sealed') this.#recent.seal(event.end.sign);
@@ -231,7 +231,7 @@ export class Migration {
     this.#exchange.receive(from, message);
   }
 
-  /** @internal Repeats unanswered `prepare` requests to a peer that has reconnected. */
+  /** @private Repeats unanswered `prepare` requests to a peer that has reconnected. */
   resendPrepare(peer: NodeId): void {
     this.#exchange.resendPrepare(peer);
   }

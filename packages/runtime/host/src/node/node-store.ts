@@ -143,7 +143,7 @@ export class NodeStore {
   readonly #watches = new Set<KeyWatch>();
   #limits: { readonly epoch: object; readonly limits: RequestLimits } | null = null;
 
-  /** @internal */
+  /** @private */
   constructor(node: StoreHost, housekeeping: StoreHousekeeping) {
     this.#node = node;
     this.#housekeeping = housekeeping;
@@ -251,46 +251,46 @@ export class NodeStore {
     return new StoreReader(this.#store(), this.#pacer);
   }
 
-  /** @internal Reads a key of this node's copy in place, or returns null if that needs a reader. */
+  /** @private Reads a key of this node's copy in place, or returns null if that needs a reader. */
   viewSmallValue(key: Uint8Array, revision: number, maxValueBytes: number): RecordView | null {
     return viewSmallValue(this.#store().state.keyspace, keyOf(key), revision, maxValueBytes);
   }
 
-  /** @internal Returns what to wait for until a listener has memory for the response to a query, or null. */
+  /** @private Returns what to wait for until a listener has memory for the response to a query, or null. */
   roomFor(query: StoreQuery, room: ResponseRoom | undefined): Promise<void> | null {
     if (room === undefined) return null;
     const state = (): StoreState | null => (this.isReadable ? this.#store().state : null);
     return roomForQuery(room, query, { entryBytes: this.limits.requestBytes, state });
   }
 
-  /** @internal Runs a short part of a read, in turn with those of all readers and watches. */
+  /** @private Runs a short part of a read, in turn with those of all readers and watches. */
   pace<T>(step: () => T): Promise<T> {
     return this.#pacer.run(step);
   }
 
-  /** @internal Returns the ID by which etcd's clients know a lease, if this node has the lease now. */
+  /** @private Returns the ID by which etcd's clients know a lease, if this node has the lease now. */
   etcdIdOfLease(id: number): bigint | undefined {
     const store = this.isAvailable ? this.#store() : null;
     const lease = store?.isUsable === true ? store.state.leases.find(id) : undefined;
     return lease === undefined ? undefined : BigInt(lease.wideId ?? id);
   }
 
-  /** @internal Whether this node's copy has another contender's claim on the lock to which a key belongs. */
+  /** @private Whether this node's copy has another contender's claim on the lock to which a key belongs. */
   isBlockedByClaim(key: Uint8Array): boolean {
     return this.#store().state.leases.claims.blocks(keyOf(key));
   }
 
-  /** @internal Reads a range from this node's copy, which may lag, without asking the cluster. */
+  /** @private Reads a range from this node's copy, which may lag, without asking the cluster. */
   async readLocal(request: RangeRequest): Promise<StoreResponse<RangeRequest>> {
     return (await this.#query(request, {}).catch(asError)) as StoreResponse<RangeRequest>;
   }
 
-  /** @internal Makes the watches check whether they can go on. Call when the epoch changes or the node ends. */
+  /** @private Makes the watches check whether they can go on. Call when the epoch changes or the node ends. */
   recheckWatches(): void {
     for (const watch of this.#watches) watch.wake();
   }
 
-  /** @internal Carries out a write to a key that exceeds one log entry. Returns null for any other proposal. */
+  /** @private Carries out a write to a key that exceeds one log entry. Returns null for any other proposal. */
   proposeIfLarge(proposal: Proposal, options: ProposeOptions): Promise<Committed> | null {
     const write = findLargeWrite(proposal);
     if (write === null || !this.isAvailable || !hasFeature(this.#featureVersion, 'etcdLimits')) return null;

@@ -77,13 +77,13 @@ export class Node {
   readonly store: NodeStore;
   /** The operations and restores of a mechanism without total order. */
   readonly mechanism: MechanismState;
-  /** @internal Calls between members, for optional services. */
+  /** @private Calls between members, for optional services. */
   readonly peerCalls: PeerCalls = peerCallsOf(this, () => this.#epochs.links);
   /** Reports and moves the leader. */
   readonly leadership: Leadership = new Leadership(this);
-  /** @internal The preflight checks of optional services. */
+  /** @private The preflight checks of optional services. */
   readonly epochChecks = new EpochChecks();
-  /** @internal The node's link to personal data. */
+  /** @private The node's link to personal data. */
   readonly personalData: NodePersonalData = new NodePersonalData(this);
   /** Comparison with the other members, scrubbing and repair. */
   readonly integrity: Integrity;
@@ -102,7 +102,7 @@ export class Node {
   readonly #traces: Traces | undefined;
   readonly #release: NodeDeps['release'];
 
-  /** @internal The nodes of an embedded cluster share `events` and `notifier`. */
+  /** @private The nodes of an embedded cluster share `events` and `notifier`. */
   constructor(deps: NodeDeps, events: EventStream<NodeEvent>, notifier: ChangeNotifier) {
     this.id = deps.self;
     this.#autoRestart = deps.autoRestart;
@@ -196,7 +196,7 @@ export class Node {
     await this.run();
   }
 
-  /** @internal This node's member in the current epoch. */
+  /** @private This node's member in the current epoch. */
   get member(): EpochMember {
     return this.#epochs.member;
   }
@@ -229,7 +229,7 @@ export class Node {
     return identityStatusOf(this.#epochs.participation.identity);
   }
 
-  /** @internal Whether founders that have just met are about to take part. */
+  /** @private Whether founders that have just met are about to take part. */
   get isFounding(): boolean {
     return this.#epochs.participation.identity?.isSettling === true;
   }
@@ -244,12 +244,12 @@ export class Node {
     return this.#epochs.certifier.certificate;
   }
 
-  /** @internal A copy of the adaptive quorum that the committed convictions produce. Kept for programs of 0.1.0. */
+  /** @private A copy of the adaptive quorum that the committed convictions produce. Kept for programs of 0.1.0. */
   get quorum(): AdaptiveQuorumManager | null {
     return adaptiveQuorumOf(this.member.genesis);
   }
 
-  /** @internal The checkpoints that this node holds, oldest first. */
+  /** @private The checkpoints that this node holds, oldest first. */
   get checkpoints(): readonly Checkpoint[] {
     return this.#epochs.state.checkpoints;
   }
@@ -269,7 +269,7 @@ export class Node {
     return this.#epochs.peers;
   }
 
-  /** @internal Returns the feature versions that a member's build supports, or null if it sends no reports. */
+  /** @private Returns the feature versions that a member's build supports, or null if it sends no reports. */
   supportOf(member: NodeId): FeatureSupport | null {
     return this.#epochs.health.supportOf(member);
   }
@@ -309,12 +309,12 @@ export class Node {
     return this.unreadiness === null;
   }
 
-  /** @internal The reason of `health`, also for a node that is not a member yet. */
+  /** @private The reason of `health`, also for a node that is not a member yet. */
   get unreadiness(): Unreadiness | null {
     return this.#epochs.health.unreadiness;
   }
 
-  /** @internal The delays and the space of the node's disk; null without a data directory. */
+  /** @private The delays and the space of the node's disk; null without a data directory. */
   get disk(): DiskReport | null {
     return this.#epochs.health.selfCheck.disk;
   }
@@ -359,7 +359,7 @@ export class Node {
     );
   }
 
-  /** @internal Callback form of `propose`, for the client service, where thousands of requests are in flight. */
+  /** @private Callback form of `propose`, for the client service, where thousands of requests are in flight. */
   proposeFor(caller: Caller<Committed>, proposal: Proposal, options: ProposeOptions): void {
     const { session } = options;
     const large = this.store.proposeIfLarge(proposal, options);
@@ -388,7 +388,7 @@ export class Node {
     return this.read('', { ...options, isBarrier: true });
   }
 
-  /** @internal Callback form of `read`, for the client service. */
+  /** @private Callback form of `read`, for the client service. */
   readFor(caller: Caller<ReadAnswer>, key: string, options: ReadOptions): void {
     if (this.#traces !== undefined) settle(caller, this.read(key, options));
     else submitWithRetries(new ReadCall(this.#context, caller, key, options), this.#context);
@@ -415,7 +415,7 @@ export class Node {
     return savedEntriesOf(this, options);
   }
 
-  /** @internal Returns the state as the next epoch would take it over. No further decision may be applied. */
+  /** @private Returns the state as the next epoch would take it over. No further decision may be applied. */
   finalState(): Promise<TransferredState> {
     return this.#epochs.state.handOver(this.member, this.epoch, this.descriptor);
   }
@@ -439,7 +439,7 @@ export class Node {
   }
 
   /**
-   * @internal Calls `listener` with the events of the lifecycle, until the returned function is called. It learns of an
+   * @private Calls `listener` with the events of the lifecycle, until the returned function is called. It learns of an
    * epoch before anything is decided in it, and must not throw.
    */
   onLifecycle(listener: (event: NodeEvent) => void): () => void {
@@ -479,7 +479,7 @@ export class Node {
     await this.#release?.(reason);
   }
 
-  /** @internal Publishes an event to the statistics, the `witness` callback and all subscribers. */
+  /** @private Publishes an event to the statistics, the `witness` callback and all subscribers. */
   emit(event: NodeEvent): void {
     this.record.onEvent(event);
     this.mechanism.watches.onEvent(event);

@@ -60,7 +60,7 @@ export interface CallOptions {
   /** The client's W3C `tracestate` header, if any. */
   readonly tracestate?: string;
   /**
-   * @internal Called before the request is repeated in a later epoch, which may have another access policy. If it
+   * @private Called before the request is repeated in a later epoch, which may have another access policy. If it
    * throws, the call fails with that error and has had no effect.
    */
   readonly readmit?: (() => void) | undefined;
@@ -82,7 +82,7 @@ export interface ProposeOptions extends CallOptions {
 export interface ReadOptions extends CallOptions {
   /** The consistency level. The default is the mechanism's strongest. */
   readonly level?: ReadLevel;
-  /** @internal Under total order, only waits until the node has applied what the read must see, and gets no values. */
+  /** @private Under total order, only waits until the node has applied what the read must see, and gets no values. */
   readonly isBarrier?: boolean;
 }
 

@@ -24,12 +24,12 @@ export class MemoryNetwork {
     this.#cut.clear();
   }
 
-  /** @internal */
+  /** @private */
   reach(from: NodeId, to: NodeId): MemoryTransport | null {
     return this.#cut.has(`${from} ${to}`) ? null : (this.#nodes.get(to) ?? null);
   }
 
-  /** @internal */
+  /** @private */
   leave(self: NodeId): void {
     this.#nodes.delete(self);
     for (const other of this.#nodes.values()) other.lose(self);
@@ -95,7 +95,7 @@ class MemoryTransport implements Transport {
     return Promise.resolve();
   }
 
-  /** @internal */
+  /** @private */
   lose(id: NodeId): void {
     const peer = this.peers().find((one) => one.id === id);
     if (peer === undefined) return;

@@ -19,7 +19,7 @@ export class StoreReader {
   readonly #log: HeldLog;
   readonly #pacer: Pacer;
 
-  /** @internal */
+  /** @private */
   constructor(store: Store, pacer: Pacer) {
     const { keyspace } = store.state;
     this.revision = keyspace.state.revision;
@@ -73,7 +73,7 @@ export class StoreReader {
     this.#log.freeze();
   }
 
-  /** @internal Returns the entry that another record refers to, or null if that has been reclaimed. */
+  /** @private Returns the entry that another record refers to, or null if that has been reclaimed. */
   readonly follow = (reference: number): StoredEntry | null => this.#log.follow(reference);
 
   entryAt(locator: number): StoredEntry {
