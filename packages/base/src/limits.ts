@@ -139,6 +139,8 @@ export const LIMITS = {
   eventReaders: 256,
   /** Idempotency keys cached by one node. Those of proposals are also deduplicated by the cluster. */
   idempotencyKeys: 10_000,
+  /** Entity tags in an If-Match or If-None-Match header. Each becomes a comparison of a transaction. */
+  entityTags: 32,
   /**
    * An epoch record (mechanism, configuration and members). It is carried in the stop sign that ends the previous
    * epoch.

@@ -120,6 +120,14 @@ export const API_ERRORS = {
     exit: 66,
     http: 404,
   },
+  'HS-2317': {
+    title: 'Precondition failed',
+    cause:
+      'The key does not meet the If-Match or If-None-Match header of the request, usually because another client has written or deleted it.',
+    hint: 'Nothing was changed. Read the key again, and if the request still applies, repeat it with the new ETag.',
+    exit: 65,
+    http: 412,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -140,4 +148,5 @@ export const API_CODES = {
   originNotAllowed: 'HS-2314',
   staleEpoch: 'HS-2315',
   keyHasNoValue: 'HS-2316',
+  preconditionFailed: 'HS-2317',
 } as const satisfies Record<string, keyof typeof API_ERRORS>;

@@ -5,6 +5,7 @@ import type { Catalog } from '@hypersync/manifest';
 import type { ClientIdentity, AccessGuard, Permission } from '@hypersync/access';
 import type { ClientMemory } from '@hypersync/network/server';
 import type { CallMemory } from './memory/call-memory.ts';
+import type { Preconditions } from './preconditions.ts';
 import type { Streams } from './streams.ts';
 
 /** Dependencies of the route handlers. */
@@ -57,6 +58,8 @@ export interface Call {
   /** Path and query parameters. */
   readonly parameters: Readonly<Record<string, string | number | boolean | undefined>>;
   readonly body: unknown;
+  /** The If-Match and If-None-Match headers; null if both are absent. Only a `conditional` operation gets any. */
+  readonly preconditions: Preconditions | null;
   /** The Idempotency-Key header; null if absent. */
   readonly idempotencyKey: string | null;
   /** Runs a write, unless this node has already run it with the same Idempotency-Key and it may have taken effect. */
@@ -69,5 +72,8 @@ export interface Call {
   readonly wantsStream: boolean;
 }
 
-/** A route handler. Returns a value to send as JSON, or a `RawResponse`. A thrown error becomes a problem document. */
+/**
+ * A route handler. Returns a value to send as JSON, a `RawResponse` or a `TaggedResponse`. A thrown error becomes a
+ * problem document.
+ */
 export type Handler = (call: Call, context: ApiContext) => Promise<unknown>;

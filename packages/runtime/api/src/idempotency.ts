@@ -33,8 +33,9 @@ export function sessionOf(
 }
 
 /** Returns everything that tells a request from another one with the same Idempotency-Key. */
-export function requestOf({ operation, parameters, body = {} }: Call): object {
-  return { operation, parameters: textOf(parameters), body: textOf(body) };
+export function requestOf({ operation, parameters, body = {}, preconditions }: Call): object {
+  // A request without preconditions must get the same session as on a node of an earlier release.
+  return { operation, parameters: textOf(parameters), body: textOf(body), ...preconditions };
 }
 
 /**

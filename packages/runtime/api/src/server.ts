@@ -12,7 +12,7 @@ import type { Call, Handler, ApiContext } from './call.ts';
 import { RawResponse } from './raw-response.ts';
 import { checkBodyLength, readBody } from './request-body.ts';
 import { RequestValidator } from './contract/request-validator.ts';
-import { errorsOf, pathPatternOf, permissionsOf, restParameterOf, type Operation } from './contract/operation.ts';
+import { errorsOf, permissionsOf, restParameterOf, type Operation } from './contract/operation.ts';
 import { OPERATIONS, type OperationId } from './contract/operations/index.ts';
 import { CREDENTIAL_HEADER, type Authenticator } from './auth.ts';
 import { guard } from './guards.ts';
@@ -22,7 +22,9 @@ import { CallMemory } from './memory/call-memory.ts';
 import { PIECE_BYTES, piecesOf } from './memory/pieces.ts';
 import { OptionalTls } from './optional-tls.ts';
 import { limitPipelining } from './pipelining.ts';
+import { preconditionsOf, TaggedResponse } from './preconditions.ts';
 import { errorOf, problemOf } from './problem.ts';
+import { routeError } from './route-error.ts';
 import { HANDLERS } from './routes/index.ts';
 import { askToReconnect } from './streams.ts';
 
@@ -141,6 +143,10 @@ export function createServer(deps: ServerDeps): ApiServer {
 }
 
 function send(reply: FastifyReply, answer: unknown, memory: CallMemory): FastifyReply {
+  if (answer instanceof TaggedResponse) {
+    if (answer.tag !== null) void reply.header('etag', answer.tag);
+    return answer.content === null ? reply.code(304).send() : send(reply, answer.content, memory);
+  }
   const { type, body } =
     answer instanceof RawResponse ? answer : { type: 'application/json; charset=utf-8', body: JSON.stringify(answer) };
   void reply.type(type);
@@ -219,6 +225,7 @@ class Pipeline {
       address: request.ip,
       parameters,
       body,
+      preconditions: preconditionsOf(headers, operation),
       idempotencyKey,
       once: (write) => (idempotencyKey === null ? write() : this.#idempotency.once(caller, idempotencyKey, write)),
       lastEventId: headers['last-event-id']?.toString() ?? null,
@@ -295,24 +302,6 @@ function keyOf(key: string | string[] | undefined): string | null {
   throw new HyperSyncError(
     codes.invalidRequest,
     'The Idempotency-Key must consist of 1 to 255 visible ASCII characters.',
-  );
-}
-
-const ROUTES = (Object.values(OPERATIONS) as Operation[]).map((operation) => ({
-  method: operation.method,
-  pattern: pathPatternOf(operation),
-}));
-
-/** Returns HS-2304 if the path exists with another method, and otherwise HS-2303. */
-function routeError({ method, url }: FastifyRequest, reply: FastifyReply): HyperSyncError {
-  const path = url.split('?', 1)[0]!;
-  const allowed = ROUTES.filter(({ pattern }) => pattern.test(path)).map((address) => address.method);
-  if (allowed.length === 0)
-    return new HyperSyncError(codes.routeNotFound, `The path ${path.slice(0, 200)} does not exist.`);
-  void reply.header('allow', allowed.join(', '));
-  return new HyperSyncError(
-    codes.methodNotAllowed,
-    `The path ${path.slice(0, 200)} supports ${new Intl.ListFormat('en-GB').format(allowed)}, not ${method}.`,
   );
 }
 

@@ -35,6 +35,7 @@ export function complaints(request: { method: string; path: string }, answer: An
     const response = operation.responses[answer.status];
     const where = `${operation.operationId} ${answer.status}`;
     if (response === undefined) return [`${where} is not published`];
+    if (answer.status === 304) return [];
     if (response.content[type] === undefined) return [`${where} is not published as ${type}`];
     const { code } = (answer.body ?? {}) as { code?: string };
     const codes = response.content[type].examples;

@@ -55,9 +55,14 @@ export function openApi31(): Schema {
 }
 
 function operationObject(operationId: string, operation: Operation): object {
-  const { tag, summary, description, role, body, idempotent, answers } = operation;
+  const { tag, summary, description, role, body, idempotent, conditional, answers } = operation;
   const needs = role === null ? 'Requires no authentication.' : `Requires the ${role} role.`;
-  const parameters = [...parameterObjects(operation), ...(idempotent === undefined ? [] : [IDEMPOTENCY_KEY])];
+  const parameters = [
+    ...parameterObjects(operation),
+    ...(idempotent === undefined ? [] : [IDEMPOTENCY_KEY]),
+    ...(conditional === undefined ? [] : PRECONDITIONS),
+  ];
+  const isTagged = conditional !== undefined && operation.method !== 'DELETE';
   return {
     operationId,
     tags: [tag],
@@ -75,8 +80,13 @@ function operationObject(operationId: string, operation: Operation): object {
         }),
     responses: {
       ...Object.fromEntries(
-        Object.entries(answers).map(([status, answer]) => [status, answerObject(answer, EXAMPLES[operationId])]),
+        Object.entries(answers).map(([status, answer]) => [
+          status,
+          { ...answerObject(answer, EXAMPLES[operationId]), ...(isTagged && ETAG) },
+        ]),
       ),
+      ...(isTagged &&
+        operation.method === 'GET' && { 304: { description: 'The key matches If-None-Match.', ...ETAG } }),
       ...problemObjects(errorsOf(operation)),
     },
   };
@@ -89,6 +99,34 @@ const IDEMPOTENCY_KEY = {
     'Identifies a request across retries; a random UUID is suitable. A retry must use the same key, URL and body, except for `timeoutMs`. A proposal is deduplicated until 65,536 later operations have displaced it. A different request with a used key is rejected (HS-2310) by a node that remembers the first request, and executed by other nodes.',
   schema: { type: 'string', minLength: 1, maxLength: 255 },
   example: '5f2b9c1e-6a0d-4f6e-9a39-0c1d5b7f1a11',
+};
+
+const ONE_KEY =
+  'It applies to one key, not to a range. A conditional write needs total order and the right to read the key.';
+
+const PRECONDITIONS = [
+  {
+    name: 'If-Match',
+    in: 'header',
+    description: `Carries out the request only if the key has one of these ETags, or for \`*\` any value. ${ONE_KEY}`,
+    schema: { type: 'string' },
+  },
+  {
+    name: 'If-None-Match',
+    in: 'header',
+    description: `Carries out the request only if the key has none of these ETags, or for \`*\` no value. ${ONE_KEY}`,
+    schema: { type: 'string' },
+  },
+];
+
+const ETAG = {
+  headers: {
+    ETag: {
+      description:
+        'For one key that has a value: its `modRevision` in double quotes. In a cluster without revisions, a read returns a digest of the value, and a write returns no ETag.',
+      schema: { type: 'string' },
+    },
+  },
 };
 
 function parameterObjects({ parameters = {} }: Operation): readonly object[] {

@@ -53,6 +53,8 @@ interface Route {
    * mechanism can. `node`: this node replays its earlier response.
    */
   readonly idempotent?: 'cluster' | 'node';
+  /** Set if the handler honors If-Match and If-None-Match. Any other operation refuses them. */
+  readonly conditional?: true;
   /**
    * Preconditions on the mechanism named in the path or body: the tier includes it, and it can run on this many nodes.
    */
@@ -86,6 +88,7 @@ export function errorsOf({
   parameters,
   body,
   idempotent,
+  conditional,
   guards = [],
   errors = [],
 }: Operation): readonly ErrorCode[] {
@@ -98,6 +101,7 @@ export function errorsOf({
     ...(parameters === undefined ? [] : ([codes.routeNotFound] as const)),
     ...(body === undefined ? [] : ([codes.malformedJson, codes.limitExceeded, codes.unsupportedMediaType] as const)),
     ...(idempotent === undefined ? [] : ([codes.idempotencyKeyReused] as const)),
+    ...(conditional === undefined ? [] : ([codes.preconditionFailed] as const)),
     ...(guards.includes('tier') ? ([codes.unknownMechanism, codes.mechanismNotInTier] as const) : []),
     ...(guards.includes('resources')
       ? ([

@@ -15,7 +15,7 @@ export class RequestValidator {
 
   /** @throws HS-2306, naming the invalid field and what is allowed. */
   async body(operation: Operation, value: unknown): Promise<void> {
-    if (operation.body === undefined) return;
+    if (operation.body === undefined) return refuseRestrictions(operation, value);
     const { schema } = operation.body;
     this.#bodies ??= openAjv(false);
     const ajv = await this.#bodies;
@@ -48,6 +48,30 @@ export class RequestValidator {
     this.#compiled.set(name, made);
     return made;
   }
+}
+
+/** The fields by which other requests are made conditional, or limited in time or extent. */
+const RESTRICTIONS = [
+  'expected',
+  'compare',
+  'revision',
+  'lease',
+  'keepLease',
+  'ttl',
+  'ttlSeconds',
+  'timeoutMs',
+  'limit',
+];
+
+/** An operation without a body ignores one, as released programs expect, but not if it restricts the request. */
+function refuseRestrictions({ method, path: route }: Operation, body: unknown): void {
+  const field = RESTRICTIONS.find((name) => Object.hasOwn(Object(body) as object, name));
+  if (field === undefined) return;
+  const path = `$.${field}`;
+  throw new HyperSyncError(codes.invalidRequest, `${method} ${route} takes no body, so it cannot honor ${path}.`, {
+    hint: 'Nothing was changed. GET /openapi.json lists the parameters of each route. To delete a key on a condition, send If-Match.',
+    details: { path },
+  });
 }
 
 async function openAjv(coerceTypes: boolean): Promise<Ajv2020> {

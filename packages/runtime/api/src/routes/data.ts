@@ -22,6 +22,7 @@ import { fromJson, toJson } from '../bytes-as-json.ts';
 import type { Handler } from '../call.ts';
 import { sessionOf } from '../idempotency.ts';
 import { countedItems } from '../memory/counted-events.ts';
+import { answerRead, tagOfEntry, tagOfValues } from '../preconditions.ts';
 import { keyAsText, keyIn, optionsOf } from '../store/parameters.ts';
 import { metadataOf, siblingAsJson } from '../store/responses.ts';
 import { sessionAfter } from '../store/session-token.ts';
@@ -95,14 +96,22 @@ export const read: Handler = async (call, context) => {
     const { values, typed, position } = await call.guard.perform(permissions, (readmit) =>
       node.read(keyAsText(bytes), { ...options, readmit }),
     );
-    const reading = { key, typed: typed?.map(siblingAsJson), values: values.map(toJson), position, node: node.id };
-    return { ...reading, ...sessionAfter(call, position) };
+    return answerRead(call.preconditions, tagOfValues(values), () => ({
+      key,
+      typed: typed?.map(siblingAsJson),
+      values: values.map(toJson),
+      position,
+      node: node.id,
+      ...sessionAfter(call, position),
+    }));
   }
   const { entry, ...reading } = await call.guard.perform(permissions, (readmit) =>
     readEntry(node, { key: bytes, revision }, { ...options, readmit }, call.memory.room),
   );
-  const values = entry === undefined ? [] : [toJson(entry.value)];
-  return { key, values, ...reading, node: node.id, ...(entry && metadataOf(entry)) };
+  return answerRead(call.preconditions, tagOfEntry(entry), () => {
+    const values = entry === undefined ? [] : [toJson(entry.value)];
+    return { key, values, ...reading, node: node.id, ...(entry && metadataOf(entry)) };
+  });
 };
 
 const sizeOfItem = (item: WatchItem): number => (item.type === 'decision' ? (item.decision.value?.length ?? 0) : 0);

@@ -1,8 +1,10 @@
-import { keyAfter, type KeyRange, type KeyWatchBatch } from '@hypersync/kv-model';
-import { permissionsFor } from '@hypersync/access';
+import { isReserved, keyAfter, type KeyRange, type KeyWatchBatch } from '@hypersync/kv-model';
+import { permissionsFor, type Action } from '@hypersync/access';
 import type { Handler } from '../call.ts';
 import { countedChanges } from '../memory/counted-events.ts';
+import { answerRead, notConditional, TaggedResponse, tagOfEntry, tagOfRevision } from '../preconditions.ts';
 import { RawResponse } from '../raw-response.ts';
+import { executeIfMet } from '../store/conditional-write.ts';
 import { pageAsJson } from '../store/page-json.ts';
 import { KeyEvents, parseEventId } from '../store/key-events.ts';
 import { execute, invalidRequest, keyAsText, keyIn, optionsOf, rangeIn } from '../store/parameters.ts';
@@ -15,6 +17,7 @@ import type { StreamedEvent } from '../streams.ts';
 
 const PAGE_KEYS = 1000;
 const PROGRESS_MS = 5000;
+const SELECTS_RANGE = 'The request selects a range of keys';
 
 /** The optional parameters of these routes. */
 interface Parameters {
@@ -31,12 +34,15 @@ export const listValues: Handler = async (call, context) => {
   const { limit = PAGE_KEYS, cursor, keysOnly, count, revision: wanted } = call.parameters as Parameters;
   const start = { ...rangeIn(call), revision: wanted };
   const range = cursor === undefined ? start : { ...start, ...continuation(start, cursor) };
+  if (start.end !== undefined && call.preconditions?.match != null) throw notConditional(SELECTS_RANGE);
   const page = await execute(call, context, { type: 'range', ...range, limit, keysOnly, count });
   const { entries, more } = page;
   const revision = range.revision || page.revision;
   const next = more ? `${revision}.${Buffer.from(keyAfter(entries.at(-1)!.key)).toString('base64url')}` : null;
   const others = { more, next, count: page.count, revision, ...sessionAfter(call, page.position) };
-  return new RawResponse('application/json; charset=utf-8', pageAsJson(entries, keysOnly === true, others));
+  const content = (): RawResponse =>
+    new RawResponse('application/json; charset=utf-8', pageAsJson(entries, keysOnly === true, others));
+  return start.end === undefined ? answerRead(call.preconditions, tagOfEntry(entries[0]), content) : content();
 };
 
 /** Parses a cursor, which is the revision and the key at which a range continues. */
@@ -53,18 +59,30 @@ export const listReadablePrefixes: Handler = async (call, context) => {
   return { prefixes: await readablePrefixes(call.guard.allowedKeys('keys:read'), firstKeyOf) };
 };
 
+export const getPermissions: Handler = async (call) => {
+  const key = keyIn(call, 'key');
+  const allows = (action: Action): boolean =>
+    key === undefined
+      ? call.guard.allows({ action })
+      : !isReserved({ key }) && call.guard.allows({ action, keys: { key } });
+  return { write: allows('keys:write'), delete: allows('keys:delete') };
+};
+
 export const putValue: Handler = async (call, context) => {
   const request = putOf(keyIn(call, 'key')!, call.body as PutBody, '$');
   if (!context.node().store.isAvailable) keyAsText(request.key);
-  const response = await execute(call, context, request);
-  return { ...putAsJson(response), revision: response.revision, ...sessionAfter(call, response.position) };
+  const response = await executeIfMet(call, context, request);
+  const { revision, position } = response;
+  const content = { ...putAsJson(response), revision, ...sessionAfter(call, position) };
+  return new TaggedResponse(revision === 0 ? null : tagOfRevision(revision), content);
 };
 
 export const deleteValue: Handler = async (call, context) => {
   const [node, key] = [context.node(), keyIn(call, 'key')!];
   const { previous = false } = call.parameters as Parameters;
   if (node.store.isKeyed) keyAsText(key);
-  if (node.store.isAvailable || node.store.isKeyed || previous) return deleteValues(call, context);
+  if (node.store.isAvailable || node.store.isKeyed || previous || call.preconditions !== null)
+    return deleteValues(call, context);
   await call.guard.perform(permissionsFor('keys:delete', { key }), (readmit) =>
     node.propose({ key: keyAsText(key), value: null }, { ...optionsOf(call), readmit }),
   );
@@ -77,7 +95,8 @@ export const deleteValues: Handler = async (call, context) => {
   // An unset variable in a script must not empty the store.
   if (range.key.length === 0 && range.end?.length === 0 && !all)
     throw invalidRequest('The request URL selects every key. Give a prefix or a range, or confirm it with all=true.');
-  const response = await execute(call, context, { type: 'delete', ...range, limit, previous });
+  if (range.end !== undefined && call.preconditions !== null) throw notConditional(SELECTS_RANGE);
+  const response = await executeIfMet(call, context, { type: 'delete', ...range, limit, previous });
   return { ...deleteAsJson(response), revision: response.revision, ...sessionAfter(call, response.position) };
 };
 

@@ -28,6 +28,7 @@ export const DATA = {
     role: 'read',
     action: 'keys:read',
     checksKeys: true,
+    conditional: true,
     parameters: { ...KEY_IN_PATH, ...REVISION, ...QUERY, ...SESSION },
     answers: { 200: { description: 'The values of the key; an empty list if it has none.', schema: 'Reading' } },
     errors: READ_ERRORS,

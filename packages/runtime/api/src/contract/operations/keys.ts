@@ -1,6 +1,7 @@
 import { codes, LIMITS } from '@hypersync/base';
 import type { Operation } from '../operation.ts';
 import {
+  KEY_ENCODING,
   KEY_IN_PATH,
   option,
   positive,
@@ -26,6 +27,7 @@ export const KEYS = {
     role: 'read',
     action: 'keys:read',
     checksKeys: true,
+    conditional: true,
     parameters: {
       ...RANGE,
       limit: {
@@ -62,6 +64,27 @@ export const KEYS = {
     answers: { 200: { description: 'The prefixes.', schema: 'Prefixes' } },
     errors: READ_ERRORS,
   },
+  getPermissions: {
+    method: 'GET',
+    path: '/v1/permissions',
+    tag: 'data',
+    summary: 'Tell whether the caller may write and delete a key',
+    description: 'A user interface can use it to offer only what the caller may do. A denial is not logged.',
+    role: 'read',
+    action: 'keys:read',
+    checksKeys: true,
+    parameters: {
+      key: {
+        in: 'query',
+        description: 'The key. Without it, the response tells whether there is any such key.',
+        schema: { type: 'string' },
+        example: 'color',
+      },
+      ...KEY_ENCODING,
+    },
+    answers: { 200: { description: 'What the access policy allows.', schema: 'Permissions' } },
+    errors: [codes.nodeNotReady],
+  },
   putValue: {
     method: 'PUT',
     path: '/v1/values/{key}',
@@ -70,6 +93,7 @@ export const KEYS = {
     role: 'write',
     action: 'keys:write',
     checksKeys: true,
+    conditional: true,
     parameters: { ...KEY_IN_PATH, ...TIMEOUT, ...SESSION },
     body: { schema: 'Put', carries: 'value', example: { value: 'blue' } },
     idempotent: 'cluster',
@@ -84,6 +108,7 @@ export const KEYS = {
     role: 'write',
     action: 'keys:delete',
     checksKeys: true,
+    conditional: true,
     parameters: { ...KEY_IN_PATH, ...PREVIOUS, ...TIMEOUT, ...SESSION },
     idempotent: 'cluster',
     answers: { 200: { description: 'The key does not exist any more.', schema: 'Deleted' } },
@@ -98,6 +123,7 @@ export const KEYS = {
     role: 'write',
     action: 'keys:delete',
     checksKeys: true,
+    conditional: true,
     parameters: {
       ...RANGE,
       all: option('Required if the selection is empty, and so covers every key.'),

@@ -31,7 +31,7 @@ export const option = (description: string): Parameter => ({ in: 'query', descri
 
 const bound = (description: string): Parameter => ({ in: 'query', description, schema: { type: 'string' } });
 
-const KEY_ENCODING: Parameters = {
+export const KEY_ENCODING: Parameters = {
   keyEncoding: {
     in: 'query',
     description:

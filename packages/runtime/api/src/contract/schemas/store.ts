@@ -82,6 +82,10 @@ export const STORE_SCHEMAS: Properties = {
     ['count', 'session'],
   ),
   Prefixes: object('Prefixes that the caller may list.', { prefixes: list(text('A prefix.'), 'In byte order.') }),
+  Permissions: object('What the caller may do with a key.', {
+    write: flag('Whether it may write the key.'),
+    delete: flag('Whether it may delete the key.'),
+  }),
   Put: sparse('A write to the key in the path.', PUT),
   Written: sparse('Result of a write.', { ...WRITTEN, ...REVISION, ...SESSION }, ['revision']),
   Deleted: object('Result of a delete.', { ...DELETED, ...REVISION, ...SESSION }, ['deleted', 'session']),
