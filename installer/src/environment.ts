@@ -90,6 +90,8 @@ export interface InstallerEnvironment {
   readonly machine: Machine;
   /** The absolute path of the running Node.js binary, which also runs the installed runtime. */
   readonly nodePath: string;
+  /** The path by which that binary was started, if it leads there through symbolic links. */
+  readonly nodeLink?: string | null;
   /**
    * Whether this Node.js binary was shipped with the installer and must be copied into the installation.
    * @default false

@@ -4,20 +4,26 @@ import about from '../package.json' with { type: 'json' };
 import type { Context } from './context.ts';
 import { activeManifest } from './installed.ts';
 
-/** Describes the launchers that start the runtime's `entry` and this installer with the Node.js that is running now. */
-export function runningLauncher({ environment }: Context, entry: string | null): Launcher {
-  const { fs, anchor, nodePath, bringsNode = false, programDirectory } = environment;
+/**
+ * Describes the launchers that start the runtime's `entry` and this installer with the Node.js that is running now.
+ * If an update has removed that binary, as can happen under an updater, the launchers keep their own.
+ */
+export function runningLauncher({ environment, store }: Context, entry: string | null): Launcher {
+  const { fs, anchor, nodePath, nodeLink = null, bringsNode = false, programDirectory } = environment;
   const installer: InstallerBundle | null =
     programDirectory === undefined || anchor === null
       ? null
       : readInstaller(fs, programDirectory, { version: about.version, release: anchor.floor });
-  return { node: nodePath, keepNode: bringsNode, entry, installer };
+  const running = { node: nodePath, keepNode: bringsNode, link: nodeLink };
+  const recorded = environment.canExecute?.(nodePath) === false ? store.launcherNode() : null;
+  return { ...(recorded ?? running), entry, installer };
 }
 
 /** Describes the launchers that the installation should have. They keep their Node.js for as long as it exists. */
 export function expectedLauncher(context: Context): Launcher {
   const running = runningLauncher(context, activeManifest(context)?.runtime.entry ?? null);
-  return { ...running, ...context.store.launcherNode() };
+  const recorded = context.store.launcherNode();
+  return recorded === null ? running : { ...running, ...recorded, link: null };
 }
 
 /**

@@ -1,6 +1,6 @@
 import { accessSync, constants, realpathSync } from 'node:fs';
 import os from 'node:os';
-import { join } from 'node:path';
+import { delimiter, isAbsolute, join } from 'node:path';
 import tty from 'node:tty';
 import { readUserFile, systemClock } from '@hypersync/base';
 import { describePlatform } from '@hypersync/base/platform';
@@ -38,6 +38,7 @@ export function runOnThisMachine(line: CommandLine): Promise<number> {
         isAdministrator: process.getuid?.() === 0,
       },
       nodePath: process.execPath,
+      nodeLink: nodeLink(),
       // The single-file installer unpacks its Node.js binary next to the bundle, and an installation keeps it in `bin`.
       bringsNode: ['../node', '../../bin/nodejs'].some((path) => process.execPath === join(import.meta.dirname, path)),
       programDirectory: import.meta.dirname,
@@ -65,6 +66,13 @@ function homeDirectory(): string {
   } catch {
     return '';
   }
+}
+
+/** Finds the path by which the shell started Node.js. `process.execPath` has its symbolic links resolved. */
+function nodeLink(): string | null {
+  const { argv0, env, execPath } = process;
+  const paths = isAbsolute(argv0) ? [argv0] : (env['PATH'] ?? '').split(delimiter).map((folder) => join(folder, argv0));
+  return paths.find((path) => isAbsolute(path) && path !== execPath && realPath(path) === execPath) ?? null;
 }
 
 function canExecute(path: string): boolean {

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { nodeLockFiles } from '@hypersync/store';
 import { createFakeVendor, type FakeVendor } from '@hypersync/testkit';
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { spawnSelfTest } from '../src/index.ts';
 import { RealHost } from './real-host.ts';
 
 let vendor: FakeVendor;
@@ -83,6 +84,14 @@ describe('a Node.js that has moved', () => {
     expect(script('hypersync')).toContain(`node='${host.box}/new'`);
   });
 
+  it('is not written into the launchers by an installer that still runs on it', async () => {
+    use({ nodePath: nodeAt('new') });
+    await host.run('--tier', 'core');
+    use({ nodePath: join(host.box, 'removed'), canExecute: existsSync });
+    expect((await host.run('upgrade')).code).toBe(0);
+    expect(script('hypersync')).toContain(`node='${host.box}/new'`);
+  });
+
   it('does not make validate wait or fail while another command holds the lock', async () => {
     await host.run('--tier', 'core');
     rmSync(join(host.root, 'bin/hypersync'));
@@ -91,6 +100,16 @@ describe('a Node.js that has moved', () => {
     release?.();
     expect(existsSync(join(host.root, 'bin/hypersync'))).toBe(false);
   });
+});
+
+it('refuses an installation whose launcher cannot start the runtime', async () => {
+  const broken = join(host.box, 'broken');
+  writeFileSync(broken, '#!/bin/sh\necho this Node.js does not start >&2\nexit 9\n', { mode: 0o755 });
+  use({ nodePath: broken, spawnSelfTest });
+  const { code, stderr } = await host.run('--tier', 'core');
+  expect(code).not.toBe(0);
+  expect(stderr).toMatch(/HS-1608[^]*exited with code 9[^]*this Node.js does not start/);
+  expect(existsSync(join(host.root, 'current'))).toBe(false);
 });
 
 it('restores its bundled Node.js, and keeps it while running on it', async () => {

@@ -1,12 +1,13 @@
 import { spawn } from 'node:child_process';
 import type { SelfTestOutcome, SelfTestRequest } from '../environment.ts';
+import { throughLauncher } from './through-launcher.ts';
 
 const MAX_OUTPUT = 1024 * 1024;
 /** The only environment variables passed to the child. Others could contain tokens or Node.js options. */
 const INHERITED_VARIABLES = ['PATH', 'HOME', 'TMPDIR', 'LANG', 'LC_ALL', 'SystemRoot', 'TEMP'];
 
 /**
- * Runs the self-test with this Node.js binary and captures bounded output. The child gets SIGKILL on timeout or abort.
+ * Runs the self-test through the launcher and captures bounded output. The child gets SIGKILL on timeout or abort.
  */
 export function spawnSelfTest(request: SelfTestRequest): Promise<SelfTestOutcome> {
   const { runtime, root, timeoutMs, signal, mechanisms = [], onProgress } = request;
@@ -18,14 +19,11 @@ export function spawnSelfTest(request: SelfTestRequest): Promise<SelfTestOutcome
   return new Promise((resolve) => {
     // Give the runtime a shorter timeout than ours, so that it can report which mechanism was too slow.
     const ownLimit = String(Math.max(1, Math.floor(timeoutMs / 1000) - 1));
-    const argv = [runtime, 'self-test', '--root', root, '--output', 'json', '--timeout', ownLimit];
+    const argv = ['self-test', '--root', root, '--output', 'json', '--timeout', ownLimit];
     argv.push(...mechanisms.flatMap((id) => ['--mechanism', id]));
     if (request.generation !== undefined) argv.push('--generation', String(request.generation));
-    const child = spawn(process.execPath, argv, {
-      env,
-      stdio: ['ignore', 'pipe', 'pipe'],
-      windowsHide: true,
-    });
+    const command = throughLauncher(root, runtime, argv, env);
+    const child = spawn(command.file, command.args, { env: command.env, stdio: ['ignore', 'pipe', 'pipe'] });
     let timedOut = false;
     let [stdout, stderr] = ['', ''];
     const kill = (): void => void child.kill('SIGKILL');

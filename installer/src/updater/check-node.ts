@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { shape } from '@hypersync/base/updater';
+import { throughLauncher } from '../activation/through-launcher.ts';
 import { checkInterrupted, type Context } from '../context.ts';
 import type { NodePaths } from './journal.ts';
 
@@ -18,16 +19,17 @@ const isFailure = shape.record<{ error: { code: string; message: string } }>({
 export async function checkNode(context: Context, node: NodePaths, generation: number, entry: string): Promise<void> {
   const { environment, settings, store } = context;
   const runtime = `${store.root}/generations/${generation}/runtime/${entry}`;
-  const argv = [runtime, 'serve', '--check-generation', String(generation), '--root', store.root, '--output', 'json'];
+  const argv = ['serve', '--check-generation', String(generation), '--root', store.root, '--output', 'json'];
   argv.push('--config', node.nodeFile, '--data-dir', node.dataDir);
-  const env = Object.fromEntries(Object.entries(environment.env).filter(([name]) => INHERITED.test(name)));
+  const inherited = Object.entries(environment.env).filter(([name]) => INHERITED.test(name));
+  const { file, args, env } = throughLauncher(store.root, runtime, argv, Object.fromEntries(inherited));
   const limits = {
     timeout: settings.selfTestTimeoutMs,
     killSignal: 'SIGKILL',
     signal: environment.interrupted,
   } as const;
   const problem = await new Promise<string | null>((resolve) => {
-    execFile(environment.nodePath, argv, { env, encoding: 'buffer', ...limits }, (error, stdout, stderr) => {
+    execFile(file, args, { env, encoding: 'buffer', ...limits }, (error, stdout, stderr) => {
       if (error === null) return resolve(null);
       const reported = shape.decode(stdout, isFailure)?.error;
       if (reported !== undefined) return resolve(`${reported.message} (${reported.code})`);

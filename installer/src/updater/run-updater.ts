@@ -22,6 +22,7 @@ import {
 } from '@hypersync/base/updater';
 import { anchorOf, type Context } from '../context.ts';
 import { installedTier } from '../installed.ts';
+import { mendInstallation } from '../launchers.ts';
 import { HostInstallation } from './installation.ts';
 import { openJournal } from './journal.ts';
 import { continueWithNewInstaller, watchInstaller } from './new-installer.ts';
@@ -62,6 +63,8 @@ async function runUntilReplaced(context: Context, flags: UpdaterFlags): Promise<
   const node = nodePathsOf(context, flags.node, flags.dataDir);
   using journal = await openJournal(context, node);
   await journal.save(journal.job);
+  // After a self-update, the launchers are still those that the previous installer wrote.
+  await mendInstallation(context);
   const log = (message: string): void => report.progress({ event: 'note', message });
   const installation: HostInstallation = new HostInstallation(context, node, () => updater.runningGeneration);
   const restart = (): Promise<string | null> => runRestartCommand(context, flags.restart);

@@ -9,7 +9,8 @@ import type { Outcome, Reply, Request, Running, StopReason } from './messages.ts
 import { withParentDeathSignal } from './parent-death.ts';
 import { markerVariable, readProcess, sendSignal, type Marker } from './process-table.ts';
 import { ProcessTree } from './process-tree.ts';
-import { interpreter, LOADER, watchdogProgram } from './programs.ts';
+import { interpreter } from '../platform/processes.ts';
+import { LOADER, watchdogProgram } from './programs.ts';
 import { Sentinel } from './sentinel.ts';
 
 export interface GuardOptions {

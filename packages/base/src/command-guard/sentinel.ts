@@ -9,7 +9,8 @@ import { Socket } from 'node:net';
 import { now, type Deadline } from './deadline.ts';
 import { SHELL, withLockLimit, type HostTools } from './host-tools.ts';
 import type { Marker } from './process-table.ts';
-import { interpreter, killProgram, LOADER } from './programs.ts';
+import { interpreter } from '../platform/processes.ts';
+import { killProgram, LOADER } from './programs.ts';
 
 /** Each line on descriptor 3 is `done`, or the seconds within which the next must arrive, where 0 means no limit. */
 const SCRIPT = `

@@ -4,6 +4,6 @@
  */
 export { HAS_DURABLE_DSYNC, renameEntry } from './files.ts';
 export { anonymousBytes, bytesRead, mountTable, openFileLimit, routeTable, tcpTable } from './kernel.ts';
-export { listProcesses, openFilesOf, uptimeOf } from './processes.ts';
+export { interpreter, listProcesses, openFilesOf, uptimeOf } from './processes.ts';
 export { reserveName, unixSocketAddress, type SocketAddress } from './sockets.ts';
 export { describePlatform, IS_LINUX, requireLinux } from './support.ts';

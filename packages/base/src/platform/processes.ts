@@ -1,5 +1,5 @@
 /** @file Inspects other processes: through /proc on Linux, and with ps and lsof elsewhere. */
-import { readdirSync, readlinkSync } from 'node:fs';
+import { existsSync, readdirSync, readlinkSync } from 'node:fs';
 import { uptime } from 'node:os';
 import { orElse, readProc } from './proc.ts';
 import { IS_LINUX } from './support.ts';
@@ -75,4 +75,9 @@ function outputOf(tool: string, ...args: readonly string[]): string {
   const { error, stdout } = process.getBuiltinModule('node:child_process').spawnSync(tool, args, TOOL_OPTIONS);
   if (error !== undefined) throw error;
   return stdout;
+}
+
+/** Returns a path that starts the running Node.js. On Linux, it works even if an update has removed the binary. */
+export function interpreter(): string {
+  return IS_LINUX && !existsSync(process.execPath) ? `/proc/${process.pid}/exe` : process.execPath;
 }

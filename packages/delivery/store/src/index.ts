@@ -17,7 +17,7 @@ export type { Collected } from './garbage-collection.ts';
 export { bundleName, namesIn } from './layout.ts';
 export { loadGeneration, type VerifiedGeneration, type VerifiedPlugin } from './load-generation.ts';
 export { ownNodePath, type Launcher } from './launcher.ts';
-export type { LauncherNode } from './launcher-script.ts';
+export { RUNTIME_VARIABLE, type LauncherNode } from './launcher-script.ts';
 export { readInstaller, type InstallerBundle } from './kept-installer.ts';
 export type { Uninstalled } from './uninstall.ts';
 export { followNewestCatalog, keepRefresh, newestCatalog } from './newest-catalog.ts';

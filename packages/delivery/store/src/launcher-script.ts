@@ -8,7 +8,15 @@ export interface LauncherNode {
    * Whether to copy the binary into the installation. The installer's own Node.js lives in a cache that may be cleared.
    */
   readonly keepNode: boolean;
+  /**
+   * A path that leads to the binary through symbolic links, such as `/opt/node/bin/node`. An update that removes a
+   * versioned directory usually points that path to the new one. The default is the link that the scripts already name.
+   */
+  readonly link?: string | null;
 }
+
+/** The variable that makes `bin/hypersync` start another runtime than that of the active generation. */
+export const RUNTIME_VARIABLE = 'HYPERSYNC_RUNTIME_FILE';
 
 /** Not named `node`, so that adding this directory to PATH does not shadow the user's Node.js. */
 export const OWN_NODE = 'nodejs';
@@ -49,9 +57,22 @@ optimize=memory
  */
 const BALANCED_HEAP = '--max-semi-space-size=8 --initial-old-space-size=72';
 
+/**
+ * Copies to `known` those of `flags` that this Node.js has. V8 drops flags between versions, and the system's Node.js
+ * can change after the script is written. With `--version`, Node.js names the flags that it refuses and starts no engine.
+ */
+const KEEP_KNOWN_FLAGS = `refused=$("$node" $flags --version 2>&1 >/dev/null)
+known=
+for flag in $flags; do
+  case $refused in *"$flag"*) ;; *) known="$known $flag" ;; esac
+done`;
+
 /** Returns the script that runs the active generation. `entry` is relative to the runtime's tree. */
 export function runtimeScript(node: LauncherNode, entry: string): string {
   return `${prelude('hypersync', 'Runs the active generation.', node, `current/runtime/${entry}`, IGNORE_HANGUP)}
+# The installer tests a generation before it becomes the active one.
+program=\${${RUNTIME_VARIABLE}:-$program}
+unset ${RUNTIME_VARIABLE}
 [ -e "$program" ] || {
   printf 'hypersync: no generation is active in %s.\\nnext: hyper-install status --root "%s"\\n' "$root" "$root" >&2
   exit 78
@@ -74,7 +95,9 @@ young='--no-parallel-scavenge --no-concurrent-array-buffer-sweeping'
 young="$young --scavenger-max-new-space-capacity-mb=$buffers"
 # Code that runs only at the start then gets neither type feedback nor machine code.
 compiler='--invocation-count-for-feedback-allocation=64'
-exec "$node" $heap $young $compiler --heap-growing-percent=50 --v8-pool-size=2 "$program" "$@"
+flags="$heap $young $compiler --heap-growing-percent=50 --v8-pool-size=2"
+${KEEP_KNOWN_FLAGS}
+exec "$node" $known "$program" "$@"
 `;
 }
 
@@ -94,7 +117,13 @@ exec "$node" "$program" "$@"
 export function nodeInScript(script: string, ownPath: string): LauncherNode | null {
   if (script.includes(`\nnode=$root/bin/${OWN_NODE}\n`)) return { node: ownPath, keepNode: true };
   const word = /^node='(\/.*)'$/m.exec(script)?.[1];
-  return word === undefined ? null : { node: word.replaceAll(`'\\''`, "'"), keepNode: false };
+  return word === undefined ? null : { node: unquoted(word), keepNode: false };
+}
+
+/** Returns the link that a script tries if its Node.js is gone, or null if it names none. */
+export function linkInScript(script: string): string | null {
+  const word = /^\[ -x "\$node" \] \|\| node='(\/.*)'$/m.exec(script)?.[1];
+  return word === undefined ? null : unquoted(word);
 }
 
 /** Returns the name of the copy of the installer that a script runs, or null if it runs none. */
@@ -106,17 +135,20 @@ export function installerInScript(script: string): string | null {
  * Sets `root`, `program` and `node`. The script resolves its own location, so symlinks to it and moved installations
  * work, and it does not depend on PATH.
  */
-function prelude(name: string, purpose: string, { node, keepNode }: LauncherNode, program: string, first = ''): string {
+function prelude(name: string, purpose: string, binary: LauncherNode, program: string, first = ''): string {
+  const { node, keepNode, link = null } = binary;
+  const tryLink = keepNode || link === null ? '' : `[ -x "$node" ] || node=${quoted(link)}\n`;
   return `#!/bin/sh
 # Made by hyper-install. ${purpose}
 ${first}self=$(command -p readlink -f -- "$0" 2>/dev/null || readlink -f -- "$0")
 root=\${self%/*/*}
 program=$root/${quoted(program)}
 node=${keepNode ? `$root/bin/${OWN_NODE}` : quoted(node)}
-[ -x "$node" ] || node=$(command -v node) || {
+${tryLink}[ -x "$node" ] || node=$(command -v node) || {
   printf '${name}: Node.js was not found.\\nnext: run the installer from your vendor again, or add node to PATH.\\n' >&2
   exit 78
 }`;
 }
 
 const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
+const unquoted = (word: string): string => word.replaceAll(`'\\''`, "'");

@@ -13,6 +13,7 @@ import {
 import {
   installerInScript,
   installerScript,
+  linkInScript,
   nodeInScript,
   OWN_NODE,
   runtimeScript,
@@ -69,19 +70,32 @@ export function outdatedLaunchers(fs: FileSystem, layout: Layout, launcher: Laun
 
 /** Returns the Node.js that `bin/hypersync` names, or null if the script is damaged or that binary is gone. */
 export function launcherNode(fs: FileSystem, layout: Layout): LauncherNode | null {
-  for (const name of ['hypersync', 'hyper-install']) {
+  for (const script of readScripts(fs, layout)) {
     try {
-      const script = Buffer.from(fs.readFile(`${layout.bin}/${name}`, MAX_SCRIPT_BYTES)).toString();
       const named = nodeInScript(script, ownNodePath(layout.root));
       if (named !== null && fs.stat(named.node)?.kind === 'file') return named;
     } catch {
-      // The script is missing or damaged, or this user cannot reach the binary.
+      // This user cannot reach the binary.
     }
   }
   return null;
 }
 
-function launcherChanges(fs: FileSystem, layout: Layout, launcher: Launcher) {
+/** Returns the text of the launchers that can be read. */
+function readScripts(fs: FileSystem, layout: Layout): readonly string[] {
+  return ['hypersync', 'hyper-install'].flatMap((name) => {
+    try {
+      return [Buffer.from(fs.readFile(`${layout.bin}/${name}`, MAX_SCRIPT_BYTES)).toString()];
+    } catch {
+      // The script is missing or damaged.
+      return [];
+    }
+  });
+}
+
+function launcherChanges(fs: FileSystem, layout: Layout, wanted: Launcher) {
+  const link = wanted.link ?? linkInScript(readScripts(fs, layout).join('\n'));
+  const launcher = { ...wanted, link };
   const kept = keptInstallers(fs, layout);
   const installer = installerToKeep(kept, launcher.installer ?? null);
   // The binary comes first, so that a script never refers to a missing one.

@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { systemClock } from '@hypersync/base';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { nodeFileSystem, openStore } from '../src/index.ts';
+import { nodeFileSystem, openStore, RUNTIME_VARIABLE } from '../src/index.ts';
 
 let box = '';
 let root = '';
@@ -25,9 +25,9 @@ beforeEach(() => {
 afterEach(() => rmSync(box, { recursive: true }));
 
 const launcher = (): string => join(root, 'bin/hypersync');
-const keep = (node: string, keepNode = false) =>
+const keep = (node: string, keepNode = false, link: string | null = null) =>
   openStore({ root, fs: nodeFileSystem, clock: systemClock }).write('install', (session) =>
-    session.keepLauncher({ node, keepNode, entry: 'runtime.mjs' }),
+    session.keepLauncher({ node, keepNode, link, entry: 'runtime.mjs' }),
   );
 
 function install(): void {
@@ -55,6 +55,42 @@ it('falls back to the Node.js in PATH, and gives a hint if there is none', async
   expect(start()).toMatchObject({ status: 78, stderr: expect.stringContaining('Node.js was not found') });
   symlinkSync(process.execPath, join(bin, 'node'));
   expect(start()).toMatchObject({ status: 0, stdout: 'list\n' });
+});
+
+it('follows the link to a Node.js whose directory is gone, also after a rewrite that names no link', async () => {
+  const link = join(box, 'node');
+  symlinkSync(process.execPath, link);
+  await keep(join(box, 'v1/node'), false, link);
+  await keep(join(box, 'v2/node'));
+  install();
+  expect(execFileSync(launcher(), ['list'], { env: { PATH: '/nowhere' }, encoding: 'utf8' })).toBe('list\n');
+});
+
+it.each(['memory', 'balanced', 'throughput'])('starts a Node.js that has lost any one flag of %s', async (choice) => {
+  const node = join(box, 'node');
+  // It gives the lost flag a prefix, so that the real Node.js refuses it in its own words.
+  const rename = 'for word; do shift; [ "$word" != "$LOST" ] || word=--lost$word; set -- "$@" "$word"; done';
+  writeFileSync(node, `#!/bin/sh\n${rename}\nexec '${process.execPath}' "$@"\n`, { mode: 0o755 });
+  await keep(node);
+  install();
+  writeFileSync(join(root, 'current/runtime/runtime.mjs'), 'process.stdout.write(process.execArgv.join(" "))');
+  const start = (lost: string) =>
+    spawnSync(launcher(), { env: { HYPERSYNC_OPTIMIZE: choice, LOST: lost }, encoding: 'utf8' });
+  const flags = start('').stdout.split(' ');
+  expect(flags).toContain('--no-parallel-scavenge');
+  for (const lost of flags) {
+    const { status, stdout, stderr } = start(lost);
+    expect([status, stderr], lost).toEqual([0, '']);
+    expect(stdout.split(' ')).toEqual(flags.filter((flag) => flag !== lost));
+  }
+});
+
+it('starts the runtime that the installer names, and does not pass that choice on', async () => {
+  await keep(process.execPath);
+  const file = join(box, 'prepared.mjs');
+  writeFileSync(file, `console.log('prepared', process.env.${RUNTIME_VARIABLE})`);
+  const env = { [RUNTIME_VARIABLE]: file };
+  expect(execFileSync(launcher(), { env, encoding: 'utf8' })).toBe('prepared undefined\n');
 });
 
 it('uses its copy of the Node.js of the installer after the original is removed', async () => {

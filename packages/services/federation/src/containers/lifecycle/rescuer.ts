@@ -1,6 +1,7 @@
 import { spawn, type ChildProcessByStdio } from 'node:child_process';
 import type { Writable } from 'node:stream';
 import { errorFrom } from '@hypersync/base';
+import { interpreter } from '@hypersync/base/platform';
 import type { Log } from '../../protocol/log.ts';
 import { requestOptionsFor, type EngineAddress } from '../engine/address.ts';
 import type { Owner } from '../engine/labels.ts';
@@ -67,7 +68,7 @@ export class Rescuer {
   }
 
   #start(): RescueProcess {
-    const child = spawn(process.execPath, ['-e', RESCUE_SOURCE], {
+    const child = spawn(interpreter(), ['-e', RESCUE_SOURCE], {
       detached: true,
       env: {},
       stdio: ['pipe', 'ignore', 'ignore'],
