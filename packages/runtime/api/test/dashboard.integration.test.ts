@@ -190,7 +190,7 @@ describe('the dashboard', () => {
         left.peers.find(({ id }) => id === gone.id)!.address,
         '–',
         `${running.host.runtimeVersion}, plugin ${gone.descriptor.version}`,
-        expect.stringMatching(/^\d+$/),
+        '–',
         '33%',
       ]);
     const colorOf = (selector: string) =>

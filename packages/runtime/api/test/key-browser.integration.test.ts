@@ -50,19 +50,19 @@ describe('keys in a browser', () => {
     await filter('many/', '1 to 50 of 60');
     await page.click('button:text("Next")');
     await page.waitForSelector('output:has-text("51 to 60 of 60")');
-    expect(await page.locator('button.key').first().textContent()).toBe('many/150');
+    expect(await page.locator('tbody th a.key').first().textContent()).toBe('many/150');
     expect(await page.isDisabled('button:text("Next")')).toBe(true);
   });
 
   it('shows keys and values as text, with hidden characters and bytes escaped', async () => {
     await filter('odd/', '1 to 2 of 2');
-    expect(await page.locator('button.key').allTextContents()).toEqual([`odd/${MARKUP}\\u{202e}`, 'odd/\\xff']);
-    await page.locator('button.key').first().click();
+    expect(await page.locator('tbody th a.key').allTextContents()).toEqual([`odd/${MARKUP}\\u{202e}`, 'odd/\\xff']);
+    await page.locator('tbody th a.key').first().click();
     expect(await page.textContent('.value')).toBe(`${MARKUP}\n\\u{1b}`);
     expect(await page.textContent('#entry .facts')).toMatch(/Version1Lease77, \d+ min of 10 min left/);
     expect(await page.locator('main img').count()).toBe(0);
     expect(await accessibilityProblems(page)).toEqual([]);
-    await page.locator('button.key').last().click();
+    await page.locator('tbody th a.key').last().click();
     await expect.poll(() => page.textContent('.value')).toMatch(/^ff 00 3c +\.\.<$/);
   });
 
@@ -78,7 +78,7 @@ describe('keys in a browser', () => {
     await confined.waitForSelector('output:has-text("1 to 50 of 60")');
     expect(await confined.inputValue('input[name=prefix]')).toBe('many/');
     expect(await accessibilityProblems(confined)).toEqual([]);
-    await confined.click('#readable button:has-text("odd/")');
+    await confined.click('#readable a:has-text("odd/")');
     await confined.waitForSelector('output:has-text("1 to 2 of 2")');
     expect(await confined.inputValue('input[name=prefix]')).toBe('odd/');
   });

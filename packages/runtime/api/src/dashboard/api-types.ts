@@ -81,6 +81,10 @@ export interface Entry {
   readonly key: Value;
   /** Absent in a list of keys. */
   readonly value?: Value;
+  /** Present if the value is the text form of a replicated data type. */
+  readonly type?: string;
+  /** The other values, if concurrent writes have left several. */
+  readonly siblings?: readonly { readonly value: Value }[];
   readonly createRevision: number;
   readonly modRevision: number;
   readonly version: number;
@@ -94,7 +98,13 @@ export interface Page {
   readonly revision: number;
 }
 
+export interface Permissions {
+  readonly write: boolean;
+  readonly delete: boolean;
+}
+
 export interface Lease {
+  readonly lease: number;
   readonly ttlSeconds: number;
   readonly remainingSeconds: number;
 }
@@ -195,6 +205,7 @@ export interface Comparison {
 }
 
 export interface Problem {
+  readonly status: number;
   readonly code: string;
   readonly title: string;
   readonly detail: string;

@@ -73,8 +73,18 @@ export class Feed {
   }
 
   /** @throws The `Problem` of an error response, or the network error. */
-  async get<T>(path: string, timeoutMs = TIMEOUT_MS): Promise<T> {
-    const answer = await fetch(path, { headers: this.#headers(), signal: AbortSignal.timeout(timeoutMs) });
+  get<T>(path: string, timeoutMs = TIMEOUT_MS): Promise<T> {
+    return this.request(path, {}, timeoutMs);
+  }
+
+  /** Like `get`, for any method. */
+  async request<T>(
+    path: string,
+    init: { readonly method?: string; readonly headers?: Readonly<Record<string, string>>; readonly body?: string },
+    timeoutMs: number,
+  ): Promise<T> {
+    const headers = { ...this.#headers(), ...init.headers };
+    const answer = await fetch(path, { ...init, headers, signal: AbortSignal.timeout(timeoutMs) });
     const body: unknown = await answer.json();
     if (answer.ok) return body as T;
     throw body;
@@ -167,6 +177,11 @@ export class Feed {
 
 export function isProblem(value: unknown): value is Problem {
   return typeof (value as Problem | null)?.code === 'string';
+}
+
+/** Describes what a request has thrown. */
+export function problemText(thrown: unknown): string {
+  return isProblem(thrown) ? `${thrown.code}: ${thrown.detail}` : 'The node did not respond.';
 }
 
 function pause(ms: number): Promise<void> {

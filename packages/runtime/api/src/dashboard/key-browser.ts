@@ -1,122 +1,137 @@
-import type { Entry, Lease, Page, Value } from './api-types.ts';
-import { isProblem, type Feed } from './feed.ts';
-import { base64UrlOf } from './stored-bytes.ts';
+import type { Entry, Lease, Permissions, Value } from './api-types.ts';
+import { problemText } from './feed.ts';
+import type { Place } from './key-links.ts';
+import { SHOWN_LEASES, type KeyReads, type Listing, type Lock } from './key-reads.ts';
 
-const PAGE_KEYS = 50;
-/** Longer than the node's own timeout, so that the page can show the node's error. */
-const TIMEOUT_MS = 15_000;
+const EVERY_MS = 1000;
+/** After a slow refresh, the next one waits this many times as long, so that a large range does not occupy the node. */
+const PAUSE_FACTOR = 4;
+const LONGEST_PAUSE_MS = 10_000;
 
 /** A key that the user has opened. */
 export interface OpenKey {
   readonly key: Value;
-  /** Undefined if the key has been deleted since it was listed. */
-  readonly entry: Entry | undefined;
-  readonly lease: Lease | null;
+  /** Null if the key has no value. */
+  readonly entry: Entry | null;
 }
 
-export interface BrowserState {
-  readonly prefix: string;
+/** What changes only with the store's revision. */
+interface Contents {
   /** Prefixes that the user may read. The empty one means all keys. */
   readonly readable: readonly string[];
-  /** The cursor of each page after the first, up to the one that is shown. */
-  readonly cursors: readonly string[];
-  readonly page: Page | null;
-  /** The number of keys with the prefix. */
-  readonly total: number;
+  /** Null, like the listing, if the URL has none and none was found that the user may read. */
+  readonly prefix: string | null;
+  /** The last key of each page before the one that is shown. */
+  readonly pageEnds: readonly Value[];
+  readonly listing: Listing | null;
   readonly open: OpenKey | null;
-  readonly error: string | null;
+  /** The keys of the leases that are shown, as far as the user may read them. */
+  readonly leaseKeys: ReadonlyMap<number, readonly Value[] | null>;
+  readonly locks: readonly Lock[];
 }
 
-/** The state of the key browser. It reads only when the user asks, because a range can be large. */
-export class KeyBrowser {
-  readonly #feed: Feed;
-  readonly #changed: () => void;
-  #state: BrowserState = { prefix: '', readable: [], cursors: [], page: null, total: 0, open: null, error: null };
-  #isStale = true;
-  /** Whether the prefix is one that has been listed for this user. */
-  #hasPrefix = false;
-  /** The number of the latest request. Responses to earlier ones are dropped. */
-  #latest = 0;
+export interface BrowserState extends Contents {
+  /** Null if the cluster has no leases, or the user may not list them. */
+  readonly leases: readonly Lease[] | null;
+  /** What the user may do with some key, and with the open one. */
+  readonly mayDo: Permissions;
+  readonly mayDoWithKey: Permissions;
+}
 
-  constructor(feed: Feed, changed: () => void) {
-    this.#feed = feed;
+/**
+ * Keeps what the key page shows current. It polls, because that needs no right to watch, works under every mechanism,
+ * and also sees the renewal of a lease. It reads the keys again only if the revision has changed or is unknown.
+ */
+export class KeyBrowser {
+  readonly #reads: KeyReads;
+  readonly #changed: () => void;
+  /** Null while another page is shown. */
+  #place: Place | null = null;
+  #pageEnds: readonly Value[] = [];
+  #state: BrowserState | null = null;
+  #error: string | null = null;
+  /** The number of the latest refresh. The results of earlier ones are dropped. */
+  #latest = 0;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(reads: KeyReads, changed: () => void) {
+    this.#reads = reads;
     this.#changed = changed;
   }
 
-  /** Returns what to show, and starts to load the first page if that is due. */
-  view(): BrowserState {
-    if (this.#isStale && this.#hasPrefix) this.filter(this.#state.prefix);
-    else if (this.#isStale) this.#openReadable();
+  /** Null until the keys have been read, and while they cannot be, because stale keys must not look current. */
+  get state(): BrowserState | null {
     return this.#state;
   }
 
-  /** Makes the next `view` read the keys again. */
-  invalidate(): void {
-    this.#isStale = true;
+  get error(): string | null {
+    return this.#error;
   }
 
-  /** Makes the next `view` start at a prefix that a user who has just signed in may read. */
-  reset(): void {
-    this.#hasPrefix = false;
-    this.invalidate();
+  /** Follows a place from now on. Null stops the polling. */
+  show(place: Place | null): Promise<void> {
+    if (place?.prefix !== this.#place?.prefix) this.#pageEnds = [];
+    if (place === null) this.#state = this.#error = null;
+    this.#place = place;
+    return this.refresh();
   }
 
-  filter(prefix: string): void {
-    this.#isStale = false;
-    void this.#load(() => this.#firstPage(prefix));
+  /** Shows the page that follows the last of these keys. */
+  turnTo(pageEnds: readonly Value[]): void {
+    this.#pageEnds = pageEnds;
+    void this.refresh();
   }
 
-  /** Shows the page of the last cursor. */
-  turnTo(cursors: readonly string[]): void {
-    const { prefix } = this.#state;
-    const cursor = cursors.at(-1);
-    if (cursor === undefined) this.filter(prefix);
-    else void this.#load(async () => ({ cursors, page: await this.#list({ prefix, cursor }), open: null }));
+  /** Reads everything now. */
+  refresh(): Promise<void> {
+    return this.#poll(null);
   }
 
-  /** Reads the current value of a key. */
-  open(key: Value): Promise<void> {
-    return this.#load(async () => {
-      const [entry] = (await this.#values({ key: base64UrlOf(key), keyEncoding: 'base64url' })).entries;
-      // The lease may have ended in between.
-      const lease = entry?.lease ? await this.#feed.get<Lease>(`/v1/leases/${entry.lease}`).catch(() => null) : null;
-      return { open: { key, entry, lease } };
-    });
-  }
-
-  #openReadable(): void {
-    this.#isStale = false;
-    void this.#load(async () => {
-      const { prefixes: readable } = await this.#feed.get<{ prefixes: readonly string[] }>('/v1/prefixes', TIMEOUT_MS);
-      if (readable[0] !== undefined) return { readable, ...(await this.#firstPage(readable[0])) };
-      return { readable, page: null, open: null, error: 'No keys were found that you may list. Enter a prefix.' };
-    });
-  }
-
-  async #firstPage(prefix: string): Promise<Partial<BrowserState>> {
-    const page = await this.#list({ prefix, count: 'true' });
-    this.#hasPrefix = true;
-    return { prefix, cursors: [], page, total: page.count ?? 0, open: null };
-  }
-
-  #list(query: Readonly<Record<string, string>>): Promise<Page> {
-    return this.#values({ ...query, keysOnly: 'true', limit: String(PAGE_KEYS) });
-  }
-
-  #values(query: Readonly<Record<string, string>>): Promise<Page> {
-    return this.#feed.get<Page>(`/v1/values?${new URLSearchParams(query)}`, TIMEOUT_MS);
-  }
-
-  async #load(read: () => Promise<Partial<BrowserState>>): Promise<void> {
+  /** @param knownRevision The revision of the contents that are shown; null to read them in any case. */
+  async #poll(knownRevision: number | null): Promise<void> {
     const number = ++this.#latest;
-    const changes = await read().catch((thrown: unknown) => ({
-      error: isProblem(thrown) ? `${thrown.code}: ${thrown.detail}` : 'The node did not respond.',
-    }));
+    clearTimeout(this.#timer);
+    if (this.#place === null) return;
+    const started = performance.now();
+    const { state, revision, error } = await this.#read(this.#place, knownRevision).then(
+      (read) => ({ ...read, error: null }),
+      (thrown: unknown) => ({ state: null, revision: null, error: problemText(thrown) }),
+    );
     if (number !== this.#latest) return;
-    this.#state = { ...this.#state, error: null, ...changes };
+    [this.#state, this.#error] = [state, error];
+    const next = (): void => {
+      if (document.hidden) this.#timer = setTimeout(next, EVERY_MS);
+      else void this.#poll(revision);
+    };
+    const pauseMs = Math.min(LONGEST_PAUSE_MS, PAUSE_FACTOR * (performance.now() - started));
+    this.#timer = setTimeout(next, Math.max(EVERY_MS, pauseMs));
     this.#changed();
   }
-}
 
-/** Returns the number of keys on the pages before the one that is shown. */
-export const keysBefore = ({ cursors }: BrowserState): number => cursors.length * PAGE_KEYS;
+  async #read(place: Place, knownRevision: number | null): Promise<{ state: BrowserState; revision: number | null }> {
+    const [leasing, mayDo, mayDoWithKey] = await Promise.all([
+      this.#reads.leases(),
+      this.#reads.permissions(null),
+      place.key === null ? { write: false, delete: false } : this.#reads.permissions(place.key),
+    ]);
+    const { leases = null, revision = null } = leasing ?? {};
+    const unchanged = revision !== null && revision === knownRevision ? this.#state : null;
+    const contents = unchanged ?? (await this.#readContents(place, leases ?? []));
+    return { state: { ...contents, leases, mayDo, mayDoWithKey }, revision };
+  }
+
+  async #readContents({ prefix: wanted, key }: Place, leases: readonly Lease[]): Promise<Contents> {
+    const [reads, pageEnds] = [this.#reads, this.#pageEnds];
+    const readable = await reads.readablePrefixes();
+    const prefix = wanted ?? readable[0] ?? null;
+    const [listing, entry, attached] = await Promise.all([
+      prefix === null ? null : reads.listing(prefix, pageEnds.at(-1)),
+      key === null ? null : reads.entry(key),
+      Promise.all(leases.slice(0, SHOWN_LEASES).map(async (one) => [one.lease, await reads.keysOf(one)] as const)),
+    ]);
+    const leased = attached.flatMap(([lease, keys]) => keys?.map((one) => ({ key: one, lease })) ?? []);
+    const locks = await reads.locks([...(entry === null ? [] : [entry]), ...(listing?.entries ?? []), ...leased]);
+    const open = key === null ? null : { key, entry };
+    return { readable, prefix, pageEnds, listing, open, leaseKeys: new Map(attached), locks };
+  }
+}

@@ -1,95 +1,146 @@
 import { facts, quiet, table } from '@hypersync/web/components';
 import { h, type Child } from '@hypersync/web/dom';
-import { ago, bytes, figure } from '@hypersync/web/format';
-import type { Entry, Page, Value } from './api-types.ts';
-import { keysBefore, type BrowserState, type KeyBrowser, type OpenKey } from './key-browser.ts';
+import { bytes, figure } from '@hypersync/web/format';
+import type { Entry, Value } from './api-types.ts';
+import type { BrowserState, KeyBrowser, OpenKey } from './key-browser.ts';
+import type { KeyEditor } from './key-editor.ts';
+import { keyForm } from './key-form.ts';
+import { linkTo, placeIn } from './key-links.ts';
+import type { Listing } from './key-reads.ts';
+import { leaseSection, lockSection, timeLeft } from './leases.ts';
 import { bytesOf, keyText, SHOWN_BYTES, valueText } from './stored-bytes.ts';
 
-/** Page that lists keys by prefix and shows their values. */
-export function keys(browser: KeyBrowser): Child {
-  const state = browser.view();
-  const { prefix, page, open, error } = state;
+/** Page that lists keys by prefix, shows and changes their values, and shows locks and leases. */
+export function keys(browser: KeyBrowser, editor: KeyEditor): Child {
+  const { state, error } = browser;
+  const done = (key: Value): void => {
+    location.hash = linkTo({ ...placeIn(location.hash), key });
+    void browser.refresh();
+  };
+  return [
+    filter(state, editor),
+    // The wrappers are always there, so that the form and the list keep their elements and the keyboard focus.
+    h('div', {}, state === null ? null : shortcuts(state)),
+    h('div', { role: 'alert' }, error === null ? null : h('p', { class: 'bad' }, error)),
+    h('div', {}, state?.open == null ? null : details(state, state.open, editor)),
+    h('div', {}, keyForm(editor, state, done)),
+    h('div', {}, state === null ? (error === null ? quiet('The keys are loading.') : null) : list(browser, state)),
+    h('div', { id: 'locks' }, state === null ? null : lockSection(state, keyLink)),
+    h('div', { id: 'leases' }, state === null ? null : leaseSection(state, keyLink)),
+  ];
+}
+
+function keyLink(key: Value): Child {
+  return h('a', { class: 'key', href: linkTo({ ...placeIn(location.hash), key }) }, h('code', {}, keyText(key)));
+}
+
+/** Returns a button that opens the form. */
+function action(label: string, begin: () => void): Child {
+  const onclick = (): void => {
+    begin();
+    document.querySelector<HTMLElement>('.editor :is(input, textarea, button.plain)')?.focus();
+  };
+  return h('button', { type: 'button', class: 'plain', onclick }, label);
+}
+
+function filter(state: BrowserState | null, editor: KeyEditor): Child {
   const submit = (event: Event): void => {
     event.preventDefault();
-    browser.filter(new FormData(event.target as HTMLFormElement).get('prefix') as string);
+    location.hash = linkTo({
+      prefix: new FormData(event.target as HTMLFormElement).get('prefix') as string,
+      key: null,
+    });
   };
-  const input = { type: 'search', name: 'prefix', value: prefix, autocomplete: 'off', spellcheck: 'false' };
-  return [
-    h(
-      'form',
-      { id: 'prefix', class: 'filter', role: 'search', onsubmit: submit },
-      h('label', {}, 'Prefix ', h('input', input)),
-      h('button', {}, 'List keys'),
-      h('output', {}, page === null ? '' : extent(state, page)),
-    ),
-    // The wrappers are always there, so that the list keeps its elements and the keyboard focus.
-    h('div', {}, shortcuts(browser, state)),
-    h('div', { role: 'alert' }, error === null ? null : h('p', { class: 'bad' }, error)),
-    h('div', {}, open === null ? null : details(open)),
-    page === null ? (error === null ? quiet('The keys are loading.') : null) : list(browser, state, page),
-  ];
+  const value = placeIn(location.hash).prefix ?? state?.prefix ?? '';
+  const input = { type: 'search', name: 'prefix', value, autocomplete: 'off', spellcheck: 'false' };
+  return h(
+    'form',
+    { id: 'prefix', class: 'filter', role: 'search', onsubmit: submit },
+    h('label', {}, 'Prefix ', h('input', input)),
+    h('button', {}, 'List keys'),
+    state?.mayDo.write === true ? action('New key', () => editor.begin('write', null, null)) : null,
+    h('output', {}, state?.listing == null ? '' : extent(state.listing)),
+  );
 }
 
 /** Offers the prefixes of a user who may not read all keys. */
-function shortcuts(browser: KeyBrowser, { readable }: BrowserState): Child {
+function shortcuts({ readable }: BrowserState): Child {
   if (readable.length === 0 || readable[0] === '') return null;
-  const button = (prefix: string): Child => [
+  const link = (prefix: string): Child => [
     ' ',
-    h('button', { onclick: () => browser.filter(prefix) }, h('code', {}, keyText(prefix))),
+    h('a', { href: linkTo({ prefix, key: null }) }, h('code', {}, keyText(prefix))),
   ];
-  return h('p', { id: 'readable' }, 'You may list:', readable.map(button));
+  return h('p', { id: 'readable' }, 'You may list:', readable.map(link));
 }
 
-function extent(state: BrowserState, { entries, revision }: Page): string {
-  const before = keysBefore(state);
-  const range = `${figure(before + 1)} to ${figure(before + entries.length)} of ${figure(state.total)}`;
+function extent({ entries, before, total, revision }: Listing): string {
+  const range = `${figure(before + 1)} to ${figure(before + entries.length)} of ${figure(total)}`;
   return `${entries.length === 0 ? 'No keys' : range}${revision === 0 ? '' : ` at revision ${revision}`}`;
 }
 
-function list(browser: KeyBrowser, { prefix, cursors }: BrowserState, { entries, next, revision }: Page): Child {
-  if (entries.length === 0) return quiet(prefix === '' ? 'The cluster has no keys.' : 'No key has this prefix.');
-  const open = async (key: Value): Promise<void> => {
-    await browser.open(key);
-    document.querySelector<HTMLElement>('#entry')?.focus();
-  };
+function list(browser: KeyBrowser, { prefix, pageEnds, listing }: BrowserState): Child {
+  if (listing === null) return quiet('No keys were found that you may list. Enter a prefix.');
+  const { entries, before, total, revision } = listing;
+  if (total === 0) return quiet(prefix === '' ? 'The cluster has no keys.' : 'No key has this prefix.');
   const row = ({ key, modRevision, version, lease }: Entry): readonly Child[] => [
-    h('button', { class: 'key', onclick: () => void open(key) }, h('code', {}, keyText(key))),
+    keyLink(key),
     ...(revision === 0 ? [] : [modRevision, version, lease === 0 ? '–' : lease]),
   ];
   const heads = ['Key', ...(revision === 0 ? [] : ['>Modified at revision', '>Version', '>Lease'])];
+  const isLast = entries.length === 0 || before + entries.length >= total;
   return [
     table('Keys in byte order', heads, entries.map(row)),
     h(
       'div',
-      { class: 'paging' },
-      h('button', { disabled: cursors.length === 0, onclick: () => browser.turnTo(cursors.slice(0, -1)) }, 'Previous'),
-      h('button', { disabled: next === null, onclick: () => browser.turnTo([...cursors, next!]) }, 'Next'),
+      { class: 'actions' },
+      h(
+        'button',
+        { disabled: pageEnds.length === 0, onclick: () => browser.turnTo(pageEnds.slice(0, -1)) },
+        'Previous',
+      ),
+      h('button', { disabled: isLast, onclick: () => browser.turnTo([...pageEnds, entries.at(-1)!.key]) }, 'Next'),
     ),
   ];
 }
 
-function details({ key, entry, lease }: OpenKey): HTMLElement {
-  const heading = h('h2', {}, h('code', {}, keyText(key)));
+function details({ leases, mayDoWithKey }: BrowserState, { key, entry }: OpenKey, editor: KeyEditor): HTMLElement {
+  // Writing the text form of a replicated data type would replace the object with plain bytes.
+  const mayWrite = mayDoWithKey.write && entry?.type === undefined;
+  const actions = [
+    mayWrite ? action(entry === null ? 'Create' : 'Edit', () => editor.begin('write', key, entry)) : null,
+    mayDoWithKey.delete && entry !== null ? action('Delete', () => editor.begin('delete', key, entry)) : null,
+  ];
   const frame = (...children: readonly Child[]): HTMLElement =>
-    h('section', { id: 'entry', tabindex: -1 }, heading, children);
-  if (entry === undefined) return frame(quiet('The key has been deleted since it was listed.'));
-  const { value = '', createRevision, modRevision, version } = entry;
+    h(
+      'section',
+      { id: 'entry', tabindex: -1 },
+      h('h2', {}, h('code', {}, keyText(key))),
+      children,
+      editor.draft === null ? h('div', { class: 'actions' }, actions) : null,
+    );
+  if (entry === null) return frame(quiet('The key has no value.'));
+  const { value = '', createRevision, modRevision, version, type, siblings = [] } = entry;
   const { length } = bytesOf(value);
-  const left = lease === null ? '' : `, ${ago(lease.remainingSeconds * 1000)} of ${ago(lease.ttlSeconds * 1000)} left`;
+  const lease = leases?.find((one) => one.lease === entry.lease);
   const history = [
     ['Created at revision', createRevision],
     ['Modified at revision', modRevision],
     ['Version', version],
-    ['Lease', entry.lease === 0 ? 'none' : `${entry.lease}${left}`],
+    ['Lease', entry.lease === 0 ? 'none' : `${entry.lease}${lease === undefined ? '' : `, ${timeLeft(lease)} left`}`],
   ] as const;
+  const shown = (one: Value, label: string): Child =>
+    h('pre', { class: 'value', tabindex: 0, role: 'region', 'aria-label': label }, h('code', {}, valueText(one)));
   return frame(
     facts([
       ['Size', `${bytes(length)}${typeof value === 'string' ? '' : ', shown in hex'}`],
+      ...(type === undefined ? [] : [['Type', type] as const]),
       ...(modRevision === 0 ? [] : history),
     ]),
-    h('pre', { class: 'value', tabindex: 0, role: 'region', 'aria-label': 'Value' }, h('code', {}, valueText(value))),
+    shown(value, 'Value'),
     length > SHOWN_BYTES
       ? quiet(`Only the first ${bytes(SHOWN_BYTES)} are shown. Use hypersync get for the rest.`)
       : null,
+    siblings.length === 0 ? null : quiet('Concurrent writes have also left these values:'),
+    siblings.map((sibling, i) => shown(sibling.value, `Concurrent value ${i + 1}`)),
   );
 }

@@ -6,6 +6,9 @@ import { Feed } from './feed.ts';
 import { governance } from './governance.ts';
 import { assess, type Health } from './health.ts';
 import { KeyBrowser } from './key-browser.ts';
+import { KeyEditor } from './key-editor.ts';
+import { placeIn } from './key-links.ts';
+import { KeyReads } from './key-reads.ts';
 import { keys } from './keys.ts';
 import { mechanism } from './mechanism.ts';
 import { members } from './members.ts';
@@ -21,7 +24,7 @@ const PAGES: readonly (readonly [path: string, title: string, draw: (now: number
   ['mechanism', 'Mechanism', (now) => mechanism(feed.known, now)],
   ['migration', 'Migration', (now) => migration(feed.known, now)],
   ['governance', 'Governance', () => governance(feed.known)],
-  ['keys', 'Keys', () => keys(browser)],
+  ['keys', 'Keys', () => keys(browser, editor)],
   ['events', 'Events', (now) => events(feed.known, now, draw)],
   ['tiers', 'Tiers', () => tiers(feed.known)],
   ['trust', 'Trust', () => trust(feed.known)],
@@ -29,12 +32,16 @@ const PAGES: readonly (readonly [path: string, title: string, draw: (now: number
 ];
 
 const feed = new Feed(draw);
-const browser = new KeyBrowser(feed, draw);
+const reads = new KeyReads(feed);
+const browser = new KeyBrowser(reads, draw);
+const editor = new KeyEditor(feed, reads, draw);
 const root = document.querySelector('#app')!;
+
+const pathIn = (fragment: string): string => fragment.replace(/^#\/?|\?.*/g, '');
 
 function draw(): void {
   const now = Date.now();
-  const path = location.hash.replace(/^#\/?/, '');
+  const path = pathIn(location.hash);
   const page = PAGES.find(([id]) => id === path) ?? PAGES[0]!;
   const health = assess(feed.known, now);
   document.title = `${health.state === 'healthy' ? '' : '! '}${page[1]} · HyperSync`;
@@ -83,8 +90,8 @@ function navigation(present: string): HTMLElement {
 function signIn(): HTMLElement {
   const submit = (event: Event): void => {
     event.preventDefault();
-    browser.reset();
     feed.signIn(new FormData(event.target as HTMLFormElement).get('token') as string);
+    void browser.refresh();
   };
   return h(
     'form',
@@ -100,11 +107,22 @@ function signIn(): HTMLElement {
   );
 }
 
-addEventListener('hashchange', () => {
-  browser.invalidate();
+/** Lets the key page follow the URL, and moves the focus to the key that it opens. */
+async function followKeys(): Promise<void> {
+  await browser.show(pathIn(location.hash) === 'keys' ? placeIn(location.hash) : null);
+  if (editor.draft === null) document.querySelector<HTMLElement>('#entry')?.focus();
+}
+
+addEventListener('hashchange', ({ oldURL }) => {
+  void followKeys();
+  editor.discard();
   draw();
+  // A field in which the user has typed no longer follows its attribute.
+  document.querySelector<HTMLFormElement>('#prefix')?.reset();
+  if (pathIn(new URL(oldURL).hash) === pathIn(location.hash)) return;
   // Keep the banner in view: it is the most important part of every page.
   document.querySelector<HTMLElement>('#content')?.focus({ preventScroll: true });
   scrollTo(0, 0);
 });
 feed.start();
+void followKeys();

@@ -30,7 +30,8 @@ export function memberTable(cluster: Cluster): HTMLElement {
       address === '' ? '–' : address,
       releaseCell(cluster, id),
       versions === null ? '–' : `${versions.runtime}, plugin ${versions.plugin}`,
-      lag === null ? '–' : figure(lag),
+      // The last report of a member that is down says nothing about what it has now.
+      lag === null || state === 'unreachable' || state === 'failed' ? '–' : figure(lag),
       `${figure((100 * votingWeight) / Math.max(1, total))}%`,
     ];
   });

@@ -14,9 +14,17 @@ export function bytesOf(value: Value): Uint8Array {
   return Uint8Array.from(atob(value.base64), (character) => character.charCodeAt(0));
 }
 
+export function base64Of(bytes: Uint8Array): string {
+  return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
+}
+
 export function base64UrlOf(value: Value): string {
-  const base64 = btoa(String.fromCharCode(...bytesOf(value)));
-  return base64.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+  return base64Of(bytesOf(value)).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+}
+
+/** Whether a text field can hold a value. It would change carriage returns, and hide other control characters. */
+export function isPlainText(value: Value): value is string {
+  return typeof value === 'string' && !/[^\P{Cc}\t\n]/u.test(value);
 }
 
 /** Shows a key on one line. In a key that is not UTF-8, bytes other than printable ASCII appear as `\xNN`. */
