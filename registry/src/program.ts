@@ -1,5 +1,5 @@
 import { codes, errorFrom, HyperSyncError, LIMITS, readUserText, type Clock } from '@hypersync/base';
-import { examples, resolveCommand, type Spellings } from '@hypersync/base/command-line';
+import { asksForJson, examples, resolveCommand, type Spellings } from '@hypersync/base/command-line';
 import { durationFlag } from '@hypersync/base/duration-flag';
 import { completionScript } from '@hypersync/base/completion';
 import { openStore, type Environment, type ObjectStore } from '@hypersync/object-store';
@@ -57,7 +57,7 @@ export async function runProgram(environment: ProgramEnvironment): Promise<numbe
     if (thrown instanceof CommanderError) return thrown.exitCode === 0 ? 0 : EXIT_USAGE;
     const error = errorFrom(thrown);
     const { title, message, hint } = error.toJSON();
-    if (argv.join(' ').match(/--output[ =]json\b/)) {
+    if (asksForJson(argv)) {
       const value = { schemaVersion: 1, kind: 'error', error: { ...error.toJSON(), exitCode: error.exitCode } };
       stdout.write(`${JSON.stringify(value, null, 2)}\n`);
     }

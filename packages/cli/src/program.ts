@@ -1,4 +1,11 @@
-import { addGroupHelp, examples, pathOf, resolveCommand, withDescendants } from '@hypersync/base/command-line';
+import {
+  addGroupHelp,
+  asksForJson,
+  examples,
+  pathOf,
+  resolveCommand,
+  withDescendants,
+} from '@hypersync/base/command-line';
 import { Command, CommanderError, Option } from 'commander';
 import about from '../package.json' with { type: 'json' };
 import { addAccess } from './command-line/access.ts';
@@ -12,7 +19,7 @@ import { addFederation } from './command-line/federation.ts';
 import { addHosts } from './command-line/hosts.ts';
 import { addMultisig } from './command-line/multisig.ts';
 import { addPersonalData } from './command-line/personal-data.ts';
-import { adviseOnUnknownFlag, warnOfTakenFlags } from './command-line/flag-advice.ts';
+import { adviseOnUsageError, warnOfTakenFlags } from './command-line/flag-advice.ts';
 import { addGovernance } from './command-line/governance.ts';
 import { addSnapshot } from './command-line/snapshot.ts';
 import { SPELLINGS } from './command-line/spellings.ts';
@@ -45,7 +52,7 @@ export function readCommandLine(argv: readonly string[], out: Output, err: Outpu
     command.configureOutput({ writeOut: (text) => out.write(text), writeErr: (text) => void (complaint += text) });
     command.exitOverride((error) => {
       found = codedUsageError(command, error, argv);
-      if (found === null && complaint !== '') err.write(adviseOnUnknownFlag(command, complaint));
+      if (found === null && complaint !== '') err.write(adviseOnUsageError(command, complaint));
       throw error;
     });
   }
@@ -70,7 +77,7 @@ function codedUsageError(
   const name = pathOf(command).join(' ');
   const wasOneCommand = SPELLINGS.sharedFlags?.some((group) => `${name} `.startsWith(`${group} `)) === true;
   if (!wasOneCommand || !/\.(error|unknownCommand|missingArgument|excessArguments)$/.test(code)) return null;
-  const output = /--output[ =](json|text)\b/.exec(argv.join(' '))?.[1] as CommonFlags['output'];
+  const output = asksForJson(argv) ? 'json' : /(--output|-o)[ =]?text\b/.test(argv.join(' ')) ? 'text' : undefined;
   const text = message
     .replace(/^error: (.)/, (_, first: string) => first.toUpperCase())
     .replace(/'$/m, "'.")
@@ -115,7 +122,7 @@ export function commandTree(choose: (line: CommandLine) => void, argv?: readonly
 
   const common = [
     new Option('--root <dir>', 'installation root (default: the installation that contains this program)'),
-    new Option('--output <form>', 'output format').choices(['text', 'json']),
+    new Option('--output <form>', 'output format; also -o, and --json for --output json').choices(['text', 'json']),
     new Option('--verbose', 'print stack traces for errors'),
   ];
   for (const command of withDescendants(program))

@@ -194,6 +194,24 @@ describe('commands against a running cluster', () => {
   });
 });
 
+it('a migration warns about a member that it could not check', async () => {
+  await using cluster = await startRunning({ mechanisms: ['raft', 'paxos'] });
+  const [asked, , dead] = cluster.nodes;
+  await asked!.propose('first', { timeoutMs: 30_000 });
+  await dead!.stop();
+  const { code, out, err } = await program(
+    null,
+    'migrate',
+    'start',
+    '--to',
+    'paxos',
+    '--api',
+    cluster.apis[0]!.address,
+  );
+  expect([code, out]).toEqual([0, 'The migration is complete: paxos, epoch 2.\n']);
+  expect(err.match(/Warning: Node "\w+" is unreachable/g)).toEqual([`Warning: Node "${dead!.id}" is unreachable`]);
+});
+
 describe('choosing the target node', () => {
   it('an unreachable node gives exit 69 and names the address', async () => {
     const finished = await program(null, 'status', '--api', 'http://127.0.0.1:1');

@@ -1,5 +1,5 @@
 /** @file Translates every accepted spelling of a command line into the one that the command tree defines. */
-import { pathOf, withDescendants, type CommandNode, type Flag, type Spellings } from './tree.ts';
+import { childCommandPlaceIn, pathOf, withDescendants, type CommandNode, type Flag, type Spellings } from './tree.ts';
 
 /** Verbs that people use for the same action. Commander itself only suggests names with similar letters. */
 const SYNONYMS = [
@@ -16,6 +16,9 @@ const SYNONYMS = [
   ['move', 'switchover', 'transfer'],
   ['list', 'show', 'status', 'ls'],
 ];
+
+/** The flag aliases of every program. */
+const COMMON_FLAG_ALIASES = { '-o': ['--output'], '--json': ['--output=json'] };
 
 export interface Resolved<C> {
   /** The command that the arguments select, or the last group on the way to it. */
@@ -35,6 +38,36 @@ export function resolveCommand<C extends CommandNode>(
   spellings: Spellings,
   given: readonly string[],
 ): Resolved<C> {
+  // What a flag's alias stands for depends on the command. To find that, it is enough to know which flags take a value.
+  const { command } = findCommand(program, spellings, replaceFlagAliases(program, spellings, given));
+  return findCommand(program, spellings, replaceFlagAliases(command, spellings, given));
+}
+
+/** Whether the arguments select JSON output. It serves to report an error that came before the flags were parsed. */
+export function asksForJson(argv: readonly string[]): boolean {
+  return /(^| )((--output|-o)[ =]?json|--json)( |$)/.test(argv.join(' '));
+}
+
+/** Replaces the aliases of flags that the command has. Values, and the words of a program to run, stay as they are. */
+function replaceFlagAliases(command: CommandNode, { flagAliases }: Spellings, given: readonly string[]): string[] {
+  const aliases = { ...COMMON_FLAG_ALIASES, ...flagAliases };
+  const place = childCommandPlaceIn(command);
+  let operandsLeft = place < 0 ? Infinity : pathOf(command).length + place;
+  const words = [...given];
+  for (let at = 0; at < words.length && words[at] !== '--' && operandsLeft >= 0; at++) {
+    const [, name, value] = /^(--[^=]+|-[a-z])=?(.*)$/s.exec(words[at]!) ?? [];
+    if (name === undefined) {
+      operandsLeft--;
+      continue;
+    }
+    const flag = lookUp(aliases, name)?.find((one) => findFlag(flagsBelow(command), one) !== undefined);
+    if (flag !== undefined) words[at] = words[at] === name ? flag : `${flag}=${value}`;
+    if (isFollowedByValue(command, words[at]!)) at++;
+  }
+  return words;
+}
+
+function findCommand<C extends CommandNode>(program: C, spellings: Spellings, given: readonly string[]): Resolved<C> {
   let command: CommandNode = program;
   const head: string[] = [];
   const rest = [...given];

@@ -16,7 +16,7 @@ export interface CommandNode {
   readonly parent: CommandNode | null;
   readonly commands: readonly CommandNode[];
   readonly options: readonly Flag[];
-  readonly registeredArguments: readonly unknown[];
+  readonly registeredArguments: readonly { readonly variadic: boolean; name(): string }[];
   name(): string;
   createOption(flags: string): Flag;
   addOption(option: Flag): unknown;
@@ -30,6 +30,8 @@ export interface CommandNode {
 export interface Spellings {
   /** Former names and likely guesses, each with the command that it runs. */
   readonly aliases: Readonly<Record<string, string>>;
+  /** Other names of flags, each with the flags that it may stand for. The first that the command has is used. */
+  readonly flagAliases?: Readonly<Record<string, readonly string[]>>;
   /** Guesses that are ambiguous or need other arguments, each with the command lines to suggest. */
   readonly suggestions?: Readonly<Record<string, readonly string[]>>;
   /** What a group runs without a subcommand: the first of these that takes the given flags and arguments. */
@@ -43,6 +45,11 @@ export interface Spellings {
 /** Returns the names that lead to a command, without that of the program. */
 export function pathOf(command: CommandNode): readonly string[] {
   return command.parent === null ? [] : [...pathOf(command.parent), command.name()];
+}
+
+/** Returns the position among a command's arguments at which a program for it to run begins, or -1. */
+export function childCommandPlaceIn({ registeredArguments }: CommandNode): number {
+  return registeredArguments.findIndex((argument) => argument.variadic && argument.name() === 'command');
 }
 
 export function withDescendants<C extends { readonly commands: readonly C[] }>(command: C): readonly C[] {

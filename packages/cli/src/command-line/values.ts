@@ -31,7 +31,8 @@ function addWrites(add: Add): void {
       'write a value and wait for the decision; - reads the value from stdin',
       async (context, flags, args) => (await online()).put(context, flags, args),
     )
-      .option('--expected <value>', 'write only if the key holds this value; if empty, only if it has no value')
+      .option('--expected <value>', 'write only if the key holds this value; an empty one also matches a missing key')
+      .addOption(new Option('--if-absent', 'write only if the key has no value').conflicts('expected'))
       .option('--lease <id>', 'attach the key to this lease, whose end deletes it')
       .addHelpText(
         'after',
@@ -48,6 +49,9 @@ function addWrites(add: Add): void {
     )
       .option('--prefix', 'delete all keys that start with the argument')
       .option('--all', 'delete every key')
+      .addOption(
+        new Option('--expected <value>', 'delete only if the key holds this value').conflicts(['prefix', 'all']),
+      )
       .addHelpText('after', examples('hypersync delete color', 'hypersync delete sessions/ --prefix')),
   );
   withTimeout(

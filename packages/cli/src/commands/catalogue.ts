@@ -1,3 +1,4 @@
+import { errorFrom, HyperSyncError } from '@hypersync/base';
 import {
   describeUsage,
   effectiveConfig,
@@ -10,17 +11,33 @@ import {
   usualTier,
   type MechanismSource,
   type TierSource,
+  type TierId,
 } from '@hypersync/manifest';
 import { activeCatalog, noteOtherTiers } from '../catalog.ts';
 import type { Context } from '../context.ts';
 import { table, wrapLists } from '../report.ts';
+import { shellCommand } from '../shell-command.ts';
 
 const LIST_WIDTH = 72;
+
+/** Users of other stores expect `list` to take a prefix of keys. */
+function tierToList(name: string): TierId {
+  try {
+    return parseTier(name);
+  } catch (thrown) {
+    const { code, message, hint, details } = errorFrom(thrown);
+    const keys = shellCommand(['get', name.slice(0, 200)], { prefix: true, keysOnly: true });
+    throw new HyperSyncError(code, `${message} This command lists the mechanisms of a tier, not keys.`, {
+      hint: `To list keys, run: ${keys}. To list mechanisms, name a tier. ${hint}`,
+      details,
+    });
+  }
+}
 
 /** Lists the mechanisms of a tier, whether installed or not. */
 export async function listOfTier(context: Context, name: string): Promise<number> {
   const { report } = context;
-  const tier = parseTier(name);
+  const tier = tierToList(name);
   const catalog = activeCatalog(context);
   noteOtherTiers(context, catalog, tier);
   const offered = catalog.mechanisms.filter(({ firstTier }) => tierCovers(tier, firstTier));

@@ -11,6 +11,7 @@ import { typedJson } from './store/format.ts';
 
 export interface PutFlags extends TimedFlags {
   readonly expected?: string;
+  readonly ifAbsent?: boolean;
   readonly lease?: string;
 }
 
@@ -18,17 +19,23 @@ export interface PutFlags extends TimedFlags {
 export async function put(context: Context, flags: PutFlags, [key, value]: readonly string[]): Promise<number> {
   if (key === undefined || value === undefined)
     throw usageError('A key and a value are required, for example: hypersync put color blue');
-  const { expected } = flags;
   const { stdin } = context.environment;
   const lease = flags.lease === undefined ? undefined : leaseIdOf(flags.lease, '--lease');
-  const options = {
-    ...timeoutOf(flags),
-    ...(expected === undefined ? {} : { expected: expected === '' ? null : expected }),
-  };
+  const timeout = timeoutOf(flags);
+  const expected = flags.ifAbsent === true || flags.expected === '' ? null : flags.expected;
   const body = await withClient(context, flags, async (client) => {
     const wanted = value === '-' ? await allOf(stdin(), LIMITS.storeRequestBytes, 'Standard input') : value;
-    const write = { key, value: wanted, options };
-    return lease === undefined ? writePlain(client, write) : writeLeased(client, write, lease);
+    const attempt = (condition: Pick<Write['options'], 'expected'>): Promise<Outcome> => {
+      const write = { key, value: wanted, options: { ...timeout, ...condition } };
+      return lease === undefined ? writePlain(client, write) : writeLeased(client, write, lease);
+    };
+    let outcome = await attempt(expected === undefined ? {} : { expected });
+    // `get` prints the same for an empty value as for none, so `--expected ''` matches both. Released scripts claim a
+    // key with `put KEY '' --expected ''`, which must still succeed only once.
+    if (flags.expected === '' && wanted.length > 0 && !outcome.isWritten && outcome.current?.bytes.length === 0)
+      outcome = await attempt({ expected: '' });
+    if (outcome.isWritten) return outcome.result;
+    throw flags.ifAbsent === true ? keyExists(key, outcome.current) : comparisonFailed(key, outcome.current);
   });
   const shown = value === '-' ? '(standard input)' : valueInLine(Buffer.from(value));
   context.report.result(body, `decided: ${keyInLine(key)} = ${shown}`);
@@ -41,16 +48,23 @@ interface Write {
   readonly options: { readonly timeoutMs?: number; readonly expected?: string | null };
 }
 
-async function writePlain(client: Client, { key, value, options }: Write): Promise<Result> {
+/** What a key held when a comparison failed: null for no value, and undefined if the node did not say. */
+type Current = Value | null | undefined;
+
+type Outcome =
+  | { readonly isWritten: true; readonly result: Result }
+  | { readonly isWritten: false; readonly current: Current };
+
+async function writePlain(client: Client, { key, value, options }: Write): Promise<Outcome> {
   const written = await client.propose(key, value, options);
   const { success, position, node } = written;
-  if (!success) throw comparisonFailed(key, written.current);
+  if (!success) return { isWritten: false, current: written.current };
   const certificate = Buffer.from(written.certificate).toString('base64');
-  return { schemaVersion: 1, kind: 'proposal', key, position, certificate, node };
+  return { isWritten: true, result: { schemaVersion: 1, kind: 'proposal', key, position, certificate, node } };
 }
 
-async function writeLeased(client: Client, { key, value, options }: Write, lease: number): Promise<Result> {
-  const { expected } = options;
+async function writeLeased(client: Client, { key, value, options }: Write, lease: number): Promise<Outcome> {
+  const { expected, ...timeout } = options;
   let write = client.kv.txn().success(op.put(key, value, { lease }));
   if (expected !== undefined)
     write = write
@@ -59,15 +73,22 @@ async function writeLeased(client: Client, { key, value, options }: Write, lease
   const {
     results: [result],
     revision,
-  } = await write.commit(options);
-  if (result?.type === 'range') throw comparisonFailed(key, result.entries[0]?.value ?? null);
-  return { schemaVersion: 1, kind: 'leased-write', key, lease, revision };
+  } = await write.commit(timeout);
+  if (result?.type === 'range') return { isWritten: false, current: result.entries[0]?.value ?? null };
+  return { isWritten: true, result: { schemaVersion: 1, kind: 'leased-write', key, lease, revision } };
 }
 
 /** How much of a value an error message shows, in bytes. The error's details have all of it. */
 const SHOWN_BYTES = 200;
 
-function comparisonFailed(key: string, current: Value | null | undefined): HyperSyncError {
+function keyExists(key: string, current: Current): HyperSyncError {
+  return new HyperSyncError(codes.operationRejected, `Key ${JSON.stringify(key)} already has a value.`, {
+    hint: 'Nothing was changed. To replace the value, leave out --if-absent.',
+    details: current == null ? {} : { current: bytesToJson(current.bytes) },
+  });
+}
+
+export function comparisonFailed(key: string, current: Current): HyperSyncError {
   const message = `Key ${JSON.stringify(key)} does not hold the --expected value.`;
   if (current === undefined) {
     const hint = 'Nothing was changed. Run hypersync get to see the current value.';

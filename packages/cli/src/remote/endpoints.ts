@@ -92,15 +92,20 @@ export function clientOf(context: Context, flags: NodeFlags): Client {
   const token = tokenOf(context, flags);
   const configuration = clients === undefined || flags.config !== undefined ? ownNode(context, flags) : null;
   const address = configuration?.clientAddress;
-  const addresses = clients?.split(',') ?? (address == null ? [] : [reachable(address)]);
+  const addresses = clients?.split(',').map(withoutScheme) ?? (address == null ? [] : [reachable(address)]);
   if (addresses.length === 0) throw noNode(configuration, 'neither --clients nor a configuration with client_address');
   const credentials = credentialsOf(context, flags, configuration);
+  if (credentials === null && /(^|,)https:/i.test(clients ?? ''))
+    throw usageError('An https:// endpoint requires --ca, the CA certificate of the cluster.');
   return connect({
     addresses,
     ...(credentials === null ? { insecure: true } : { credentials }),
     ...(token === null ? {} : { token }),
   });
 }
+
+/** Users of etcdctl write an endpoint as a URL. */
+const withoutScheme = (endpoint: string): string => endpoint.replace(/^https?:\/\/([^/]*)\/?$/i, '$1');
 
 /** Runs a task with a client, which is closed afterwards or when the process is interrupted. */
 export async function withClient<T>(

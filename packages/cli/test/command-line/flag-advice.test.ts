@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { leaseIdOf } from '../../src/commands/store/flags.ts';
 import { readCommandLine } from '../../src/program.ts';
+import { program } from '../program.ts';
 
 function stderrOf(line: string) {
   let text = '';
@@ -9,10 +10,20 @@ function stderrOf(line: string) {
 }
 
 it.each([
-  ['get a --endpoints=h:1', 'This command has --clients'],
-  ['status --endpoints h:1', 'This command has --api'],
+  ['get a --http-addr=h:1', 'This command has --clients'],
+  ['status --clients h:1', 'This command has --api'],
+  ['get a --recurse', 'This command has --prefix'],
+  ['delete -recurse a', 'This command has --prefix'],
+  ['get a --print-value-only', 'prints only the value'],
+  ['get a z', 'with --prefix'],
+  ['set a b EX 10', 'lease grant'],
+  ['ttl a', 'hypersync lease show'],
+  ['export', 'hypersync snapshot save'],
+  ['alarm list', 'hypersync status'],
+  ['defrag', 'hypersync compact'],
+  ['lock a kubectl get pods -o json', 'Put -- before'],
   ['get a --rev 3', 'This command has --revision'],
-  ['put a b --ttl 5s', 'This command has --lease'],
+  ['put a b --ttl 5s', '--lease "$(hypersync lease grant'],
   ['lock a sh -c true', 'Put -- before'],
   ['lock a echo hello --verbose', 'Warning: The flags after the command apply to hypersync'],
   ['ping', 'hypersync status'],
@@ -34,4 +45,20 @@ it("the error for a lease ID in etcdctl's form names the decimal one", () => {
 
 it('a known counterpart replaces the guess by spelling', () => {
   expect(stderrOf('get a --cacert f')).not.toContain('--cert?');
+});
+
+it('list with a prefix of keys names the command that lists keys', async () => {
+  expect(await program(null, 'list', 'app/')).toMatchObject({
+    code: 64,
+    err: expect.stringContaining('hypersync get app/ --prefix --keys-only'),
+  });
+});
+
+it('an https endpoint is never reached in plain text', async () => {
+  const { code, err } = await program(null, 'get', 'a', '--endpoints', 'https://127.0.0.1:1');
+  expect([code, err]).toEqual([64, expect.stringContaining('requires --ca')]);
+});
+
+it('a usage error is reported as JSON under --json', async () => {
+  expect(JSON.parse((await program(null, 'lease', 'renew', '--json')).out)).toMatchObject({ kind: 'error' });
 });

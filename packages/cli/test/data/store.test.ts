@@ -53,6 +53,38 @@ const input = (text: string) => ({
   },
 });
 
+it("put --expected '' matches a missing key and an empty value, and --if-absent only a missing key", async () => {
+  const lease = (await run('lease', 'grant', '1m')).out.trim();
+  for (const flags of [[], ['--lease', lease]]) {
+    const put = async (...words: string[]) => (await run('put', 'e', ...words, ...flags)).code;
+    expect(await put('', '--expected', '')).toBe(0);
+    expect(await put('', '--expected', '')).not.toBe(0);
+    expect(await put('1', '--if-absent')).not.toBe(0);
+    expect(await put('2', '--expected', '')).toBe(0);
+    expect(await put('3', '--expected', '')).not.toBe(0);
+    expect((await run('get', 'e')).out).toBe('2');
+    await run('delete', 'e');
+    expect(await put('4', '--if-absent')).toBe(0);
+    await run('delete', 'e');
+  }
+  await run('lease', 'revoke', lease);
+});
+
+it('delete --expected deletes only a key that holds the value', async () => {
+  await run('put', 'd', 'mine');
+  expect((await run('delete', 'd', '--expected', 'other')).err).toContain('It holds "mine"');
+  expect((await run('delete', 'd', '--prefix', '--expected', 'mine')).code).toBe(64);
+  const endpoints = `--endpoints=http://${cluster.addresses[0]}`;
+  expect((await programWith({}, null, endpoints, 'get', 'd')).out).toBe('mine');
+  expect(await json({}, 'delete', 'd', '--expected', 'mine')).toMatchObject({ deleted: 1 });
+  expect((await run('get', 'd', '--fail-if-missing')).code).toBe(66);
+});
+
+it('a transaction that can delete every key gets a warning', async () => {
+  const { code, err } = await runWith(input('{"failure": [{"delete": {"prefix": ""}}]}'), 'txn');
+  expect([code, err]).toEqual([0, expect.stringContaining('selects every key')]);
+});
+
 it('keys are listed, counted, read at a revision and deleted', async () => {
   for (const key of ['svc/a', 'svc/b', 'svc0']) await run('propose', key, '1');
   expect((await run('read', 'svc/', '--prefix')).out).toBe('svc/a = 1\nsvc/b = 1\n');

@@ -9,7 +9,7 @@ it('changing the key or address of a member starts a migration', async () => {
   const asked: unknown[] = [];
   const start = async (target: unknown) => {
     asked.push(target);
-    return { to: { number: 5, mechanism: 'pbft' } };
+    return { to: { number: 5, mechanism: 'pbft', members }, members: {} };
   };
   const node = {
     epoch: { number: 4, mechanism: 'pbft', config: {}, members },
@@ -45,7 +45,7 @@ async function storyOf(handler: typeof startMigration, outcome: () => unknown): 
 
 it('audits the requester of a migration before it starts, and its outcome', async () => {
   const begun = ['ops migration.asked', 'the act'];
-  expect(await storyOf(startMigration, () => ({ to: {} }))).toEqual([...begun, 'ops migration.done']);
+  expect(await storyOf(startMigration, () => ({ to: { members: [] } }))).toEqual([...begun, 'ops migration.done']);
   const fails = (): Promise<never> => Promise.reject(new HyperSyncError('HS-2053', 'No.'));
   expect(await storyOf(startMigration, fails)).toEqual([
     ...begun,

@@ -1,10 +1,10 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
-import type { Client, Keys, ListOptions } from '@hypersync/client';
+import { compare, op, type Client, type Keys, type ListOptions } from '@hypersync/client';
 import { usageError, type Context } from '../../context.ts';
 import { withClient } from '../../remote/endpoints.ts';
 import { keyInLine, quoted } from '../../escape.ts';
 import type { Reporter } from '../../report.ts';
-import { printValues, type ReadFlags } from '../data.ts';
+import { comparisonFailed, printValues, type ReadFlags } from '../data.ts';
 import { optionalInteger, positiveInteger, timeoutOf, type TimedFlags } from './flags.ts';
 import { entryJson, entryLines, keysCounted, keyText } from './format.ts';
 
@@ -83,30 +83,52 @@ async function readEarlier(
 export interface DeleteFlags extends TimedFlags {
   readonly prefix?: boolean;
   readonly all?: boolean;
+  readonly expected?: string;
+}
+
+interface Deletion {
+  readonly deleted: number | null;
+  readonly revision: number;
 }
 
 /** Deletes a key, the keys with a prefix, or all keys. */
 export async function deleteKeys(context: Context, flags: DeleteFlags, key: string | undefined): Promise<number> {
-  const { prefix = false, all = false } = flags;
+  const { prefix = false, all = false, expected } = flags;
   if (all === (key !== undefined)) throw usageError('Give a key, a prefix with --prefix, or --all.');
   // An unset shell variable must not delete everything.
   if (prefix && key === '')
     throw usageError('The prefix is empty.', 'To delete every key, run hypersync delete --all.');
   const options = timeoutOf(flags);
-  const outcome = await withClient(context, flags, (client) =>
-    prefix || key === undefined ? client.kv.delete({ prefix: key ?? '' }, options) : deleteOne(client, key, options),
-  );
+  const outcome = await withClient(context, flags, (client) => {
+    if (prefix || key === undefined) return client.kv.delete({ prefix: key ?? '' }, options);
+    return expected === undefined ? deleteOne(client, key, options) : deleteIfHolding(client, key, expected, options);
+  });
   const what = outcome.deleted === null ? keyInLine(key ?? '') : keysCounted(outcome.deleted);
   context.report.result({ schemaVersion: 1, kind: 'deletion', ...outcome }, `deleted: ${what}`);
   return 0;
 }
 
-/** Without the built-in store a single key can still be deleted, but it is not known whether it existed. */
-async function deleteOne(
+async function deleteIfHolding(
   client: Client,
   key: string,
+  expected: string,
   options: { readonly timeoutMs?: number },
-): Promise<{ readonly deleted: number | null; readonly revision: number }> {
+): Promise<Deletion> {
+  const deletion = client.kv
+    .txn()
+    .if(compare.value(key, '=', expected))
+    .success(op.delete(key))
+    .failure(op.get(key));
+  const {
+    results: [result],
+    revision,
+  } = await deletion.commit(options);
+  if (result?.type === 'range') throw comparisonFailed(key, result.entries[0]?.value ?? null);
+  return { deleted: 1, revision };
+}
+
+/** Without the built-in store a single key can still be deleted, but it is not known whether it existed. */
+async function deleteOne(client: Client, key: string, options: { readonly timeoutMs?: number }): Promise<Deletion> {
   try {
     return await client.kv.delete(key, options);
   } catch (error) {

@@ -99,7 +99,15 @@ export const startMigration: Handler = async ({ body, caller }, context) => {
   if (matchesTarget(node, target)) return { epoch: number, mechanism: target.mechanism, effect: 'unchanged' };
   const administrator = { by: caller.name, audit: context.audit };
   const plan = await migrateFor(administrator, node, target, { allowWeaker, fromEpoch });
-  return { epoch: plan.to.number, mechanism: plan.to.mechanism, effect: 'migrated', savedTo: plan.savedTo };
+  // A member that stays can be absent, but any other problem of it would have prevented the migration.
+  const unchecked = plan.to.members.map(({ id }) => id).filter((id) => (plan.members[id] ?? '') !== '');
+  return {
+    epoch: plan.to.number,
+    mechanism: plan.to.mechanism,
+    effect: 'migrated',
+    savedTo: plan.savedTo,
+    ...(unchecked.length > 0 && { unchecked }),
+  };
 };
 
 function targetOf(node: Node, body: TargetBody): MigrationTarget {

@@ -338,8 +338,12 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
       mechanism: text('Mechanism ID.'),
       effect: choice(['migrated', 'unchanged'], '`unchanged` means that the cluster already matched the target.'),
       savedTo: text('The backup on this node of the data that the migration dropped or changed, if there was any.'),
+      unchecked: list(
+        text('Member ID.'),
+        'The members that were unreachable, and so were not checked, if there were any.',
+      ),
     },
-    ['savedTo'],
+    ['savedTo', 'unchecked'],
   ),
   Event: object('An event on this node.', {
     number: count('Sequence number, starting at 1 each time the node starts.'),
