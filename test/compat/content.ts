@@ -81,3 +81,38 @@ export const ROLLOUT = {
 
 export const ENVIRONMENT = 'production';
 export const CONTAINER = { image: 'local/app:1', env: { TOKEN: 'a secret' }, restart: 'on-failure' } as const;
+
+/** The versions of gossip and the releases of the vendor in the `lines` archive. */
+export const LINES = {
+  step: { name: '2020.2', gossip: '1.1.0' },
+  hotfix: { name: '2020.0.1', gossip: '1.0.99' },
+  newest: { name: '2020.3', gossip: '1.2.0' },
+} as const;
+
+/** The clusters of the `operations` archive, by mechanism, with their sizes. Each has a backup. */
+export const WITHOUT_TOTAL_ORDER = {
+  crdt: 3,
+  'vector-clock': 3,
+  'merkle-tree': 3,
+  quorum: 3,
+  gossip: 3,
+  'riemannian-barycenter': 4,
+} as const;
+
+/** A key that is deleted while a member is away, and one that the others write meanwhile. */
+export const DELETED_KEY = 'deleted';
+export const MISSED_KEY = 'missed';
+export const CRDT_OBJECTS = {
+  visits: { type: 'pn-counter', value: 3 },
+  starts: { type: 'g-counter', value: 2 },
+  tags: { type: 'or-set', value: ['red'] },
+  profile: { type: 'or-map', value: { name: 'Åsa' } },
+  mode: { type: 'mv-register', value: 'fast' },
+  steps: { type: 'list', value: ['wash', 'dry'] },
+  note: { type: 'text', value: 'Hello' },
+} as const;
+export const SIBLINGS = { key: 'basket', values: ['eggs', 'milk'] } as const;
+export const EVENTS = ['first', 'second', 'third'] as const;
+export const READING = [0, 0, 1] as const;
+export const MOVED_ADDRESS = 'moved.invalid:7000';
+export const BACKUP_BUCKET = 's3://backups/shop';

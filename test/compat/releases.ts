@@ -1,4 +1,5 @@
 import { gte } from 'semver';
+import { SEED } from '../seed.ts';
 import { IS_LONG } from '../strict.ts';
 
 export interface Release {
@@ -13,11 +14,17 @@ export const RELEASES: readonly Release[] = [
   { version: '0.1.0', commit: 'ed3201405f03', featureVersion: 1 },
   { version: '0.2.0', commit: 'af9a812178dd', featureVersion: 2 },
   { version: '0.3.0', commit: '4ba95012bafd', featureVersion: 3 },
+  { version: '0.4.0', commit: '48e880eb5fe7', featureVersion: 4 },
 ];
 
-/** Whether an expensive check runs for a release. The long run checks every release, and other runs the chosen ones. */
+/**
+ * Whether an expensive check runs for a release. The long run checks every release. Other runs check the oldest, or two
+ * later ones: the newest, and another that the seed chooses.
+ */
 export function isSampled(release: Release, chosen: 'oldest' | 'later'): boolean {
-  return IS_LONG || chosen === (release === RELEASES[0] ? 'oldest' : 'later');
+  const between = RELEASES.slice(1, -1);
+  const sample = chosen === 'oldest' ? [RELEASES[0]] : [RELEASES.at(-1), between[SEED % between.length]];
+  return IS_LONG || sample.includes(release);
 }
 
 /** Whether a release has what 0.2.0 added, such as the state on disk, the forge, buckets and ceremonies. */
@@ -28,4 +35,9 @@ export function isSince020({ version }: Release): boolean {
 /** Whether a release has what 0.3.0 added, such as channels, the updater, key backups and container records. */
 export function isSince030({ version }: Release): boolean {
   return gte(version, '0.3.0');
+}
+
+/** Whether a release has what 0.4.0 added, such as cluster IDs, the issuer, scheduled backups and release lines. */
+export function isSince040({ version }: Release): boolean {
+  return gte(version, '0.4.0');
 }

@@ -6,10 +6,14 @@ import { join } from 'node:path';
 import { setup } from '../../e2e/harness/shared.ts';
 import { checkOut, CURRENT } from '../harness/checkout.ts';
 import { archivePath, commandLinePath, fixture, Scratch, writeArchive, type ArchiveName } from '../harness/fixture.ts';
-import { isSince020, isSince030, RELEASES, type Release } from '../releases.ts';
+import { isSince020, isSince030, isSince040, RELEASES, type Release } from '../releases.ts';
 import { commandLineSurface } from '../surface/command-line.ts';
+import { writeChart } from './chart.ts';
 import { writeClusters } from './clusters.ts';
 import { writeDelivery } from './delivery.ts';
+import { writeHosts } from './hosts.ts';
+import { writeLines } from './lines.ts';
+import { writeOperations } from './operations.ts';
 import { writeRollout } from './rollout.ts';
 import { writeServices } from './services.ts';
 
@@ -28,6 +32,12 @@ async function generate(release: Release): Promise<void> {
   if (isSince020(release)) await write('services', (directory) => writeServices(release, root, directory));
   await write('clusters', (directory) => writeClusters(release, root, directory));
   if (isSince030(release)) await write('rollout', (directory) => writeRollout(release, directory));
+  if (isSince040(release)) {
+    await write('lines', (directory) => writeLines(release, directory));
+    await write('operations', (directory) => writeOperations(root, directory));
+    await write('chart', (directory) => writeChart(release, directory));
+    await write('hosts', (directory) => writeHosts(release, directory));
+  }
   if (existsSync(commandLinePath(release))) return;
   const commandLine = await commandLineSurface(await checkOut(release));
   writeFileSync(commandLinePath(release), `${commandLine.join('\n')}\n`);

@@ -3,24 +3,21 @@
  * second release. The host rolls that release back and reports it, and its updater is killed during a second attempt.
  */
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { copyTree } from '../../e2e/harness/vendor.ts';
 import { BackgroundProcess } from '../../harness/process.ts';
 import { ROLLOUT } from '../content.ts';
 import { checkOut, type Checkout } from '../harness/checkout.ts';
 import { Cluster, eventually } from '../harness/cluster.ts';
-import { Deployment, releasedDeployment } from '../harness/deployment.ts';
-import { excludeShared, Scratch } from '../harness/fixture.ts';
+import { continueDeployment, Deployment } from '../harness/deployment.ts';
+import { excludeShared, fixture, Scratch } from '../harness/fixture.ts';
 import { runtimeOf } from '../harness/programs.ts';
-import type { Release } from '../releases.ts';
+import { isSince040, type Release } from '../releases.ts';
 
 export async function writeRollout(release: Release, directory: string): Promise<void> {
   const checkout = await checkOut(release);
-  const base = await releasedDeployment(release);
-  for (const name of ['vendor', 'host', 'hyper-install']) copyTree(join(base.directory, name), join(directory, name));
-  const it = new Deployment(directory, base.shell);
-  writeFileSync(it.passphrase, readFileSync(base.passphrase), { mode: 0o600 });
+  const it = await continueDeployment(release, directory);
   const withReports = (folder: string, use: (url: string) => Promise<void>): Promise<void> =>
     it.shell.with({ HYPERSYNC_REPORTS: folder }).withRegistry(checkout, it.tree, async (url) => {
       await it.install(it.installer, 'reports', 'enable', '--to', url);
@@ -28,6 +25,7 @@ export async function writeRollout(release: Release, directory: string): Promise
     });
 
   await publishSecondRelease(checkout, it);
+  await publishInstaller(release, checkout, it);
   await withReports(join(it.workspace, 'reports'), async (url) => {
     await it.install(it.installer, 'self-update', '--registry', url);
     await it.install(it.installer, 'upgrade', '--channel', 'beta', '--registry', url);
@@ -39,16 +37,14 @@ export async function writeRollout(release: Release, directory: string): Promise
   using discarded = new Scratch();
   await withReports(discarded.path, (url) => interruptUpgrade(it, url));
 
-  const recorded = {
+  it.recordOutput({
     tiers: await it.publish(checkout, 'tiers', 'show'),
     releases: await it.publish(checkout, 'release', 'list'),
     channels: await it.publish(checkout, 'channel', 'list'),
     fleet: await it.publish(checkout, 'fleet'),
     reports: await it.install(it.installer, 'reports'),
-  };
-  writeFileSync(join(directory, 'output.json'), JSON.stringify(recorded).replaceAll(directory, '<deployment>'));
-  writeFileSync(join(directory, 'written-at'), it.shell.now.toISOString());
-  excludeShared(directory, base.directory);
+  });
+  excludeShared(directory, await fixture(release, 'delivery'));
 }
 
 async function publishSecondRelease(checkout: Checkout, it: Deployment): Promise<void> {
@@ -61,7 +57,17 @@ async function publishSecondRelease(checkout: Checkout, it: Deployment): Promise
   await it.publish(checkout, 'publish', '--channel', 'beta', '--name', ROLLOUT.name, '--notes', notes);
   const audience = ['--percent', `${ROLLOUT.percent}`, '--customer', 'Customer'];
   await it.publish(checkout, 'channel', 'set', 'stable', ROLLOUT.name, ...audience);
-  await it.publish(checkout, 'installer', 'publish');
+}
+
+/** The single-file installer gets a stand-in for Node.js, which would add 45 MB to the archive. */
+async function publishInstaller(release: Release, checkout: Checkout, it: Deployment): Promise<void> {
+  if (!isSince040(release)) return void (await it.publish(checkout, 'installer', 'publish'));
+  const platform = process.arch === 'x64' ? 'linux-arm64' : 'linux-x64';
+  using modules = new Scratch();
+  mkdirSync(join(modules.path, `node-${platform}/bin`), { recursive: true });
+  writeFileSync(join(modules.path, `node-${platform}/bin/node`), '#!/bin/sh\n');
+  const vendor = new Deployment(it.directory, it.shell.with({ NODE_PATH: modules.path }));
+  await vendor.publish(checkout, 'installer', 'publish', '--platforms', platform);
 }
 
 /** Kills a node and its updater after the switch to the second release, and before the node's restart. */

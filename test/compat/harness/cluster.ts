@@ -169,10 +169,13 @@ export class Cluster implements AsyncDisposable {
     return ['--config', this.#member(id).config];
   }
 
-  /** Connects a client to these nodes. It is closed with the cluster. */
-  async client(ids: readonly string[], identity = 'app'): Promise<Client> {
-    const library = pathToFileURL(join(this.#clientRoot, 'current/runtime/client.mjs')).href;
-    const { connect } = (await import(library)) as typeof import('@hypersync/client');
+  /**
+   * Connects a client to these nodes. It is closed with the cluster.
+   * @param library The path of a client library to use in place of the runtime's.
+   */
+  async client(ids: readonly string[], identity = 'app', library?: string): Promise<Client> {
+    const { href } = pathToFileURL(library ?? join(this.#clientRoot, 'current/runtime/client.mjs'));
+    const { connect } = (await import(href)) as typeof import('@hypersync/client');
     const client = connect({
       addresses: ids.map((id) => this.#member(id).clientAddress),
       credentials: this.credentials(identity),

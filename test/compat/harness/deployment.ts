@@ -6,7 +6,7 @@ import { copyTree, type Run } from '../../e2e/harness/vendor.ts';
 import { CURRENT, readJson, readPackage, type Checkout, type Package } from './checkout.ts';
 import { fixture, Scratch } from './fixture.ts';
 import { Shell, withFlags } from './programs.ts';
-import { RELEASES, type Release } from '../releases.ts';
+import { isSince030, RELEASES, type Release } from '../releases.ts';
 
 /** The tier that contains every mechanism. */
 export const TIER = 'qm-imperium';
@@ -74,6 +74,15 @@ export class Deployment implements Disposable {
     return this.shell.output(installer, ...args, '--root', this.root);
   }
 
+  /** Stores what the released programs printed, and the time from which the tests' clock goes on. */
+  recordOutput(recorded: object): void {
+    writeFileSync(
+      join(this.directory, 'output.json'),
+      JSON.stringify(recorded).replaceAll(this.directory, '<deployment>'),
+    );
+    writeFileSync(join(this.directory, 'written-at'), this.shell.now.toISOString());
+  }
+
   /** Returns what the released programs printed about the deployment. */
   recordedOutput(): Run['json'] {
     const text = readFileSync(join(this.directory, 'output.json'), 'utf8');
@@ -91,6 +100,10 @@ export class Deployment implements Disposable {
   /** The builds of the runtime and the plugins, without the libraries of the SDK. */
   hostBuilds(): readonly Build[] {
     return this.builds().filter(isForHosts);
+  }
+
+  sdkBuilds(): readonly Build[] {
+    return this.builds().filter((build) => !isForHosts(build));
   }
 
   /** Takes over those builds of another workspace whose file names match a glob pattern. */
@@ -135,7 +148,7 @@ export function currentVersions(): Record<string, string> {
  */
 export async function releasedDeployment(
   release: Release,
-  name: 'delivery' | 'rollout' = 'delivery',
+  name: 'delivery' | 'rollout' | 'lines' = 'delivery',
 ): Promise<Deployment> {
   const directory = await fixture(release, name);
   // All test processes must use the same offset, or one would see metadata from its future.
@@ -146,6 +159,15 @@ export async function releasedDeployment(
   return new Deployment(directory, Shell.shiftedBy(readJson(clock, 'offset') as number));
 }
 
+/** Copies the vendor, the host and the installer of a release's `delivery` archive into the directory of another. */
+export async function continueDeployment(release: Release, directory: string): Promise<Deployment> {
+  const base = await releasedDeployment(release);
+  for (const name of ['vendor', 'host', 'hyper-install']) copyTree(join(base.directory, name), join(directory, name));
+  const it = new Deployment(directory, base.shell);
+  writeFileSync(it.passphrase, readFileSync(base.passphrase), { mode: 0o600 });
+  return it;
+}
+
 /** A copy of the released deployment whose builds are those of the working tree. Nothing new is published yet. */
 export async function rebuiltDeployment(release: Release): Promise<Deployment> {
   const newest = RELEASES.at(-1)!;
@@ -154,7 +176,7 @@ export async function rebuiltDeployment(release: Release): Promise<Deployment> {
     if (release.version === newest.version) return void (await it.publish(CURRENT, 'build'));
     // Only the runtime depends on the workspace, whose root of trust it embeds.
     await it.publish(CURRENT, 'build', 'runtime');
-    it.copyBuilds(await rebuiltDeployment(newest), 'mechanism-*');
+    it.copyBuilds(await rebuiltDeployment(newest), isSince030(release) ? '!(runtime-*)' : 'mechanism-*');
   });
 }
 

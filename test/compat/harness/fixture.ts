@@ -11,9 +11,9 @@ import { copyTree } from '../../e2e/harness/vendor.ts';
 import { IS_LONG } from '../../strict.ts';
 import type { Release } from '../releases.ts';
 
-export type ArchiveName = 'delivery' | 'clusters' | 'services' | 'rollout';
+export type ArchiveName = 'delivery' | 'clusters' | 'services' | 'rollout' | 'lines' | 'operations' | 'hosts' | 'chart';
 
-/** Lists the files that the `rollout` archive leaves out, because the `delivery` archive has them too. */
+/** Lists the files that the `rollout` and `lines` archives leave out, because the `delivery` archive has them too. */
 const SHARED_LIST = 'shared-with-delivery.txt';
 const MIN_SHARED_BYTES = 16 * 1024;
 
@@ -35,7 +35,7 @@ export function archivePath({ version }: Release, name: ArchiveName): string {
   return join(import.meta.dirname, '../fixtures', version, `${name}.tar.zst`);
 }
 
-/** Returns the path of the list of a release's commands and flags. Listing them takes one process for each command. */
+/** Returns the path of the list of a release's commands and flags. */
 export function commandLinePath({ version }: Release): string {
   return join(import.meta.dirname, '../fixtures', version, 'command-line.txt');
 }
@@ -44,7 +44,7 @@ export function commandLinePath({ version }: Release): string {
 export function fixture(release: Release, name: ArchiveName): Promise<string> {
   return madeOnce(`fixture-${release.version}-${name}`, async (directory) => {
     const archive = archivePath(release, name);
-    if (name === 'rollout') {
+    if (name === 'rollout' || name === 'lines') {
       await extract(archive, directory, [`./${SHARED_LIST}`]);
       const delivery = await fixture(release, 'delivery');
       const shared = readFileSync(join(directory, SHARED_LIST), 'utf8').split('\n');

@@ -1,10 +1,14 @@
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@hypersync/client';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { versionsOf } from '../../e2e/harness/versions.ts';
+import { SEED } from '../../seed.ts';
+import { IS_LONG } from '../../strict.ts';
 import { Cluster, EVENTUALLY } from '../harness/cluster.ts';
 import { releasedDeployment, upgradedDeployment } from '../harness/deployment.ts';
-import { isSampled, RELEASES } from '../releases.ts';
+import { unpackSdk } from '../harness/sdk.ts';
+import { RELEASES } from '../releases.ts';
 import { fieldsOf } from '../surface/json.ts';
 import { missing } from '../surface/missing.ts';
 
@@ -70,8 +74,9 @@ async function nodeSurface(cluster: Cluster, id: string) {
 }
 
 describe.for(RELEASES)('a rolling upgrade from $version under writes from its client', (release) => {
-  // feature-version.test.ts also upgrades a PBFT cluster of 0.1.0 and a Raft cluster of 0.2.0.
-  const clusters = CLUSTERS.filter(([mechanism]) => isSampled(release, mechanism === 'raft' ? 'oldest' : 'later'));
+  // The seed gives each earlier release one mechanism. feature-version.test.ts upgrades a further cluster of each.
+  const chosen = CLUSTERS[(SEED + RELEASES.indexOf(release)) % CLUSTERS.length]!;
+  const clusters = IS_LONG || release === RELEASES.at(-1) ? CLUSTERS : [chosen];
 
   it.for(clusters)('loses no write and no metric with %s', async ([mechanism, size]) => {
     const [released, upgraded] = [await releasedDeployment(release), await upgradedDeployment(RELEASES.at(-1)!)];
@@ -80,7 +85,11 @@ describe.for(RELEASES)('a rolling upgrade from $version under writes from its cl
     await cluster.start(ids, released.root);
     // Each client prefers a different node and fails over to the others.
     const rotations = ids.map((_, i) => [...ids.slice(i), ...ids.slice(0, i)]);
-    const writers = new Writers(await Promise.all(rotations.map((order) => cluster.client(order))));
+    // Every second one is from the separately published package, if the release has that.
+    const published = (await unpackSdk(released)).find(({ name }) => name === '@hypersync/client');
+    const libraries = [undefined, published && join(published.directory, 'index.mjs')];
+    const clients = rotations.map((order, i) => cluster.client(order, 'app', libraries[i % libraries.length]));
+    const writers = new Writers(await Promise.all(clients));
     await writers.expectProgress();
     const surface = async () => (await Promise.all(ids.map((id) => nodeSurface(cluster, id)))).flat();
     const before = await surface();

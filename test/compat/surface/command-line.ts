@@ -1,9 +1,10 @@
 /** @file Lists the commands, flags and flag values that the programs of a checkout offer. */
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { pathOf, resolveCommand, withDescendants } from '@hypersync/base/command-line';
-import { loadPrograms, type Program } from '../../../packages/docs/commands/programs.ts';
+import type { loadPrograms, Program } from '../../../packages/docs/commands/programs.ts';
 import { run, type Run } from '../../e2e/harness/vendor.ts';
-import { CURRENT, type Checkout } from '../harness/checkout.ts';
+import type { Checkout } from '../harness/checkout.ts';
 
 /** Returns one line per command, flag and allowed flag value, such as `hypersync read --output json`. */
 export async function commandLineSurface(checkout: Checkout): Promise<readonly string[]> {
@@ -17,7 +18,7 @@ export async function commandLineSurface(checkout: Checkout): Promise<readonly s
     lines.push(name, ...flagsIn(help).map((flag) => `${name} ${flag}`));
     for (const subcommand of subcommandsIn(help)) await visit(script, program, [...command, subcommand]);
   };
-  const loaded = checkout === CURRENT ? await loadPrograms() : undefined;
+  const loaded = await loadedPrograms(checkout);
   for (const [name, script] of checkout.programs()) {
     const program = loaded?.get(name);
     if (program === undefined) await visit(script, name, []);
@@ -28,6 +29,14 @@ export async function commandLineSurface(checkout: Checkout): Promise<readonly s
     lines.push(script, ...[...help.matchAll(/--[a-z][\w-]*/g)].map(([flag]) => `${script} ${flag}`));
   }
   return lines;
+}
+
+/** Loads the parsers of a checkout's programs. Before 0.4.0 there is no module for that, so their help is read. */
+async function loadedPrograms(checkout: Checkout): Promise<ReadonlyMap<string, Program> | undefined> {
+  const [path] = checkout.find('packages/docs/commands/programs.ts');
+  if (path === undefined) return undefined;
+  const { href } = pathToFileURL(join(checkout.root, path));
+  return ((await import(href)) as { readonly loadPrograms: typeof loadPrograms }).loadPrograms();
 }
 
 /** Asks the parser, because the help leaves out former names. A group that was one command stands for its first. */

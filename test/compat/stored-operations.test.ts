@@ -1,0 +1,153 @@
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Client } from '@hypersync/client';
+import { openClusterFile, type Host } from '@hypersync/host';
+import { afterAll, beforeAll, describe, expect, it, type TestContext } from 'vitest';
+import type { Run } from '../e2e/harness/vendor.ts';
+import * as content from './content.ts';
+import { serveBucket } from './harness/bucket.ts';
+import { readJson } from './harness/checkout.ts';
+import { Cluster, eventually } from './harness/cluster.ts';
+import { currentInstallation } from './harness/deployment.ts';
+import { explainFailure } from './harness/explain-failure.ts';
+import { fixture } from './harness/fixture.ts';
+import { openInstallation, outputInProcess, startInProcess } from './harness/in-process.ts';
+import { isSince040, RELEASES, type Release } from './releases.ts';
+
+let host: Host;
+beforeAll(async () => void (host = await openInstallation(await currentInstallation())));
+afterAll(() => host?.close());
+
+async function open(test: TestContext, release: Release, name: string): Promise<Cluster> {
+  const stored = join(await fixture(release, 'operations'), name);
+  return explainFailure(test, await Cluster.open(stored, await currentInstallation()));
+}
+
+function start(cluster: Cluster): Promise<void> {
+  return cluster.startWith(cluster.ids, (...args) => startInProcess(host, ...args));
+}
+
+function commandsOn(cluster: Cluster, id = 'n1'): (...args: readonly string[]) => Promise<Run['json']> {
+  return (...args) => outputInProcess(host, ...args, ...cluster.configFlags(id));
+}
+
+/** Returns what the released runtime printed, with the paths of this copy. */
+function recordedOutput({ directory }: Cluster): Run['json'] {
+  const text = readFileSync(join(directory, 'output.json'), 'utf8');
+  return JSON.parse(text.replaceAll(JSON.parse(text).directory, directory));
+}
+
+/** Returns the fields of the listed members that do not depend on this run's ports and connections. */
+function identitiesIn({ members }: Run['json']): readonly object[] {
+  return members.map(({ id, weight, publicKey }: Run['json']) => ({ id, weight, publicKey }));
+}
+
+async function expectContent(client: Client, mechanism: string): Promise<void> {
+  if (mechanism === 'riemannian-barycenter') {
+    const { value } = await client.agreement.result();
+    return expect(value).toEqual(content.READING.map((coordinate) => expect.closeTo(coordinate)));
+  }
+  if (mechanism === 'gossip') {
+    const { events } = (await client.call('events.read', {})) as Run['json'];
+    return expect(events.map(({ value }: Run['json']) => value).sort()).toEqual(content.EVENTS);
+  }
+
+  const objects = Object.entries(mechanism === 'crdt' ? content.CRDT_OBJECTS : {});
+  for (const [key, object] of objects) expect(await client.crdt.get(key), key).toMatchObject(object);
+  const siblings = mechanism === 'vector-clock' ? [content.SIBLINGS] : [];
+  for (const { key, values } of siblings) {
+    expect((await client.siblings.get(key)).values.map((value) => value.text()).sort()).toEqual(values);
+  }
+  const checked = new Set([...objects.map(([key]) => key), ...siblings.map(({ key }) => key)]);
+  const others = (await client.kv.list({ prefix: '' })).entries.filter(({ key }) => !checked.has(key));
+  expect(new Map(others.map(({ key, value }) => [key, value.text()]))).toEqual(
+    new Map([...content.SMALL_ENTRIES, [content.MISSED_KEY, 'new']]),
+  );
+}
+
+async function expectContentEverywhere(cluster: Cluster, mechanism: string): Promise<void> {
+  for (const id of cluster.ids) {
+    const client = await cluster.client([id]);
+    await eventually(() => expectContent(client, mechanism));
+  }
+}
+
+describe.for(RELEASES.filter(isSince040))('the additions of feature version 4 that $version stored', (release) => {
+  describe.for(Object.entries(content.WITHOUT_TOTAL_ORDER))('under %s', ([mechanism, size]) => {
+    it('every member has all values with their types, also one that was away', async (test) => {
+      await using cluster = await open(test, release, mechanism);
+      await start(cluster);
+      await expectContentEverywhere(cluster, mechanism);
+    });
+
+    it('a backup verifies, and restores the same values into a new cluster', async (test) => {
+      await using source = await open(test, release, mechanism);
+      const file = join(source.directory, 'backup.snapshot');
+      expect(await outputInProcess(host, 'snapshot', 'verify', file)).toMatchObject(recordedOutput(source).snapshot);
+      await using target = explainFailure(test, await Cluster.configure(await currentInstallation(), mechanism, size));
+      await start(target);
+      await commandsOn(target)('snapshot', 'restore', file);
+      await expectContentEverywhere(target, mechanism);
+    });
+  });
+
+  it("the cluster keeps a member's changed address and a client's revocation", async (test) => {
+    await using cluster = await open(test, release, 'moved');
+    await start(cluster);
+    const { access } = recordedOutput(cluster);
+    expect(access.settings.revoked).toMatchObject([{ name: 'shop' }]);
+    expect((await commandsOn(cluster)('access', 'show')).settings).toMatchObject(access.settings);
+    expect((await commandsOn(cluster)('members')).members).toMatchObject([{ address: content.MOVED_ADDRESS }]);
+  });
+
+  it('every field of a cluster file is read, also after its cluster was forgotten', async () => {
+    const directory = join(await fixture(release, 'operations'), 'rejoined');
+    const { clusterId } = readJson(directory, 'output.json') as Run['json'];
+    for (const file of ['n1/n1.cluster.json', '../moved/n1/n1.cluster.json']) {
+      expect((await openClusterFile(join(directory, file), true)).found).toEqual(readJson(directory, file));
+    }
+    expect(await openClusterFile(join(directory, 'forgotten.cluster.json'), true)).toMatchObject({
+      found: null,
+      forgotten: { clusterId, members: ['n1', 'n2', 'n3'] },
+    });
+  });
+
+  it('a member that has rejoined keeps its place, and one with only its cluster file rejoins', async (test) => {
+    await using cluster = await open(test, release, 'rejoined');
+    rmSync(join(cluster.directory, 'n2/data'), { recursive: true });
+    await start(cluster);
+    await cluster.expectEntries(cluster.ids, content.SMALL_ENTRIES);
+    const { clusterId, members } = recordedOutput(cluster);
+    for (const id of cluster.ids) {
+      expect(await (await cluster.get(id, '/v1/cluster')).json()).toMatchObject({ identity: { clusterId } });
+    }
+    expect(identitiesIn(await commandsOn(cluster)('members'))).toEqual(identitiesIn(members));
+  });
+
+  it('the backup schedules continue in their folder and bucket, and their backups restore', async (test) => {
+    await using cluster = await open(test, release, 'rejoined');
+    using bucket = await serveBucket(join(cluster.directory, 'bucket'));
+    const { directory, backups } = readJson(cluster.directory, 'output.json') as Run['json'];
+    const relocate = (text: string): string =>
+      text
+        .replaceAll(directory, cluster.directory)
+        .replaceAll(backups.n2.schedule.endpoint, bucket.env['HYPERSYNC_STORE_ENDPOINT']!);
+    for (const file of ['n1/backups.json', 'n2/backups.json', 'n1/backups/status.json', 'output.json']) {
+      const path = join(cluster.directory, file);
+      writeFileSync(path, relocate(readFileSync(path, 'utf8')));
+    }
+    await start(cluster);
+
+    const { kv } = await cluster.client(cluster.ids);
+    for (const [id, { schedule, list }] of Object.entries<Run['json']>(recordedOutput(cluster).backups)) {
+      const hypersync = commandsOn(cluster, id);
+      expect(await hypersync('backups', 'schedule')).toMatchObject(schedule);
+      expect(await hypersync('backups', 'list')).toMatchObject(list);
+      for (const key of content.SMALL_ENTRIES.keys()) await kv.delete(key);
+      await hypersync('backups', 'restore', 'latest', '--exact');
+      await cluster.expectEntries([id], content.SMALL_ENTRIES);
+      await hypersync('backups', 'run');
+      expect((await hypersync('backups', 'list')).backups).toMatchObject([{ number: 1 }, { number: 2 }]);
+    }
+  });
+});
