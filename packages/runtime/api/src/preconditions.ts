@@ -15,7 +15,8 @@ export interface Preconditions {
   readonly noneMatch: Tags | null;
 }
 
-const TAG = /(W\/)?("[\x21\x23-\x7e\x80-\xff]*")[ \t]*(?:,|$)/g;
+/** RFC 9110 allows fewer characters between the quotes, but a tag with others simply matches nothing. */
+const TAG = /(W\/)?("[^"]*")[ \t]*(?:,|$)/g;
 
 /**
  * Returns the preconditions of a request, or null if it has none.

@@ -25,7 +25,7 @@ describe('preconditions under total order', () => {
     ['*', null, 200, 412],
     ['"1", "a,b" ,, TAG', null, 200, 412],
     ['W/TAG', null, 412, 412],
-    ['"1"', null, 412, 412],
+    ['"1", "no such version"', null, 412, 412],
     ['"0"', null, 412, 412],
     [null, '*', 304, 200],
     [null, '"1", W/TAG', 304, 200],
