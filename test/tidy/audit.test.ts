@@ -25,6 +25,7 @@ it('lists every emitted event in the catalogue', () => {
     'disk.space-recovered',
     'node.recovered',
     'node.unready',
+    'peer.awaited',
     'peer.connected',
     'peer.lost',
   ]);

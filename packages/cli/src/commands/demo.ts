@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { codes, HyperSyncError, type ErrorCode } from '@hypersync/base';
+import { codes, HyperSyncError, shellWord, type ErrorCode } from '@hypersync/base';
 import { checkNodes } from '@hypersync/host';
 import { formatAddress, freePort, loopbackHost } from '@hypersync/network';
 import { clusterFiles } from '../cluster-files.ts';
@@ -50,7 +50,8 @@ export async function demo(context: Context, flags: DemoFlags): Promise<number> 
       folder: join(folder, 'clients/app'),
     };
     const info = { mechanism, folder, nodes, client, value };
-    report.item({ schemaVersion: 1, kind: 'demo', ...info, value: value ?? '' }, demoText(context, info));
+    const text = demoText(context, info, await leaderOf(nodes[0]!.api));
+    report.item({ schemaVersion: 1, kind: 'demo', ...info, value: value ?? '' }, text);
     await aborted(environment.interrupted);
     return 0;
   } catch (thrown) {
@@ -143,6 +144,12 @@ async function firstDecision(api: string): Promise<string | null> {
   );
 }
 
+/** Returns null if the mechanism has no leader. */
+async function leaderOf(api: string): Promise<string | null> {
+  const answer = await fetch(`${api}/v1/cluster`);
+  return ((await answer.json()) as { leader?: string | null }).leader ?? null;
+}
+
 interface DemoInfo {
   readonly mechanism: string;
   readonly folder: string;
@@ -152,23 +159,31 @@ interface DemoInfo {
   readonly value: string | null;
 }
 
-function demoText({ root }: Context, { mechanism, folder, nodes, client, value }: DemoInfo): string {
+function demoText(
+  { root }: Context,
+  { mechanism, folder, nodes, client, value }: DemoInfo,
+  leader: string | null,
+): string {
   const launcher = `${root}/bin/hypersync`;
-  const hypersync = root !== null && existsSync(launcher) ? launcher : 'hypersync';
+  const hypersync = root !== null && existsSync(launcher) ? shellWord(launcher) : 'hypersync';
   const outcome = value === null ? 'It has operations of its own instead of keys.' : `First decision: hello = ${value}`;
   const commands = value === null ? ['status', 'operations'] : ['status', 'put color blue', 'get color'];
+  // The commands go to a node that survives the suggested failure.
+  const victim = nodes.length > 2 ? (nodes.find(({ id }) => id === leader) ?? nodes.at(-1)) : undefined;
+  const survivor = nodes.find((node) => node !== victim);
+  const effect = victim?.id === leader ? 'the leader; another node takes over' : 'one node; the others keep running';
   return [
     `${nodes.length} nodes are running ${mechanism}. ${outcome}`,
     '',
     table(nodes.map(({ id, pid, api }) => [`  ${id}`, `process ${pid}`, `dashboard ${api}`])),
     '',
     'Try in another terminal:',
-    `  export CONSENSUS_CONFIG=${join(folder, nodes[0]?.id ?? '', 'node.yaml')}`,
+    `  export CONSENSUS_CONFIG=${shellWord(join(folder, survivor?.id ?? '', 'node.yaml'))}`,
     ...commands.map((command) => `  ${hypersync} ${command}`),
-    ...(nodes.length > 2 ? [`  kill -9 ${nodes.at(-1)?.pid}    # the other nodes keep running`] : []),
+    ...(victim === undefined ? [] : [`  kill -9 ${victim.pid}    # kills ${effect}`]),
     '',
-    'Client address and credentials for your own program:',
-    `  ${client.addresses[0]} ${client.folder}`,
+    'Client addresses and credentials for your own program:',
+    `  ${client.addresses.join(',')} ${shellWord(client.folder)}`,
     '',
     'Press Ctrl-C to stop the cluster and delete its files.',
   ].join('\n');

@@ -27,7 +27,16 @@ export type NodeEvent =
     }
   /** Enough members have signed the epoch's record and initial state. */
   | { readonly type: 'certificate'; readonly node: NodeId; readonly certificate: EpochCertificate }
-  | { readonly type: 'peer'; readonly node: NodeId; readonly peer: PeerState }
+  | {
+      readonly type: 'peer';
+      readonly node: NodeId;
+      readonly peer: PeerState;
+      /**
+       * Whether the cluster is still being founded, so that its members may not have started yet.
+       * @internal
+       */
+      readonly isFounding?: boolean;
+    }
   /**
    * Configuration mismatch: a peer has the same epoch number but other settings or members. Its messages are ignored.
    */

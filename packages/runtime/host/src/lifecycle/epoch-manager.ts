@@ -350,7 +350,7 @@ export class EpochManager {
   }
 
   #onPeer(peer: PeerState): void {
-    this.#events.emit({ type: 'peer', node: this.#deps.self, peer });
+    this.#events.emit({ type: 'peer', node: this.#deps.self, peer, isFounding: this.participation.isFounding });
     this.health.progress.peerChanged(peer.id, peer.connected);
     this.participation.exclusion.peerChanged(peer);
     this.participation.identity?.peerChanged(peer.id, peer.connected);

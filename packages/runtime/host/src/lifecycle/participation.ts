@@ -42,6 +42,14 @@ export class Participation {
     this.identity = deps.identity === undefined ? null : this.#createIdentity(deps.identity, events);
   }
 
+  /**
+   * Whether this node is a founder of a cluster that does not exist yet.
+   * @internal
+   */
+  get isFounding(): boolean {
+    return this.identity?.view.standing === 'founding';
+  }
+
   /** Why a node that has an epoch serves no clients; null if it does. */
   get refusal(): HyperSyncError | null {
     const isWaiting = this.identity?.isWaiting === true && this.#node.member() !== null;

@@ -29,7 +29,7 @@ export function describeEvent(event: DescribableEvent): EventDescription {
     case 'certificate':
       return describeCertificate(event);
     case 'peer':
-      return describePeer(event.peer);
+      return describePeer(event);
     case 'identity':
       return describeIdentityChange(event.identity);
     case 'stranger': {
@@ -220,8 +220,14 @@ function describeTruncation({ file, offset }: Extract<NodeEvent, { type: 'log-cu
   return { id: 'log.cut', level: 'warn', text, facts: { file, offset } };
 }
 
-function describePeer({ id, connected, problem }: Extract<NodeEvent, { type: 'peer' }>['peer']): EventDescription {
+function describePeer({ peer, isFounding = false }: Extract<NodeEvent, { type: 'peer' }>): EventDescription {
+  const { id, connected, problem } = peer;
   if (connected) return { id: 'peer.connected', level: 'info', text: `Node "${id}" is connected`, facts: { peer: id } };
+  // The founders never start at the same instant, so a closed port is normal. Any other problem needs the operator.
+  if (isFounding && problem?.includes('ECONNREFUSED') === true) {
+    const text = `Waiting for node "${id}" to start at ${peer.address}`;
+    return { id: 'peer.awaited', level: 'info', text, facts: { peer: id, problem } };
+  }
   const text = `Node "${id}" is unreachable${problem === null ? '' : `: ${problem}`}`;
   return { id: 'peer.lost', level: 'warn', text, facts: { peer: id, problem } };
 }

@@ -8,6 +8,9 @@ const peer = { id: 'n2', address: '', phi: 0, suspected: false, roundTrip: null,
 const nothing = { proof: new Uint8Array(), kind: 'double-vote' };
 const position = { class: 'total-order', epoch: 1, index: 9 } as const;
 
+const unreachable = (problem: string, isFounding: boolean) =>
+  ({ type: 'peer', node, peer: { ...peer, connected: false, problem }, isFounding }) as const;
+
 /** One event of each type, with its ID and level. */
 const EVENTS: readonly (readonly [string, string, Exclude<NodeEvent, { type: 'decision' }>])[] = [
   ['leader.changed', 'info', { type: 'leader', node, leader: 'n2', term: 3 }],
@@ -23,6 +26,9 @@ const EVENTS: readonly (readonly [string, string, Exclude<NodeEvent, { type: 'de
   ],
   ['peer.connected', 'info', { type: 'peer', node, peer: { ...peer, connected: true, problem: null } }],
   ['peer.lost', 'warn', { type: 'peer', node, peer: { ...peer, connected: false, problem: 'refused' } }],
+  ['peer.lost', 'warn', unreachable('connect ECONNREFUSED', false)],
+  ['peer.lost', 'warn', unreachable('certificate has expired', true)],
+  ['peer.awaited', 'info', unreachable('connect ECONNREFUSED', true)],
   ['peer.stranger', 'error', { type: 'stranger', node, peer: 'n2' }],
   ['discovery.failed', 'warn', { type: 'lookup-failed', node, error: new HyperSyncError('HS-2209', 'no answer') }],
   ['member.misbehaved', 'warn', { type: 'evidence', node, report: { culprit: 'n2', provable: true, ...nothing } }],
