@@ -11,6 +11,8 @@ import { createProgress, type Progress } from './quickstart/progress.ts';
 const ROOT = join(WORK_DIR, 'host');
 const CORE_ROOT = join(WORK_DIR, 'core-host');
 const IMPERIUM_ROOT = join(WORK_DIR, 'imperium-host');
+/** The first tutorial installs from this file, so that it needs no running registry. */
+const CORE_BUNDLE = join(WORK_DIR, 'core.bundle');
 
 interface Shown {
   readonly id: string;
@@ -74,6 +76,9 @@ async function install(progress: Progress, chain: Chain): Promise<void> {
     const verified = json(expectExit('hyper-install verify', await chain.install(ROOT, 'verify'), 0));
     const [first] = verified.plugins;
     note(`signed by key ${first.evidence.keys.join(', ')}, tier manifest version ${verified.manifest.roleVersion}`);
+  });
+  await progress.step('pack the free tier CORE as an offline bundle, which the first tutorial installs', async () => {
+    expectExit('hyper-install bundle', await chain.install(ROOT, 'bundle', '--tier', 'CORE', '--out', CORE_BUNDLE), 0);
   });
 }
 
@@ -147,26 +152,21 @@ async function refuse(progress: Progress, chain: Chain): Promise<void> {
 }
 
 function ending(progress: Progress, address: string, keep: boolean): void {
-  // npx selects this checkout's Node, because the system's may be too old.
-  const installer = `npx node ${quoted(join(WORK_DIR, 'hyper-install/hyper-install.mjs'))}`;
+  const program = (name: string): string => quoted(join(ROOT, 'bin', name));
   progress.say('');
   progress.say('Done. Signed plugins and a runtime were built, published, installed, run, upgraded and rolled back.');
   progress.say('A tampered plugin and an unlicensed installation were rejected.');
-  if (!keep) {
-    progress.say(
-      '\nTry next:  npm run quickstart -- --keep    (keeps the registry running so that you can experiment)',
-    );
-    return;
-  }
+  progress.say(`\nTo start a cluster of your own, run: ${program('hypersync')} demo`);
+  progress.say('The tutorials continue from here: packages/docs/tutorials/first-cluster.md');
+  if (!keep) return;
   progress.say(`\nThe registry is still running at ${address}. Try:`);
-  progress.say(`  ${installer} generations --root ${quoted(ROOT)}`);
-  progress.say(`  ${installer} verify --root ${quoted(ROOT)}`);
-  progress.say(`  ${quoted(join(ROOT, 'bin/hypersync'))} run --mechanism paxos --nodes 3 --propose hello`);
+  progress.say(`  ${program('hyper-install')} releases`);
   progress.say('To stop it, run: npm run quickstart -- --stop');
 }
 
 async function main(keep: boolean): Promise<number> {
-  const progress = createProgress(process.stdout, 24);
+  const progress = createProgress(process.stdout, 25);
+  progress.say(`The quick start acts as a vendor and as its customers, in ${WORK_DIR}. It takes a minute or two.\n`);
   resetWorkDir();
   // The same programs start many times, and would otherwise be compiled for each start.
   process.env['NODE_COMPILE_CACHE'] ??= join(CHECKOUT, 'node_modules/.cache/hypersync-compiled');

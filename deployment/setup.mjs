@@ -1,6 +1,7 @@
 // Installs the dependencies of a fresh clone. This is plain JavaScript because it runs on the system's Node (20 or
 // newer). Every other script runs on the Node version that the lock file pins.
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, rmdirSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -10,8 +11,12 @@ const modules = join(root, 'node_modules');
 const localNode = join(modules, '.bin', 'node');
 const floor = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).engines.node.replace('>=', '');
 
+const PROGRESS_MS = 5000;
+
+const say = (message) => process.stderr.write(`setup: ${message}\n`);
+
 function fail(message, next) {
-  process.stderr.write(`setup: ${message}\n       ${next}\n`);
+  say(`${message}\n       ${next}`);
   process.exit(78);
 }
 
@@ -41,14 +46,14 @@ function runNpm(args) {
   const useCli = cli !== undefined && basename(cli) === 'npm-cli.js' && existsSync(cli);
   // npm runs on the system's Node, so its engine warnings are irrelevant. The caller hides them with --loglevel.
   const command = useCli ? process.execPath : 'npm';
-  return spawnSync(command, useCli ? [cli, ...args] : args, {
+  return spawn(command, useCli ? [cli, ...args] : args, {
     cwd: root,
     stdio: ['ignore', 'inherit', 'inherit'],
   });
 }
 
-/** Runs `body` under a lock, because concurrent installations would delete each other's files. */
-function withLock(body) {
+/** Runs `body` under a lock that lasts until exit. Concurrent installations would delete each other's files. */
+async function withLock(body) {
   const lock = join(root, '.setup-lock');
   const deadline = Date.now() + 10 * 60_000;
   for (;;) {
@@ -70,27 +75,28 @@ function withLock(body) {
       // A waiting process considered the lock stale and removed it.
     }
   };
-  process.once('SIGINT', () => (release(), process.exit(130)));
-  process.once('SIGTERM', () => (release(), process.exit(143)));
-  try {
-    body();
-  } finally {
-    release();
-  }
+  // A failure exits too, and must not leave the lock to block the next attempt.
+  process.once('exit', release);
+  process.once('SIGINT', () => process.exit(130));
+  process.once('SIGTERM', () => process.exit(143));
+  await body();
 }
 
-function install() {
+async function install() {
   if (ready()) return;
-  process.stderr.write('setup: installing the locked dependencies (once, about half a minute) ...\n');
-  const result = runNpm(['ci', '--ignore-scripts', '--loglevel=error']);
-  if (result.error)
-    fail(`npm could not be started: ${result.error.message}.`, 'Install Node.js with npm, then run this again.');
-  if (result.status !== 0) {
-    fail(
-      `npm ci failed (status ${result.status ?? result.signal}).`,
-      'Fix the error shown above, then run the same command again.',
-    );
-  }
+  say('installing the locked dependencies, including Node.js (once, about half a minute) ...');
+  const start = Date.now();
+  const seconds = () => Math.round((Date.now() - start) / 1000);
+  const timer = setInterval(() => say(`npm is still installing, ${seconds()} s so far`), PROGRESS_MS);
+  const npm = runNpm(['ci', '--ignore-scripts', '--loglevel=error', '--no-progress']);
+  // A signal ends this process and frees the lock, so npm must not go on.
+  process.once('exit', () => npm.kill());
+  const [status, signal] = await once(npm, 'exit').catch((error) =>
+    fail(`npm could not be started: ${error.message}.`, 'Install Node.js with npm, then run this again.'),
+  );
+  clearInterval(timer);
+  if (status !== 0)
+    fail(`npm ci failed (status ${status ?? signal}).`, 'Fix the error shown above, then run the same command again.');
 }
 
 function checkNode() {
@@ -122,5 +128,5 @@ checkPlatform();
 if (root.includes(':')) {
   fail(`the path ${root} contains ":", which is the PATH separator.`, 'Move the clone to a path without a colon.');
 }
-if (!ready()) withLock(install);
+if (!ready()) await withLock(install);
 checkNode();

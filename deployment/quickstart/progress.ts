@@ -6,9 +6,14 @@ export interface Progress {
   say(text: string): void;
 }
 
+/** How often a running step shows its time: on a terminal, and in a log. */
+const LIVE_TICK_MS = 1000;
+const LOG_TICK_MS = 10_000;
+const CLEAR_LINE = '\r\u001b[2K';
+
 /**
- * Creates the progress output. A terminal shows the running step and then overwrites it. Other outputs get each step
- * once, when it ends.
+ * Creates the progress output. A terminal shows the running step with its time, and then overwrites it. Other outputs
+ * get each step when it ends, and a line now and then during a long one.
  */
 export function createProgress(output: NodeJS.WriteStream, total: number): Progress {
   let number = 0;
@@ -21,11 +26,19 @@ export function createProgress(output: NodeJS.WriteStream, total: number): Progr
       number++;
       const label = `${String(number).padStart(2)}/${total} ${title}`;
       const notes: string[] = [];
-      if (live) output.write(paint('dim', `${label} ...`));
       const start = performance.now();
+      const tick = (): void => {
+        const time = ` ... ${Math.round((performance.now() - start) / 1000)} s`;
+        // A line that wraps could not be overwritten.
+        const fitted = label.slice(0, (output.columns || 80) - time.length - 4);
+        output.write(live ? `${CLEAR_LINE}   ${paint('dim', fitted + time)}` : `   ${label}${time}\n`);
+      };
+      if (live) tick();
+      const timer = setInterval(tick, live ? LIVE_TICK_MS : LOG_TICK_MS);
       const end = (mark: string): void => {
+        clearInterval(timer);
         const seconds = ((performance.now() - start) / 1000).toFixed(1);
-        output.write(`${live ? '\r\u001b[2K' : ''}${mark} ${label} ${paint('dim', `${seconds} s`)}\n`);
+        output.write(`${live ? CLEAR_LINE : ''}${mark} ${label} ${paint('dim', `${seconds} s`)}\n`);
         for (const note of notes) output.write(`        ${note}\n`);
       };
       try {

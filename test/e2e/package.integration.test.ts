@@ -1,8 +1,6 @@
 import { execFile, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import {
-  cpSync,
-  existsSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -13,13 +11,14 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { delimiter, join } from 'node:path';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
 import { findSdkSources } from '../../packages/delivery/publisher/src/build/sdk-sources.ts';
 import { buildable } from '../../packages/delivery/publisher/src/builds.ts';
 import { ownCheckout } from '../../packages/delivery/publisher/src/own-checkout.ts';
+import { copyCheckout, makeRepository, SYSTEM } from '../harness/fresh-clone.ts';
 import { BackgroundProcess } from '../harness/process.ts';
 import { IS_LONG } from '../strict.ts';
 import { removeTree } from './harness/shared.ts';
@@ -31,15 +30,6 @@ const NPM_TIMEOUT_MS = 600_000;
 const OTHER_ARCH = process.arch === 'x64' ? 'arm64' : 'x64';
 /** npm installs no Node.js for the other architecture, so a wrapper can take its place. */
 const PLATFORM = `linux-${IS_LONG ? process.arch : OTHER_ARCH}`;
-
-/** The environment of a vendor's shell: the system's Node.js and npm, and none of the checkout's programs. */
-const SYSTEM = {
-  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(npm_(?!config_)|VITEST)/.test(name))),
-  PATH: (process.env['PATH'] ?? '')
-    .split(delimiter)
-    .filter((folder) => !folder.includes('node_modules'))
-    .join(delimiter),
-};
 
 let box = '';
 let clone = '';
@@ -55,18 +45,6 @@ async function run(program: string, args: readonly string[], cwd = box): Promise
 const npm = (...args: string[]) => run('npm', [...args, '--no-audit', '--no-fund', '--prefer-offline']);
 const VENDOR = ['-w', 'vendor', '--passphrase-file', 'passphrase'];
 const publisher = (...args: string[]) => run(installed('hyper-publish'), [...args, ...VENDOR]);
-
-/** Copies the checkout's current files, with nothing installed. */
-async function copyCheckout(folder: string): Promise<void> {
-  const listed = await run('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], CHECKOUT);
-  for (const path of listed.split('\0').filter((name) => name !== '' && existsSync(join(CHECKOUT, name))))
-    cpSync(join(CHECKOUT, path), join(folder, path));
-}
-
-async function makeRepository(folder: string): Promise<void> {
-  const commit = ['-c', 'user.name=test', '-c', 'user.email=test@example.com', 'commit', '-qm', 'test'];
-  for (const args of [['init', '-q'], ['add', '-A'], commit]) await run('git', args, folder);
-}
 
 /** Copies the checkout's node_modules, by hard links if possible, and without the caches that other tests write to. */
 async function copyDependencies(folder: string): Promise<void> {

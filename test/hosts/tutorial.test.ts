@@ -28,7 +28,7 @@ async function untilHealthy(hosts: readonly Host[]): Promise<void> {
 }
 
 it("the README shows the tutorial's commands", () => {
-  const [shown] = blocksOf('README.md', 'Start a cluster');
+  const [shown] = blocksOf('README.md', 'Production hosts');
   for (const heading of ['Found the cluster', 'Join it']) expect(shown).toContain(blocksOf(PAGE, heading)[0]!.trim());
 });
 

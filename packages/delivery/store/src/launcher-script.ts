@@ -59,7 +59,7 @@ const BALANCED_HEAP = '--max-semi-space-size=8 --initial-old-space-size=72';
 
 /**
  * Copies to `known` those of `flags` that this Node.js has. V8 drops flags between versions, and the system's Node.js
- * can change after the script is written. With `--version`, Node.js names the flags that it refuses and starts no engine.
+ * can change after the script is written. With `--version`, Node.js names the flags that it refuses, and exits.
  */
 const KEEP_KNOWN_FLAGS = `refused=$("$node" $flags --version 2>&1 >/dev/null)
 known=
