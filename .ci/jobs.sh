@@ -2,12 +2,15 @@
 # The jobs of .ci/run. Each works alone on a fresh clone with the system's own Node, and installs what it needs.
 
 # shellcheck disable=SC2034
-readonly JOBS=(quickstart check unit sim kubernetes e2e compat integration hosts)
+readonly JOBS=(quickstart check unit sim kubernetes e2e compat node-versions integration hosts)
 # These take too long for every change. They run on a schedule, or when they are named. Their random inputs
 # start at HYPERSYNC_FIRST_SEED.
 readonly LONG_JOBS=(coverage samples searches planted-bugs migrations chaos life as-macos)
 
-job_quickstart() { npm run -s quickstart; }
+job_quickstart() {
+  install_debian curl iproute2 openssl python3-etcd3
+  npm test -s -- tutorials
+}
 
 job_check() {
   install_conda lint "${LINT_PACKAGES[@]}"
@@ -35,6 +38,8 @@ job_e2e() {
 
 job_compat() { npm test -s -- compat; }
 
+job_node-versions() { npm test -s -- node-versions; }
+
 job_integration() {
   install_programs
   npm run -s setup
@@ -61,7 +66,7 @@ job_samples() {
   npm run -s setup
   build_pkcs11_binding
   install_debian e2fsprogs g++ iproute2
-  HYPERSYNC_LONG=1 npm test -s -- unit attacks sim e2e crash chaos compat integration
+  HYPERSYNC_LONG=1 npm test -s -- unit attacks sim e2e crash chaos compat node-versions integration
   HYPERSYNC_LONG=1 job_quickstart
   HYPERSYNC_LONG=1 job_kubernetes
 }

@@ -17,7 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        job: [quickstart, check, unit, sim, kubernetes, e2e, compat, integration, hosts]
+        job: [quickstart, check, unit, sim, kubernetes, e2e, compat, node-versions, integration, hosts]
     uses: ./.github/workflows/job.yaml
     with:
       job: ${{ matrix.job }}

@@ -19,6 +19,8 @@ const NAME_OPTIONS = new Set(['-t', '--testNamePattern', '--project']);
 /** The suites that need outside programs, each with the text that marks a path as one of its files. */
 const OPT_IN_MARKS: Readonly<Record<string, string>> = {
   integration: '.integration',
+  tutorials: 'test/tutorials/',
+  'node-versions': 'test/node-versions/',
   hosts: 'test/hosts',
   containers: 'test/containers/',
 };

@@ -64,6 +64,8 @@ export const SUITES: readonly Suite[] = [
     isDefault: false,
   },
   { name: 'compat', include: ['test/compat/**/*.test.ts'], timeoutSeconds: 400, isDefault: false },
+  { name: 'tutorials', include: ['test/tutorials/*.test.ts'], timeoutSeconds: 900, isDefault: false },
+  { name: 'node-versions', include: ['test/node-versions/*.test.ts'], timeoutSeconds: 600, isDefault: false },
   { name: 'hosts', include: ['test/hosts/*.test.ts'], timeoutSeconds: 900, isDefault: false },
   { name: 'containers', include: ['test/containers/*.test.ts'], timeoutSeconds: 900, isDefault: false },
   {
