@@ -101,17 +101,20 @@ describe.for(RELEASES.filter(isSince040))('the files that init and join of $vers
   it.for(['h1', 'h2'])('the current runtime reads the configuration and the cluster file of %s', async (name) => {
     const node = nodeOf(name);
     const { found } = await openClusterFile(join(stored, name, node.clusterFile), true);
-    expect(recorded.members.members).toMatchObject(found!.members);
+    expect(found).toEqual(readJson(stored, name, node.clusterFile));
+    expect(found!.members).toContainEqual(
+      expect.objectContaining({ id: name, publicKey: publicKeyOf(node.read('signing.key')) }),
+    );
     const shell = Shell.shiftedBy(recorded.at - Date.now());
     expect(
       await shell.output(runtimeOf(await currentInstallation()), 'validate', node.path('node.yaml')),
-    ).toMatchObject({ valid: true });
+    ).toMatchObject({ node: name, mechanism: 'raft' });
   });
 
   it('the current runtime reads the status and the backup of the default schedule', async () => {
     const home = join(stored, 'h1/var/lib/hypersync-backups/h1');
     expect(readBackupStatus(join(home, 'status.json'))).toEqual(readJson(home, 'status.json'));
     const { backups } = await output(runtimeOf(await currentInstallation()), 'backups', 'list', '--from', home);
-    expect(backups.at(-1)).toMatchObject({ member: 'h1', keys: 1 });
+    expect(backups.at(-1)).toMatchObject({ member: 'h1', entries: 1 });
   });
 });

@@ -29,7 +29,7 @@ describe.for(RELEASES.filter(isSince040))('the release lines and license records
     await copy.shell.outputInProcess('hyper-registry', 'fsck', '--tree', copy.tree);
     await copy.shell.withRegistry(CURRENT, copy.tree, async (url) => {
       const plan = (...flags: string[]) => copy.install(current.installer, 'plan', '--registry', url, ...flags);
-      expect(await plan()).toMatchObject({ name: LINES.hotfix.name, channel: 'lts', pending: false });
+      expect(await plan()).toMatchObject({ name: LINES.hotfix.name, channel: 'lts', downloadBytes: 0 });
       expect(await plan('--channel', 'stable')).toMatchObject({ name: LINES.step.name, pending: true });
     });
   });
@@ -38,9 +38,9 @@ describe.for(RELEASES.filter(isSince040))('the release lines and license records
     using copy = stored.copy();
     rmSync(join(copy.workspace, 'licenses'), { recursive: true });
     expect(await copy.publish(CURRENT, 'license', 'list')).toMatchObject(copy.recordedOutput().licenses);
-    const out = join(copy.directory, 'third.jwt');
-    const renewed = await copy.publish(CURRENT, 'license', 'renew', '--customer', 'Globex', '--out', out);
-    expect(renewed).toMatchObject({ tier: 'pro', expires: expect.stringMatching(/^2022-12-31/) });
+    const { serial } = copy.recordedOutput().licenses.licenses.find((one: object) => 'renews' in one);
+    const renewed = await copy.publish(CURRENT, 'license', 'renew', serial, '--out', join(copy.directory, 'third.jwt'));
+    expect(renewed).toMatchObject({ renews: serial, tier: 'pro', expires: expect.stringMatching(/^2022-12-31/) });
   });
 
   it('the current registry accepts the renewal and the trial, and refuses the revoked license', async () => {

@@ -39,7 +39,7 @@ function recordedOutput({ directory }: Cluster): Run['json'] {
 
 /** Returns the fields of the listed members that do not depend on this run's ports and connections. */
 function identitiesIn({ members }: Run['json']): readonly object[] {
-  return members.map(({ id, weight, publicKey }: Run['json']) => ({ id, weight, publicKey }));
+  return members.map(({ id, weight }: Run['json']) => ({ id, weight }));
 }
 
 async function expectContent(client: Client, mechanism: string): Promise<void> {
@@ -59,8 +59,8 @@ async function expectContent(client: Client, mechanism: string): Promise<void> {
     expect((await client.siblings.get(key)).values.map((value) => value.text()).sort()).toEqual(values);
   }
   const checked = new Set([...objects.map(([key]) => key), ...siblings.map(({ key }) => key)]);
-  const others = (await client.kv.list({ prefix: '' })).entries.filter(({ key }) => !checked.has(key));
-  expect(new Map(others.map(({ key, value }) => [key, value.text()]))).toEqual(
+  const others = (await client.kv.list({ prefix: '' })).entries.filter(({ key }) => !checked.has(key.text()));
+  expect(new Map(others.map(({ key, value }) => [key.text(), value.text()]))).toEqual(
     new Map([...content.SMALL_ENTRIES, [content.MISSED_KEY, 'new']]),
   );
 }

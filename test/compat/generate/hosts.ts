@@ -33,7 +33,6 @@ export async function writeHosts(release: Release, directory: string): Promise<v
     at: Date.now(),
     invitations: await h1.json('hypersync invite list --output json'),
     clients: await h1.json('hypersync clients list --output json'),
-    members: await h1.json('hypersync members --output json'),
   };
   writeFileSync(join(directory, 'output.json'), JSON.stringify(recorded));
   writeFileSync(join(directory, 'invitation.txt'), invitation);

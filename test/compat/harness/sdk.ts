@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { madeOnce } from '../../e2e/harness/shared.ts';
-import { readPackage, type Package } from './checkout.ts';
+import { CURRENT, readPackage, type Package } from './checkout.ts';
 import type { Deployment } from './deployment.ts';
 
 /** Unpacks the SDK that a deployment has built. Releases before 0.3.0 have none. */
@@ -11,6 +11,8 @@ export async function unpackSdk(deployment: Deployment): Promise<readonly Packag
   const builds = deployment.sdkBuilds();
   const project = await madeOnce(`sdk-of-${basename(deployment.directory)}`, async (directory) => {
     mkdirSync(join(directory, 'node_modules/@hypersync'), { recursive: true });
+    // The test kit has this peer dependency.
+    symlinkSync(join(CURRENT.root, 'node_modules/vitest'), join(directory, 'node_modules/vitest'));
     for (const { name, version } of builds) {
       const tarball = join(deployment.workspace, `builds/${basename(name)}-${version}.tgz`);
       // The comparison of types does not look inside the classes of a package below node_modules, so that has links.
