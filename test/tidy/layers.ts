@@ -93,7 +93,12 @@ export const PACKAGES: readonly PackageRules[] = [
   ),
   rules(6, 'packages/runtime/enrollment', 'base access network http-server'),
   rules(6, 'packages/runtime/client', 'base interface network kv-model'),
-  rules(7, 'packages/services/federation', 'base web client http-server', 'ajv fastify jose @prometheus-io/client'),
+  rules(
+    7,
+    'packages/services/federation',
+    'base web client kv-model http-server',
+    'ajv fastify jose @prometheus-io/client',
+  ),
   rules(6, 'packages/runtime/compliance', 'base network access kv-model settings', 'casbin'),
   rules(5, 'packages/services/agents', 'base', '@nats-io/transport-node @nats-io/jetstream'),
   rules(8, 'packages/runtime/etcd-api', 'base network host access kv-model', '@grpc/grpc-js @bufbuild/protobuf'),

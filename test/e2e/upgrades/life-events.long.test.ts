@@ -95,7 +95,7 @@ describe('a cluster with updaters', () => {
     const a = cluster.host('a');
     const file = cluster.vendor.path('backup.snapshot');
     const writer = clientOf(a, hosts);
-    await writer.propose('key', 'value').finally(() => writer.close());
+    await writer.propose('key', 'value').finally(() => void writer.close());
     expect(await a.hypersync('snapshot', 'save', file)).toMatchObject({ code: 0 });
     expect(await a.hypersync('snapshot', 'restore', file, '--exact')).toMatchObject({ code: 0 });
     await expectRecords();
@@ -107,7 +107,7 @@ describe('a cluster with updaters', () => {
     const upgraded = await other.hypersync(...UPGRADE, '--allow-downtime');
     expect(upgraded).toMatchObject({ code: 0, json: { members: [{ release: next }] } });
     const reader = clientOf(other, []);
-    const { value } = await reader.read('key').finally(() => reader.close());
+    const { value } = await reader.read('key').finally(() => void reader.close());
     expect(value?.text()).toBe('value');
     await other.kill();
   });

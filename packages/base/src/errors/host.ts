@@ -124,7 +124,7 @@ export const HOST_ERRORS = {
   'HS-2017': {
     title: 'Request timed out',
     cause:
-      'The cluster did not respond in time because it has no quorum, has no leader or is overloaded. The operation may still take effect.',
+      'The cluster did not respond in time because it has no quorum, has no leader or is overloaded. A write may have taken effect.',
     hint: 'Check the cluster with hypersync status. Retry a write only if it is idempotent; otherwise read the key first.',
     exit: 83,
     http: 503,
@@ -146,14 +146,14 @@ export const HOST_ERRORS = {
   },
   'HS-2020': {
     title: 'Node is not running',
-    cause: 'The node is not in the cluster, or it was stopped after its plugin failed.',
+    cause: 'The node is not in the cluster, or it was stopped after its plugin failed. A write may have taken effect.',
     hint: 'Use another node, or restart this one. Run hypersync status to see the state of each node.',
     exit: 69,
     http: 503,
   },
   'HS-2021': {
     title: 'Cluster is stopped',
-    cause: 'The node or cluster was stopped, or its epoch has ended. The outcome of in-flight requests is unknown.',
+    cause: 'The node or cluster was stopped, or its epoch has ended. A write may have taken effect.',
     hint: 'Use another node. A stopped node resumes from its data directory when you run hypersync serve again; an embedded cluster must be created again.',
     exit: 69,
     http: 503,
@@ -177,7 +177,7 @@ export const HOST_ERRORS = {
   'HS-2024': {
     title: 'Node storage is corrupt',
     cause:
-      'A file of the node was changed or removed, by a failing disk or by hand, or its state differs from that of the other members. The node repairs its state by itself, but never its write-ahead log.',
+      'A file of the node was changed or removed, by a failing disk or by hand, or its state differs from that of the other members. The node repairs its state by itself, but never its write-ahead log. A write may have taken effect.',
     hint: 'Run hypersync status to see whether the node is repairing the damage, and check its disk. If it is not, and the other members are a quorum, stop it, move its data directory away and start it, so that it rejoins. Never repair a log by hand.',
     exit: 65,
     http: 500,

@@ -99,7 +99,7 @@ export const NETWORK_ERRORS = {
   'HS-2213': {
     title: 'No connection to the cluster',
     cause:
-      'Every node was unreachable, or the connection closed while requests were in flight. Those writes may have taken effect.',
+      'Every node was unreachable, or the connection closed while requests were in flight. A write may have taken effect.',
     hint: 'Try again. With total order, a retry with the same session and sequence number is applied only once. With other mechanisms, read before you write again.',
     exit: 69,
     http: 503,
@@ -114,7 +114,7 @@ export const NETWORK_ERRORS = {
   'HS-2215': {
     title: 'Replies from nodes do not match',
     cause:
-      'A client configured to tolerate f Byzantine nodes queried every node and did not receive f + 1 matching replies.',
+      'A client configured to tolerate f Byzantine nodes queried every node and did not receive f + 1 matching replies. A write may have taken effect.',
     hint: 'Retry if other clients are writing the same key. This mode requires a total order mechanism and at most f faulty nodes.',
     exit: 83,
     http: 503,

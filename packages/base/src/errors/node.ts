@@ -64,7 +64,7 @@ export const NODE_ERRORS = {
   'HS-2058': {
     title: 'Write outcome is unknown',
     cause:
-      'The node or connection failed before the reply arrived. Only total order mechanisms deduplicate retries, so retrying could apply the write twice. The cluster may also have decided the write and dropped its result since.',
+      'The node or connection failed before the reply arrived, and a retry could apply the write twice, because only total order mechanisms deduplicate retries. The caller may also have aborted the write, or the cluster may have decided it and dropped its result since. A write may have taken effect.',
     hint: 'Read the key with hypersync get. Write again only if the value is missing or the write is idempotent.',
     exit: 83,
     http: 503,
@@ -72,7 +72,7 @@ export const NODE_ERRORS = {
   'HS-2059': {
     title: 'Node cannot reach a quorum',
     cause:
-      'The node cannot commit anything. It may be partitioned from the rest of the cluster, stalled, far behind or removed. Requests that it accepted may still take effect.',
+      'The node cannot commit anything. It may be partitioned from the rest of the cluster, stalled, far behind or removed. A write may have taken effect.',
     hint: 'Use another node; clients with several addresses fail over automatically. If every node reports this, restart the members that hypersync status shows as unreachable.',
     exit: 83,
     http: 503,

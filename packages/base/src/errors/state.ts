@@ -46,6 +46,21 @@ export const STATE_ERRORS = {
     exit: 75,
     http: 409,
   },
+  'HS-2406': {
+    title: 'Invalid argument of a client call',
+    cause:
+      'The client library was given a value that it cannot store faithfully, an argument of the wrong type, or a condition, lease, TTL or timeout that this call cannot honor. Nothing was sent.',
+    hint: 'Correct the argument that the message names.',
+    exit: 65,
+    http: 400,
+  },
+  'HS-2407': {
+    title: 'Lock is busy',
+    cause: 'The lock was tried once. Another client holds it or waits for it, or a former holder may still be acting.',
+    hint: 'Try again later, or leave out --try to wait for the lock.',
+    exit: 75,
+    http: 409,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -56,4 +71,6 @@ export const STATE_CODES = {
   leaseNotFound: 'HS-2403',
   leaseExists: 'HS-2404',
   restoreFailed: 'HS-2405',
+  invalidArgument: 'HS-2406',
+  lockBusy: 'HS-2407',
 } as const satisfies Record<string, keyof typeof STATE_ERRORS>;

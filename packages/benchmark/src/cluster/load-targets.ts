@@ -33,7 +33,7 @@ function ours(addresses: readonly string[], folder: string | null): Target {
       const { revision, entries } = await client.execute({ type: 'range', key: Buffer.from(key) });
       return { revision, value: entries[0]?.value };
     },
-    close: () => client.close(),
+    close: () => void client.close(),
   };
 }
 

@@ -120,7 +120,7 @@ async function startOurs(
 async function signedCertificateBytes(cluster: OurStore): Promise<number> {
   const [address, folder] = cluster.target([await cluster.leader()]);
   const client = clientOf([address], folder);
-  const { certificate } = await client.propose('key', 'value').finally(() => client.close());
+  const { certificate } = await client.propose('key', 'value').finally(() => void client.close());
   const answer = await fetch(`${cluster.api(0)}/v1/cluster/mechanism`);
   const { config } = (await answer.json()) as { readonly config: { readonly authentication: string } };
   if (config.authentication !== 'signatures' || certificate.length < 3 * SIGNATURE_BYTES)

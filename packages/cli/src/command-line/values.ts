@@ -197,6 +197,7 @@ function addLock(add: Add): void {
     )
       .option('--ttl <duration>', 'how long the lock outlives a holder that has died', '1m')
       .option('--wait <duration>', 'give up if the lock is not acquired in this time (default: no limit)')
+      .addOption(new Option('--try', 'exit with 75 at once if the lock is busy, like --wait 0').conflicts('wait'))
       .addOption(containmentOption())
       .addHelpText('after', LOCK),
   );
@@ -208,6 +209,7 @@ dies, and the lock is released only when they are gone. To keep the lock while a
 
 Examples:
   hypersync lock nightly --ttl 30s --wait 10m -- ./backup.sh --full
+  hypersync lock nightly --try -- ./backup.sh
   hypersync lock nightly --containment pid-namespace -- ./backup.sh
 `;
 

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { codes, errorFrom } from '@hypersync/base';
 import type { Client } from '@hypersync/client';
+import { isContender } from '@hypersync/kv-model';
 import type { Context } from '../context.ts';
 import { concurrently } from './concurrently.ts';
 import { keysText } from './file.ts';
@@ -86,8 +87,7 @@ async function isLeased(client: Client, key: string): Promise<boolean> {
 
 async function hasContenders(client: Client, prefix: string): Promise<boolean> {
   for await (const { entries } of client.kv.pages({ prefix: toBytes(prefix) }, { keysOnly: true }))
-    for (const { key, lease } of entries)
-      if (lease !== 0 && /^-?[0-9a-f]+$/.test(toText(key.bytes).slice(prefix.length))) return true;
+    for (const { key, lease } of entries) if (isContender(key.bytes.subarray(prefix.length), lease)) return true;
   return false;
 }
 

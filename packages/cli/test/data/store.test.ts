@@ -222,6 +222,12 @@ describe('lock', () => {
   it('does not start the command if --wait runs out', async () => {
     await using held = await cluster.client().lock('busy');
     expect((await run('lock', 'busy', '--wait', '1', '--', 'touch', 'ran')).err).toContain('not acquired within 1 s');
+    for (const once of [['--try'], ['--wait', '0']])
+      expect(await run('lock', 'busy', ...once, '--', 'touch', 'ran')).toMatchObject({
+        code: 75,
+        err: expect.stringContaining('HS-2407'),
+      });
+    expect(await run('lock', 'free', '--try', '--', 'true')).toMatchObject({ code: 0 });
     expect(existsSync(file('ran'))).toBe(false);
     expect((await run('read', '--prefix', 'busy/', '--keys-only')).out).toBe(`${held.key}\n`);
   });

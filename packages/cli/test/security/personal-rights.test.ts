@@ -38,7 +38,7 @@ beforeAll(async () => {
   services = await serveNode(nodes[0]!, { host, ...listeners, ...security });
   opened.defer(() => services.close());
   const clients = NAMES.map((token) => connect({ addresses: [services.clientAddress!], insecure: true, token }));
-  opened.defer(() => clients.forEach((client) => client.close()));
+  opened.defer(() => clients.forEach((client) => void client.close()));
   as = Object.fromEntries(NAMES.map((name, i) => [name, clients[i]!.personalData])) as typeof as;
 });
 afterAll(async () => {

@@ -1,4 +1,4 @@
-import { isHyperSyncError, type Client, type Lease } from '@hypersync/client';
+import { errorCodes, isHyperSyncError, type Client, type Lease } from '@hypersync/client';
 
 /** Lists an instance of a service until its lease is revoked, or for 30 seconds after its process has died. */
 export async function register(client: Client, service: string, instance: string, address: string): Promise<Lease> {
@@ -7,15 +7,20 @@ export async function register(client: Client, service: string, instance: string
   return lease;
 }
 
-/** Yields the addresses of a service, now and after each change. */
-export async function* discover(client: Client, service: string): AsyncGenerator<string[], void> {
+/** Yields the addresses of a service, now and after each change. It outlasts any outage, and reports it. */
+export async function* discover(
+  client: Client,
+  service: string,
+  onOutage?: (error: Error) => void,
+): AsyncGenerator<string[], void> {
+  const patient = { timeoutMs: Infinity, onOutage };
   const keys = { prefix: `services/${service}/` };
   for (;;) {
-    const { entries, revision } = await client.kv.list(keys);
+    const { entries, revision } = await client.kv.list(keys, patient);
     const addresses = new Map(entries.map(({ key, value }) => [key.text(), value.text()]));
     yield [...addresses.values()];
     try {
-      for await (const { changes } of client.kv.watch(keys, { revision: revision + 1 })) {
+      for await (const { changes } of client.kv.watch(keys, { ...patient, revision: revision + 1 })) {
         for (const { type, entry } of changes) {
           if (type === 'put') addresses.set(entry.key.text(), entry.value.text());
           else addresses.delete(entry.key.text());
@@ -25,7 +30,7 @@ export async function* discover(client: Client, service: string): AsyncGenerator
       return;
     } catch (error) {
       // After a compaction or a restore, start again from a new listing.
-      if (!isHyperSyncError(error) || error.code !== 'HS-2401') throw error;
+      if (!isHyperSyncError(error) || error.code !== errorCodes.revisionCompacted) throw error;
     }
   }
 }

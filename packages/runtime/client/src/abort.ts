@@ -26,33 +26,15 @@ export function anySignal(signals: AbortSignal[]): AbortSignal {
   return controller.signal;
 }
 
-/** Converts the items of a watch, and ends it when `signal` aborts. Unlike a generator, it can end while it waits. */
-export function mapWatch<From, To>(
-  source: AsyncIterableIterator<From>,
-  convert: (item: From) => To,
-  signal: AbortSignal | undefined,
-): AsyncIterableIterator<To> {
-  const end = async (): Promise<IteratorResult<To>> => {
-    signal?.removeEventListener('abort', abort);
-    await source.return?.();
-    return { done: true, value: undefined };
-  };
-  const abort = (): void => void end();
-  if (signal?.aborted === true) abort();
-  else signal?.addEventListener('abort', abort, { once: true });
-  return {
-    [Symbol.asyncIterator]() {
-      return this;
-    },
-    async next() {
-      try {
-        const item = await source.next();
-        return item.done === true ? await end() : { done: false, value: convert(item.value) };
-      } catch (error) {
-        await end();
-        throw error;
-      }
-    },
-    return: end,
-  };
+/** Resolves after `ms`, or as soon as `signal` aborts. */
+export function pause(ms: number, signal: AbortSignal | undefined): Promise<void> {
+  return new Promise((resolve) => {
+    const end = (): void => {
+      clearTimeout(timer);
+      signal?.removeEventListener('abort', end);
+      resolve();
+    };
+    const timer = setTimeout(end, signal?.aborted === true ? 0 : ms);
+    signal?.addEventListener('abort', end);
+  });
 }

@@ -27,6 +27,7 @@ import {
 } from '@hypersync/kv-model';
 import { askForPersonalData, personalFingerprintOf } from './agreed-personal-data.ts';
 import { fingerprintOf, lowestOf } from './agreed-response.ts';
+import { asSent } from './retry.ts';
 
 /**
  * Connection for the Byzantine fault model. Sends each request to every node and accepts f + 1 matching replies, at
@@ -40,6 +41,7 @@ export class ByzantineConnection implements StoreConnection {
   readonly #misconfigured = new Set<StoreConnection>();
   #keyWatches = 0;
   #personalChanges = 0;
+  #isClosed = false;
 
   /**
    * @throws HS-1007 unless there are at least 2f + 1 distinct addresses, so that the correct nodes alone can supply f +
@@ -65,7 +67,7 @@ export class ByzantineConnection implements StoreConnection {
     // `current` is dropped: correct nodes may differ in it, so it cannot be verified.
     return this.#agreed((connection) => connection.propose(request), fingerprint).then(
       ({ current: _current, ...agreed }) => agreed,
-      markSent,
+      this.#isClosed ? undefined : markSent,
     );
   }
 
@@ -95,7 +97,7 @@ export class ByzantineConnection implements StoreConnection {
       (response) => fingerprintOf(response, isQuery),
       lowestOf,
     );
-    return isQuery ? agreed : agreed.catch(markSent);
+    return isQuery || this.#isClosed ? agreed : agreed.catch(markSent);
   }
 
   /** Watches a single node, like `watch`. Each call takes the next one, so that a failed watch resumes elsewhere. */
@@ -153,6 +155,7 @@ export class ByzantineConnection implements StoreConnection {
   }
 
   close(): void {
+    this.#isClosed = true;
     for (const connection of this.#connections) connection.close();
   }
 
@@ -235,12 +238,7 @@ function errorFingerprint(error: unknown): string {
 function markSent(error: unknown): never {
   if (!isHyperSyncError(error) || (error.details['retryable'] !== true && error.code !== codes.connectionLost))
     throw error;
-  const code = error.code === codes.inFlightLimitReached ? codes.requestTimeout : error.code;
-  throw new HyperSyncError(code, error.message, {
-    cause: error,
-    hint: error.hint,
-    details: { ...error.details, sent: true },
-  });
+  throw asSent(error, error.code === codes.inFlightLimitReached ? codes.requestTimeout : error.code);
 }
 
 function disagreement(distinct: number): HyperSyncError {

@@ -1,6 +1,7 @@
-import { codes, HyperSyncError, systemRandom, type JsonObject, type JsonValue } from '@hypersync/base';
-import { NEW_SESSION, type ReadLevel, type SessionToken } from '@hypersync/interface';
-import { connectClient, type StoreConnection, type ClientOptions, type ResumePosition } from '@hypersync/network';
+import { codes, LIMITS, systemRandom, type HyperSyncError, type JsonObject, type JsonValue } from '@hypersync/base';
+import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
+import { NEW_SESSION, type SessionToken } from '@hypersync/interface';
+import type { ResumePosition, StoreConnection } from '@hypersync/network';
 import {
   checkKeyWatch,
   type KeyWatchBatch,
@@ -11,13 +12,16 @@ import {
   type StoreRequest,
   type StoreResponse,
 } from '@hypersync/kv-model';
-import { FollowLeader } from './follow-leader.ts';
-import { ByzantineConnection } from './byzantine-connection.ts';
+import { invalidArgument } from './arguments/complaints.ts';
+import { jsonText } from './arguments/json-text.ts';
+import { checkOptions, command, query } from './arguments/options.ts';
+import { checkBytes, checkRange } from './arguments/request-shape.ts';
+import { checkConnectOptions, connectionFor, type ConnectOptions } from './connect-options.ts';
 import { Election } from './election.ts';
 import { KeyValueStore } from './key-value-store.ts';
-import { typedValueOf } from './keys.ts';
+import { checkTextKey, typedValueOf } from './keys.ts';
 import { Leases } from './leases.ts';
-import { Lock, type LockDeps, type LockOptions } from './lock.ts';
+import { LEAVE_TIMEOUT_MS, Lock, type LockDeps, type LockOptions } from './lock.ts';
 import { LockQueue } from './lock-queue.ts';
 import { Crdt } from './operations/crdt.ts';
 import { follow, type FollowOptions } from './operations/follow.ts';
@@ -29,6 +33,7 @@ import { PersonalData } from './personal-data.ts';
 import { migrationBody, type MigrationRequest, type MigrationSummary } from './requests/administration.ts';
 import { Dispatcher } from './requests/dispatcher.ts';
 import type { NodeStatus } from './requests/node-status.ts';
+import { update } from './requests/update.ts';
 import {
   deleteRequest,
   putRequest,
@@ -37,37 +42,32 @@ import {
   type WriteOptions,
   type Written,
 } from './requests/values.ts';
-import { ResumableKeyWatch } from './resumable-key-watch.ts';
 import { Retrier } from './retry.ts';
 import type { CommandOptions, RequestOptions } from './store-access.ts';
-import { ResumableWatch, type WatchEvent } from './resumable-watch.ts';
 import { bytesOf, Value, type Writable } from './value.ts';
-
-export type ConnectOptions = ClientOptions & {
-  /**
-   * Deadline for a call, including retries, in ms. Without one, a call times out after 30 s in which no large request
-   * or reply has made progress.
-   */
-  readonly timeoutMs?: number;
-  /**
-   * Number of Byzantine nodes to tolerate (f); requires a mechanism that tolerates them and at least 2f + 1 addresses.
-   * The client queries every node and accepts f + 1 matching replies. Watch events still come from a single node, and
-   * so does a `certificate` until you verify it.
-   * @default 0
-   */
-  readonly faulty?: number;
-  /**
-   * Whether a busy client switches to the leader. If false, it stays with the first node that answers, such as a nearby
-   * one.
-   * @default true
-   */
-  readonly followsLeader?: boolean;
-  /** Causal session to continue: the `session` property of another client. */
-  readonly session?: SessionToken;
-};
+import { DecisionCursor, type WatchEvent } from './watches/decision-cursor.ts';
+import { KeyCursor } from './watches/key-cursor.ts';
+import { ResumableWatch } from './watches/resumable-watch.ts';
 
 /** Long enough for proof-of-stake, which takes more than 10 s to finalize some writes. */
 const DEFAULT_TIMEOUT_MS = 30_000;
+
+const PROPOSE = command('propose', 'expected');
+const UPDATE = command('update');
+const MUTATE = command('mutate');
+const DELETE = command('delete', 'expected');
+const SUBMIT = command('submit');
+const READ = query('read', 'level');
+const OPERATIONS = query('operations');
+const CALL = command('The operation');
+const FOLLOW = query('follow');
+const RESTORE = command('restore');
+const WATCH = query('watch');
+const EXECUTE = command('execute', 'level');
+const STATUS = query('status');
+const ADMIN = command('An administrative request');
+
+const onLeaveFailed = bestEffortErrorHandler('Leaving the queue of a lock');
 
 /**
  * Client of a cluster. Connects to a node that answers, fails over when that node is lost or partitioned, and retries
@@ -78,7 +78,7 @@ const DEFAULT_TIMEOUT_MS = 30_000;
  * Use `kv` for keys. `propose`, `read`, `update` and `delete` reach the same keys without revisions, and are for
  * applications that need a decision's position or certificate.
  */
-export class Client {
+export class Client implements AsyncDisposable {
   /** Ranges, transactions and watches of keys, with revisions. */
   readonly kv: KeyValueStore;
   readonly leases: Leases;
@@ -96,20 +96,25 @@ export class Client {
   readonly #connection: StoreConnection;
   readonly #retrier: Retrier;
   readonly #dispatcher: Dispatcher;
+  readonly #options: ConnectOptions;
+  readonly #idleLeases = new Set<number>();
+  #closed: Promise<void> | undefined;
 
   constructor(options: ConnectOptions) {
+    checkConnectOptions(options);
+    this.#options = options;
     const onProgress = (): void => {
       if (options.timeoutMs === undefined) this.#retrier.noteProgress();
       options.onProgress?.();
     };
     this.#connection = connectionFor({ ...options, onProgress });
-    const leave = options.addresses.length > 1 ? () => this.#connection.leave() : null;
+    const leave = options.addresses.length > 1 ? (cause: HyperSyncError) => this.#connection.leave(cause) : null;
     this.#retrier = new Retrier(options.timeoutMs ?? DEFAULT_TIMEOUT_MS, leave);
     const random = options.random ?? systemRandom;
     this.#dispatcher = new Dispatcher(this.#connection, this.#retrier, random, options.session ?? NEW_SESSION);
     this.personalData = new PersonalData((request) => this.#connection.personalData(request), this.#retrier);
-    this.kv = new KeyValueStore(this);
     this.leases = new Leases(this, random);
+    this.kv = new KeyValueStore(this, this.leases);
   }
 
   /**
@@ -122,14 +127,15 @@ export class Client {
 
   /**
    * Writes a value under a key and waits until the cluster has agreed on it.
-   * @throws HS-2017 on timeout; the write may still take effect.
-   * @throws HS-2058 if the write may have taken effect and cannot be retried safely.
+   * After any error, `mayHaveTakenEffect` tells whether the write may have been decided.
+   * @throws HS-2406 for a value or an option that cannot be honored.
    * @throws HS-2018 or HS-2019 if the mechanism rejects or does not support the operation.
    * @throws HS-2210 to HS-2213 for authentication, permission, limit and connection errors.
    */
   async propose<T extends Writable>(key: string, value: T, options: WriteOptions = {}): Promise<Written<T>> {
+    const common = checkOptions(PROPOSE, options);
     const request = putRequest(key, value, options);
-    const answer = await this.#dispatcher.write(request, options.timeoutMs);
+    const answer = await this.#dispatcher.write(request, common);
     const { position, certificate, node, current } = answer;
     const written = { success: tookEffect(request, answer), value, position, certificate, node };
     return current === undefined ? written : { ...written, current: current && new Value(current) };
@@ -137,66 +143,58 @@ export class Client {
 
   /**
    * Read-modify-write: replaces exactly the values it read with the result of `merge`. Use it to resolve siblings and
-   * to avoid lost updates. `merge` is called again if a concurrent write wins.
+   * to avoid lost updates. `merge` may be asynchronous, and is called again if a concurrent write wins.
+   * A key with a lease keeps it. The result then has no certificate, and its position is that of the read.
    * @throws HS-2019 if the mechanism has neither total order nor siblings.
    */
   async update<T extends Writable>(
     key: string,
-    merge: (values: readonly Value[]) => T,
-    options: Pick<WriteOptions, 'timeoutMs'> = {},
+    merge: (values: readonly Value[]) => T | PromiseLike<T>,
+    options: CommandOptions = {},
   ): Promise<Written<T>> {
-    const deadline = performance.now() + (options.timeoutMs ?? this.#retrier.timeoutMs);
-    for (;;) {
-      const { values, position } = await this.read(key, options);
-      const value = merge(values);
-      if (position.class === 'causal') {
-        const answer = await this.#dispatcher.write({ key, value: bytesOf(value), seen: position }, options.timeoutMs);
-        return { success: true, value, position: answer.position, certificate: answer.certificate, node: answer.node };
-      }
-      const current = values.at(-1)?.bytes ?? null;
-      const written = await this.propose(key, value, { ...options, expected: current });
-      if (written.success) return written;
-      if (performance.now() >= deadline)
-        throw new HyperSyncError(
-          codes.requestTimeout,
-          `The update of key "${key}" timed out because concurrent writes kept changing it.`,
-        );
-    }
+    const common = checkOptions(UPDATE, options);
+    if (typeof merge !== 'function')
+      throw invalidArgument('The second argument of update must be a function.', 'To write a value, use kv.put.');
+    const timeoutMs = common.timeoutMs ?? this.#retrier.timeoutMs;
+    return update({ client: this, dispatcher: this.#dispatcher, timeoutMs }, key, merge, common);
   }
 
   /**
    * Mutates a CRDT (counter, set, map, text or list). Concurrent mutations by other clients are merged.
    * @param mutation Bytes from `encodeMutation` of the mechanism's package.
    */
-  async mutate(key: string, mutation: Uint8Array, options: Pick<WriteOptions, 'timeoutMs'> = {}): Promise<void> {
-    await this.#dispatcher.write({ key, value: mutation, kind: 'mutate' }, options.timeoutMs);
+  async mutate(key: string, mutation: Uint8Array, options: CommandOptions = {}): Promise<void> {
+    checkTextKey(key, LIMITS.storeKeyBytes);
+    checkBytes('mutation', mutation);
+    await this.#dispatcher.write({ key, value: mutation, kind: 'mutate' }, checkOptions(MUTATE, options));
   }
 
   /** Deletes a key, if the mechanism supports deletion. Returns false only if the `expected` comparison failed. */
   async delete(key: string, options: WriteOptions = {}): Promise<boolean> {
+    const common = checkOptions(DELETE, options);
     const request = deleteRequest(key, options);
-    return tookEffect(request, await this.#dispatcher.write(request, options.timeoutMs));
+    return tookEffect(request, await this.#dispatcher.write(request, common));
   }
 
   /**
    * Submits a command for a custom state machine, or a value that only needs ordering. Returns the state machine's
    * result, if any.
    */
-  async submit(command: Writable, options: Pick<WriteOptions, 'timeoutMs'> = {}): Promise<Value | null> {
-    const { result } = await this.#dispatcher.write({ value: bytesOf(command) }, options.timeoutMs);
+  async submit(command: Writable, options: CommandOptions = {}): Promise<Value | null> {
+    const { result } = await this.#dispatcher.write({ value: bytesOf(command) }, checkOptions(SUBMIT, options));
     return result === null ? null : new Value(result);
   }
 
   /** Reads a key at the given consistency level; by default, the strongest that the mechanism supports. */
-  async read(key: string, options: { readonly level?: ReadLevel; readonly timeoutMs?: number } = {}): Promise<Found> {
-    const { typed, ...answer } = await this.#dispatcher.read(key, options.level, options.timeoutMs);
+  async read(key: string, options: RequestOptions = {}): Promise<Found> {
+    const { typed, ...answer } = await this.#dispatcher.read(key, checkOptions(READ, options));
     const values = answer.values.map((bytes) => new Value(bytes));
     return { ...answer, values, value: values.at(-1), ...(typed && { typed: typed.map(typedValueOf) }) };
   }
 
   /** Lists the running mechanism's own operations, with their JSON Schemas. */
-  operations(options: CommandOptions = {}): Promise<OperationList> {
-    return this.#retrier.run(options.timeoutMs, () => this.#connection.operations());
+  async operations(options: CommandOptions = {}): Promise<OperationList> {
+    return this.#retrier.query(checkOptions(OPERATIONS, options), () => this.#connection.operations());
   }
 
   /**
@@ -205,7 +203,8 @@ export class Client {
    * @throws The errors of `propose`.
    */
   async call(name: string, input: object = {}, options: CommandOptions = {}): Promise<JsonObject> {
-    return (await this.#dispatcher.call({ name, input: input as JsonObject }, options.timeoutMs)).output;
+    const call = { name, input: JSON.parse(jsonText(input, codes.invalidRequest)) as JsonObject };
+    return (await this.#dispatcher.call(call, checkOptions(CALL, options))).output;
   }
 
   /**
@@ -213,30 +212,28 @@ export class Client {
    * If its node is lost, it continues at another one. To resume later, pass an output's `cursor` in the input.
    */
   follow(name: string, input: object = {}, options: FollowOptions = {}): AsyncIterableIterator<JsonObject> {
-    return follow(this, name, input, { ...options, timeoutMs: options.timeoutMs ?? this.#retrier.timeoutMs });
+    const common = checkOptions(FOLLOW, options);
+    return follow(this, name, input, { ...common, timeoutMs: common.timeoutMs ?? this.#retrier.timeoutMs });
   }
 
   /**
    * Sends a part of a snapshot file to a mechanism without total order. The last part waits for the restore, however
    * long that takes, and is not retried. After an error, send the file again from its start.
    */
-  restore(part: SnapshotPart): Promise<SnapshotReceipt> {
+  async restore(part: SnapshotPart, options: CommandOptions = {}): Promise<SnapshotReceipt> {
+    const common = checkOptions(RESTORE, options);
     const send = (): Promise<SnapshotReceipt> => this.#connection.restore(part);
-    return part.more ? this.#retrier.run(undefined, send) : send();
+    return part.more ? this.#retrier.query(common, send) : this.#retrier.once(common, send);
   }
 
   /**
    * Streams decisions, starting now or at `from`, along with the events of the connected node. If the connection is
    * lost, the watch resumes at another node and reports any missing decisions as a `gap`.
-   * @throws HS-2213 if no node answers within the call timeout.
+   * Iterating throws the last error if no node accepts the watch within the timeout.
    */
-  watch(from?: ResumePosition): AsyncIterableIterator<WatchEvent> {
-    return new ResumableWatch(
-      (next) => this.#connection.watch(next),
-      this.#retrier.timeoutMs,
-      from,
-      () => this.#retrier.leave(),
-    );
+  watch(from?: ResumePosition, options: CommandOptions = {}): AsyncIterableIterator<WatchEvent> {
+    const common = checkOptions(WATCH, options);
+    return new ResumableWatch(new DecisionCursor(this.#connection, from), this.#retrier, common);
   }
 
   /**
@@ -246,23 +243,25 @@ export class Client {
    * @throws HS-2060 or HS-2401 to HS-2405 if the store refuses it. It has then changed nothing.
    * @throws The errors of `propose`.
    */
-  execute<Request extends StoreRequest>(
+  async execute<Request extends StoreRequest>(
     request: Request,
     options: RequestOptions = {},
   ): Promise<StoreResponse<Request>> {
-    return this.#dispatcher.execute(request, options);
+    return this.#dispatcher.execute(request, checkOptions(EXECUTE, options));
   }
 
   /**
    * Streams the changes to a range of keys. The first batch is empty and confirms the start. If its node is lost or has
    * no quorum, the watch resumes at another one, without gaps or duplicates. Iterating throws HS-2401 if changes were
-   * compacted before they were delivered, and the last error if no node accepts the watch within the call timeout.
+   * compacted before they were delivered, and the last error if no node accepts the watch within the timeout.
    * Without total order a watch cannot resume, and iterating throws HS-2061 as soon as a change may have been missed.
    * @throws HS-1008 or HS-2400 if the request is invalid.
    */
-  watchKeys(request: KeyWatchRequest): AsyncIterableIterator<KeyWatchBatch> {
+  watchKeys(request: KeyWatchRequest, options: CommandOptions = {}): AsyncIterableIterator<KeyWatchBatch> {
+    const common = checkOptions(WATCH, options);
+    checkRange(request);
     checkKeyWatch(request);
-    return new ResumableKeyWatch((next) => this.#connection.watchKeys(next), request, this.#retrier);
+    return new ResumableWatch(new KeyCursor(this.#connection, request), this.#retrier, common);
   }
 
   /**
@@ -274,50 +273,78 @@ export class Client {
     return Lock.acquire(this.#lockDeps(name), '', options);
   }
 
+  /** Like `lock`, but returns undefined if the lock is held or awaited, or a former holder may still be acting. */
+  async tryLock(name: string, options: Omit<LockOptions, 'onDelay'> = {}): Promise<Lock | undefined> {
+    return Lock.tryAcquire(this.#lockDeps(name), '', options);
+  }
+
   /** Returns the leader election with this name. */
   election(name: string): Election {
     return new Election(this.#lockDeps(name));
   }
 
   /** Returns the node's status: mechanism, leader, members and remaining fault tolerance. */
-  status(): Promise<NodeStatus>;
+  status(options?: CommandOptions): Promise<NodeStatus>;
   /** The released signature, which keeps the types that programs derive from it with `ReturnType`. */
   status(): Promise<JsonValue>;
-  status(): Promise<JsonValue> {
-    return this.#retrier.run(undefined, () => this.#connection.status());
+  async status(options: CommandOptions = {}): Promise<JsonValue> {
+    return this.#retrier.query(checkOptions(STATUS, options), () => this.#connection.status());
   }
 
   /** Returns what a migration would do and what prevents it, without starting it. */
-  async planMigration(request: MigrationRequest): Promise<MigrationSummary> {
-    return this.admin('plan', migrationBody(request));
+  async planMigration(request: MigrationRequest, options: CommandOptions = {}): Promise<MigrationSummary> {
+    return this.admin('plan', migrationBody(request), options);
   }
 
-  /** Asks the node to migrate the cluster to another mechanism. The request is not retried. */
-  async migrate(request: MigrationRequest): Promise<MigrationSummary> {
-    return this.admin('migrate', migrationBody(request));
+  /**
+   * Asks the node to migrate the cluster to another mechanism. The request is not retried, and only a `timeoutMs` of
+   * its own limits it.
+   */
+  async migrate(request: MigrationRequest, options: CommandOptions = {}): Promise<MigrationSummary> {
+    return this.admin('migrate', migrationBody(request), options);
   }
 
   /** Like {@link planMigration} for the command `plan` and {@link migrate} for `migrate`. */
-  admin(command: 'plan' | 'migrate', body: MigrationRequest | JsonValue): Promise<MigrationSummary>;
-  admin(command: string, body: JsonValue): Promise<JsonValue>;
-  admin(command: string, body: MigrationRequest | JsonValue): Promise<JsonValue> {
-    return this.#connection.admin(command, body as JsonValue);
+  admin(
+    command: 'plan' | 'migrate',
+    body: MigrationRequest | JsonValue,
+    options?: CommandOptions,
+  ): Promise<MigrationSummary>;
+  admin(command: string, body: JsonValue, options?: CommandOptions): Promise<JsonValue>;
+  async admin(command: string, body: MigrationRequest | JsonValue, options: CommandOptions = {}): Promise<JsonValue> {
+    return this.#retrier.once(checkOptions(ADMIN, options), () => this.#connection.admin(command, body as JsonValue));
   }
 
-  /** Closes the connections. Leases and locks are no longer renewed, and expire. */
-  close(): void {
+  /**
+   * Ends all calls and watches, and leaves the queues of the locks and elections that this client waits for. Leases and
+   * held locks are no longer renewed, and expire, because their work may not have stopped.
+   *
+   * Await the result before `process.exit`. It takes at most 2 s and never rejects, so its type also lets a program
+   * ignore it.
+   */
+  close(): void & PromiseLike<void> {
+    this.#closed ??= this.#close();
+    return this.#closed as void & Promise<void>;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close();
+  }
+
+  /** The queues are left over a connection of its own, so that this one closes at once and is never half open. */
+  async #close(): Promise<void> {
+    const idle = [...this.#idleLeases];
+    const { address } = this.#connection;
     this.leases.stopAll();
     this.#connection.close();
+    if (idle.length === 0) return;
+    const addresses = this.#options.addresses.toSorted((a, b) => Number(b === address) - Number(a === address));
+    const client = new Client({ ...this.#options, addresses, timeoutMs: LEAVE_TIMEOUT_MS });
+    await Promise.all(idle.map((lease) => client.leases.revoke(lease, { holderStopped: true }).catch(onLeaveFailed)));
+    await client.close();
   }
 
   #lockDeps(name: string): LockDeps {
-    return { kv: this.kv, leases: this.leases, queue: new LockQueue(this.kv, name) };
+    return { kv: this.kv, leases: this.leases, queue: new LockQueue(this.kv, name), idleLeases: this.#idleLeases };
   }
-}
-
-function connectionFor(options: ConnectOptions): StoreConnection {
-  const { faulty = 0, followsLeader = true } = options;
-  if (faulty !== 0) return new ByzantineConnection(options, faulty);
-  if (!followsLeader || options.addresses.length < 2) return connectClient(options);
-  return new FollowLeader(options.addresses, (addresses) => connectClient({ ...options, addresses }));
 }

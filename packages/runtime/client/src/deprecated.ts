@@ -1,6 +1,6 @@
 /** @file Former names of exports, kept for programs written against earlier releases. */
 import type { LogPosition } from '@hypersync/network';
-import type { WatchEvent } from './resumable-watch.ts';
+import type { WatchEvent } from './watches/decision-cursor.ts';
 
 /** @deprecated Use {@link LogPosition}. */
 export type Place = LogPosition;

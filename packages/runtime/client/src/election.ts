@@ -1,6 +1,10 @@
+import type { HyperSyncError } from '@hypersync/base';
+import { checkOptions, query } from './arguments/options.ts';
 import type { Entry } from './keys.ts';
 import { Lock, type LockDeps, type LockOptions } from './lock.ts';
-import type { RequestOptions } from './store-access.ts';
+import { Outage } from './outage.ts';
+import { isClosed } from './retry.ts';
+import type { CommandOptions, RequestOptions } from './store-access.ts';
 import type { Value, Writable } from './value.ts';
 
 export interface Leader {
@@ -9,6 +13,9 @@ export interface Leader {
   /** Greater than that of every earlier leader. */
   readonly fencingToken: number;
 }
+
+const LEADER = query('leader', 'level');
+const OBSERVE = query('observe');
 
 /** A leader election. It is a lock whose holder publishes a value. */
 export class Election {
@@ -26,22 +33,32 @@ export class Election {
 
   /** Returns the current leader, or undefined if there is no candidate. It may still be waiting for a former one. */
   async leader(options: RequestOptions = {}): Promise<Leader | undefined> {
-    return leaderOf((await this.#deps.queue.read(options)).entries[0]);
+    return leaderOf((await this.#deps.queue.read(checkOptions(LEADER, options))).entries[0]);
   }
 
   /**
-   * Yields the current leader, and then the latest one whenever it or its value has changed, until `signal` aborts.
-   * Undefined means that there is none.
+   * Yields the current leader, and then the latest one whenever it or its value has changed. Undefined means that there
+   * is none. It ends without an error when `signal` aborts or the client is closed. Without a `timeoutMs` of its own,
+   * it outlasts an outage of any length.
    */
-  async *observe({ signal }: { readonly signal?: AbortSignal } = {}): AsyncGenerator<Leader | undefined, void> {
+  async *observe(options: CommandOptions = {}): AsyncGenerator<Leader | undefined, void> {
     const { queue } = this.#deps;
-    for (let reported: number | undefined; ;) {
-      if (signal?.aborted === true) return;
-      const { entries, revision } = await queue.read();
-      const current = entries[0]?.modRevision ?? 0;
-      if (current !== reported) yield leaderOf(entries[0]);
-      reported = current;
-      await queue.changed(entries[0]?.key ?? queue.keys, revision, signal);
+    const { timeoutMs = Infinity, signal, ...listener } = checkOptions(OBSERVE, options);
+    // One outage can interrupt both a watch and the read after it, and is still reported once.
+    const outage = new Outage(listener);
+    const onOutage = (error: HyperSyncError): void => outage.begin(error);
+    const requests = { timeoutMs, signal, onOutage, onRecovery: () => outage.end() };
+    try {
+      for (let reported: number | undefined; ;) {
+        const { entries, revision } = await queue.read(requests);
+        outage.end();
+        const current = entries[0]?.modRevision ?? 0;
+        if (current !== reported) yield leaderOf(entries[0]);
+        reported = current;
+        await queue.changed(entries[0]?.key ?? queue.keys, revision, requests);
+      }
+    } catch (error) {
+      if (signal?.aborted !== true && !isClosed(error)) throw error;
     }
   }
 }

@@ -148,7 +148,7 @@ export class FollowLeader implements StoreConnection {
     return call(connection).catch((error: unknown) => {
       if (isNodeFailure(error)) {
         if (connection === this.#chosen) this.#chosen = this.#first;
-        connection.leave();
+        connection.leave(error);
       }
       throw error;
     });

@@ -1,11 +1,14 @@
 /** @file Cluster client: keys, transactions, leases, locks and watches, with failover and deduplicated retries. */
-import { Client, type ConnectOptions } from './client.ts';
+import { Client } from './client.ts';
+import type { ConnectOptions } from './connect-options.ts';
 
-export { Client, type ConnectOptions } from './client.ts';
+export { Client } from './client.ts';
+export type { ConnectOptions } from './connect-options.ts';
+export { errorCodes, mayHaveTakenEffect } from './errors.ts';
 export type { MigrationRequest, MigrationSummary } from './requests/administration.ts';
 export type { NodeStatus } from './requests/node-status.ts';
 export type { Found, WriteOptions, Written } from './requests/values.ts';
-export type { WatchEvent } from './resumable-watch.ts';
+export type { WatchEvent } from './watches/decision-cursor.ts';
 export { HyperSyncError, isHyperSyncError } from '@hypersync/base';
 export type { LogPosition, Pem, PemCredentials, ResumePosition } from '@hypersync/network';
 export type { Position, ReadLevel, SessionToken } from '@hypersync/interface';
@@ -30,13 +33,14 @@ export type {
   Change,
   Changes,
   GetOptions,
+  KeyPutOptions,
   KeyValueStore,
   KeyWatchOptions,
   Listing,
   ListOptions,
 } from './key-value-store.ts';
 export { compare, op, type PutOptions, type Transaction, type TransactionResult } from './transaction.ts';
-export { LEASE_MARGIN, type Lease } from './lease.ts';
+export { LEASE_MARGIN, type Lease, type LeaseReference } from './lease.ts';
 export type { LeaseDetails, RevokeOptions, Leases } from './leases.ts';
 export type {
   PersonalAddress,

@@ -1,9 +1,16 @@
-import { keyAfter, type KeyWatchBatch, type KeyWatchRequest } from '@hypersync/kv-model';
-import { mapWatch } from './abort.ts';
-import { entryOf, keyBytes, rangeOf, type Entry, type Key, type Keys } from './keys.ts';
+import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
+import { keyAfter, type KeyRange, type KeyRequest, type KeyWatchBatch } from '@hypersync/kv-model';
+import type { KeyWatchRequest, PutRequest, StoreResponse, TxnRequest } from '@hypersync/kv-model';
+import { invalidArgument } from './arguments/complaints.ts';
+import { checkOptions, command, query } from './arguments/options.ts';
+import { asUncertain } from './errors.ts';
+import { entryOf, keyBytes, rangeOf, rangeToDelete, type Entry, type Key, type Keys } from './keys.ts';
+import type { Leases } from './leases.ts';
+import type { WriteOptions, Written } from './requests/values.ts';
 import type { CommandOptions, RequestOptions, StoreAccess } from './store-access.ts';
-import { op, Transaction, type PutOptions } from './transaction.ts';
-import type { Writable } from './value.ts';
+import { putOperation, Transaction, type PutOptions } from './transaction.ts';
+import { comparisonOf, Value, type Writable } from './value.ts';
+import { mapWatch } from './watches/map-watch.ts';
 
 export interface GetOptions extends RequestOptions {
   /** Reads the keys as they were at this revision. By default it is the current one. */
@@ -28,9 +35,12 @@ export interface Listing {
   readonly revision: number;
 }
 
-export interface KeyWatchOptions extends Pick<KeyWatchRequest, 'revision' | 'previous' | 'progressMs'> {
-  /** Ends the watch without an error. */
-  readonly signal?: AbortSignal | undefined;
+export interface KeyWatchOptions
+  extends Pick<KeyWatchRequest, 'revision' | 'previous' | 'progressMs'>, CommandOptions {}
+
+export interface KeyPutOptions extends PutOptions, WriteOptions {
+  /** Deletes the key after this many seconds, by attaching it to a new lease that nobody renews. */
+  readonly ttlSeconds?: number | undefined;
 }
 
 export interface Change {
@@ -46,22 +56,40 @@ export interface Changes extends Pick<KeyWatchBatch, 'revision'> {
   readonly changes: readonly Change[];
 }
 
+type Condition = { readonly expected: Writable | undefined };
+type Compared = Pick<Written<unknown>, 'success' | 'current'>;
+type Put = { readonly revision: number; readonly previous: Entry | undefined };
+type Deleted = { readonly deleted: number; readonly revision: number };
+
 /** Keys deleted by one request. Smaller steps hold up other writes for less time. */
 const DELETE_STEP = 10_000;
+
+const onRevokeFailed = bestEffortErrorHandler('Revoking an unused lease');
+
+const GET = query('kv.get', 'revision', 'level');
+const COUNT = query('kv.count', 'revision', 'level');
+const LIST = query('kv.list', 'revision', 'limit', 'pageSize', 'keysOnly', 'level');
+const WATCH = query('kv.watch', 'revision', 'previous', 'progressMs');
+const PUT = command('kv.put', 'expected', 'lease', 'ttlSeconds', 'previous');
+const DELETE = command('kv.delete', 'expected');
+const COMPACT = command('kv.compact');
 
 /** The keys of the built-in store or of a keyed mechanism. All methods throw like `Client.execute`. */
 export class KeyValueStore {
   readonly #store: StoreAccess;
+  readonly #leases: Leases;
 
   /** @private */
-  constructor(store: StoreAccess) {
+  constructor(store: StoreAccess, leases: Leases) {
     this.#store = store;
+    this.#leases = leases;
   }
 
   /** Returns the entry of a key, or undefined if it does not exist. */
   async get(key: Key, options: GetOptions = {}): Promise<Entry | undefined> {
+    const common = checkOptions(GET, options);
     const request = { type: 'range', key: keyBytes(key), revision: options.revision } as const;
-    return (await this.#store.execute(request, options)).entries.map(entryOf)[0];
+    return (await this.#store.execute(request, common)).entries.map(entryOf)[0];
   }
 
   /** Returns the entries of a range, all as of one revision. Use `pages` if they may not fit in memory. */
@@ -76,12 +104,13 @@ export class KeyValueStore {
    * @throws HS-2401 if that revision is compacted before the last page is read.
    */
   async *pages(keys: Keys, options: ListOptions = {}): AsyncGenerator<Listing, void> {
+    const common = checkOptions(LIST, options);
     const { keysOnly, pageSize } = options;
     let { revision } = options;
     let range = rangeOf(keys);
     for (let left = options.limit || Number.MAX_SAFE_INTEGER; ;) {
       const limit = Math.min(left, pageSize || left);
-      const page = await this.#store.execute({ type: 'range', ...range, revision, keysOnly, limit }, options);
+      const page = await this.#store.execute({ type: 'range', ...range, revision, keysOnly, limit }, common);
       revision ||= page.revision;
       left -= page.entries.length;
       yield { entries: page.entries.map(entryOf), more: page.more, revision };
@@ -93,35 +122,51 @@ export class KeyValueStore {
 
   /** Counts the keys of a range without transferring them. */
   async count(keys: Keys, options: GetOptions = {}): Promise<{ readonly count: number; readonly revision: number }> {
+    const common = checkOptions(COUNT, options);
     const request = { type: 'range', ...rangeOf(keys), revision: options.revision } as const;
-    const page = await this.#store.execute({ ...request, limit: 1, keysOnly: true, count: true }, options);
+    const page = await this.#store.execute({ ...request, limit: 1, keysOnly: true, count: true }, common);
     return { count: page.count ?? 0, revision: options.revision || page.revision };
   }
 
+  /** Writes a key only if it holds the `expected` value, like `Client.propose`. Check `success` in the result. */
+  put(key: Key, value: Writable, options: KeyPutOptions & Condition): Promise<Put & Compared>;
   /** Writes a key, and returns the revision of the write. */
-  async put(
-    key: Key,
-    value: Writable,
-    options: PutOptions & CommandOptions = {},
-  ): Promise<{ readonly revision: number; readonly previous: Entry | undefined }> {
-    const { revision, previous } = await this.#store.execute(op.put(key, value, options), options);
-    return { revision, previous: previous && entryOf(previous) };
+  put(key: Key, value: Writable, options?: KeyPutOptions): Promise<Put>;
+  async put(key: Key, value: Writable, options: KeyPutOptions = {}): Promise<Put> {
+    const common = checkOptions(PUT, options);
+    const { expected } = comparisonOf(options);
+    const request = putOperation(key, value, options);
+    if (options.ttlSeconds === undefined) return this.#put(request, expected, common);
+    if (request.lease !== undefined)
+      throw invalidArgument('kv.put takes either "lease" or "ttlSeconds".', 'A lease has a TTL of its own.');
+    const lease = await this.#leases.create(options.ttlSeconds, common);
+    const result = await this.#put({ ...request, lease }, expected, common);
+    // A caller that polls until a key is free would otherwise fill the store with leases.
+    if (result.success === false) await this.#leases.revoke(lease, common).catch(onRevokeFailed);
+    return result;
   }
 
+  /** Deletes one key only if it holds the `expected` value. Check `success` in the result. */
+  delete(key: Key, options: WriteOptions & Condition): Promise<Deleted & Compared>;
   /**
    * Deletes a key or a range. Up to 10,000 keys are deleted atomically. A larger range takes several revisions, and an
    * error may leave a part of it. Without total order, the keys are deleted one by one.
    */
-  async delete(
-    keys: Keys,
-    options: CommandOptions = {},
-  ): Promise<{ readonly deleted: number; readonly revision: number }> {
-    const request = { type: 'delete', ...rangeOf(keys), limit: DELETE_STEP } as const;
-    for (let deleted = 0; ;) {
-      const step = await this.#store.execute(request, options);
-      deleted += step.deleted;
-      if (!step.more) return { deleted, revision: step.revision };
-    }
+  delete(keys: Keys, options?: WriteOptions): Promise<Deleted>;
+  async delete(keys: Keys, options: WriteOptions = {}): Promise<Deleted> {
+    const common = checkOptions(DELETE, options);
+    const { expected } = comparisonOf(options);
+    const range = rangeToDelete(keys);
+    if (expected === undefined) return this.#deleteRange(range, common);
+    if (range.end !== undefined)
+      throw invalidArgument('kv.delete takes the option "expected" only with one key.', 'Use a transaction.');
+    const response = await this.#store.execute(ifHolds({ type: 'delete', ...range }, expected), common);
+    const [result] = response.results;
+    return {
+      ...comparedIn(response),
+      deleted: result?.type === 'delete' ? result.deleted : 0,
+      revision: response.revision,
+    };
   }
 
   /** Starts to build a transaction from `compare` and `op`. */
@@ -131,13 +176,65 @@ export class KeyValueStore {
 
   /** Discards the history before a revision, and returns the current one. Requires the admin role. */
   async compact(revision: number, options: CommandOptions = {}): Promise<{ readonly revision: number }> {
-    return { revision: (await this.#store.execute({ type: 'compact', revision }, options)).revision };
+    return {
+      revision: (await this.#store.execute({ type: 'compact', revision }, checkOptions(COMPACT, options))).revision,
+    };
   }
 
   /** Streams the changes to a key or a range, like `Client.watchKeys`. */
-  watch(keys: Keys, { signal, ...options }: KeyWatchOptions = {}): AsyncIterableIterator<Changes> {
-    return mapWatch(this.#store.watchKeys({ ...options, ...rangeOf(keys) }), changesOf, signal);
+  watch(keys: Keys, options: KeyWatchOptions = {}): AsyncIterableIterator<Changes> {
+    const common = checkOptions(WATCH, options);
+    const { revision, previous, progressMs } = options;
+    return mapWatch(this.#store.watchKeys({ ...rangeOf(keys), revision, previous, progressMs }, common), changesOf);
   }
+
+  async #put(
+    request: PutRequest,
+    expected: Uint8Array | null | undefined,
+    options: CommandOptions,
+  ): Promise<Put & Partial<Compared>> {
+    if (expected === undefined) {
+      const { revision, previous } = await this.#store.execute(request, options);
+      return { revision, previous: previous && entryOf(previous) };
+    }
+    const response = await this.#store.execute(ifHolds(request, expected), options);
+    const [result] = response.results;
+    const previous = result?.type === 'put' ? result.previous : undefined;
+    return { ...comparedIn(response), revision: response.revision, previous: previous && entryOf(previous) };
+  }
+
+  async #deleteRange(range: KeyRange, options: CommandOptions): Promise<Deleted> {
+    for (let deleted = 0; ;) {
+      try {
+        const step = await this.#store.execute({ type: 'delete', ...range, limit: DELETE_STEP }, options);
+        deleted += step.deleted;
+        if (!step.more) return { deleted, revision: step.revision };
+      } catch (error) {
+        throw deleted === 0 ? error : asUncertain(error, `Only ${deleted} keys of the range were deleted.`);
+      }
+    }
+  }
+}
+
+/** Wraps a write in a transaction that reads the key instead, unless it holds this value, or for null has none. */
+function ifHolds(write: KeyRequest & KeyRange, expected: Uint8Array | null): TxnRequest {
+  const { key } = write;
+  const condition =
+    expected === null
+      ? ({ target: 'version', operand: 0 } as const)
+      : ({ target: 'value', operand: expected } as const);
+  return {
+    type: 'txn',
+    compare: [{ key, operator: '=', ...condition }],
+    success: [write],
+    failure: [{ type: 'range', key }],
+  };
+}
+
+function comparedIn({ succeeded, results: [result] }: StoreResponse<TxnRequest>): Compared {
+  if (succeeded || result?.type !== 'range') return { success: succeeded };
+  const [entry] = result.entries;
+  return { success: false, current: entry === undefined ? null : new Value(entry.value) };
 }
 
 function changesOf(batch: KeyWatchBatch): Changes {

@@ -1,5 +1,7 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { MAX_TIMER_MS } from '@hypersync/base/duration';
+import { invalidArgument, kindOf, warn } from './arguments/complaints.ts';
+import { checkOptions, command } from './arguments/options.ts';
 import type { CommandOptions, StoreAccess } from './store-access.ts';
 
 const RENEWALS_PER_TTL = 4;
@@ -26,6 +28,30 @@ export interface LeaseRequests {
   renew(options: CommandOptions): Promise<unknown>;
   revoke(options: CommandOptions): Promise<unknown>;
 }
+
+/** A lease, or its ID. */
+export type LeaseReference = number | { readonly id: number };
+
+/** @internal Throws HS-2406 for an object that is not a lease, such as a lock or a promise. */
+export function leaseIdOf(lease: LeaseReference): number {
+  if (typeof lease !== 'object') return lease;
+  if (typeof lease?.id === 'number') return lease.id;
+  const hint = 'Pass a lease that you have awaited, its ID, or the lease property of a lock.';
+  throw invalidArgument(`The lease cannot be ${kindOf(lease)}.`, hint);
+}
+
+/**
+ * @internal Waits for the revocation at the end of an `await using` block. A failure is only a warning, because the
+ * lease expires anyway, and an exception would hide that of the block.
+ */
+export async function disposeWith(revocation: Promise<void>, what: string): Promise<void> {
+  await revocation.catch((thrown: unknown) => {
+    const { code, message } = errorFrom(thrown);
+    warn(`${what}, so it ends after its TTL. ${code}: ${message}`);
+  });
+}
+
+const REVOKE = command('lease.revoke');
 
 export function ignoreMissingLease(error: unknown): void {
   if (errorFrom(error).code !== codes.leaseNotFound) throw error;
@@ -84,8 +110,9 @@ export class Lease implements AsyncDisposable {
 
   /** Ends the lease now and deletes its keys. It is not an error if the lease has already ended. */
   async revoke(options: CommandOptions = {}): Promise<void> {
+    const request = checkOptions(REVOKE, options);
     this.#end('revoked', 'was revoked');
-    await this.#requests.revoke(options).catch(ignoreMissingLease);
+    await this.#requests.revoke(request).catch(ignoreMissingLease);
   }
 
   /** @private Goes on with other requests, of which one has been confirmed. Other renewals no longer count. */
@@ -103,8 +130,9 @@ export class Lease implements AsyncDisposable {
     if (this.remainingMs === 0) this.#end('not-renewed', 'could not be renewed in time');
   }
 
+  /** Revokes the lease. If that fails, it emits a process warning instead of throwing. */
   [Symbol.asyncDispose](): Promise<void> {
-    return this.revoke();
+    return disposeWith(this.revoke(), `Lease ${this.id} could not be revoked`);
   }
 
   get #validMs(): number {

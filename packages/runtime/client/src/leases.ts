@@ -1,6 +1,7 @@
 import { codes, errorFrom, type Random } from '@hypersync/base';
 import type { LeaseInfo } from '@hypersync/kv-model';
-import { Lease, sentNow, type Renewal } from './lease.ts';
+import { checkOptions, command, query } from './arguments/options.ts';
+import { Lease, leaseIdOf, sentNow, type LeaseReference, type Renewal } from './lease.ts';
 import { LockClaim } from './lock-claim.ts';
 import type { CommandOptions, RequestOptions, StoreAccess } from './store-access.ts';
 import { Value } from './value.ts';
@@ -23,6 +24,14 @@ export interface RevokeOptions extends CommandOptions {
 /** How many random IDs a grant tries. */
 const GRANT_ATTEMPTS = 3;
 
+const GRANT = command('leases.grant');
+const CREATE = command('leases.create');
+const KEEP_ALIVE = command('leases.keepAlive');
+const RENEW = command('leases.renew');
+const REVOKE = command('leases.revoke', 'holderStopped');
+const GET = query('leases.get', 'level');
+const LIST = query('leases.list', 'level');
+
 /** The leases of the built-in store. All methods throw like `Client.execute`, with HS-2403 for an unknown lease. */
 export class Leases {
   readonly #store: StoreAccess;
@@ -42,42 +51,50 @@ export class Leases {
 
   /** Grants a lease, and keeps it alive until it is stopped, revoked or lost, or the client is closed. */
   async grant(ttlSeconds: number, options: CommandOptions = {}): Promise<Lease> {
-    return this.#keep(await this.#grant(ttlSeconds, options));
+    const common = checkOptions(GRANT, options);
+    const lease = this.#keep(await this.#grant(ttlSeconds, common));
+    // The TTL counts from the first attempt, so a grant that has waited out an outage must be confirmed again.
+    return lease.signal.aborted ? this.keepAlive(lease, common) : lease;
   }
 
   /** Grants a lease without keeping it alive, and returns its ID. */
   async create(ttlSeconds: number, options: CommandOptions = {}): Promise<number> {
-    return (await this.#grant(ttlSeconds, options)).id;
+    return (await this.#grant(ttlSeconds, checkOptions(CREATE, options))).id;
   }
 
   /** Renews an existing lease, and from then on keeps it alive like `grant`. */
-  async keepAlive(id: number, options: CommandOptions = {}): Promise<Lease> {
+  async keepAlive(lease: LeaseReference, options: CommandOptions = {}): Promise<Lease> {
+    const id = leaseIdOf(lease);
     const sent = sentNow();
-    return this.#keep({ id, ttlSeconds: await this.renew(id, options), ...sent });
+    return this.#keep({ id, ttlSeconds: await this.renew(id, checkOptions(KEEP_ALIVE, options)), ...sent });
   }
 
   /** Renews a lease once, and returns its TTL in seconds. */
-  async renew(id: number, options: CommandOptions = {}): Promise<number> {
-    return (await this.#store.execute({ type: 'keep-alive', lease: id }, options)).ttlSeconds;
+  async renew(lease: LeaseReference, options: CommandOptions = {}): Promise<number> {
+    const request = { type: 'keep-alive', lease: leaseIdOf(lease) } as const;
+    return (await this.#store.execute(request, checkOptions(RENEW, options))).ttlSeconds;
   }
 
   /** Ends a lease and deletes its keys. */
   async revoke(
-    id: number,
-    { holderStopped, ...options }: RevokeOptions = {},
+    lease: LeaseReference,
+    options: RevokeOptions = {},
   ): Promise<{ readonly deleted: number; readonly revision: number }> {
-    const { deleted, revision } = await this.#store.execute({ type: 'revoke', lease: id, holderStopped }, options);
+    const common = checkOptions(REVOKE, options);
+    const request = { type: 'revoke', lease: leaseIdOf(lease), holderStopped: options.holderStopped } as const;
+    const { deleted, revision } = await this.#store.execute(request, common);
     return { deleted, revision };
   }
 
-  async get(id: number, options: RequestOptions = {}): Promise<LeaseDetails> {
-    const found = await this.#store.execute({ type: 'lease', lease: id, keys: true }, options);
+  async get(id: LeaseReference, options: RequestOptions = {}): Promise<LeaseDetails> {
+    const request = { type: 'lease', lease: leaseIdOf(id), keys: true } as const;
+    const found = await this.#store.execute(request, checkOptions(GET, options));
     const { lease, ttlSeconds, remainingSeconds, keys, more } = found;
     return { lease, ttlSeconds, remainingSeconds, keys: keys.map((key) => new Value(key)), more };
   }
 
   async list(options: RequestOptions = {}): Promise<readonly LeaseInfo[]> {
-    return (await this.#store.execute({ type: 'leases' }, options)).leases;
+    return (await this.#store.execute({ type: 'leases' }, checkOptions(LIST, options))).leases;
   }
 
   /** Stops renewing all leases of this client, and leaves them to expire. */

@@ -1,10 +1,12 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
-import { abortable } from './abort.ts';
-import type { KeyValueStore, ListOptions } from './key-value-store.ts';
+import { isContender } from '@hypersync/kv-model';
+import { abortable, pause } from './abort.ts';
+import { invalidArgument, kindOf } from './arguments/complaints.ts';
+import type { KeyValueStore, Listing, ListOptions } from './key-value-store.ts';
 import { keyBytes, type Entry, type Keys } from './keys.ts';
 import { isTransient } from './retry.ts';
+import type { CommandOptions } from './store-access.ts';
 
 const onWatchFailed = bestEffortErrorHandler('Watching the queue of a lock');
 
@@ -28,10 +30,13 @@ export class LockQueue {
   readonly #kv: KeyValueStore;
   readonly #prefix: Uint8Array;
 
-  /** @throws HS-2400 if the name is empty. */
-  constructor(kv: KeyValueStore, name: string) {
+  /** @throws HS-2400 if the name is empty, HS-2406 if it is not text. */
+  constructor(kv: KeyValueStore, name: string | number | bigint) {
+    // JavaScript programs also name a lock by a numeric ID.
+    if (!['string', 'number', 'bigint'].includes(typeof name))
+      throw invalidArgument(`The name of a lock or election cannot be ${kindOf(name)}.`, 'Pass the name as text.');
     if (name === '') throw new HyperSyncError(codes.invalidStoreRequest, 'The name of a lock cannot be empty.');
-    this.name = name;
+    this.name = String(name);
     this.#kv = kv;
     this.#prefix = keyBytes(`${name}/`);
   }
@@ -47,32 +52,43 @@ export class LockQueue {
 
   /** Reads the queue. Other keys under the prefix, such as those of a lock with a longer name, are left out. */
   async read(options: ListOptions = {}): Promise<Contenders> {
-    const { entries, revision } = await this.#kv.list(this.keys, options);
-    const isContender = ({ key, lease }: Entry): boolean =>
-      lease !== 0 && /^[0-9a-f]+$/.test(Buffer.from(key.bytes).toString('latin1', this.#prefix.length));
+    const { entries, revision } = await this.#list(options);
+    const contenders = entries.filter(({ key, lease }) => isContender(key.bytes.subarray(this.#prefix.length), lease));
     // The sort is stable, so keys that were created in the same revision stay in the order of the keys.
-    return { entries: entries.filter(isContender).sort((a, b) => a.createRevision - b.createRevision), revision };
+    return { entries: contenders.sort((a, b) => a.createRevision - b.createRevision), revision };
   }
 
   /** Reads the keys of the queue, and retries until it succeeds, fails for good or `signal` aborts. */
   readKeys(signal: AbortSignal): Promise<Contenders> {
-    return persist(() => this.read({ keysOnly: true }), signal);
+    return persist(() => this.read({ keysOnly: true, signal }), signal);
   }
 
   /**
    * Resolves when `keys` may have changed after `revision`, or `signal` aborts. It is only a cue to read them again, so
    * a watch that fails, as after a compaction or a restore, ends the wait too.
    */
-  async changed(keys: Keys, revision: number, signal: AbortSignal | undefined): Promise<void> {
-    const watch = this.#kv.watch(keys, { revision: revision + 1, signal });
+  async changed(keys: Keys, revision: number, options: CommandOptions): Promise<void> {
+    const { signal } = options;
+    const watch = this.#kv.watch(keys, { ...options, revision: revision + 1 });
     const timer = setTimeout(() => void watch.return?.(), RECHECK_MS);
     try {
       for await (const { changes } of watch) if (changes.length > 0) return;
     } catch (thrown) {
       if (signal?.aborted !== true) onWatchFailed(thrown);
-      await sleep(PAUSE_MS);
+      await pause(PAUSE_MS, signal);
     } finally {
       clearTimeout(timer);
+    }
+  }
+
+  /** A listing of several pages can be overtaken by a compaction, and then starts again. */
+  async #list(options: Omit<ListOptions, 'revision'>): Promise<Listing> {
+    for (;;) {
+      try {
+        return await this.#kv.list(this.keys, options);
+      } catch (error) {
+        if (errorFrom(error).code !== codes.revisionCompacted) throw error;
+      }
     }
   }
 }
@@ -85,13 +101,12 @@ export async function persist<T>(call: () => Promise<T>, signal: AbortSignal): P
       return await abortable(call(), signal);
     } catch (error) {
       if (signal.aborted || !mayPass(error)) throw error;
-      await abortable(sleep(PAUSE_MS), signal);
+      await pause(PAUSE_MS, signal);
     }
   }
 }
 
-/** Whether another attempt may succeed. A read of several pages can be overtaken by a compaction. */
+/** Whether another attempt may succeed. */
 function mayPass(error: unknown): boolean {
-  const { code } = errorFrom(error);
-  return isTransient(error) || code === codes.revisionCompacted || code === codes.writeOutcomeUnknown;
+  return isTransient(error) || errorFrom(error).code === codes.writeOutcomeUnknown;
 }

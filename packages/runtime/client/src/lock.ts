@@ -1,23 +1,26 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import type { ClaimResult, Comparison } from '@hypersync/kv-model';
-import { abortable, anySignal } from './abort.ts';
+import { withDeadline } from '@hypersync/network';
+import { abortable, anySignal, pause } from './abort.ts';
+import { checkOptions, command, type Signature } from './arguments/options.ts';
 import type { KeyValueStore } from './key-value-store.ts';
 import { keyBytes, type Entry } from './keys.ts';
-import { sentNow, type Lease, type SendTime } from './lease.ts';
+import { disposeWith, sentNow, type Lease, type SendTime } from './lease.ts';
 import { Leases } from './leases.ts';
 import type { LockClaim } from './lock-claim.ts';
 import { persist, type LockQueue } from './lock-queue.ts';
 import type { CommandOptions } from './store-access.ts';
 import { compare, op } from './transaction.ts';
-import type { Writable } from './value.ts';
+import { bytesOf, type Writable } from './value.ts';
 
 const onLeaveFailed = bestEffortErrorHandler('Leaving the queue of a lock');
 
 export interface LockOptions {
   /** How long the lock outlives a holder that has died, in seconds. @default 60 */
   readonly ttlSeconds?: number | undefined;
+  /** Limits the wait, which then leaves the queue and fails with HS-2017. By default there is no limit. */
+  readonly timeoutMs?: number | undefined;
   /** Ends the wait, which leaves the queue and throws the signal's reason. It has no effect on a lock that is held. */
   readonly signal?: AbortSignal | undefined;
   /**
@@ -31,15 +34,28 @@ export interface LockDeps {
   readonly kv: KeyValueStore;
   readonly leases: Leases;
   readonly queue: LockQueue;
+  /** @internal The leases whose keys are in a queue although nobody acts under them. Closing the client revokes them. */
+  readonly idleLeases: Set<number>;
 }
 
 /** Leaves time for the grant and the first renewal under proof-of-stake, where each can take more than 10 s. */
 const DEFAULT_TTL_SECONDS = 60;
-/** How long a failed wait tries to leave the queue. Otherwise its lease expires. */
-const LEAVE_TIMEOUT_MS = 2000;
+/** @internal How long a caller is kept waiting while its contender leaves the queue. */
+export const LEAVE_TIMEOUT_MS = 2000;
 /** The pause between requests for a claim that a former holder has. It doubles from the first value to the second. */
 const MIN_CLAIM_PAUSE_MS = 25;
 const MAX_CLAIM_PAUSE_MS = 400;
+
+/** How a contender has fared. A `restored` key comes from a backup, and needs a new fencing token. */
+type Outcome = 'held' | 'busy' | 'restored';
+
+const ACQUIRE: Signature = {
+  name: 'A lock or campaign',
+  options: ['ttlSeconds', 'timeoutMs', 'signal', 'onDelay'],
+  isWrite: true,
+};
+const PROCLAIM = command('proclaim');
+const RELEASE = command('release');
 
 /** A lock that this client has acquired. */
 export class Lock implements AsyncDisposable {
@@ -64,9 +80,39 @@ export class Lock implements AsyncDisposable {
 
   /** @private Joins the queue with `value`, and resolves at its head once no former holder can be acting. */
   static async acquire(deps: LockDeps, value: Writable, options: LockOptions): Promise<Lock> {
-    const { ttlSeconds = DEFAULT_TTL_SECONDS, signal } = options;
+    return (await Lock.#contendInTime(deps, value, options, true))!;
+  }
+
+  /** @internal Like `acquire`, but leaves the queue and returns undefined where that would wait for another client. */
+  static tryAcquire(deps: LockDeps, value: Writable, options: LockOptions): Promise<Lock | undefined> {
+    return Lock.#contendInTime(deps, value, options, false);
+  }
+
+  static async #contendInTime(
+    deps: LockDeps,
+    value: Writable,
+    options: LockOptions,
+    waits: boolean,
+  ): Promise<Lock | undefined> {
+    const { timeoutMs, signal } = checkOptions(ACQUIRE, options);
+    const bytes = bytesOf(value);
     signal?.throwIfAborted();
-    const granted = deps.leases.grant(ttlSeconds);
+    if (timeoutMs === undefined) return Lock.#contend(deps, bytes, { ...options, timeoutMs, signal }, waits);
+    const late = new AbortController();
+    const either = signal === undefined ? late.signal : anySignal([signal, late.signal]);
+    const contending = Lock.#contend(deps, bytes, { ...options, signal: either }, waits);
+    await withDeadline<unknown>(contending, timeoutMs, () => late.abort(notAcquired(deps.queue.name, timeoutMs)));
+    return contending;
+  }
+
+  static async #contend(
+    deps: LockDeps,
+    value: Uint8Array,
+    options: LockOptions,
+    waits: boolean,
+  ): Promise<Lock | undefined> {
+    const { ttlSeconds = DEFAULT_TTL_SECONDS, timeoutMs, signal } = options;
+    const granted = deps.leases.grant(ttlSeconds, { timeoutMs });
     const lease = await abortable(granted, signal).catch((error: unknown) => {
       // A failed grant leaves nothing to revoke, and a lease that cannot be revoked expires.
       granted.then(
@@ -78,17 +124,24 @@ export class Lock implements AsyncDisposable {
     const claim = Leases.createClaim(deps.leases, deps.queue.name, lease);
     const key = deps.queue.keyFor(lease.id);
     const ended = anySignal([lease.signal, ...(signal === undefined ? [] : [signal])]);
+    deps.idleLeases.add(lease.id);
+    let outcome: Outcome | undefined;
     try {
       for (;;) {
-        const { revision } = await abortable(deps.kv.put(key, value, { lease }), ended);
+        const { revision } = await abortable(deps.kv.put(key, value, { lease, timeoutMs }), ended);
         const lock = new Lock(deps, lease, claim, revision);
-        if (await lock.#awaitClaim(ended, options.onDelay)) return lock;
-        await abortable(deps.kv.delete(key), ended);
+        outcome = await lock.#awaitClaim(ended, options.onDelay, waits);
+        if (outcome !== 'restored') return outcome === 'held' ? lock : undefined;
+        await abortable(deps.kv.delete(key, { timeoutMs }), ended);
       }
-    } catch (error) {
-      lease.stop();
-      await claim.release({ timeoutMs: LEAVE_TIMEOUT_MS }).catch(onLeaveFailed);
-      throw error;
+    } finally {
+      if (outcome === 'held') deps.idleLeases.delete(lease.id);
+      else {
+        lease.stop();
+        // An outage extends the lease, so the contender keeps trying to leave after its caller has gone on.
+        const left = claim.release({ timeoutMs: Infinity }).finally(() => deps.idleLeases.delete(lease.id));
+        await withDeadline(left.catch(onLeaveFailed), LEAVE_TIMEOUT_MS, () => {});
+      }
     }
   }
 
@@ -119,8 +172,9 @@ export class Lock implements AsyncDisposable {
    * @throws HS-2403 if the lock has been lost.
    */
   async proclaim(value: Writable, options: CommandOptions = {}): Promise<void> {
+    const common = checkOptions(PROCLAIM, options);
     const write = op.put(this.key, value, { lease: this.lease });
-    const { succeeded } = await this.#deps.kv.txn().if(this.isHeld).success(write).commit(options);
+    const { succeeded } = await this.#deps.kv.txn().if(this.isHeld).success(write).commit(common);
     if (!succeeded) throw this.#keyDeleted();
   }
 
@@ -128,19 +182,24 @@ export class Lock implements AsyncDisposable {
    * States that the protected work has stopped, and lets the next in the queue start at once, also if the lock has been
    * lost. If that fails, the lock passes on after the TTL.
    */
-  release(options: CommandOptions = {}): Promise<void> {
-    return this.lease.revoke(options);
+  async release(options: CommandOptions = {}): Promise<void> {
+    const common = checkOptions(RELEASE, options);
+    const { idleLeases } = this.#deps;
+    idleLeases.add(this.lease.id);
+    await this.lease.revoke(common).finally(() => idleLeases.delete(this.lease.id));
   }
 
+  /** Releases the lock. If that fails, it emits a process warning instead of throwing. */
   [Symbol.asyncDispose](): Promise<void> {
-    return this.release();
+    return disposeWith(this.release(), `Lock ${JSON.stringify(this.#deps.queue.name)} could not be released`);
   }
 
-  /** Waits until the lock is held. Returns false if the key comes from a backup and needs a new fencing token. */
-  async #awaitClaim(signal: AbortSignal, onDelay: LockOptions['onDelay']): Promise<boolean> {
+  /** @param waits Whether to wait for other contenders and for a former holder. */
+  async #awaitClaim(signal: AbortSignal, onDelay: LockOptions['onDelay'], waits: boolean): Promise<Outcome> {
     let reportedLease = 0;
     for (let pauseMs = MIN_CLAIM_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_CLAIM_PAUSE_MS)) {
-      const revision = await this.#awaitTurn(signal);
+      const revision = await this.#awaitTurn(signal, waits);
+      if (revision === null) return 'busy';
       const { sent, result } = await persist(
         async () => ({ sent: sentNow(), result: await this.#takeClaim(false) }),
         signal,
@@ -148,15 +207,16 @@ export class Lock implements AsyncDisposable {
       switch (result.state) {
         case 'held':
           this.#hold(sent, revision);
-          return true;
+          return 'held';
         case 'restored':
-          return false;
+          return 'restored';
         case 'lost':
           throw this.#keyDeleted();
         case 'blocked':
+          if (!waits) return 'busy';
           if (result.lease !== reportedLease) onDelay?.(result.remainingMs, result.lease);
           reportedLease = result.lease;
-          await abortable(sleep(pauseMs), signal);
+          await pause(pauseMs, signal);
       }
     }
   }
@@ -181,14 +241,18 @@ export class Lock implements AsyncDisposable {
     this.lease.stop();
   }
 
-  /** Watches only the predecessor, so a release wakes one waiter. Returns a revision at which this key was first. */
-  async #awaitTurn(signal: AbortSignal): Promise<number> {
+  /**
+   * Returns a revision at which this key was first, or null if it is not first and must not wait. It watches only the
+   * predecessor, so a release wakes one waiter.
+   */
+  async #awaitTurn(signal: AbortSignal, waits: boolean): Promise<number | null> {
     const { queue } = this.#deps;
     for (;;) {
       const { entries, revision } = await queue.readKeys(signal);
       const place = this.#placeIn(entries);
       if (place === 0) return revision;
-      await queue.changed(entries[place - 1]!.key, revision, signal);
+      if (!waits) return null;
+      await queue.changed(entries[place - 1]!.key, revision, { signal });
     }
   }
 
@@ -197,7 +261,7 @@ export class Lock implements AsyncDisposable {
     const { queue } = this.#deps;
     try {
       for (let revision = heldAt; ;) {
-        await queue.changed(this.key, revision, this.#lost.signal);
+        await queue.changed(this.key, revision, { signal: this.#lost.signal });
         const current = await queue.readKeys(this.#lost.signal);
         if (this.#placeIn(current.entries) > 0) throw this.#displaced();
         revision = current.revision;
@@ -227,4 +291,9 @@ export class Lock implements AsyncDisposable {
       details: { reason: 'key-deleted', lease: this.lease.id },
     });
   }
+}
+
+function notAcquired(name: string, timeoutMs: number): HyperSyncError {
+  const message = `Lock ${JSON.stringify(name)} was not acquired within ${timeoutMs} ms.`;
+  return new HyperSyncError(codes.requestTimeout, message, { hint: 'Try again later, or raise timeoutMs.' });
 }

@@ -1,7 +1,9 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { checkPersonalFields, checkPersonalInput } from '@hypersync/kv-model';
 import type { PersonalDataRequest, PersonalDataResult, PersonalEntry, PersonalRetention } from '@hypersync/kv-model';
+import { checkOptions, COMMON_OPTIONS, query } from './arguments/options.ts';
 import type { Retrier } from './retry.ts';
+import type { CommandOptions } from './store-access.ts';
 import { bytesOf, Value, type Writable } from './value.ts';
 
 /** Selects the data of a subject: for one purpose, or for all. */
@@ -33,10 +35,7 @@ export interface PersonalValues<T> {
 
 export type PersonalErasure = Pick<PersonalDataResult, 'keyIds' | 'unconfirmed' | 'outdatedBackups' | 'missingValues'>;
 
-interface CallOptions {
-  readonly timeoutMs?: number;
-}
-
+const REQUEST = query('personalData');
 const SELECTOR_FIELDS = ['subject', 'purpose', 'tenant'];
 
 type Send = (request: PersonalDataRequest) => Promise<PersonalDataResult>;
@@ -63,9 +62,9 @@ export class PersonalData {
   async put(
     address: PersonalAddress,
     value: Writable,
-    options: CallOptions & { readonly retainSeconds?: number } = {},
+    options: CommandOptions & { readonly retainSeconds?: number } = {},
   ): Promise<PersonalRetention> {
-    checkPersonalFields(options, ['timeoutMs', 'retainSeconds'], 'The options');
+    checkPersonalFields(options, ['retainSeconds', ...COMMON_OPTIONS], 'The options');
     const { retainSeconds, ...callOptions } = options;
     if (retainSeconds === null) throw invalid('The retention period of a put must be a number of seconds.');
     if (['undefined', 'function', 'symbol', 'bigint'].includes(typeof value))
@@ -75,7 +74,7 @@ export class PersonalData {
   }
 
   /** Returns a value, or undefined if there is none. */
-  async get(address: PersonalAddress, options: CallOptions = {}): Promise<PersonalValue | undefined> {
+  async get(address: PersonalAddress, options: CommandOptions = {}): Promise<PersonalValue | undefined> {
     return (await this.#ask({ ...checkedAddress(address), operation: 'get' }, options)).values.map(withValue)[0];
   }
 
@@ -83,12 +82,12 @@ export class PersonalData {
    * Deletes a value, and returns whether it existed. Its old copies stay readable until the subject is erased.
    * @throws HS-2058 if it may have taken effect.
    */
-  async delete(address: PersonalAddress, options: CallOptions = {}): Promise<boolean> {
+  async delete(address: PersonalAddress, options: CommandOptions = {}): Promise<boolean> {
     return (await this.#ask({ ...checkedAddress(address), operation: 'delete' }, options)).deleted;
   }
 
   /** Lists what is stored about a subject, without the values. The timeout applies to each page. */
-  async list(selector: PersonalSubject, options: CallOptions = {}): Promise<PersonalValues<PersonalValueInfo>> {
+  async list(selector: PersonalSubject, options: CommandOptions = {}): Promise<PersonalValues<PersonalValueInfo>> {
     return this.#allPages(
       { ...checkedSelector(selector), operation: 'list' },
       options,
@@ -97,7 +96,7 @@ export class PersonalData {
   }
 
   /** Returns all values of a subject. The timeout applies to each page. */
-  async export(selector: PersonalSubject, options: CallOptions = {}): Promise<PersonalValues<PersonalValue>> {
+  async export(selector: PersonalSubject, options: CommandOptions = {}): Promise<PersonalValues<PersonalValue>> {
     return this.#allPages({ ...checkedSelector(selector), operation: 'export' }, options, withValue);
   }
 
@@ -105,7 +104,7 @@ export class PersonalData {
   async setRetention(
     selector: PersonalSubject,
     retainSeconds: number | null,
-    options: CallOptions = {},
+    options: CommandOptions = {},
   ): Promise<readonly PersonalRetention[]> {
     if (retainSeconds === undefined) throw invalid('The retention period must be a number of seconds, or null.');
     const change = { operation: 'retention', retainSeconds: retainSeconds ?? undefined } as const;
@@ -113,7 +112,7 @@ export class PersonalData {
   }
 
   /** Destroys the keys of the selected data, which cannot be undone. It is safe to repeat. */
-  async erase(selector: PersonalSubject, options: CallOptions = {}): Promise<PersonalErasure> {
+  async erase(selector: PersonalSubject, options: CommandOptions = {}): Promise<PersonalErasure> {
     const result = await this.#ask({ ...checkedSelector(selector), operation: 'erase' }, options);
     const { keyIds, unconfirmed, outdatedBackups, missingValues } = result;
     return { keyIds, unconfirmed, outdatedBackups, missingValues };
@@ -121,7 +120,7 @@ export class PersonalData {
 
   async #allPages<T>(
     request: PersonalDataRequest,
-    options: CallOptions,
+    options: CommandOptions,
     convert: (entry: PersonalEntry) => T,
   ): Promise<PersonalValues<T>> {
     const values: T[] = [];
@@ -133,13 +132,14 @@ export class PersonalData {
     }
   }
 
-  async #ask(request: PersonalDataRequest, options: CallOptions): Promise<PersonalDataResult> {
-    checkPersonalFields(options, ['timeoutMs'], 'The options');
+  async #ask(request: PersonalDataRequest, options: CommandOptions): Promise<PersonalDataResult> {
+    checkPersonalFields(options, COMMON_OPTIONS, 'The options');
     const { timeoutMs } = options;
     if (timeoutMs !== undefined && typeof timeoutMs !== 'number') throw invalid('timeoutMs must be a number.');
     checkPersonalInput(request);
     const { operation } = request;
-    return this.#retrier.run(timeoutMs, async (repeats) => {
+    const isQuery = operation === 'get' || operation === 'list' || operation === 'export';
+    return this.#retrier[isQuery ? 'query' : 'write'](checkOptions(REQUEST, options), async (repeats) => {
       if (repeats === 0 || (operation !== 'put' && operation !== 'delete')) return this.#send(request);
       throw new HyperSyncError(
         codes.writeOutcomeUnknown,

@@ -1,9 +1,26 @@
+import type { HyperSyncError } from '@hypersync/base';
 import type { ReadLevel } from '@hypersync/interface';
 import type { KeyWatchBatch, KeyWatchRequest, StoreRequest, StoreResponse } from '@hypersync/kv-model';
 
-export interface RequestOptions {
-  /** Timeout for each request, including retries, in ms. The default is that of the client. */
+/** The options that every call takes. */
+export interface CommandOptions {
+  /**
+   * Timeout for each request, including retries, in ms. For a watch, it is how long no node may accept the watch.
+   * `Infinity` outlasts any outage. The default is that of the client.
+   */
   readonly timeoutMs?: number | undefined;
+  /**
+   * Ends the call, which throws the signal's reason. A write that is already on its way throws HS-2058 instead, with
+   * the reason as its `cause`, because it may still take effect. A watch ends without an error.
+   */
+  readonly signal?: AbortSignal | undefined;
+  /** Called once when the call has begun to wait for the cluster, because it has failed and so has its retry. */
+  readonly onOutage?: ((error: HyperSyncError) => void) | undefined;
+  /** Called when the cluster answers again after `onOutage`. */
+  readonly onRecovery?: (() => void) | undefined;
+}
+
+export interface RequestOptions extends CommandOptions {
   /** The consistency level of a query. The default is the mechanism's strongest. */
   readonly level?: ReadLevel | undefined;
 }
@@ -11,8 +28,5 @@ export interface RequestOptions {
 /** The two methods of a client on which the rest of the data model is built. */
 export interface StoreAccess {
   execute<Request extends StoreRequest>(request: Request, options?: RequestOptions): Promise<StoreResponse<Request>>;
-  watchKeys(request: KeyWatchRequest): AsyncIterableIterator<KeyWatchBatch>;
+  watchKeys(request: KeyWatchRequest, options?: CommandOptions): AsyncIterableIterator<KeyWatchBatch>;
 }
-
-/** Options of a command. */
-export type CommandOptions = Pick<RequestOptions, 'timeoutMs'>;

@@ -1,11 +1,14 @@
 import type { Comparison, KeyRequest, KeyResult, PutRequest, TxnRequest } from '@hypersync/kv-model';
-import { entryOf, keyBytes, rangeOf, type Entry, type Key, type Keys } from './keys.ts';
+import { invalidArgument, warnOnce } from './arguments/complaints.ts';
+import { checkOptions, command, type Signature } from './arguments/options.ts';
+import { entryOf, keyBytes, rangeOf, rangeToDelete, type Entry, type Key, type Keys } from './keys.ts';
+import { leaseIdOf, type LeaseReference } from './lease.ts';
 import type { CommandOptions, StoreAccess } from './store-access.ts';
 import { bytesOf, type Writable } from './value.ts';
 
 export interface PutOptions {
   /** The lease, or its ID, whose end deletes the key. `keep` keeps the key's lease. By default the key has none. */
-  readonly lease?: number | { readonly id: number } | 'keep' | undefined;
+  readonly lease?: LeaseReference | 'keep' | undefined;
   /** Returns the entry that was replaced. */
   readonly previous?: boolean | undefined;
 }
@@ -35,30 +38,36 @@ export const compare = {
   version: compareNumber('version'),
   createRevision: compareNumber('createRevision'),
   modRevision: compareNumber('modRevision'),
-  lease: compareNumber('lease'),
+  lease: (keys: Keys, operator: Operator, operand: LeaseReference): Comparison =>
+    compareNumber('lease')(keys, operator, leaseIdOf(operand)),
 };
+
+const GET: Signature = { name: 'op.get', options: ['limit', 'keysOnly'], isWrite: false };
+const PUT: Signature = { name: 'op.put', options: ['lease', 'previous'], isWrite: true };
+const DELETE: Signature = { name: 'op.delete', options: ['previous'], isWrite: true };
+const COMMIT = command('commit');
 
 /** The operations of a transaction. */
 export const op = {
-  get: (keys: Keys, options: { readonly limit?: number; readonly keysOnly?: boolean } = {}): KeyRequest => ({
-    type: 'range',
-    ...rangeOf(keys),
-    limit: options.limit,
-    keysOnly: options.keysOnly,
-  }),
-  put: (key: Key, value: Writable, { lease, previous }: PutOptions = {}): PutRequest => ({
-    type: 'put',
-    key: keyBytes(key),
-    value: bytesOf(value),
-    lease: typeof lease === 'object' ? lease.id : lease,
-    previous,
-  }),
-  delete: (keys: Keys, options: { readonly previous?: boolean } = {}): KeyRequest => ({
-    type: 'delete',
-    ...rangeOf(keys),
-    previous: options.previous,
-  }),
+  get: (keys: Keys, options: { readonly limit?: number; readonly keysOnly?: boolean } = {}): KeyRequest => {
+    checkOptions(GET, options);
+    return { type: 'range', ...rangeOf(keys), limit: options.limit, keysOnly: options.keysOnly };
+  },
+  put: (key: Key, value: Writable, options: PutOptions = {}): PutRequest => {
+    checkOptions(PUT, options);
+    return putOperation(key, value, options);
+  },
+  delete: (keys: Keys, options: { readonly previous?: boolean } = {}): KeyRequest => {
+    checkOptions(DELETE, options);
+    return { type: 'delete', ...rangeToDelete(keys), previous: options.previous };
+  },
 };
+
+/** @internal Like `op.put`, for options that have been checked. */
+export function putOperation(key: Key, value: Writable, { lease, previous }: PutOptions): PutRequest {
+  const id = typeof lease === 'object' ? leaseIdOf(lease) : lease;
+  return { type: 'put', key: keyBytes(key), value: bytesOf(value), lease: id, previous };
+}
 
 export interface TransactionResult {
   /** Whether all conditions held, so that the `success` operations ran. */
@@ -68,41 +77,68 @@ export interface TransactionResult {
   readonly revision: number;
 }
 
-/** Builds a transaction. Each method returns a new builder, so one can serve as the start of several. */
+/** What has become of a builder. It is a separate object, so that a builder does not keep earlier requests in memory. */
+interface Usage {
+  hasUnusedExtension: boolean;
+  /** That of the builder which this one extends. */
+  readonly base: Usage | null;
+}
+
+const CHAIN_HINT = 'if, success and failure return a new transaction, so chain the calls or assign their results.';
+
+/**
+ * Builds a transaction. Each method returns a new builder, so one can serve as the start of several. Committing a
+ * builder whose extension was never used gives a warning, or fails with HS-2406 if it has no operations.
+ */
 export class Transaction {
   readonly #store: StoreAccess;
-  /** The transaction as a request, which can also be an operation of another one. */
-  readonly request: TxnRequest;
+  readonly #request: TxnRequest;
+  #usage: Usage = { hasUnusedExtension: false, base: null };
 
   /** @private */
   constructor(store: StoreAccess, request: TxnRequest = { type: 'txn', compare: [], success: [], failure: [] }) {
     this.#store = store;
-    this.request = request;
+    this.#request = request;
+  }
+
+  /** The transaction as a request, which can also be an operation of another one. */
+  get request(): TxnRequest {
+    for (let { base } = this.#usage; base !== null; base = base.base) base.hasUnusedExtension = false;
+    return this.#request;
   }
 
   /** Adds conditions. */
   if(...comparisons: readonly Comparison[]): Transaction {
-    return this.#with({ compare: [...this.request.compare, ...comparisons] });
+    return this.#with({ compare: [...this.#request.compare, ...comparisons] });
   }
 
   /** Adds operations that run if all conditions hold. */
   success(...operations: readonly KeyRequest[]): Transaction {
-    return this.#with({ success: [...this.request.success, ...operations] });
+    return this.#with({ success: [...this.#request.success, ...operations] });
   }
 
   /** Adds operations that run otherwise. */
   failure(...operations: readonly KeyRequest[]): Transaction {
-    return this.#with({ failure: [...this.request.failure, ...operations] });
+    return this.#with({ failure: [...this.#request.failure, ...operations] });
   }
 
   /** Runs the transaction atomically, under one revision. Throws like `Client.execute`. */
   async commit(options: CommandOptions = {}): Promise<TransactionResult> {
-    const { succeeded, results, revision } = await this.#store.execute(this.request, options);
+    const { request } = this;
+    if (this.#usage.hasUnusedExtension) {
+      const message = 'The transaction lacks conditions or operations that were added to it.';
+      if (request.success.length + request.failure.length === 0) throw invalidArgument(message, CHAIN_HINT);
+      warnOnce(`${message} ${CHAIN_HINT}`);
+    }
+    const { succeeded, results, revision } = await this.#store.execute(request, checkOptions(COMMIT, options));
     return { succeeded, results: results.map(resultOf), revision };
   }
 
   #with(parts: Partial<TxnRequest>): Transaction {
-    return new Transaction(this.#store, { ...this.request, ...parts });
+    const extension = new Transaction(this.#store, { ...this.#request, ...parts });
+    extension.#usage = { hasUnusedExtension: false, base: this.#usage };
+    this.#usage.hasUnusedExtension = true;
+    return extension;
   }
 }
 

@@ -1,14 +1,52 @@
-import { toUtf8 } from '@hypersync/base';
+import { inspect, type InspectOptions } from 'node:util';
+import { isAnyArrayBuffer, isDataView, isUint8Array } from 'node:util/types';
+import { bytesToJson, toUtf8, type JsonBytes } from '@hypersync/base';
 import { encodeWrite } from '@hypersync/network';
+import { invalidArgument } from './arguments/complaints.ts';
+import { jsonText } from './arguments/json-text.ts';
 
-/** A value that an application can write: text, bytes, a `Value` it has read, or anything JSON-serializable. */
+/**
+ * A value that an application can write: text, bytes, a `Value` it has read, or data that JSON represents. Any other
+ * object, such as a Map or a promise, is refused with HS-2406.
+ */
 export type Writable = string | Uint8Array | Value | number | boolean | null | object;
 
-/** Encodes a value: text as UTF-8, bytes unchanged, everything else as JSON. */
+/** Marks a `Value`, also one from another copy of this library, which `instanceof` would miss. */
+const IS_VALUE = Symbol.for('hypersync.Value');
+
+/** @internal */
+export function isValue(value: unknown): value is Value {
+  return typeof value === 'object' && value !== null && IS_VALUE in value;
+}
+
+/**
+ * Encodes a value: text as UTF-8, bytes unchanged, everything else as JSON.
+ * @throws HS-2406 if the bytes would not represent the value.
+ */
 export function bytesOf(value: Writable): Uint8Array {
-  if (value instanceof Value) return value.bytes; // Its JSON form would never equal the stored bytes.
-  if (value instanceof Uint8Array) return value;
-  return typeof value === 'string' ? textBytes(value) : toUtf8(JSON.stringify(value));
+  if (typeof value === 'string') {
+    if (value.isWellFormed()) return textBytes(value);
+    const message = 'The value is not valid Unicode: it contains a lone surrogate, which UTF-8 cannot represent.';
+    throw invalidArgument(message, 'Cut text between characters, or replace the surrogate with toWellFormed().');
+  }
+  if (isValue(value)) return value.bytes;
+  if (value instanceof Uint8Array && value.length > 0) return value;
+  if (isAnyArrayBuffer(value)) return viewOf(value);
+  if (isUint8Array(value) || isDataView(value)) return viewOf(value.buffer, value);
+  return toUtf8(jsonText(value));
+}
+
+/**
+ * Returns a Uint8Array of this realm, as the encoders need. A buffer that has been transferred to another thread looks
+ * empty, and fails only here.
+ */
+function viewOf(buffer: ArrayBufferLike, part?: ArrayBufferView): Uint8Array {
+  try {
+    return new Uint8Array(buffer, part?.byteOffset, part?.byteLength);
+  } catch (error) {
+    if (!(error instanceof TypeError)) throw error;
+    throw invalidArgument('The buffer of the value is detached.', 'Write it before you transfer it, or write a copy.');
+  }
 }
 
 /** V8 keeps a typed array up to this size on its heap, which is much cheaper than what `TextEncoder` returns. */
@@ -49,6 +87,8 @@ export function comparisonOf(options: { readonly expected?: Writable | undefined
   return { expected: options.expected == null ? null : bytesOf(options.expected) };
 }
 
+const DECODER = new TextDecoder('utf-8', { ignoreBOM: true });
+
 /** A value read from the cluster. The application chooses how to decode it. */
 export class Value {
   readonly bytes: Uint8Array;
@@ -57,12 +97,36 @@ export class Value {
     this.bytes = bytes;
   }
 
+  /** Decodes the value as UTF-8. Invalid sequences become U+FFFD. */
   text(): string {
-    return new TextDecoder().decode(this.bytes);
+    return DECODER.decode(this.bytes);
   }
 
   /** @throws SyntaxError if the value is not valid JSON. */
+  json(): unknown;
+  /** Like `json()`, with a type that the caller asserts. The value is not checked against it. */
+  // oxlint-disable-next-line typescript/no-unnecessary-type-parameters
+  json<T>(): T;
   json(): unknown {
-    return JSON.parse(this.text());
+    return JSON.parse(this.text().replace(/^\uFEFF/, ''));
+  }
+
+  toString(): string {
+    return this.text();
+  }
+
+  /** Returns the text, or `{ base64 }` if the bytes are not UTF-8. */
+  toJSON(): JsonBytes {
+    return bytesToJson(this.bytes);
+  }
+
+  /** @internal */
+  [inspect.custom](_depth: number, options: InspectOptions): string {
+    return `Value(${inspect(this.toJSON(), options)})`;
+  }
+
+  /** @internal */
+  get [IS_VALUE](): true {
+    return true;
   }
 }

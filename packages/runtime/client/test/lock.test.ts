@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { clientHandler } from '@hypersync/host';
+import { narrowLeaseId } from '@hypersync/kv-model';
 import type { ClientHandler } from '@hypersync/network';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { op, type Client } from '../src/index.ts';
@@ -127,12 +128,13 @@ it('other keys under the name of a lock do not block it', async () => {
 
 it('of candidates that were created in one revision, the one with the lowest key leads', async () => {
   const client = cluster.client();
-  await using lease = await client.leases.grant(30);
+  const leases = await Promise.all([1, 2].map(() => client.leases.grant(30)));
+  const keys = leases.map(({ id }) => `tie/${id.toString(16)}`);
   await client.kv
     .txn()
-    .success(op.put('tie/b', 'b', { lease }), op.put('tie/a', 'a', { lease }))
+    .success(...keys.map((key, i) => op.put(key, key, { lease: leases[i] })))
     .commit();
-  expect((await client.election('tie').leader())?.value.text()).toBe('a');
+  expect((await client.election('tie').leader())?.value.text()).toBe(keys.toSorted()[0]);
 });
 
 it('an observer follows the leaders of an election and their values', async () => {
@@ -148,4 +150,52 @@ it('an observer follows the leaders of an election and their values', async () =
   expect(await next()).toBe('b');
   await second.release();
   expect(await next()).toBeUndefined();
+});
+
+it('a leased key whose name is not its own lease ID is no contender', async () => {
+  const client = cluster.client();
+  await using lease = await client.leases.grant(30);
+  for (const name of ['a', '17', (lease.id + 1).toString(16)])
+    await client.kv.put(`workers/${name}`, 'idle', { lease });
+  expect(await client.election('workers').leader()).toBeUndefined();
+  await using lock = await client.tryLock('workers');
+  expect(lock).toBeDefined();
+});
+
+it.each([0x694d_71dd_acfd_227an, -0x1234n])('the key of etcd lease %i is a contender', async (id) => {
+  const client = cluster.client();
+  const lease = narrowLeaseId(id);
+  await client.execute({ type: 'grant', lease, ttlSeconds: 30 });
+  await client.kv.put(`wide${id}/${id.toString(16)}`, 'etcd', { lease });
+  expect((await client.election(`wide${id}`).leader())?.value.text()).toBe('etcd');
+});
+
+it('a lock that is tried once is not granted while it is held, or while a former holder may be acting', async () => {
+  const client = cluster.client();
+  const holder = (await client.tryLock('tried'))!;
+  expect(await client.tryLock('tried')).toBeUndefined();
+  expect(await queued(client, 'tried')()).toBe(1);
+  await client.kv.delete(holder.key);
+  expect(await client.tryLock('tried')).toBeUndefined();
+  await holder.release();
+  await using next = await client.tryLock('tried');
+  expect(next!.fencingToken).toBeGreaterThan(holder.fencingToken);
+});
+
+it('a wait that times out leaves the queue', async () => {
+  const client = cluster.client();
+  await using _holder = await client.lock('timed');
+  await expect(client.lock('timed', { timeoutMs: 500 })).rejects.toMatchObject({ code: 'HS-2017' });
+  await expect.poll(queued(client, 'timed')).toBe(1);
+});
+
+it.each(['waits', 'has been aborted'])('closing a client leaves the queue of a campaign that %s', async (state) => {
+  const [client, standby] = [cluster.client(), cluster.client()];
+  await using _term = await client.election(state).campaign('first');
+  const stop = new AbortController();
+  const waiting = standby.election(state).campaign('standby', { signal: stop.signal });
+  await expect.poll(queued(client, state)).toBe(2);
+  if (state !== 'waits') stop.abort();
+  await Promise.all([standby.close(), expect(waiting).rejects.toThrow()]);
+  await expect.poll(queued(client, state)).toBe(1);
 });

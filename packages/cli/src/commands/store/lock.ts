@@ -11,6 +11,7 @@ import { ttlOf } from './flags.ts';
 export interface LockFlags extends NodeFlags {
   readonly ttl: string;
   readonly wait?: string;
+  readonly try?: boolean;
   readonly containment?: ContainmentChoice;
   readonly verbose?: boolean;
 }
@@ -44,7 +45,7 @@ export async function lock(
       await release(context, held);
     }
   } finally {
-    client.close();
+    await client.close();
   }
 }
 
@@ -64,8 +65,15 @@ async function acquire(
   flags: LockFlags,
 ): Promise<Lock> {
   const ttlSeconds = ttlOf(flags.ttl, '--ttl');
-  const waitMs = flags.wait === undefined ? Infinity : timeoutFlag(flags.wait, '--wait');
-  const late = waitMs === Infinity ? [] : [AbortSignal.timeout(waitMs)];
+  const waitMs = flags.wait === undefined ? undefined : timeoutFlag(flags.wait, '--wait', { least: 0 });
+  const signal = environment.interrupted;
+  const subject = `Lock ${quoted(Buffer.from(name))}`;
+  if (flags.try === true || waitMs === 0) {
+    const held = await client.tryLock(name, { ttlSeconds, signal });
+    if (held === undefined) throw new HyperSyncError(codes.lockBusy, `${subject} is busy.`);
+    return held;
+  }
+  const late = waitMs === undefined ? [] : [AbortSignal.timeout(waitMs)];
   const onDelay = (ms: number, lease: number): void => {
     report.note(`Waiting up to ${Math.ceil(ms / 1000)} s, because the previous holder may still be acting.`);
     report.note(`If it has stopped, end the wait with: hypersync lease revoke ${lease} --holder-stopped`);
@@ -74,11 +82,11 @@ async function acquire(
     return await client.lock(name, {
       ttlSeconds,
       onDelay,
-      signal: AbortSignal.any([environment.interrupted, ...late]),
+      signal: AbortSignal.any([signal, ...late]),
     });
   } catch (error) {
     if (late[0]?.aborted !== true || error !== late[0].reason) throw error;
-    const message = `Lock ${quoted(Buffer.from(name))} was not acquired within ${waitMs / 1000} s.`;
+    const message = `${subject} was not acquired within ${waitMs! / 1000} s.`;
     throw new HyperSyncError(codes.requestTimeout, message, { hint: 'Try again later, or raise --wait.' });
   }
 }

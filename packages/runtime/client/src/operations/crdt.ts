@@ -80,7 +80,7 @@ export class Crdt {
     return this.#call('set.remove', { key, element }, options);
   }
 
-  putField(key: string, field: string, value: Writable, options?: EditOptions): Promise<Edited> {
+  async putField(key: string, field: string, value: Writable, options?: EditOptions): Promise<Edited> {
     return this.#call('map.put', { key, field, value: valueToJson(value) }, options);
   }
 
@@ -88,11 +88,15 @@ export class Crdt {
     return this.#call('map.remove', { key, field }, options);
   }
 
-  setRegister(key: string, value: Writable, options?: EditOptions & { readonly type?: RegisterType }): Promise<Edited> {
+  async setRegister(
+    key: string,
+    value: Writable,
+    options?: EditOptions & { readonly type?: RegisterType },
+  ): Promise<Edited> {
     return this.#call('register.set', { key, value: valueToJson(value) }, options);
   }
 
-  insertValues(key: string, values: readonly Writable[], options?: InsertOptions): Promise<Edited> {
+  async insertValues(key: string, values: readonly Writable[], options?: InsertOptions): Promise<Edited> {
     return this.#call('list.insert', { key, values: values.map(valueToJson) }, options);
   }
 
@@ -108,11 +112,10 @@ export class Crdt {
     return this.#call('text.delete', { key }, range);
   }
 
-  #call<Output extends JsonObject>(
-    name: string,
-    input: object,
-    { timeoutMs, ...optional }: CommandOptions = {},
-  ): Promise<Output> {
-    return this.#client.call(name, { ...optional, ...input }, { timeoutMs }) as Promise<Output>;
+  #call<Output extends JsonObject>(name: string, input: object, options: CommandOptions = {}): Promise<Output> {
+    // The node checks the other options against the schema of the operation.
+    const { timeoutMs, signal, onOutage, onRecovery, ...optional } = options;
+    const common = { timeoutMs, signal, onOutage, onRecovery };
+    return this.#client.call(name, { ...optional, ...input }, common) as Promise<Output>;
   }
 }

@@ -1,6 +1,6 @@
 import { codes, HyperSyncError, type JsonObject, type JsonValue } from '@hypersync/base';
 import { unknownOperation, type OperationList } from '@hypersync/kv-model';
-import { abortable, anySignal } from '../abort.ts';
+import { anySignal } from '../abort.ts';
 import { isClosed } from '../retry.ts';
 import type { CommandOptions } from '../store-access.ts';
 
@@ -27,7 +27,7 @@ export function follow(
 ): AsyncIterableIterator<JsonObject> {
   const ended = new AbortController();
   const signal = options.signal === undefined ? ended.signal : anySignal([ended.signal, options.signal]);
-  const outputs = poll(client, name, input, { timeoutMs: options.timeoutMs, signal });
+  const outputs = poll(client, name, input, { ...options, signal });
   return {
     [Symbol.asyncIterator]() {
       return this;
@@ -44,13 +44,14 @@ async function* poll(
   client: OperationAccess,
   name: string,
   input: { readonly waitMs?: number },
-  { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal: AbortSignal },
+  options: FollowOptions & { readonly timeoutMs: number; readonly signal: AbortSignal },
 ): AsyncGenerator<JsonObject, void> {
+  const { timeoutMs, signal } = options;
   const waitMs = input.waitMs || WAIT_MS;
   const ask = (fields: object): Promise<JsonObject> =>
-    abortable(client.call(name, { ...input, ...fields }, { timeoutMs: timeoutMs + waitMs }), signal);
+    client.call(name, { ...input, ...fields }, { ...options, timeoutMs: timeoutMs + waitMs });
   try {
-    requireStream(await abortable(client.operations({ timeoutMs }), signal), name);
+    requireStream(await client.operations(options), name);
     // The first request does not wait, so that there is a cursor before the node can be lost.
     const first = await ask({ waitMs: 0 });
     let cursor: JsonValue | undefined = first['cursor'];

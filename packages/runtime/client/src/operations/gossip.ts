@@ -1,6 +1,7 @@
 import type { JsonBytes, JsonObject } from '@hypersync/base';
 import type { CommandOptions } from '../store-access.ts';
 import type { Value, Writable } from '../value.ts';
+import { mapWatch } from '../watches/map-watch.ts';
 import type { FollowOptions, OperationAccess } from './follow.ts';
 import { valueFromJson, valueToJson } from './json-bytes.ts';
 
@@ -65,20 +66,7 @@ export class Gossip {
 
   /** Yields a first page at once, which may be empty, and more as events arrive. It survives the loss of a node. */
   subscribe({ cursor, from, ...options }: SubscribeOptions = {}): AsyncIterableIterator<GossipPage> {
-    const outputs = this.#client.follow('events.read', { cursor, from }, options);
-    return {
-      [Symbol.asyncIterator]() {
-        return this;
-      },
-      async next() {
-        const next = await outputs.next();
-        return next.done === true ? next : { done: false, value: pageOf(next.value) };
-      },
-      async return() {
-        await outputs.return?.();
-        return { done: true, value: undefined };
-      },
-    };
+    return mapWatch(this.#client.follow('events.read', { cursor, from }, options), pageOf);
   }
 }
 

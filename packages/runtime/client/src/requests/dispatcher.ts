@@ -1,4 +1,4 @@
-import { codes, HyperSyncError, isHyperSyncError, LIMITS, type Random } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, type Random } from '@hypersync/base';
 import { extended, type Position, type ReadLevel, type SessionToken } from '@hypersync/interface';
 import {
   checkStoreRequest,
@@ -9,16 +9,16 @@ import {
   type StoreResponse,
 } from '@hypersync/kv-model';
 import {
-  assertValidKey,
-  isStoreRefusal,
   SessionPool,
   type CommittedAnswer,
   type ExecuteOptions,
   type ProposeRequest,
   type StoreConnection,
 } from '@hypersync/network';
-import { asIndeterminate, type Retrier } from '../retry.ts';
-import type { RequestOptions } from '../store-access.ts';
+import { checkShape } from '../arguments/request-shape.ts';
+import { checkTextKey } from '../keys.ts';
+import type { Retrier } from '../retry.ts';
+import type { CommandOptions, RequestOptions } from '../store-access.ts';
 
 /** Sends a client's reads and writes. It retries them, keeps a write from taking effect twice, and tracks causality. */
 export class Dispatcher {
@@ -38,14 +38,10 @@ export class Dispatcher {
     return this.#session;
   }
 
-  async read(
-    key: string,
-    level: ReadLevel | undefined,
-    timeoutMs: number | undefined,
-  ): ReturnType<StoreConnection['read']> {
-    assertValidKey(key, Number.MAX_SAFE_INTEGER);
-    const answer = await this.#retrier.run(timeoutMs, () =>
-      this.#connection.read({ key, ...this.#readOptions(level) }),
+  async read(key: string, options: RequestOptions): ReturnType<StoreConnection['read']> {
+    checkTextKey(key, Number.MAX_SAFE_INTEGER);
+    const answer = await this.#retrier.query(options, () =>
+      this.#connection.read({ key, ...this.#readOptions(options.level) }),
     );
     this.#follow(answer.position);
     return answer;
@@ -53,55 +49,48 @@ export class Dispatcher {
 
   async execute<Request extends StoreRequest>(
     request: Request,
-    { timeoutMs, level }: RequestOptions,
+    options: RequestOptions,
   ): Promise<StoreResponse<Request>> {
+    checkShape(request);
     checkStoreRequest(request);
-    const send = (options: ExecuteOptions): Promise<StoreResponse<Request>> =>
-      this.#connection.execute(request, options) as Promise<StoreResponse<Request>>;
+    const send = (envelope: ExecuteOptions): Promise<StoreResponse<Request>> =>
+      this.#connection.execute(request, envelope) as Promise<StoreResponse<Request>>;
     const response = isStoreQuery(request)
-      ? await this.#retrier.run(timeoutMs, () => send(this.#readOptions(level)))
-      : await this.#once(timeoutMs, send);
+      ? await this.#retrier.query(options, () => send(this.#readOptions(options.level)))
+      : await this.#once(options, send);
     if (response.position !== undefined) this.#follow(response.position);
     return response;
   }
 
   /** The node knows whether the operation writes, and refuses a retry only then. */
-  async call(call: OperationCall, timeoutMs: number | undefined): Promise<OperationAnswer> {
-    const answer = await this.#once(timeoutMs, (operation) => this.#connection.call(call, operation));
+  async call(call: OperationCall, options: CommandOptions): Promise<OperationAnswer> {
+    const answer = await this.#once(options, (operation) => this.#connection.call(call, operation));
     this.#follow(answer.position);
     return answer;
   }
 
-  async write(request: Omit<ProposeRequest, 'session'>, timeoutMs: number | undefined): Promise<CommittedAnswer> {
-    const { key, value, expected } = request;
-    if (key !== undefined) assertValidKey(key, LIMITS.storeKeyBytes);
+  async write(request: Omit<ProposeRequest, 'session'>, options: CommandOptions): Promise<CommittedAnswer> {
+    const { value, expected } = request;
     const bytes = value.length + (expected?.length ?? 0);
     if (bytes > LIMITS.storeRequestBytes)
       throw new HyperSyncError(
         codes.limitExceeded,
         `The write is ${bytes} bytes long; no cluster accepts more than ${LIMITS.storeRequestBytes}.`,
       );
-    const answer = await this.#once(timeoutMs, (operation) => this.#connection.propose({ ...operation, ...request }));
+    const answer = await this.#once(options, (operation) => this.#connection.propose({ ...operation, ...request }));
     this.#follow(answer.position);
     return answer;
   }
 
   /** Retries `send` with one session and sequence, so that it takes effect at most once. */
-  async #once<T>(timeoutMs: number | undefined, send: (operation: ExecuteOptions) => Promise<T>): Promise<T> {
-    let retried = false;
+  #once<T>(options: CommandOptions, send: (operation: ExecuteOptions) => Promise<T>): Promise<T> {
     const attempt = (session: NonNullable<ExecuteOptions['session']>, repeats: number): Promise<T> => {
-      retried = repeats > 0;
-      const isPlain = !retried && this.#session.epoch === 0;
-      return send(isPlain ? { session } : { session, ...(retried && { repeats }), ...this.#after });
+      const isPlain = repeats === 0 && this.#session.epoch === 0;
+      return send(isPlain ? { session } : { session, ...(repeats > 0 && { repeats }), ...this.#after });
     };
-    try {
-      return await this.#sessions.use((id, sequence) =>
-        this.#retrier.run(timeoutMs, (repeats) => attempt({ id, sequence }, repeats)),
-      );
-    } catch (error) {
-      // Unless the store has decided it, a rejected retry does not prove that an earlier attempt had no effect.
-      throw retried && isHyperSyncError(error) && !isStoreRefusal(error) ? asIndeterminate(error) : error;
-    }
+    return this.#sessions.use((id, sequence) =>
+      this.#retrier.write(options, (repeats) => attempt({ id, sequence }, repeats)),
+    );
   }
 
   /** An eventual read does not wait for the node to catch up with the session. */

@@ -1,16 +1,17 @@
 /** @file The reads and writes of single keys, which do not need the built-in store. */
+import { LIMITS } from '@hypersync/base';
 import type { NodeId, Position } from '@hypersync/interface';
 import type { CommittedAnswer, ProposeRequest } from '@hypersync/network';
-import type { TypedValue } from '../keys.ts';
+import { checkTextKey, type TypedValue } from '../keys.ts';
+import type { CommandOptions } from '../store-access.ts';
 import { bytesOf, comparisonOf, type Value, type Writable } from '../value.ts';
 
-export interface WriteOptions {
+export interface WriteOptions extends CommandOptions {
   /**
    * Compare-and-set: write only if the key holds this value, or, for null, only if it has no value. Requires total
    * order.
    */
   readonly expected?: Writable | undefined;
-  readonly timeoutMs?: number;
 }
 
 /** Result of a write. */
@@ -50,12 +51,14 @@ type Write = Omit<ProposeRequest, 'session'>;
 const COMPARISON_HELD = 1;
 
 export function putRequest(key: string, value: Writable, options: WriteOptions): Write {
+  checkTextKey(key, LIMITS.storeKeyBytes);
   const { expected } = comparisonOf(options);
   const put = { key, value: bytesOf(value) };
   return expected === undefined ? put : { ...put, kind: 'compare', ...(expected && { expected }) };
 }
 
 export function deleteRequest(key: string, options: WriteOptions): Write {
+  checkTextKey(key, LIMITS.storeKeyBytes);
   const { expected } = comparisonOf(options);
   const kind = expected === undefined ? 'delete' : 'compare-delete';
   return { key, value: new Uint8Array(), kind, ...(expected && { expected }) };

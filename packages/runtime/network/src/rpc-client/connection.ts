@@ -1,5 +1,13 @@
 import type { SecureContextOptions } from 'node:tls';
-import { codes, errorFrom, HyperSyncError, LIMITS, type JsonValue, type Random } from '@hypersync/base';
+import {
+  codes,
+  errorFrom,
+  HyperSyncError,
+  LIMITS,
+  type ErrorDetails,
+  type JsonValue,
+  type Random,
+} from '@hypersync/base';
 import * as codec from '../rpc/codec.ts';
 import { ClientLink } from './link.ts';
 import { MAX_REQUEST_BYTES } from '../rpc/messages.ts';
@@ -65,8 +73,11 @@ export interface ClientConnection {
   watch(from?: ResumePosition): AsyncIterableIterator<ClientWatchEvent>;
   status(): Promise<JsonValue>;
   admin(command: string, body: JsonValue): Promise<JsonValue>;
-  /** Drops this node and moves on to the next address. Requests in flight fail with HS-2213. */
-  leave(): void;
+  /**
+   * Drops this node and moves on to the next address. Requests in flight fail with HS-2213, or with the `cause` if that
+   * is the node's loss of its quorum.
+   */
+  leave(cause?: HyperSyncError): void;
   /** Closes the connection. Requests in flight fail with HS-2213. */
   close(): void;
 }
@@ -124,10 +135,10 @@ export function connectClient(options: ClientOptions): NodeConnection & StoreCon
 }
 
 /** Error for a connection that its owner has closed. Retrying is pointless. */
-const closedError = (): HyperSyncError =>
+const closedError = (details: ErrorDetails = {}): HyperSyncError =>
   new HyperSyncError(codes.connectionLost, 'This client was closed.', {
     hint: 'Create a new client; a closed client cannot be reused.',
-    details: { closed: true },
+    details: { ...details, closed: true },
   });
 
 const LARGEST_ID = 0xffff_ffff;
@@ -296,15 +307,17 @@ class Connection implements NodeConnection, StoreConnection {
     return this.#askMechanism({ case: 'snapshotPart', value: { ...part, offset: BigInt(part.offset) } });
   }
 
-  leave(): void {
-    this.#link.leave();
+  leave(cause?: HyperSyncError): void {
+    this.#link.leave(cause);
   }
 
   close(): void {
     this.#closed = true;
     this.#link.close();
+    const interrupted = closedError({ sent: true });
+    this.#fail((id) => !this.#unsent.has(id), interrupted);
     this.#fail(() => true, closedError());
-    this.#closeLeaseLane(closedError());
+    this.#closeLeaseLane(interrupted);
   }
 
   /** Returns null until this connection has been congested. */

@@ -66,7 +66,8 @@ export class ClientLink {
   /** Why each address has failed in the current round. */
   #round: HyperSyncError[] = [];
   #hasConnected = false;
-  #cancel = (): void => {};
+  /** Ends the connection, the dial or the wait for one. The requests in flight get `cause` instead of gRPC's reason. */
+  #cancel: (cause?: HyperSyncError) => void = () => {};
   #closed = false;
 
   constructor(options: LinkOptions, tls: SecureContextOptions | null, owner: LinkOwner) {
@@ -83,8 +84,10 @@ export class ClientLink {
   }
 
   /** Moves on to the next address, as if the connection had been lost. */
-  leave(): void {
-    if (this.writer !== null) this.#cancel();
+  leave(cause?: HyperSyncError): void {
+    if (this.address === null) return;
+    const code = cause?.code === codes.noQuorum ? cause.code : codes.connectionLost;
+    this.#cancel(new HyperSyncError(code, `${this.address}: ${cause?.message ?? 'The client has left this node.'}`));
   }
 
   close(): void {
@@ -125,13 +128,19 @@ export class ClientLink {
 
   #follow(address: string, { stream, socket, traffic, close }: Dialled): void {
     const writer = new BatchWriter(stream);
-    const cancelLimit = this.#time.wake(this.#time.monotonic() + this.#dialMs * 1000, close);
+    const dialMs = this.#dialMs;
+    const cancelLimit = this.#time.wake(this.#time.monotonic() + dialMs * 1000, () =>
+      cancel(errorOf(address, `The node did not answer within ${dialMs / 1000} s.`)),
+    );
     let checks: NodeJS.Timeout | undefined;
-    this.#cancel = () => {
+    let ownCause: HyperSyncError | undefined;
+    const cancel = (cause?: HyperSyncError): void => {
+      ownCause ??= cause;
       cancelLimit();
       clearInterval(checks);
       close();
     };
+    this.#cancel = cancel;
     stream.once('metadata', (metadata) => {
       cancelLimit();
       this.maxRequestBytes = declaredFrameBytes(metadata, UNDECLARED_REQUEST_BYTES);
@@ -147,8 +156,7 @@ export class ClientLink {
       try {
         this.#owner.received(plainView(frame));
       } catch {
-        // The frame is malformed. Closing the stream fails the pending requests.
-        close();
+        cancel(errorOf(address, 'The node has sent a malformed frame.'));
       }
     });
     stream.once('status', ({ details }) => {
@@ -156,8 +164,9 @@ export class ClientLink {
       const open = this.writer !== null;
       [this.writer, this.address] = [null, null];
       if (this.#closed) return;
-      if (!open) return void this.#diagnose(address, plainReason(details));
-      this.#owner.lost(errorOf(address, plainReason(details)));
+      if (!open)
+        return ownCause === undefined ? void this.#diagnose(address, plainReason(details)) : this.#failed(ownCause);
+      this.#owner.lost(ownCause ?? errorOf(address, plainReason(details)));
       this.#dialLater(0);
     });
   }

@@ -1,5 +1,6 @@
 import { anyText, flag, nullable, number, oneOf, optional, type Fields } from '@hypersync/base/shape';
 import type { Client, Entry } from '@hypersync/client';
+import { isContender } from '@hypersync/kv-model';
 import type { Candidate } from '../../protocol/messages.ts';
 import { ENGINE_STATES, type EngineState } from '../../protocol/workload.ts';
 import { decode, type EnvironmentKeys } from './keys.ts';
@@ -71,7 +72,9 @@ export async function readElection(client: Client, keys: EnvironmentKeys): Promi
   const leased = entries.filter(({ lease }) => lease !== 0);
   const under = (prefix: string): Entry[] => leased.filter(({ key }) => key.text().startsWith(prefix));
   const candidates = under(keys.candidates).flatMap((entry) => registrationIn(entry) ?? []);
-  const queue = under(`${keys.lock}/`).map((entry): Contender => {
+  const prefix = `${keys.lock}/`;
+  const contenders = under(prefix).filter(({ key, lease }) => isContender(key.bytes.subarray(prefix.length), lease));
+  const queue = contenders.map((entry): Contender => {
     const queued = registrationIn(entry);
     // Only the candidate's own key is kept up to date.
     const current = candidates.find(({ instanceId }) => instanceId === queued?.instanceId);

@@ -1,0 +1,65 @@
+/** @file The options of a client, and the connection that they describe. */
+import { codes, HyperSyncError } from '@hypersync/base';
+import type { SessionToken } from '@hypersync/interface';
+import { connectClient, type ClientOptions, type StoreConnection } from '@hypersync/network';
+import { checkOptions, type Signature } from './arguments/options.ts';
+import { ByzantineConnection } from './byzantine-connection.ts';
+import { FollowLeader } from './follow-leader.ts';
+
+export type ConnectOptions = ClientOptions & {
+  /**
+   * Deadline for a call, including retries, in ms. Without one, a call times out after 30 s in which no large request
+   * or reply has made progress.
+   */
+  readonly timeoutMs?: number;
+  /**
+   * Number of Byzantine nodes to tolerate (f); requires a mechanism that tolerates them and at least 2f + 1 addresses.
+   * The client queries every node and accepts f + 1 matching replies. Watch events still come from a single node, and
+   * so does a `certificate` until you verify it.
+   * @default 0
+   */
+  readonly faulty?: number;
+  /**
+   * Whether a busy client switches to the leader. If false, it stays with the first node that answers, such as a nearby
+   * one.
+   * @default true
+   */
+  readonly followsLeader?: boolean;
+  /** Causal session to continue: the `session` property of another client. */
+  readonly session?: SessionToken;
+};
+
+const CONNECT: Signature = {
+  name: 'connect',
+  options: [
+    'addresses',
+    'credentials',
+    'insecure',
+    'token',
+    'timeoutMs',
+    'faulty',
+    'followsLeader',
+    'session',
+    'onProgress',
+    'time',
+    'random',
+  ],
+  isWrite: false,
+};
+
+/** @throws HS-1007 without a list of addresses, HS-2406 for a timeout that is not a number. */
+export function checkConnectOptions(options: ConnectOptions): void {
+  const addresses: unknown = options?.addresses;
+  if (!Array.isArray(addresses) || addresses.some((address) => typeof address !== 'string'))
+    throw new HyperSyncError(codes.invalidConfiguration, 'addresses: the option must be an array of strings.', {
+      hint: "Pass the client_address of each node, as in connect({ addresses: ['10.0.0.1:7100'], credentials }).",
+    });
+  checkOptions(CONNECT, options);
+}
+
+export function connectionFor(options: ConnectOptions): StoreConnection {
+  const { faulty = 0, followsLeader = true } = options;
+  if (faulty !== 0) return new ByzantineConnection(options, faulty);
+  if (!followsLeader || options.addresses.length < 2) return connectClient(options);
+  return new FollowLeader(options.addresses, (addresses) => connectClient({ ...options, addresses }));
+}

@@ -1,0 +1,45 @@
+import type { ClientWatchEvent, LogPosition, ResumePosition, StoreConnection } from '@hypersync/network';
+import { invalidArgument } from '../arguments/complaints.ts';
+import type { Cursor } from './resumable-watch.ts';
+
+/** Event of a watch: a decision, a node event, or a gap in the decisions. */
+export type WatchEvent =
+  | Exclude<ClientWatchEvent, { type: 'bearing' }>
+  /**
+   * Some decisions before `next` were not delivered and never will be. The state includes them, so read the keys you
+   * need. Mechanisms without total order report a gap after every lost connection, and only the epoch of `next` is
+   * meaningful. A watch that resumes from a position of another cluster also reports a gap.
+   */
+  | { readonly type: 'gap'; readonly next: LogPosition };
+
+/** @internal The position of a watch of decisions. */
+export class DecisionCursor implements Cursor<ClientWatchEvent, WatchEvent> {
+  readonly #connection: StoreConnection;
+  /** Position of the next decision; undefined until the first node has reported where the watch starts. */
+  #next: ResumePosition | undefined;
+
+  /** @throws HS-2406 if `from` is not a position. */
+  constructor(connection: StoreConnection, from: ResumePosition | undefined) {
+    if (from !== undefined && (from?.epoch === undefined || from.index === undefined))
+      throw invalidArgument(
+        'The first argument of watch must be a position with an epoch and an index, or undefined.',
+        'Pass the options second. To watch a key, use kv.watch.',
+      );
+    this.#connection = connection;
+    this.#next = from;
+  }
+
+  open(): AsyncIterableIterator<ClientWatchEvent> {
+    return this.#connection.watch(this.#next);
+  }
+
+  advance(event: ClientWatchEvent): WatchEvent | null {
+    if (event.type === 'bearing') {
+      this.#next = { ...event.next, checksum: event.checksum };
+      return event.missed ? { type: 'gap', next: event.next } : null;
+    }
+    if (event.type === 'decision' && event.position.class === 'total-order')
+      this.#next = { epoch: event.position.epoch, index: event.position.index + 1, checksum: event.checksum };
+    return event;
+  }
+}

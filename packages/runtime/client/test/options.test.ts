@@ -1,0 +1,296 @@
+// @module-tag slow
+import { clientHandler } from '@hypersync/host';
+import * as fc from 'fast-check';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { SEED } from '../../../../test/seed.ts';
+import { compare, connect, errorCodes, mayHaveTakenEffect, op, type Client } from '../src/index.ts';
+import { clientOf, serve, serveCluster, type ServedCluster } from './served-cluster.ts';
+
+let cluster: ServedCluster;
+beforeAll(async () => void (cluster = await serveCluster('raft', 1)));
+afterAll(() => cluster[Symbol.asyncDispose]());
+
+const INVALID = { code: errorCodes.invalidArgument };
+const bytes = (text: string) => Buffer.from(text);
+
+function collectWarnings(): () => string[] {
+  const spy = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => spy.mockRestore());
+  return () => spy.mock.calls.map(([message]) => String(message));
+}
+
+type Call = (client: Client, options: never) => Promise<unknown>;
+
+/** Every call that changes the key `k`. */
+const WRITES: Record<string, Call> = {
+  'kv.put': (client, options) => client.kv.put('k', 'after', options),
+  'kv.delete': (client, options) => client.kv.delete('k', options),
+  'kv.delete of a range': (client, options) => client.kv.delete({ prefix: 'k' }, options),
+  propose: (client, options) => client.propose('k', 'after', options),
+  delete: (client, options) => client.delete('k', options),
+  update: (client, options) => client.update('k', () => 'after', options),
+  'op.put': async (client, options) =>
+    client.kv
+      .txn()
+      .success(op.put('k', 'after', options))
+      .commit(),
+  'op.delete': async (client, options) => client.kv.txn().success(op.delete('k', options)).commit(),
+  commit: (client, options) => client.kv.txn().success(op.put('k', 'after')).commit(options),
+  execute: (client, options) => client.execute(op.put('k', 'after'), options),
+  'the request of execute': (client, options) => client.execute({ ...op.put('k', 'after'), ...(options as object) }),
+};
+
+/** Every call that waits for a node. */
+const CALLS: Record<string, Call> = {
+  ...Object.fromEntries(Object.entries(WRITES).filter(([name]) => !/^(op\.|the)/.test(name))),
+  'kv.get': (client, options) => client.kv.get('k', options),
+  'kv.list': (client, options) => client.kv.list('k', options),
+  'kv.count': (client, options) => client.kv.count('k', options),
+  'kv.compact': (client, options) => client.kv.compact(1, options),
+  read: (client, options) => client.read('k', options),
+  submit: (client, options) => client.submit('v', options),
+  mutate: (client, options) => client.mutate('k', bytes('m'), options),
+  operations: (client, options) => client.operations(options),
+  'crdt.addToSet': (client, options) => client.crdt.addToSet('k', 'e', options),
+  'gossip.publish': (client, options) => client.gossip.publish('v', options),
+  'siblings.get': (client, options) => client.siblings.get('k', options),
+  'tree.root': (client, options) => client.tree.root(options),
+  'agreement.result': (client, options) => client.agreement.result(options),
+  'personalData.put': (client, options) =>
+    client.personalData.put({ subject: 's', purpose: 'p', name: 'n' }, 1, options),
+  'personalData.list': (client, options) => client.personalData.list({ subject: 's' }, options),
+  'leases.grant': (client, options) => client.leases.grant(60, options),
+  'leases.create': (client, options) => client.leases.create(60, options),
+  'leases.keepAlive': (client, options) => client.leases.keepAlive(1, options),
+  'leases.revoke': (client, options) => client.leases.revoke(1, options),
+  'leases.get': (client, options) => client.leases.get(1, options),
+  'leases.list': (client, options) => client.leases.list(options),
+  lock: (client, options) => client.lock('l', options),
+  tryLock: (client, options) => client.tryLock('l', options),
+  campaign: (client, options) => client.election('l').campaign('v', options),
+  leader: (client, options) => client.election('l').leader(options),
+  status: (client, options) => client.status(options),
+  migrate: (client, options) => client.migrate({ mechanism: 'paxos' }, options),
+};
+
+const STREAMS: Record<string, Call> = {
+  'kv.watch': (client, options) => client.kv.watch('k', options).next(),
+  watch: (client, options) => client.watch(undefined, options).next(),
+  observe: (client, options) => client.election('l').observe(options).next(),
+  'gossip.subscribe': (client, options) => client.gossip.subscribe(options).next(),
+};
+
+/** A client of a node that accepts every request and answers none. */
+async function hangingClient(): Promise<Client> {
+  const never = () => new Promise<never>(() => {});
+  const silent = () => ({ [Symbol.asyncIterator]: silent, next: never, return: async () => ({ done: true }) });
+  const answers = ['propose', 'read', 'execute', 'status', 'admin', 'operations', 'call', 'personalData'];
+  const handler = { ...Object.fromEntries(answers.map((name) => [name, never])), watch: silent, watchKeys: silent };
+  return clientOf([await serve({ ...clientHandler(cluster.nodes[0]!), ...handler } as never)], { timeoutMs: 600_000 });
+}
+
+describe('the options of a call', () => {
+  it('are each honored or refused, in any combination, unless they are unknown', async () => {
+    collectWarnings();
+    const client = cluster.client();
+    const lease = await client.leases.grant(600);
+    const options = fc.record(
+      {
+        expected: fc.constantFrom('before', 'other', null, undefined),
+        lease: fc.constantFrom<unknown>(lease, lease.id, Promise.resolve(lease), { lease: lease.id }, null),
+        ttl: fc.constant(300),
+        ttlSeconds: fc.constantFrom<unknown>(300, '300', 0.5),
+        timeoutMs: fc.constantFrom<unknown>(60_000, Infinity, '60000', Number.NaN),
+        signal: fc.constantFrom<unknown>(new AbortController().signal, AbortSignal.abort(), new AbortController()),
+        color: fc.anything(),
+      },
+      { requiredKeys: [] },
+    );
+    const few = fc.tuple(options, fc.nat(6), fc.nat(6)).map(([all, ...kept]) => {
+      const entries = Object.entries(all);
+      return Object.fromEntries(entries.filter((_, i) => kept.some((index) => index % entries.length === i)));
+    });
+    const outcomes = new Set<boolean>();
+    const property = fc.asyncProperty(fc.constantFrom(...Object.keys(WRITES)), few, async (name, given) => {
+      await client.kv.put('k', 'before');
+      const error = await WRITES[name]!(client, given as never).then(
+        () => null,
+        (thrown: unknown) => thrown,
+      );
+      const entry = await client.kv.get('k');
+      const isChanged = entry?.value.text() !== 'before';
+      outcomes.add(isChanged);
+      if (error !== null) {
+        expect([isChanged, mayHaveTakenEffect(error), error instanceof TypeError]).toEqual([false, false, false]);
+        expect(Object.keys(given).filter((option) => option !== 'color')).not.toEqual([]);
+        return;
+      }
+      expect(isChanged).toBe(!('expected' in given) || given['expected'] === 'before');
+      expect(given).not.toHaveProperty('ttl');
+      expect([undefined, 60_000, Infinity]).toContain(given['timeoutMs']);
+      if ('signal' in given) expect(given['signal']).toHaveProperty('aborted', false);
+      if (isChanged && 'lease' in given) expect(entry?.lease).toBe(lease.id);
+      if (isChanged && 'ttlSeconds' in given) expect((await client.leases.get(entry!.lease)).ttlSeconds).toBe(300);
+    });
+    await fc.assert(property, { numRuns: 500, seed: SEED });
+    expect(outcomes.size).toBe(2);
+  });
+
+  it('include a timeout that ends every call and every watch', async () => {
+    const client = await hangingClient();
+    const all = Object.entries({ ...CALLS, ...STREAMS });
+    const codeOf = (call: Call) => call(client, { timeoutMs: 300 } as never).catch((error) => error.code);
+    const codes = await Promise.all(all.map(async ([name, call]) => [name, await codeOf(call)]));
+    expect(codes).toEqual(all.map(([name]) => [name, errorCodes.requestTimeout]));
+  });
+
+  it('include a signal that ends every call, and every watch without an error', async () => {
+    const client = await hangingClient();
+    const reason = new Error('given up');
+    for (const [name, call] of Object.entries(CALLS)) {
+      await expect(call(client, { signal: AbortSignal.abort(reason) } as never), name).rejects.toBe(reason);
+      const stop = new AbortController();
+      const outcome = call(client, { signal: stop.signal } as never).catch((error: unknown) => error);
+      setImmediate(() => stop.abort(reason));
+      const error = (await outcome) as Error;
+      expect(mayHaveTakenEffect(error) ? error.cause : error, name).toBe(reason);
+      // An update is still reading.
+      if (name in WRITES) expect(mayHaveTakenEffect(error), name).toBe(name !== 'update');
+    }
+    for (const [name, call] of Object.entries(STREAMS))
+      expect(await call(client, { signal: AbortSignal.timeout(20) } as never), name).toMatchObject({ done: true });
+  });
+
+  it('give one warning for each unknown name, and the call goes on', async () => {
+    const warnings = collectWarnings();
+    const client = cluster.client({ retries: 3 } as never);
+    for (const value of [1, 2]) await client.kv.put('k', value, { tll: 5 } as never);
+    expect((await client.kv.get('k', { lease: 1 } as never))?.value.text()).toBe('2');
+    expect(warnings().map((message) => message.split('. ')[0])).toEqual([
+      'connect has no option "retries"',
+      'kv.put has no option "tll"',
+      'kv.get has no option "lease"',
+    ]);
+  });
+
+  it('of a lock cannot be a TTL without a unit, a lease or a bare signal', async () => {
+    for (const options of [{ ttl: 5 }, { lease: 1 }, AbortSignal.timeout(1000), 30])
+      await expect(cluster.client().lock('l', options as never)).rejects.toMatchObject(INVALID);
+  });
+});
+
+describe('a conditional write through kv', () => {
+  it('reports whether it succeeded, and otherwise what the key holds', async () => {
+    const { kv } = cluster.client();
+    expect(await kv.put('owner', '', { expected: null })).toMatchObject({ success: true });
+    expect(await kv.put('owner', 'b', { expected: null })).toMatchObject({
+      success: false,
+      current: { bytes: new Uint8Array() },
+    });
+    const replaced = await kv.put('owner', 'b', { expected: '', previous: true });
+    expect([replaced.success, replaced.previous?.version]).toEqual([true, 1]);
+    expect(await kv.delete('owner', { expected: 'a' })).toMatchObject({ success: false, deleted: 0 });
+    expect(await kv.delete('owner', { expected: 'b' })).toMatchObject({ success: true, deleted: 1 });
+    expect(await kv.delete('owner', { expected: 'b' })).toMatchObject({ success: false, current: null });
+  });
+
+  it('leaves no lease behind if it fails', async () => {
+    const client = cluster.client();
+    await client.kv.put('taken', 1);
+    await client.kv.put('taken', 2, { expected: null, ttlSeconds: 777 });
+    expect((await client.leases.list()).filter(({ ttlSeconds }) => ttlSeconds === 777)).toEqual([]);
+  });
+
+  it('is refused without total order', async () => {
+    await using keyed = await serveCluster('crdt', 1);
+    const { kv } = keyed.client();
+    await expect(kv.put('k', 1, { expected: 'other' })).rejects.toMatchObject({ code: 'HS-2019' });
+    await expect(kv.put('k', 1, { ttlSeconds: 5 })).rejects.toMatchObject({ code: 'HS-2019' });
+    expect(await kv.get('k')).toBeUndefined();
+  });
+});
+
+describe('a mistaken argument', () => {
+  // oxlint-disable-next-line typescript/no-explicit-any -- These are the mistakes of JavaScript programs.
+  it.each<[string, (client: any) => unknown]>([
+    ['a number as a key', (client) => client.kv.get(5)],
+    ['a range for get', (client) => client.kv.get({ prefix: 'a' })],
+    ['no key', (client) => client.propose(undefined, 'v')],
+    ['a prefix that is not set', (client) => client.kv.delete({ prefix: undefined })],
+    ['a misspelled end of a range to delete', (client) => client.kv.delete({ from: 'a', end: 'b' })],
+    ['a lock without a name', (client) => client.lock(undefined)],
+    [
+      'an unknown operator',
+      (client) =>
+        client.kv
+          .txn()
+          .if(compare.value('k', '==' as never, 'v'))
+          .commit(),
+    ],
+    [
+      'an array of conditions',
+      (client) =>
+        client.kv
+          .txn()
+          .if([compare.version('k', '=', 0)])
+          .commit(),
+    ],
+    ['a promise as an operation', (client) => client.kv.txn().success(Promise.resolve()).commit()],
+    ['text in a raw request', (client) => client.execute({ type: 'put', key: 'k', value: 'v' })],
+    ['options in the place of a position', (client) => client.watch({ timeoutMs: 1 })],
+    ['a value in the place of a function', (client) => client.update('k', 1)],
+  ])('such as %s is refused with a code', async (_name, call) => {
+    await expect((async () => call(cluster.client()))()).rejects.toMatchObject(INVALID);
+  });
+
+  it.each([{ addresses: '127.0.0.1:1' }, { endpoints: ['127.0.0.1:1'] }, undefined])(
+    'to connect is named',
+    (options) => {
+      expect(() => connect(options as never)).toThrow('addresses: the option must be an array of strings.');
+    },
+  );
+
+  it('gives a warning if it is an empty prefix to delete, unlike an explicit range of all keys', async () => {
+    const warnings = collectWarnings();
+    const { kv } = cluster.client();
+    await kv.delete({ from: '' });
+    expect(warnings()).toEqual([]);
+    await kv.put('k', 1);
+    expect(await kv.delete({ prefix: '' })).toMatchObject({ deleted: 1 });
+    op.delete({ prefix: '' });
+    expect(warnings()).toEqual([expect.stringContaining('every key'), expect.stringContaining('every key')]);
+  });
+
+  it('is noticed if a transaction was built without chaining', async () => {
+    const warnings = collectWarnings();
+    const { kv } = cluster.client();
+    const empty = kv.txn();
+    empty.success(op.put('k', 1));
+    await expect(empty.commit()).rejects.toMatchObject(INVALID);
+
+    const write = kv.txn().success(op.put('k', 1));
+    await write
+      .if(compare.version('k', '>', 0))
+      .failure(op.get('k'))
+      .commit();
+    await write.commit();
+    expect(warnings()).toEqual([]);
+    write.if(compare.version('k', '=', 0));
+    await write.commit();
+    expect(warnings()).toEqual([expect.stringContaining('chain the calls')]);
+  });
+});
+
+it('a lease object is accepted wherever its ID is', async () => {
+  const { kv, leases } = cluster.client();
+  const lease = await leases.grant(60);
+  await kv.put('k', 1, { lease });
+  expect(
+    await kv
+      .txn()
+      .if(compare.lease('k', '=', lease))
+      .commit(),
+  ).toMatchObject({ succeeded: true });
+  expect([await leases.renew(lease), (await leases.get(lease)).lease]).toEqual([60, lease.id]);
+  expect(await leases.revoke(lease)).toMatchObject({ deleted: 1 });
+});

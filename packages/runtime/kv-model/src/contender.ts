@@ -1,0 +1,12 @@
+import { narrowLeaseId } from './wide-lease.ts';
+
+/**
+ * @internal Whether a key below `<name>/` stands for a contender of that lock or election. That is so only if the rest
+ * of the key is the ID of the key's own lease in hex. etcd's clients write a signed 64-bit ID there.
+ */
+export function isContender(rest: Uint8Array, lease: number): boolean {
+  const [, sign, digits] = /^(-?)([0-9a-f]{1,16})$/.exec(Buffer.from(rest).toString('latin1')) ?? [];
+  if (digits === undefined || lease === 0) return false;
+  const magnitude = BigInt(`0x${digits}`);
+  return narrowLeaseId(sign === '-' ? -magnitude : magnitude) === lease;
+}
