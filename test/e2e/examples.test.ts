@@ -13,6 +13,7 @@ const EXAMPLES_DIR = fileURLToPath(new URL('../../packages/examples', import.met
 const EXAMPLES = [
   { name: 'field-notes', mechanism: 'crdt', ids: ['north', 'river', 'south'] },
   { name: 'fintech-platform', mechanism: 'raft', ids: ['n1', 'n2', 'n3', 'n4'], role: 'admin' },
+  { name: 'job-queue', mechanism: 'raft', ids: ['n1', 'n2', 'n3'] },
   { name: 'quantum-research', mechanism: 'geometric-consensus', ids: ['delft', 'kyoto', 'oslo', 'quito'] },
   { name: 'verification-services', mechanism: 'paxos', ids: ['n1', 'n2', 'n3'] },
 ];
