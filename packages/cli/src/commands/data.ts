@@ -1,5 +1,5 @@
 import { bytesToJson, codes, HyperSyncError, LIMITS } from '@hypersync/base';
-import { compare, op, type Client, type Value } from '@hypersync/client';
+import { type Client, type Value } from '@hypersync/client';
 import type { ReadLevel } from '@hypersync/interface';
 import { usageError, type Context } from '../context.ts';
 import { withClient } from '../remote/endpoints.ts';
@@ -64,17 +64,8 @@ async function writePlain(client: Client, { key, value, options }: Write): Promi
 }
 
 async function writeLeased(client: Client, { key, value, options }: Write, lease: number): Promise<Outcome> {
-  const { expected, ...timeout } = options;
-  let write = client.kv.txn().success(op.put(key, value, { lease }));
-  if (expected !== undefined)
-    write = write
-      .if(expected === null ? compare.version(key, '=', 0) : compare.value(key, '=', expected))
-      .failure(op.get(key));
-  const {
-    results: [result],
-    revision,
-  } = await write.commit(timeout);
-  if (result?.type === 'range') return { isWritten: false, current: result.entries[0]?.value ?? null };
+  const { success, current, revision } = await client.kv.put(key, value, { ...options, lease });
+  if (success === false) return { isWritten: false, current };
   return { isWritten: true, result: { schemaVersion: 1, kind: 'leased-write', key, lease, revision } };
 }
 

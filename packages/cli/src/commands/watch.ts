@@ -1,4 +1,3 @@
-import { addAbortListener } from 'node:events';
 import { bytesToJson } from '@hypersync/base';
 import type { WatchEvent } from '@hypersync/client';
 import { formatCursor, parseCursor, type ResumePosition } from '@hypersync/network';
@@ -16,8 +15,7 @@ export async function watch(context: Context, flags: WatchFlags): Promise<number
   const from = flags.after === undefined ? undefined : positionAfter(flags.after);
   const client = clientOf(context, flags);
   const { report, environment } = context;
-  const events = client.watch(from);
-  addAbortListener(environment.interrupted, () => void events.return?.());
+  const events = client.watch(from, { signal: environment.interrupted });
   try {
     for await (const item of events) {
       if (item.type === 'decision') printDecision(report, item);

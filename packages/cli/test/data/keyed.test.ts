@@ -214,7 +214,7 @@ describe('a mechanism with siblings', () => {
 
   it('ends its watches when the cluster migrates', async () => {
     const client = cluster.client();
-    await client.kv.delete({ prefix: '' });
+    await client.kv.delete({ from: '' });
     const watch = await startWatch(client, '');
     await client.migrate({ mechanism: 'raft', allowWeaker: true });
     await expect(watch.next()).rejects.toMatchObject({ code: 'HS-2061' });

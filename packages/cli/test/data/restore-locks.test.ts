@@ -34,7 +34,7 @@ describe.each([2, 3])('at feature version %i', (featureVersion) => {
   });
   beforeEach(async () => {
     client = clientOf([services.clientAddress!]);
-    await client.kv.delete({ prefix: '' });
+    await client.kv.delete({ from: '' });
   });
 
   const run = (...argv: string[]) => program(null, ...argv, '--clients', services.clientAddress!);

@@ -131,8 +131,8 @@ export class KeyValueStore {
   /** Writes a key only if it holds the `expected` value, like `Client.propose`. Check `success` in the result. */
   put(key: Key, value: Writable, options: KeyPutOptions & Condition): Promise<Put & Compared>;
   /** Writes a key, and returns the revision of the write. */
-  put(key: Key, value: Writable, options?: KeyPutOptions): Promise<Put>;
-  async put(key: Key, value: Writable, options: KeyPutOptions = {}): Promise<Put> {
+  put(key: Key, value: Writable, options?: KeyPutOptions): Promise<Put & Partial<Compared>>;
+  async put(key: Key, value: Writable, options: KeyPutOptions = {}): Promise<Put & Partial<Compared>> {
     const common = checkOptions(PUT, options);
     const { expected } = comparisonOf(options);
     const request = putOperation(key, value, options);
@@ -152,7 +152,7 @@ export class KeyValueStore {
    * Deletes a key or a range. Up to 10,000 keys are deleted atomically. A larger range takes several revisions, and an
    * error may leave a part of it. Without total order, the keys are deleted one by one.
    */
-  delete(keys: Keys, options?: WriteOptions): Promise<Deleted>;
+  delete(keys: Keys, options?: WriteOptions): Promise<Deleted & Partial<Compared>>;
   async delete(keys: Keys, options: WriteOptions = {}): Promise<Deleted> {
     const common = checkOptions(DELETE, options);
     const { expected } = comparisonOf(options);

@@ -1,5 +1,5 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
-import { compare, op, type Client, type Keys, type ListOptions } from '@hypersync/client';
+import { type Client, type Keys, type ListOptions } from '@hypersync/client';
 import { usageError, type Context } from '../../context.ts';
 import { withClient } from '../../remote/endpoints.ts';
 import { keyInLine, quoted } from '../../escape.ts';
@@ -48,7 +48,8 @@ interface Selection {
 }
 
 async function printCount(report: Reporter, client: Client, { keys, options, checkEmpty }: Selection): Promise<void> {
-  const { count, revision } = await client.kv.count(keys, options);
+  const { keysOnly: _keysOnly, limit: _limit, ...read } = options;
+  const { count, revision } = await client.kv.count(keys, read);
   if (count === 0) checkEmpty();
   report.result({ schemaVersion: 1, kind: 'key-count', count, revision }, String(count));
 }
@@ -100,7 +101,8 @@ export async function deleteKeys(context: Context, flags: DeleteFlags, key: stri
     throw usageError('The prefix is empty.', 'To delete every key, run hypersync delete --all.');
   const options = timeoutOf(flags);
   const outcome = await withClient(context, flags, (client) => {
-    if (prefix || key === undefined) return client.kv.delete({ prefix: key ?? '' }, options);
+    if (key === undefined) return client.kv.delete({ from: '' }, options);
+    if (prefix) return client.kv.delete({ prefix: key }, options);
     return expected === undefined ? deleteOne(client, key, options) : deleteIfHolding(client, key, expected, options);
   });
   const what = outcome.deleted === null ? keyInLine(key ?? '') : keysCounted(outcome.deleted);
@@ -114,17 +116,9 @@ async function deleteIfHolding(
   expected: string,
   options: { readonly timeoutMs?: number },
 ): Promise<Deletion> {
-  const deletion = client.kv
-    .txn()
-    .if(compare.value(key, '=', expected))
-    .success(op.delete(key))
-    .failure(op.get(key));
-  const {
-    results: [result],
-    revision,
-  } = await deletion.commit(options);
-  if (result?.type === 'range') throw comparisonFailed(key, result.entries[0]?.value ?? null);
-  return { deleted: 1, revision };
+  const { success, current, deleted, revision } = await client.kv.delete(key, { ...options, expected });
+  if (!success) throw comparisonFailed(key, current);
+  return { deleted, revision };
 }
 
 /** Without the built-in store a single key can still be deleted, but it is not known whether it existed. */
