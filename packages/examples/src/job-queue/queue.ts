@@ -48,8 +48,8 @@ export class JobQueue {
   }
 
   /**
-   * Runs jobs one at a time, in the order of their IDs, until `signal` aborts. If `run` throws, the worker ends with that
-   * error, and the job returns to the queue.
+   * Runs jobs one at a time, in the order of their IDs, until `signal` aborts. If `run` throws, the worker ends with
+   * that error, and the job returns to the queue.
    */
   async work(run: (job: Job) => Promise<Writable>, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {

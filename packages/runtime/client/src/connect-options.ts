@@ -47,7 +47,7 @@ const CONNECT: Signature = {
   isWrite: false,
 };
 
-/** @throws HS-1007 without a list of addresses, HS-2406 for a timeout that is not a number. */
+/** @internal Throws HS-1007 without a list of addresses, HS-2406 for a timeout that is not a number. */
 export function checkConnectOptions(options: ConnectOptions): void {
   const addresses: unknown = options?.addresses;
   if (!Array.isArray(addresses) || addresses.some((address) => typeof address !== 'string'))
@@ -57,6 +57,7 @@ export function checkConnectOptions(options: ConnectOptions): void {
   checkOptions(CONNECT, options);
 }
 
+/** @internal */
 export function connectionFor(options: ConnectOptions): StoreConnection {
   const { faulty = 0, followsLeader = true } = options;
   if (faulty !== 0) return new ByzantineConnection(options, faulty);

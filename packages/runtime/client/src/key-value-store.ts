@@ -56,10 +56,17 @@ export interface Changes extends Pick<KeyWatchBatch, 'revision'> {
   readonly changes: readonly Change[];
 }
 
-type Condition = { readonly expected: Writable | undefined };
-type Compared = Pick<Written<unknown>, 'success' | 'current'>;
-type Put = { readonly revision: number; readonly previous: Entry | undefined };
-type Deleted = { readonly deleted: number; readonly revision: number };
+/** `success` and `current` are present only with the option `expected`, and mean the same as for `propose`. */
+export interface KeyPutResult extends Partial<Pick<Written<unknown>, 'success' | 'current'>> {
+  readonly revision: number;
+  readonly previous: Entry | undefined;
+}
+
+/** `success` and `current` are as in {@link KeyPutResult}. */
+export interface KeyDeleteResult extends Partial<Pick<Written<unknown>, 'success' | 'current'>> {
+  readonly deleted: number;
+  readonly revision: number;
+}
 
 /** Keys deleted by one request. Smaller steps hold up other writes for less time. */
 const DELETE_STEP = 10_000;
@@ -128,11 +135,8 @@ export class KeyValueStore {
     return { count: page.count ?? 0, revision: options.revision || page.revision };
   }
 
-  /** Writes a key only if it holds the `expected` value, like `Client.propose`. Check `success` in the result. */
-  put(key: Key, value: Writable, options: KeyPutOptions & Condition): Promise<Put & Compared>;
-  /** Writes a key, and returns the revision of the write. */
-  put(key: Key, value: Writable, options?: KeyPutOptions): Promise<Put & Partial<Compared>>;
-  async put(key: Key, value: Writable, options: KeyPutOptions = {}): Promise<Put & Partial<Compared>> {
+  /** Writes a key, and returns the revision of the write. With `expected`, check `success` in the result. */
+  async put(key: Key, value: Writable, options: KeyPutOptions = {}): Promise<KeyPutResult> {
     const common = checkOptions(PUT, options);
     const { expected } = comparisonOf(options);
     const request = putOperation(key, value, options);
@@ -146,14 +150,12 @@ export class KeyValueStore {
     return result;
   }
 
-  /** Deletes one key only if it holds the `expected` value. Check `success` in the result. */
-  delete(key: Key, options: WriteOptions & Condition): Promise<Deleted & Compared>;
   /**
    * Deletes a key or a range. Up to 10,000 keys are deleted atomically. A larger range takes several revisions, and an
    * error may leave a part of it. Without total order, the keys are deleted one by one.
+   * `expected` needs a single key; check `success` in the result.
    */
-  delete(keys: Keys, options?: WriteOptions): Promise<Deleted & Partial<Compared>>;
-  async delete(keys: Keys, options: WriteOptions = {}): Promise<Deleted> {
+  async delete(keys: Keys, options: WriteOptions = {}): Promise<KeyDeleteResult> {
     const common = checkOptions(DELETE, options);
     const { expected } = comparisonOf(options);
     const range = rangeToDelete(keys);
@@ -192,7 +194,7 @@ export class KeyValueStore {
     request: PutRequest,
     expected: Uint8Array | null | undefined,
     options: CommandOptions,
-  ): Promise<Put & Partial<Compared>> {
+  ): Promise<KeyPutResult> {
     if (expected === undefined) {
       const { revision, previous } = await this.#store.execute(request, options);
       return { revision, previous: previous && entryOf(previous) };
@@ -203,7 +205,7 @@ export class KeyValueStore {
     return { ...comparedIn(response), revision: response.revision, previous: previous && entryOf(previous) };
   }
 
-  async #deleteRange(range: KeyRange, options: CommandOptions): Promise<Deleted> {
+  async #deleteRange(range: KeyRange, options: CommandOptions): Promise<KeyDeleteResult> {
     for (let deleted = 0; ;) {
       try {
         const step = await this.#store.execute({ type: 'delete', ...range, limit: DELETE_STEP }, options);
@@ -231,7 +233,10 @@ function ifHolds(write: KeyRequest & KeyRange, expected: Uint8Array | null): Txn
   };
 }
 
-function comparedIn({ succeeded, results: [result] }: StoreResponse<TxnRequest>): Compared {
+function comparedIn({
+  succeeded,
+  results: [result],
+}: StoreResponse<TxnRequest>): Pick<Written<unknown>, 'success' | 'current'> {
   if (succeeded || result?.type !== 'range') return { success: succeeded };
   const [entry] = result.entries;
   return { success: false, current: entry === undefined ? null : new Value(entry.value) };

@@ -34,7 +34,7 @@ export interface LockDeps {
   readonly kv: KeyValueStore;
   readonly leases: Leases;
   readonly queue: LockQueue;
-  /** @internal The leases whose keys are in a queue although nobody acts under them. Closing the client revokes them. */
+  /** @internal The leases whose keys are in a queue although nobody acts under them. `Client.close` ends them. */
   readonly idleLeases: Set<number>;
 }
 

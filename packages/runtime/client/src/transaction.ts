@@ -77,7 +77,7 @@ export interface TransactionResult {
   readonly revision: number;
 }
 
-/** What has become of a builder. It is a separate object, so that a builder does not keep earlier requests in memory. */
+/** What has become of a builder. It is a separate object, so that a builder does not retain earlier requests. */
 interface Usage {
   hasUnusedExtension: boolean;
   /** That of the builder which this one extends. */

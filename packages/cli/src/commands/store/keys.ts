@@ -117,7 +117,7 @@ async function deleteIfHolding(
   options: { readonly timeoutMs?: number },
 ): Promise<Deletion> {
   const { success, current, deleted, revision } = await client.kv.delete(key, { ...options, expected });
-  if (!success) throw comparisonFailed(key, current);
+  if (success === false) throw comparisonFailed(key, current);
   return { deleted, revision };
 }
 

@@ -1,13 +1,17 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { abortable } from '../abort.ts';
-import type { Client } from '../client.ts';
+import type { KeyValueStore } from '../key-value-store.ts';
 import type { CommandOptions } from '../store-access.ts';
 import { bytesOf, type Value, type Writable } from '../value.ts';
 import type { Dispatcher } from './dispatcher.ts';
-import type { Written } from './values.ts';
+import type { Found, WriteOptions, Written } from './values.ts';
 
 interface UpdateDeps {
-  readonly client: Client;
+  readonly client: {
+    readonly kv: KeyValueStore;
+    read(key: string, options: CommandOptions): Promise<Found>;
+    propose<T extends Writable>(key: string, value: T, options: WriteOptions): Promise<Written<T>>;
+  };
   readonly dispatcher: Dispatcher;
   /** For how long the update is repeated after concurrent writes, in ms. */
   readonly timeoutMs: number;
@@ -31,9 +35,9 @@ export async function update<T extends Writable>(
       return { success: true, value, position: answer.position, certificate: answer.certificate, node: answer.node };
     }
     // Only a proposal has a position and a certificate of its own, and only a transaction can keep a lease.
-    if (expected !== null && position.class === 'total-order' && (await hasLease(client, key, options))) {
+    if (expected !== null && position.class === 'total-order' && (await hasLease(client.kv, key, options))) {
       const { success } = await client.kv.put(key, value, { ...options, expected, lease: 'keep' });
-      if (success) return { success, value, position, certificate: new Uint8Array(), node };
+      if (success === true) return { success, value, position, certificate: new Uint8Array(), node };
     } else {
       const written = await client.propose(key, value, { ...options, expected });
       if (written.success) return written;
@@ -43,7 +47,7 @@ export async function update<T extends Writable>(
   throw new HyperSyncError(codes.requestTimeout, message);
 }
 
-async function hasLease({ kv }: Client, key: string, options: CommandOptions): Promise<boolean> {
+async function hasLease(kv: KeyValueStore, key: string, options: CommandOptions): Promise<boolean> {
   try {
     return (await kv.list(key, { ...options, keysOnly: true })).entries.some(({ lease }) => lease !== 0);
   } catch (error) {
