@@ -75,13 +75,14 @@ export class Leases {
     return (await this.#store.execute(request, checkOptions(RENEW, options))).ttlSeconds;
   }
 
-  /** Ends a lease and deletes its keys. */
+  /** Ends a lease and deletes its keys. Given a lease that is being kept alive, it also aborts its signal. */
   async revoke(
     lease: LeaseReference,
     options: RevokeOptions = {},
   ): Promise<{ readonly deleted: number; readonly revision: number }> {
     const common = checkOptions(REVOKE, options);
     const request = { type: 'revoke', lease: leaseIdOf(lease), holderStopped: options.holderStopped } as const;
+    if (lease instanceof Lease) lease.stop();
     const { deleted, revision } = await this.#store.execute(request, common);
     return { deleted, revision };
   }

@@ -293,4 +293,5 @@ it('a lease object is accepted wherever its ID is', async () => {
   ).toMatchObject({ succeeded: true });
   expect([await leases.renew(lease), (await leases.get(lease)).lease]).toEqual([60, lease.id]);
   expect(await leases.revoke(lease)).toMatchObject({ deleted: 1 });
+  expect(lease.signal.aborted).toBe(true);
 });
