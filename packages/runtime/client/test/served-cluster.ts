@@ -1,3 +1,5 @@
+import { setImmediate } from 'node:timers/promises';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { clientHandler, type CreateNodeOptions, type Node } from '@hypersync/host';
 import { openClientService, type ClientHandler, type ClientServiceOptions } from '@hypersync/network';
 import { onTestFinished } from 'vitest';
@@ -47,4 +49,14 @@ export function clientOf(addresses: readonly string[], options: Partial<ConnectO
 
 function open(handler: ClientHandler, tokens: ClientServiceOptions['tokens'] = null) {
   return openClientService({ listen: '127.0.0.1:0', insecure: true, tokens, handler });
+}
+
+/** Ends a client like the death of its process. Unlike `close`, that leaves its keys in the queues of locks. */
+export async function kill(client: Client): Promise<void> {
+  const closed = new HyperSyncError(codes.connectionLost, 'The client was killed.', { details: { closed: true } });
+  client.execute = () => Promise.reject(closed);
+  client.leases.stopAll();
+  // Its contenders fail to leave, and so are forgotten.
+  await setImmediate();
+  await client.close();
 }

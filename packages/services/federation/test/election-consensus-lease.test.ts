@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { freePort } from '../../../runtime/network/src/primitives/free-port.ts';
-import { clientOf, serveCluster, type ServedCluster } from '../../../runtime/client/test/served-cluster.ts';
+import { clientOf, kill, serveCluster, type ServedCluster } from '../../../runtime/client/test/served-cluster.ts';
 import {
   clusterDeploymentStore,
   readClusterHistory,
@@ -80,7 +80,7 @@ it('the leader does not resign for a better candidate that dies', async () => {
   const queued = async () => (await observer.kv.count({ prefix: `federation/${environment()}/leader/` })).count;
   await join('a', { client, leaseTtlSeconds: 2, priority: 1 });
   await expect.poll(queued).toBe(2);
-  client.close();
+  await kill(client);
   await expect.poll(queued).toBe(1);
   expect(b.role.fencingToken()).toBe(token);
 });
@@ -245,7 +245,7 @@ describe('a switchover', () => {
     const client = cluster.client();
     await join('b', { client });
     await expectToStay(a, 'b');
-    client.close();
+    await kill(client);
     const withdrawal = new AbortController();
     const pending = switchTo('b', withdrawal.signal);
     await expect.poll(() => cluster.client().kv.get(`federation/${environment()}/switchover`)).toBeDefined();
