@@ -1,4 +1,4 @@
-/** @file Installs a release's Helm chart on the stand-in for Kubernetes, and keeps the objects of the founded cluster. */
+/** @file Installs a release's Helm chart on the stand-in for Kubernetes, and keeps the resulting objects. */
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
 /**
- * @file Continues the vendor and the host of the `delivery` archive. The vendor keeps release 1 in a channel of its own,
+ * @file Continues the vendor and the host of the `delivery` archive. The vendor keeps release 1 in its own channel,
  * fixes it, and requires a step on `stable`. It also renews a license and grants a trial. The host takes the hotfix.
  */
 import { join } from 'node:path';
