@@ -16,7 +16,7 @@ export interface CommandNode {
   readonly parent: CommandNode | null;
   readonly commands: readonly CommandNode[];
   readonly options: readonly Flag[];
-  readonly registeredArguments: readonly { readonly variadic: boolean; name(): string }[];
+  readonly registeredArguments: readonly unknown[];
   name(): string;
   createOption(flags: string): Flag;
   addOption(option: Flag): unknown;
@@ -49,7 +49,9 @@ export function pathOf(command: CommandNode): readonly string[] {
 
 /** Returns the position among a command's arguments at which a program for it to run begins, or -1. */
 export function childCommandPlaceIn({ registeredArguments }: CommandNode): number {
-  return registeredArguments.findIndex((argument) => argument.variadic && argument.name() === 'command');
+  // The released type of `registeredArguments` does not describe commander's arguments, and cannot be narrowed.
+  const declared = registeredArguments as readonly { readonly variadic: boolean; name(): string }[];
+  return declared.findIndex((argument) => argument.variadic && argument.name() === 'command');
 }
 
 export function withDescendants<C extends { readonly commands: readonly C[] }>(command: C): readonly C[] {
