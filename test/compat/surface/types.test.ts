@@ -40,6 +40,7 @@ describe('the type comparison', () => {
     ['name: string', 'name: number', 'p: connect(argument 1).name no longer includes string'],
     ['key: string', 'key: string, level: number', 'p: connect().read(argument 2) is now required'],
     ['value: string', 'value: string | null', 'p: connect().read()<0>.value may now be null'],
+    ['key: string', 'key: { id: string }', 'p: connect().read(argument 1) no longer includes string'],
     ["'stale'", "'old'", 'p: connect().read()<0>.state no longer includes "stale"'],
   ])('reports the change from "%s" to "%s"', (from, to, problem) => {
     expect(changesAfter(from, to)).toEqual([problem]);
@@ -51,6 +52,7 @@ describe('the type comparison', () => {
     ['#secret', '#hidden'],
     ['name: string', 'name: string; ca?: string'],
     ['key: string', 'key: string, level = 1'],
+    ['key: string', 'key: string | { id: string }'],
     ['value: string', 'value: string; revision: number'],
   ])('accepts the change from "%s" to "%s"', (from, to) => {
     expect(changesAfter(from, to)).toEqual([]);

@@ -135,7 +135,9 @@ class Comparison {
     for (const kind of after.kinds) {
       if (!isInput && isNullish(kind) && !before.kinds.has(kind)) report(` may now be ${kind}`);
     }
-    for (const [name, { isRequired }] of after.members) {
+    // If an input that took only primitives also takes an object now, no released program supplies that object.
+    const wasPrimitive = isInput && before.members.size === 0 && [...before.kinds].some((kind) => !isNullish(kind));
+    for (const [name, { isRequired }] of wasPrimitive ? [] : after.members) {
       const isSupplied = isInput !== isArgument(name);
       if (isSupplied && isRequired && !before.members.get(name)?.isRequired) report(`${name} is now required`);
     }
