@@ -38,3 +38,34 @@ export function pause(ms: number, signal: AbortSignal | undefined): Promise<void
     signal?.addEventListener('abort', end);
   });
 }
+
+/** Converts the items of a watch, and ends it when `signal` aborts. Unlike a generator, it can end while it waits. */
+export function mapWatch<From, To>(
+  source: AsyncIterableIterator<From>,
+  convert: (item: From) => To,
+  signal?: AbortSignal,
+): AsyncIterableIterator<To> {
+  const end = async (): Promise<IteratorResult<To>> => {
+    signal?.removeEventListener('abort', abort);
+    await source.return?.();
+    return { done: true, value: undefined };
+  };
+  const abort = (): void => void end();
+  if (signal?.aborted === true) abort();
+  else signal?.addEventListener('abort', abort, { once: true });
+  return {
+    [Symbol.asyncIterator]() {
+      return this;
+    },
+    async next() {
+      try {
+        const item = await source.next();
+        return item.done === true ? await end() : { done: false, value: convert(item.value) };
+      } catch (error) {
+        await end();
+        throw error;
+      }
+    },
+    return: end,
+  };
+}

@@ -108,7 +108,7 @@ export class Client implements AsyncDisposable {
       options.onProgress?.();
     };
     this.#connection = connectionFor({ ...options, onProgress });
-    const leave = options.addresses.length > 1 ? (cause: HyperSyncError) => this.#connection.leave(cause) : null;
+    const leave = options.addresses.length > 1 ? (cause?: HyperSyncError) => this.#connection.leave(cause) : null;
     this.#retrier = new Retrier(options.timeoutMs ?? DEFAULT_TIMEOUT_MS, leave);
     const random = options.random ?? systemRandom;
     this.#dispatcher = new Dispatcher(this.#connection, this.#retrier, random, options.session ?? NEW_SESSION);

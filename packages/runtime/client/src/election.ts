@@ -55,7 +55,7 @@ export class Election {
         const current = entries[0]?.modRevision ?? 0;
         if (current !== reported) yield leaderOf(entries[0]);
         reported = current;
-        await queue.changed(entries[0]?.key ?? queue.keys, revision, requests);
+        await queue.changed(entries[0]?.key ?? queue.keys, revision, signal, requests);
       }
     } catch (error) {
       if (signal?.aborted !== true && !isClosed(error)) throw error;

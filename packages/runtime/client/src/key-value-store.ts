@@ -1,6 +1,7 @@
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import { keyAfter, type KeyRange, type KeyRequest, type KeyWatchBatch } from '@hypersync/kv-model';
 import type { KeyWatchRequest, PutRequest, StoreResponse, TxnRequest } from '@hypersync/kv-model';
+import { mapWatch } from './abort.ts';
 import { invalidArgument } from './arguments/complaints.ts';
 import { checkOptions, command, query } from './arguments/options.ts';
 import { asUncertain } from './errors.ts';
@@ -10,7 +11,6 @@ import type { WriteOptions, Written } from './requests/values.ts';
 import type { CommandOptions, RequestOptions, StoreAccess } from './store-access.ts';
 import { putOperation, Transaction, type PutOptions } from './transaction.ts';
 import { comparisonOf, Value, type Writable } from './value.ts';
-import { mapWatch } from './watches/map-watch.ts';
 
 export interface GetOptions extends RequestOptions {
   /** Reads the keys as they were at this revision. By default it is the current one. */

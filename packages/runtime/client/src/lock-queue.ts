@@ -67,9 +67,13 @@ export class LockQueue {
    * Resolves when `keys` may have changed after `revision`, or `signal` aborts. It is only a cue to read them again, so
    * a watch that fails, as after a compaction or a restore, ends the wait too.
    */
-  async changed(keys: Keys, revision: number, options: CommandOptions): Promise<void> {
-    const { signal } = options;
-    const watch = this.#kv.watch(keys, { ...options, revision: revision + 1 });
+  async changed(
+    keys: Keys,
+    revision: number,
+    signal: AbortSignal | undefined,
+    options: CommandOptions = {},
+  ): Promise<void> {
+    const watch = this.#kv.watch(keys, { ...options, signal, revision: revision + 1 });
     const timer = setTimeout(() => void watch.return?.(), RECHECK_MS);
     try {
       for await (const { changes } of watch) if (changes.length > 0) return;

@@ -252,7 +252,7 @@ export class Lock implements AsyncDisposable {
       const place = this.#placeIn(entries);
       if (place === 0) return revision;
       if (!waits) return null;
-      await queue.changed(entries[place - 1]!.key, revision, { signal });
+      await queue.changed(entries[place - 1]!.key, revision, signal);
     }
   }
 
@@ -261,7 +261,7 @@ export class Lock implements AsyncDisposable {
     const { queue } = this.#deps;
     try {
       for (let revision = heldAt; ;) {
-        await queue.changed(this.key, revision, { signal: this.#lost.signal });
+        await queue.changed(this.key, revision, this.#lost.signal);
         const current = await queue.readKeys(this.#lost.signal);
         if (this.#placeIn(current.entries) > 0) throw this.#displaced();
         revision = current.revision;

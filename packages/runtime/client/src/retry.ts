@@ -60,13 +60,14 @@ function leavesDoubt(error: unknown): boolean {
   return mayHaveTakenEffect(error) && code !== codes.connectionLost && details['reason'] !== 'not-accepted';
 }
 
-/** Returns the error of a call whose time has run out while it waited for an answer. */
-function timeoutAfter(last: HyperSyncError | null): HyperSyncError {
-  if (last === null) return new HyperSyncError(codes.requestTimeout, 'The cluster did not answer in time.');
-  if (mayHaveTakenEffect(last)) return last;
-  const message = `The cluster did not answer in time. The last error was: ${last.message}`;
-  return new HyperSyncError(codes.requestTimeout, message, { cause: last });
+/** Wraps an error, if needed, in a timeout, whose code means that the write may have taken effect. */
+export function asIndeterminate(error: HyperSyncError): HyperSyncError {
+  if (mayHaveTakenEffect(error)) return error;
+  const message = `The cluster did not answer in time. The last error was: ${error.message}`;
+  return new HyperSyncError(codes.requestTimeout, message, { cause: error });
 }
+
+const noAnswer = (): HyperSyncError => new HyperSyncError(codes.requestTimeout, 'The cluster did not answer in time.');
 
 /** Returns the delay before a retry, which grows while a node is overloaded. The first has the number 0. */
 export function retryDelay({ code }: HyperSyncError, retry: number): number {
@@ -94,20 +95,25 @@ function uncertainErrorFor(error: unknown, signal: AbortSignal | undefined): unk
   if (isAbort(error, signal) || leavesDoubt(error)) return asUncertain(error);
   if (isClosed(error)) return asSent(errorFrom(error));
   // Unless the store has decided it, a rejected retry does not prove that an earlier attempt had no effect.
-  return isStoreRefusal(error) ? error : timeoutAfter(errorFrom(error));
+  return isStoreRefusal(error) ? error : asIndeterminate(errorFrom(error));
 }
 
 /** Retries the calls of one client, and fails over when a node cannot serve them. */
 export class Retrier {
   /** The default timeout of a call. */
   readonly timeoutMs: number;
-  readonly #leave: ((cause: HyperSyncError) => void) | null;
+  readonly #leave: ((cause?: HyperSyncError) => void) | null;
   #progressAt = Number.NEGATIVE_INFINITY;
 
   /** @param leave Moves on to another node. Null if there is none. */
-  constructor(timeoutMs: number, leave: ((cause: HyperSyncError) => void) | null) {
+  constructor(timeoutMs: number, leave: ((cause?: HyperSyncError) => void) | null) {
     this.timeoutMs = timeoutMs;
     this.#leave = leave;
+  }
+
+  /** Moves on to another node, if there is one. */
+  leave(cause?: HyperSyncError): void {
+    this.#leave?.(cause);
   }
 
   /** Restarts the timeouts of the calls that have none of their own, because a large message is on its way. */
@@ -118,8 +124,13 @@ export class Retrier {
   /** Returns whether a call that failed with `error` is worth repeating. If its node is to blame, leaves that node. */
   recovers(error: unknown): error is HyperSyncError {
     if (this.#leave === null || !isNodeFailure(error)) return isTransient(error);
-    this.#leave(error);
+    this.leave(error);
     return true;
+  }
+
+  /** Like `query`, with a timeout as the only option. */
+  run<T>(timeoutMs: number | null = null, call: (repeats: number) => Promise<T>): Promise<T> {
+    return this.query({ timeoutMs: timeoutMs ?? undefined }, call);
   }
 
   /** @internal Retries a request that changes nothing until it succeeds, its timeout expires or its signal aborts. */
@@ -135,7 +146,7 @@ export class Retrier {
   /** @internal Sends a request that cannot be repeated and may take long, so only a timeout of its own limits it. */
   async once<T>({ timeoutMs, signal }: CommandOptions, send: () => Promise<T>): Promise<T> {
     signal?.throwIfAborted();
-    const timedOut = (): Promise<never> => Promise.reject(timeoutAfter(null));
+    const timedOut = (): Promise<never> => Promise.reject(noAnswer());
     try {
       return await abortable(timeoutMs === undefined ? send() : withDeadline(send(), timeoutMs, timedOut), signal);
     } catch (error) {
@@ -163,7 +174,7 @@ export class Retrier {
               return result;
             }
             left = this.#deadline(began, timeoutMs) - performance.now();
-            if (left <= RETRY_MS) throw timeoutAfter(failure?.last ?? null);
+            if (left <= RETRY_MS) throw failure === null ? noAnswer() : asIndeterminate(failure.last);
           }
         } catch (error) {
           isInDoubt ||= isAbort(error, signal) || leavesDoubt(error);

@@ -15,6 +15,13 @@ class Point {
   x = 1;
   y = 2;
 }
+class Query {
+  table = 'users';
+  // oxlint-disable-next-line unicorn/no-thenable
+  then(resolve: (rows: unknown) => void) {
+    resolve(new Map());
+  }
+}
 class Account {
   readonly #balance = 100;
   balance() {
@@ -37,9 +44,7 @@ const UNREPRESENTABLE: Record<string, () => unknown> = {
   symbol: () => Symbol('s'),
   function: () => () => 1,
   promise: () => Promise.resolve(1),
-  // oxlint-disable-next-line unicorn/no-thenable
-  thenable: () =>
-    Object.assign(Object.create({ then: (resolve: (map: unknown) => void) => resolve(new Map()) }), { a: 1 }),
+  thenable: () => new Query(),
   Map: () => new Map([['a', 1]]),
   'Map with a property': () => Object.assign(new Map([['a', 1]]), { name: 'm' }),
   Set: () => new Set([1]),

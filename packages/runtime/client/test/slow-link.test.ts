@@ -13,7 +13,7 @@ it("extends the default timeout while a message makes progress, but not a caller
   const retrier = new Retrier(1000, null);
   const slow = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 5000));
   setInterval(() => retrier.noteProgress(), 500);
-  const calls = Promise.allSettled([retrier.query({}, slow), retrier.query({ timeoutMs: 1000 }, slow)]);
+  const calls = Promise.allSettled([retrier.run(undefined, slow), retrier.run(1000, slow)]);
   await vi.advanceTimersByTimeAsync(5000);
   expect(await calls).toMatchObject([{ status: 'fulfilled' }, { reason: { code: 'HS-2017' } }]);
 });
@@ -23,7 +23,7 @@ it('does not repeat a failing call for longer because other calls make progress'
   const retrier = new Retrier(1000, null);
   const failed = vi.fn();
   setInterval(() => retrier.noteProgress(), 500);
-  retrier.query({}, () => Promise.reject(new HyperSyncError(codes.noQuorum, 'No quorum.'))).catch(failed);
+  retrier.run(undefined, () => Promise.reject(new HyperSyncError(codes.noQuorum, 'No quorum.'))).catch(failed);
   await vi.advanceTimersByTimeAsync(1100);
   expect(failed).toHaveBeenCalledOnce();
 });

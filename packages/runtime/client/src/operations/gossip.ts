@@ -1,7 +1,7 @@
 import type { JsonBytes, JsonObject } from '@hypersync/base';
+import { mapWatch } from '../abort.ts';
 import type { CommandOptions } from '../store-access.ts';
 import type { Value, Writable } from '../value.ts';
-import { mapWatch } from '../watches/map-watch.ts';
 import type { FollowOptions, OperationAccess } from './follow.ts';
 import { valueFromJson, valueToJson } from './json-bytes.ts';
 
