@@ -39,6 +39,21 @@ export function pause(ms: number, signal: AbortSignal | undefined): Promise<void
   });
 }
 
+/** Starts a generator with a signal that also aborts on `return`, which would otherwise wait for the next item. */
+export function endable<T>(
+  start: (signal: AbortSignal) => AsyncGenerator<T, void>,
+  signal: AbortSignal | undefined,
+): AsyncGenerator<T, void> {
+  const ended = new AbortController();
+  const generator = start(signal === undefined ? ended.signal : anySignal([ended.signal, signal]));
+  const finish = generator.return.bind(generator);
+  generator.return = () => {
+    ended.abort();
+    return finish();
+  };
+  return generator;
+}
+
 /** Converts the items of a watch, and ends it when `signal` aborts. Unlike a generator, it can end while it waits. */
 export function mapWatch<From, To>(
   source: AsyncIterableIterator<From>,
@@ -53,10 +68,11 @@ export function mapWatch<From, To>(
   const abort = (): void => void end();
   if (signal?.aborted === true) abort();
   else signal?.addEventListener('abort', abort, { once: true });
-  return {
+  const watch: AsyncIterableIterator<To> & AsyncDisposable = {
     [Symbol.asyncIterator]() {
       return this;
     },
+    [Symbol.asyncDispose]: async () => void (await end()),
     async next() {
       try {
         const item = await source.next();
@@ -68,4 +84,5 @@ export function mapWatch<From, To>(
     },
     return: end,
   };
+  return watch;
 }

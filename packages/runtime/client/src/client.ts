@@ -14,7 +14,7 @@ import {
 } from '@hypersync/kv-model';
 import { invalidArgument } from './arguments/complaints.ts';
 import { jsonText } from './arguments/json-text.ts';
-import { checkOptions, command, query } from './arguments/options.ts';
+import { checkOptions, command, query, type Signature } from './arguments/options.ts';
 import { checkBytes, checkRange } from './arguments/request-shape.ts';
 import { checkConnectOptions, connectionFor, type ConnectOptions } from './connect-options.ts';
 import { Election } from './election.ts';
@@ -59,13 +59,15 @@ const DELETE = command('delete', 'expected');
 const SUBMIT = command('submit');
 const READ = query('read', 'level');
 const OPERATIONS = query('operations');
-const CALL = command('The operation');
+const CALL = command('call');
 const FOLLOW = query('follow');
 const RESTORE = command('restore');
 const WATCH = query('watch');
 const EXECUTE = command('execute', 'level');
+/** Other libraries take a TTL here, which belongs to the campaign. */
+const ELECTION: Signature = { name: 'election', options: [], isWrite: true };
 const STATUS = query('status');
-const ADMIN = command('An administrative request');
+const ADMIN = command('admin');
 
 const onLeaveFailed = bestEffortErrorHandler('Leaving the queue of a lock');
 
@@ -233,7 +235,11 @@ export class Client implements AsyncDisposable {
    */
   watch(from?: ResumePosition, options: CommandOptions = {}): AsyncIterableIterator<WatchEvent> {
     const common = checkOptions(WATCH, options);
-    return new ResumableWatch(new DecisionCursor(this.#connection, from), this.#retrier, common);
+    return new ResumableWatch(
+      new DecisionCursor(this.#connection, from, common.onOutage !== undefined),
+      this.#retrier,
+      common,
+    );
   }
 
   /**
@@ -266,7 +272,7 @@ export class Client implements AsyncDisposable {
 
   /**
    * Waits for a lock. Contenders get it in the order in which they asked. It is not reentrant.
-   * @throws HS-2403 if the lease is lost during the wait.
+   * @throws HS-2403 if the lease is lost during the wait, unless `timeoutMs` lets the wait start again.
    * @throws The errors of `execute`.
    */
   async lock(name: string, options: LockOptions = {}): Promise<Lock> {
@@ -279,7 +285,9 @@ export class Client implements AsyncDisposable {
   }
 
   /** Returns the leader election with this name. */
-  election(name: string): Election {
+  election(name: string): Election;
+  election(name: string, misplaced: object = {}): Election {
+    checkOptions(ELECTION, misplaced);
     return new Election(this.#lockDeps(name));
   }
 

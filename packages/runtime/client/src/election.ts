@@ -1,7 +1,9 @@
-import type { HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
+import { endable } from './abort.ts';
 import { checkOptions, query } from './arguments/options.ts';
 import type { Entry } from './keys.ts';
 import { Lock, type LockDeps, type LockOptions } from './lock.ts';
+import type { Contenders } from './lock-queue.ts';
 import { Outage } from './outage.ts';
 import { isClosed } from './retry.ts';
 import type { CommandOptions, RequestOptions } from './store-access.ts';
@@ -33,7 +35,7 @@ export class Election {
 
   /** Returns the current leader, or undefined if there is no candidate. It may still be waiting for a former one. */
   async leader(options: RequestOptions = {}): Promise<Leader | undefined> {
-    return leaderOf((await this.#deps.queue.read(checkOptions(LEADER, options))).entries[0]);
+    return leaderOf((await this.#read(checkOptions(LEADER, options))).entries[0]);
   }
 
   /**
@@ -41,16 +43,21 @@ export class Election {
    * is none. It ends without an error when `signal` aborts or the client is closed. Without a `timeoutMs` of its own,
    * it outlasts an outage of any length.
    */
-  async *observe(options: CommandOptions = {}): AsyncGenerator<Leader | undefined, void> {
+  observe(options: CommandOptions = {}): AsyncGenerator<Leader | undefined, void> {
+    const common = checkOptions(OBSERVE, options);
+    return endable((signal) => this.#observe(signal, common), common.signal);
+  }
+
+  async *#observe(signal: AbortSignal, options: CommandOptions): AsyncGenerator<Leader | undefined, void> {
     const { queue } = this.#deps;
-    const { timeoutMs = Infinity, signal, ...listener } = checkOptions(OBSERVE, options);
+    const { timeoutMs = Infinity } = options;
     // One outage can interrupt both a watch and the read after it, and is still reported once.
-    const outage = new Outage(listener);
+    const outage = new Outage(options);
     const onOutage = (error: HyperSyncError): void => outage.begin(error);
     const requests = { timeoutMs, signal, onOutage, onRecovery: () => outage.end() };
     try {
       for (let reported: number | undefined; ;) {
-        const { entries, revision } = await queue.read(requests);
+        const { entries, revision } = await this.#read(requests);
         outage.end();
         const current = entries[0]?.modRevision ?? 0;
         if (current !== reported) yield leaderOf(entries[0]);
@@ -58,8 +65,16 @@ export class Election {
         await queue.changed(entries[0]?.key ?? queue.keys, revision, signal, requests);
       }
     } catch (error) {
-      if (signal?.aborted !== true && !isClosed(error)) throw error;
+      if (!signal.aborted && !isClosed(error)) throw error;
     }
+  }
+
+  /** @throws HS-2019 if the cluster has no revisions. It then has no leases either, so nobody could ever lead. */
+  async #read(options: RequestOptions): Promise<Contenders> {
+    const contenders = await this.#deps.queue.read(options);
+    if (contenders.revision > 0) return contenders;
+    const message = 'An election needs a total-order mechanism, at feature version 2 or later.';
+    throw new HyperSyncError(codes.unsupportedOperation, message, { hint: 'hypersync status shows both.' });
   }
 }
 

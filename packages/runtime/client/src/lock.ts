@@ -1,4 +1,4 @@
-import { codes, HyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import type { ClaimResult, Comparison } from '@hypersync/kv-model';
 import { withDeadline } from '@hypersync/network';
@@ -19,7 +19,10 @@ const onLeaveFailed = bestEffortErrorHandler('Leaving the queue of a lock');
 export interface LockOptions {
   /** How long the lock outlives a holder that has died, in seconds. @default 60 */
   readonly ttlSeconds?: number | undefined;
-  /** Limits the wait, which then leaves the queue and fails with HS-2017. By default there is no limit. */
+  /**
+   * Limits the wait, which then leaves the queue and fails with HS-2017. Until then, a contender that loses its lease
+   * in an outage joins the queue again. Without it, the wait has no limit, but such an outage ends it with HS-2403.
+   */
   readonly timeoutMs?: number | undefined;
   /** Ends the wait, which leaves the queue and throws the signal's reason. It has no effect on a lock that is held. */
   readonly signal?: AbortSignal | undefined;
@@ -50,7 +53,7 @@ const MAX_CLAIM_PAUSE_MS = 400;
 type Outcome = 'held' | 'busy' | 'restored';
 
 const ACQUIRE: Signature = {
-  name: 'A lock or campaign',
+  name: 'lock or campaign',
   options: ['ttlSeconds', 'timeoutMs', 'signal', 'onDelay'],
   isWrite: true,
 };
@@ -100,7 +103,12 @@ export class Lock implements AsyncDisposable {
     if (timeoutMs === undefined) return Lock.#contend(deps, bytes, { ...options, timeoutMs, signal }, waits);
     const late = new AbortController();
     const either = signal === undefined ? late.signal : anySignal([signal, late.signal]);
-    const contending = Lock.#contend(deps, bytes, { ...options, signal: either }, waits);
+    const contend = (): Promise<Lock | undefined> =>
+      Lock.#contend(deps, bytes, { ...options, signal: either }, waits).catch((error: unknown) => {
+        if (either.aborted || errorFrom(error).details['reason'] !== 'not-renewed') throw error;
+        return contend();
+      });
+    const contending = contend();
     await withDeadline<unknown>(contending, timeoutMs, () => late.abort(notAcquired(deps.queue.name, timeoutMs)));
     return contending;
   }

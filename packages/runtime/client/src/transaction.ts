@@ -4,7 +4,7 @@ import { checkOptions, command, type Signature } from './arguments/options.ts';
 import { entryOf, keyBytes, rangeOf, rangeToDelete, type Entry, type Key, type Keys } from './keys.ts';
 import { leaseIdOf, type LeaseReference } from './lease.ts';
 import type { CommandOptions, StoreAccess } from './store-access.ts';
-import { bytesOf, type Writable } from './value.ts';
+import { bytesOf, operandOf, type Writable } from './value.ts';
 
 export interface PutOptions {
   /** The lease, or its ID, whose end deletes the key. `keep` keeps the key's lease. By default the key has none. */
@@ -33,7 +33,7 @@ export const compare = {
     ...rangeOf(keys),
     target: 'value',
     operator,
-    operand: bytesOf(operand),
+    operand: operandOf(operand),
   }),
   version: compareNumber('version'),
   createRevision: compareNumber('createRevision'),

@@ -84,7 +84,18 @@ export function comparisonOf(options: { readonly expected?: Writable | undefined
   readonly expected?: Uint8Array | null;
 } {
   if (!('expected' in options)) return {};
-  return { expected: options.expected == null ? null : bytesOf(options.expected) };
+  return { expected: options.expected == null ? null : operandOf(options.expected) };
+}
+
+/**
+ * @internal Encodes the value with which a key is compared.
+ * @throws HS-2406 for the whole result of a read, which would never be equal.
+ */
+export function operandOf(operand: Writable): Uint8Array {
+  const { key, value, values, position } = Object(operand) as Readonly<Record<string, unknown>>;
+  if ((isValue(key) && isValue(value)) || (Array.isArray(values) && values.every(isValue) && position !== undefined))
+    throw invalidArgument('A key cannot be compared with the whole result of a read.', 'Pass its property value.');
+  return bytesOf(operand);
 }
 
 const DECODER = new TextDecoder('utf-8', { ignoreBOM: true });

@@ -161,6 +161,20 @@ describe('the options of a call', () => {
       expect(await call(client, { signal: AbortSignal.timeout(20) } as never), name).toMatchObject({ done: true });
   });
 
+  it('are not needed to end a watch while it waits', async () => {
+    const client = await hangingClient();
+    for (const watch of [
+      client.kv.watch('k'),
+      client.watch(),
+      client.election('e').observe(),
+      client.gossip.subscribe(),
+    ]) {
+      const waiting = watch.next();
+      await (watch as unknown as AsyncDisposable)[Symbol.asyncDispose]();
+      expect((await waiting).done).toBe(true);
+    }
+  });
+
   it('give one warning for each unknown name, and the call goes on', async () => {
     const warnings = collectWarnings();
     const client = cluster.client({ retries: 3 } as never);
@@ -201,9 +215,12 @@ describe('a conditional write through kv', () => {
     expect((await client.leases.list()).filter(({ ttlSeconds }) => ttlSeconds === 777)).toEqual([]);
   });
 
-  it('is refused without total order', async () => {
+  it('is refused without total order, like an election', async () => {
     await using keyed = await serveCluster('crdt', 1);
     const { kv } = keyed.client();
+    const election = keyed.client().election('e');
+    await expect(election.leader()).rejects.toMatchObject({ code: 'HS-2019' });
+    await expect(election.observe().next()).rejects.toMatchObject({ code: 'HS-2019' });
     await expect(kv.put('k', 1, { expected: 'other' })).rejects.toMatchObject({ code: 'HS-2019' });
     await expect(kv.put('k', 1, { ttlSeconds: 5 })).rejects.toMatchObject({ code: 'HS-2019' });
     expect(await kv.get('k')).toBeUndefined();
@@ -218,6 +235,16 @@ describe('a mistaken argument', () => {
     ['no key', (client) => client.propose(undefined, 'v')],
     ['a prefix that is not set', (client) => client.kv.delete({ prefix: undefined })],
     ['a misspelled end of a range to delete', (client) => client.kv.delete({ from: 'a', end: 'b' })],
+    ['a TTL for an election', (client) => client.election('e', { ttlSeconds: 5 })],
+    ["REST's name for keeping a lease", (client) => client.kv.put('k', 1, { keepLease: true })],
+    [
+      'an entry as the expected value',
+      async (client) => (await client.kv.put('k', 1), client.kv.put('k', 2, { expected: await client.kv.get('k') })),
+    ],
+    [
+      'a reading as the expected value',
+      async (client) => client.propose('k', 2, { expected: await client.read('none') }),
+    ],
     ['a lock without a name', (client) => client.lock(undefined)],
     [
       'an unknown operator',

@@ -130,6 +130,40 @@ it('a contender that gives up during an outage leaves the queue when the outage 
   await expect.poll(queued).toBe(1);
 });
 
+it('a contender with a timeout joins the queue again after an outage that has cost it its lease', async () => {
+  const node = await unreliableNode();
+  const client = cluster.client();
+  const keys = async () => (await client.kv.list({ prefix: 'rejoined/' })).entries.map(({ key }) => key.text());
+  const holder = await client.lock('rejoined');
+  const waiting = clientOf([node.address]).lock('rejoined', { ttlSeconds: 3, timeoutMs: Infinity });
+  await expect.poll(keys).toHaveLength(2);
+  const before = await keys();
+  node.fail();
+  await holder.release();
+  await expect.poll(keys).toEqual([]);
+  node.recover();
+  await using lock = await waiting;
+  expect([before.includes(lock.key), lock.signal.aborted]).toEqual([false, false]);
+});
+
+it('a watch of decisions reports a lost quorum once, although the node keeps accepting it', async () => {
+  let refusals = 3;
+  const address = await serve({
+    ...real(),
+    read: (...request) => (refusals-- > 0 ? Promise.reject(noQuorum()) : real().read(...request)),
+    async *watch() {
+      yield { type: 'bearing', next: { epoch: 1, index: 1 }, missed: false };
+      if (refusals >= 0) throw noQuorum();
+      yield { type: 'event', event: 'ready' };
+    },
+  });
+  const events: string[] = [];
+  expect((await clientOf([address]).watch(undefined, listeners(events)).next()).value).toMatchObject({
+    event: 'ready',
+  });
+  expect(events).toEqual([errorCodes.noQuorum, 'recovered']);
+});
+
 it('a request that is cut off because another has found no quorum reports that cause', async () => {
   const execute: ClientHandler['execute'] = (request) =>
     request.type === 'range' ? Promise.reject(noQuorum()) : new Promise(() => {});

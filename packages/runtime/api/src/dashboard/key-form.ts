@@ -73,11 +73,17 @@ function conflict(editor: KeyEditor, { key, base }: Draft, state: BrowserState |
   const open = state?.open ?? null;
   if (key === null || open === null || base64UrlOf(key) !== base64UrlOf(open.key)) return null;
   if (isSameEntry(base, open.entry)) return null;
-  const what = open.entry === null ? 'deleted this key' : 'changed this key to the value above';
+  const gone = base?.lease
+    ? 'This key was deleted, or its lease has ended. If you save it, it gets no lease and does not expire.'
+    : 'Another client has deleted this key.';
   return h(
     'p',
     { class: 'conflict' },
-    h('strong', { class: 'bad' }, `Another client has ${what}.`),
+    h(
+      'strong',
+      { class: 'bad' },
+      open.entry === null ? gone : 'Another client has changed this key to the value above.',
+    ),
     ' ',
     h('button', { type: 'button', class: 'plain', onclick: () => editor.rebase(open.entry) }, 'Continue anyway'),
   );

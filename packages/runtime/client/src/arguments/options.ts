@@ -6,7 +6,7 @@ import { invalidArgument, kindOf, quoted, warnOnce } from './complaints.ts';
 export const COMMON_OPTIONS: readonly string[] = ['timeoutMs', 'signal', 'onOutage', 'onRecovery'];
 
 const TTL = 'kv.put, lock and campaign take ttlSeconds, and personalData.put takes retainSeconds.';
-const PER_REQUEST = 'Pass it to the call that sends the request, such as commit.';
+const PER_REQUEST = 'Pass it to the call that sends the request, such as commit or campaign.';
 
 /** The options without which a write would do something else than its caller meant, and where each belongs. */
 const ESSENTIAL: ReadonlyMap<string, string> = new Map([
@@ -14,6 +14,7 @@ const ESSENTIAL: ReadonlyMap<string, string> = new Map([
   ['revision', 'To write only an unchanged key, use a transaction with compare.modRevision.'],
   ['context', 'Only client.crdt and client.siblings take a context.'],
   ['lease', "kv.put and op.put take a lease, and update keeps the key's own. A lock grants its own."],
+  ['keepLease', "kv.put and op.put take lease: 'keep'."],
   ['ttl', TTL],
   ['ttlMs', TTL],
   ['ttlSeconds', TTL],
@@ -49,7 +50,7 @@ export function command(name: string, ...options: readonly string[]): Signature 
 export function checkOptions(signature: Signature, options: object): RequestOptions {
   if (!isRecord(options)) {
     const message = `The options of ${signature.name} must be an object, not ${kindOf(options)}.`;
-    if (signature.isWrite) throw invalidArgument(message, `It takes ${listOf(signature)}.`);
+    if (signature.isWrite) throw invalidArgument(message, `Its options are: ${listOf(signature)}.`);
     warnOnce(message);
     return {};
   }
@@ -81,11 +82,11 @@ function reportUnknown(signature: Signature, name: string, value: unknown): void
   const message = `${signature.name} has no option ${quoted(name)}.`;
   const hint = signature.isWrite ? ESSENTIAL.get(name) : undefined;
   if (hint !== undefined) throw invalidArgument(message, hint);
-  warnOnce(`${message} It is ignored. The options are ${listOf(signature)}.`);
+  warnOnce(`${message} It is ignored. Its options are: ${listOf(signature)}.`);
 }
 
 function wrongType({ name }: Signature, option: string, type: string): Error {
   return invalidArgument(`The option ${option} of ${name} must be ${type}.`, 'Correct the option, or leave it out.');
 }
 
-const listOf = ({ options }: Signature): string => `{ ${options.join(', ')} }`;
+const listOf = ({ options }: Signature): string => options.join(', ') || 'none';

@@ -6,7 +6,7 @@ import { invalidArgument, kindOf } from './complaints.ts';
 import { checkOptions, type Signature } from './options.ts';
 
 const fieldsOf = (type: string, ...fields: readonly string[]): Signature => ({
-  name: `A ${type} request`,
+  name: `execute({ type: '${type}' })`,
   options: ['type', ...fields],
   isWrite: true,
 });

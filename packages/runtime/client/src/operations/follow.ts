@@ -1,6 +1,6 @@
 import { codes, HyperSyncError, type JsonObject, type JsonValue } from '@hypersync/base';
 import { unknownOperation, type OperationList } from '@hypersync/kv-model';
-import { anySignal } from '../abort.ts';
+import { endable } from '../abort.ts';
 import { isClosed } from '../retry.ts';
 import type { CommandOptions } from '../store-access.ts';
 
@@ -18,26 +18,14 @@ export interface OperationAccess {
 /** How long a node holds a request while there is nothing new. */
 const WAIT_MS = 5000;
 
-/** Implements `Client.follow`. Unlike a generator, the iterator can end while it waits. */
+/** Implements `Client.follow`. */
 export function follow(
   client: OperationAccess,
   name: string,
   input: object,
   options: FollowOptions & { readonly timeoutMs: number },
 ): AsyncIterableIterator<JsonObject> {
-  const ended = new AbortController();
-  const signal = options.signal === undefined ? ended.signal : anySignal([ended.signal, options.signal]);
-  const outputs = poll(client, name, input, { ...options, signal });
-  return {
-    [Symbol.asyncIterator]() {
-      return this;
-    },
-    next: () => outputs.next(),
-    return() {
-      ended.abort();
-      return outputs.return();
-    },
-  };
+  return endable((signal) => poll(client, name, input, { ...options, signal }), options.signal);
 }
 
 async function* poll(

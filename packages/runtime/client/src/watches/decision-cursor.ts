@@ -1,5 +1,7 @@
+import { codes, type HyperSyncError } from '@hypersync/base';
 import type { ClientWatchEvent, LogPosition, ResumePosition, StoreConnection } from '@hypersync/network';
 import { invalidArgument } from '../arguments/complaints.ts';
+import { isTransient } from '../retry.ts';
 import type { Cursor } from './resumable-watch.ts';
 
 /** Event of a watch: a decision, a node event, or a gap in the decisions. */
@@ -17,9 +19,15 @@ export class DecisionCursor implements Cursor<ClientWatchEvent, WatchEvent> {
   readonly #connection: StoreConnection;
   /** Position of the next decision; undefined until the first node has reported where the watch starts. */
   #next: ResumePosition | undefined;
+  readonly #needsQuorum: boolean;
+  #hasLostQuorum = false;
 
-  /** @throws HS-2406 if `from` is not a position. */
-  constructor(connection: StoreConnection, from: ResumePosition | undefined) {
+  /**
+   * @param needsQuorum Whether the watch resumes only at a node with a quorum. Any node accepts it, to send its own
+   * events, so an outage would otherwise go unnoticed.
+   * @throws HS-2406 if `from` is not a position.
+   */
+  constructor(connection: StoreConnection, from: ResumePosition | undefined, needsQuorum: boolean) {
     if (from !== undefined && (from?.epoch === undefined || from.index === undefined))
       throw invalidArgument(
         'The first argument of watch must be a position with an epoch and an index, or undefined.',
@@ -27,10 +35,34 @@ export class DecisionCursor implements Cursor<ClientWatchEvent, WatchEvent> {
       );
     this.#connection = connection;
     this.#next = from;
+    this.#needsQuorum = needsQuorum;
   }
 
   open(): AsyncIterableIterator<ClientWatchEvent> {
-    return this.#connection.watch(this.#next);
+    const watch = this.#connection.watch(this.#next);
+    if (!this.#needsQuorum || !this.#hasLostQuorum) return watch;
+    return {
+      [Symbol.asyncIterator]() {
+        return this;
+      },
+      next: async () => {
+        if (this.#hasLostQuorum) await this.#confirmQuorum();
+        return watch.next();
+      },
+      return: async () => (await watch.return?.()) ?? { done: true, value: undefined },
+    };
+  }
+
+  interrupt({ code }: HyperSyncError): void {
+    this.#hasLostQuorum ||= code === codes.noQuorum;
+  }
+
+  /** A read needs a quorum. If the node refuses it for good, the watch goes on without the proof. */
+  async #confirmQuorum(): Promise<void> {
+    await this.#connection.read({ key: '' }).catch((error: unknown) => {
+      if (isTransient(error)) throw error;
+    });
+    this.#hasLostQuorum = false;
   }
 
   advance(event: ClientWatchEvent): WatchEvent | null {

@@ -46,7 +46,7 @@ export class KeyCursor implements Cursor<KeyWatchBatch, KeyWatchBatch> {
   }
 
   /** A mechanism without revisions keeps no history, and each of its members has its own order of changes. */
-  checkResumable(cause: HyperSyncError): void {
+  interrupt(cause: HyperSyncError): void {
     if (this.#revision !== 0 || this.#request.revision) return;
     throw new HyperSyncError(codes.watchInterrupted, `The watch may have missed changes. ${cause.message}`, { cause });
   }

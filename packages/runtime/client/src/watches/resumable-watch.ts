@@ -11,8 +11,8 @@ export interface Cursor<Received, Item> {
   open(): AsyncIterableIterator<Received>;
   /** Advances the cursor. Returns the part that is new to the consumer, or null if there is none. */
   advance(received: Received): Item | null;
-  /** Throws if the watch cannot continue after this error without missing something. */
-  checkResumable?(error: HyperSyncError): void;
+  /** Learns why the watch was interrupted. Throws if it cannot continue without missing something. */
+  interrupt(error: HyperSyncError): void;
 }
 
 const END = { done: true, value: undefined } as const;
@@ -67,6 +67,10 @@ export class ResumableWatch<Received, Item> implements AsyncIterableIterator<Ite
     return END;
   }
 
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.return();
+  }
+
   /** Returns the next message of a node. Only the wait for a node to accept the watch is limited. */
   async #receive(): Promise<IteratorResult<Received>> {
     const { timeoutMs } = this.#options;
@@ -83,7 +87,7 @@ export class ResumableWatch<Received, Item> implements AsyncIterableIterator<Ite
       } catch (error) {
         deadline = Math.min(deadline, performance.now() + (timeoutMs ?? this.#retrier.timeoutMs));
         if (performance.now() >= deadline || !this.#recovers(error)) throw error;
-        this.#cursor.checkResumable?.(error);
+        this.#cursor.interrupt(error);
         this.#outage.noteFailure(error);
         failure = error;
         await this.#source.return?.();
