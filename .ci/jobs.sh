@@ -20,7 +20,11 @@ job_check() {
 
 job_unit() {
   install_debian lsof procps
-  npm test -s -- unit attacks
+  # A worker keeps the modules of every file that it has run. Over the whole suite it grows to 4 GB, and its garbage
+  # collections then outlast the tests' timeouts. Each shard starts new workers.
+  local shard status=0
+  for shard in 1 2 3 4; do npm test -s -- unit attacks "--shard=$shard/4" || status=$?; done
+  return "$status"
 }
 
 job_sim() { npm test -s -- sim; }

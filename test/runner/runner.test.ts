@@ -14,9 +14,10 @@ describe('the arguments of npm test', () => {
 
   it('select the checks and every suite with "all", and those that need outside programs only if they are named too', () => {
     const names = SUITES.map(({ name }) => name);
-    const suites = names.filter((name) => !['integration', 'hosts', 'containers'].includes(name));
+    const optional = ['integration', 'tutorials', 'node-versions', 'hosts', 'containers'];
+    const suites = names.filter((name) => !optional.includes(name));
     expect(select(['all'], false)).toMatchObject({ hasChecks: true, isQuick: false, suites, vitestArgs: [] });
-    expect(select(['all', 'integration', 'hosts', 'containers'], false).suites).toEqual(names);
+    expect(select(['all', ...optional], false).suites).toEqual(names);
   });
 
   it('pass a path on to Vitest, without the checks and with its slow tests', () => {

@@ -38,9 +38,15 @@ it('the jobs for each change run the checks and every suite, with the slow tests
   const { lines } = await dryRun('for job in "${JOBS[@]}"; do start_job "$job"; done');
   const calls = lines.filter((line) => line.startsWith('npm test '));
   const runs = calls.map((call) => select(call.split(' -- ')[1]!.split(' '), true));
-  expect(runs.flatMap(({ suites }) => suites).sort()).toEqual(SUITES.map(({ name }) => name).sort());
+  const argumentsFor = (suite: string) =>
+    runs.filter(({ suites }) => suites.includes(suite)).map(({ vitestArgs }) => vitestArgs);
+  for (const { name } of SUITES) {
+    // A suite runs once without arguments, or in shards that are complete.
+    const all = argumentsFor(name);
+    expect(all, name).toEqual(all.length > 1 ? all.map((_, i) => [`--shard=${i + 1}/${all.length}`]) : [[]]);
+  }
   expect(runs.filter(({ hasChecks }) => hasChecks)).toHaveLength(1);
-  expect(runs.filter(({ isQuick, vitestArgs }) => isQuick || vitestArgs.length > 0)).toEqual([]);
+  expect(runs.filter(({ isQuick }) => isQuick)).toEqual([]);
 });
 
 describe('a scheduled job', () => {

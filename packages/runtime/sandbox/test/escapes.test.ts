@@ -293,7 +293,7 @@ describe.concurrent('resources', { tags: ['slow'] }, () => {
   });
 
   it('retaining buffers beyond the limit terminates the worker', async () => {
-    const worker = start({ buffersMb: 128 });
+    const worker = start({ ...SLOW_ALLOCATION, buffersMb: 128 });
     const source = `const keep = []; export default { descriptor: {}, describeMessage() { keep.push(new Uint8Array(48 << 20)); return 'kept'; } };`;
     const realm = await worker.open('big', text(source));
     expect(await describeMessage(realm)).toBe('kept');
