@@ -105,7 +105,10 @@ export class Lock implements AsyncDisposable {
     const either = signal === undefined ? late.signal : anySignal([signal, late.signal]);
     const contend = (): Promise<Lock | undefined> =>
       Lock.#contend(deps, bytes, { ...options, signal: either }, waits).catch((error: unknown) => {
-        if (either.aborted || errorFrom(error).details['reason'] !== 'not-renewed') throw error;
+        // The failed contender leaves the queue, so it does not matter whether its last write took effect.
+        const { code, details } = errorFrom(error);
+        const isOutage = details['reason'] === 'not-renewed' || code === codes.writeOutcomeUnknown;
+        if (either.aborted || !isOutage) throw error;
         return contend();
       });
     const contending = contend();

@@ -146,6 +146,21 @@ it('a contender with a timeout joins the queue again after an outage that has co
   expect([before.includes(lock.key), lock.signal.aborted]).toEqual([false, false]);
 });
 
+it.each(['grant', 'put'])(
+  'a contender with a timeout starts again if the outcome of its %s is unknown',
+  async (type) => {
+    let failures = 1;
+    const execute: ClientHandler['execute'] = async (...request) => {
+      const response = await real().execute(...request);
+      if (request[0].type === type && failures-- > 0) throw new HyperSyncError(codes.writeOutcomeUnknown, 'Unknown.');
+      return response;
+    };
+    const client = clientOf([await serve({ ...real(), execute })]);
+    await using lock = await client.lock('unknown', { timeoutMs: Infinity });
+    expect((await client.kv.list({ prefix: 'unknown/' })).entries.map(({ key }) => key.text())).toEqual([lock.key]);
+  },
+);
+
 it('a watch of decisions reports a lost quorum once, although the node keeps accepting it', async () => {
   let refusals = 3;
   const address = await serve({

@@ -367,6 +367,10 @@ function retryRejected(reason: string): HyperSyncError {
 }
 
 function outcomeUnknown({ self, descriptor }: EpochMember): HyperSyncError {
-  const message = `The write may have taken effect, and it cannot be retried because mechanism "${descriptor.id}" could apply it twice.`;
+  const reason =
+    descriptor.guarantee === 'total-order'
+      ? `node "${self}" might not recognize its first attempt, and could apply it twice`
+      : `mechanism "${descriptor.id}" could apply it twice`;
+  const message = `The write may have taken effect, and it cannot be retried because ${reason}.`;
   return new HyperSyncError(codes.writeOutcomeUnknown, message, { details: { node: self, retryable: false } });
 }
