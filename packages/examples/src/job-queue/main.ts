@@ -4,7 +4,7 @@ import { JobQueue } from './queue.ts';
 
 await runExample(async (clients) => {
   const [producer, doomed, survivor] = [...clients.values()];
-  const options = { ttlSeconds: 5, onOutage: (error: Error) => console.error(`Waiting: ${error.message}`) };
+  const options = { ttlSeconds: 5 };
   // Results are kept, so each run uses a queue of its own.
   const name = `squares/${Date.now()}`;
   const queue = new JobQueue(producer!, name, options);

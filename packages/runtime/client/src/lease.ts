@@ -2,6 +2,7 @@ import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { MAX_TIMER_MS } from '@hypersync/base/duration';
 import { invalidArgument, kindOf, warn } from './arguments/complaints.ts';
 import { checkOptions, command } from './arguments/options.ts';
+import { isClosed } from './retry.ts';
 import type { CommandOptions, StoreAccess } from './store-access.ts';
 
 const RENEWALS_PER_TTL = 4;
@@ -46,6 +47,8 @@ export function leaseIdOf(lease: LeaseReference): number {
  */
 export async function disposeWith(revocation: Promise<void>, what: string): Promise<void> {
   await revocation.catch((thrown: unknown) => {
+    // A program that has closed its client has chosen to let its leases expire.
+    if (isClosed(thrown)) return;
     const { code, message } = errorFrom(thrown);
     warn(`${what}, so it ends after its TTL. ${code}: ${message}`);
   });
