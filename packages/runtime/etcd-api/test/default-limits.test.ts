@@ -4,7 +4,7 @@ import { narrowLeaseId } from '@hypersync/kv-model';
 import { describe, expect, it } from 'vitest';
 import { IS_LONG } from '../../../../test/strict.ts';
 import { startRunning } from '../../api/test/running.ts';
-import { ORDERED } from '../../host/test/migration/harness/mechanisms.ts';
+import { ORDERED } from '../../../../test/world/mechanisms.ts';
 import * as etcd from '../src/generated/rpc_pb.ts';
 import { openEtcdApi } from '../src/index.ts';
 import { bytes, TestClient, text, under } from './client.ts';

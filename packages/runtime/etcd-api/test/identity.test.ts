@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Node } from '@hypersync/host';
 import { expect, it } from 'vitest';
-import { inWorld } from '../../host/test/migration/harness/world.ts';
+import { inWorld } from '../../../../test/world/world.ts';
 import { ClusterIdentity } from '../src/cluster/identity.ts';
 
 const nodes = ['a', 'b', 'c', 'd'];

@@ -4,8 +4,8 @@ import { IS_LONG } from '../../../../test/strict.ts';
 import type { Epoch } from '../src/epoch/epoch.ts';
 import { MAX_LAG_MS } from '../src/health/head-history.ts';
 import { commits, giveReadings, NODES } from './health/writes.ts';
-import { MECHANISMS } from './migration/harness/mechanisms.ts';
-import { inWorld, type World } from './migration/harness/world.ts';
+import { MECHANISMS } from '../../../../test/world/mechanisms.ts';
+import { inWorld, type World } from '../../../../test/world/world.ts';
 
 const SETTLE_MS = 1500;
 

@@ -2,7 +2,7 @@ import { fromUtf8 } from '@hypersync/base';
 import { expect } from 'vitest';
 import { FEATURE_VERSION } from '../../src/epoch/epoch.ts';
 import type { MigrationOptions } from '../../src/migration/coordinator.ts';
-import { inWorld, type World, type WorldOptions } from '../migration/harness/world.ts';
+import { inWorld, type World, type WorldOptions } from '../../../../../test/world/world.ts';
 
 export const KEYED = ['crdt', 'vector-clock', 'merkle-tree'];
 export const ALL = [...KEYED, 'gossip'];

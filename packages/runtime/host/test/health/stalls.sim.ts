@@ -2,8 +2,8 @@ import type { NodeId } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
 import { FEATURE_VERSION } from '../../src/epoch/epoch.ts';
 import { describeEvent } from '../../src/telemetry/event-texts.ts';
-import { MECHANISMS } from '../migration/harness/mechanisms.ts';
-import { inWorld, type World, type WorldOptions } from '../migration/harness/world.ts';
+import { MECHANISMS } from '../../../../../test/world/mechanisms.ts';
+import { inWorld, type World, type WorldOptions } from '../../../../../test/world/world.ts';
 import { commits, giveReadings, NODES, proposalFor } from './writes.ts';
 
 /** The leader, or any member if there is none, and one other member. */

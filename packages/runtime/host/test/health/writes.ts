@@ -2,7 +2,7 @@ import type { Descriptor } from '@hypersync/interface';
 import type { Proposal } from '@hypersync/state';
 import { expect } from 'vitest';
 import type { Node } from '../../src/node/node.ts';
-import type { World } from '../migration/harness/world.ts';
+import type { World } from '../../../../../test/world/world.ts';
 
 export const NODES = ['a', 'b', 'c', 'd'];
 

@@ -1,5 +1,5 @@
 import { FEATURE_VERSION } from '../../src/epoch/epoch.ts';
-import { inWorld, type World, type WorldOptions } from '../migration/harness/world.ts';
+import { inWorld, type World, type WorldOptions } from '../../../../../test/world/world.ts';
 
 /** The options of nodes that behave like networked ones. */
 export const NETWORKED = {

@@ -3,8 +3,8 @@ import { expect, it } from 'vitest';
 import { SEED } from '../../../../../test/seed.ts';
 import type { IdentityReport } from '../../src/epoch/identity.ts';
 import { decodePeerMessage, encodePeerMessage } from '../../src/epoch/peer-messages.ts';
-import { MECHANISMS, ORDERED } from '../migration/harness/mechanisms.ts';
-import type { World } from '../migration/harness/world.ts';
+import { MECHANISMS, ORDERED } from '../../../../../test/world/mechanisms.ts';
+import type { World } from '../../../../../test/world/world.ts';
 import { clusterIds, inCluster, put, ready, setMembers, startBlank, valuesAt } from './cluster.ts';
 import { wipes } from './wipes.ts';
 

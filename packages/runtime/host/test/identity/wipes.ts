@@ -1,11 +1,11 @@
 import { Prng } from '@hypersync/consensus-kit';
 import { requiredAuthorizers } from '../../src/migration/compatibility.ts';
 import { assertOneHistory, assertSameGenesis, IN_TIME_MS } from '../migration/guarantees.ts';
-import { Load } from '../migration/harness/load.ts';
-import { ORDERED } from '../migration/harness/mechanisms.ts';
-import { STATES } from '../migration/harness/states.ts';
-import { inWorld, type World } from '../migration/harness/world.ts';
-import type { Conditions, Simulated } from '../migration/simulation.ts';
+import { Load } from '../../../../../test/world/load.ts';
+import { ORDERED } from '../../../../../test/world/mechanisms.ts';
+import { STATES } from '../../../../../test/world/states.ts';
+import { inWorld, type World } from '../../../../../test/world/world.ts';
+import type { Conditions, Simulated } from '../../../../../test/world/simulation.ts';
 import { clusterIds, NETWORKED, ready } from './cluster.ts';
 
 const NODES = ['a', 'b', 'c', 'd'];

@@ -11,7 +11,7 @@ import {
 } from '@hypersync/kv-model';
 import { resultLost } from '@hypersync/state';
 import type { Node } from '../../src/node/node.ts';
-import { bytes } from '../migration/harness/store-cluster.ts';
+import { bytes } from '../../../../../test/world/store-cluster.ts';
 
 const KEYS = 60;
 /** Most writes go to this many keys, so the others stay in old segments. */

@@ -17,7 +17,7 @@ import { plainConfig } from '../../src/plugins/config.ts';
 import { EventStream } from '../../src/primitives/event-stream.ts';
 import { ChangeNotifier } from '../../src/primitives/notifier.ts';
 import { systemTime } from '../../src/primitives/time.ts';
-import type { Installed } from '../migration/harness/mechanisms.ts';
+import type { Installed } from '../../../../../test/world/mechanisms.ts';
 import { openUnsandboxedRealm } from '../unsandboxed-realm.ts';
 
 /** So small that a checkpoint follows every few commands, and the log is cleaned within a short run. */

@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { encodeWrite } from '@hypersync/kv-model';
 import { IS_LONG } from '../../../../../test/strict.ts';
 import { decodePeerMessage, encodePeerMessage, type PeerMessage } from '../../src/epoch/peer-messages.ts';
-import { ORDERED } from '../migration/harness/mechanisms.ts';
-import { STATES } from '../migration/harness/states.ts';
-import { bytes, NODES, PATIENCE_MS, Writer } from '../migration/harness/store-cluster.ts';
-import { inWorld, type World } from '../migration/harness/world.ts';
+import { ORDERED } from '../../../../../test/world/mechanisms.ts';
+import { STATES } from '../../../../../test/world/states.ts';
+import { bytes, NODES, PATIENCE_MS, Writer } from '../../../../../test/world/store-cluster.ts';
+import { inWorld, type World } from '../../../../../test/world/world.ts';
 import { checkedCluster, eventually, recordFindings, sleep, statesOf, storeOf, valueAt } from './scenario.ts';
 
 const ALL_AGREE = { a: 'agrees', b: 'agrees', c: 'agrees', d: 'agrees' };

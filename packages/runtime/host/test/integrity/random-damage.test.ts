@@ -2,7 +2,7 @@
 import { Prng } from '@hypersync/consensus-kit';
 import { expect, it } from 'vitest';
 import { IS_LONG, IS_STRICT } from '../../../../../test/strict.ts';
-import { mechanismsAt, type Installed } from '../migration/harness/mechanisms.ts';
+import { mechanismsAt, type Installed } from '../../../../../test/world/mechanisms.ts';
 import { FILE_DAMAGES } from '../../../state/test/file-damage.ts';
 import { SEED } from '../../../../../test/seed.ts';
 import { DamageTrial, type Outcome, type Plan, type Result } from './damage-trial.ts';

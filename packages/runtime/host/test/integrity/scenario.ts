@@ -3,8 +3,8 @@ import { expect } from 'vitest';
 import { Store } from '@hypersync/state';
 import { FEATURE_VERSION } from '../../src/epoch/epoch.ts';
 import type { NodeEvent } from '../../src/epoch/node-event.ts';
-import { PATIENCE_MS, storeCluster } from '../migration/harness/store-cluster.ts';
-import type { World, WorldOptions } from '../migration/harness/world.ts';
+import { PATIENCE_MS, storeCluster } from '../../../../../test/world/store-cluster.ts';
+import type { World, WorldOptions } from '../../../../../test/world/world.ts';
 
 /** Four simulated members that compare their states and scrub their files, as networked nodes do. */
 export function checkedCluster(...mechanisms: readonly string[]): WorldOptions {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { bytes, execute, PATIENCE_MS, Writer } from '../migration/harness/store-cluster.ts';
-import { inWorld, type World } from '../migration/harness/world.ts';
+import { bytes, execute, PATIENCE_MS, Writer } from '../../../../../test/world/store-cluster.ts';
+import { inWorld, type World } from '../../../../../test/world/world.ts';
 import { checkedCluster, eventually, recordFindings, sleep, statesOf, storeOf, valueAt } from './scenario.ts';
 
 /** Corrupts the first record of a member's oldest segment, which is that of `k0`. Returns a function that undoes it. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { inWorld } from '../migration/harness/world.ts';
+import { inWorld } from '../../../../../test/world/world.ts';
 
 it('peers see a gracefully stopped node as having left, not as suspected', async () => {
   const nodes = ['a', 'b', 'c', 'd'];

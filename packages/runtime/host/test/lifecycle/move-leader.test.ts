@@ -1,7 +1,7 @@
 // @module-tag slow
 import * as shape from '@hypersync/base/shape';
 import { describe, expect, it } from 'vitest';
-import { inWorld, type World } from '../migration/harness/world.ts';
+import { inWorld, type World } from '../../../../../test/world/world.ts';
 
 const FOUR = ['a', 'b', 'c', 'd'];
 

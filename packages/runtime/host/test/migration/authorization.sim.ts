@@ -2,7 +2,7 @@ import { fromUtf8 } from '@hypersync/base';
 import { expect, it } from 'vitest';
 import { requiredAuthorizers } from '../../src/migration/compatibility.ts';
 import type { Node } from '../../src/node/node.ts';
-import { inWorld } from './harness/world.ts';
+import { inWorld } from '../../../../../test/world/world.ts';
 
 const BACK = { mechanism: 'raft' };
 const CONSENT = { allowWeaker: true };

@@ -4,13 +4,13 @@ import { decodePeerMessage, encodePeerMessage } from '../../src/epoch/peer-messa
 import { SEED } from '../../../../../test/seed.ts';
 import { crashAt } from './crash-points.ts';
 import { assertOneHistory, IN_TIME_MS } from './guarantees.ts';
-import { Load } from './harness/load.ts';
-import { ORDERED } from './harness/mechanisms.ts';
+import { Load } from '../../../../../test/world/load.ts';
+import { ORDERED } from '../../../../../test/world/mechanisms.ts';
 import { runRounds } from './rounds.ts';
-import { commandsOf, STATES } from './harness/states.ts';
-import { bytes, execute, NODES, PATIENCE_MS, storeCluster, Writer } from './harness/store-cluster.ts';
+import { commandsOf, STATES } from '../../../../../test/world/states.ts';
+import { bytes, execute, NODES, PATIENCE_MS, storeCluster, Writer } from '../../../../../test/world/store-cluster.ts';
 import { storm } from './storms.ts';
-import { inWorld, type World } from './harness/world.ts';
+import { inWorld, type World } from '../../../../../test/world/world.ts';
 
 const KINDS = ['store', 'streamed'] as const;
 const ALL_CASES = ORDERED.flatMap((mechanism) => KINDS.map((state) => [mechanism, state] as const));

@@ -3,8 +3,8 @@ import type { NodeId } from '@hypersync/interface';
 import { requiredAuthorizers } from '../../src/migration/compatibility.ts';
 import type { MigrationTarget } from '../../src/migration/coordinator.ts';
 import { assertOnlyCurrentEpoch, assertOneHistory, assertSameGenesis, IN_TIME_MS } from './guarantees.ts';
-import { featuresFor, isRaise, stateOptions, type StateConditions } from './harness/states.ts';
-import { inWorld, type World } from './harness/world.ts';
+import { featuresFor, isRaise, stateOptions, type StateConditions } from '../../../../../test/world/states.ts';
+import { inWorld, type World } from '../../../../../test/world/world.ts';
 
 const NODES: readonly NodeId[] = ['a', 'b', 'c', 'd'];
 const LAST_STEP = 'after it dropped the last epoch #1';

@@ -3,7 +3,7 @@ import type { NodeId } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
 import { encodeEpoch } from '../../src/epoch/epoch.ts';
 import { IN_TIME_MS } from './guarantees.ts';
-import { inWorld, type World } from './harness/world.ts';
+import { inWorld, type World } from '../../../../../test/world/world.ts';
 
 const TIMEOUT = { timeoutMs: IN_TIME_MS };
 

@@ -1,8 +1,8 @@
 import { sha512Hex } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { encodeGenesis } from '../../src/epoch/epoch.ts';
-import { commandsOf } from './harness/states.ts';
-import type { World } from './harness/world.ts';
+import { commandsOf } from '../../../../../test/world/states.ts';
+import type { World } from '../../../../../test/world/world.ts';
 
 /** M12: the time limit for a connected quorum to migrate, and for a returning member to catch up, in simulated ms. */
 export const IN_TIME_MS = 5_000;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { Load } from './harness/load.ts';
-import { inWorld } from './harness/world.ts';
+import { Load } from '../../../../../test/world/load.ts';
+import { inWorld } from '../../../../../test/world/world.ts';
 
 const NODES = ['a', 'b', 'c', 'd'];
 

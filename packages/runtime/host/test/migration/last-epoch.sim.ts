@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { assertOnlyCurrentEpoch, IN_TIME_MS } from './guarantees.ts';
-import { inWorld } from './harness/world.ts';
+import { inWorld } from '../../../../../test/world/world.ts';
 
 const nodes = ['a', 'b', 'c'];
 const cluster = { mechanisms: ['raft', 'paxos'], nodes };

@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import type { Store } from '@hypersync/state';
 import { IS_LONG, IS_STRICT } from '../../../../../test/strict.ts';
 import { requiredAuthorizers } from '../../src/migration/compatibility.ts';
-import { ORDERED } from './harness/mechanisms.ts';
-import { bytes, execute, NODES, PATIENCE_MS, storeCluster } from './harness/store-cluster.ts';
-import { inWorld, type World, type WorldOptions } from './harness/world.ts';
+import { ORDERED } from '../../../../../test/world/mechanisms.ts';
+import { bytes, execute, NODES, PATIENCE_MS, storeCluster } from '../../../../../test/world/store-cluster.ts';
+import { inWorld, type World, type WorldOptions } from '../../../../../test/world/world.ts';
 
 const LEASE = 7;
 const TTL_MS = 6000;

@@ -4,7 +4,7 @@ import { wipes } from '../identity/wipes.ts';
 import { crashAt, scenarios, SCENARIOS, type CrashScenario } from './crash-points.ts';
 import { allPairs, tryPair, type PairResult } from './pairs.ts';
 import { runRounds, type Rounds } from './rounds.ts';
-import { STATES, type StateConditions as Conditions, type StateKind } from './harness/states.ts';
+import { STATES, type StateConditions as Conditions, type StateKind } from '../../../../../test/world/states.ts';
 import { storm } from './storms.ts';
 
 const USAGE = `usage: npm run migrations -- [--pairs | --crashes | --storms N | --wipes N | --rounds N] [options]

@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
 import { EpochManager } from '../../src/lifecycle/epoch-manager.ts';
 import { IN_TIME_MS } from './guarantees.ts';
-import { inWorld, type World } from './harness/world.ts';
+import { inWorld, type World } from '../../../../../test/world/world.ts';
 
 const cluster = { mechanisms: ['raft', 'paxos'], nodes: ['a', 'b', 'c'] };
 

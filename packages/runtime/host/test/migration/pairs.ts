@@ -1,9 +1,9 @@
 import { assessMigration } from '../../src/migration/compatibility.ts';
 import type { Node } from '../../src/node/node.ts';
-import { MECHANISMS } from './harness/mechanisms.ts';
+import { MECHANISMS } from '../../../../../test/world/mechanisms.ts';
 import { IN_TIME_MS } from './guarantees.ts';
-import type { Conditions } from './simulation.ts';
-import { inWorld, type World } from './harness/world.ts';
+import type { Conditions } from '../../../../../test/world/simulation.ts';
+import { inWorld, type World } from '../../../../../test/world/world.ts';
 
 const NODES = ['a', 'b', 'c', 'd'];
 const TIMEOUT = { timeoutMs: IN_TIME_MS };

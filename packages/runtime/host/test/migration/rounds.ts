@@ -1,10 +1,10 @@
 import type { NodeId } from '@hypersync/interface';
 import type { MigrationTarget } from '../../src/migration/coordinator.ts';
-import { Load } from './harness/load.ts';
+import { Load } from '../../../../../test/world/load.ts';
 import { assertOneHistory, assertSameGenesis, IN_TIME_MS } from './guarantees.ts';
-import type { Simulated } from './simulation.ts';
-import { featuresFor, isRaise, stateOptions, type StateConditions } from './harness/states.ts';
-import { inWorld, type World } from './harness/world.ts';
+import type { Simulated } from '../../../../../test/world/simulation.ts';
+import { featuresFor, isRaise, stateOptions, type StateConditions } from '../../../../../test/world/states.ts';
+import { inWorld, type World } from '../../../../../test/world/world.ts';
 
 const NODES: readonly NodeId[] = ['a', 'b', 'c', 'd'];
 

@@ -6,8 +6,8 @@ import { withDeadline } from '@hypersync/network';
 import { expect, it } from 'vitest';
 import { SEED } from '../../../../../test/seed.ts';
 import { runRounds } from './rounds.ts';
-import { Simulation } from './simulation.ts';
-import { inWorld } from './harness/world.ts';
+import { Simulation } from '../../../../../test/world/simulation.ts';
+import { inWorld } from '../../../../../test/world/world.ts';
 
 const MAIN = fileURLToPath(new URL('main.ts', import.meta.url));
 const never = new Promise<never>(() => {});

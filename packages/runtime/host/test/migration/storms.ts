@@ -3,12 +3,12 @@ import type { NodeId } from '@hypersync/interface';
 import type { Epoch } from '../../src/epoch/epoch.ts';
 import type { MigrationTarget } from '../../src/migration/coordinator.ts';
 import { requiredAuthorizers, assessMigration } from '../../src/migration/compatibility.ts';
-import { Load } from './harness/load.ts';
+import { Load } from '../../../../../test/world/load.ts';
 import { assertOnlyCurrentEpoch, assertOneHistory, assertSameGenesis, IN_TIME_MS } from './guarantees.ts';
-import { ORDERED } from './harness/mechanisms.ts';
-import type { Simulated } from './simulation.ts';
-import { featuresFor, stateOptions, type StateConditions } from './harness/states.ts';
-import { inWorld, type World } from './harness/world.ts';
+import { ORDERED } from '../../../../../test/world/mechanisms.ts';
+import type { Simulated } from '../../../../../test/world/simulation.ts';
+import { featuresFor, stateOptions, type StateConditions } from '../../../../../test/world/states.ts';
+import { inWorld, type World } from '../../../../../test/world/world.ts';
 
 /** The mechanisms without total order that store values by key. */
 const KEYED = ['quorum', 'crdt', 'merkle-tree', 'vector-clock'];

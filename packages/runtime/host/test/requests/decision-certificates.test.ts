@@ -10,7 +10,7 @@ import { isDecided as simpleBft } from '../../../../mechanisms/simple-bft/src/de
 import { isDecided as tendermint } from '../../../../mechanisms/tendermint/src/decision.ts';
 import type { Epoch } from '../../src/epoch/epoch.ts';
 import type { Committed } from '../../src/requests/calls.ts';
-import { inWorld, type World, type WorldOptions } from '../migration/harness/world.ts';
+import { inWorld, type World, type WorldOptions } from '../../../../../test/world/world.ts';
 
 type Verifier = (claim: DecisionClaim, config: Epoch['config']) => Promise<boolean>;
 

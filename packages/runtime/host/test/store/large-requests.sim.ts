@@ -1,9 +1,9 @@
 import { LIMITS } from '@hypersync/base';
 import { narrowLeaseId } from '@hypersync/kv-model';
 import { expect, it } from 'vitest';
-import { ORDERED } from '../migration/harness/mechanisms.ts';
-import { bytes, NODES, PATIENCE_MS } from '../migration/harness/store-cluster.ts';
-import { inWorld } from '../migration/harness/world.ts';
+import { ORDERED } from '../../../../../test/world/mechanisms.ts';
+import { bytes, NODES, PATIENCE_MS } from '../../../../../test/world/store-cluster.ts';
+import { inWorld } from '../../../../../test/world/world.ts';
 
 const OPTIONS = { timeoutMs: PATIENCE_MS };
 const WIDE = 2n ** 63n - 1n;

@@ -2,7 +2,7 @@ import { alternativeLeaseId, encodeSavedEntry, encodeSavedLease, prefixRange } f
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { encodeCommand, GEOMETRY, memoryBlobs, throwIfRefused, type Command } from '@hypersync/state';
 import { StoreState } from '../../../state/src/kv/store-state.ts';
-import { inWorld } from '../migration/harness/world.ts';
+import { inWorld } from '../../../../../test/world/world.ts';
 import { DEFAULT_RULES, Replica } from '../../../state/test/replica.ts';
 
 const bytes = (text: string) => new Uint8Array(Buffer.from(text));

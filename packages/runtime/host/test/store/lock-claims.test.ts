@@ -4,7 +4,7 @@ import { prefixRange, type KeepAliveRequest } from '@hypersync/kv-model';
 import { expect, it, onTestFinished } from 'vitest';
 import { encodeCommand, GEOMETRY, throwIfRefused, type Command, type EpochRules } from '@hypersync/state';
 import type { NodeStore } from '../../src/node/node-store.ts';
-import { inWorld } from '../migration/harness/world.ts';
+import { inWorld } from '../../../../../test/world/world.ts';
 import { DEFAULT_RULES, Replica } from '../../../state/test/replica.ts';
 
 const PATIENT = { timeoutMs: 60_000 };

@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { readRange, type Store } from '@hypersync/state';
-import { bytes, execute, PATIENCE_MS } from '../migration/harness/store-cluster.ts';
-import { inWorld, type World, type WorldOptions } from '../migration/harness/world.ts';
+import { bytes, execute, PATIENCE_MS } from '../../../../../test/world/store-cluster.ts';
+import { inWorld, type World, type WorldOptions } from '../../../../../test/world/world.ts';
 
 const KEYS = 1000;
 const RANGE = { key: bytes('k'), end: bytes('l') };

@@ -1,7 +1,7 @@
 // @module-tag slow
 import { prefixRange } from '@hypersync/network';
 import { expect, it } from 'vitest';
-import { inWorld, type World } from '../migration/harness/world.ts';
+import { inWorld, type World } from '../../../../../test/world/world.ts';
 
 const bytes = (text: string) => new Uint8Array(Buffer.from(text));
 const text = (value: Uint8Array) => Buffer.from(value).toString();

@@ -1,7 +1,7 @@
 // @module-tag slow
 import { prefixRange } from '@hypersync/network';
 import { expect, it } from 'vitest';
-import { inWorld } from '../migration/harness/world.ts';
+import { inWorld } from '../../../../../test/world/world.ts';
 
 const bytes = (text: string) => new Uint8Array(Buffer.from(text));
 const nodes = ['n1', 'n2', 'n3'];

@@ -10,7 +10,7 @@ import {
 } from '@hypersync/kv-model';
 import { expect, it } from 'vitest';
 import { startBackup } from '../../src/service/backup.ts';
-import { inWorld } from '../migration/harness/world.ts';
+import { inWorld } from '../../../../../test/world/world.ts';
 
 const bytes = (text: string) => new Uint8Array(Buffer.from(text));
 const put = (key: string) => ({ type: 'put', key: bytes(key), value: bytes('v') }) as const;

@@ -1,7 +1,7 @@
 // @module-tag slow
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { Store } from '@hypersync/state';
-import { inWorld, type World } from '../migration/harness/world.ts';
+import { inWorld, type World } from '../../../../../test/world/world.ts';
 
 const NODES = ['n1', 'n2', 'n3'];
 const STORE = { nodes: NODES, featureVersion: 2 };

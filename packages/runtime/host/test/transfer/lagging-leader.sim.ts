@@ -1,7 +1,7 @@
 // @module-tag slow
 import { expect, it } from 'vitest';
 import { inCluster, put, ready } from '../identity/cluster.ts';
-import type { World } from '../migration/harness/world.ts';
+import type { World } from '../../../../../test/world/world.ts';
 
 const VALUE_BYTES = 8000;
 const VALUES = 50;

@@ -10,7 +10,7 @@ import type { Node } from '../../src/node/node.ts';
 import { watchNode } from '../../src/service/watch.ts';
 import type { WatchItem } from '../../src/telemetry/watch-buffer.ts';
 import { fixtureHost } from '../fixture-host.ts';
-import { ORDERED } from '../migration/harness/mechanisms.ts';
+import { ORDERED } from '../../../../../test/world/mechanisms.ts';
 import { realMechanism } from '../real-mechanism.ts';
 import { startNodes } from '../running-nodes.ts';
 

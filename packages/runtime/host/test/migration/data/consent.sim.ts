@@ -1,7 +1,7 @@
 // @module-tag slow
 import { expect, it } from 'vitest';
 import { FEATURE_VERSION } from '../../../src/epoch/epoch.ts';
-import { inWorld, type World } from '../harness/world.ts';
+import { inWorld, type World } from '../../../../../../test/world/world.ts';
 import { read, savedAt, TYPED, writeSiblings, writeTyped } from './samples.ts';
 
 async function inCluster(

@@ -5,7 +5,7 @@ import { loadCatalog } from '@hypersync/manifest';
 import { expect, it } from 'vitest';
 import { FEATURE_VERSION } from '../../../src/epoch/epoch.ts';
 import { assessMigration } from '../../../src/migration/compatibility.ts';
-import { inWorld, type World } from '../harness/world.ts';
+import { inWorld, type World } from '../../../../../../test/world/world.ts';
 import { read, savedAt, TYPED, writeSiblings, writeTyped, type Contents } from './samples.ts';
 
 const PAGE = new URL('../../../../../docs/reference/operations/migration.md', import.meta.url);

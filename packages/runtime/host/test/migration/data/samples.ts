@@ -1,6 +1,6 @@
 import { fromUtf8 } from '@hypersync/base';
 import { SnapshotReader } from '@hypersync/state';
-import type { World } from '../harness/world.ts';
+import type { World } from '../../../../../../test/world/world.ts';
 
 /** What an application reads under each key. Several values are sorted. */
 export type Contents = Record<string, string[]>;

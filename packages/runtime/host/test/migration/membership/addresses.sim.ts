@@ -1,8 +1,8 @@
 // @module-tag slow
 import { expect, it } from 'vitest';
 import { inCluster, ready, setMembers, startBlank } from '../../identity/cluster.ts';
-import { MECHANISMS } from '../harness/mechanisms.ts';
-import type { World } from '../harness/world.ts';
+import { MECHANISMS } from '../../../../../../test/world/mechanisms.ts';
+import type { World } from '../../../../../../test/world/world.ts';
 
 const CONFIGURED = { addressOf: (id: string) => `${id}.old:7000` };
 const MOVED = { address: 'new:7000', fallbackAddress: 'c.old:7000' };

@@ -4,8 +4,8 @@ import { expect, it } from 'vitest';
 import { COPY_PART_TOPIC } from '../../../src/epoch/messages/state-copies.ts';
 import { decodePeerMessage } from '../../../src/epoch/peer-messages.ts';
 import { inCluster, ready, setMembers } from '../../identity/cluster.ts';
-import { CommandLog, StreamingCommandLog } from '../harness/command-log.ts';
-import type { World, WorldOptions } from '../harness/world.ts';
+import { CommandLog, StreamingCommandLog } from '../../../../../../test/world/command-log.ts';
+import type { World, WorldOptions } from '../../../../../../test/world/world.ts';
 
 const STATE_BYTES = 200_000;
 const VALUE_BYTES = 1000;

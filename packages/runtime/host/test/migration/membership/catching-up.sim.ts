@@ -2,8 +2,8 @@
 import { expect, it } from 'vitest';
 import { decodePeerMessage } from '../../../src/epoch/peer-messages.ts';
 import { inCluster, put, ready, startBlank, valuesAt } from '../../identity/cluster.ts';
-import { ORDERED } from '../harness/mechanisms.ts';
-import type { World } from '../harness/world.ts';
+import { ORDERED } from '../../../../../../test/world/mechanisms.ts';
+import type { World } from '../../../../../../test/world/world.ts';
 
 const VALUE_BYTES = 8000;
 const VALUES = 50;

@@ -2,7 +2,7 @@ import type { NodeId } from '@hypersync/interface';
 import { ATTACKERS, type AttackerName } from '@hypersync/testkit/consensus';
 import { describe, expect, it } from 'vitest';
 import { describeEvent } from '../../../src/telemetry/event-texts.ts';
-import { inWorld, type World } from '../harness/world.ts';
+import { inWorld, type World } from '../../../../../../test/world/world.ts';
 
 const MECHANISMS = ['simple-bft', 'pbft', 'tendermint', 'hotstuff', 'proof-of-stake'];
 /** The first leader, so its equivocation shows at once. */

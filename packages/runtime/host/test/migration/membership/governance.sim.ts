@@ -9,8 +9,8 @@ import { unchangedEpoch } from '../../../src/governance/requests.ts';
 import { governanceMetrics } from '../../../src/metrics/governance-metrics.ts';
 import { listEpochs } from '../../../src/node/epoch-report.ts';
 import { governanceReportOf, stakeHistoryOf } from '../../../src/node/governance-report.ts';
-import { simulatedKeys } from '../harness/machine.ts';
-import { inWorld, type World } from '../harness/world.ts';
+import { simulatedKeys } from '../../../../../../test/world/machine.ts';
+import { inWorld, type World } from '../../../../../../test/world/world.ts';
 
 interface Verifier {
   readonly isDecided: (claim: DecisionClaim, config: object) => Promise<boolean>;

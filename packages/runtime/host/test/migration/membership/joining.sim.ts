@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { decodePeerMessage, encodePeerMessage } from '../../../src/epoch/peer-messages.ts';
-import { PATIENCE_MS, storeCluster, Writer } from '../harness/store-cluster.ts';
-import { inWorld } from '../harness/world.ts';
+import { PATIENCE_MS, storeCluster, Writer } from '../../../../../../test/world/store-cluster.ts';
+import { inWorld } from '../../../../../../test/world/world.ts';
 
 /** It sorts before the other members, so it would be the first to lead. */
 const JOINER = '0';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { inWorld } from '../harness/world.ts';
+import { inWorld } from '../../../../../../test/world/world.ts';
 
 const DECISIONS = 500;
 

@@ -1,6 +1,6 @@
 import type { NodeId } from '@hypersync/interface';
 import { expect, it } from 'vitest';
-import { inWorld } from '../harness/world.ts';
+import { inWorld } from '../../../../../../test/world/world.ts';
 
 const text = (bytes: Uint8Array | undefined): string => new TextDecoder().decode(bytes);
 

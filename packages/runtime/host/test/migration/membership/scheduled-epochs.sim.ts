@@ -6,7 +6,7 @@ import { unchangedEpoch, withConfiguredWeights } from '../../../src/governance/r
 import type { MigrationOptions, MigrationTarget } from '../../../src/migration/coordinator.ts';
 import { stakeHistoryOf } from '../../../src/node/governance-report.ts';
 import { startBackup } from '../../../src/service/backup.ts';
-import { inWorld, type World } from '../harness/world.ts';
+import { inWorld, type World } from '../../../../../../test/world/world.ts';
 
 const FOUR = ['a', 'b', 'c', 'd'];
 const TIMEOUT = 60_000;

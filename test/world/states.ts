@@ -1,8 +1,8 @@
 import { KeyValue, Store } from '@hypersync/state';
-import type { MigrationTarget } from '../../../src/migration/coordinator.ts';
-import type { Node } from '../../../src/node/node.ts';
+import type { MigrationTarget } from '../../packages/runtime/host/src/migration/coordinator.ts';
+import type { Node } from '../../packages/runtime/host/src/node/node.ts';
 import { CommandLog, StreamingCommandLog } from './command-log.ts';
-import type { Conditions } from '../simulation.ts';
+import type { Conditions } from './simulation.ts';
 import type { WorldOptions } from './world.ts';
 
 /** So small that a checkpoint follows every few commands. */

@@ -1,6 +1,6 @@
 import type { Lane, NodeId } from '@hypersync/interface';
 import { MemoryNetwork, type Transport, type TransportHandlers } from '@hypersync/network';
-import type { Simulation } from '../simulation.ts';
+import type { Simulation } from './simulation.ts';
 
 interface End {
   readonly transport: Transport;

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { Prng } from '@hypersync/consensus-kit';
-import { VirtualClock } from './harness/virtual-clock.ts';
+import { VirtualClock } from './virtual-clock.ts';
 
 /** Minimum and maximum delays in microseconds, modeled on a local network, an SSD and a worker thread. */
 const TAKES = {

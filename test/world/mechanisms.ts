@@ -1,8 +1,8 @@
 import type { MechanismPlugin } from '@hypersync/interface';
 import { effectiveConfig, loadCatalog } from '@hypersync/manifest';
-import type { Host } from '../../../src/plugins/host.ts';
-import { fixtureHost, type PluginFixture } from '../../fixture-host.ts';
-import { realMechanism } from '../../real-mechanism.ts';
+import type { Host } from '../../packages/runtime/host/src/plugins/host.ts';
+import { fixtureHost, type PluginFixture } from '../../packages/runtime/host/test/fixture-host.ts';
+import { realMechanism } from '../../packages/runtime/host/test/real-mechanism.ts';
 
 const catalog = loadCatalog();
 

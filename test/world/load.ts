@@ -1,6 +1,6 @@
 import { fromUtf8 } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import type { Node } from '../../../src/node/node.ts';
+import type { Node } from '../../packages/runtime/host/src/node/node.ts';
 import { commandsOf } from './states.ts';
 import type { World } from './world.ts';
 

@@ -1,5 +1,5 @@
 import type { Decision, NodeId } from '@hypersync/interface';
-import type { NodeEvent } from '../../../src/epoch/node-event.ts';
+import type { NodeEvent } from '../../packages/runtime/host/src/epoch/node-event.ts';
 
 /** The test oracle: it checks invariants on each member and between members. */
 export class Oracle {

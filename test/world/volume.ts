@@ -1,6 +1,6 @@
 import type { SyncObserver } from '@hypersync/base/sync-observers';
-import type { DiskSpace, Volume } from '../../../src/datadir/volume.ts';
-import type { Simulation } from '../simulation.ts';
+import type { DiskSpace, Volume } from '../../packages/runtime/host/src/datadir/volume.ts';
+import type { Simulation } from './simulation.ts';
 
 const TOTAL_BYTES = 10 * 2 ** 30;
 

@@ -4,11 +4,11 @@ import { AbiWriter, type MechanismPlugin, type NodeId } from '@hypersync/interfa
 import type { Realm } from '@hypersync/sandbox';
 import type { BlobStore } from '@hypersync/state';
 import { MemoryDisk, type Disk } from '@hypersync/storage';
-import { OPERATIONS } from '../../../../sandbox/src/abi.ts';
-import type { KeyRing } from '../../../src/driver/key-ring.ts';
-import { memoryStorage, type NodeStorage } from '../../../src/datadir/node-storage.ts';
-import { Dispatcher } from '../../../../sandbox/src/prelude/dispatcher.ts';
-import type { Simulation } from '../simulation.ts';
+import { OPERATIONS } from '../../packages/runtime/sandbox/src/abi.ts';
+import type { KeyRing } from '../../packages/runtime/host/src/driver/key-ring.ts';
+import { memoryStorage, type NodeStorage } from '../../packages/runtime/host/src/datadir/node-storage.ts';
+import { Dispatcher } from '../../packages/runtime/sandbox/src/prelude/dispatcher.ts';
+import type { Simulation } from './simulation.ts';
 import { SimulatedVolume } from './volume.ts';
 
 /** One incarnation of a node. */

@@ -1,29 +1,33 @@
 import type { MechanismPlugin, NodeId } from '@hypersync/interface';
 import type { Transport } from '@hypersync/network';
 import { KeyValue, type BlobStore, type Geometry, type StateMachine } from '@hypersync/state';
-import { NO_CLUSTER_FILE, type ForgottenCluster, type RememberedCluster } from '../../../src/datadir/cluster-file.ts';
-import type { IdentitySettings } from '../../../src/identity/view.ts';
-import { EventStream } from '../../../src/primitives/event-stream.ts';
-import { ChangeNotifier } from '../../../src/primitives/notifier.ts';
-import type { ClusterMember, Epoch } from '../../../src/epoch/epoch.ts';
-import type { Migration, MigrationTarget } from '../../../src/migration/coordinator.ts';
-import { requiredAuthorizers } from '../../../src/migration/compatibility.ts';
-import type { NodeEvent } from '../../../src/epoch/node-event.ts';
-import { Node } from '../../../src/node/node.ts';
-import { decodePeerMessage, PEER_CHANNEL } from '../../../src/epoch/peer-messages.ts';
-import { describeEvent } from '../../../src/telemetry/event-texts.ts';
-import { nextFeatures } from '../../../src/epoch/features.ts';
-import type { GovernanceSettings } from '../../../src/epoch/governance-record.ts';
-import { governEpoch } from '../../../src/governance/ledger.ts';
-import { withGovernance } from '../../../src/governance/requests.ts';
-import { systemTime, type Time } from '../../../src/primitives/time.ts';
-import { SEED } from '../../../../../../test/seed.ts';
+import {
+  NO_CLUSTER_FILE,
+  type ForgottenCluster,
+  type RememberedCluster,
+} from '../../packages/runtime/host/src/datadir/cluster-file.ts';
+import type { IdentitySettings } from '../../packages/runtime/host/src/identity/view.ts';
+import { EventStream } from '../../packages/runtime/host/src/primitives/event-stream.ts';
+import { ChangeNotifier } from '../../packages/runtime/host/src/primitives/notifier.ts';
+import type { ClusterMember, Epoch } from '../../packages/runtime/host/src/epoch/epoch.ts';
+import type { Migration, MigrationTarget } from '../../packages/runtime/host/src/migration/coordinator.ts';
+import { requiredAuthorizers } from '../../packages/runtime/host/src/migration/compatibility.ts';
+import type { NodeEvent } from '../../packages/runtime/host/src/epoch/node-event.ts';
+import { Node } from '../../packages/runtime/host/src/node/node.ts';
+import { decodePeerMessage, PEER_CHANNEL } from '../../packages/runtime/host/src/epoch/peer-messages.ts';
+import { describeEvent } from '../../packages/runtime/host/src/telemetry/event-texts.ts';
+import { nextFeatures } from '../../packages/runtime/host/src/epoch/features.ts';
+import type { GovernanceSettings } from '../../packages/runtime/host/src/epoch/governance-record.ts';
+import { governEpoch } from '../../packages/runtime/host/src/governance/ledger.ts';
+import { withGovernance } from '../../packages/runtime/host/src/governance/requests.ts';
+import { systemTime, type Time } from '../../packages/runtime/host/src/primitives/time.ts';
+import { SEED } from '../seed.ts';
 import { Oracle } from './oracle.ts';
 import { SimulatedDataDirectory, openRealm, simulatedKeys, type Incarnation } from './machine.ts';
 import { mechanismsAt, type Installed } from './mechanisms.ts';
 import { SimulatedNetwork } from './network.ts';
 import type { SimulatedVolume } from './volume.ts';
-import { Simulation, type Conditions, type Simulated } from '../simulation.ts';
+import { Simulation, type Conditions, type Simulated } from './simulation.ts';
 
 /**
  * Called at each action of a node that peers or its next incarnation can observe. `about` is the message type or a
