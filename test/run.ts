@@ -6,6 +6,7 @@ import { delimiter, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { removeTree } from './e2e/harness/shared.ts';
 import { COMPILE_CACHE } from './runner/compile-cache.ts';
+import { cpuSecondsSoFar } from './runner/cpu-time.ts';
 import { createMemoryFolder } from './runner/memory-disk.ts';
 import { pathsIn, select, type Selection } from './runner/selection.ts';
 import { INTEGRATION_FILES, SUITES } from './runner/suites.ts';
@@ -41,10 +42,11 @@ function execute([command = '', ...args]: readonly string[], env: Readonly<Recor
 
 function runCheck(command: string, index: number, all: readonly string[]): FileReport {
   const start = performance.now();
+  const cpuAtStart = cpuSecondsSoFar();
   const isClean = execute(command.split(' '));
-  const seconds = (performance.now() - start) / 1000;
+  const times = { seconds: (performance.now() - start) / 1000, cpuSeconds: cpuSecondsSoFar() - cpuAtStart };
   const failures = isClean ? [] : ['see its output above'];
-  const report = { suite: 'check', path: command, seconds, passed: isClean ? 1 : 0, failures, skipped: [] };
+  const report = { suite: 'check', path: command, ...times, passed: isClean ? 1 : 0, failures, skipped: [] };
   process.stdout.write(`${progressLine(report, index + 1, all.length)}\n`);
   return report;
 }
@@ -76,7 +78,8 @@ function runVitest({ suites, vitestArgs, isQuick }: Selection): readonly FileRep
   rmSync(folder, { recursive: true, force: true });
   if (isClean || files.some(({ failures }) => failures.length > 0)) return files;
   // No file matched, the coverage threshold was missed, or an error occurred outside of any test.
-  return [...files, { suite: 'vitest', path: 'vitest', seconds: 0, passed: 0, failures: ['see above'], skipped: [] }];
+  const nothing = { seconds: 0, cpuSeconds: 0, passed: 0, skipped: [] };
+  return [...files, { suite: 'vitest', path: 'vitest', failures: ['see above'], ...nothing }];
 }
 
 const selection = select(process.argv.slice(2), IS_STRICT);

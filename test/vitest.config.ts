@@ -57,7 +57,9 @@ function project(suite: Suite): TestProjectInlineConfiguration {
       // Files share a worker process. With isolation, half of the time went into loading the same modules again.
       isolate: false,
       // Let Node load TypeScript. Vite turns each use of an import into a getter, which slows simulations by a third.
-      experimental: { viteModuleRunner: false },
+      // No test replaces a module, so Vitest need not parse each file for calls of `vi.mock`.
+      experimental: { viteModuleRunner: false, nodeLoader: false },
+      runner: 'test/runner/file-runner.ts',
       execArgv: [PRELOAD, ...(name === 'sim' ? SIMULATION_FLAGS : SHORT_RUN_FLAGS)],
     },
   };

@@ -24,6 +24,7 @@ export function reportOf(module: TestModule): FileReport {
     suite: module.project.name,
     path: module.relativeModuleId,
     seconds: (duration + collectDuration) / 1000,
+    cpuSeconds: module.meta().cpuSeconds ?? 0,
     passed: [...module.children.allTests('passed')].length,
     failures,
     // Vitest also marks the tests that `-t` did not select as skipped. They have no note.

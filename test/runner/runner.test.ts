@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { runToCompletion } from '../harness/process.ts';
 import { PACKAGES } from '../tidy/layers.ts';
+import { cpuSecondsSoFar } from './cpu-time.ts';
 import { pathsIn, select } from './selection.ts';
 import { quickFilesOf } from './quick-files.ts';
 import { SUITES } from './suites.ts';
@@ -61,26 +63,37 @@ describe('a plain npm test', () => {
   });
 });
 
+it('the CPU time of a file includes its child processes', { tags: ['linux'] }, async () => {
+  const childSeconds = (): number => {
+    const { user, system } = process.cpuUsage();
+    return cpuSecondsSoFar() - (user + system) / 1e6;
+  };
+  const before = childSeconds();
+  await runToCompletion(process.execPath, ['-e', 'while (process.cpuUsage().user < 200_000);']);
+  expect(childSeconds() - before).toBeGreaterThan(0.15);
+});
+
 describe('the summary of a run', () => {
   const file = (facts: Partial<FileReport>): FileReport => ({
     suite: 'unit',
     path: 'a.test.ts',
     seconds: 1,
+    cpuSeconds: 0.5,
     passed: 1,
     failures: [],
     skipped: [],
     ...facts,
   });
 
-  it('lists the slowest file first, and counts skipped tests by reason', () => {
+  it('lists the file with the most CPU time first, and counts skipped tests by reason', () => {
     const skipped = ['x', 'y'].map((name) => ({ name, reason: 'no IPv6' }));
-    const { text, isSuccess } = summarize([file({ skipped }), file({ path: 'b.test.ts', seconds: 9999 })], false);
+    const { text, isSuccess } = summarize([file({ skipped }), file({ path: 'b.test.ts', cpuSeconds: 9999 })], false);
     expect(text).toMatch(/b\.test\.ts\n.*a\.test\.ts\n\n2 skipped: no IPv6\n2 passed, 0 failed, 2 skipped\n$/);
     expect(isSuccess).toBe(true);
   });
 
   it('follows a line of progress for each file', () => {
-    expect(progressLine(file({}), 7, 120)).toBe('[  7/120] ok        1.0 s  unit    a.test.ts');
+    expect(progressLine(file({}), 7, 120)).toBe('[  7/120] ok         1.0 s    0.5 s CPU  unit    a.test.ts');
     expect(progressLine(file({ failures: ['x'] }), 1, 1)).toContain('FAILED');
     expect(progressLine(file({ passed: 0 }), 1, 1)).toContain('skipped');
   });
