@@ -20,19 +20,14 @@ job_check() {
 
 job_unit() {
   install_debian lsof procps
-  # A worker keeps the modules of every file that it has run. Over the whole suite it grows to 4 GB, and its garbage
-  # collections then outlast the tests' timeouts. Each shard starts new workers.
-  local shard status=0
-  for shard in 1 2 3 4; do npm test -s -- unit attacks "--shard=$shard/4" || status=$?; done
-  return "$status"
+  npm test -s -- unit attacks
 }
 
 job_sim() { npm test -s -- sim; }
 
 job_kubernetes() {
   install_container_programs
-  # Each file runs several nodes, which keep about one core busy.
-  HYPERSYNC_WORKERS=$(nproc) npm test -s -- containers
+  npm test -s -- containers
 }
 
 job_e2e() {
@@ -54,8 +49,7 @@ job_integration() {
 job_hosts() {
   install_debian iproute2
   install_host_image
-  # Each file boots several hosts, which keep about one core busy.
-  HYPERSYNC_WORKERS=$(nproc) npm test -s -- hosts
+  npm test -s -- hosts
 }
 
 job_coverage() {

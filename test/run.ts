@@ -1,7 +1,7 @@
 // `npm test`: runs the static checks and Vitest, and prints one summary. README.md in this folder lists the arguments.
 import { spawnSync } from 'node:child_process';
 import { existsSync, globSync, mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { availableParallelism, tmpdir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { removeTree } from './e2e/harness/shared.ts';
@@ -16,8 +16,11 @@ import { IS_STRICT } from './strict.ts';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const bin = join(root, 'node_modules', '.bin');
 
+/** Each of the compiler's checkers builds its own copy of the types that it meets. Four nearly double the CPU time. */
+const CHECKERS = Math.min(4, Math.ceil(availableParallelism() / 2));
+
 const CHECKS = [
-  'tsc -p .',
+  `tsc -p . --checkers ${CHECKERS}`,
   // The dashboard and the federation view run in a browser and have different globals.
   'tsc -p packages/runtime/api/src/dashboard',
   'tsc -p packages/services/federation/src/view',
@@ -71,6 +74,7 @@ function runVitest({ suites, vitestArgs, isQuick }: Selection): readonly FileRep
     // Tests compare paths, and the temporary directory of macOS is behind a symbolic link.
     TMPDIR: memoryFolder ?? realpathSync(tmpdir()),
     HYPERSYNC_REPORT: report,
+    HYPERSYNC_TURNS: process.env['HYPERSYNC_TURNS'] ?? join(folder, 'turns'),
     HYPERSYNC_QUICK: isQuick ? '1' : '0',
   });
   if (memoryFolder !== null) removeTree(memoryFolder);

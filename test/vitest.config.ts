@@ -1,14 +1,15 @@
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
+import { SHARED_WORKERS } from './runner/pool.ts';
 import { LongestFirst } from './runner/sequencer.ts';
 import { quickFilesOf } from './runner/quick-files.ts';
 import { INTEGRATION_FILES, SUITES, type Suite } from './runner/suites.ts';
 import { IS_LONG, IS_QUICK } from './strict.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-/** Vitest defaults to one worker fewer than there are cores. Cluster tests mostly wait, so two cores can run three. */
-const WORKERS = Number(process.env['HYPERSYNC_WORKERS'] ?? Math.max(3, availableParallelism() - 1));
+/** Enough for as many files as runner/turns.ts usually lets run at once. */
+const WORKERS = Number(process.env['HYPERSYNC_WORKERS'] ?? availableParallelism() + 1);
 const PRELOAD = `--import=${new URL('runner/preload.ts', import.meta.url).href}`;
 /** Simulations allocate many short-lived objects, and the other workers leave no core for parallel collection. */
 const SIMULATION_FLAGS = ['--max-semi-space-size=64', '--single-threaded-gc'];
@@ -48,14 +49,14 @@ function project(suite: Suite): TestProjectInlineConfiguration {
       env: IS_QUICK && name === 'sim' ? { HYPERSYNC_SEED: process.env['HYPERSYNC_SEED'] ?? '2' } : {},
       // The e2e and chaos suites add network addresses, which makes Chromium drop its queued requests.
       sequence: { groupOrder: isIntegration ? 2 : 1 },
-      // Integration tests spend much of their time waiting for servers.
-      maxWorkers: isIntegration ? WORKERS + 1 : WORKERS,
+      maxWorkers: WORKERS,
       testTimeout: timeoutSeconds * 1000 * (IS_LONG ? LONG_TIMEOUT_FACTOR : 1),
       hookTimeout: timeoutSeconds * 1000,
       // Conditions usually hold within milliseconds, but a busy machine can starve the signing threads for a second.
       expect: { poll: { timeout: 20_000 } },
       // Files share a worker process. With isolation, half of the time went into loading the same modules again.
       isolate: false,
+      pool: SHARED_WORKERS,
       // Let Node load TypeScript. Vite turns each use of an import into a getter, which slows simulations by a third.
       // No test replaces a module, so Vitest need not parse each file for calls of `vi.mock`.
       experimental: { viteModuleRunner: false, nodeLoader: false },

@@ -1,4 +1,5 @@
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { runsRealCluster } from './real-clusters.ts';
 
 /** The files that take much longer than their size suggests. */
 const LONGEST =
@@ -11,11 +12,16 @@ const LONGEST =
 export class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files);
-    const rank = ({ moduleId }: TestSpecification): number => (LONGEST.test(moduleId) ? 0 : 1);
     // Each project's files stay together, because a worker is reused only within one project.
     const projects = Map.groupBy(sorted, ({ project }) => project.name);
     const ranked = [...projects.values()].map((own) => own.toSorted((a, b) => rank(a) - rank(b)));
     const firstRank = ([first]: readonly TestSpecification[]): number => (first === undefined ? 1 : rank(first));
     return ranked.toSorted((a, b) => firstRank(a) - firstRank(b)).flat();
   }
+}
+
+function rank({ moduleId, project }: TestSpecification): number {
+  if (LONGEST.test(moduleId)) return 0;
+  // Unit tests that wait for their turn to run a cluster would hold up the many that can run beside other clusters.
+  return project.name === 'unit' && runsRealCluster(moduleId) ? 2 : 1;
 }

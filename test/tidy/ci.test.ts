@@ -11,7 +11,7 @@ const DRY_RUN = `
   set -euo pipefail
   source .ci/tools.sh
   source .ci/jobs.sh
-  for name in $(compgen -A function install_) build_pkcs11_binding actionlint nproc npx; do eval "$name() { :; }"; done
+  for name in $(compgen -A function install_) build_pkcs11_binding actionlint npx; do eval "$name() { :; }"; done
   npm() { echo "npm $*"; return "\${NPM_STATUS:-0}"; }
 `;
 
@@ -40,13 +40,15 @@ it('the jobs for each change run the checks and every suite, with the slow tests
   const runs = calls.map((call) => select(call.split(' -- ')[1]!.split(' '), true));
   const argumentsFor = (suite: string) =>
     runs.filter(({ suites }) => suites.includes(suite)).map(({ vitestArgs }) => vitestArgs);
-  for (const { name } of SUITES) {
-    // A suite runs once without arguments, or in shards that are complete.
-    const all = argumentsFor(name);
-    expect(all, name).toEqual(all.length > 1 ? all.map((_, i) => [`--shard=${i + 1}/${all.length}`]) : [[]]);
-  }
+  // Each suite runs once, without arguments that would select only some of its files.
+  for (const { name } of SUITES) expect(argumentsFor(name), name).toEqual([[]]);
   expect(runs.filter(({ hasChecks }) => hasChecks)).toHaveLength(1);
   expect(runs.filter(({ isQuick }) => isQuick)).toEqual([]);
+});
+
+it('a full run has every job in exactly one lane', async () => {
+  const lanes = [...read('.ci/run').matchAll(/^ +run_lane (.+) &$/gm)].flatMap(([, jobs]) => jobs!.split(' '));
+  expect(lanes.sort()).toEqual((await jobsOf('JOBS')).sort());
 });
 
 describe('a scheduled job', () => {
