@@ -26,11 +26,11 @@ const intervals = new Set<NodeJS.Timeout>();
 
 /** Records intervals from now on. Node does not list those that are unreferenced, although they go on firing. */
 export function trackIntervals(): void {
-  globalThis.setInterval = ((...args: Parameters<typeof setRealInterval>) => {
+  globalThis.setInterval = (...args: Parameters<typeof setRealInterval>) => {
     const interval = setRealInterval(...args);
     intervals.add(interval);
     return interval;
-  }) as typeof setInterval;
+  };
 }
 
 export function captureState(): WorkerState {
