@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { setImmediate as nextTurn, setTimeout as afterRealMs } from 'node:timers';
 import { crc32 } from 'node:zlib';
 import { Prng } from '@hypersync/consensus-kit';
 import { VirtualClock } from './virtual-clock.ts';
@@ -15,12 +16,27 @@ const LONGEST_STALL = 200_000;
 /** Limit on simulated time. A test's own timeout cannot fire during a run. */
 const MAX_MS = 3_600_000;
 
+/** With `realIo`, the event loop turns before the clock moves further than this, in microseconds. */
+const IO_INTERVAL = 1000;
+/** HTTP/2 takes this many turns of the event loop to pass on what it was given. */
+const IO_TURNS = 3;
+/** After this many turns, a wait for a file leaves the core to others. */
+const BUSY_TURNS = 50;
+/** The limit on one wait for files, in real seconds. */
+const MAX_IO_SECONDS = 120;
+const FILE_REQUESTS = new Set(['FSReqCallback', 'FSReqPromise', 'CloseReq']);
+
 export interface Conditions {
   readonly seed: number;
   /** One in this many delays is up to 200 ms longer. By default none is. */
   readonly stalls?: number;
   /** Receives the execution trace, line by line. */
   readonly story?: ((line: string) => void) | undefined;
+  /**
+   * Lets the scenario use real files, dynamic imports, intervals and `node:timers/promises`. The event loop then turns
+   * during the run, and virtual time stands still while a request for a file is pending.
+   */
+  readonly realIo?: true;
 }
 
 export interface Simulated<T> {
@@ -31,6 +47,8 @@ export interface Simulated<T> {
 
 /** The virtual time and the randomness of one run. */
 export class Simulation {
+  /** Resolves when the run that has the process's clock ends. */
+  static #current: Promise<void> | null = null;
   /** Randomness for the scenario's own choices. */
   readonly random: Prng;
   readonly clock = new VirtualClock();
@@ -46,14 +64,19 @@ export class Simulation {
   }
 
   /**
-   * Runs a scenario in virtual time; errors name the seed. The event loop does not turn during a run. So nothing else
-   * in the process sees the virtual clock, concurrent runs take turns, and a scenario that waits for a real disk or
-   * thread fails instead of being unrepeatable.
+   * Runs a scenario in virtual time; errors name the seed. Concurrent runs take turns. Without `realIo`, the event loop
+   * does not turn during a run. So nothing else in the process sees the virtual clock, and a scenario that waits for a
+   * real disk or thread fails instead of being unrepeatable.
    */
   static async run<T>(conditions: Conditions, scenario: (simulation: Simulation) => Promise<T>): Promise<Simulated<T>> {
-    await new Promise((resolve) => setImmediate(resolve));
+    await new Promise((resolve) => nextTurn(resolve));
+    while (Simulation.#current !== null) await Simulation.#current;
+    const ended = Promise.withResolvers<void>();
+    Simulation.#current = ended.promise;
+
     const simulation = new Simulation(conditions);
     const restore = simulation.clock.install();
+    const restoreServices = conditions.realIo && simulation.clock.installForServices();
     try {
       const value = await simulation.#drive(scenario(simulation));
       return { value, trace: simulation.#trace.digest('hex') };
@@ -61,7 +84,10 @@ export class Simulation {
       const what = cause instanceof Error ? cause.message : String(cause);
       throw new Error(`seed ${conditions.seed}, after ${simulation.ms} simulated ms: ${what}`, { cause });
     } finally {
+      restoreServices?.();
       restore();
+      Simulation.#current = null;
+      nextTurn(ended.resolve);
     }
   }
 
@@ -103,13 +129,29 @@ export class Simulation {
       () => (isOver = true),
       (thrown: unknown) => this.fail(thrown),
     );
+    let nextIo = this.#conditions.realIo ? 0 : Infinity;
     for (;;) {
       // Resumes after all pending promise jobs and before the event loop turns.
       await new Promise((resolve) => process.nextTick(resolve));
+      if (this.clock.next > nextIo) {
+        await completeIo();
+        nextIo = Math.min(this.clock.next, 1000 * MAX_MS) + IO_INTERVAL;
+      }
       if (this.#failure !== null) throw this.#failure.thrown;
       if (isOver) return scenario;
       if (this.ms > MAX_MS) throw new Error('it does not end');
       if (!this.clock.tick()) throw new Error('it waits for something that is not simulated');
     }
+  }
+}
+
+/** Turns the event loop until no request for a file has been pending for a few turns. */
+async function completeIo(): Promise<void> {
+  const limit = process.uptime() + MAX_IO_SECONDS;
+  for (let turns = 0, idleTurns = 0; idleTurns < IO_TURNS; turns++) {
+    const isBusy = process.getActiveResourcesInfo().some((kind) => FILE_REQUESTS.has(kind));
+    idleTurns = isBusy ? 0 : idleTurns + 1;
+    if (process.uptime() > limit) throw new Error('it waits for a file that does not answer');
+    await new Promise((resolve) => (isBusy && turns > BUSY_TURNS ? afterRealMs(resolve, 1) : nextTurn(resolve)));
   }
 }

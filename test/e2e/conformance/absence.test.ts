@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
 import { NodeHost } from '../harness/nodes.ts';
-import { eventually, Member, startCluster, untilConnected } from './cluster.ts';
+import { eventually } from '../../world/member.ts';
+import { ProcessMember, startCluster } from './cluster.ts';
 
 const POLICY = `version: 1
 rules: [{ name: frozen, effect: deny, actions: ["keys:write"], prefixes: [frozen/] }]
@@ -14,13 +15,13 @@ let host: NodeHost;
 beforeAll(async () => void (host = await NodeHost.create()));
 afterAll(() => host?.remove());
 
-async function keysAt({ client }: Member): Promise<string[]> {
+async function keysAt({ client }: ProcessMember): Promise<string[]> {
   return (await client.kv.list({ prefix: '' })).entries.map(({ key }) => key.text());
 }
 
-async function addTwo(cluster: string, mechanism: string, at: Member): Promise<Member[]> {
+async function addTwo(cluster: string, mechanism: string, at: ProcessMember): Promise<ProcessMember[]> {
   const configurations = await host.configure(cluster, { ids: ['n4', 'n5'], mechanism, role: null });
-  const added = configurations.map((path) => new Member(host, path));
+  const added = configurations.map((path) => new ProcessMember(host, path));
   await Promise.all(added.map((member) => member.start()));
   const peers = added.map(peerOf);
   const named = peers.map(({ id, address }) => `${id}=${address}`);
@@ -28,7 +29,7 @@ async function addTwo(cluster: string, mechanism: string, at: Member): Promise<M
   return added;
 }
 
-function peerOf({ id, settings }: Member): Record<string, string> {
+function peerOf({ id, settings }: ProcessMember): Record<string, string> {
   return settings.peers.find((peer: { id: string }) => peer.id === id);
 }
 
@@ -67,7 +68,7 @@ it.for([
     await away.start();
     for (const member of [away, a, ...added]) {
       await eventually(async () => expect(await keysAt(member)).toEqual(['meanwhile', 'offline']));
-      await untilConnected(member);
+      await member.untilConnected();
     }
     await expect(away.client.kv.put('frozen/key', 'x')).rejects.toThrow(/frozen/);
     expect(await a.run('check')).toMatchObject({ code: 0 });

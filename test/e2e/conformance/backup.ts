@@ -1,6 +1,6 @@
 /** @file Saves what the steps have left, and restores it into the same cluster and into a new one. */
 import { expect } from 'vitest';
-import { eventually, type Member, type Members } from './cluster.ts';
+import { eventually, type Member, type Members } from '../../world/member.ts';
 import { pointAt } from './own-steps.ts';
 
 /** One kind of state that a backup must give back. */
@@ -84,13 +84,15 @@ const RESULT: Kind = {
 
 const KINDS: readonly Kind[] = [KEYS, EVENTS, RESULT];
 
-/** Returns the cells of the mechanism's row on the page on disaster recovery. It stops the first cluster. */
-export async function saveAndRestore(
-  members: Members,
-  operations: readonly string[],
-  file: string,
-  startAnother: () => Promise<Members>,
-): Promise<string[]> {
+export interface Backup {
+  /** The cells of the mechanism's row on the page on disaster recovery. */
+  readonly cells: readonly string[];
+  /** Restores the backup, and checks that every member then has the saved state. */
+  restoreInto(target: Members): Promise<void>;
+}
+
+/** Saves the state, changes it, and restores it. */
+export async function saveAndRestore(members: Members, operations: readonly string[], file: string): Promise<Backup> {
   const kind = KINDS.find(({ operation }) => operations.includes(operation))!;
   const saved = await eventually(async () => {
     const [first, ...others] = await Promise.all(members.map((member) => kind.read(member)));
@@ -106,8 +108,7 @@ export async function saveAndRestore(
   await members[1].cli('snapshot', 'save', file);
   await kind.change(members);
   await restoreInto(members);
-  await Promise.all(members.map((member) => member.kill()));
-  await restoreInto(await startAnother());
   const command = ['snapshot restore FILE', ...kind.flags].join(' ');
-  return [kind.describe(saved), `\`${command}\`${kind.needsConfirmation === true ? ' at f + 1 members' : ''}`];
+  const where = kind.needsConfirmation === true ? ' at f + 1 members' : '';
+  return { cells: [kind.describe(saved), `\`${command}\`${where}`], restoreInto };
 }

@@ -8,7 +8,8 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
 import { HangingDisks, withoutHangingDisks } from '../../harness/hanging-disk.ts';
 import { NodeHost } from '../harness/nodes.ts';
-import { eventually, Member, untilConnected } from './cluster.ts';
+import { eventually } from '../../world/member.ts';
+import { ProcessMember } from './cluster.ts';
 
 const itWithDisks = it.skipIf(withoutHangingDisks() !== null);
 
@@ -17,25 +18,32 @@ beforeAll(async () => void (host = await NodeHost.create()));
 afterAll(() => host?.remove());
 
 /** Starts three members, and returns them with the leader first. One hung write exhausts a member's thread pool. */
-async function startMembers(mechanism: string, disks: HangingDisks): Promise<[Member, Member, Member]> {
-  const members = (await host.configure(mechanism, { mechanism })).map((path) => new Member(host, path));
+async function startMembers(
+  mechanism: string,
+  disks: HangingDisks,
+): Promise<[ProcessMember, ProcessMember, ProcessMember]> {
+  const members = (await host.configure(mechanism, { mechanism })).map((path) => new ProcessMember(host, path));
   for (const member of members) {
     const address = `127.0.0.1:${await freePort()}`;
     member.edit((file) => file.setIn(['consensus', 'etcd_address'], address));
   }
   await Promise.all(members.map((one) => one.start({ ...disks.environmentOf(one.id), UV_THREADPOOL_SIZE: '1' })));
-  for (const member of members) await untilConnected(member);
+  for (const member of members) await member.untilConnected();
   const { leader } = await members[0]!.rest('GET', '/v1/cluster');
-  return members.toSorted((a, b) => Number(b.id === leader) - Number(a.id === leader)) as [Member, Member, Member];
+  return members.toSorted((a, b) => Number(b.id === leader) - Number(a.id === leader)) as [
+    ProcessMember,
+    ProcessMember,
+    ProcessMember,
+  ];
 }
 
-function credentialsOf({ configuration }: Member) {
+function credentialsOf({ configuration }: ProcessMember) {
   const pem = (file: string) => readFileSync(join(configuration, '../../clients/app', file), 'utf8');
   return { ca: pem('ca.crt'), certificate: pem('client.crt'), key: pem('client.key') };
 }
 
 /** Returns a client that is connected to the first member and knows the others. */
-async function clientOf(members: readonly Member[]): Promise<Client> {
+async function clientOf(members: readonly ProcessMember[]): Promise<Client> {
   const addresses = members.map(({ settings }) => settings.client_address as string);
   const client = connect({ addresses, credentials: credentialsOf(members[0]!), timeoutMs: 60_000 });
   onTestFinished(() => client.close());
@@ -43,7 +51,7 @@ async function clientOf(members: readonly Member[]): Promise<Client> {
   return client;
 }
 
-function askEtcd(member: Member, path: string, body?: object): Promise<IncomingMessage> {
+function askEtcd(member: ProcessMember, path: string, body?: object): Promise<IncomingMessage> {
   const { certificate: cert, ...tls } = credentialsOf(member);
   const options = { ...tls, cert, method: body === undefined ? 'GET' : 'POST' };
   return new Promise((resolve, reject) => {
@@ -53,7 +61,7 @@ function askEtcd(member: Member, path: string, body?: object): Promise<IncomingM
   });
 }
 
-async function untilTolerance(member: Member, mayStillFail: number): Promise<void> {
+async function untilTolerance(member: ProcessMember, mayStillFail: number): Promise<void> {
   await eventually(async () => expect(await member.rest('GET', '/v1/cluster')).toMatchObject({ mayStillFail }));
 }
 

@@ -1,7 +1,7 @@
 /** @file What an application does with keys. */
 import { compare, op } from '@hypersync/client';
 import { expect } from 'vitest';
-import { eventually, type Member, type Members } from './cluster.ts';
+import { eventually, type Member, type Members } from '../../world/member.ts';
 
 export interface Step {
   /** Its name in the manual's table. */

@@ -1,7 +1,7 @@
 /** @file What an application does with the operations that mechanisms declare. */
 import { verifyKeyProof } from '@hypersync/client';
 import { expect } from 'vitest';
-import { eventually, type Member } from './cluster.ts';
+import { eventually, type Member } from '../../world/member.ts';
 import type { Step } from './key-steps.ts';
 
 async function post(member: Member, name: string, input: object = {}) {

@@ -4,7 +4,8 @@ import { pipeline } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
-import { eventually, Member, startCluster, untilConnected } from '../conformance/cluster.ts';
+import { eventually } from '../../world/member.ts';
+import { ProcessMember, startCluster } from '../conformance/cluster.ts';
 import { NodeHost } from '../harness/nodes.ts';
 
 let host: NodeHost;
@@ -13,7 +14,7 @@ afterAll(() => host?.remove());
 
 const freeAddress = async () => `127.0.0.1:${await freePort()}`;
 
-async function restartAt(member: Member, address: string) {
+async function restartAt(member: ProcessMember, address: string) {
   await member.kill();
   member.edit((file) => file.setIn(['consensus', 'bind_address'], address));
   await member.start();
@@ -21,7 +22,7 @@ async function restartAt(member: Member, address: string) {
 
 async function startJoiner(cluster: string, id: string) {
   const [configuration] = await host.configure(cluster, { ids: [id], role: null });
-  const joiner = new Member(host, configuration!);
+  const joiner = new ProcessMember(host, configuration!);
   await joiner.start();
   const { address, public_key: key } = joiner.settings.peers.find((peer: { id: string }) => peer.id === id);
   return { joiner, address, key };
@@ -55,12 +56,12 @@ it('two members follow each other to new addresses, and a node with their old on
   const later = await freeAddress();
   await first.cli('members', 'update', `n1=${later}`);
   await restartAt(first, later);
-  await untilConnected(first);
+  await first.untilConnected();
   expect(await last.cli('members', 'update', `n1=${later}`)).toMatchObject({ effect: 'unchanged' });
 
   const { joiner, address, key } = await startJoiner('moving', 'n0');
   await last.cli('members', 'add', `n0=${address}`, '--public-key', key);
-  await untilConnected(joiner);
+  await joiner.untilConnected();
 });
 
 it('a member uses its configured address for a peer whose new one it cannot reach', async () => {
@@ -68,7 +69,7 @@ it('a member uses its configured address for a peer whose new one it cannot reac
   await first.cli('members', 'update', `n2=${await freeAddress()}`);
   // Nothing from the other member arrives here, so it cannot say where it is.
   await restartAt(first, await freeAddress());
-  await untilConnected(first);
+  await first.untilConnected();
   await last.client.kv.put('color', 'blue');
 });
 
@@ -90,6 +91,6 @@ it('a single member serves while a second fetches its state, which survives a ca
     code: 0,
     stderr: expect.stringContaining('Node "n2" is fetching the state: '),
   });
-  await untilConnected(joiner);
+  await joiner.untilConnected();
   expect(JSON.stringify(await joiner.rest('GET', '/v1/values/color'))).toContain('blue');
 });

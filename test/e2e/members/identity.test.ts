@@ -1,20 +1,21 @@
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { eventually, Member, startCluster, untilConnected } from '../conformance/cluster.ts';
+import { eventually } from '../../world/member.ts';
+import { ProcessMember, startCluster } from '../conformance/cluster.ts';
 import { NodeHost } from '../harness/nodes.ts';
 
 let host: NodeHost;
 beforeAll(async () => void (host = await NodeHost.create()));
 afterAll(() => host?.remove());
 
-const pathOf = (member: Member, ...names: string[]) => join(member.configuration, '..', ...names);
-const clusterIdOf = async (member: Member) => (await member.rest('GET', '/v1/cluster')).identity.clusterId;
-const put = (member: Member, value: string) => member.rest('PUT', '/v1/values/color', { value });
-const expectValue = (member: Member, value: string) =>
+const pathOf = (member: ProcessMember, ...names: string[]) => join(member.configuration, '..', ...names);
+const clusterIdOf = async (member: ProcessMember) => (await member.rest('GET', '/v1/cluster')).identity.clusterId;
+const put = (member: ProcessMember, value: string) => member.rest('PUT', '/v1/values/color', { value });
+const expectValue = (member: ProcessMember, value: string) =>
   eventually(async () => expect(JSON.stringify(await member.rest('GET', '/v1/values/color'))).toContain(value));
 
-async function loseDisk(member: Member) {
+async function loseDisk(member: ProcessMember) {
   await member.kill();
   rmSync(pathOf(member, 'data'), { recursive: true });
 }
@@ -31,7 +32,7 @@ it('a Byzantine member with a damaged log keeps its files aside and rejoins, unl
 
   await damaged.start();
   await expectValue(damaged, 'blue');
-  await untilConnected(first);
+  await first.untilConnected();
   expect(existsSync(pathOf(damaged, 'data/set-aside/1/epochs/1/begin'))).toBe(true);
   expect((await damaged.cli('status')).running.identity.clusterId).toBe(await clusterIdOf(first));
 });
@@ -74,7 +75,7 @@ it('a blank node without a cluster file is found by members that its configurati
 it('a second process with the key of a running member raises an alarm and replaces nobody', async () => {
   const [, original, observer] = await startCluster(host, 'duplicate', 'raft', 3);
   cpSync(pathOf(original), pathOf(original, '../copy'), { recursive: true, filter: (path) => !path.endsWith('/data') });
-  const copy = new Member(host, pathOf(original, '../copy/node.yaml'));
+  const copy = new ProcessMember(host, pathOf(original, '../copy/node.yaml'));
   copy.edit((file) => {
     for (const key of ['bind_address', 'client_address']) file.setIn(['consensus', key], '127.0.0.1:0');
   });

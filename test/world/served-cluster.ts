@@ -1,0 +1,212 @@
+/** @file A simulated cluster that serves the CLI, the REST API and the client library. See connections.md. */
+import { mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { sha256Hex, systemClock, systemRandom, toUtf8 } from '@hypersync/base';
+import { connect, type Client, type ConnectOptions } from '@hypersync/client';
+import type { NodeId } from '@hypersync/interface';
+import { loadCatalog } from '@hypersync/manifest';
+import { stringify } from 'yaml';
+import type { Environment } from '../../packages/cli/src/environment.ts';
+import { programWith } from '../../packages/cli/test/program.ts';
+import { FEATURE_VERSION } from '../../packages/runtime/host/src/epoch/epoch.ts';
+import type { Node } from '../../packages/runtime/host/src/node/node.ts';
+import type { NodeServices, ServeOptions } from '../../packages/runtime/server/src/embedded/options.ts';
+import { serveEmbeddedNode } from '../../packages/runtime/server/src/embedded/serve-node.ts';
+import type { Run } from '../e2e/harness/vendor.ts';
+import { Member, type Members } from './member.ts';
+import type { Simulated } from './simulation.ts';
+import { SimulatedSockets } from './sockets.ts';
+import { inWorld, type World, type WorldOptions } from './world.ts';
+
+const catalog = loadCatalog();
+
+/** The ports of the first node. Each further node has the next ones. */
+const FIRST_PORTS = { peers: 7001, clients: 7101, api: 8001 } as const;
+/** The time in which both ends of a closed connection learn of that. */
+const CLOSING_MS = 5;
+
+export interface ServedOptions extends Omit<WorldOptions, 'nodes'> {
+  /** The founders. The default is n1, n2 and n3. */
+  readonly nodes?: readonly NodeId[];
+  /** Returns further options for a member's listeners, such as its tokens. */
+  readonly serve?: (id: NodeId) => Pick<ServeOptions, 'tokens' | 'policy' | 'auditDir' | 'log'>;
+}
+
+/** Starts a served cluster in a new simulation, waits until it is ready, runs the scenario and stops the cluster. */
+export function inServedCluster<T>(
+  options: ServedOptions,
+  scenario: (cluster: ServedCluster) => Promise<T>,
+): Promise<Simulated<T>> {
+  const { nodes = ['n1', 'n2', 'n3'], joiners = [], late = [] } = options;
+  const ids = [...nodes, ...joiners];
+  const addressOf = (id: NodeId): string => `127.0.0.1:${FIRST_PORTS.peers + ids.indexOf(id)}`;
+  const member = (id: NodeId) => ({ publicKey: publicKeyOf(id) });
+  const defaults = { featureVersion: FEATURE_VERSION, reporting: true, identity: {}, addressOf, member } as const;
+  const all = { ...defaults, ...options, nodes, realIo: true } as const;
+  const opened = new DisposableStack();
+  const run = inWorld(all, async (world) => {
+    const sockets = opened.use(new SimulatedSockets(world.simulation));
+    const { path: folder } = opened.use(mkdtempDisposableSync(join(tmpdir(), 'hypersync-simulated-')));
+    await using cluster = new ServedCluster({ world, sockets, folder, options: all }, ids);
+    const running = nodes.filter((id) => !late.includes(id)).map((id) => cluster.member(id));
+    for (const one of running) await one.serve();
+    if (late.length === 0) for (const one of running) await one.untilConnected();
+    return await scenario(cluster);
+  });
+  // A run that an oracle fails leaves its scenario unfinished.
+  return run.finally(() => opened.dispose());
+}
+
+const publicKeyOf = (id: NodeId): string => sha256Hex(toUtf8(id));
+
+function jsonIn(output: string): unknown {
+  try {
+    return JSON.parse(output);
+  } catch {
+    return null;
+  }
+}
+
+interface Deps {
+  readonly world: World;
+  readonly sockets: SimulatedSockets;
+  readonly folder: string;
+  readonly options: ServedOptions & Required<Pick<ServedOptions, 'nodes' | 'addressOf'>>;
+}
+
+export class ServedCluster implements AsyncDisposable {
+  readonly world: World;
+  /** The working directory of the commands. It is real, and is removed after the run. */
+  readonly folder: string;
+  /** The founders and then the joiners. */
+  readonly members: Members<SimulatedMember>;
+
+  constructor(deps: Deps, ids: readonly NodeId[]) {
+    this.world = deps.world;
+    this.folder = deps.folder;
+    this.members = ids.map((id, i) => new SimulatedMember(deps, id, i)) as unknown as Members<SimulatedMember>;
+  }
+
+  member(id: NodeId): SimulatedMember {
+    return this.members.find((member) => member.id === id)!;
+  }
+
+  /** Writes a file into the working directory, and returns its path. */
+  write(name: string, content: string | Uint8Array): string {
+    writeFileSync(join(this.folder, name), content);
+    return join(this.folder, name);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.members.map((member) => member.close()));
+    await this.world.simulation.pass(CLOSING_MS);
+  }
+}
+
+export class SimulatedMember extends Member {
+  readonly id: NodeId;
+  readonly api: string;
+  readonly clientAddress: string;
+  /** The path of the file that tells commands where the member listens. */
+  readonly configuration: string;
+  readonly #deps: Deps;
+  readonly #ports: readonly number[];
+  readonly #clients: Client[] = [];
+  #client: Client | undefined;
+  #services: NodeServices | null = null;
+  #hasRun = false;
+
+  constructor(deps: Deps, id: NodeId, index: number) {
+    super();
+    this.#deps = deps;
+    this.id = id;
+    this.#ports = [FIRST_PORTS.api + index, FIRST_PORTS.clients + index];
+    this.api = `http://127.0.0.1:${this.#ports[0]}`;
+    this.clientAddress = `127.0.0.1:${this.#ports[1]}`;
+    this.configuration = join(deps.folder, 'cluster', id, 'node.yaml');
+    mkdirSync(dirname(this.configuration), { recursive: true });
+    writeFileSync(this.configuration, stringify({ consensus: this.#settings() }));
+  }
+
+  get node(): Node {
+    return this.#deps.world.node(this.id);
+  }
+
+  get client(): Client {
+    return (this.#client ??= this.connect({ timeoutMs: 60_000 }));
+  }
+
+  /** The member as `members add` names it. */
+  get peer(): { readonly address: string; readonly publicKey: string } {
+    return { address: this.#deps.options.addressOf(this.id), publicKey: publicKeyOf(this.id) };
+  }
+
+  /** Connects another client, which is closed after the scenario. */
+  connect(options: Partial<ConnectOptions> = {}): Client {
+    const client = connect({ addresses: [this.clientAddress], insecure: true, ...options });
+    this.#clients.push(client);
+    return client;
+  }
+
+  run(...args: string[]): Promise<Run> {
+    return this.runWith({}, ...args);
+  }
+
+  /** Runs a command in another environment, such as one with input or with a signal that interrupts it. */
+  async runWith(changes: Partial<Environment>, ...args: string[]): Promise<Run> {
+    const { world, folder } = this.#deps;
+    const machine = { cwd: folder, ownRoot: folder, clock: systemClock, random: systemRandom };
+    const environment = { ...machine, env: { CONSENSUS_CONFIG: this.configuration }, ...changes };
+    const { code, out, err } = await programWith(environment, Promise.resolve(world.installed.host), ...args);
+    return { code, stdout: out, stderr: err, json: jsonIn(out) };
+  }
+
+  /** Starts a node that is not running: a joiner, a late founder or one that was killed. */
+  async start(): Promise<void> {
+    const { world } = this.#deps;
+    await (this.#hasRun ? world.restart(this.id) : world.join(this.id));
+    await this.serve();
+  }
+
+  /** Opens the listeners of the running node. */
+  async serve(): Promise<void> {
+    const { world, options } = this.#deps;
+    const addresses = { apiAddress: new URL(this.api).host, clientAddress: this.clientAddress };
+    const served = { host: world.installed.host, credentials: null, ...addresses, ...options.serve?.(this.id) };
+    this.#hasRun = true;
+    this.#services = await serveEmbeddedNode(this.node, served, catalog);
+  }
+
+  /** Crashes the node. Its connections end, and its ports refuse new ones. */
+  async kill(): Promise<void> {
+    this.#deps.world.kill(this.id);
+    await this.#dropListeners();
+  }
+
+  /** Closes the clients and the listeners. */
+  async close(): Promise<void> {
+    await Promise.all(this.#clients.map((client) => client.close()));
+    await this.#dropListeners();
+  }
+
+  async #dropListeners(): Promise<void> {
+    const services = this.#services;
+    this.#services = null;
+    for (const port of this.#ports) this.#deps.sockets.drop(port);
+    await services?.close();
+  }
+
+  #settings(): object {
+    const { nodes, mechanisms, addressOf } = this.#deps.options;
+    return {
+      node_id: this.id,
+      bind_address: addressOf(this.id),
+      client_address: this.clientAddress,
+      api_address: new URL(this.api).host,
+      peers: nodes.map((id) => ({ id, address: addressOf(id), public_key: publicKeyOf(id) })),
+      protocol: { type: mechanisms[0] },
+      security: { tls_enabled: false },
+    };
+  }
+}
