@@ -30,35 +30,38 @@ export interface Installed {
 /** A cache, because bundling takes longer than most runs. */
 const bundled = new Map<string, Promise<{ made: PluginFixture; plugin: MechanismPlugin }>>();
 
-/**
- * Loads this repository's mechanisms with a tier's configuration, with every duration divided by five. It reads files,
- * so call it outside a simulation.
- */
-export async function mechanismsAt(ids: readonly string[], shortLogs = false): Promise<Installed> {
+export interface Tuning {
+  /** Makes the mechanisms keep as little of their logs as they can, so that a member that lags needs a snapshot. */
+  readonly shortLogs?: boolean;
+  /** Keeps the durations of the tier. Otherwise each is divided by five. */
+  readonly realDurations?: boolean;
+}
+
+/** Loads this repository's mechanisms with a tier's configuration. It reads files, so call it outside a simulation. */
+export async function mechanismsAt(ids: readonly string[], tuning: Tuning = {}): Promise<Installed> {
   for (const id of ids) if (!bundled.has(id)) bundled.set(id, load(id));
   const all = await Promise.all([...new Set(ids)].map((id) => bundled.get(id)!));
   const plugins = new Map(all.map(({ plugin }) => [plugin.descriptor.id, plugin]));
   return {
-    host: await fixtureHost(
-      all.map(({ made, plugin }) => withConfig(made, shortLogs ? SHORT_LOGS[plugin.descriptor.id] : {})),
-    ),
+    host: await fixtureHost(all.map(({ made }) => tuned(made, tuning))),
     plugins,
   };
 }
 
-function withConfig(made: PluginFixture, config: Readonly<Record<string, number>> | undefined): PluginFixture {
+function tuned(made: PluginFixture, { shortLogs = false, realDurations = false }: Tuning): PluginFixture {
   return {
     ...made,
     edit: (original) => {
       const entry = made.edit!(original);
-      return { ...entry, config: { ...entry.config, ...config } };
+      const config = realDurations ? entry.config : quick(entry.config);
+      return { ...entry, config: { ...config, ...(shortLogs && SHORT_LOGS[made.descriptor.id]) } };
     },
   };
 }
 
 async function load(id: string): Promise<{ made: PluginFixture; plugin: MechanismPlugin }> {
   const { profile } = catalog.mechanisms.find((mechanism) => mechanism.id === id)!;
-  const config = quick(effectiveConfig(catalog, 'qm-venture', id));
+  const config = effectiveConfig(catalog, 'qm-venture', id);
   const made: PluginFixture = { ...(await realMechanism(id)), edit: (entry) => ({ ...entry, config, profile }) };
   const module: unknown = await import(`data:text/javascript;base64,${Buffer.from(made.source).toString('base64')}`);
   return { made, plugin: (module as { default: MechanismPlugin }).default };

@@ -11,7 +11,7 @@ export class SimulatedVolume implements Volume {
   freeBytes = TOTAL_BYTES;
   readonly #simulation: Simulation;
   readonly #observers = new Set<SyncObserver>();
-  #hang: { readonly of: RegExp; readonly ended: Promise<void> } | null = null;
+  #hang: { readonly of: RegExp; readonly ended: PromiseWithResolvers<void> } | null = null;
 
   constructor(simulation: Simulation) {
     this.#simulation = simulation;
@@ -23,12 +23,13 @@ export class SimulatedVolume implements Volume {
 
   /** Holds up the syncs whose description matches, until the returned function is called. */
   hang(of = /./): () => void {
-    const { promise: ended, resolve } = Promise.withResolvers<void>();
-    this.#hang = { of, ended };
-    return () => {
-      this.#hang = null;
-      resolve();
-    };
+    this.#hang = { of, ended: this.#hang?.ended ?? Promise.withResolvers() };
+    return () => this.release();
+  }
+
+  release(): void {
+    this.#hang?.ended.resolve();
+    this.#hang = null;
   }
 
   async sync(what: string): Promise<void> {
@@ -54,6 +55,6 @@ export class SimulatedVolume implements Volume {
 
   async #wait(what: string): Promise<void> {
     if (this.delayMs > 0) await this.#simulation.pass(this.delayMs);
-    if (this.#hang?.of.test(what) === true) await this.#hang.ended;
+    if (this.#hang?.of.test(what) === true) await this.#hang.ended.promise;
   }
 }

@@ -1,33 +1,35 @@
+import { HyperSyncError, type Random } from '@hypersync/base';
 import type { MechanismPlugin, NodeId } from '@hypersync/interface';
 import type { Transport } from '@hypersync/network';
 import { KeyValue, type BlobStore, type Geometry, type StateMachine } from '@hypersync/state';
-import {
-  NO_CLUSTER_FILE,
-  type ForgottenCluster,
-  type RememberedCluster,
-} from '../../packages/runtime/host/src/datadir/cluster-file.ts';
-import type { IdentitySettings } from '../../packages/runtime/host/src/identity/view.ts';
-import { EventStream } from '../../packages/runtime/host/src/primitives/event-stream.ts';
-import { ChangeNotifier } from '../../packages/runtime/host/src/primitives/notifier.ts';
-import type { ClusterMember, Epoch } from '../../packages/runtime/host/src/epoch/epoch.ts';
-import type { Migration, MigrationTarget } from '../../packages/runtime/host/src/migration/coordinator.ts';
-import { requiredAuthorizers } from '../../packages/runtime/host/src/migration/compatibility.ts';
-import type { NodeEvent } from '../../packages/runtime/host/src/epoch/node-event.ts';
-import { Node } from '../../packages/runtime/host/src/node/node.ts';
-import { decodePeerMessage, PEER_CHANNEL } from '../../packages/runtime/host/src/epoch/peer-messages.ts';
-import { describeEvent } from '../../packages/runtime/host/src/telemetry/event-texts.ts';
+import { NO_CLUSTER_FILE, type RememberedCluster } from '../../packages/runtime/host/src/datadir/cluster-file.ts';
+import { isLogLost } from '../../packages/runtime/host/src/datadir/recovery-steps.ts';
+import { canReadmit } from '../../packages/runtime/host/src/datadir/set-aside.ts';
+import type { ClusterMember, Epoch, Genesis } from '../../packages/runtime/host/src/epoch/epoch.ts';
 import { nextFeatures } from '../../packages/runtime/host/src/epoch/features.ts';
 import type { GovernanceSettings } from '../../packages/runtime/host/src/epoch/governance-record.ts';
+import type { NodeEvent } from '../../packages/runtime/host/src/epoch/node-event.ts';
+import { decodePeerMessage, PEER_CHANNEL } from '../../packages/runtime/host/src/epoch/peer-messages.ts';
 import { governEpoch } from '../../packages/runtime/host/src/governance/ledger.ts';
 import { withGovernance } from '../../packages/runtime/host/src/governance/requests.ts';
+import type { IdentitySettings } from '../../packages/runtime/host/src/identity/view.ts';
+import { requiredAuthorizers } from '../../packages/runtime/host/src/migration/compatibility.ts';
+import type { Migration, MigrationTarget } from '../../packages/runtime/host/src/migration/coordinator.ts';
+import { Node } from '../../packages/runtime/host/src/node/node.ts';
+import { EventStream } from '../../packages/runtime/host/src/primitives/event-stream.ts';
+import { ChangeNotifier } from '../../packages/runtime/host/src/primitives/notifier.ts';
 import { systemTime, type Time } from '../../packages/runtime/host/src/primitives/time.ts';
+import { beginRecovered, salvageEntry } from '../../packages/runtime/host/src/recovery/salvage.ts';
+import { describeEvent } from '../../packages/runtime/host/src/telemetry/event-texts.ts';
 import { SEED } from '../seed.ts';
-import { Oracle } from './oracle.ts';
-import { SimulatedDataDirectory, openRealm, simulatedKeys, type Incarnation } from './machine.ts';
-import { mechanismsAt, type Installed } from './mechanisms.ts';
+import { SimulatedDataDirectory, type Incarnation } from './data-directory.ts';
+import type { HostFiles, NodeFile, SimulatedHost } from './host.ts';
+import { openRealm, simulatedKeys } from './machine.ts';
+import { mechanismsAt, type Installed, type Tuning } from './mechanisms.ts';
 import { SimulatedNetwork } from './network.ts';
-import type { SimulatedVolume } from './volume.ts';
+import { Oracle } from './oracle.ts';
 import { Simulation, type Conditions, type Simulated } from './simulation.ts';
+import type { SimulatedVolume } from './volume.ts';
 
 /**
  * Called at each action of a node that peers or its next incarnation can observe. `about` is the message type or a
@@ -43,7 +45,7 @@ export interface SentMessage {
   readonly bytes: Uint8Array;
 }
 
-export interface WorldOptions extends Partial<Conditions> {
+export interface WorldOptions extends Partial<Conditions>, Tuning {
   /** The installed mechanisms. The cluster is bootstrapped with the first. */
   readonly mechanisms: readonly string[];
   readonly nodes: readonly NodeId[];
@@ -60,8 +62,6 @@ export interface WorldOptions extends Partial<Conditions> {
   readonly store?: Epoch['store'];
   readonly governance?: Partial<GovernanceSettings>;
   readonly geometry?: Geometry;
-  /** Makes the mechanisms keep as little of their logs as they can, so that a member that lags needs a snapshot. */
-  readonly shortLogs?: true;
   /** The nodes that are not members at first. `join` starts them. */
   readonly joiners?: readonly NodeId[];
   /** How many times as fast as the others' the monotonic clock of a node runs. */
@@ -69,7 +69,7 @@ export interface WorldOptions extends Partial<Conditions> {
   /** Makes the nodes exchange progress reports, as networked nodes do. */
   readonly reporting?: true;
   /** Makes the nodes found their cluster and rejoin it, as networked nodes do. By default, they have cluster files. */
-  readonly identity?: { readonly hasFiles?: boolean; readonly rejoins?: boolean; readonly refounds?: boolean };
+  readonly identity?: Partial<Omit<IdentitySettings, 'clusterFile'>> & { readonly hasFiles?: boolean };
   /** The founders that are not running at first. `join` starts them. */
   readonly late?: readonly NodeId[];
   /** Wraps the mechanism on the nodes that are Byzantine. */
@@ -80,7 +80,7 @@ export interface WorldOptions extends Partial<Conditions> {
  * Starts a cluster in a new simulation, runs the scenario and stops the cluster. The same options give the same run.
  */
 export async function inWorld<T>(options: WorldOptions, scenario: (world: World) => Promise<T>): Promise<Simulated<T>> {
-  const installed = await mechanismsAt(options.mechanisms, options.shortLogs);
+  const installed = await mechanismsAt(options.mechanisms, options);
   return Simulation.run({ ...options, seed: options.seed ?? SEED }, async (simulation) => {
     const world = new World(simulation, installed, options);
     await world.start();
@@ -98,7 +98,10 @@ function timeAt(rate: number): Time {
   };
 }
 
-/** A simulated cluster whose nodes can crash between any two effects, lose their unflushed writes and restart. */
+/**
+ * A simulated cluster whose nodes can crash between any two effects, lose their unflushed writes and restart. Its
+ * methods take the name of a host, which is the ID of its node unless the host is a clone.
+ */
 export class World {
   readonly simulation: Simulation;
   readonly installed: Installed;
@@ -106,81 +109,106 @@ export class World {
   /** Sees every event of the honest nodes. */
   readonly oracle = new Oracle();
   onBoundary: Boundary = () => {};
-  onEvent: (event: NodeEvent) => void = () => {};
+  /** Returns whether the oracle judges a host. One that belongs to another cluster breaks its rules by design. */
+  isJudged: (host: string) => boolean = () => true;
+  onEvent: (event: NodeEvent, host: string) => void = () => {};
   /** Returns what a node sends in place of a control message. */
   forge: (sent: SentMessage) => Uint8Array = ({ bytes }) => bytes;
   /** Returns whether a mechanism's message is lost although the connection stays up. */
   loses: (sent: SentMessage) => boolean = () => false;
   /** A sample of recent mechanism messages, to be replayed in later epochs. */
   readonly sentMessages: SentMessage[] = [];
+  readonly network: SimulatedNetwork;
   readonly #options: WorldOptions;
-  readonly #network: SimulatedNetwork;
-  readonly #nodes = new Map<NodeId, Node>();
-  readonly #folders: Map<NodeId, SimulatedDataDirectory>;
-  readonly #clusterFiles = new Map<NodeId, RememberedCluster | null>();
-  readonly #forgotten = new Map<NodeId, ForgottenCluster>();
+  readonly #hosts = new Map<string, SimulatedHost>();
+  readonly #random: Random;
   #disks = 0;
-  readonly #incarnations = new Map<NodeId, Incarnation>();
-  readonly #transports = new Map<NodeId, Transport>();
   #sent = 0;
 
   constructor(simulation: Simulation, installed: Installed, options: WorldOptions) {
     this.simulation = simulation;
     this.installed = installed;
     this.#options = options;
-    this.#network = new SimulatedNetwork(simulation);
-    const ids = [...options.nodes, ...(options.joiners ?? [])];
-    this.#folders = new Map(ids.map((id) => [id, this.#newFolder()]));
+    this.#random = { bytes: (length) => Uint8Array.from({ length }, () => simulation.random.nextInt(256)) };
+    this.network = new SimulatedNetwork(simulation, this.#random, options.realDurations !== true);
+    const { nodes: peers, joiners = [], mechanisms } = options;
+    for (const id of [...peers, ...joiners])
+      this.addHost(id, this.blankFiles({ id, peers, mechanism: mechanisms[0]!, joins: !peers.includes(id) }));
+  }
+
+  get hosts(): readonly SimulatedHost[] {
+    return [...this.#hosts.values()];
+  }
+
+  host(name: string): SimulatedHost {
+    return this.#hosts.get(name)!;
+  }
+
+  /** Adds a host that is not running yet. */
+  addHost(name: string, files: HostFiles): void {
+    this.#hosts.set(name, { ...files, name });
+  }
+
+  /** Returns the files of a host that has never run. */
+  blankFiles(file: NodeFile): HostFiles {
+    const directory = new SimulatedDataDirectory(this.simulation, this.#newStorageId());
+    return { file, directory, clusterFile: null, forgotten: null };
   }
 
   /** Returns a node's latest incarnation. */
   node(id: NodeId): Node {
-    return this.#nodes.get(id)!;
+    return this.#hosts.get(id)?.node as Node;
+  }
+
+  /** Returns how an epoch lists a node. */
+  member(id: NodeId): ClusterMember {
+    return { id, address: '', weight: 1, publicKey: '', ...this.#options.member?.(id) };
   }
 
   /** Returns the epochs for which a node's data directory holds data. */
   epochsOf(id: NodeId): readonly number[] {
-    return [...this.#folders.get(id)!.epochs];
+    return this.host(id).directory.epochs;
   }
 
   droppedAt(id: NodeId): ReadonlyMap<number, readonly string[]> {
-    return this.#folders.get(id)!.dropped;
+    return this.host(id).directory.dropped;
   }
 
   volumeOf(id: NodeId): SimulatedVolume {
-    return this.#folders.get(id)!.volume;
+    return this.host(id).directory.volume;
   }
 
   blobsOf(id: NodeId): BlobStore {
-    return this.#folders.get(id)!.blobs;
+    return this.host(id).directory.blobs;
   }
 
   /** Copies a node's log of its current epoch. The returned function puts the copy back. */
-  copyLog(id: NodeId): Promise<() => void> {
-    return this.#folders.get(id)!.copy(this.node(id).epoch.number);
+  async copyLog(id: NodeId): Promise<() => void> {
+    return this.host(id).directory.copyLog(this.node(id).epoch.number);
   }
 
   isDead(id: NodeId): boolean {
-    return this.#incarnations.get(id)!.isOver;
+    return this.host(id).incarnation?.isOver ?? true;
   }
 
   async start(): Promise<void> {
     const nodes = await Promise.all(
-      this.#options.nodes.filter((id) => !this.#options.late?.includes(id)).map((id) => this.#load(id)),
+      this.#options.nodes.filter((id) => !this.#options.late?.includes(id)).map((id) => this.#load(this.host(id))),
     );
     await Promise.all(nodes.map((node) => node.run()));
   }
 
   /** Starts a node that waits to be made a member. */
   async join(id: NodeId): Promise<void> {
-    await (await this.#load(id)).run();
+    await (await this.#load(this.host(id))).run();
   }
 
   /** Crashes a node: nothing more from this incarnation reaches the disk or the network. */
   kill(id: NodeId): void {
     this.simulation.note(`${id} dies`);
-    this.#incarnations.get(id)!.isOver = true;
-    void this.#transports.get(id)?.close();
+    const { incarnation, transport } = this.host(id);
+    if (incarnation !== undefined) incarnation.isOver = true;
+    void transport?.close();
     queueMicrotask(() => this.notifier.notify());
   }
 
@@ -188,67 +216,97 @@ export class World {
   wipe(id: NodeId, lost: 'disk' | 'host' = 'disk'): void {
     this.kill(id);
     this.simulation.note(`${id} loses its ${lost}`);
-    this.#folders.set(id, this.#newFolder());
-    if (lost === 'host') this.#clusterFiles.delete(id);
+    const host = this.host(id);
+    host.directory = this.blankFiles(host.file).directory;
+    if (lost === 'host') host.clusterFile = null;
     this.oracle.wiped(id);
   }
 
   /** Does what `hypersync wipe --force --forget-cluster` does. */
   forgetCluster(id: NodeId): void {
-    const { clusterId, members } = this.#clusterFiles.get(id)!;
+    const host = this.host(id);
+    const { clusterId = null, members = [] } = host.clusterFile ?? {};
     this.wipe(id, 'host');
-    this.#forgotten.set(id, { clusterId: clusterId!, members: members.map((member) => member.id) });
+    if (clusterId !== null) host.forgotten = { clusterId, members: members.map((member) => member.id) };
   }
 
-  /** Makes this incarnation's disk full until the returned function is called. */
+  /** Makes a disk full until the returned function is called. */
   fillDisk(id: NodeId): () => void {
-    const incarnation = this.#incarnations.get(id)!;
+    const { directory } = this.host(id);
     this.simulation.note(`the disk of ${id} is full`);
-    incarnation.isFull = true;
-    return () => void (incarnation.isFull = false);
+    directory.isFull = true;
+    return () => void (directory.isFull = false);
   }
 
+  /** Crashes a node and starts it again. Like `createNode`, it sets a damaged log aside if the node can rejoin. */
   async restart(id: NodeId): Promise<void> {
+    const host = this.host(id);
     this.kill(id);
-    await this.node(id).stop({ drainMs: 0 });
+    const incarnation = this.#newIncarnation(host);
+    await host.node?.stop({ drainMs: 0 });
     await this.simulation.take('start');
     this.oracle.startsAgain(id);
-    const node = await this.#load(id);
-    const incarnation = this.#incarnations.get(id)!;
-    await node.run().catch((thrown: unknown) => {
-      if (!incarnation.isOver) throw thrown;
-    });
+    try {
+      if (!incarnation.isOver) await (await this.#load(host, incarnation)).run();
+    } catch (thrown) {
+      if (incarnation.isOver) return;
+      this.kill(id);
+      await incarnation.node?.stop({ drainMs: 0 });
+      if (host.incarnation !== incarnation) return;
+      const { latest, exclusion } = host.directory;
+      if (!isLogLost(thrown) || exclusion !== null || !canReadmit(latest!.genesis.epoch)) throw thrown;
+      this.simulation.note(`${id} sets its damaged log aside`);
+      host.directory = await host.directory.withEpochsSetAside(this.#newStorageId());
+      this.oracle.wiped(id);
+      await this.restart(id);
+    }
   }
 
-  /** Silently partitions these nodes from the others. */
+  /** Does what `hypersync recover --force-new-cluster` does on a stopped node. */
+  async recover(id: NodeId): Promise<Epoch> {
+    const { directory, file } = this.host(id);
+    const { host, plugins } = this.installed;
+    const storage = await directory.open({ isOver: false, step: () => {} });
+    const realms = {
+      open: (plugin: { readonly id: string }) => openRealm(this.simulation, plugins.get(plugin.id)!),
+      end: async () => {},
+    };
+    const deps = { host, self: file.id, machine: this.#newMachine(), realms, random: this.#random };
+    const salvaged = await salvageEntry(directory.latest!, storage, deps);
+    const bootstrap = { ...salvaged.epoch, members: file.peers.map((peer) => this.member(peer)) };
+    return beginRecovered(salvaged, { storage, bootstrap, self: file.id }, this.#random);
+  }
+
+  /** Cuts the links between these nodes and the other founders. */
   separate(ids: readonly NodeId[]): void {
     this.simulation.note(`${ids.join(', ')} cut off`);
     for (const other of this.#options.nodes.filter((id) => !ids.includes(id)))
-      for (const id of ids) this.#network.cut(id, other);
+      for (const id of ids) this.cut(id, other);
   }
 
-  /** Silently cuts one link. */
+  /** Resets the connection between two nodes, and every later one. */
   cut(one: NodeId, other: NodeId): void {
-    this.#network.cut(one, other);
+    this.network.impair(one, other, 'reset');
+    this.network.impair(other, one, 'reset');
   }
 
   /** Limits the rate of each bulk lane to a node. */
   throttle(id: NodeId, bytesPerMs: number): void {
-    this.#network.bulkRates.set(id, bytesPerMs);
+    this.network.bulkRates.set(id, bytesPerMs);
   }
 
   reportCongestion(members: readonly NodeId[]): void {
-    this.#network.reportCongestion(members);
+    this.network.reportCongestion(members);
   }
 
   heal(): void {
     this.simulation.note('the network heals');
-    this.#network.heal();
+    this.network.heal();
   }
 
   /** Replays an old message as if it belonged to the given epoch. */
   replayMessage({ from, to, bytes }: SentMessage, channel: number): void {
-    this.#transports.get(from)!.send(to, channel, bytes, 'control');
+    this.host(from).transport!.send(to, channel, bytes, 'control');
   }
 
   /** Sends the migration request to as many nodes as must authorize it. */
@@ -262,7 +320,8 @@ export class World {
   /** Throws `broken`, with every node's status, unless `condition` holds within the simulated time limit. */
   async waitFor(condition: () => boolean, withinMs: number, broken: string): Promise<void> {
     if (await this.notifier.until(condition, withinMs)) return;
-    const lines = [...this.#nodes].map(async ([id, node]) => {
+    const lines = this.hosts.map(async ({ name: id, node }) => {
+      if (node === undefined) return '';
       if (!node.isMember) return `\n${id}: ${node.unreadiness?.message}`;
       const status = await node.status().catch((error: Error) => error.message);
       const where = this.isDead(id) ? 'dead' : `epoch ${node.epoch.number}, ${node.migration.phase}`;
@@ -273,71 +332,89 @@ export class World {
 
   async stop(): Promise<void> {
     this.onBoundary = () => {};
-    await Promise.all([...this.#nodes.values()].map((node) => node.stop({ drainMs: 0 })));
+    await Promise.all(this.hosts.map(async ({ node }) => node?.stop({ drainMs: 0 })));
   }
 
-  async #load(id: NodeId): Promise<Node> {
-    const { mechanisms, nodes, machine = () => new KeyValue(), member, faulty, reporting } = this.#options;
-    const { simulation } = this;
-    const { host, plugins } = this.installed;
+  #newIncarnation(host: SimulatedHost): Incarnation {
     const incarnation: Incarnation = {
       isOver: false,
-      isFull: false,
-      step: (what, about) => this.#step(id, incarnation, what, about),
+      step: (what, about) => this.#step(host.name, incarnation, what, about),
     };
-    this.#incarnations.set(id, incarnation);
-    const members = nodes.map((one) => ({ id: one, address: '', weight: 1, publicKey: '', ...member?.(one) }));
-    const mechanism = mechanisms[0]!;
-    const config = { ...(host.plugin(mechanism).entry.config as Epoch['config']), ...this.#options.config };
-    const { featureVersion = 1, store, geometry } = this.#options;
-    const epoch = { number: 1, mechanism, config, members, ...nextFeatures(null, { featureVersion, store }) };
-    const { descriptor } = host.plugin(mechanism);
-    const first = governEpoch(withGovernance(epoch, descriptor, null, this.#options.governance), descriptor, null);
+    host.incarnation = incarnation;
+    return incarnation;
+  }
+
+  async #load(host: SimulatedHost, incarnation = this.#newIncarnation(host)): Promise<Node> {
+    const { faulty, reporting, geometry } = this.#options;
+    const { simulation, installed } = this;
+    const { name, file, directory } = host;
+    const { epoch, ledger } = directory.latest?.genesis ?? this.firstEpoch(file);
     const node = new Node(
       {
-        self: id,
-        bootstrap: { ...first, transferred: { kind: 'nothing' } },
-        joins: !nodes.includes(id),
-        ...(this.#options.identity && { identity: this.#identityOf(id, incarnation) }),
-        plugin: (wanted) => host.plugin(wanted),
+        self: file.id,
+        bootstrap: { epoch, ledger, transferred: { kind: 'nothing' } },
+        joins: file.joins,
+        ...(this.#options.identity && { identity: this.#identityOf(host, incarnation) }),
+        plugin: (wanted) => installed.host.plugin(wanted),
         admit: () => {},
-        openRealm: (plugin) => openRealm(simulation, plugins.get(plugin.id)!, faulty?.[id]),
-        storage: await this.#folders.get(id)!.open(incarnation),
+        openRealm: (plugin) => openRealm(simulation, installed.plugins.get(plugin.id)!, faulty?.[name]),
+        storage: await directory.open(incarnation),
         addressOf: this.#options.addressOf ?? (() => ''),
-        network: async (handlers) => this.#noticed(incarnation, this.#network.open(id, handlers)),
+        configuredPeers: file.peers,
+        network: async (handlers) => {
+          // A process that was killed as it loaded must not take the address of its successor.
+          if (incarnation.isOver) throw new HyperSyncError('HS-2021', 'The machine is off.');
+          host.transport = this.network.open(name, file.id, handlers);
+          return this.#noticed(name, incarnation, host.transport);
+        },
         keys: () => simulatedKeys(simulation),
-        machine: machine(),
+        machine: this.#newMachine(),
         ...(geometry && { geometry }),
-        time: timeAt(this.#options.clockRates?.[id] ?? 1),
-        random: { bytes: (length) => Uint8Array.from({ length }, () => simulation.random.nextInt(256)) },
+        time: timeAt(this.#options.clockRates?.[name] ?? 1),
+        random: this.#random,
         autoRestart: true,
-        ...(reporting && { reporting: { runtimeVersion: host.runtimeVersion, address: '' } }),
+        ...(reporting && { reporting: { runtimeVersion: installed.host.runtimeVersion, address: '' } }),
         // An epoch that a node enters as it crashes is durable, so its event counts.
-        onEvent: (event) => void ((incarnation.isOver && event.type !== 'epoch') || this.#saw(event)),
+        onEvent: (event) => void ((incarnation.isOver && event.type !== 'epoch') || this.#saw(event, name)),
       },
       new EventStream(1),
       this.notifier,
     );
-    await node.load();
-    this.#nodes.set(id, node);
+    await node.load().catch(async (thrown: unknown) => {
+      await node.stop({ drainMs: 0 });
+      throw thrown;
+    });
+    host.node = incarnation.node = node;
     return node;
   }
 
-  #newFolder(): SimulatedDataDirectory {
-    this.#disks++;
-    return new SimulatedDataDirectory(this.simulation, String(this.#disks).padStart(32, '0'));
+  /** Returns the epoch that a node founds from its configuration. */
+  firstEpoch({ peers, mechanism }: NodeFile): Pick<Genesis, 'epoch' | 'ledger'> {
+    const { featureVersion = 1, store, governance, mechanisms } = this.#options;
+    const { entry, descriptor } = this.installed.host.plugin(mechanism);
+    const config = { ...(entry.config as Epoch['config']), ...(mechanism === mechanisms[0] && this.#options.config) };
+    const members = peers.map((id) => this.member(id));
+    const epoch = { number: 1, mechanism, config, members, ...nextFeatures(null, { featureVersion, store }) };
+    return governEpoch(withGovernance(epoch, descriptor, null, governance), descriptor, null);
   }
 
-  #identityOf(id: NodeId, incarnation: Incarnation): IdentitySettings {
-    const { hasFiles = true, rejoins = true, refounds = true } = this.#options.identity!;
+  #newMachine(): StateMachine {
+    return this.#options.machine?.() ?? new KeyValue();
+  }
+
+  #newStorageId(): string {
+    return String(++this.#disks).padStart(32, '0');
+  }
+
+  #identityOf(host: SimulatedHost, incarnation: Incarnation): IdentitySettings {
+    const { hasFiles = true, rejoins = true, refounds = true, listensFirst = false } = this.#options.identity!;
     const write = async (cluster: RememberedCluster | null) => {
       await this.simulation.take('disk');
       incarnation.step('before it writes its cluster file');
-      if (!incarnation.isOver) this.#clusterFiles.set(id, cluster);
+      if (!incarnation.isOver) host.clusterFile = cluster;
     };
-    const forgotten = this.#forgotten.get(id) ?? null;
-    const file = { found: this.#clusterFiles.get(id) ?? null, forgotten, isWritable: true, write };
-    return { clusterFile: hasFiles ? file : NO_CLUSTER_FILE, rejoins, refounds, listensFirst: false };
+    const file = { found: host.clusterFile, forgotten: host.forgotten, isWritable: true, write };
+    return { clusterFile: hasFiles ? file : NO_CLUSTER_FILE, rejoins, refounds, listensFirst };
   }
 
   #step(id: NodeId, incarnation: Incarnation, what: string, about?: string, sent?: SentMessage): void {
@@ -354,13 +431,13 @@ export class World {
     return mechanism === undefined ? '' : this.installed.plugins.get(mechanism)!.describeMessage(bytes);
   }
 
-  #saw(event: NodeEvent): void {
+  #saw(event: NodeEvent, host: string): void {
     const { simulation } = this;
-    if (event.type !== 'decision') simulation.note(`${event.node}: ${describeEvent(event).text}`);
-    else simulation.note(`${event.node} decides ${JSON.stringify(event.decision.position)}`, event.decision.value);
+    if (event.type !== 'decision') simulation.note(`${host}: ${describeEvent(event).text}`);
+    else simulation.note(`${host} decides ${JSON.stringify(event.decision.position)}`, event.decision.value);
     this.#check(() => {
-      if (this.#options.faulty?.[event.node] === undefined) this.oracle.saw(event);
-      this.onEvent(event);
+      if (this.#options.faulty?.[host] === undefined && this.isJudged(host)) this.oracle.saw(event);
+      this.onEvent(event, host);
     });
   }
 
@@ -372,10 +449,7 @@ export class World {
     }
   }
 
-  #noticed(incarnation: Incarnation, transport: Transport): Transport {
-    const from = transport.self;
-    this.#transports.set(from, transport);
-    if (incarnation.isOver) void transport.close();
+  #noticed(from: string, incarnation: Incarnation, transport: Transport): Transport {
     return {
       ...transport,
       send: (to, channel, bytes, lane) => {
@@ -384,7 +458,7 @@ export class World {
         else {
           this.#step(from, incarnation, `sends to ${to}`, `epoch ${channel}`, sent);
           this.#keep(sent);
-          if (!incarnation.isOver) this.#check(() => this.oracle.voted(from, channel));
+          if (!incarnation.isOver && this.isJudged(from)) this.#check(() => this.oracle.voted(from, channel));
           if (this.loses(sent)) return true;
         }
         return (

@@ -78,7 +78,8 @@ describe.each(IN_FULL)('%s', (mechanism) => {
       await world.simulation.pass(SETTLE_MS);
       const { mayStillFail } = world.node('a').health;
       await crash(world, 'd');
-      // The others must remember across a restart.
+      // The others store the length of its log when it disconnects, and must remember that across a restart.
+      await world.simulation.pass(SETTLE_MS);
       for (const id of ['a', 'b', 'c']) await world.restart(id);
       putBack();
       await world.restart('d').catch((thrown: unknown) => expect(thrown).toMatchObject({ code: 'HS-2024' }));

@@ -4,6 +4,7 @@ import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { NodeId } from '@hypersync/interface';
 import { nodeLogFiles, storageError } from '@hypersync/storage';
+import type { Epoch } from '../epoch/epoch.ts';
 import { hasIdentity } from '../epoch/identity.ts';
 import type { RememberedCluster } from './cluster-file.ts';
 import { durableStorage, numbersIn, readStoredEpoch } from './durable-storage.ts';
@@ -26,9 +27,14 @@ export async function canRejoin(
   if ((await readExclusion(dataDir)) !== null) return false;
   const [stored] = await Promise.allSettled([readStoredEpoch(dataDir, self)]);
   const epoch = stored.status === 'fulfilled' ? stored.value : null;
-  if (epoch !== null) return hasIdentity(epoch) && epoch.members.length > 1;
+  if (epoch !== null) return canReadmit(epoch);
   if (known.remembered !== null) return known.remembered.clusterId !== null && known.remembered.members.length > 1;
   return known.hasPeers && hasIdentity(await OwnerFile.open(join(dataDir, 'node'), self));
+}
+
+/** Whether the other members of an epoch could readmit one that has lost its log. */
+export function canReadmit(epoch: Epoch): boolean {
+  return hasIdentity(epoch) && epoch.members.length > 1;
 }
 
 export function isBeingSetAside(dataDir: string): boolean {

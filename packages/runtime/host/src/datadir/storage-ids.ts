@@ -53,7 +53,7 @@ export interface StorageIds {
 }
 
 /** The JSON content of the `lives` file. The field names are part of the on-disk format. */
-interface StoredIds {
+export interface StoredIds {
   readonly own: string;
   /** Counts the changes. Earlier releases keep it as it is. */
   readonly generation?: number;
@@ -119,7 +119,8 @@ async function readIds(path: string): Promise<StoredIds | string> {
 export const memoryStorageIds = (own = 'in memory'): StorageIds =>
   new StorageIdTable({ own, epoch: 0, others: {} }, async () => {});
 
-class StorageIdTable implements StorageIds {
+/** Keeps the storage IDs in memory, and hands each new version to `write`. */
+export class StorageIdTable implements StorageIds {
   readonly #write: (current: StoredIds) => Promise<void>;
   #current: StoredIds;
   #durable: StoredIds;

@@ -1,7 +1,7 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { isLogLost } from '../datadir/recovery-steps.ts';
+import { canReadmit } from '../datadir/set-aside.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { hasIdentity } from '../epoch/identity.ts';
 import type { EpochManagerEvents, NodeDeps } from './deps.ts';
 import type { Supervisor } from './supervisor.ts';
 
@@ -75,7 +75,7 @@ export class Failures {
     this.#emit(error);
     this.#node.announce();
     const { epoch } = member.genesis;
-    const rejoins = this.#deps.identity?.rejoins === true && hasIdentity(epoch) && epoch.members.length > 1;
+    const rejoins = this.#deps.identity?.rejoins === true && canReadmit(epoch);
     if (rejoins && isLogLost(error)) this.#node.loseState(epoch.number);
     else if (this.#deps.autoRestart) this.#node.supervisor.scheduleRestart(member);
   }

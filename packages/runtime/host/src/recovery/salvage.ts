@@ -5,7 +5,7 @@ import { MemoryNetwork } from '@hypersync/network';
 import { KeyValue, Store, type BlobStore, type StateMachine } from '@hypersync/state';
 import { MemoryDisk } from '@hypersync/storage';
 import { claimForMachine, durableStorage } from '../datadir/durable-storage.ts';
-import { memoryStorage } from '../datadir/node-storage.ts';
+import { memoryStorage, type NodeStorage } from '../datadir/node-storage.ts';
 import { createKeyRing } from '../driver/key-ring.ts';
 import type { NodeDriver } from '../driver/node-driver.ts';
 import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
@@ -35,13 +35,13 @@ const EPOCH_JUMP = 100_000;
  * @throws HS-2051 if the directory is in a different epoch.
  */
 export async function bootstrapRecovered(
-  { epoch, ...left }: Genesis,
+  salvaged: Genesis,
   { dataDir, bootstrap, self }: { readonly dataDir: string; readonly bootstrap: Epoch; readonly self: NodeId },
   random: Random = systemRandom,
 ): Promise<Epoch> {
   const storage = await durableStorage(dataDir, self);
   const latest = await storage.latest();
-  if (latest !== null && latest.genesis.epoch.number !== epoch.number)
+  if (latest !== null && latest.genesis.epoch.number !== salvaged.epoch.number)
     throw new HyperSyncError(
       codes.dataDirectoryMismatch,
       `The data directory ${dataDir} already contains the data of a node.`,
@@ -49,6 +49,15 @@ export async function bootstrapRecovered(
         hint: 'Use an empty data directory, or move the existing one away.',
       },
     );
+  return beginRecovered(salvaged, { storage, bootstrap, self }, random);
+}
+
+/** Does the work of `bootstrapRecovered` in a storage that is already open. */
+export async function beginRecovered(
+  { epoch, ...left }: Genesis,
+  { storage, bootstrap, self }: { readonly storage: NodeStorage; readonly bootstrap: Epoch; readonly self: NodeId },
+  random: Random,
+): Promise<Epoch> {
   const number = epoch.number + EPOCH_JUMP + Buffer.from(random.bytes(2)).readUInt16BE();
   const { own, clusterId: founded } = storage.storageIds;
   const clusterId = epoch.clusterId ?? founded ?? toHex(random.bytes(16));
@@ -86,6 +95,22 @@ export async function salvage(
     throw new HyperSyncError(codes.invalidEpoch, `The data directory ${dataDir} has none of the cluster's data.`, {
       hint: 'Run the recovery on a member that has its data.',
     });
+  const realms = realmSource(host.parts, {}, 'per-node');
+  return salvageEntry(entry, storage, { host, self, machine, realms, random: systemRandom });
+}
+
+/** What a salvage runs on. */
+export interface SalvageDeps {
+  readonly host: Host;
+  readonly self: NodeId;
+  readonly machine: StateMachine;
+  readonly realms: Pick<RealmSource, 'open' | 'end'>;
+  readonly random: Random;
+}
+
+/** Does the work of `salvage` for the latest entry of a storage that is already open. */
+export async function salvageEntry(entry: EpochEntry, storage: NodeStorage, deps: SalvageDeps): Promise<Genesis> {
+  const { host } = deps;
   const last = entry.genesis;
   const { descriptor } = host.plugin(last.epoch.mechanism);
   if (descriptor.guarantee !== 'total-order') throw notTotalOrder(descriptor.id);
@@ -99,7 +124,7 @@ export async function salvage(
   const image = disk.image();
   await disk.close();
   const blobs = withoutCommits(storage.blobs);
-  return { ...last, transferred: await commitWholeLog(host, { self, entry, image, machine, blobs }) };
+  return { ...last, transferred: await commitWholeLog({ ...deps, entry, image, blobs }) };
 }
 
 /**
@@ -123,11 +148,9 @@ function withoutCommits(blobs: BlobStore): BlobStore {
   };
 }
 
-interface Survivor {
-  readonly self: NodeId;
+interface Survivor extends SalvageDeps {
   readonly entry: EpochEntry;
   readonly image: DurableImage;
-  readonly machine: StateMachine;
   readonly blobs: BlobStore;
 }
 
@@ -138,11 +161,12 @@ const DECIDE_MS = 60_000;
  * survivor cannot simply run as a cluster of one, because a mechanism may store its membership in the log, as Raft
  * does.
  */
-async function commitWholeLog(host: Host, survivor: Survivor): Promise<TransferredState> {
+async function commitWholeLog(survivor: Survivor): Promise<TransferredState> {
+  const { host, realms } = survivor;
   const { epoch } = survivor.entry.genesis;
   const plugin = host.plugin(epoch.mechanism);
-  const [network, realms] = [new MemoryNetwork(), realmSource(host.parts, {}, 'per-node')];
-  const node = nodeInMemory(host, survivor, network, realms);
+  const network = new MemoryNetwork();
+  const node = nodeInMemory(survivor, network);
   const hasNoBlobs = (await survivor.blobs.list()).length === 0;
   const simulated: NodeDriver[] = [];
   const { promise: failure, reject: failed } = Promise.withResolvers<never>();
@@ -186,8 +210,8 @@ function missingForQuorum(descriptor: Descriptor, { members, config }: Epoch, se
   return here.slice(1).map(({ id }) => id);
 }
 
-function nodeInMemory(host: Host, survivor: Survivor, network: MemoryNetwork, realms: RealmSource): Node {
-  const { self, entry, image, machine, blobs } = survivor;
+function nodeInMemory(survivor: Survivor, network: MemoryNetwork): Node {
+  const { host, self, entry, image, machine, blobs, realms, random } = survivor;
   const keys = createKeyRing([self]);
   return new Node(
     {
@@ -212,7 +236,7 @@ function nodeInMemory(host: Host, survivor: Survivor, network: MemoryNetwork, re
       keys: () => keys,
       machine,
       time: systemTime,
-      random: systemRandom,
+      random,
       autoRestart: false,
     },
     new EventStream(1000),

@@ -137,7 +137,7 @@ it.for(SAMPLES)(
   'random damage to the files of $mechanism members causes no wrong answer and no lost write, and they heal',
   { timeout: TIMEOUT_MS },
   async (sample) => {
-    const installed = await mechanismsAt([sample.mechanism], true);
+    const installed = await mechanismsAt([sample.mechanism], { shortLogs: true });
     const totals: Totals = { applied: [], repaired: new Set(), answers: 0, errors: 0 };
     const runs = Array.from({ length: sample.runs }, (_, stream) => run(installed, sample, stream, totals));
     const failures = (await Promise.allSettled(runs)).filter((result) => result.status === 'rejected');

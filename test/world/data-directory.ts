@@ -1,0 +1,219 @@
+import { HyperSyncError } from '@hypersync/base';
+import { memoryBlobs, type BlobStore } from '@hypersync/state';
+import { MemoryDisk, type Disk } from '@hypersync/storage';
+import type { StoredExclusion } from '../../packages/runtime/host/src/datadir/exclusion-file.ts';
+import type { NodeStorage } from '../../packages/runtime/host/src/datadir/node-storage.ts';
+import { withRecoverySteps } from '../../packages/runtime/host/src/datadir/recovery-steps.ts';
+import { StorageIdTable, type StoredIds } from '../../packages/runtime/host/src/datadir/storage-ids.ts';
+import { encodeGenesis, type EpochEntry } from '../../packages/runtime/host/src/epoch/epoch.ts';
+import type { Node } from '../../packages/runtime/host/src/node/node.ts';
+import type { Simulation } from './simulation.ts';
+import { SimulatedVolume } from './volume.ts';
+
+/** One run of a node's process. */
+export interface Incarnation {
+  isOver: boolean;
+  /** Its node, once that has loaded. */
+  node?: Node;
+  /** Marks a crash point: just before or after an action that peers or the next incarnation can observe. */
+  readonly step: (what: string, about?: string) => void;
+}
+
+const copyOf = (disk: Disk): Disk => new MemoryDisk(disk.image(), disk.records);
+
+/**
+ * A simulated data directory, shared by a node's incarnations. Every operation takes time, and unflushed writes are
+ * lost in a crash.
+ */
+export class SimulatedDataDirectory {
+  /** The lines of each backup of dropped data, by epoch. */
+  readonly dropped = new Map<number, readonly string[]>();
+  readonly volume: SimulatedVolume;
+  /** The stored blobs, for changes behind the node's back. */
+  readonly blobs: BlobStore = memoryBlobs();
+  /** The content of the file `excluded`. */
+  exclusion: StoredExclusion | null = null;
+  /** Whether the disk is full, so that every write fails. */
+  isFull = false;
+  readonly #simulation: Simulation;
+  #ids: StoredIds;
+  readonly #entries = new Map<number, EpochEntry>();
+  readonly #votes = new Map<number, Uint8Array>();
+  readonly #logs = new Map<number, Disk>();
+  /** The logs that fail their checksums when they are next opened. */
+  readonly #damaged = new WeakSet<Disk>();
+  readonly #open = new Set<Disk>();
+
+  constructor(simulation: Simulation, storageId: string) {
+    this.#simulation = simulation;
+    this.#ids = { own: storageId, epoch: 0, others: {} };
+    this.volume = new SimulatedVolume(simulation);
+  }
+
+  /** The epochs for which it holds data. */
+  get epochs(): readonly number[] {
+    return [...new Set([...this.#entries.keys(), ...this.#logs.keys()])];
+  }
+
+  /** The newest epoch that the node has entered. */
+  get latest(): EpochEntry | null {
+    return this.#entries.get(Math.max(...this.#entries.keys())) ?? null;
+  }
+
+  /** Opens the directory for a new incarnation, after the previous one has ended. */
+  async open(incarnation: Incarnation): Promise<NodeStorage> {
+    for (const disk of this.#open) await disk.close();
+    this.#open.clear();
+    const change = async (before: string, after: string | null, work: () => unknown): Promise<void> => {
+      await this.#reach(incarnation, `before ${before}`);
+      await work();
+      if (after !== null) await this.#reach(incarnation, `after ${after}`);
+    };
+    const changeBlobs = (what: string, work: () => Promise<void>): Promise<void> => change(what, what, work);
+    const storageIds = new StorageIdTable(this.#ids, (ids) =>
+      change('it stores its storage IDs', null, () => (this.#ids = ids)),
+    );
+    const { blobs } = this;
+    return {
+      storageIds,
+      // The index is in memory, so every incarnation rebuilds it.
+      blobs: {
+        ...blobs,
+        write: (name, bytes) => changeBlobs('a blob is written', () => blobs.write(name, bytes)),
+        writeRoot: (bytes) => changeBlobs('the root is written', () => blobs.writeRoot(bytes)),
+        remove: (name) => changeBlobs('a blob is removed', () => blobs.remove(name)),
+      },
+      volume: this.volume,
+      latest: async () => this.latest,
+      readGenesis: async (epoch) => this.#entries.get(epoch)?.genesis ?? null,
+      async *scrub() {},
+      begin: (entry) => {
+        const { number } = entry.genesis.epoch;
+        return change(`it keeps epoch ${number}`, `it kept epoch ${number}`, () => this.#entries.set(number, entry));
+      },
+      openDisk: (epoch) => this.#openDisk(incarnation, epoch, () => storageIds.flush()),
+      readVote: async (epoch) => this.#votes.get(epoch) ?? null,
+      writeVote: (epoch, vote) =>
+        change('it stores its vote', 'it stored its vote', () => this.#votes.set(epoch, vote)),
+      readExclusion: async () => this.exclusion,
+      writeExclusion: (exclusion) => change('it stores its exclusion', null, () => (this.exclusion = exclusion)),
+      saveDropped: async (epoch, lines) => {
+        await change('it saves dropped data', null, () => this.dropped.set(epoch, [...lines]));
+        return `dropped/${epoch}`;
+      },
+      retire: (before, logEpoch) =>
+        change('it drops the last epoch', 'it dropped the last epoch', () => {
+          for (const files of [this.#entries, this.#logs, this.#votes])
+            for (const epoch of files.keys()) if (epoch < before && epoch !== logEpoch) files.delete(epoch);
+        }),
+    };
+  }
+
+  /** Returns a copy of all that is durable, as a snapshot of the volume would hold it. */
+  async copy(): Promise<SimulatedDataDirectory> {
+    const copy = await this.#withCheckpoints(this.#ids);
+    copy.exclusion = this.exclusion;
+    for (const [epoch, entry] of this.#entries) copy.#entries.set(epoch, entry);
+    for (const [epoch, vote] of this.#votes) copy.#votes.set(epoch, vote);
+    for (const [epoch, log] of this.#logs) {
+      copy.#logs.set(epoch, copyOf(log));
+      if (this.#damaged.has(log)) copy.#damaged.add(copy.#logs.get(epoch)!);
+    }
+    return copy;
+  }
+
+  /** Copies an epoch's log. After a call of the returned function, the next incarnation finds the copy. */
+  copyLog(epoch: number): () => void {
+    const copy = copyOf(this.#logs.get(epoch)!);
+    return () => void this.#logs.set(epoch, copy);
+  }
+
+  /** Ends a hang, and frees space. */
+  mend(): void {
+    this.isFull = false;
+    this.volume.release();
+  }
+
+  /** Flips a bit near the end of each log. The node notices that when it next opens the log. */
+  damageLogs(): void {
+    for (const log of this.#logs.values()) this.#damaged.add(log);
+  }
+
+  /** Returns the directory as `setAside` leaves it: with the checkpoints, a new storage ID and no epoch. */
+  withEpochsSetAside(storageId: string): Promise<SimulatedDataDirectory> {
+    const forgotten = this.latest?.genesis.epoch.number ?? 1;
+    return this.#withCheckpoints({ own: storageId, epoch: 0, others: {}, forgotten });
+  }
+
+  /** Returns the bytes of the latest genesis, the logs and the checkpoints, to search for a value in them. */
+  async contents(): Promise<Buffer> {
+    const { latest } = this;
+    const logs = [...this.#logs.values()].flatMap((log) => [...log.image().values()]);
+    const offered = latest?.offer?.flatMap(({ values }) => values) ?? [];
+    const blobs = (await this.blobs.list()).map((name) => this.#readBlob(name));
+    return Buffer.concat([...(latest === null ? [] : [encodeGenesis(latest.genesis)]), ...offered, ...logs, ...blobs]);
+  }
+
+  #readBlob(name: string): Buffer {
+    return this.blobs.read(name, 0, Number.MAX_SAFE_INTEGER);
+  }
+
+  async #withCheckpoints(ids: StoredIds): Promise<SimulatedDataDirectory> {
+    const copy = new SimulatedDataDirectory(this.#simulation, ids.own);
+    copy.#ids = ids;
+    for (const name of await this.blobs.list()) await copy.blobs.write(name, this.#readBlob(name));
+    const root = await this.blobs.readRoot();
+    if (root !== null) await copy.blobs.writeRoot(root);
+    return copy;
+  }
+
+  async #reach(incarnation: Incarnation, what: string, about?: string): Promise<void> {
+    await this.#simulation.take('disk');
+    if (what.startsWith('before') && this.volume.isImpaired) await this.volume.sync(what);
+    incarnation.step(what, about);
+    if (incarnation.isOver) throw new HyperSyncError('HS-2021', 'The machine is off.');
+    if (this.isFull && what.startsWith('before')) throw new HyperSyncError('HS-2027', 'No space is left.');
+  }
+
+  async #openDisk(incarnation: Incarnation, epoch: number, beforeWrite: () => Promise<void>): Promise<Disk> {
+    await this.#reach(incarnation, 'before it opens a log', `epoch ${epoch}`);
+    const disk = this.#logs.get(epoch) ?? new MemoryDisk();
+    this.#logs.set(epoch, disk);
+    if (this.#damaged.has(disk)) {
+      const damage = new HyperSyncError('HS-2024', `A record in the log of epoch ${epoch} fails its checksum.`);
+      throw withRecoverySteps(damage, 'data', this.latest?.genesis.epoch.members.length ?? null);
+    }
+    // A real log is locked.
+    if (this.#open.has(disk)) this.#simulation.fail(new Error(`the log of epoch ${epoch} is opened twice`));
+    this.#open.add(disk);
+    let isClosed = false;
+    return {
+      get newest() {
+        return disk.newest;
+      },
+      get durable() {
+        return disk.durable;
+      },
+      get records() {
+        return disk.records;
+      },
+      write: (batch) => {
+        if (!incarnation.isOver) disk.write(batch);
+      },
+      flush: async () => {
+        await beforeWrite();
+        await this.#reach(incarnation, 'before a flush', `epoch ${epoch}`);
+        const tokens = isClosed ? [] : await disk.flush();
+        await this.#reach(incarnation, 'after a flush', `epoch ${epoch}`);
+        return tokens;
+      },
+      image: () => disk.image(),
+      close: async () => {
+        if (incarnation.isOver || isClosed) return;
+        isClosed = true;
+        this.#open.delete(disk);
+        await disk.close();
+      },
+    };
+  }
+}
