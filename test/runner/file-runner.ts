@@ -1,5 +1,6 @@
 import { TestRunner, vi, type RunnerTestFile, type RunnerTestSuite } from 'vitest';
 import { cpuSecondsSoFar } from './cpu-time.ts';
+import { bypassModuleGraph } from './fast-imports.ts';
 import { captureState, grownHeap, leftoversSince, trackIntervals, type LeftoversMessage } from './leftovers.ts';
 
 declare module 'vitest' {
@@ -13,6 +14,7 @@ declare module 'vitest' {
 const SETTLING = { attempts: 30, pauseMs: 10 };
 const { setTimeout: realSetTimeout, setImmediate: realSetImmediate } = globalThis;
 
+if (process.env['VITEST_MODE'] === 'RUN') bypassModuleGraph();
 trackIntervals();
 const { resources: resourcesOfNewWorker } = captureState();
 
