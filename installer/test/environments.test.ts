@@ -72,7 +72,7 @@ describe('a layered file system', () => {
     expect(output).toContain('1 to repair');
     expect(output).toContain('left: 2 2.health.json 2\n');
     expect(output).toContain('last: .');
-  }, 60_000);
+  });
 
   it('never shows a half-deleted generation if gc is killed', async () => {
     const vendor = await createFakeVendor({ mechanisms: ['gossip'], tiers: ['core'] });
@@ -111,7 +111,7 @@ it('installs with the usual modes under a strict umask, from linked input files'
     $HI --config config --offline bundle --root new/root
     echo closed: $(find new ! -type l ! -perm -o=r | sort) $(find new -type d ! -perm -o=x | wc -l)`);
   expect(output).toContain('closed: new/root/license new/root/partial 2\n');
-}, 60_000);
+});
 
 describe('in a user namespace', () => {
   beforeEach(({ skip }) => skip(!canMount, 'the machine does not allow user namespaces'));
@@ -124,14 +124,14 @@ describe('in a user namespace', () => {
     expect(output).toContain('Self-test passed');
     expect(output).toContain('exit 78');
     expect(output).toContain('Pass --root DIR');
-  }, 60_000);
+  });
 
   it('installs on a noexec mount, and says how to start the launcher', async () => {
     const { sh } = await lab();
     const script =
       'mkdir root; mount -t tmpfs -o noexec x root; $HI --tier core --root root; sh root/bin/hypersync self-test';
     expect(await sh(script, PRIVATE_MOUNTS)).toMatch(/\(noexec\).*: sh \S+\/root\/bin\/hypersync/);
-  }, 60_000);
+  });
 
   it('compares the needs of the mechanisms with the memory limit of its cgroup', async () => {
     const { sh } = await lab();
@@ -142,7 +142,7 @@ describe('in a user namespace', () => {
         /sys/fs/cgroup/memory/memory.soft_limit_in_bytes; do echo 300000000 > "$file"; done
       $HI doctor --root root`;
     expect(await sh(script, PRIVATE_MOUNTS)).toContain('memory: 300 MB');
-  }, 60_000);
+  });
 });
 
 describe('the platform', () => {

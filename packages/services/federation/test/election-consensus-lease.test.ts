@@ -309,7 +309,7 @@ describe('the cluster', () => {
     expect(await readClusterStatus(client)).toContainEqual(await status());
   });
 
-  it('lists the containers of running agents, and each deploy once', { timeout: 60_000 }, async () => {
+  it('lists the containers of running agents, and each deploy once', async () => {
     const engine = withEngine('available');
     const a = await lead('a', engine);
     const deploy = {

@@ -8,7 +8,7 @@ import { writeFacts } from '../../src/workspace.ts';
 import { cloneOf, git, GIT_ENV, PROGRAM } from '../licenses/clones.ts';
 import { collectingVendor, reportAfter, storeReport } from './rollout-vendor.ts';
 
-it('the job of the manual pushes a halt whose notification fails, and then fails', { timeout: 60_000 }, async () => {
+it('the job of the manual pushes a halt whose notification fails, and then fails', async () => {
   const page = readFileSync(new URL('../../../../docs/publishing/ci.md', import.meta.url), 'utf8');
   const [, start, ...tasks] = [...page.matchAll(/^```sh\n([^]*?)^```/gm)].map(([, code]) => code!);
   const vendor = await collectingVendor();

@@ -60,7 +60,7 @@ beforeEach(async () => {
   const { keys } = vendor.workspace.paths;
   for (const name of readdirSync(keys).filter((one) => /^(root|targets)-\d/.test(one)))
     renameSync(join(keys, name), path(`offline/${name}`));
-}, 60_000);
+});
 afterEach(() => vendor.remove());
 
 test('a yank is shown to each holder, and is published only with all signatures', async () => {

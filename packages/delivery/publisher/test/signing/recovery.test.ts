@@ -118,7 +118,7 @@ beforeEach(async () => {
   vendor = await vendorThat('published');
   writeFileSync(path('pass'), vendor.passphrase.reveal());
   mkdirSync(path('host/trust'), { recursive: true });
-}, 60_000);
+});
 afterEach(() => vendor.remove());
 afterAll(() => {
   for (const folder of histories.values()) rmSync(folder, { recursive: true });

@@ -109,4 +109,4 @@ it('a recovery from a member that lagged passes the revisions that it missed, an
   } finally {
     await node.stop({ drainMs: 0 });
   }
-}, 30_000);
+});

@@ -74,7 +74,6 @@ it.each(Object.keys(VERIFIERS))(
       expect((await world.node('a').read('payment', PATIENTLY)).values).toEqual([toUtf8('later')]);
     });
   },
-  60_000,
 );
 
 it('a write is certified although its voters hold less than two thirds of the recorded weight', async () => {
@@ -85,7 +84,7 @@ it('a write is certified although its voters hold less than two thirds of the re
     world.kill('a');
     expect(await proves(world, await pay(world, 'd'))).toBe(true);
   });
-}, 60_000);
+});
 
 it('a write waits for valid signatures, and is certified by the next epoch if that comes first', async () => {
   await inWorld(optionsFor('pbft'), async (world) => {

@@ -84,7 +84,7 @@ it('a recovery works if the majority was lost while the feature version was bein
   rmSync(obstacle, { recursive: true });
   await recover(dataDir);
   expect(await withNode(dataDir, intactKeys)).toBe(KEYS);
-}, 30_000);
+});
 
 it('a recovery refuses a member whose state directory is gone', async () => {
   const dataDir = await filledDirectory('gone', 1);
@@ -102,25 +102,21 @@ it('a node does not start without a file of its checkpoint, and rebuilds a damag
   await expect(withNode(dataDir, intactKeys)).rejects.toMatchObject({ code: 'HS-2024' });
 });
 
-it(
-  'a member whose state directory was deleted fetches it from the others',
-  { tags: ['slow'], timeout: 60_000 },
-  async () => {
-    const dataDir = join(folder, 'refetched');
-    await using running = await startNodes({
-      host,
-      mechanism: 'raft',
-      nodes: 3,
-      each: (id) => (id === 'n3' ? { dataDir } : {}),
-    });
-    const [first, , third] = running.nodes as [Node, Node, Node];
-    await fill(first, KEYS);
-    await expect.poll(() => readdirSync(stateIn(dataDir))).toContain('index.sqlite');
-    await third.stop();
-    rmSync(stateIn(dataDir), { recursive: true });
-    expect(await intactKeys(await running.startAgain('n3'))).toBe(KEYS);
-  },
-);
+it('a member whose state directory was deleted fetches it from the others', { tags: ['slow'] }, async () => {
+  const dataDir = join(folder, 'refetched');
+  await using running = await startNodes({
+    host,
+    mechanism: 'raft',
+    nodes: 3,
+    each: (id) => (id === 'n3' ? { dataDir } : {}),
+  });
+  const [first, , third] = running.nodes as [Node, Node, Node];
+  await fill(first, KEYS);
+  await expect.poll(() => readdirSync(stateIn(dataDir))).toContain('index.sqlite');
+  await third.stop();
+  rmSync(stateIn(dataDir), { recursive: true });
+  expect(await intactKeys(await running.startAgain('n3'))).toBe(KEYS);
+});
 
 it('a process that is killed during the conversion loses nothing', { tags: ['slow'], timeout: 300_000 }, async () => {
   const [original, plugin] = [await filledDirectory('original', 1), join(folder, 'raft.json')];

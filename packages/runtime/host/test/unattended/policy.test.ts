@@ -62,7 +62,7 @@ describe('the epoch record', () => {
   });
 });
 
-describe('a cluster', { timeout: 60_000 }, () => {
+describe('a cluster', () => {
   let host: Host;
   beforeAll(async () => {
     host = await fixtureHost([await realMechanism('raft'), await realMechanism('paxos')]);

@@ -57,7 +57,6 @@ it.each(IS_LONG ? ORDERED : ['raft', 'pbft'])(
     for (const seen of decisions.values()) expect(seen.map(indexOf)).toEqual(numbers(100));
     expect(new Set(decisions.values().map(digestOf)).size).toBe(1);
   },
-  90_000,
 );
 
 describe('under raft', () => {
@@ -123,7 +122,7 @@ describe('under raft', () => {
       expect(indexOf(await one.propose('once', retried))).toBe(4);
     }
     expect(indexOf(await nodes[2]!.propose('next', PATIENT))).toBe(505);
-  }, 90_000);
+  });
 
   it('nothing is packed until the feature version is raised, and a watch sees no gap there or later', async () => {
     const { node } = await start('raft', 1, { featureVersion: 1 });
@@ -155,7 +154,7 @@ describe('under pbft', () => {
       expect(fromUtf8(decision.value.subarray(-9))).toBe('certified');
       expect(decision.certificate).toEqual(one.certificate);
     }
-  }, 60_000);
+  });
 
   it('writes succeed although the mechanism is configured for values smaller than their entry', async () => {
     const { node } = await start('pbft', 4, { config: { maxValueBytes: 100 } });
@@ -164,5 +163,5 @@ describe('under pbft', () => {
     await expect(node.store.execute({ type: 'put', key: toUtf8('k'), value: new Uint8Array(101) })).rejects.toThrow(
       'too-large',
     );
-  }, 60_000);
+  });
 });
