@@ -1,5 +1,7 @@
 /** @file Finds what a test file has left in its worker, where it could affect the next file. */
+import { basename } from 'node:path';
 import { setInterval as setRealInterval } from 'node:timers';
+import { getCallSites } from 'node:util';
 
 /** A larger heap makes each full garbage collection long enough to disturb the timing of a test. */
 const MAX_HEAP_MIB = 512;
@@ -22,13 +24,16 @@ export interface LeftoversMessage {
   readonly leftovers: readonly string[];
 }
 
-const intervals = new Set<NodeJS.Timeout>();
+/** The place in the code that started each interval. */
+const intervals = new Map<NodeJS.Timeout, string>();
 
 /** Records intervals from now on. Node does not list those that are unreferenced, although they go on firing. */
 export function trackIntervals(): void {
   globalThis.setInterval = (...args: Parameters<typeof setRealInterval>) => {
     const interval = setRealInterval(...args);
-    intervals.add(interval);
+    const { scriptName = '', lineNumber } = getCallSites(2, { sourceMap: false })[1] ?? {};
+    // Some libraries, such as gRPC, keep one interval for the life of the process.
+    if (!scriptName.includes('/node_modules/')) intervals.set(interval, `${basename(scriptName)}:${lineNumber}`);
     return interval;
   };
 }
@@ -36,9 +41,11 @@ export function trackIntervals(): void {
 export function captureState(): WorkerState {
   const types = Map.groupBy(process.getActiveResourcesInfo(), (type) => type);
   const resources = new Map([...types].map(([type, all]) => [type, all.length]));
-  // Node has no public way to ask whether a timer was cleared.
-  for (const interval of intervals) if (Reflect.get(interval, '_destroyed') === true) intervals.delete(interval);
-  resources.set('unreferenced interval', [...intervals].filter((interval) => !interval.hasRef()).length);
+  for (const [interval, place] of intervals) {
+    // Node has no public way to ask whether a timer was cleared.
+    if (Reflect.get(interval, '_destroyed') === true) intervals.delete(interval);
+    else resources.set(`interval of ${place}`, 1);
+  }
   return { resources, functions: watchedFunctions(), env: { ...process.env }, directory: process.cwd() };
 }
 

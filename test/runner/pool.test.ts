@@ -25,7 +25,7 @@ it('a worker is replaced after a file that left something behind, and reused aft
   expect(reports[0]![2]!.split(', ')).toEqual(
     expect.arrayContaining([
       'an active Timeout',
-      'an active unreferenced interval',
+      expect.stringMatching(/^an active interval of \d\.test\.ts.*:8$/),
       'an active TCPServerWrap',
       'an active ProcessWrap',
       'a replaced Math.random',
