@@ -10,7 +10,7 @@ import { makeVendorBox } from '../../packages/delivery/publisher/test/test-vendo
 import { runToCompletion } from '../../test/harness/process.ts';
 import { renewalUnit, sandboxedRenewal } from './renewal-unit.ts';
 
-it('renews a tree in a bucket with keys in an HSM, given both drop-ins', { timeout: 300_000 }, async () => {
+it('renews a tree in a bucket with keys in an HSM, given both drop-ins', async () => {
   await using server = await startSeaweed();
   const box = await makeVendorBox();
   onTestFinished(() => {

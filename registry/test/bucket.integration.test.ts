@@ -20,7 +20,7 @@ describe.each([
   ['Azurite', startAzurite],
 ])('a tree in %s', (_name, start) => {
   let service: StoreServer;
-  beforeAll(async () => void (service = await start()), 300_000);
+  beforeAll(async () => void (service = await start()));
   afterAll(() => service[Symbol.asyncDispose]());
 
   /** Uploads a vendor's tree to a new location. */

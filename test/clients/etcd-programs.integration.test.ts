@@ -106,5 +106,5 @@ describe("programs that use etcd's member list and HTTP routes, with mutual TLS 
     await Promise.all([first.crash(), cluster.nodes[0]!.end('SIGKILL')]);
     await second.untilAnswers(IS_REPLICA, 'f');
     await second.untilAnswers('INSERT INTO orders SELECT max(id) + 1 FROM orders RETURNING id', '2');
-  }, 300_000);
+  });
 });

@@ -29,7 +29,7 @@ describe('a host that was set up by hand with the units of release 0.3.0', () =>
     await vendor.install(host);
     await host.write('/etc/hypersync/updater.env', 'HYPERSYNC_RECALL_INTERVAL=2\n');
     await startByHand([host], { unitsOf: '0.3.0' });
-  }, 600_000);
+  });
 
   afterAll(async () => {
     await vendor?.close();

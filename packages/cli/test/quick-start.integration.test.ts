@@ -40,5 +40,4 @@ it.each(['a file', 'variables'])(
     await space.succeed(environments[0]!, 'propose color blue');
     expect((await space.succeed(environments[1]!, 'read color')).out).toMatch(/^blue/);
   },
-  60_000,
 );

@@ -31,7 +31,7 @@ it('a bucket serves install.sh, and pruning removes only the installers that no 
   const input = await (await fetch(`${url}/install.sh`)).text();
   const { stdout } = await sh(vendor, ['-s', '--', '--registry', url], { input });
   expect(JSON.parse(stdout)).toMatchObject({ build: 'third' });
-}, 300_000);
+});
 
 it('install.sh passes shellcheck', async () => {
   const vendor = await toyVendor();

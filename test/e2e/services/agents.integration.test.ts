@@ -15,7 +15,7 @@ beforeAll(async () => {
 }, 600_000);
 afterAll(() => host.remove());
 
-describe('installed agents on NATS', { timeout: 120_000 }, () => {
+describe('installed agents on NATS', () => {
   let server: NatsServer;
   beforeAll(async () => void (server = await NatsServer.start()));
   afterAll(() => server.kill());

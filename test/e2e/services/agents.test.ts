@@ -15,4 +15,4 @@ it("runs the manual's program and the demo from an installation", async () => {
   expect(await runScript(host, 'node page.mts')).toMatchObject({ code: 0, stdout });
   const demo = await runScript(host, blocksOf(PAGE, 'In one process')[0]!);
   expect(demo).toMatchObject({ code: 0, stdout: expect.stringContaining('HELLO from agent-') });
-}, 60_000);
+});

@@ -16,7 +16,7 @@ afterAll(() => host?.remove());
 
 it(
   'the commands of two leaderships never overlap through restores, deleted keys and killed watchdogs',
-  { tags: ['slow'], timeout: 180_000 },
+  { tags: ['slow'] },
   async () => {
     const [config = ''] = await host.configure('cluster', { ids: ['n1'] });
     const { api } = (await host.serve(config)).first;

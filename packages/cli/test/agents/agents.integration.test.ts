@@ -23,7 +23,7 @@ async function serverWith(settings: string): Promise<{ NATS_URL: string }> {
 }
 const EMPTY = { kind: 'agent-list', agents: [] };
 
-describe('with a NATS server', { timeout: 60_000 }, () => {
+describe('with a NATS server', () => {
   it('hosts, finds, addresses and removes agents', async () => {
     const env = { ...(await serverWith(`authorization { token: "${SECRET}" }`)), NATS_TOKEN: SECRET };
     const stop = new AbortController();

@@ -8,8 +8,6 @@ import { runCli, runSigning } from './run-cli.ts';
 import { IDENTITY, ISSUER, startSigstoreServices } from './sigstore/sigstore-services.ts';
 import { admit, open } from './tier-admission.ts';
 
-vi.setConfig({ testTimeout: 120_000 });
-
 test('earlier versions get the evidence of Sigstore services that are configured later', async () => {
   const vendor = await open();
   const { workspace, passphrase } = vendor;

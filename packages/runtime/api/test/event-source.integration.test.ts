@@ -50,7 +50,7 @@ it('an EventSource in Chromium misses nothing while its node restarts', async ()
   await write('3');
   await sees('1', '2', '3');
   await after.close();
-}, 60_000);
+});
 
 /** Starts nginx with its default settings for proxying, and returns its URL. */
 async function startProxy(target: string, folder: string): Promise<string> {
@@ -92,4 +92,4 @@ it('an EventSource behind nginx waits for a free stream, and then gets changes a
   await sees('progress');
   await write('proxied');
   await sees('put,progress');
-}, 90_000);
+});

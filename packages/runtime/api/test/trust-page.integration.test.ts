@@ -11,7 +11,7 @@ const additionalEvidence = {
   identity: { issuer: 'https://ci.example', identity: '<b>release.yml</b>' },
 };
 
-it('the trust page shows each plugin’s evidence', { timeout: 60_000 }, async () => {
+it('the trust page shows each plugin’s evidence', async () => {
   await using running = await startRunning({ nodes: 1 });
   const raft = running.host.plugin('raft');
   vi.spyOn(running.host, 'plugin').mockReturnValue({ ...raft, additionalEvidence });

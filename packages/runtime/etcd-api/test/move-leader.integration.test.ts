@@ -24,5 +24,4 @@ it.each(['raft', 'paxos', 'pbft'])(
     await expect.poll(() => nodes.every(({ leader }) => leader === target)).toBe(true);
     await expect(moveTo('stranger')).rejects.toThrow('etcdserver: bad leader transferee');
   },
-  60_000,
 );

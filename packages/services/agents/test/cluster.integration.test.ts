@@ -40,14 +40,14 @@ async function registryLeader(): Promise<NatsServer> {
   return servers[Number(cluster!.leader!.slice(1))]!;
 }
 
-describe('three NATS servers', { timeout: 180_000 }, () => {
+describe('three NATS servers', () => {
   beforeAll(async () => {
     const ports = [await freePort(), await freePort(), await freePort()];
     const routes = JSON.stringify(ports.map((port) => `nats://127.0.0.1:${port}`));
     const settingsOf = (port: number, i: number): string =>
       `server_name: s${i}\ncluster { name: test, listen: "127.0.0.1:${port}", routes: ${routes} }`;
     servers = await Promise.all(ports.map((port, i) => NatsServer.start(settingsOf(port, i))));
-  }, 60_000);
+  });
   afterAll(() => Promise.all(servers.map((server) => server.kill())));
 
   it("take a killed gateway's agents offline, and let another gateway register them", async () => {

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { NatsServer } from './nats-server.ts';
 import { CONTRACTS, codeOf, ignore, open, range } from './gateway-contract.ts';
 
-describe('gateways on NATS', { timeout: 60_000 }, () => {
+describe('gateways on NATS', () => {
   let server: NatsServer;
   let namespaces = 0;
   // The user has only the permissions that the manual lists.

@@ -31,7 +31,7 @@ async function administer({ url }: NatsServer, credentials = {}) {
 
 const ask = (gateway: AgentGateway, id: string) => vi.waitFor(() => gateway.request(id, '').then(fromUtf8), PATIENT);
 
-describe('when NATS loses its store', { timeout: 90_000 }, () => {
+describe('when NATS loses its store', () => {
   it('agents register again after a restart, without waiting for a heartbeat, and messages flow', async () => {
     const port = await freePort();
     const first = await NatsServer.start('', port);

@@ -19,7 +19,6 @@ const STORES = [
 // The tests of object-store check both drivers against one contract on every change.
 it.for(IS_LONG ? STORES : STORES.slice(0, 1))(
   'reports to two servers on %s halt a rollout, and survive the maintenance of the tree',
-  { timeout: 300_000 },
   async ([, start]) => {
     await using service = await start();
     const { env } = service;

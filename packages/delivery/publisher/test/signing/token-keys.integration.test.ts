@@ -43,7 +43,7 @@ function imitateYubiHsm(): { readonly openSessions: () => number } {
   return { openSessions: () => sessions };
 }
 
-describe('with SoftHSM', { timeout: 120_000 }, () => {
+describe('with SoftHSM', () => {
   let vendor: VendorBox;
   let uri: string;
   const path = (name: string): string => join(vendor.box, name);
@@ -59,7 +59,7 @@ describe('with SoftHSM', { timeout: 120_000 }, () => {
     uri = token.uri;
     vi.stubEnv('SOFTHSM2_CONF', token.env.SOFTHSM2_CONF);
     writeFileSync(path('pin'), `${PIN}\r\n`);
-  }, 120_000);
+  });
   afterEach(() => {
     vi.unstubAllEnvs();
     vendor.remove();

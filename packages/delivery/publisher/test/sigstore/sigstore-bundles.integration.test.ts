@@ -115,7 +115,7 @@ function file(name: string, content: string | Uint8Array): string {
 }
 
 describe('cosign', () => {
-  it.each(MODES)('reaches the same verdicts on %s bundles', { timeout: 120_000 }, (mode) => {
+  it.each(MODES)('reaches the same verdicts on %s bundles', (mode) => {
     const signer =
       mode === 'keyless'
         ? ['--certificate-identity', IDENTITY, '--certificate-oidc-issuer', ISSUER]
@@ -131,7 +131,7 @@ describe('cosign', () => {
   it.each([
     ['attest-blob', '--predicate', file('predicate.json', '{}'), '--type', 'https://acme.example/predicate'],
     ['sign-blob'],
-  ])('creates a bundle with %s that HyperSync verifies', { timeout: 120_000 }, (...command) => {
+  ])('creates a bundle with %s that HyperSync verifies', (...command) => {
     const prefix = command[0] ?? '';
     expect(cosign('generate-key-pair', '--output-key-prefix', prefix).status).toBe(0);
     const noServices = { mediaType: 'application/vnd.dev.sigstore.signingconfig.v0.2+json' };

@@ -23,7 +23,7 @@ async function listen(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-it('uses the proxy and the configured CA', { timeout: 60_000 }, async () => {
+it('uses the proxy and the configured CA', async () => {
   const services = await startSigstoreServices();
   onTestFinished(() => services.close());
   const cwd = dirname(services.tokenFile);

@@ -29,10 +29,10 @@ beforeAll(async () => {
     await real.importImage(`${registry}/app:data`, 'VOLUME /data');
   };
   await Promise.all([connected, isolated].map(prepare));
-}, 180_000);
+});
 // In strict mode, a skipped test fails the run.
 beforeEach(({ skip }) => skip(missing !== null, missing ?? ''));
-afterAll(() => cleanup.disposeAsync(), 180_000);
+afterAll(() => cleanup.disposeAsync());
 
 async function openRig(
   { onTestFinished }: TestContext,
@@ -55,7 +55,7 @@ const STRIKES = Object.entries(FAULTS).flatMap(([name, fault]) =>
   }),
 );
 
-describe('on real Docker engines', { concurrent: true, timeout: 180_000 }, () => {
+describe('on real Docker engines', { concurrent: true }, () => {
   it.for(STRIKES)(
     'a container with $previous.kind runs after $name at change $index',
     async ({ fault, previous, index }, context) => {
@@ -92,49 +92,45 @@ describe('on real Docker engines', { concurrent: true, timeout: 180_000 }, () =>
   });
 });
 
-it(
-  'after the death of the engine, interrupted deploys recover and drained containers stay stopped',
-  { timeout: 180_000 },
-  async (context) => {
-    await isolated.clear();
-    const drained = await openRig(context, isolated);
-    const drainer = await drained.leader('a', 1, { onDemotion: 'drain' });
-    await drainer.handover.deploy({ image: drained.image, restart: 'on-failure' });
-    await leave(drainer);
+it('after the death of the engine, interrupted deploys recover and drained containers stay stopped', async (context) => {
+  await isolated.clear();
+  const drained = await openRig(context, isolated);
+  const drainer = await drained.leader('a', 1, { onDemotion: 'drain' });
+  await drainer.handover.deploy({ image: drained.image, restart: 'on-failure' });
+  await leave(drainer);
 
-    // Each deploy has got to another call when the engine dies.
-    const killed = Promise.withResolvers<'refuse'>();
-    const scenes = PREVIOUS_CONTAINERS.flatMap(({ host, kind }) =>
-      [/\/stop\?/, /\/start$/, /^DELETE .*containers/, /\/rename\?/].map(async (step) => {
-        const rig = await openRig(context, isolated, 'data');
-        const proxy = cleanup.use(new EngineProxy(rig.host));
-        const file = join((await rig.runApp(host)).mounts[0]!.Source, 'table');
-        writeFileSync(file, 'orders');
-        const { handover } = await rig.leader('a', 1, { engine: proxy.address, checkMs: 1000 });
-        const arrived = Promise.withResolvers<void>();
-        proxy.intercept = (call) => {
-          if (!step.test(call)) return 'forward';
-          proxy.intercept = () => 'forward';
-          arrived.resolve();
-          return killed.promise;
-        };
-        await Promise.race([arrived.promise, handover.deploy({ image: rig.image })]);
-        return { rig, title: `${kind} at ${step.source}` };
-      }),
+  // Each deploy has got to another call when the engine dies.
+  const killed = Promise.withResolvers<'refuse'>();
+  const scenes = PREVIOUS_CONTAINERS.flatMap(({ host, kind }) =>
+    [/\/stop\?/, /\/start$/, /^DELETE .*containers/, /\/rename\?/].map(async (step) => {
+      const rig = await openRig(context, isolated, 'data');
+      const proxy = cleanup.use(new EngineProxy(rig.host));
+      const file = join((await rig.runApp(host)).mounts[0]!.Source, 'table');
+      writeFileSync(file, 'orders');
+      const { handover } = await rig.leader('a', 1, { engine: proxy.address, checkMs: 1000 });
+      const arrived = Promise.withResolvers<void>();
+      proxy.intercept = (call) => {
+        if (!step.test(call)) return 'forward';
+        proxy.intercept = () => 'forward';
+        arrived.resolve();
+        return killed.promise;
+      };
+      await Promise.race([arrived.promise, handover.deploy({ image: rig.image })]);
+      return { rig, title: `${kind} at ${step.source}` };
+    }),
+  );
+  const interrupted = await Promise.all(scenes);
+  await isolated.kill();
+  killed.resolve('refuse');
+  await isolated.start();
+
+  for (const { rig, title } of interrupted) {
+    await eventually(async () =>
+      expect([await rig.states(), await rig.records()], title).toEqual([{ app: 'running' }, ['fence 1']]),
     );
-    const interrupted = await Promise.all(scenes);
-    await isolated.kill();
-    killed.resolve('refuse');
-    await isolated.start();
-
-    for (const { rig, title } of interrupted) {
-      await eventually(async () =>
-        expect([await rig.states(), await rig.records()], title).toEqual([{ app: 'running' }, ['fence 1']]),
-      );
-      expect.soft(await isolated.docker('exec', rig.appName, 'cat', '/data/table').catch(String), title).toBe('orders');
-    }
-    expect(await drained.states()).toEqual({ app: 'exited' });
-    await drained.leader('a', 2);
-    expect(await drained.app()).toMatchObject({ state: 'running', host: { RestartPolicy: { Name: 'on-failure' } } });
-  },
-);
+    expect.soft(await isolated.docker('exec', rig.appName, 'cat', '/data/table').catch(String), title).toBe('orders');
+  }
+  expect(await drained.states()).toEqual({ app: 'exited' });
+  await drained.leader('a', 2);
+  expect(await drained.app()).toMatchObject({ state: 'running', host: { RestartPolicy: { Name: 'on-failure' } } });
+});
