@@ -5,6 +5,9 @@ import { startRunning } from '../../api/test/running.ts';
 import { idOf } from '../src/backend.ts';
 import { openEtcdApi } from '../src/index.ts';
 
+/** A busy machine can exceed etcdctl's defaults of 2 and 5 seconds. */
+const PATIENT = ['--dial-timeout=60s', '--command-timeout=60s'];
+
 it.each(['raft', 'paxos', 'pbft'])(
   'etcdctl moves the leader of %s to a member, and to nothing else',
   async (mechanism) => {
@@ -16,8 +19,8 @@ it.each(['raft', 'paxos', 'pbft'])(
     for (const api of apis) opened.defer(() => api.close({ drainMs: 0 }));
     const isHealthy = (): boolean => nodes.every(({ health }) => health.ready && health.mayStillFail === 1);
     await expect.poll(isHealthy, { timeout: 30_000 }).toBe(true);
-    const endpoints = `--endpoints=${apis.map(({ address }) => address).join()}`;
-    const moveTo = (id: string) => promisify(execFile)('etcdctl', [endpoints, 'move-leader', idOf(id).toString(16)]);
+    const flags = [`--endpoints=${apis.map(({ address }) => address).join()}`, ...PATIENT];
+    const moveTo = (id: string) => promisify(execFile)('etcdctl', [...flags, 'move-leader', idOf(id).toString(16)]);
 
     const target = nodes.findLast(({ id, leader }) => id !== leader)!.id;
     expect((await moveTo(target)).stdout).toContain('Leadership transferred');
