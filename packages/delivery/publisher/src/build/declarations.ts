@@ -246,7 +246,9 @@ export async function compileTypes(
       JSON.stringify({ extends: join(checkout, 'tsconfig.json'), compilerOptions, include: [], files }),
     );
     const compiler = join(dirname(createRequire(import.meta.url).resolve('typescript/package.json')), 'bin/tsc');
-    await promisify(execFile)(process.execPath, [compiler, '-p', project]).catch(
+    // The compiler is a Go program that keeps most of what it allocates, so frequent collections only cost time.
+    const env = { GOGC: '400', ...process.env };
+    await promisify(execFile)(process.execPath, [compiler, '-p', project], { env }).catch(
       (failed: Error & { readonly stdout?: string }) => {
         throw refusal((failed.stdout ?? failed.message).slice(0, 2000));
       },
