@@ -1,6 +1,7 @@
 /** @file Runs the released and the current programs. */
 import { join } from 'node:path';
 import { freePort } from '../../../packages/runtime/network/src/index.ts';
+import { NODE_FLAGS } from '../../e2e/harness/node-flags.ts';
 import { run, type Run } from '../../e2e/harness/vendor.ts';
 import {
   publisherInProcess,
@@ -65,7 +66,7 @@ export class Shell {
   /** Starts a server and resolves once it has printed its first line. */
   async startServer(script: string, ...args: readonly string[]): Promise<Server> {
     const env = { ...process.env, ...this.#surroundings.env };
-    const server = new BackgroundProcess(process.execPath, [script, ...args], { env });
+    const server = new BackgroundProcess(process.execPath, [...NODE_FLAGS, script, ...args], { env });
     await server.firstLine();
     return { stop: (signal) => server.stop(signal), output: () => server.output() };
   }

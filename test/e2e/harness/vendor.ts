@@ -13,6 +13,7 @@ import { freePort } from '../../../packages/runtime/network/src/primitives/free-
 import { publish } from '../../../packages/delivery/publisher/src/publication/publish.ts';
 import { openWorkspace } from '../../../packages/delivery/publisher/src/workspace.ts';
 import { BackgroundProcess, runToCompletion } from '../../harness/process.ts';
+import { NODE_FLAGS } from './node-flags.ts';
 import { madeOnce, removeTree } from './shared.ts';
 
 const CHECKOUT = fileURLToPath(new URL('../../..', import.meta.url));
@@ -34,7 +35,8 @@ function bareEnvironment(): Record<string, string> {
 
 /** Runs a process and waits for it to exit. */
 export async function run(command: string, args: readonly string[], env: Record<string, string> = {}): Promise<Run> {
-  const { code, stdout, stderr } = await runToCompletion(command, args, { env: { ...bareEnvironment(), ...env } });
+  const line = command === process.execPath ? [...NODE_FLAGS, ...args] : args;
+  const { code, stdout, stderr } = await runToCompletion(command, line, { env: { ...bareEnvironment(), ...env } });
   let json: unknown = null;
   try {
     json = JSON.parse(stdout);
@@ -194,7 +196,8 @@ export class Vendor {
 
   async #serve(...where: readonly string[]): Promise<void> {
     const args = ['serve', '--tree', this.path('vendor', 'tree'), ...where, '--log-level', 'silent'];
-    const server = new BackgroundProcess(process.execPath, [join(CHECKOUT, 'registry/src/main.ts'), ...args], {
+    const program = join(CHECKOUT, 'registry/src/main.ts');
+    const server = new BackgroundProcess(process.execPath, [...NODE_FLAGS, program, ...args], {
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     await server.firstLine();
