@@ -69,7 +69,8 @@ it('the installer updates to one with a newer root, which rolls back to an older
   await vendor.publish('keys', 'rotate', '--role', 'timestamp', '--revoke', 'timestamp-1');
   edit('tiers/core.yaml', 'None.', 'Some.');
   await vendor.publish('publish');
-  checkOutput((await vendor.publish('installer', 'publish', '--output', 'json')).json);
+  // `self-update` needs no self-extracting installer, and compressing Node.js for one takes seconds.
+  checkOutput((await vendor.publish('installer', 'publish', '--platforms', 'none', '--output', 'json')).json);
   const before = readFileSync(vendor.path('host/bin/hyper-install'), 'utf8');
   expect((await kept('self-update', ...registry)).json).toMatchObject({ outcome: 'updated' });
   expect(readFileSync(vendor.path('host/bin/hyper-install'), 'utf8')).not.toBe(before);
