@@ -141,16 +141,19 @@ export class Host {
   }
 }
 
-/** Calls `probe` until it succeeds. Rejects with its last failure when the time has run out. */
+/**
+ * Calls `probe` until it succeeds. Rejects with its last failure when the time has run out. The pauses grow, because a
+ * probe such as `hypersync status` takes the CPU time that the awaited service needs.
+ */
 async function repeat<T>(probe: () => Promise<T>, timeoutSeconds: number): Promise<T> {
   const deadline = performance.now() + timeoutSeconds * 1000;
-  for (;;) {
+  for (let pauseMs = 500; ; pauseMs = Math.min(pauseMs * 1.3, 3000)) {
     try {
       return await probe();
     } catch (failure) {
       if (performance.now() > deadline) throw failure;
     }
-    await sleep(500);
+    await sleep(pauseMs);
   }
 }
 

@@ -7,6 +7,8 @@ SELF=$(realpath "$0")
 readonly SELF SITE=$1
 # The hosts share this kernel, so nothing in them may set its clock, load modules or clear its log.
 readonly DROPPED=-sys_time,-sys_module,-sys_rawio,-syslog,-wake_alarm,-audit_control,-audit_read,-mac_admin
+# The scripts of all hosts share Node's compile cache, which saves a fifth of each command. Services do not get it.
+readonly COMPILE_CACHE=/var/cache/node
 
 cgroup() { cat "$SITE/cgroup"; }
 bridge_pid() { cat "$SITE/bridge.pid"; }
@@ -46,6 +48,7 @@ do_hold_bridge() {
   echo "$mount$(sed -n 's/^0:://p' /proc/self/cgroup)/$(basename "$SITE")" >"$SITE/cgroup"
   trap 'remove_group "$(cgroup)"; rm -rf "$SITE"' EXIT
   mkdir -p "$(cgroup)/bridge"
+  mkdir -m 1777 "$SITE/compiled"
   ip link set lo up
   ip link add br0 address 02:00:00:00:00:fe up type bridge
   ip address add 10.0.0.254/24 dev br0
@@ -90,6 +93,9 @@ do_init() {
   echo "h$1" >etc/hostname
   printf '%032x\n' "$1" >etc/machine-id
   grep -qsw "h$1" etc/hosts || printf '127.0.0.1 localhost\n10.0.0.%s h%s\n' "$1" "$1" >etc/hosts
+  mkdir -p ".$COMPILE_CACHE"
+  mount --bind "$SITE/compiled" ".$COMPILE_CACHE"
+  echo 'Defaults env_keep += NODE_COMPILE_CACHE' >etc/sudoers.d/compile-cache
   if [ -n "${3:-}" ]; then
     mkdir -p volume
     mount --bind "$3" volume
@@ -129,7 +135,7 @@ do_run() {
   exec nsenter --target "$pid" --mount --uts --ipc --net --pid --cgroup \
     /usr/bin/setpriv --bounding-set "$DROPPED" --reuid "$2" --regid "$2" --init-groups \
     /usr/bin/env -i -C "$home" HOME="$home" USER="$2" LANG=C.UTF-8 PATH=/usr/local/bin:/usr/sbin:/usr/bin \
-    bash -e -o pipefail -c "$3"
+    NODE_COMPILE_CACHE="$COMPILE_CACHE" bash -e -o pipefail -c "$3"
 }
 
 # cut N: pulls the cable first, so that peers see silence and no reset.
