@@ -161,13 +161,15 @@ function send(reply: FastifyReply, answer: unknown, memory: CallMemory): Fastify
   return reply.header('content-length', bytes.length).send(Readable.from(piecesOf(bytes)));
 }
 
+/** All APIs of a process share the compiled schemas. */
+const validator = new RequestValidator();
+
 /** The stages of every request, in order: access control, validation, idempotency key check, guards, handler. */
 class Pipeline {
   readonly #context: ApiContext;
   readonly #authenticator: Authenticator;
   readonly #watchdog: ReadinessWatchdog;
   readonly #waitingWatchdog: ReadinessWatchdog;
-  readonly #validator = new RequestValidator();
   readonly #idempotency = new IdempotencyCache();
   readonly #callers = new WeakMap<FastifyRequest, Pick<Call, 'caller' | 'guard' | 'held' | 'memory'>>();
 
@@ -216,8 +218,8 @@ class Pipeline {
     const admitted = this.#callers.get(request)!;
     const { caller } = admitted;
     const parameters = parametersOf(request, operation);
-    await this.#validator.parameters(id, operation, parameters);
-    await this.#validator.body(operation, body);
+    await validator.parameters(id, operation, parameters);
+    await validator.body(operation, body);
     const idempotencyKey = operation.idempotent === undefined ? null : keyOf(headers['idempotency-key']);
     const call: Call = {
       operation: id,

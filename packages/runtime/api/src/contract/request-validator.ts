@@ -76,7 +76,9 @@ function refuseRestrictions({ method, path: route }: Operation, body: unknown): 
 
 async function openAjv(coerceTypes: boolean): Promise<Ajv2020> {
   const { Ajv2020: Validator } = await import('ajv/dist/2020.js');
-  const ajv = new Validator({ strict: true, allowUnionTypes: true, verbose: true, logger: false, coerceTypes });
+  // The schemas are constants, and compiling the meta-schema to check them would delay the first request.
+  const options = { strict: true, allowUnionTypes: true, verbose: true, logger: false, validateSchema: false } as const;
+  const ajv = new Validator({ ...options, coerceTypes });
   ajv.addFormat('date-time', true);
   ajv.addKeyword('components');
   return ajv.addSchema({ $id: 'contract', components: { schemas: SCHEMAS } }, 'contract');
