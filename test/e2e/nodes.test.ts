@@ -1,18 +1,13 @@
-import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { ANY_PORT, AT_ONCE, NodeHost, type Served } from './harness/nodes.ts';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { ANY_PORT, NodeHost, type Served } from './harness/nodes.ts';
 import { COMMANDS, REQUESTS } from './example-session.ts';
-
-vi.setConfig(AT_ONCE);
-/** Beside other clusters, but after the test before it: it goes on from there, which saves starting another. */
-const IN_TURN = { concurrent: false };
 
 let host: NodeHost;
 beforeAll(async () => void (host = await NodeHost.create()));
@@ -137,8 +132,8 @@ describe('three hypersync serve processes configured by hypersync certs', () => 
   });
 });
 
-it.concurrent('admits clients by token and certificate until they are revoked, and audits refusals', async () => {
-  const configurations = await host.configure('guarded');
+it('admits clients by token and certificate until they are revoked, and audits refusals', async () => {
+  const configurations = await host.configure('guarded', { ids: ['n1'] });
   const folder = join(configurations[0]!, '../..');
   const [tokens, token, client] = [join(folder, 'tokens'), join(folder, 'ops.token'), join(folder, 'clients/app')];
   writeFileSync(token, 'a-secret-of-128-bits\n');
@@ -177,7 +172,7 @@ it.concurrent('admits clients by token and certificate until they are revoked, a
   expect(json.events).toMatchObject({ 'access.read': 1, 'clients.refused': some, 'peers.refused': some });
 });
 
-it.concurrent('tells systemd when it is ready, and when it stops', async () => {
+it('tells systemd when it is ready, and when it stops', async () => {
   const bin = join(host.folder, 'bin');
   const told = join(host.folder, 'told');
   mkdirSync(bin);
@@ -193,96 +188,10 @@ it.concurrent('tells systemd when it is ready, and when it stops', async () => {
   expect(readFileSync(told, 'utf8')).toMatch(/^READY=1 .*Node "n1" is running raft .*\nSTOPPING=1 /m);
 });
 
-it.concurrent('exits with an explanation if its consensus log is missing and it may not rejoin', async () => {
-  const [configuration = ''] = await host.configure('forgetful');
-  await (await host.serve(configuration)).end('SIGKILL');
-  rmSync(join(configuration, '../data/epochs/1/log'), { recursive: true });
-  const { code, json } = await host.hypersync('serve', '--config', configuration, '--rejoin', 'false', ...ANY_PORT);
-  expect({ code, error: json.error.code }).toEqual({ code: 65, error: 'HS-2024' });
-});
-
-describe.concurrent('members that lost their data', () => {
+describe('a cluster without a mechanism', () => {
   let configurations: readonly string[];
 
-  it('vote only in a new epoch, because they could undo committed decisions', IN_TURN, async () => {
-    configurations = await host.configure('amnesiac');
-    const [first = '', second = '', third = ''] = configurations;
-    const nodes = await Promise.all(configurations.map((path) => host.serve(path)));
-    await write(nodes[0]!, 'color', 'blue');
-    expect(await ask(nodes[2]!, '/v1/values/color?timeoutMs=30000')).toMatchObject({ values: ['blue'] });
-    await Promise.all(nodes.map((node) => node.end('SIGKILL')));
-    rmSync(join(third, '../data'), { recursive: true });
-    const others = await Promise.all([first, second].map((path) => host.serve(path)));
-    const blank = await host.serve(third);
-    await blank.until('member.rejoined');
-    expect(await ask(blank, '/v1/cluster')).toMatchObject({ epoch: 2 });
-    await blank.end('SIGKILL');
-    expect(await write(others[0]!, 'color', 'red')).toMatchObject({ success: true });
-    await Promise.all(others.map((node) => node.end('SIGKILL')));
-  });
-
-  it('can rejoin after the survivor has been recovered as a new cluster', IN_TURN, async () => {
-    const [left = '', ...lost] = configurations;
-    for (const path of lost) rmSync(join(path, '../data'), { recursive: true });
-    // As if somebody had selected the mechanism: nobody is to be asked again.
-    const data = join(left, '../data');
-    writeFileSync(join(data, 'selection.json'), '{"mechanism":"raft","config":{}}');
-    writeFileSync(left, readFileSync(left, 'utf8').replace(/ {2}protocol:\n {4}type: raft\n/, ''));
-    const { head } = (await host.hypersync('audit', 'verify', data)).json;
-    expect((await host.hypersync('recover', '--config', left)).code).toBe(64);
-    // Root recovers a service, whose folder is another user's.
-    const owner = process.getuid!() === 0 ? '65534' : String(process.getuid!());
-    for (const folder of [host.folder, dirname(left), dirname(dirname(left))]) chmodSync(folder, 0o755);
-    execFileSync('chown', ['-R', owner, data]);
-    const recovered = await host.hypersync('recover', '--config', left, '--force-new-cluster');
-    expect(recovered.json).toMatchObject({ kind: 'recovered', members: ['n1', 'n2', 'n3'] });
-    expect(execFileSync('find', [data, '!', '-uid', owner], { encoding: 'utf8' })).toBe('');
-    expect(recovered.json.epoch).toBeGreaterThan(100_000);
-    const audited = await host.hypersync('audit', 'verify', data, '--head', `${head.number}:${head.hash}`);
-    expect(audited.json).toMatchObject({ entries: head.number + 2, events: { 'cluster.recovered': 1 } });
-    const again = await Promise.all([
-      host.serve(left),
-      ...lost.map((path) => host.serve(path, { CONSENSUS_JOIN: 'true' })),
-    ]);
-    expect(await ask(again[0], '/v1/values/color?timeoutMs=30000')).toMatchObject({ values: ['red'] });
-    await again[1]!.until('epoch.began'); // a majority may be there without it
-    expect(await write(again[1]!, 'color', 'green')).toMatchObject({ success: true });
-    await Promise.all(again.map((node) => node.end('SIGKILL')));
-  });
-});
-
-it.concurrent('a cluster adds a fourth member and removes one', async () => {
-  const configurations = await host.configure('growing');
-  const nodes = await Promise.all(configurations.map((path) => host.serve(path)));
-  const [first] = nodes as [Served];
-  await write(first, 'color', 'blue');
-  const ids = ['n1', 'n2', 'n3', 'n4'];
-  const [, , , fourth = ''] = await host.configure('growing', { ids });
-  // The ports of the first three are those of their configurations, which certs has left alone.
-  const text = readFileSync(fourth, 'utf8');
-  const peers = /^ {2}peers:\n(?: {4}.*\n)+/m;
-  const known = peers.exec(readFileSync(configurations[0]!, 'utf8'))?.[0] ?? '';
-  const own = / {4}- \{ id: n4, address: "([^"]+)", public_key: (\w+) \}\n/.exec(text)!;
-  writeFileSync(fourth, text.replace(peers, `${known}${own[0]}`));
-  const api = ['--api', first.first.api];
-  const early = await host.hypersync('members', 'add', `n4=${own[1]}`, '--public-key', own[2]!, ...api);
-  expect(early.json.error.message).toMatch(/new members do not answer: n4\. Start each/);
-  const newcomer = await host.serve(fourth);
-  expect(newcomer.first.members).toEqual([]);
-  const added = await host.hypersync('members', 'add', `n4=${own[1]}`, '--public-key', own[2]!, ...api);
-  expect(added.json).toMatchObject({ kind: 'migrated', epoch: 2 });
-  expect((await host.hypersync('members', 'remove', 'n2', ...api)).json).toMatchObject({ epoch: 3 });
-  // Its address is known from the epoch alone, and stays known.
-  expect(await ask(newcomer, '/v1/values/color')).toMatchObject({ values: ['blue'] });
-  const { json } = await host.hypersync('members', ...api);
-  expect(json.members.map(({ id }: { id: string }) => id)).toEqual(['n1', 'n3', 'n4']);
-  await Promise.all([...nodes, newcomer].map((node) => node.end('SIGKILL')));
-});
-
-describe.concurrent('a cluster without a mechanism', () => {
-  let configurations: readonly string[];
-
-  it('waits until one is selected', IN_TURN, async () => {
+  it('waits until one is selected', async () => {
     configurations = await host.configure('undecided');
     for (const path of configurations)
       writeFileSync(path, readFileSync(path, 'utf8').replace(/ {2}protocol:\n {4}type: raft\n/, ''));
@@ -309,7 +218,7 @@ describe.concurrent('a cluster without a mechanism', () => {
     await Promise.all(processes.map((child) => (child.kill('SIGTERM'), once(child, 'exit'))));
   });
 
-  it('can be verified and replayed afterwards', IN_TURN, async () => {
+  it('can be verified and replayed afterwards', async () => {
     const [config = ''] = configurations;
     const audited = await host.hypersync('audit', 'verify', '--config', config);
     expect(audited.json).toMatchObject({ kind: 'audit', decisions: 1 });
@@ -336,7 +245,7 @@ describe.concurrent('a cluster without a mechanism', () => {
   });
 });
 
-it.concurrent('reports what is wrong with a configuration, and where', async () => {
+it('reports what is wrong with a configuration, and where', async () => {
   const file = join(host.folder, 'wrong.yaml');
   writeFileSync(file, 'consensus:\n  node_id: n1\n  protocol:\n    type: rafft\n');
   const { code, json } = await host.hypersync('serve', '--config', file);
@@ -344,7 +253,7 @@ it.concurrent('reports what is wrong with a configuration, and where', async () 
   expect(json.error).toMatchObject({ code: 'HS-1007', message: expect.stringContaining(`${file}:4:5: `) });
 });
 
-it.concurrent('hypersync demo starts a working cluster, and leaves nothing behind', async () => {
+it('hypersync demo starts a working cluster, and leaves nothing behind', async () => {
   const demo = host.start(['demo', '--nodes', '3']);
   const line = await demo.firstLine();
   const shown = JSON.parse(line) as { folder: string; value: string; nodes: readonly { pid: number }[] };

@@ -3,7 +3,9 @@ import { request, type IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@hypersync/client';
+import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { expect } from 'vitest';
+import type { Finished } from '../../packages/cli/test/program.ts';
 import type { Run } from '../e2e/harness/vendor.ts';
 
 const PATIENCE_MS = 60_000;
@@ -25,6 +27,17 @@ export async function eventually<T>(check: () => T | Promise<T>): Promise<T> {
   }
 }
 
+/** Converts the result of a command in this process to that of a process. */
+export function runOf({ code, out: stdout, err: stderr }: Finished): Run {
+  try {
+    return { code, stdout, stderr, json: JSON.parse(stdout) };
+  } catch {
+    return { code, stdout, stderr, json: null };
+  }
+}
+
+const wordsOf = (args: readonly string[]): readonly string[] => (args.length === 1 ? args[0]!.split(' ') : args);
+
 /** A node as applications and operators reach it. If it refuses a request, each interface throws with a `code`. */
 export abstract class Member {
   abstract readonly id: string;
@@ -33,13 +46,18 @@ export abstract class Member {
   /** The URL of the REST API. */
   abstract readonly api: string;
 
-  /** Runs a command on the member's host. */
-  abstract run(...args: string[]): Promise<Run>;
+  protected abstract execute(args: readonly string[]): Promise<Run>;
 
-  /** Runs a command that must succeed, and returns its JSON. */
+  /** Runs a command on the member's host. A single argument is a command line without quoting. */
+  run(...args: string[]): Promise<Run> {
+    return this.execute(wordsOf(args));
+  }
+
+  /** Runs a command that must succeed, and returns its JSON, which must match its schema. */
   async cli(...args: string[]): Promise<Run['json']> {
-    const { code, json: result, stdout, stderr } = await this.run(...args, '--output', 'json');
+    const { code, json: result, stdout, stderr } = await this.execute([...wordsOf(args), '--output', 'json']);
     if (code !== 0) throw Object.assign(new Error(stdout + stderr), { code: result?.error?.code });
+    checkOutput(result);
     return result;
   }
 
@@ -59,6 +77,10 @@ export abstract class Member {
         .on('error', reject)
         .end(JSON.stringify(body));
     });
+  }
+
+  async keys(prefix = ''): Promise<string[]> {
+    return (await this.client.kv.list({ prefix })).entries.map(({ key }) => key.text());
   }
 
   /** Waits until the member is ready and connected to all others. */

@@ -7,15 +7,13 @@ import { connect, type Client, type ConnectOptions } from '@hypersync/client';
 import type { NodeId } from '@hypersync/interface';
 import { loadCatalog } from '@hypersync/manifest';
 import { stringify } from 'yaml';
-import type { Environment } from '../../packages/cli/src/environment.ts';
 import { programWith } from '../../packages/cli/test/program.ts';
 import { FEATURE_VERSION } from '../../packages/runtime/host/src/epoch/epoch.ts';
 import type { Node } from '../../packages/runtime/host/src/node/node.ts';
-import type { NodeServices, ServeOptions } from '../../packages/runtime/server/src/embedded/options.ts';
+import type { NodeServices } from '../../packages/runtime/server/src/embedded/options.ts';
 import { serveEmbeddedNode } from '../../packages/runtime/server/src/embedded/serve-node.ts';
 import type { Run } from '../e2e/harness/vendor.ts';
-import { Member, type Members } from './member.ts';
-import type { Simulated } from './simulation.ts';
+import { Member, runOf, type Members } from './member.ts';
 import { SimulatedSockets } from './sockets.ts';
 import { inWorld, type World, type WorldOptions } from './world.ts';
 
@@ -26,26 +24,30 @@ const FIRST_PORTS = { peers: 7001, clients: 7101, api: 8001 } as const;
 /** The time in which both ends of a closed connection learn of that. */
 const CLOSING_MS = 5;
 
+/** The smallest cluster of a Byzantine mechanism that tolerates a fault. */
+export const FOUR_NODES = ['n1', 'n2', 'n3', 'n4'] as const;
+
 export interface ServedOptions extends Omit<WorldOptions, 'nodes'> {
   /** The founders. The default is n1, n2 and n3. */
   readonly nodes?: readonly NodeId[];
-  /** Returns further options for a member's listeners, such as its tokens. */
-  readonly serve?: (id: NodeId) => Pick<ServeOptions, 'tokens' | 'policy' | 'auditDir' | 'log'>;
+  /** Gives each member a real audit log of administrative requests. */
+  readonly audited?: true;
 }
 
 /** Starts a served cluster in a new simulation, waits until it is ready, runs the scenario and stops the cluster. */
-export function inServedCluster<T>(
+export async function inServedCluster<T>(
   options: ServedOptions,
   scenario: (cluster: ServedCluster) => Promise<T>,
-): Promise<Simulated<T>> {
+): Promise<T> {
   const { nodes = ['n1', 'n2', 'n3'], joiners = [], late = [] } = options;
   const ids = [...nodes, ...joiners];
   const addressOf = (id: NodeId): string => `127.0.0.1:${FIRST_PORTS.peers + ids.indexOf(id)}`;
   const member = (id: NodeId) => ({ publicKey: publicKeyOf(id) });
   const defaults = { featureVersion: FEATURE_VERSION, reporting: true, identity: {}, addressOf, member } as const;
   const all = { ...defaults, ...options, nodes, realIo: true } as const;
-  const opened = new DisposableStack();
-  const run = inWorld(all, async (world) => {
+  // It is outside the scenario, which stays unfinished if an oracle fails the run.
+  using opened = new DisposableStack();
+  const { value } = await inWorld(all, async (world) => {
     const sockets = opened.use(new SimulatedSockets(world.simulation));
     const { path: folder } = opened.use(mkdtempDisposableSync(join(tmpdir(), 'hypersync-simulated-')));
     await using cluster = new ServedCluster({ world, sockets, folder, options: all }, ids);
@@ -54,19 +56,10 @@ export function inServedCluster<T>(
     if (late.length === 0) for (const one of running) await one.untilConnected();
     return await scenario(cluster);
   });
-  // A run that an oracle fails leaves its scenario unfinished.
-  return run.finally(() => opened.dispose());
+  return value;
 }
 
 const publicKeyOf = (id: NodeId): string => sha256Hex(toUtf8(id));
-
-function jsonIn(output: string): unknown {
-  try {
-    return JSON.parse(output);
-  } catch {
-    return null;
-  }
-}
 
 interface Deps {
   readonly world: World;
@@ -81,15 +74,23 @@ export class ServedCluster implements AsyncDisposable {
   readonly folder: string;
   /** The founders and then the joiners. */
   readonly members: Members<SimulatedMember>;
+  readonly #addressOf: (id: NodeId) => string;
 
   constructor(deps: Deps, ids: readonly NodeId[]) {
     this.world = deps.world;
     this.folder = deps.folder;
+    this.#addressOf = deps.options.addressOf;
     this.members = ids.map((id, i) => new SimulatedMember(deps, id, i)) as unknown as Members<SimulatedMember>;
   }
 
   member(id: NodeId): SimulatedMember {
     return this.members.find((member) => member.id === id)!;
+  }
+
+  /** Returns the arguments of the command that adds these joiners. */
+  addCommand(...ids: readonly NodeId[]): string[] {
+    const named = ids.map((id) => `${id}=${this.#addressOf(id)}`);
+    return ['members', 'add', ...named, '--public-key', ids.map(publicKeyOf).join()];
   }
 
   /** Writes a file into the working directory, and returns its path. */
@@ -137,11 +138,6 @@ export class SimulatedMember extends Member {
     return (this.#client ??= this.connect({ timeoutMs: 60_000 }));
   }
 
-  /** The member as `members add` names it. */
-  get peer(): { readonly address: string; readonly publicKey: string } {
-    return { address: this.#deps.options.addressOf(this.id), publicKey: publicKeyOf(this.id) };
-  }
-
   /** Connects another client, which is closed after the scenario. */
   connect(options: Partial<ConnectOptions> = {}): Client {
     const client = connect({ addresses: [this.clientAddress], insecure: true, ...options });
@@ -149,17 +145,11 @@ export class SimulatedMember extends Member {
     return client;
   }
 
-  run(...args: string[]): Promise<Run> {
-    return this.runWith({}, ...args);
-  }
-
-  /** Runs a command in another environment, such as one with input or with a signal that interrupts it. */
-  async runWith(changes: Partial<Environment>, ...args: string[]): Promise<Run> {
+  protected async execute(args: readonly string[]): Promise<Run> {
     const { world, folder } = this.#deps;
     const machine = { cwd: folder, ownRoot: folder, clock: systemClock, random: systemRandom };
-    const environment = { ...machine, env: { CONSENSUS_CONFIG: this.configuration }, ...changes };
-    const { code, out, err } = await programWith(environment, Promise.resolve(world.installed.host), ...args);
-    return { code, stdout: out, stderr: err, json: jsonIn(out) };
+    const environment = { ...machine, env: { CONSENSUS_CONFIG: this.configuration } };
+    return runOf(await programWith(environment, Promise.resolve(world.installed.host), ...args));
   }
 
   /** Starts a node that is not running: a joiner, a late founder or one that was killed. */
@@ -173,7 +163,8 @@ export class SimulatedMember extends Member {
   async serve(): Promise<void> {
     const { world, options } = this.#deps;
     const addresses = { apiAddress: new URL(this.api).host, clientAddress: this.clientAddress };
-    const served = { host: world.installed.host, credentials: null, ...addresses, ...options.serve?.(this.id) };
+    const audit = options.audited && { auditDir: join(this.#dataDir, 'audit') };
+    const served = { host: world.installed.host, credentials: null, ...addresses, ...audit };
     this.#hasRun = true;
     this.#services = await serveEmbeddedNode(this.node, served, catalog);
   }
@@ -182,6 +173,13 @@ export class SimulatedMember extends Member {
   async kill(): Promise<void> {
     this.#deps.world.kill(this.id);
     await this.#dropListeners();
+  }
+
+  /** Stops the node as SIGTERM does. */
+  async stop(): Promise<void> {
+    await this.#dropListeners();
+    await this.node.stop();
+    this.#deps.world.kill(this.id);
   }
 
   /** Closes the clients and the listeners. */
@@ -197,10 +195,15 @@ export class SimulatedMember extends Member {
     await services?.close();
   }
 
+  get #dataDir(): string {
+    return join(dirname(this.configuration), 'data');
+  }
+
   #settings(): object {
     const { nodes, mechanisms, addressOf } = this.#deps.options;
     return {
       node_id: this.id,
+      data_dir: this.#dataDir,
       bind_address: addressOf(this.id),
       client_address: this.clientAddress,
       api_address: new URL(this.api).host,

@@ -1,10 +1,7 @@
 // @module-tag slow
-import { cpSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { describe, expect, it, vi } from 'vitest';
-import { IS_LONG, IS_STRICT } from '../../../test/strict.ts';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
 import { hostWith } from '../../runtime/api/test/running.ts';
-import { CatchUp } from '../../runtime/host/src/lifecycle/catch-up.ts';
 import { Workspace } from './served-nodes.ts';
 
 const addCommandsIn = (text: string): readonly string[] => text.match(/hypersync members add.*/g) ?? [];
@@ -18,54 +15,19 @@ async function startedCluster(ids: readonly string[], mechanism: string, ...othe
   return { space, nodes };
 }
 
-/** CI takes one mechanism with total order and one without. */
-const CRASH_TOLERANT = [
-  'raft',
-  ...(IS_STRICT ? ['crdt'] : []),
-  ...(IS_LONG ? ['quorum', 'paxos', 'merkle-tree', 'vector-clock'] : []),
-];
-
-it.each(CRASH_TOLERANT)(
-  'one %s node grows to three and shrinks again with its data',
-  async (mechanism) => {
-    const { space, nodes } = await startedCluster(['a'], mechanism);
-    expect(nodes[0]!.log()).toContain('too small to tolerate a failure');
-    await space.succeed(space.on('a'), 'propose color blue');
-    const commands = addCommandsIn(await space.certify(['b', 'c'], mechanism));
-    expect(commands).toHaveLength(2);
-    await Promise.all(['b', 'c'].map((id) => space.serve(space.on(id)).started));
-    for (const command of commands) await space.succeed(space.on('a'), command);
-    await space.succeed(space.on('c'), 'status --wait 30');
-    await space.succeed(space.on('c'), 'members remove a');
-    expect((await space.succeed(space.on('c'), 'members remove b')).err).toContain('tolerates no failure');
-    await space.succeed(space.on('c'), 'propose size one');
-    expect((await space.succeed(space.on('c'), 'read color')).out).toMatch(/^blue/);
-  },
-  90_000,
-);
-
-it('a crdt member that is still switching epochs does not count as lost', { timeout: 90_000 }, async () => {
-  const { receive } = CatchUp.prototype;
-  let firstDigest = '';
-  let switchedAt: number | undefined;
-  // Between two epochs, b has stopped one mechanism and has not announced the next.
-  using _ = vi.spyOn(CatchUp.prototype, 'receive').mockImplementation(function (this: CatchUp, from, message) {
-    const isAnnouncement = from === 'b' && message.t === 'at';
-    if (isAnnouncement && message.epoch === 1) firstDigest = message.digest;
-    if (!isAnnouncement || message.epoch !== 2) return receive.call(this, from, message);
-    switchedAt ??= performance.now() + 1500;
-    if (performance.now() >= switchedAt) return receive.call(this, from, message);
-    receive.call(this, from, { t: 'at', epoch: 1, digest: firstDigest, runs: false });
-    setTimeout(() => receive.call(this, from, message), switchedAt - performance.now() + 10);
-  });
-  const { space } = await startedCluster(['a', 'b', 'c'], 'crdt');
+it('one node grows to three with the commands that certs prints, and shrinks again with its data', async () => {
+  const { space, nodes } = await startedCluster(['a'], 'raft');
+  expect(nodes[0]!.log()).toContain('too small to tolerate a failure');
+  await space.succeed(space.on('a'), 'propose color blue');
+  const commands = addCommandsIn(await space.certify(['b', 'c'], 'raft'));
+  expect(commands).toHaveLength(2);
+  await Promise.all(['b', 'c'].map((id) => space.serve(space.on(id)).started));
+  for (const command of commands) await space.succeed(space.on('a'), command);
+  await space.succeed(space.on('c'), 'status --wait 30');
   await space.succeed(space.on('c'), 'members remove a');
-  expect(await space.run(space.on('c'), 'members remove b')).toMatchObject({ code: 0 });
-});
-
-it('a single gossip node accepts a broadcast, which has an empty key', { tags: ['slow'] }, async () => {
-  const { space } = await startedCluster(['a'], 'gossip');
-  expect(await space.run(space.on('a'), ['propose', '', 'hello'].join(' '))).toMatchObject({ code: 0 });
+  await space.succeed(space.on('c'), 'members remove b');
+  await space.succeed(space.on('c'), 'propose size one');
+  expect((await space.succeed(space.on('c'), 'read color')).out).toMatch(/^blue/);
 });
 
 it('rejects a malformed weight or key, and logs a migration that fails', async () => {
@@ -77,12 +39,12 @@ it('rejects a malformed weight or key, and logs a migration that fails', async (
   const failed = await space.run(space.on('a'), 'migrate start --to raft --protocol-config {"electionTimeoutMs":-1}');
   expect(failed.err).toContain('HS-2053');
   expect(nodes[0]!.log()).toMatch(/migration\.failed.*HS-2053/);
-}, 30_000);
+});
 
 // The node with the smaller ID dials, so the refusal reaches the member in two ways.
 it.each(['a', 'z'])(
   'says that the new node %s does not list the member that was asked',
-  { tags: ['slow'], timeout: 60_000 },
+  { tags: ['slow'] },
   async (id) => {
     const { space } = await startedCluster(['m', 'n'], 'raft');
     const [add] = addCommandsIn(await space.certify([id], 'raft'));
@@ -114,22 +76,7 @@ describe('in a Byzantine cluster', { tags: ['slow'] }, () => {
     const start = /hypersync migrate start.*/.exec(out)![0];
     expect(start).toContain(`'{"max_pending":99}' --allow-weaker`);
     expect((await space.succeed(space.on('a'), start.replaceAll("'", ''))).out).toContain('raft, epoch 3');
-  }, 90_000);
-
-  it('a command that reaches too few members gives the one to run on each', async () => {
-    const { space } = await startedCluster(IDS, 'simple-bft', 'raft');
-    const alone = join(space.folder, 'host/etc');
-    cpSync(join(space.folder, 'cluster/a'), alone, { recursive: true, filter: (path) => !path.endsWith('/data') });
-    const refused = await space.run(
-      { CONSENSUS_CONFIG: join(alone, 'node.yaml') },
-      'migrate start --to raft --allow-weaker',
-    );
-    expect(refused).toMatchObject({ code: 64, err: expect.stringContaining('--api') });
-    expect((await space.run(space.on('a'), 'members remove d')).err).toContain('HS-2014');
-    const command = /hypersync migrate .*? --partial/.exec(refused.err)![0];
-    const answers = await Promise.all(['a', 'b'].map((id) => space.succeed(space.on(id), command)));
-    for (const { out } of answers) expect(out).toContain('raft, epoch 2');
-  }, 90_000);
+  });
 
   it('says that a new node does not list one of the members that are asked', async () => {
     const { space } = await startedCluster(IDS, 'pbft');
@@ -138,11 +85,11 @@ describe('in a Byzantine cluster', { tags: ['slow'] }, () => {
     writeFileSync(path, readFileSync(path, 'utf8').replace(/.*id: d,.*\n/, ''));
     await space.serve(space.on('e')).started;
     expect((await space.run(space.on('d'), add!)).err).toMatch(/"e" is running.*does not list node "d".*"peers"/);
-  }, 90_000);
+  });
 
   it('proof-of-stake answers a write and a read with the default timeouts', async () => {
     const { space } = await startedCluster(IDS, 'proof-of-stake');
     await space.succeed(space.on('a'), 'propose color blue');
     expect((await space.succeed(space.on('b'), 'read color')).out).toMatch(/^blue/);
-  }, 120_000);
+  });
 });

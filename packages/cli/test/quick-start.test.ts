@@ -4,7 +4,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { freePort } from '@hypersync/network';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { hostWith } from '../../runtime/api/test/running.ts';
 import { program } from './program.ts';
 import { Workspace } from './served-nodes.ts';
@@ -56,7 +56,7 @@ it('forms a cluster from six variables, and restarts a node without its peers', 
   const withUnknownPeer = { ...variables[1]!, CONSENSUS_PEERS: '127.0.0.1:1' };
   expect((await space.run(withUnknownPeer, 'recover --force-new-cluster')).err).toContain('127.0.0.1:1 is not known');
   expect(await space.serve(variables[2]!).started).toContain('is running raft');
-}, 60_000);
+});
 
 it('does not mistake another node with the same certificate for itself', async () => {
   const space = new Workspace(host);
@@ -64,7 +64,7 @@ it('does not mistake another node with the same certificate for itself', async (
   const [one, other] = [await peerPort(), await peerPort()];
   const node = space.serve(sixVariables('a', one, [`127.0.0.1:${other}`]));
   space.serve({ ...sixVariables('a', other, [`127.0.0.1:${one}`]), CONSENSUS_DATA_DIR: 'other' });
-  await vi.waitFor(() => expect(node.log()).toContain('does not name exactly one other node'), 10_000);
+  await expect.poll(node.log).toContain('does not name exactly one other node');
   expect(await node.stop()).toBe(0);
 });
 
@@ -91,9 +91,9 @@ it('reloads on SIGHUP while it waits for a selection, and takes settings in snak
   writeFileSync(path, `consensus: { node_id: a, ${addresses}, security: { tls_enabled: false } }`);
   const env = { CONSENSUS_CONFIG: path };
   const node = space.serve(env);
-  await vi.waitFor(() => expect(node.log()).toContain('No mechanism is selected yet'), 10_000);
+  await expect.poll(node.log).toContain('No mechanism is selected yet');
   node.hangUp();
-  await vi.waitFor(() => expect(node.log()).toContain('access.read'), 10_000);
+  await expect.poll(node.log).toContain('access.read');
   const select = 'select raft PRO --protocol-config {"election_timeout_ms":700}';
   await space.succeed(env, select);
   await node.started;
@@ -101,4 +101,4 @@ it('reloads on SIGHUP while it waits for a selection, and takes settings in snak
   const migrate = 'migrate start --to raft --protocol-config {"election_timeout_ms":800}';
   expect((await space.succeed(env, migrate)).out).toContain('complete');
   expect((await space.succeed(env, migrate)).out).toContain('already matches');
-}, 30_000);
+});

@@ -32,13 +32,10 @@ export class Workspace {
     });
   }
 
-  /** Runs a command line without quoting, such as `propose color blue`. */
-  run(env: Variables, line: string, interrupted: AbortSignal = new AbortController().signal): Promise<Finished> {
-    return programWith(
-      { ...this.#machine(env), interrupted },
-      this.#host,
-      ...line.replace(/^hypersync /, '').split(' '),
-    );
+  /** Runs a command line without quoting, such as `propose color blue`, or a list of arguments. */
+  run(env: Variables, line: string | readonly string[], interrupted = new AbortController().signal): Promise<Finished> {
+    const args = typeof line === 'string' ? line.replace(/^hypersync /, '').split(' ') : line;
+    return programWith({ ...this.#machine(env), interrupted }, this.#host, ...args);
   }
 
   /** Runs a command that must succeed. */

@@ -20,14 +20,14 @@ it('serve survives SIGHUP from the loading of its first module until it exits', 
   const child = spawn(process.execPath, [preload, MAIN, 'serve', '--root', '/nonexistent'], { stdio: 'ignore' });
   // Run from source, it gets as far as finding that it has no trust anchor.
   expect(await once(child, 'exit')).toEqual([80, null]);
-}, 30_000);
+});
 
 it('serve exits with its status although something keeps the event loop alive', async () => {
   const leak = `--import=data:text/javascript,${encodeURIComponent('setInterval(() => {}, 1000)')}`;
   const { code, stderr } = await runToCompletion(process.execPath, [leak, MAIN, 'serve', '--root', '/nonexistent']);
   expect(code).toBe(80);
   expect(stderr).toMatch(/exits with resources still open: .*Timeout/);
-}, 30_000);
+});
 
 it.each([
   ['serve', [0, null]],

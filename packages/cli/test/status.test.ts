@@ -6,7 +6,6 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { startRunning, type Running } from '../../runtime/api/test/running.ts';
 import { program, type Finished } from './program.ts';
 
-const EVENTUALLY = { timeout: 20_000 };
 let running: Running;
 let folder: string;
 
@@ -39,7 +38,7 @@ function statusOf(i: number, host = running.host): Promise<Finished> {
 }
 
 it('does not advise migrating back to the mechanism in the configuration', async () => {
-  await expect.poll(() => statusOf(0), EVENTUALLY).toMatchObject({ code: 0, err: '' });
+  await expect.poll(() => statusOf(0)).toMatchObject({ code: 0, err: '' });
   const { out } = await statusOf(0);
   expect(out).toContain('The cluster now runs paxos');
   expect(out).not.toContain('migrate start');
@@ -53,11 +52,11 @@ it.each([
   const upgraded = new Proxy(running.host, {
     get: (host, name) => Reflect.get(name in changes ? changes : host, name),
   });
-  await expect.poll(async () => (await statusOf(0, upgraded)).out, EVENTUALLY).toMatch(advice);
+  await expect.poll(async () => (await statusOf(0, upgraded)).out).toMatch(advice);
 });
 
 it('reports the removal of a member first, and nothing about its former cluster', async () => {
-  await expect.poll(() => running.nodes[3]!.ended?.code, EVENTUALLY).toBe('HS-2052');
+  await expect.poll(() => running.nodes[3]!.ended?.code).toBe('HS-2052');
   const { code, out, err } = await statusOf(3);
   expect(out.trim()).toBe('Node "n4" is no longer a member of the cluster: it was removed in epoch 2.');
   expect(err).toContain('Stop this node');

@@ -17,7 +17,7 @@ it.for(MECHANISMS)(
     const { descriptor } = (await mechanismsAt([id])).host.plugin(id);
     const options = { mechanisms: [id], nodes: Array.from({ length: sizeFor(descriptor) }, (_, i) => `n${i + 1}`) };
 
-    const { value: backup } = await inServedCluster(options, ({ members }) => runAllSteps(descriptor, members, file));
+    const backup = await inServedCluster(options, ({ members }) => runAllSteps(descriptor, members, file));
     // With the same seed, the new cluster would draw the ID of the first.
     await inServedCluster({ ...options, seed: SEED + 1 }, ({ members }) => backup.restoreInto(members));
   },

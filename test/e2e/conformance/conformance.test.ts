@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Descriptor } from '@hypersync/interface';
 import { afterAll, beforeAll, it } from 'vitest';
 import { NodeHost } from '../harness/nodes.ts';
-import { startCluster } from './cluster.ts';
+import { startProcesses } from './cluster.ts';
 import { runAllSteps, sizeFor } from './steps.ts';
 
 let host: NodeHost;
@@ -16,7 +16,7 @@ it.for(['raft', 'crdt', 'geometric-consensus'])(
   async (id) => {
     const path = join(host.folder, 'root/current/plugins', id, 'descriptor.json');
     const descriptor = JSON.parse(readFileSync(path, 'utf8')) as Descriptor;
-    const members = await startCluster(host, id, id, sizeFor(descriptor));
+    const members = await startProcesses(host, id, sizeFor(descriptor));
     await runAllSteps(descriptor, members, join(host.folder, `${id}.backup`));
   },
 );

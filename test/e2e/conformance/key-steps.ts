@@ -12,14 +12,10 @@ export interface Step {
   run(members: Members): Promise<void>;
 }
 
-async function keysAt({ client }: Member, prefix: string): Promise<string[]> {
-  return (await client.kv.list({ prefix })).entries.map(({ key }) => key.text());
-}
-
 async function fill([a, ...others]: Members, prefix: string): Promise<string[]> {
   const keys = ['1', '2', '3', '4', '5'].map((name) => prefix + name);
   await Promise.all(keys.map((key) => a.client.kv.put(key, 'x')));
-  for (const member of others) await eventually(async () => expect(await keysAt(member, prefix)).toEqual(keys));
+  for (const member of others) await eventually(async () => expect(await member.keys(prefix)).toEqual(keys));
   return keys;
 }
 
@@ -64,9 +60,9 @@ export const KEY_STEPS: readonly Step[] = [
       const [a, b, c] = members;
       expect(await a.client.kv.delete('old/1')).toMatchObject({ deleted: 1 });
       expect(await b.rest('DELETE', '/v1/values/old/2')).toMatchObject({ deleted: 1 });
-      await eventually(async () => expect(await keysAt(c, 'old/')).toHaveLength(3));
+      await eventually(async () => expect(await c.keys('old/')).toHaveLength(3));
       expect(await c.cli('delete', '--prefix', 'old/')).toMatchObject({ deleted: 3 });
-      await eventually(async () => expect(await keysAt(a, 'old/')).toEqual([]));
+      await eventually(async () => expect(await a.keys('old/')).toEqual([]));
       expect(await a.client.kv.delete('old/1')).toMatchObject({ deleted: 0 });
     },
   },
@@ -111,7 +107,7 @@ export const KEY_STEPS: readonly Step[] = [
       const lease = await a.client.leases.grant(600);
       await a.client.kv.put('leased', 'x', { lease });
       await lease.revoke();
-      expect(await keysAt(b, 'leased')).toEqual([]);
+      expect(await b.keys('leased')).toEqual([]);
       await a.client.kv.put('leased', 'x', { lease: await a.client.leases.grant(600) });
       const first = await a.client.lock('job');
       const waiting = b.client.lock('job');

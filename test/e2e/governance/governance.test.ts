@@ -1,9 +1,11 @@
 import { appendFileSync, cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { GovernanceReport } from '../../../packages/runtime/host/src/index.ts';
 import { BackgroundProcess } from '../../harness/process.ts';
+import { configureInProcess, type InProcessMember } from '../conformance/cluster.ts';
 import { blocksOf, runScript } from '../harness/manual.ts';
 import { NodeHost, type Served } from '../harness/nodes.ts';
 
@@ -63,6 +65,8 @@ it('runs the example of the manual, and refuses bad input without a change', asy
   expect(await codeOf('enable', '--minimum-stake', '2000')).toBe('HS-2602');
   expect(await codeOf('stake', 'n1', 'much')).toBe('HS-1002');
   expect(await statusOf(paths[0]!)).toMatchObject({ epoch: 4, state: 'active', settings: { epochSeconds: 600 } });
+  const audit = readFileSync(join(paths[0]!, '../data/audit/000000000001.ndjson'), 'utf8');
+  expect(audit).toMatch(/epoch\.began.*"publicKey":"\w{64}","weight":250000/);
 
   // A write is proved after its epoch has ended and its weights no longer apply.
   for (const [name, path] of Object.entries({ runtime: 'runtime', 'mechanism-pbft': 'plugins/pbft' }))
@@ -84,49 +88,42 @@ it('runs the example of the manual, and refuses bad input without a change', asy
 });
 
 it('detects, slashes and expels an equivocating process, and keeps committing', { tags: ['slow'] }, async () => {
-  const [faulty, ...paths] = (await host.configure('attacked', { ids: IDS, mechanism: 'tendermint' })) as [
-    string,
-    string,
-    string,
-    string,
-  ];
+  const [faulty, ...honest] = await configureInProcess(4, 'tendermint');
+  const [first, , last] = honest as [InProcessMember, InProcessMember, InProcessMember];
   const settings = blocksOf(PAGE, 'Enable it in a new cluster', 'yaml')[0]!.replaceAll(/^(?=.)/gm, '  ');
-  for (const path of paths) appendFileSync(path, settings);
-  const honest = await Promise.all(paths.map(serve));
-  const ask = async (path: string): Promise<string> => (await fetch(new URL(path, honest[0]!.first.api))).text();
-  expect(await statusOf(paths[0])).toMatchObject({ state: 'active', threat: { level: 'normal' }, forks: [] });
+  for (const { configuration } of honest) appendFileSync(configuration, settings);
+  await Promise.all(honest.map((member) => member.start()));
+  expect(await first.cli('governance status')).toMatchObject({
+    state: 'active',
+    threat: { level: 'normal' },
+    forks: [],
+  });
 
-  const { config } = JSON.parse(await ask('/v1/cluster/mechanism')) as { config: object };
+  const { config } = await first.rest('GET', '/v1/cluster/mechanism');
   const program = fileURLToPath(new URL('equivocating-node.ts', import.meta.url));
-  const attacker = new BackgroundProcess(process.execPath, [program, faulty, JSON.stringify(config)], {
+  const attacker = new BackgroundProcess(process.execPath, [program, faulty!.configuration, JSON.stringify(config)], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   onTestFinished(() => void attacker.child.kill('SIGKILL'));
   await attacker.firstLine();
   const epochAfterWrite = async (): Promise<number> => {
-    await host.hypersync('propose', 'key', 'before', '--config', paths[0]);
-    return (JSON.parse(await ask('/v1/cluster/governance')) as GovernanceReport).epoch;
+    await first.run('propose key before');
+    return (await first.rest('GET', '/v1/cluster/governance')).epoch;
   };
   await expect.poll(epochAfterWrite, PATIENTLY).toBe(2);
 
-  expect(await ask('/metrics')).toMatch(/^fork_detector_forks_resolved_total 1$/m);
-  await honest[2]!.end('SIGTERM');
-  await serve(paths[2]);
+  expect(await text(await first.send('GET', '/metrics'))).toMatch(/^fork_detector_forks_resolved_total 1$/m);
+  await last.stop();
+  await last.start();
   const kept = { isMember: true, stake: 1000, weight: 1 / 3, evidence: [] };
-  for (const path of paths)
+  const expelled = { id: 'n1', isMember: false, stake: 500, weight: 0, evidence: [{ isConviction: true }] };
+  for (const member of honest)
     await expect
-      .poll(() => statusOf(path), PATIENTLY)
+      .poll(() => member.cli('governance status'), PATIENTLY)
       .toMatchObject({
         threat: { level: 'elevated', threshold: 0.75 },
         forks: [{ member: 'n1', epoch: 1, status: 'resolved' }],
-        members: [
-          kept,
-          kept,
-          kept,
-          { id: 'n1', isMember: false, stake: 500, weight: 0, evidence: [{ isConviction: true }] },
-        ],
+        members: [kept, kept, kept, expelled],
       });
-  const write = async (): Promise<number | null> =>
-    (await host.hypersync('propose', 'key', 'after', '--config', paths[2])).code;
-  await expect.poll(write, PATIENTLY).toBe(0);
+  await expect.poll(async () => (await last.run('propose key after')).code, PATIENTLY).toBe(0);
 });

@@ -1,68 +1,92 @@
-import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { chmodSync, cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
+import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
 import { eventually } from '../../world/member.ts';
-import { ProcessMember, startCluster } from '../conformance/cluster.ts';
+import { InProcessMember, startInProcess, startProcesses, type ConfiguredMember } from '../conformance/cluster.ts';
 import { NodeHost } from '../harness/nodes.ts';
 
-let host: NodeHost;
-beforeAll(async () => void (host = await NodeHost.create()));
-afterAll(() => host?.remove());
-
-const pathOf = (member: ProcessMember, ...names: string[]) => join(member.configuration, '..', ...names);
-const clusterIdOf = async (member: ProcessMember) => (await member.rest('GET', '/v1/cluster')).identity.clusterId;
-const put = (member: ProcessMember, value: string) => member.rest('PUT', '/v1/values/color', { value });
-const expectValue = (member: ProcessMember, value: string) =>
+const clusterIdOf = async (member: ConfiguredMember) => (await member.rest('GET', '/v1/cluster')).identity.clusterId;
+const put = (member: ConfiguredMember, value: string) => member.rest('PUT', '/v1/values/color', { value });
+const expectValue = (member: ConfiguredMember, value: string) =>
   eventually(async () => expect(JSON.stringify(await member.rest('GET', '/v1/values/color'))).toContain(value));
 
-async function loseDisk(member: ProcessMember) {
-  await member.kill();
-  rmSync(pathOf(member, 'data'), { recursive: true });
+function loseDisk(member: ConfiguredMember) {
+  rmSync(member.pathOf('data'), { recursive: true });
 }
 
+/** Recovers as root does a service: the data belongs to another user, and the mechanism was selected by a command. */
+async function recover(member: ConfiguredMember) {
+  const data = member.pathOf('data');
+  writeFileSync(join(data, 'selection.json'), '{"mechanism":"raft","config":{}}');
+  member.edit((file) => file.deleteIn(['consensus', 'protocol']));
+  const { head } = await member.cli('audit', 'verify', data);
+  expect((await member.run('recover')).code).toBe(64);
+  const owner = process.getuid!() === 0 ? '65534' : String(process.getuid!());
+  for (const folder of ['.', '..', '../..']) chmodSync(member.pathOf(folder), 0o755);
+  execFileSync('chown', ['-R', owner, data]);
+
+  const recovered = await member.cli('recover', '--force-new-cluster');
+  expect(recovered).toMatchObject({ kind: 'recovered', members: ['n1', 'n2', 'n3', 'n4'] });
+  expect(recovered.epoch).toBeGreaterThan(100_000);
+  expect(execFileSync('find', [data, '!', '-uid', owner], { encoding: 'utf8' })).toBe('');
+  const audited = await member.cli('audit', 'verify', data, '--head', `${head.number}:${head.hash}`);
+  expect(audited).toMatchObject({ entries: head.number + 2, events: { 'cluster.recovered': 1 } });
+}
+
+it('blank members without a quorum print steps that bring the cluster back', async () => {
+  const host = await NodeHost.create();
+  onTestFinished(() => host.remove());
+  const [survivor, ...blank] = await startProcesses(host, 'raft', 4);
+  const [withFile, withoutFile, joining] = blank;
+  await put(survivor, 'blue');
+  const clusterId = await clusterIdOf(survivor);
+  for (const member of blank) {
+    await member.kill();
+    loseDisk(member);
+  }
+  rmSync(withoutFile.pathOf('n3.cluster.json'));
+  await Promise.all([withFile.start(), withoutFile.start(), joining!.start({ CONSENSUS_JOIN: 'true' })]);
+  for (const member of [withFile, withoutFile])
+    await eventually(() =>
+      expect(member.rest('GET', '/readyz')).rejects.toThrow('hypersync recover --force-new-cluster'),
+    );
+  expect((await survivor.run('status')).stderr).toContain('Members have lost their data');
+
+  await survivor.kill();
+  await recover(survivor);
+  await survivor.start();
+  for (const member of blank) await expectValue(member, 'blue');
+  await withFile.served.until('epoch.began');
+  await put(joining!, 'green');
+  expect(await clusterIdOf(withFile)).toBe(clusterId);
+});
+
 it('a Byzantine member with a damaged log keeps its files aside and rejoins, unless that is turned off', async () => {
-  const [first, , damaged] = await startCluster(host, 'damaged', 'pbft', 4);
+  const [first, , damaged] = await startInProcess(4, 'pbft');
   await put(damaged, 'blue');
-  await damaged.kill('SIGTERM');
-  rmSync(pathOf(damaged, 'data/epochs/1/log'), { recursive: true });
+  await damaged.stop();
+  rmSync(damaged.pathOf('data/epochs/1/log'), { recursive: true });
   expect(await damaged.run('serve', '--rejoin', 'false')).toMatchObject({
     code: 65,
-    stderr: expect.stringContaining('--rejoin true'),
+    stderr: expect.stringMatching(/HS-2024.*--rejoin true/s),
   });
 
   await damaged.start();
   await expectValue(damaged, 'blue');
   await first.untilConnected();
-  expect(existsSync(pathOf(damaged, 'data/set-aside/1/epochs/1/begin'))).toBe(true);
+  expect(existsSync(damaged.pathOf('data/set-aside/1/epochs/1/begin'))).toBe(true);
   expect((await damaged.cli('status')).running.identity.clusterId).toBe(await clusterIdOf(first));
 });
 
-it('blank members without a quorum print steps that bring the cluster back', async () => {
-  const [survivor, ...blank] = await startCluster(host, 'steps', 'raft', 3);
-  await put(survivor, 'blue');
-  const clusterId = await clusterIdOf(survivor);
-  for (const member of blank) await loseDisk(member);
-  rmSync(pathOf(blank[1], 'n3.cluster.json'));
-  for (const member of blank) await member.start();
-  for (const member of blank)
-    await eventually(() =>
-      expect(member.rest('GET', '/readyz')).rejects.toThrow('hypersync recover --force-new-cluster'),
-    );
-
-  expect((await survivor.run('status')).stderr).toContain('Members have lost their data');
-  await survivor.kill('SIGTERM');
-  await survivor.cli('recover', '--force-new-cluster');
-  await survivor.start();
-  for (const member of blank) await expectValue(member, 'blue');
-  expect(await clusterIdOf(blank[0])).toBe(clusterId);
-});
-
 it('a blank node without a cluster file is found by members that its configuration lacks', async () => {
-  const [founder, other] = await startCluster(host, 'unlisted', 'raft', 3);
+  const [founder, other] = await startInProcess(3, 'raft');
   await put(other, 'blue');
   const members = other.settings.peers.map(({ id, address }: Record<string, string>) => ({ id, address }));
   await other.rest('POST', '/v1/cluster/migration', { mechanism: 'raft', members });
-  await loseDisk(founder);
+  await founder.stop();
+  loseDisk(founder);
   founder.edit((file) => {
     file.setIn(['consensus', 'peers'], founder.settings.peers.slice(0, 1));
     file.setIn(['consensus', 'cluster_file'], 'off');
@@ -72,11 +96,13 @@ it('a blank node without a cluster file is found by members that its configurati
   expect(await clusterIdOf(founder)).toBe(await clusterIdOf(other));
 });
 
-it('a second process with the key of a running member raises an alarm and replaces nobody', async () => {
-  const [, original, observer] = await startCluster(host, 'duplicate', 'raft', 3);
-  cpSync(pathOf(original), pathOf(original, '../copy'), { recursive: true, filter: (path) => !path.endsWith('/data') });
-  const copy = new ProcessMember(host, pathOf(original, '../copy/node.yaml'));
+it('a second node with the key of a running member raises an alarm and replaces nobody', async () => {
+  const [, original, observer] = await startInProcess(3, 'raft');
+  cpSync(original.pathOf(), original.pathOf('../copy'), { recursive: true, filter: (path) => !path.endsWith('/data') });
+  const copy = new InProcessMember(original.workspace, original.pathOf('../copy/node.yaml'));
+  const apiAddress = `127.0.0.1:${await freePort()}`;
   copy.edit((file) => {
+    file.setIn(['consensus', 'api_address'], apiAddress);
     for (const key of ['bind_address', 'client_address']) file.setIn(['consensus', key], '127.0.0.1:0');
   });
   await copy.start();
@@ -88,11 +114,11 @@ it('a second process with the key of a running member raises an alarm and replac
 });
 
 it('a founder that was told to forget its cluster still stops when the majority of that returns', async () => {
-  const [founder, ...others] = await startCluster(host, 'forgotten', 'raft', 3);
+  const [founder, ...others] = await startInProcess(3, 'raft');
   const members = founder.settings.peers.map(({ id, address }: Record<string, string>) => ({ id, address }));
   await founder.rest('POST', '/v1/cluster/migration', { mechanism: 'raft', members });
   for (const member of others) await put(member, 'blue');
-  for (const member of [founder, ...others]) await member.kill();
+  for (const member of [founder, ...others]) await member.stop();
   await founder.cli('wipe', '--force', '--forget-cluster');
   founder.edit((file) => file.setIn(['consensus', 'peers'], founder.settings.peers.slice(0, 1)));
   await founder.start();
@@ -104,7 +130,7 @@ it('a founder that was told to forget its cluster still stops when the majority 
 });
 
 it('a removed member serves nothing after a restart, and one command wipes it with its data keys', async () => {
-  const [first, second, removed] = await startCluster(host, 'removed', 'raft', 3);
+  const [first, second, removed] = await startInProcess(3, 'raft');
   await put(removed, 'blue');
   await first.rest('POST', '/v1/cluster/leader', { to: 'n3' });
   await first.cli('members', 'remove', 'n3');
@@ -113,20 +139,20 @@ it('a removed member serves nothing after a restart, and one command wipes it wi
   await eventually(expectRefusal);
   await expect(removed.rest('GET', '/v1/decisions?after=1-0')).rejects.toMatchObject({ code: 'HS-2052' });
   await expect(removed.rest('GET', '/leaderz')).rejects.toThrow('not the leader');
-  for (const member of [first, second, removed]) await member.kill();
+  for (const member of [first, second, removed]) await member.stop();
   await removed.start();
   await expectRefusal();
   await expect(removed.cli('wipe')).rejects.toMatchObject({ code: 'HS-2026' });
   await expect(first.cli('wipe')).rejects.toThrow('add --force');
 
-  await removed.kill();
-  writeFileSync(pathOf(removed, 'keys'), 'a data key');
+  await removed.stop();
+  writeFileSync(removed.pathOf('keys'), 'a data key');
   removed.edit((file) => file.setIn(['consensus', 'personal_data', 'key_dir'], '.'));
-  expect(await removed.cli('wipe')).toMatchObject({ kind: 'wiped', clusterFile: pathOf(removed, 'n3.cluster.json') });
-  const files = readdirSync(pathOf(removed), { recursive: true, withFileTypes: true }).filter((one) => one.isFile());
+  expect(await removed.cli('wipe')).toMatchObject({ kind: 'wiped', clusterFile: removed.pathOf('n3.cluster.json') });
+  const files = readdirSync(removed.pathOf(), { recursive: true, withFileTypes: true }).filter((one) => one.isFile());
   const left = files.map(({ parentPath, name }) => readFileSync(join(parentPath, name), 'latin1')).join();
   expect(['color', 'a data key', 'node.wiping'].filter((text) => left.includes(text))).toEqual(['node.wiping']);
-  const readClusterFile = () => JSON.parse(readFileSync(pathOf(removed, 'n3.cluster.json'), 'utf8'));
+  const readClusterFile = () => JSON.parse(readFileSync(removed.pathOf('n3.cluster.json'), 'utf8'));
   const { clusterId } = readClusterFile();
   await removed.cli('wipe', '--forget-cluster');
   expect(readClusterFile()).toEqual({ forgotten: { clusterId, members: ['n1', 'n2', 'n3'] } });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { pathOf } from '../../src/commands/backups/backup.ts';
 import { Remote } from '../../src/remote/remote.ts';
-import { configureMembers, startMember, startMembers, type Member } from './member.ts';
+import { configureMembers, startMember, type Member } from './member.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -123,14 +123,6 @@ describe('the schedule', () => {
 });
 
 describe('retention', () => {
-  it('keeps the newest backups of each member in a shared folder, also of runs at the same time', async () => {
-    const [a, b] = (await startMembers(['a', 'b'])) as [Member, Member];
-    await a.succeed('propose color blue');
-    for (const member of [a, b]) await member.succeed('backups schedule --to shared --keep 2');
-    await Promise.all([a, b, a, a].map((member) => member.succeed('backups run')));
-    expect((await b.backups()).map(({ member, number }) => `${member}${number}`)).toEqual(['a2', 'a3', 'b1']);
-  });
-
   it('deletes nothing after a backup that was cut off, and reports the failure until one succeeds', async () => {
     const member = await startMember();
     await member.succeed('backups schedule --keep 1');
@@ -206,15 +198,6 @@ describe('no backup is taken', () => {
 });
 
 describe('a restore', () => {
-  it.each(['raft', 'crdt', 'quorum'])('brings back the keys under %s', async (mechanism) => {
-    const [a, b] = (await startMembers(['a', 'b', 'c'], mechanism)) as [Member, Member];
-    await a.succeed('propose color blue');
-    await a.succeed('backups run');
-    await b.succeed('propose color red');
-    await b.succeed(`backups restore latest --exact --from ${join(a.folder, 'backups')}`);
-    expect(await b.succeed('read color')).toMatch(/^blue/);
-  });
-
   it('refuses a backup that was damaged in its folder, and changes nothing', async () => {
     const member = await startMember();
     await member.succeed('backups run');
@@ -226,14 +209,6 @@ describe('a restore', () => {
     expect(await member.succeed('read color')).toMatch(/^red/);
   });
 });
-
-it.each(['gossip', 'riemannian-barycenter'])(
-  'a new cluster of %s, which has no keys, gets a backup',
-  async (mechanism) => {
-    const [member] = (await startMembers(['a', 'b', 'c', 'd'], mechanism)) as [Member];
-    expect(await member.json('backups run --if-due')).toMatchObject({ backup: { number: 1 } });
-  },
-);
 
 it('a cluster with personal data is told that its backups lack the data keys', async () => {
   const member = await startMember();

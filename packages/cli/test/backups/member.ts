@@ -83,22 +83,16 @@ export class Member {
 }
 
 /** Writes the files of a cluster, and starts nothing. */
-export async function configureMembers(ids: readonly string[], mechanism = 'raft'): Promise<readonly Member[]> {
-  const workspace = new Workspace(fixtureHost([await realMechanism(mechanism)]));
-  await workspace.certify(ids, mechanism);
+export async function configureMembers(ids: readonly string[]): Promise<readonly Member[]> {
+  const workspace = new Workspace(fixtureHost([await realMechanism('raft')]));
+  await workspace.certify(ids, 'raft');
   return ids.map((id) => new Member(workspace, id));
-}
-
-export async function startMembers(ids: readonly string[], mechanism = 'raft'): Promise<readonly Member[]> {
-  const members = await configureMembers(ids, mechanism);
-  await Promise.all(members.map((member) => member.start()));
-  for (const member of members) await member.succeed('status --wait 60');
-  return members;
 }
 
 /** Starts a cluster of one member, in which the key `color` is `blue`. */
 export async function startMember(): Promise<Member> {
-  const [member] = await startMembers(['a']);
-  await member!.succeed('propose color blue');
-  return member!;
+  const [member] = (await configureMembers(['a'])) as [Member];
+  await member.start();
+  for (const line of ['status --wait 60', 'propose color blue']) await member.succeed(line);
+  return member;
 }

@@ -23,7 +23,7 @@ beforeAll(async () => {
   await cluster.json('put color blue');
   for (const key of ['a', 'b']) await cluster.json(`put ${key} ${'x'.repeat(200_000)}`);
   saved = Buffer.from((await cluster.run('snapshot save -')).out);
-}, 60_000);
+});
 beforeEach(async () => void (await cluster.json('put color red')));
 afterAll(async () => {
   await cluster[Symbol.asyncDispose]();

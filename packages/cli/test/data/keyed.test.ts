@@ -199,12 +199,12 @@ describe('a mechanism with siblings', () => {
     const lines: string[] = [];
     const stdout = { write: (line: string) => void lines.push(line) };
     const running = cluster.run('watch g --output json', { stdout, interrupted: stop.signal });
-    await expect.poll(() => opened, { timeout: 20_000 }).toHaveBeenCalled();
+    await expect.poll(() => opened).toHaveBeenCalled();
     await cluster.node.restart();
     opened.mockClear();
-    await expect.poll(() => opened, { timeout: 20_000 }).toHaveBeenCalled();
+    await expect.poll(() => opened).toHaveBeenCalled();
     await cluster.node.call('siblings.put', { key: 'g', value: 'v' });
-    await expect.poll(() => lines.at(-1), { timeout: 20_000 }).toContain('key-change');
+    await expect.poll(() => lines.at(-1)).toContain('key-change');
     // A slow restart interrupts the watch more than once, because the node is not ready meanwhile.
     expect(lines.join('')).toMatch(/^(.*watch\.gap.*\n)+.*key-change.*\n$/);
     stop.abort();

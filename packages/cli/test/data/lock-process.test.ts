@@ -63,7 +63,7 @@ describe('hypersync lock as a process', { tags: ['slow'] }, () => {
     const { child, exited, line } = start('held');
     expect(await line()).toMatch(/^\d+$/);
     const waiter = start('held', '--', 'true');
-    await expect.poll(() => holders('held'), { timeout: 20_000 }).toBe(2);
+    await expect.poll(() => holders('held')).toBe(2);
     waiter.child.kill('SIGTERM');
     expect([await waiter.exited, await holders('held')]).toEqual([[130, null], 1]);
     child.kill('SIGTERM');

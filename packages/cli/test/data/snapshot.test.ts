@@ -19,8 +19,8 @@ let files = 0;
 const newPath = (): string => join(folder, String(files++));
 const ALL = { key: new Uint8Array(), end: new Uint8Array() };
 
-async function startServed(options: Partial<CreateNodeOptions> = {}, mechanism = 'raft', nodes = 3) {
-  const running = await startRunning({ mechanisms: [mechanism], nodes, node: () => options });
+async function startServed(options: Partial<CreateNodeOptions> = {}, nodes = 1) {
+  const running = await startRunning({ nodes, node: () => options });
   const [node, auditDir] = [running.nodes[0]!, newPath()];
   const addresses = { clientAddress: '127.0.0.1:0', apiAddress: '127.0.0.1:0' };
   const services = await serveNode(node, { host: running.host, credentials: null, auditDir, ...addresses });
@@ -58,7 +58,7 @@ const valueOf = async (node: Node, key: string): Promise<string> =>
 describe('with the built-in store', () => {
   let served: Awaited<ReturnType<typeof startServed>>;
   beforeAll(async () => {
-    served = await startServed({ store: { quotaBytes: 1_000_000, historyRevisions: 2 } });
+    served = await startServed({ store: { quotaBytes: 1_000_000, historyRevisions: 2 } }, 3);
     expect(await served.snapshot('restore', unversionedFile(many(600, 1000)))).toMatchObject({ code: 0, err: '' });
   });
   afterAll(() => served[Symbol.asyncDispose]());
@@ -223,7 +223,7 @@ describe.each(['verify', 'restore'])('snapshot %s', (action) => {
 });
 
 it('a backup fails if the store does in the middle of it, and leaves no file that verifies', async () => {
-  await using served = await startServed({}, 'raft', 1);
+  await using served = await startServed();
   await Promise.all(Object.entries(many(600, 10)).map(([key, value]) => served.node.propose({ key, value })));
   const { keyspace } = localState(served.node);
   const recordAt = keyspace.recordAt.bind(keyspace);
@@ -242,7 +242,7 @@ it('a backup fails if the store does in the middle of it, and leaves no file tha
 });
 
 it('without the store, checks the file first, says that it is not atomic, and refuses --exact', async () => {
-  await using served = await startServed({ featureVersion: 1 }, 'raft', 1);
+  await using served = await startServed({ featureVersion: 1 });
   const { snapshot, entries } = served;
   const file = unversionedFile({ a: '1' });
   expect((await snapshot('restore', file, '--exact')).err).toMatch(/HS-2019[^]*--exact/);
@@ -252,22 +252,16 @@ it('without the store, checks the file first, says that it is not atomic, and re
   expect((await snapshot('save', newPath())).out).toContain('1 key as of');
 });
 
-it('stays below the value limit of the mechanism', { tags: ['slow'] }, async () => {
-  await using served = await startServed({ config: { maxValueBytes: 4096 } }, 'pbft', 4);
-  expect(await served.snapshot('restore', unversionedFile(many(50, 1000)))).toMatchObject({ code: 0, err: '' });
-  expect(await served.entries()).toHaveLength(50);
-});
-
 it('a rebuilt cluster passes the revisions of the old one and of an earlier rebuild, and refuses their watches', async () => {
   const write = async ({ store }: Node): Promise<number> =>
     (await store.execute({ type: 'put', key: toUtf8('k'), value: toUtf8('v') })).revision;
   const file = newPath();
-  await using old = await startServed({}, 'raft', 1);
+  await using old = await startServed();
   await write(old.node);
   await old.snapshot('save', file);
   let issued = Math.max(...(await Promise.all(Array.from({ length: 20 }, () => write(old.node)))));
   for (const source of [[file], [file, '--exact'], [unversionedFile({ k: 'v' })]]) {
-    await using rebuilt = await startServed({}, 'raft', 1);
+    await using rebuilt = await startServed();
     const restored = await programWith(
       { clock: systemClock },
       null,
@@ -283,7 +277,7 @@ it('a rebuilt cluster passes the revisions of the old one and of an earlier rebu
     expect(revision).toBeGreaterThan(issued);
     issued = revision;
   }
-}, 60_000);
+});
 
 describe('a restore with only the write role', () => {
   const write = async ({ store }: Node): Promise<number> =>
@@ -292,11 +286,11 @@ describe('a restore with only the write role', () => {
   let issued = 0;
 
   beforeAll(async () => {
-    await using old = await startServed({}, 'raft', 1);
+    await using old = await startServed();
     await write(old.node);
     await old.snapshot('save', file);
     issued = Math.max(...(await Promise.all(Array.from({ length: 20 }, () => write(old.node)))));
-  }, 60_000);
+  });
 
   async function restoreAs(role: 'read' | 'write', { node, host }: Awaited<ReturnType<typeof startServed>>) {
     const options = { host, credentials: null, clientAddress: '127.0.0.1:0', tokens: [tokenFor(role)] };
@@ -309,7 +303,7 @@ describe('a restore with only the write role', () => {
   }
 
   it('passes the revisions of the old cluster and refuses its watches, also when it is repeated', async () => {
-    await using rebuilt = await startServed({}, 'raft', 1);
+    await using rebuilt = await startServed();
     expect((await restoreAs('read', rebuilt)).code).not.toBe(0);
     expect(rebuilt.node.store.status!.revision).toBeLessThan(issued);
 
@@ -323,20 +317,20 @@ describe('a restore with only the write role', () => {
     expect((await rebuilt.entries())[0]!.createRevision).toBeGreaterThan(issued);
     for (const watch of [open, rebuilt.node.store.watch({ ...ALL, revision: issued + 1 })])
       await expect(watch.next()).rejects.toMatchObject({ code: codes.revisionCompacted });
-  }, 60_000);
+  });
 
   it('keeps the history of a cluster that has keys, and warns', async () => {
-    await using used = await startServed({}, 'raft', 1);
+    await using used = await startServed();
     const revision = await write(used.node);
     expect(await restoreAs('write', used)).toMatchObject({ code: 0, err: expect.stringContaining('fencing tokens') });
     expect((await used.node.store.execute({ type: 'range', ...ALL, revision })).entries).toHaveLength(1);
-  }, 60_000);
+  });
 
   it('warns below feature version 4', async () => {
-    await using older = await startServed({ featureVersion: 3 }, 'raft', 1);
+    await using older = await startServed({ featureVersion: 3 });
     expect(await restoreAs('write', older)).toMatchObject({ code: 0, err: expect.stringContaining('fencing tokens') });
     await expect(older.node.store.execute({ type: 'skip-revisions', revision: 9 })).rejects.toMatchObject({
       code: codes.unsupportedOperation,
     });
-  }, 60_000);
+  });
 });

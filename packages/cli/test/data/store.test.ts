@@ -162,7 +162,7 @@ it('txn runs the example in its help, and names a misspelled field', async () =>
 
 describe('lock', () => {
   const file = (name: string): string => join(folder, name);
-  const started = (name: string) => expect.poll(() => existsSync(file(name)), { timeout: 10_000 }).toBe(true);
+  const started = (name: string) => expect.poll(() => existsSync(file(name))).toBe(true);
 
   it('passes its arguments unchanged and an increasing fencing token, returns the exit status, and releases the lock', async () => {
     const script = 'echo "$HYPERSYNC_FENCING_TOKEN $0" >> tokens; exit 7';

@@ -48,7 +48,7 @@ describe('the federation in the runtime that the publisher builds', { tags: ['sl
     folder = mkdtempSync(join(tmpdir(), 'hypersync-federation-'));
     runtime = join(folder, 'node_modules/@hypersync/runtime');
     cpSync(realpathSync(join(await sharedInstallation(), 'current/runtime')), runtime, { recursive: true });
-  }, 120_000);
+  });
   afterAll(() => rmSync(folder, { recursive: true }));
 
   function start(env: Record<string, string>, name: string, ...argv: string[]) {
@@ -84,7 +84,7 @@ describe('the federation in the runtime that the publisher builds', { tags: ['sl
     ]);
     expect(lines[4]!['term']).toBeGreaterThan(lines[1]!['term'] as number);
     expect(readdirSync(temporary)).toEqual([]);
-  }, 120_000);
+  });
 
   it('reloads on SIGHUP, and stops gracefully on SIGTERM and SIGINT', async () => {
     const seal = { DOMINION_SEAL: 'a-shared-secret' };
@@ -102,7 +102,7 @@ describe('the federation in the runtime that the publisher builds', { tags: ['sl
     expect(await (await fetch(`${env.FORGE_DOMINION_ROOT}/federation/leader`)).json()).toMatchObject({ leader: null });
     forge.child.kill('SIGINT');
     expect(await forge.closed).toEqual([0, null]);
-  }, 60_000);
+  });
 
   it('passes the output of a guarded command through while it runs, without a limit', async () => {
     const script = `printf '{"padding":"%2000000s"}\\n' x; echo working >&2; exec sleep 100`;
@@ -124,7 +124,7 @@ describe('the federation in the runtime that the publisher builds', { tags: ['sl
     expect(log()).not.toContain('Stopping on request.');
     child.kill('SIGTERM');
     expect(await closed).toEqual([0, null]);
-  }, 60_000);
+  });
 
   it('is not loaded by serve', async () => {
     const hook = `import { registerHooks } from 'node:module';
@@ -141,7 +141,7 @@ describe('the federation in the runtime that the publisher builds', { tags: ['sl
       );
     };
     expect([await loadsFederation('serve'), await loadsFederation('federation', 'history')]).toEqual([false, true]);
-  }, 60_000);
+  });
 
   it('comes with every file of deployment/systemd', () => {
     const units = readdirSync(new URL('../../../../deployment/systemd', import.meta.url));
@@ -165,5 +165,5 @@ describe('the federation in the runtime that the publisher builds', { tags: ['sl
     expect(checked).toEqual({ stdout: '', stderr: '' });
     expect((await run(process.execPath, [join(folder, 'program.ts')])).stdout).toBe('promoted\nguarded true\n');
     expect(readdirSync(join(runtime, 'schemas'))).toEqual(['federation-configuration.schema.json']);
-  }, 60_000);
+  });
 });

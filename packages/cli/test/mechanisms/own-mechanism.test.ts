@@ -52,7 +52,7 @@ it('client commands accept a file that names any mechanism, even with a damaged 
   await space.succeed(naming('pbft'), 'feature-version');
   writeFileSync(join(space.folder, 'current/manifest.json'), '{');
   await space.succeed(naming('pbft'), 'feature-version');
-}, 30_000);
+});
 
 it('certs adds a member to a cluster of a vendor’s own mechanism', async () => {
   await (await install()).succeed({}, 'certs --nodes b=127.0.0.1:7100 --out cluster');
@@ -63,7 +63,7 @@ it('the log names an unused plugin that lowers the feature version of a new clus
   expect(log.match(/feature-version\.limited.*/g)).toEqual([
     expect.stringMatching(/feature version 1, .*mechanism-oldest 1\.0\.0/),
   ]);
-}, 30_000);
+});
 
 it('feature-version gives the remedy for a mechanism that cannot end an epoch', async () => {
   const space = await install(ownPlugin('oldest', 1));
@@ -71,4 +71,4 @@ it('feature-version gives the remedy for a mechanism that cannot end an epoch', 
   const remedy = /does not support ending an epoch[^]*a build of the mechanism that can end one/;
   expect((await space.run(space.on('a'), 'feature-version')).out).toMatch(remedy);
   expect((await space.run(space.on('a'), 'feature-version raise --yes')).err).toMatch(remedy);
-}, 30_000);
+});

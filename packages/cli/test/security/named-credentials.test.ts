@@ -135,7 +135,7 @@ it('serves a renewed certificate on an open API, and stops despite silent connec
   const first = await servedCertificate();
   await cluster.succeed({}, `certs --nodes n1=${cluster.address('n1', 'bind_address')} --out cluster`);
   cluster.nodes.get('n1')!.hangUp();
-  await expect.poll(servedCertificate, { timeout: 10_000 }).not.toBe(first);
+  await expect.poll(servedCertificate).not.toBe(first);
   const silent = connect(target).on('error', () => {});
   const stalled = connect(target).on('error', () => {});
   await Promise.all([once(silent, 'connect'), new Promise((resolve) => stalled.write(Uint8Array.of(0x16), resolve))]);

@@ -62,7 +62,7 @@ it('brings personal data back in a new cluster, without the subjects whose erasu
   expect(statSync(join(folder, 'keys.backup')).mode & 0o777).toBe(0o600);
   expect(readFileSync(join(folder, 'keys.backup')).includes('billing')).toBe(false);
   expect(await old.json('personal-data erase bob --yes')).toMatchObject({ backups: [{ id, pendingErasures: 1 }] });
-  await expect.poll(old.metrics, { timeout: 20_000 }).toContain('hypersync_personal_key_backups_outdated 1');
+  await expect.poll(old.metrics).toContain('hypersync_personal_key_backups_outdated 1');
   expect(await old.json(backup)).toMatchObject({ backup: { liveKeys: 1 }, backups: [{ id, pendingErasures: 0 }] });
 
   expect((await fresh.run('snapshot restore values.backup')).err).toContain('cannot read 2 personal values');
@@ -159,13 +159,13 @@ it('refuses the changes that would lose the data keys, also if the members that 
   expect((await run('members remove n1')).err).toMatch(/data keys of personal data without a majority.*n2, n3/);
   await enable(1);
   await nodes[2]!.stop({ drainMs: 0 });
-  await expect.poll(() => nodes[0]!.peers.find(({ id }) => id === 'n3')?.suspected, { timeout: 20_000 }).toBe(true);
+  await expect.poll(() => nodes[0]!.peers.find(({ id }) => id === 'n3')?.suspected).toBe(true);
   expect((await run('members remove n3')).err).toMatch(/HS-2055.*data keys of personal data/s);
   expect((await run('members remove n3 --allow-weaker')).err).toMatch(/"n3".*run hypersync wipe/);
   await json('members remove n1');
   const removed = /HS-2\d+.*no longer a member.*still holds 1 data key.*Destroy its key directory/s;
-  await expect.poll(async () => (await run('personal-data status')).err, { timeout: 20_000 }).toMatch(removed);
-  await expect.poll(() => services[0]!.status.unsynchronized, { timeout: 20_000 }).toBeNull();
+  await expect.poll(async () => (await run('personal-data status')).err).toMatch(removed);
+  await expect.poll(() => services[0]!.status.unsynchronized).toBeNull();
   const { data } = nodes[1]!.personalData.service as (typeof services)[number];
   expect(await data.list({ subject: 'alice' })).toMatchObject({ values: [{ name: 'address' }] });
 });

@@ -11,7 +11,6 @@ import { programWith } from '../program.ts';
 import { FakeSystem } from './fake-system.ts';
 
 const host = hostWith('raft');
-const SOON = { timeout: 20_000 };
 const RUNNING = /READY=1 .*STATUS=Node "n1" is running raft \S+, epoch 1; leader "n1"; quorum, 1 of 1 members up/;
 let system: FakeSystem;
 let nodes: string;
@@ -59,9 +58,9 @@ it.each(['bind', 'client', 'api', 'etcd'])('a service waits for the port of its 
   const other = createServer().listen(port, '127.0.0.1');
   await once(other, 'listening');
   const { told, journal } = serve(`--${listener}-address`, `127.0.0.1:${port}`);
-  await expect.poll(told, SOON).toContain(`Waiting for its address (HS-2201): Cannot listen on 127.0.0.1:${port}`);
+  await expect.poll(told).toContain(`Waiting for its address (HS-2201): Cannot listen on 127.0.0.1:${port}`);
   other.close();
-  await expect.poll(told, SOON).toMatch(RUNNING);
+  await expect.poll(told).toMatch(RUNNING);
   expect(journal()).toMatch(/^<3>Waiting for its address .*\n<6>The wait is over/);
 });
 
@@ -74,18 +73,18 @@ it.each([
   const { told } = serve();
   const replace = (name: string): void =>
     renameSync(`${system.root}/renewed/n1/${name}`, `${system.root}/cluster/n1/${name}`);
-  await expect.poll(told, SOON).toContain(problem);
+  await expect.poll(told).toContain(problem);
   replace('node.key');
-  await expect.poll(told, SOON).toContain('does not match');
+  await expect.poll(told).toContain('does not match');
   for (const name of ['node.crt', 'ca.crt']) replace(name);
-  await expect.poll(told, SOON).toMatch(RUNNING);
+  await expect.poll(told).toMatch(RUNNING);
 });
 
 it('a service waits for its configuration, and gives JSON lines their priorities', async () => {
   const { told, journal } = serve('--output', 'json');
-  await expect.poll(told, SOON).toMatch(/Waiting for a file .*node\.yaml/);
+  await expect.poll(told).toMatch(/Waiting for a file .*node\.yaml/);
   await certify('cluster');
-  await expect.poll(told, SOON).toMatch(RUNNING);
+  await expect.poll(told).toMatch(RUNNING);
   expect(journal()).toMatch(/^<3>\{"level":"error".*"event":"service\.waiting"/);
   expect(journal()).toMatch(/^<4>\{"level":"warn".*"event":"cluster\.small"/m);
 });

@@ -69,15 +69,11 @@ it('enables, shows and disables a policy, from feature version 3 on', async () =
     /"stable" .* sat,sun 02:00 3h Europe\/Berlin[^]*Node "a" starts/,
   );
   expect(await json('upgrade auto disable')).toMatchObject({ policy: null, window: null });
-}, 60_000);
+});
 
-it(
-  'changes the policy of a Byzantine cluster through enough members',
-  { tags: ['slow'], timeout: 90_000 },
-  async () => {
-    const { json } = await clusterOf(['a', 'b', 'c', 'd'], 'simple-bft');
-    expect(await json(ENABLE)).toMatchObject({ policy: { channel: 'stable' } });
-    await json('governance enable');
-    expect(await json('upgrade auto')).toMatchObject({ policy: { channel: 'stable' } });
-  },
-);
+it('changes the policy of a Byzantine cluster through enough members', { tags: ['slow'] }, async () => {
+  const { json } = await clusterOf(['a', 'b', 'c', 'd'], 'simple-bft');
+  expect(await json(ENABLE)).toMatchObject({ policy: { channel: 'stable' } });
+  await json('governance enable');
+  expect(await json('upgrade auto')).toMatchObject({ policy: { channel: 'stable' } });
+});

@@ -131,7 +131,7 @@ describe('upgrade', () => {
     fake.afterRequest = [RESTARTING];
     const interrupted = new AbortController();
     const finished = run('upgrade --yes', { interrupted: interrupted.signal });
-    await expect.poll(starts, { timeout: 20_000 }).toHaveLength(1);
+    await expect.poll(starts).toHaveLength(1);
     interrupted.abort();
     const { code, err } = await finished;
     expect(code).toBe(130);

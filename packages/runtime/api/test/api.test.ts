@@ -212,7 +212,7 @@ it('passes on the trace context of a request', async () => {
       return request();
     },
   } as unknown as Traces;
-  await using running = await startRunning({ node: (id) => (id === 'n1' ? { traces } : {}) });
+  await using running = await startRunning({ nodes: 1, node: () => ({ traces }) });
   const traceparent = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';
   const [api] = running.apis as [Api];
   await ask(api, '/v1/proposals', { body: { key: 'color', value: 'blue' }, headers: { traceparent } });

@@ -80,4 +80,4 @@ it('a watch whose first previous value has been reclaimed is refused before it o
   expect(await statusOf(`prefix=b&previous=true&revision=${revision}`)).toBe(200);
   expect(await statusOf(`prefix=a&previous=true&revision=${revision + 1}`)).toBe(200);
   await expect.poll(() => store.status!.watches).toBe(0);
-}, 60_000);
+});

@@ -8,8 +8,6 @@ import { expect, it } from 'vitest';
 import { openApi, type Api } from '../src/index.ts';
 import { ask, catalog, hostWith } from './running.ts';
 
-const EVENTUALLY = { timeout: 20_000 };
-
 it('the probe, the report and the metrics agree about a data directory that was restored from an old copy', async () => {
   await using cleanUp = new AsyncDisposableStack();
   const folder = mkdtempSync(join(tmpdir(), 'hypersync-health-'));
@@ -35,15 +33,15 @@ it('the probe, the report and the metrics agree about a data directory that was 
 
   const second = await start(2);
   await second.node.propose({ key: 'color', value: 'red' }, { timeoutMs: 20_000 });
-  await expect.poll(() => a.node.health, EVENTUALLY).toMatchObject({ ready: true, mayStillFail: 1 });
+  await expect.poll(() => a.node.health).toMatchObject({ ready: true, mayStillFail: 1 });
   await second.node.stop();
   rmSync(join(folder, 'c'), { recursive: true });
   renameSync(join(folder, 'copy'), join(folder, 'c'));
 
   const restored = await start(2, false);
-  await expect.poll(async () => (await ask(restored.api, '/readyz')).text, EVENTUALLY).toContain('--rejoin true');
+  await expect.poll(async () => (await ask(restored.api, '/readyz')).text).toContain('--rejoin true');
   await expect
-    .poll(async () => (await ask(a.api, '/v1/cluster')).body, EVENTUALLY)
+    .poll(async () => (await ask(a.api, '/v1/cluster')).body)
     .toMatchObject({ mayStillFail: 0, health: { ready: true, members: [{}, {}, { id: 'c', state: 'failed' }] } });
   const { text } = await ask(a.api, '/metrics');
   expect(text).toMatch(/^hypersync_quorum_failure_tolerance 0$/m);
@@ -53,6 +51,6 @@ it('the probe, the report and the metrics agree about a data directory that was 
 
   await restored.node.stop();
   await start(2);
-  await expect.poll(() => a.node.health, EVENTUALLY).toMatchObject({ ready: true, mayStillFail: 1 });
-  await expect.poll(() => existsSync(join(folder, 'c/before-recovery/1/log')), EVENTUALLY).toBe(true);
+  await expect.poll(() => a.node.health).toMatchObject({ ready: true, mayStillFail: 1 });
+  await expect.poll(() => existsSync(join(folder, 'c/before-recovery/1/log'))).toBe(true);
 });

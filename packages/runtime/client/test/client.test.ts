@@ -317,7 +317,7 @@ describe('a client', () => {
     line.hang();
     await client.propose('a', '2');
     expect([first.asked.length, second.asked.length]).toEqual([1, 1]);
-  }, 20_000);
+  });
 
   describe('with Byzantine fault tolerance', () => {
     const forgedReply = { position: { ...position, index: 9 }, values: [toUtf8('a lie')] };

@@ -92,7 +92,7 @@ describe('MemberList', () => {
     const [n1, , n3] = cluster.nodes as [Node, Node, Node];
     const removed = await open(n3);
     await n1.migration.start({ mechanism: 'raft', members: n1.epoch.members.slice(0, 2) });
-    await expect.poll(() => n3.ended, { timeout: 20_000 }).not.toBeNull();
+    await expect.poll(() => n3.ended).not.toBeNull();
     await expect(removed.list({})).rejects.toThrow('HS-2052');
   });
 
@@ -109,7 +109,7 @@ describe('MemberList', () => {
     const first = await open(n1, { membersFile });
     expect(await first.urls()).toEqual([first.url, '', third.url]);
     const second = await open(n2);
-    await expect.poll(second.urls, { timeout: 20_000 }).toEqual([first.url, second.url, third.url]);
+    await expect.poll(second.urls).toEqual([first.url, second.url, third.url]);
 
     const stored = readFileSync(membersFile, 'utf8');
     await n1.migration.start({ mechanism: 'raft', members: n1.epoch.members.slice(0, 2) });

@@ -131,7 +131,7 @@ describe('the JSON gateway', () => {
     socket.on('data', (chunk) => (received += String(chunk)));
     socket.write(put(2_200_000) + put(8_000_000) + put(1_000_000));
     await expect
-      .poll(() => received.match(/(?<=HTTP\/1.1 )\d+/g), { timeout: 20_000 })
+      .poll(() => received.match(/(?<=HTTP\/1.1 )\d+/g))
       .toEqual([expect.stringMatching(/^(400|429)$/), '429', '200']);
   });
 
@@ -198,7 +198,7 @@ describe('health', () => {
     await expect.poll(() => ask(api, '/readyz/linearizable_read?verbose')).toBe('200 [+]linearizable_read ok\nok\n');
 
     await other!.stop({ drainMs: 0 });
-    await expect.poll(watched, { timeout: 20_000 }).toBe(ServingStatus.NOT_SERVING);
+    await expect.poll(watched).toBe(ServingStatus.NOT_SERVING);
     await expect.poll(() => ask(api, '/health')).toBe('503 {"health":"false","reason":"RAFT NO LEADER"}');
     expect(await ask(api, '/readyz')).toMatch(/^503 .*\[-\]linearizable_read failed/s);
     expect(await ask(api, '/health?serializable=true')).toMatch(/^200/);

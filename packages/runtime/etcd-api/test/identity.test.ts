@@ -32,7 +32,7 @@ it('all members report one ID, and a term that grows with each leader and epoch 
     }
     expect([await sharedTerm(), await sharedTerm()]).toEqual([4_000_000_000n, 4_000_000_000n]);
   });
-}, 30_000);
+});
 
 it('a cluster without an ID reports what its released members do', async () => {
   await inWorld({ mechanisms: ['raft'], nodes, featureVersion: 3 }, async (world) => {

@@ -62,7 +62,7 @@ describe('a prefix of 70 MB', () => {
   let stored: string[];
   beforeAll(async () => void (stored = await fill('big', 100, 700_000)), 120_000);
 
-  it('is listed, also sorted and filtered, and inside a transaction', SLOW, async () => {
+  it('is listed, also sorted and filtered, and inside a transaction', async () => {
     const [sorted, { responses }] = await Promise.all([
       client.range({ ...BIG, sortTarget: VALUE, minModRevision: 1n }),
       client.txn({ success: [{ request: { case: 'requestRange', value: BIG } }] }),
@@ -71,7 +71,7 @@ describe('a prefix of 70 MB', () => {
     expect((responses[0]!.response.value as etcd.RangeResponse).kvs.map(digest)).toEqual(stored);
   });
 
-  it('is read from the store only as fast as its clients read, and those that stop delay nobody', SLOW, async () => {
+  it('is read from the store only as fast as its clients read, and those that stop delay nobody', async () => {
     const reads = vi.spyOn(StoreReader.prototype, 'readValue');
     onTestFinished(() => reads.mockRestore());
     const session = connectRaw(api.address);
@@ -82,7 +82,7 @@ describe('a prefix of 70 MB', () => {
     expect(response?.kvs.map(digest)).toEqual(stored.slice(0, 5));
   });
 
-  it('is returned by its delete, by a watch and by a list that began before it was compacted', SLOW, async () => {
+  it('is returned by its delete, by a watch and by a list that began before it was compacted', async () => {
     const listing = await startRange(BIG);
     const { received } = await client.watch({ ...BIG, prevKv: true });
     const remove = client.method(
@@ -102,7 +102,7 @@ describe('a prefix of 70 MB', () => {
   });
 });
 
-it('sorts more keys than it keeps at a time, with ties in key order', SLOW, async () => {
+it('sorts more keys than it keeps at a time, with ties in key order', async () => {
   const keys = Array.from({ length: 5120 }, (_, at) => `many/${10_000 + at}`);
   for (let at = 0; at < keys.length; at += 128)
     await client.txn({
@@ -139,7 +139,7 @@ it('refuses a response beyond the size of a gRPC message, and says so', async ()
   });
 });
 
-it('delivers a large change, live and from the history, to all watches of a client that reads', SLOW, async () => {
+it('delivers a large change, live and from the history, to all watches of a client that reads', async () => {
   const key = bytes('routes');
   const live = await client.watch(...Array.from({ length: 50 }, () => ({ key })));
   const streams = await Promise.all(Array.from({ length: 50 }, () => client.watch({ key })));

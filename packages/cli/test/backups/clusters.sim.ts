@@ -1,0 +1,28 @@
+import { expect, it } from 'vitest';
+import { FOUR_NODES, inServedCluster } from '../../../../test/world/served-cluster.ts';
+import type { Backup } from '../../src/commands/backups/backup.ts';
+
+it('retention keeps the newest backups of each member in a shared folder, also of runs at the same time', () =>
+  inServedCluster({ mechanisms: ['raft'], nodes: ['a', 'b'] }, async ({ members: [a, b] }) => {
+    await a.cli('propose color blue');
+    for (const member of [a, b]) await member.cli('backups schedule --to shared --keep 2');
+    await Promise.all([a, b, a, a].map((member) => member.cli('backups run')));
+    const { backups } = await b.cli('backups list');
+    expect(backups.map(({ member, number }: Backup) => `${member}${number}`)).toEqual(['a2', 'a3', 'b1']);
+  }));
+
+it.for(['raft', 'crdt', 'quorum'])('a restore brings back the keys under %s', (mechanism) =>
+  inServedCluster({ mechanisms: [mechanism] }, async ({ members: [a, b] }) => {
+    await a.cli('propose color blue');
+    await a.cli('backups run');
+    await b.cli('propose color red');
+    await b.cli(`backups restore latest --exact --from cluster/${a.id}/backups`);
+    expect((await b.run('read color')).stdout).toMatch(/^blue/);
+  }),
+);
+
+it.for(['gossip', 'riemannian-barycenter'])('a new cluster of %s, which has no keys, gets a backup', (mechanism) =>
+  inServedCluster({ mechanisms: [mechanism], nodes: FOUR_NODES }, async ({ members: [member] }) => {
+    expect(await member.cli('backups run --if-due')).toMatchObject({ backup: { number: 1 } });
+  }),
+);

@@ -1,0 +1,60 @@
+import { rmSync } from 'node:fs';
+import { expect, it, vi } from 'vitest';
+import { FOUR_NODES, inServedCluster } from '../../../test/world/served-cluster.ts';
+import { CatchUp } from '../../runtime/host/src/lifecycle/catch-up.ts';
+
+it.for(['raft', 'crdt', 'quorum', 'paxos', 'merkle-tree', 'vector-clock'])(
+  'one %s node grows to three and shrinks again with its data',
+  (mechanism) =>
+    inServedCluster({ mechanisms: [mechanism], nodes: ['a'], joiners: ['b', 'c'] }, async (cluster) => {
+      const [a, b, c] = cluster.members;
+      await a.cli('propose color blue');
+      await Promise.all([b.start(), c.start()]);
+      for (const { id } of [b, c]) await a.cli(...cluster.addCommand(id));
+      await c.cli('status --wait 30');
+      await c.cli('members remove a');
+      const warned = { code: 0, stderr: expect.stringContaining('tolerates no failure') };
+      expect(await c.run('members remove b')).toMatchObject(warned);
+      await c.cli('propose size one');
+      expect((await c.run('read color')).stdout).toMatch(/^blue/);
+    }),
+);
+
+it('a crdt member that is still switching epochs does not count as lost', async () => {
+  const { receive } = CatchUp.prototype;
+  let firstDigest = '';
+  let switchedAt: number | undefined;
+  // Between two epochs, b has stopped one mechanism and has not announced the next.
+  using _ = vi.spyOn(CatchUp.prototype, 'receive').mockImplementation(function (this: CatchUp, from, message) {
+    const isAnnouncement = from === 'b' && message.t === 'at';
+    if (isAnnouncement && message.epoch === 1) firstDigest = message.digest;
+    if (!isAnnouncement || message.epoch !== 2) return receive.call(this, from, message);
+    switchedAt ??= performance.now() + 1500;
+    if (performance.now() >= switchedAt) return receive.call(this, from, message);
+    receive.call(this, from, { t: 'at', epoch: 1, digest: firstDigest, runs: false });
+    setTimeout(() => receive.call(this, from, message), switchedAt - performance.now() + 10);
+  });
+  await inServedCluster({ mechanisms: ['crdt'], nodes: ['a', 'b', 'c'] }, async ({ members: [, , c] }) => {
+    await c.cli('members remove a');
+    expect(await c.run('members remove b')).toMatchObject({ code: 0 });
+  });
+  expect(switchedAt).toBeDefined();
+});
+
+it('a single gossip node accepts a broadcast, which has an empty key', () =>
+  inServedCluster({ mechanisms: ['gossip'], nodes: ['a'] }, async ({ members: [a] }) => {
+    expect(await a.run('propose', '', 'hello')).toMatchObject({ code: 0 });
+  }));
+
+it('a command that reaches too few Byzantine members gives the one to run on each', () =>
+  inServedCluster({ mechanisms: ['simple-bft', 'raft'], nodes: FOUR_NODES }, async ({ members }) => {
+    const [a, b, ...others] = members;
+    expect((await a.run('members remove n4')).stderr).toContain('HS-2014');
+    // A command finds other members by the configurations beside its own.
+    for (const { configuration } of [b, ...others]) rmSync(configuration);
+    const refused = await a.run('migrate start --to raft --allow-weaker');
+    expect(refused).toMatchObject({ code: 64, stderr: expect.stringContaining('--api') });
+    const command = /hypersync (migrate .*? --partial)/.exec(refused.stderr)![1]!;
+    const answers = await Promise.all([a.run(command), b.run(`${command} --api ${b.api}`)]);
+    for (const { stdout } of answers) expect(stdout).toContain('raft, epoch 2');
+  }));
