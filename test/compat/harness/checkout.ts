@@ -1,6 +1,6 @@
 /** @file Source trees that the suite compares: the working tree, and a released commit built from git history. */
 import { execFile } from 'node:child_process';
-import { globSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { globSync, readdirSync, readFileSync, readlinkSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -98,5 +98,16 @@ async function linkInstalledPackages(checkout: string): Promise<void> {
     .filter(([path, { integrity }]) => integrity !== undefined && integrity === installed[path]?.integrity)
     .map(([path]) => path)
     .filter((path) => path.lastIndexOf('node_modules/') === 0);
-  if (shared.length > 0) await execute('cp', [flags, '--parents', ...shared, checkout], { cwd: CURRENT.root });
+  if (shared.length === 0) return;
+  await execute('cp', [flags, '--parents', ...shared, ...commandsOf(shared), checkout], { cwd: CURRENT.root });
+}
+
+/** Returns the links in `node_modules/.bin` that lead into these packages. npm reinstalls a package that lacks one. */
+function commandsOf(packages: readonly string[]): readonly string[] {
+  const folder = 'node_modules/.bin';
+  const links = readdirSync(join(CURRENT.root, folder)).map((name) => join(folder, name));
+  return links.filter((link) => {
+    const target = join(folder, readlinkSync(join(CURRENT.root, link)));
+    return packages.some((path) => target.startsWith(`${path}/`));
+  });
 }
