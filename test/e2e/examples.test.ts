@@ -1,12 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
-import { AT_ONCE, NodeHost } from './harness/nodes.ts';
+import { NodeHost } from './harness/nodes.ts';
 import { run } from './harness/vendor.ts';
-
-vi.setConfig(AT_ONCE);
 
 const EXAMPLES_DIR = fileURLToPath(new URL('../../packages/examples', import.meta.url));
 
@@ -22,7 +20,7 @@ let host: NodeHost;
 beforeAll(async () => void (host = await NodeHost.create()));
 afterAll(() => host?.remove());
 
-it.concurrent.each(EXAMPLES)('the example $name prints what its README shows', async ({ name, ...cluster }) => {
+it.each(EXAMPLES)('the example $name prints what its README shows', async ({ name, ...cluster }) => {
   const configurations = await host.configure(name, cluster);
   const nodes = await Promise.all(configurations.map((path) => host.serve(path)));
   const program = join(EXAMPLES_DIR, 'src', name, 'main.ts');
