@@ -31,9 +31,6 @@ const SAVE_COMPILE_CACHE = `--import=${new URL('../../harness/save-compile-cache
 /** Flags that put the REST API on any free port. */
 export const ANY_PORT = ['--api-address', '127.0.0.1:0'];
 
-/** Limits concurrent clusters, so that all can elect a leader in time on two cores. */
-export const AT_ONCE = { maxConcurrency: 3 };
-
 /** A host with an installation of this checkout, on which nodes are started as processes. */
 export class NodeHost {
   readonly folder = mkdtempSync(join(tmpdir(), 'hypersync nodes '));
