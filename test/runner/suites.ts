@@ -44,7 +44,7 @@ export const SUITES: readonly Suite[] = [
   {
     name: 'sim',
     include: [COMPLIANCE, KEYED_TEMPLATE, '{packages,test}/**/*.sim.ts'],
-    quickInclude: [COMPLIANCE],
+    quickInclude: [COMPLIANCE, 'packages/examples/test/*.sim.ts'],
     timeoutSeconds: 240,
     isDefault: true,
   },
