@@ -5,7 +5,7 @@
 readonly JOBS=(quickstart check unit sim kubernetes e2e compat node-versions integration hosts)
 # These take too long for every change. They run on a schedule, or when they are named. Their random inputs
 # start at HYPERSYNC_FIRST_SEED.
-readonly LONG_JOBS=(coverage samples searches planted-bugs migrations chaos life as-macos)
+readonly LONG_JOBS=(coverage samples searches planted-bugs lifecycle chaos life as-macos)
 
 job_quickstart() {
   install_debian curl iproute2 openssl python3-etcd3
@@ -81,12 +81,13 @@ job_planted-bugs() {
   npx --no node test/planted-bugs/store.ts
 }
 
-job_migrations() {
-  npm run -s migrations -- --pairs --seed "$HYPERSYNC_FIRST_SEED"
-  npm run -s migrations -- --crashes --seed "$HYPERSYNC_FIRST_SEED"
-  npm run -s migrations -- --wipes 200 --seed "$HYPERSYNC_FIRST_SEED"
-  npm run -s migrations -- --storms 200 --seed "$HYPERSYNC_FIRST_SEED"
-  npm run -s migrations -- --rounds 200 --seed "$HYPERSYNC_FIRST_SEED"
+job_lifecycle() {
+  local search status=0
+  for search in '--seeds 3000' '--storms 200' '--wipes 200' '--rounds 200' --pairs --crashes; do
+    # shellcheck disable=SC2086
+    npm run -s lifecycle -- $search --seed "$HYPERSYNC_FIRST_SEED" || status=$?
+  done
+  return "$status"
 }
 
 job_chaos() {

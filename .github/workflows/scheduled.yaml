@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        job: [coverage, samples, searches, planted-bugs, migrations, chaos, life, as-macos]
+        job: [coverage, samples, searches, planted-bugs, lifecycle, chaos, life, as-macos]
     uses: ./.github/workflows/job.yaml
     with:
       job: ${{ matrix.job }}

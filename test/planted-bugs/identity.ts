@@ -38,18 +38,16 @@ for (const [file, correct, wrong] of [bug, IGNORES_OBJECTIONS]) {
   });
 }
 
-const { wipes } = await import('../../packages/runtime/host/test/identity/wipes.ts');
+const { liveAtRandom } = await import('../lifecycle/draw.ts');
+const { WIPES } = await import('../lifecycle/searches.ts');
 
 /** Only a vote counts. Under some schedules, another check of the host stops the node before it casts one. */
 async function findVote(): Promise<string | null> {
   for (let seed = 1; seed <= SEEDS; seed++) {
-    try {
-      await wipes({ seed }, ['raft']);
-    } catch (thrown) {
-      const [failure = ''] = (thrown as Error).message.split('\n');
-      if (failure.includes('as its former self')) return failure;
-      console.error(`Another check failed first: ${failure}`);
-    }
+    const { violation } = await liveAtRandom(seed, { ...WIPES, mechanisms: ['raft'] });
+    const failure = `seed ${seed}: ${violation?.message.split('\n')[0]}`;
+    if (failure.includes('as its former self')) return failure;
+    if (violation !== null) console.error(`Another check failed first: ${failure}`);
   }
   return null;
 }

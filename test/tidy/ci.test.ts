@@ -52,7 +52,7 @@ it('a full run has every job in exactly one lane', async () => {
 });
 
 describe('a scheduled job', () => {
-  it.each(['searches', 'planted-bugs', 'migrations', 'chaos', 'life'])(
+  it.each(['searches', 'planted-bugs', 'lifecycle', 'chaos', 'life'])(
     '%s takes a new seed, which repeats the run',
     async (job) => {
       const first = await dryRun(`start_job ${job}`);

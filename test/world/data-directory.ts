@@ -172,7 +172,8 @@ export class SimulatedDataDirectory {
     if (what.startsWith('before') && this.volume.isImpaired) await this.volume.sync(what);
     incarnation.step(what, about);
     if (incarnation.isOver) throw new HyperSyncError('HS-2021', 'The machine is off.');
-    if (this.isFull && what.startsWith('before')) throw new HyperSyncError('HS-2027', 'No space is left.');
+    const needsSpace = what.startsWith('before') && !/drops|removed/.test(what);
+    if (this.isFull && needsSpace) throw new HyperSyncError('HS-2027', 'No space is left.');
   }
 
   async #openDisk(incarnation: Incarnation, epoch: number, beforeWrite: () => Promise<void>): Promise<Disk> {

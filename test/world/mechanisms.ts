@@ -19,6 +19,12 @@ const SHORT_LOGS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   'proof-of-stake': {},
 };
 
+const SMALL_PARTS: typeof SHORT_LOGS = {
+  crdt: { maxPartBytes: 4096 },
+  'merkle-tree': { maxPartBytes: 4096 },
+  'vector-clock': { maxBatchBytes: 4096 },
+};
+
 export const ORDERED: readonly string[] = Object.keys(SHORT_LOGS);
 
 /** The plugins installed on every simulated node. */
@@ -33,6 +39,8 @@ const bundled = new Map<string, Promise<{ made: PluginFixture; plugin: Mechanism
 export interface Tuning {
   /** Makes the mechanisms keep as little of their logs as they can, so that a member that lags needs a snapshot. */
   readonly shortLogs?: boolean;
+  /** Makes the mechanisms that hold their own state transfer it in the smallest parts that they allow. */
+  readonly smallParts?: boolean;
   /** Keeps the durations of the tier. Otherwise each is divided by five. */
   readonly realDurations?: boolean;
 }
@@ -48,13 +56,17 @@ export async function mechanismsAt(ids: readonly string[], tuning: Tuning = {}):
   };
 }
 
-function tuned(made: PluginFixture, { shortLogs = false, realDurations = false }: Tuning): PluginFixture {
+function tuned(
+  made: PluginFixture,
+  { shortLogs = false, smallParts = false, realDurations = false }: Tuning,
+): PluginFixture {
   return {
     ...made,
     edit: (original) => {
       const entry = made.edit!(original);
       const config = realDurations ? entry.config : quick(entry.config);
-      return { ...entry, config: { ...config, ...(shortLogs && SHORT_LOGS[made.descriptor.id]) } };
+      const { id } = made.descriptor;
+      return { ...entry, config: { ...config, ...(shortLogs && SHORT_LOGS[id]), ...(smallParts && SMALL_PARTS[id]) } };
     },
   };
 }

@@ -62,6 +62,8 @@ interface End {
 export class SimulatedNetwork {
   /** For a receiver with a slow link, the bytes per ms. */
   readonly bulkRates = new Map<string, number>();
+  /** The delay of every path that is not impaired, beyond that of a local network. */
+  latencyMs = 0;
   readonly #simulation: Simulation;
   readonly #random: Random;
   readonly #isPrompt: boolean;
@@ -71,7 +73,7 @@ export class SimulatedNetwork {
   readonly #off = new Set<string>();
   readonly #streams = new Set<Stream>();
 
-  /** @param isPrompt Makes a node ask at once to be dialed, so that it is connected within a millisecond of its start. */
+  /** @param isPrompt Makes a node ask at once to be dialed, so that it is connected as soon as it starts. */
   constructor(simulation: Simulation, random: Random, isPrompt: boolean) {
     this.#isPrompt = isPrompt;
     this.#simulation = simulation;
@@ -164,7 +166,7 @@ export class SimulatedNetwork {
   /** Draws the time that a packet takes, in microseconds. */
   #latency(from: string, to: string): number {
     const fault = this.#faultOf(from, to);
-    return this.#simulation.delay('message') + (typeof fault === 'object' ? 1000 * fault.delayMs : 0);
+    return this.#simulation.delay('message') + 1000 * (typeof fault === 'object' ? fault.delayMs : this.latencyMs);
   }
 
   #send(link: Link | undefined, channel: number, bytes: Uint8Array, lane: Lane): boolean {

@@ -77,11 +77,6 @@ export class Oracle {
     this.#sealed.delete(node);
   }
 
-  /** M3: all members start an epoch with the same state. */
-  sameGenesis(digests: readonly string[]): void {
-    if (new Set(digests).size > 1) throw new Error('members began the epoch with different states');
-  }
-
   /** M5: every acknowledged command took effect, and none twice. */
   history(commands: readonly string[], acknowledged: readonly string[]): void {
     const all = new Set(commands);

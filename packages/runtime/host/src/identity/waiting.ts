@@ -46,9 +46,16 @@ function nextStep(view: IdentityView): string {
   if (connected.length === 0 && node.peers().some(({ problem }) => problem?.startsWith(codes.peerNotAMember) === true))
     return 'The members do not list it. Run hypersync members add on one of them, or stop it and run hypersync wipe --force --forget-cluster.';
   if (intact.length > 0 && intact.every((id) => reports.of(id)?.clusterId == null) && hasQuorum(view))
-    return 'That needs feature version 4. Upgrade every member, and run hypersync feature-version raise on another one, which readmits it. Or add a node with a new name, and remove this one.';
+    return stepWithoutIdentity(view);
   if (view.awaitsAdmission && !node.settings.rejoins) return 'Rejoining is turned off. Start it with --rejoin true.';
   return quorumStep(view);
+}
+
+/** Without a quorum, raising the feature version needs the writes of every member, and so of this node too. */
+function stepWithoutIdentity({ cluster }: IdentityView): string {
+  if (needsAllToSeal(cluster.descriptor))
+    return 'That needs feature version 4. Add a node with a new name, and remove this one with --allow-weaker.';
+  return 'That needs feature version 4. Upgrade every member, and run hypersync feature-version raise on another one, which readmits it. Or add a node with a new name, and remove this one.';
 }
 
 function intactPeers(view: IdentityView): readonly NodeId[] {

@@ -172,3 +172,15 @@ it.for(['raft', 'pbft'])(
       expect([clusterIds(world, 'abcd'), await valuesAt(world, 'd')]).toEqual([AN_ID, ['blue']]);
     }),
 );
+
+it('crdt: a blank member below feature version 4 does not advise the raise, which would need its writes', () =>
+  inCluster('crdt', 'abc', { featureVersion: 3 }, async (world) => {
+    await put(world, 'a', 'blue');
+    await startBlank(world, 'c');
+    await world.simulation.pass(10_000);
+    const raise = world.migrate({ mechanism: 'crdt', featureVersion: 4 }, {});
+    await expect(raise).rejects.toMatchObject({ code: 'HS-2053' });
+    expect(world.node('c').identity.waiting).toMatch(
+      /version 4\. Add a node with a new name, and remove this one with/,
+    );
+  }));

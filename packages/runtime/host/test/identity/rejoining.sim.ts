@@ -1,12 +1,10 @@
 // @module-tag slow
 import { expect, it } from 'vitest';
-import { SEED } from '../../../../../test/seed.ts';
 import type { IdentityReport } from '../../src/epoch/identity.ts';
 import { decodePeerMessage, encodePeerMessage } from '../../src/epoch/peer-messages.ts';
 import { MECHANISMS, ORDERED } from '../../../../../test/world/mechanisms.ts';
 import type { World } from '../../../../../test/world/world.ts';
 import { clusterIds, inCluster, put, ready, setMembers, startBlank, valuesAt } from './cluster.ts';
-import { wipes } from './wipes.ts';
 
 function forgeReports(world: World, sender: string, change: () => Partial<IdentityReport>) {
   world.forge = ({ from, bytes }) => {
@@ -31,13 +29,6 @@ it.for(MECHANISMS)(
       expect([world.node('b').epoch.number, clusterIds(world, 'abcd')]).toEqual([3, before]);
       for (const id of hasValues ? 'ab' : '') expect(await valuesAt(world, id)).toEqual(['blue']);
     }),
-);
-
-it.for(ORDERED)(
-  '%s keeps every acknowledged write while members are wiped during changes of epoch',
-  async (mechanism) => {
-    expect((await wipes({ seed: SEED }, [mechanism])).value.epochs).toBeGreaterThan(4);
-  },
 );
 
 it('a member that rejoins does not report those that rejoined before it', () =>

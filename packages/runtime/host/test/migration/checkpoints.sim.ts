@@ -1,15 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { IS_LONG, IS_STRICT } from '../../../../../test/strict.ts';
 import { decodePeerMessage, encodePeerMessage } from '../../src/epoch/peer-messages.ts';
-import { SEED } from '../../../../../test/seed.ts';
-import { crashAt } from './crash-points.ts';
 import { assertOneHistory, IN_TIME_MS } from './guarantees.ts';
 import { Load } from '../../../../../test/world/load.ts';
 import { ORDERED } from '../../../../../test/world/mechanisms.ts';
-import { runRounds } from './rounds.ts';
 import { commandsOf, STATES } from '../../../../../test/world/states.ts';
 import { bytes, execute, NODES, PATIENCE_MS, storeCluster, Writer } from '../../../../../test/world/store-cluster.ts';
-import { storm } from './storms.ts';
 import { inWorld, type World } from '../../../../../test/world/world.ts';
 
 const KINDS = ['store', 'streamed'] as const;
@@ -184,40 +180,7 @@ it('a member catches up while its peers replace their checkpoints many times a s
     await assertOneHistory(world, NODES, load.acknowledged);
   }));
 
-/** A sample. `npm run migrations -- --state KIND` runs every crash point, and more rounds and storms. */
 describe('migrations with checkpoints', () => {
-  const pairs = ORDERED.map((from, i) => [from, ORDERED[(i + 1) % ORDERED.length]!] as const);
-  const roundTrips = IS_LONG ? pairs : pairs.slice(1, IS_STRICT ? 3 : 2);
-
-  it.each(IS_LONG ? pairs : pairs.slice(0, IS_STRICT ? 2 : 1))(
-    '%s to %s: a crash at a step of the conversion loses nothing',
-    async (from, to) => {
-      const [scenario, conditions] = [
-        { from, to, victim: 'leader' },
-        { seed: SEED, state: 'raised-store' },
-      ] as const;
-      const { points } = await crashAt(scenario, null, conditions);
-      const steps = points.filter((point) => FILE_STEP.test(point) && point.endsWith('#1'));
-      expect(steps.length).toBeGreaterThanOrEqual(4);
-      // In the short form, the pairs divide the steps among themselves.
-      const share = ORDERED.indexOf(from);
-      const chosen = IS_LONG || !IS_STRICT ? steps : steps.filter((_, i) => i % 2 === share);
-      for (const step of chosen) expect((await crashAt(scenario, step, conditions)).points.at(-1)).toBe(step);
-    },
-  );
-
-  it.each(roundTrips)('repeated migrations between %s and %s keep every guarantee', async (...between) => {
-    const state = roundTrips.findIndex(([from]) => from === between[0]) % 2 === 0 ? 'raised-streamed' : 'store';
-    expect((await runRounds(between, 3, { seed: SEED, state })).value.acknowledged).toBeGreaterThan(0);
-  });
-
-  it.each(IS_STRICT ? KINDS : KINDS.slice(0, 1))(
-    'migrations under random crashes and partitions keep every guarantee with the %s state',
-    async (state) => {
-      expect((await storm({ seed: SEED, state })).value.epochs.length).toBeGreaterThan(1);
-    },
-  );
-
   it.each(['quorum', 'crdt'])('revisions keep growing across an epoch of %s', async (keyed) => {
     await inWorld(storeCluster('raft', keyed), async (world) => {
       await new Writer(world).write('a', 20);

@@ -1,16 +1,9 @@
-import { sha512Hex } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import { encodeGenesis } from '../../src/epoch/epoch.ts';
 import { commandsOf } from '../../../../../test/world/states.ts';
 import type { World } from '../../../../../test/world/world.ts';
 
 /** M12: the time limit for a connected quorum to migrate, and for a returning member to catch up, in simulated ms. */
 export const IN_TIME_MS = 5_000;
-
-/** Checks M3 for members in the same epoch. */
-export function assertSameGenesis(world: World, nodes: readonly NodeId[]): void {
-  world.oracle.sameGenesis(nodes.map((id) => sha512Hex(encodeGenesis(world.node(id).member.genesis))));
-}
 
 /** Checks M5 after all writes have stopped. Each write must have had its own key. */
 export async function assertOneHistory(

@@ -1,30 +1,10 @@
-import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { withDeadline } from '@hypersync/network';
 import { expect, it } from 'vitest';
-import { SEED } from '../../../../../test/seed.ts';
-import { runRounds } from './rounds.ts';
-import { Simulation } from '../../../../../test/world/simulation.ts';
-import { inWorld } from '../../../../../test/world/world.ts';
+import { Simulation } from './simulation.ts';
+import { inWorld } from './world.ts';
 
-const MAIN = fileURLToPath(new URL('main.ts', import.meta.url));
 const never = new Promise<never>(() => {});
-
-it('the same seed gives the same trace, also concurrently and in another process; another seed does not', async () => {
-  const traceOf = async (seed: number) => (await runRounds(['raft', 'pbft'], 2, { seed })).trace;
-  const elsewhere = promisify(execFile)(process.execPath, [
-    MAIN,
-    '--rounds=2',
-    '--between=raft,pbft',
-    `--seed=${SEED}`,
-  ]);
-  const [first, other, second] = await Promise.all([SEED, SEED + 1, SEED].map(traceOf));
-  expect(second).toBe(first);
-  expect(other).not.toBe(first);
-  expect((await elsewhere).stdout).toContain(`${first!.slice(0, 16)} trace`);
-});
 
 it('a failure names its seed and time, and the real clocks are restored', async () => {
   const clocks = () => [
@@ -49,7 +29,9 @@ it('a timeout left pending by one run does not affect the next', async () => {
 });
 
 it('a run that waits for real I/O fails', async () => {
-  await expect(Simulation.run({ seed: 1 }, () => readFile(MAIN))).rejects.toThrow('something that is not simulated');
+  await expect(Simulation.run({ seed: 1 }, () => readFile(import.meta.filename))).rejects.toThrow(
+    'something that is not simulated',
+  );
 });
 
 it('a violation inside a node fails the run, even if the node would catch the error', async () => {

@@ -1,0 +1,61 @@
+// A sample of `--crashes`, `--rounds` and `--pairs`.
+import { describe, expect, it } from 'vitest';
+import { SEED } from '../seed.ts';
+import { IS_LONG, IS_STRICT } from '../strict.ts';
+import { ORDERED } from '../world/mechanisms.ts';
+import { crashAt, migrateOnce, migrateRepeatedly } from './directed.ts';
+import { expectPromisesKept } from './expect-life.ts';
+
+const OLDEST = { seed: SEED, state: 'inline', featureVersion: 1 } as const;
+const NEWEST = { seed: SEED, state: 'store', featureVersion: 4 } as const;
+const RAISED = { ...NEWEST, featureVersion: 1, raisesTo: 2 } as const;
+const PAIRS = ORDERED.map((from, i) => [from, ORDERED[(i + 1) % ORDERED.length]!] as const);
+
+describe('a member that crashes during a migration', () => {
+  it.each([
+    ['raft', 'paxos', 'follower', 'before it tells (ready) #1'],
+    ['raft', 'paxos', 'asked', 'before it tells (prepare) #2'],
+    ['raft', 'paxos', 'leader', 'before it keeps epoch 2 #1'],
+    ['paxos', 'raft', 'asked', 'after it kept epoch 2 #1'],
+    ['paxos', 'raft', 'leader', 'before a flush (epoch 2) #1'],
+    ['paxos', 'raft', 'follower', 'before it drops the last epoch #1'],
+    ['raft', 'pbft', 'leader', 'before it tells (at) #2'],
+    ['crdt', 'raft', 'follower', 'before it keeps epoch 2 #1'],
+    ['quorum', 'raft', 'asked', 'after a flush (epoch 2) #1'],
+  ] as const)('from %s to %s loses no write if it is the %s, %s', async (from, to, victim, step) => {
+    expectPromisesKept(await crashAt({ from, to, victim }, step, OLDEST));
+  });
+
+  it.each(IS_LONG ? PAIRS : PAIRS.slice(0, IS_STRICT ? 2 : 1))(
+    'from %s to %s loses no write at a step of the conversion to checkpoints',
+    async (from, to) => {
+      const leader = { from, to, victim: 'leader' } as const;
+      const steps = (await crashAt(leader, null, RAISED)).steps.filter((step) => /(blob|root).* #1$/.test(step));
+      expect(steps.length).toBeGreaterThanOrEqual(4);
+      // In the short form, the pairs divide the steps among themselves.
+      const chosen = IS_LONG || !IS_STRICT ? steps : steps.filter((_, i) => i % 2 === ORDERED.indexOf(from));
+      for (const step of chosen) expectPromisesKept(await crashAt(leader, step, RAISED));
+    },
+  );
+});
+
+it('a cluster migrates back and forth under crashes and replayed messages, and keeps every promise', async () => {
+  const life = await migrateRepeatedly(['raft', 'paxos'], 12, OLDEST);
+  expectPromisesKept(life);
+  expect(life.mechanisms.length).toBeGreaterThan(12);
+  for (const event of ['event crash', 'event replay']) expect(life.tally.get(event, 'done')).toBeGreaterThan(0);
+});
+
+it.each(IS_LONG ? PAIRS : PAIRS.slice(1, IS_STRICT ? 3 : 2))(
+  'repeated migrations between %s and %s keep every promise with checkpoints',
+  async (...between) => {
+    const variant = ORDERED.indexOf(between[0]) % 2 === 1 ? ({ ...RAISED, state: 'streamed' } as const) : NEWEST;
+    expectPromisesKept(await migrateRepeatedly(between, 3, variant));
+  },
+);
+
+it('a migration from quorum to crdt is refused, because only a log can reconcile the members', async () => {
+  const life = await migrateOnce('quorum', 'crdt', NEWEST);
+  expectPromisesKept(life);
+  expect(life.mechanisms).toEqual(['quorum']);
+});

@@ -1,0 +1,147 @@
+import type { Epoch } from '../../../packages/runtime/host/src/epoch/epoch.ts';
+import { needsAllToSeal } from '../../../packages/runtime/host/src/epoch/fault-model.ts';
+import type { NodeEvent } from '../../../packages/runtime/host/src/epoch/node-event.ts';
+import { describeEvent } from '../../../packages/runtime/host/src/telemetry/event-texts.ts';
+import type { Site } from '../site.ts';
+import { Decisions } from './decisions.ts';
+import { Ledger, type Write } from './ledger.ts';
+import { Membership } from './membership.ts';
+import { Register } from './register.ts';
+
+/** The events of a node that appear in the story. */
+const TOLD: readonly NodeEvent['type'][] = ['identity', 'forgetful', 'stranger', 'node-failed'];
+
+export const textsOf = (values: readonly Uint8Array[]): readonly string[] =>
+  values.map((value) => Buffer.from(value).toString());
+
+/** Connects the oracles to the nodes, and tells them what each loss of data excuses. */
+export class Judge {
+  readonly membership: Membership;
+  readonly ledger: Ledger;
+  readonly register: Register;
+  readonly decisions: Decisions;
+  /** The last time at which a host was down or the network was impaired. */
+  disturbedAt = 0;
+  readonly #site: Site;
+  /** For a member that has lost its data: when, and the writes that it had in common with each other member. */
+  readonly #losses = new Map<string, { readonly at: number; readonly shared: Map<string, readonly Write[]> }>();
+  /** The members that were removed from an epoch without a quorum while they may have been out of reach. */
+  readonly #abandoned = new Set<string>();
+  readonly #lastTold = new Map<string, string>();
+
+  constructor(site: Site, first: Epoch) {
+    this.#site = site;
+    this.membership = new Membership(site, first);
+    this.ledger = new Ledger(site);
+    this.register = new Register(site);
+    this.decisions = new Decisions(site);
+    this.membership.onEpoch = (next, previous) => this.#onEpoch(next, previous);
+    this.membership.onReady = (name) => site.spawn(this.#checkCaughtUp(name));
+    const { world } = site;
+    world.oracle.allowDamage();
+    world.isJudged = (name) => !this.membership.isStray(name);
+    world.onEvent = (event, name) => this.#onEvent(event, name);
+  }
+
+  /** Whether the promises cover what a host acknowledges. */
+  covers(name: string): boolean {
+    return this.membership.isTrusted(name) && (!this.#abandoned.has(name) || this.membership.members.includes(name));
+  }
+
+  poll(): void {
+    const { world } = this.#site;
+    const isWhole = world.network.isWhole && this.membership.members.every((name) => this.#site.isReady(name));
+    if (!isWhole) this.disturbedAt = this.#site.now;
+    this.membership.poll();
+  }
+
+  /** Call just before a member's data directory is replaced. Without a quorum, the writes that only it has go too. */
+  async losesData(name: string): Promise<void> {
+    const { membership, ledger } = this;
+    membership.lostData(name);
+    this.#losses.delete(name);
+    if (!membership.needsNoQuorum) return;
+    const others = membership.members.filter((other) => other !== name && !membership.isStray(other));
+    const [hadIt, ...haveIt] = await Promise.all([name, ...others].map((one) => ledger.searcherOf([one])));
+    const had = ledger.writes.filter(hadIt!);
+    const shared = new Map(others.map((other, i) => [other, had.filter(haveIt[i]!)]));
+    this.#losses.set(name, { at: this.#site.now, shared });
+    await ledger.excuseUnlessAt(others);
+  }
+
+  /** Call when the cluster's history starts again from a survivor or a backup. */
+  historyBreaks(): void {
+    this.register.close();
+    this.decisions.forget();
+    this.#losses.clear();
+  }
+
+  #onEvent(event: NodeEvent, name: string): void {
+    const site = this.#site;
+    const { membership } = this;
+    if (event.type === 'epoch') {
+      const epoch = site.world.host(name).directory.latest?.genesis.epoch;
+      // The disk may have been lost just now.
+      if (epoch?.number !== event.epoch) return;
+      const members = epoch.members.map(({ id }) => id).join(' ');
+      this.#tell(name, `is in epoch ${epoch.number}: ${epoch.mechanism} on ${members}`);
+      membership.entered(name, epoch);
+    } else if (event.type === 'decision' && event.applied && !membership.isStray(name)) {
+      const mechanism = site.world.oracle.mechanismOf(event.decision.position.epoch);
+      if (mechanism !== undefined) this.decisions.applied(name, mechanism, event.decision);
+    } else if (event.type !== 'decision' && TOLD.includes(event.type)) {
+      const what = event.type === 'identity' ? event.identity.kind : event.type;
+      site.tally.count('node event', event.type === 'node-failed' ? event.error.code : what);
+      this.#tell(name, `logs: ${describeEvent(event).text.slice(0, 200)}`);
+    }
+  }
+
+  #tell(name: string, what: string): void {
+    if (this.#lastTold.get(name) !== what) this.#site.tell(`  ${name} ${what}`);
+    this.#lastTold.set(name, what);
+  }
+
+  #onEpoch(next: Epoch, previous: Epoch): void {
+    const { ledger, membership } = this;
+    const [from, to] = [this.#site.descriptorOf(previous.mechanism), this.#site.descriptorOf(next.mechanism)];
+    this.#site.tally.count('epoch', `${from.guarantee} to ${to.guarantee}`);
+    if (to.guarantee !== 'total-order' && to.guarantee !== 'register') this.register.close();
+    // The plan of such a change says that it drops the history of events.
+    if (from.id !== to.id || previous.featureVersion !== next.featureVersion) ledger.excuse(({ isEvent }) => isEvent);
+    if (to.guarantee === 'approximate') {
+      ledger.droppedThrough = next.number - 1;
+      ledger.excuse();
+    }
+    const removed = previous.members.map(({ id }) => id).filter((id) => !membership.members.includes(id));
+    // The plan warns that a member which is out of reach takes its own writes with it.
+    if (!needsAllToSeal(from) || removed.length === 0 || this.#site.now - this.disturbedAt > REMOVAL_MS) return;
+    for (const name of removed) this.#abandoned.add(name);
+    this.#site.spawn(ledger.excuseUnlessAt(membership.members.filter((name) => !membership.isStray(name))));
+  }
+
+  /** Checks that a member which has rejoined has the writes that it had before and that a connected member has. */
+  async #checkCaughtUp(name: string): Promise<void> {
+    const site = this.#site;
+    const [loss, node] = [this.#losses.get(name), site.nodeOf(name)!];
+    this.#losses.delete(name);
+    if (loss === undefined || !this.membership.needsNoQuorum) return;
+    const sources = node.peers.filter(({ id, connected, suspected }) => connected && !suspected && site.isReady(id));
+    const intact = sources.map(({ id }) => id).filter((id) => this.membership.isIntact(id));
+    const [hasIt, saved] = [await this.ledger.searcherOf(intact), await Promise.allSettled([node.entries()])];
+    if (saved[0].status === 'rejected') return;
+    const values = new Set(saved[0].value.entries.flatMap((entry) => textsOf(entry.values)));
+    const owed = new Set(intact.flatMap((id) => loss.shared.get(id) ?? []).filter(hasIt));
+    const missing = [...owed].filter(
+      ({ expected, value, isEvent }) => expected === 'present' && !isEvent && !values.has(value),
+    );
+    site.tally.count('rejoined member', 'checked');
+    if (missing.length > 0)
+      site.fail(
+        'true-status',
+        `${name} is ready without ${missing.length} of the ${owed.size} writes that it had and a connected member has`,
+      );
+  }
+}
+
+/** The default timeout of a change of members. */
+const REMOVAL_MS = 30_000;

@@ -1,0 +1,204 @@
+import { encodeEpoch, type Epoch } from '../../../packages/runtime/host/src/epoch/epoch.ts';
+import { needsAllToSeal } from '../../../packages/runtime/host/src/epoch/fault-model.ts';
+import { quorumOf } from '../../../packages/runtime/host/src/epoch/quorum.ts';
+import type { Site } from '../site.ts';
+
+/** How long an old copy has to meet its peers before its readiness counts. */
+export const MEETING_MS = 3000;
+
+/** A host that may serve another history than the cluster's, without being able to know that. */
+interface Stray {
+  /** It is a member again once it is ready in this epoch of the cluster or a later one. */
+  readonly epoch: number;
+  readonly notBefore: number;
+}
+
+const textOf = (epoch: Epoch): string => Buffer.from(encodeEpoch(epoch)).toString();
+
+/** Knows which epochs and hosts really belong to the cluster, and which faults the manual's fault model allows. */
+export class Membership {
+  readonly #site: Site;
+  readonly #epochs = new Map<number, Epoch>();
+  readonly #strays = new Map<string, Stray>();
+  /** The members that have not been ready since they were added or lost data. */
+  readonly #withoutData = new Set<string>();
+  /** The epochs that operators have asked for, and that may still begin. */
+  #requested: Epoch[] = [];
+  #clusterId: string | null = null;
+  /** The latest epoch that any member has entered. */
+  latest: Epoch;
+  /** How often the cluster has been rebuilt. */
+  rebuilds = 0;
+  /** Whether more was lost than the cluster tolerates, so that a forced recovery or a rebuild is in order. */
+  isDisaster = false;
+  onEpoch: (next: Epoch, previous: Epoch) => void = () => {};
+  /** Called when a member is ready for the first time since it was added or lost data. */
+  onReady: (name: string) => void = () => {};
+
+  constructor(site: Site, first: Epoch) {
+    this.#site = site;
+    this.latest = first;
+    for (const name of this.members) this.#withoutData.add(name);
+  }
+
+  get members(): readonly string[] {
+    return this.latest.members.map(({ id }) => id);
+  }
+
+  get epochs(): readonly Epoch[] {
+    return [...this.#epochs.values()];
+  }
+
+  /** Whether each member acknowledges writes by itself. */
+  get needsNoQuorum(): boolean {
+    return needsAllToSeal(this.#site.descriptorOf(this.latest.mechanism));
+  }
+
+  isStray(name: string): boolean {
+    return this.#strays.has(name);
+  }
+
+  /** Whether a member has its data, and no clone. */
+  isIntact(name: string): boolean {
+    return !this.#withoutData.has(name) && !this.#strays.has(name) && !this.#site.names.includes(cloneOf(name));
+  }
+
+  isRequested(name: string): boolean {
+    return this.#requested.some(({ members }) => members.some(({ id }) => id === name));
+  }
+
+  /** Whether the promises cover a host's answers. An old copy that needs today's quorum for them is covered. */
+  isTrusted(name: string): boolean {
+    if (!this.#strays.has(name)) return true;
+    return !this.needsNoQuorum && this.members.length > 1 && this.#isInCluster(name, this.latest.number);
+  }
+
+  /** Whether the members of an epoch that keep their data are enough to go on, if `victim` loses its own. */
+  survives(epoch: Epoch, victim?: string): boolean {
+    const descriptor = this.#site.descriptorOf(epoch.mechanism);
+    const isKept = (id: string): boolean => id !== victim && (this.isIntact(id) || !this.members.includes(id));
+    const kept = epoch.members.map(({ id }) => id).filter(isKept);
+    if (needsAllToSeal(descriptor)) return kept.some((id) => this.members.includes(id));
+    // Proof-of-stake caps the weights, so the quorum must hold with equal ones too.
+    const equal = { ...epoch, members: epoch.members.map((member) => ({ ...member, weight: 1 })) };
+    return [epoch, equal].every((one) => quorumOf(descriptor, one).isMetBy(kept));
+  }
+
+  /** Whether the fault model allows a member to lose its data now. */
+  mayLose(name: string): boolean {
+    if (this.isDisaster || !this.members.includes(name)) return false;
+    const isNew = (epoch: Epoch): boolean => epoch.members.some(({ id }) => !this.members.includes(id));
+    return (
+      [this.latest, ...this.#requested].every((epoch) => this.survives(epoch, name)) && !this.#requested.some(isNew)
+    );
+  }
+
+  request(epoch: Epoch): void {
+    this.#requested.push(epoch);
+  }
+
+  withdraw(epoch: Epoch): void {
+    this.#requested = this.#requested.filter((one) => one !== epoch);
+  }
+
+  lostData(name: string): void {
+    this.#withoutData.add(name);
+  }
+
+  /** Call when a host starts from files that make it a member of an outdated epoch or of another cluster. */
+  strays(name: string, epoch = this.latest.number): void {
+    this.#strays.set(name, { epoch, notBefore: this.#site.now + MEETING_MS });
+    this.#withoutData.add(name);
+  }
+
+  /** Call when a host has been wiped and can only join. */
+  joins(name: string): void {
+    this.#strays.delete(name);
+    this.#withoutData.add(name);
+  }
+
+  /** Call when the operator has founded the cluster again on these hosts. All others belong to the former one. */
+  rebuilt(first: Epoch, hosts: readonly string[]): void {
+    this.#epochs.clear();
+    this.#requested = [];
+    this.#clusterId = null;
+    this.rebuilds++;
+    this.isDisaster = true;
+    this.latest = first;
+    for (const name of this.#site.names) {
+      if (hosts.includes(name)) this.joins(name);
+      else this.strays(name, 1);
+    }
+  }
+
+  /** Call when a host has forced an epoch. All others may go on in an earlier one until they meet it. */
+  recovered(epoch: Epoch, survivor: string): void {
+    for (const name of this.#site.names) if (name !== survivor) this.strays(name, epoch.number);
+    this.#strays.delete(survivor);
+    this.#requested = [];
+    this.latest = epoch;
+  }
+
+  /** Checks that an epoch which a host has entered has one record. */
+  entered(name: string, epoch: Epoch): void {
+    if (this.#strays.has(name)) return;
+    const known = this.#epochs.get(epoch.number) ?? epoch;
+    if (textOf(known) !== textOf(epoch))
+      this.#site.fail(
+        'one-record',
+        `${name} enters epoch ${epoch.number} with another record: ${differences(known, epoch)}`,
+      );
+    this.#epochs.set(epoch.number, known);
+    const previous = this.latest;
+    if (epoch.number <= previous.number) return;
+    for (const { id } of epoch.members) if (!this.members.includes(id)) this.#withoutData.add(id);
+    this.latest = epoch;
+    this.#requested = this.#requested.filter(({ number }) => number > epoch.number);
+    this.onEpoch(epoch, previous);
+  }
+
+  /** Notices the members that have become ready. Call it often. */
+  poll(): void {
+    for (const name of this.#withoutData) {
+      if (!this.members.includes(name) || !this.#site.isReady(name)) continue;
+      const stray = this.#strays.get(name);
+      if (stray !== undefined && (this.#site.now < stray.notBefore || !this.#hasReturned(name, stray))) continue;
+      this.#clusterId ??= this.#site.nodeOf(name)!.clusterId;
+      this.#strays.delete(name);
+      this.#withoutData.delete(name);
+      this.onReady(name);
+    }
+    if (this.members.every((name) => this.isIntact(name))) this.isDisaster = false;
+  }
+
+  #hasReturned(name: string, { epoch }: Stray): boolean {
+    const { peers } = this.#site.nodeOf(name)!;
+    const meetsMember = peers.some(({ id, connected }) => connected && this.members.includes(id) && !this.isStray(id));
+    return (meetsMember || this.members.length === 1) && this.#isInCluster(name, epoch);
+  }
+
+  #isInCluster(name: string, since: number): boolean {
+    const node = this.#site.nodeOf(name);
+    if (node?.isMember !== true || node.epoch.number < since) return false;
+    const known = this.#epochs.get(node.epoch.number);
+    const clusterId = this.latest.clusterId ?? this.#clusterId;
+    return known !== undefined && textOf(known) === textOf(node.epoch) && node.clusterId === clusterId;
+  }
+}
+
+/** Returns the name of the host that runs a node's clone. */
+export const cloneOf = (name: string): string => `${name}2`;
+
+function differences(one: Epoch, other: Epoch): string {
+  const fieldsOf = ({ config, members, ...rest }: Epoch): Record<string, unknown> => ({
+    ...rest,
+    members: members.map(({ id }) => id),
+    ...(one.mechanism === other.mechanism && config),
+  });
+  const [first, second] = [fieldsOf(one), fieldsOf(other)];
+  return Object.keys({ ...first, ...second })
+    .map((key) => [key, JSON.stringify(second[key]), JSON.stringify(first[key])])
+    .filter(([, now, before]) => now !== before)
+    .map(([key, now, before]) => `${key} is ${now} instead of ${before}`)
+    .join(', ');
+}

@@ -1,0 +1,77 @@
+/**
+ * @file The faults that the product is known to have. Each has a life of its name in lives/, which must still fail. A
+ * search counts the lives that end in one of them, and fails on any other. Delete an entry when you fix its fault.
+ */
+import type { Promised } from './judge/violation.ts';
+import type { Life } from './life.ts';
+import type { Verb } from './script.ts';
+
+/** How to recognize a fault. Keep it narrow, because it also hides every other fault that it matches. */
+interface Signature {
+  readonly promise: Promised;
+  readonly message: RegExp;
+  /** One of these events must have happened. */
+  readonly after?: readonly Verb[];
+  /** One of these mechanisms must have run. */
+  readonly under?: readonly string[];
+}
+
+const OWN_STATE = ['crdt', 'merkle-tree', 'vector-clock', 'gossip'];
+
+export const KNOWN_FAULTS: Readonly<Record<string, readonly Signature[]>> = {
+  'away-member-after-peers-replaced': [{ promise: 'recovery', message: /^.*which knows the former members/ }],
+  'old-copy-of-founder-splits-cluster': [
+    { promise: 'no-silent-split', message: /serves apart/, after: ['old-disk', 'old-host'] },
+    { promise: 'recovery', message: /\(epoch 1\) It is ready/, after: ['old-disk', 'old-host'], under: OWN_STATE },
+  ],
+  'second-cluster-in-later-epoch': [
+    { promise: 'no-false-removal', message: /is a member/, after: ['rebuild-host'] },
+    { promise: 'no-silent-split', message: /serves apart/, after: ['rebuild-host'] },
+  ],
+  'key-named-value-lost-under-gossip': [{ promise: 'durability', message: /lacks key "value"/, under: ['gossip'] }],
+  'one-bad-bit-drops-offline-writes': [
+    { promise: 'durability', message: /lacks/, after: ['damage-log'], under: OWN_STATE },
+  ],
+  'quorum-two-changes-fork-the-cluster': [
+    { promise: 'one-record', message: /two different stop signs|another record/, under: ['quorum'] },
+  ],
+  'quorum-reads-differ-after-member-change': [
+    { promise: 'guarantee', message: /earlier linearizable read/, under: ['quorum'] },
+  ],
+  'stake-with-one-member-down': [{ promise: 'true-status', message: /ready all along/, under: ['proof-of-stake'] }],
+  'stake-advice-counts-uncapped-weights': [
+    {
+      promise: 'recovery',
+      message: /The other members are a quorum/,
+      after: ['lose-all-but'],
+      under: ['proof-of-stake'],
+    },
+  ],
+  'wiped-founder-founds-again': [
+    {
+      promise: 'recovery',
+      message: /\(epoch 1\) .* took part in epoch 1 with a different/,
+      after: ['rebuild-host', 'old-host'],
+    },
+  ],
+  'advice-forks-cluster-of-away-member': [
+    {
+      promise: 'one-record',
+      message: /another record: .*members is/,
+      after: ['lose-disk', 'rebuild-host'],
+      under: OWN_STATE,
+    },
+  ],
+  'rejoined-member-is-ready-without-data': [{ promise: 'true-status', message: /is ready without/, under: OWN_STATE }],
+};
+
+/** Returns the name of the known fault in which a life has ended; null if it has passed or found another. */
+export function knownFaultOf({ violation, script, outcomes, mechanisms }: Life): string | null {
+  const happened = script.events.filter((_, i) => outcomes[i]?.startsWith('skipped') !== true).map(({ verb }) => verb);
+  const matches = ({ promise, message, after, under }: Signature): boolean =>
+    promise === violation?.promise &&
+    message.test(violation.message) &&
+    after?.some((verb) => happened.includes(verb)) !== false &&
+    under?.some((mechanism) => mechanisms.includes(mechanism)) !== false;
+  return Object.keys(KNOWN_FAULTS).find((name) => KNOWN_FAULTS[name]!.some(matches)) ?? null;
+}

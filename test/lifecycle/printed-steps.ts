@@ -1,0 +1,150 @@
+import type { DisasterRecovery } from './disaster-recovery.ts';
+import type { DataFaults } from './faults.ts';
+import type { Judge } from './judge/judge.ts';
+import type { Operator } from './operator.ts';
+import { HOST_NAMES } from './script.ts';
+import type { Site } from './site.ts';
+
+export interface StepParts {
+  readonly site: Site;
+  readonly judge: Judge;
+  readonly faults: DataFaults;
+  readonly operator: Operator;
+  readonly recovery: DisasterRecovery;
+}
+
+/** A step that a node prints, and what the operator does about it. `take` returns false if the step does not apply. */
+interface Step {
+  readonly name: string;
+  readonly text: RegExp;
+  readonly take: (parts: StepParts, host: string, match: RegExpExecArray) => boolean | Promise<boolean>;
+}
+
+const serving = ({ site, judge: { membership } }: StepParts): string | undefined =>
+  membership.members.find((name) => site.isReady(name) && !membership.isStray(name));
+
+const survivorOf = ({ judge: { membership } }: StepParts): string | undefined =>
+  membership.isDisaster ? membership.members.find((name) => membership.isIntact(name)) : undefined;
+
+/** The steps that lose data come last, and are taken only after a disaster. */
+const STEPS: readonly Step[] = [
+  {
+    name: 'keep this cluster',
+    text: /delete the file "excluded"/,
+    take: ({ site, judge }, host) => {
+      if (judge.membership.isStray(host) || site.names.some((name) => judge.membership.isStray(name))) return false;
+      site.world.host(host).directory.exclusion = null;
+      site.restart(host);
+      return true;
+    },
+  },
+  {
+    name: 'forget the cluster and join',
+    text: /--forget-cluster, and start it with --join true|--forget-cluster on each, and start them with --join|another cluster/,
+    take: ({ site, judge }, host) => {
+      if (!judge.membership.isStray(host)) return false;
+      site.kill(host);
+      site.world.forgetCluster(host);
+      site.world.host(host).file = { ...site.world.host(host).file, peers: judge.membership.members, joins: true };
+      judge.membership.joins(host);
+      site.start(host);
+      return true;
+    },
+  },
+  {
+    name: 'wipe',
+    text: /run hypersync wipe --force, and start the node/,
+    take: async ({ site, judge, faults }, host) => {
+      await faults.wipe(host, 'disk');
+      const { file, clusterFile } = site.world.host(host);
+      // A node that remembers no other member founds its first epoch again.
+      if (file.joins || (clusterFile?.members.length ?? 0) > 1) judge.membership.joins(host);
+      site.start(host);
+      return true;
+    },
+  },
+  {
+    name: 'raise the feature version',
+    text: /hypersync feature-version raise/,
+    take: (parts) => {
+      const via = serving(parts);
+      return via !== undefined && parts.operator.raise(via) === 'done';
+    },
+  },
+  {
+    name: 'replace the member',
+    text: /(create|add) a node with a new name/i,
+    take: async (parts, host) => {
+      const { site, operator, judge } = parts;
+      const { membership } = judge;
+      const via = serving(parts);
+      const name = HOST_NAMES.find((one) => !site.world.hosts.some((known) => known.name === one));
+      if (via === undefined || name === undefined) return false;
+      // The manual removes first, unless that would leave the mechanism too few members.
+      const lost = membership.members.filter((one) => one === host || (membership.needsNoQuorum && !site.isReady(one)));
+      if (operator.remove(lost, via) !== 'done') return operator.add(name, via) === 'done';
+      await site.until(() => operator.isIdle, 60_000);
+      for (const one of lost) if (!membership.members.includes(one)) site.retire(one);
+      return true;
+    },
+  },
+  {
+    name: 'remove the members without data',
+    text: /run hypersync members remove ([a-z ]+) --allow-weaker/,
+    take: (parts, _host, [, names = '']) => {
+      const { membership } = parts.judge;
+      const via = membership.members.find((name) => membership.isIntact(name));
+      // The text has "with" in place of the names if the node cannot tell them.
+      const lost =
+        names === 'with' ? membership.members.filter((name) => !membership.isIntact(name)) : names.split(' ');
+      return via !== undefined && parts.operator.remove(lost, via) === 'done';
+    },
+  },
+  {
+    name: 'force a new cluster',
+    text: /hypersync recover --force-new-cluster/,
+    take: async (parts) => {
+      const survivor = survivorOf(parts);
+      return survivor !== undefined && (await parts.recovery.recover([survivor])) === 'done';
+    },
+  },
+  {
+    name: 'rebuild the cluster',
+    text: /rebuild the cluster/,
+    take: (parts) => parts.judge.membership.isDisaster && parts.recovery.rebuild() === 'done',
+  },
+];
+
+/**
+ * Takes one step that a member prints or the manual gives. Resolves to false if there is none.
+ *
+ * @param tried The steps so far, to which this one is added. The operator gives up on a step after three attempts.
+ */
+export async function followPrintedSteps(parts: StepParts, tried: string[]): Promise<boolean> {
+  const { site, judge } = parts;
+  const { members } = judge.membership;
+  const taken = (name: string, host: string): true => {
+    tried.push(`${name} ${host}`);
+    site.tally.count('printed step', name);
+    site.tell(`the operator has followed the step "${name}" for ${host}`);
+    return true;
+  };
+  for (const { name, text, take } of STEPS)
+    for (const host of members) {
+      const match = text.exec(site.statusOf(host));
+      const isFutile = tried.filter((step) => step === `${name} ${host}`).length >= 3;
+      if (match !== null && !isFutile && (await take(parts, host, match))) return taken(name, host);
+    }
+
+  // The manual's advice for a member that returns after those that it knows were replaced.
+  const outdated = members.find((name) => {
+    const { peers } = site.world.host(name).file;
+    const isBehind = site.world.host(name).directory.latest?.genesis.epoch.number !== judge.membership.latest.number;
+    return isBehind && !members.every((member) => peers.includes(member));
+  });
+  if (outdated === undefined) return false;
+  const host = site.world.host(outdated);
+  host.file = { ...host.file, peers: [...new Set([...host.file.peers, ...members])].sort(), joins: true };
+  site.restart(outdated);
+  return taken('list the present members', outdated);
+}
