@@ -1,7 +1,7 @@
 import { narrowLeaseId } from '@hypersync/kv-model';
 import { SnapshotWriter } from '@hypersync/state';
 import { expect, it } from 'vitest';
-import { FOUR_NODES, inServedCluster } from '../../../test/world/served-cluster.ts';
+import { FOUR_NODES, inServedCluster } from '../../../../test/world/served-cluster.ts';
 
 const ALONE = { mechanisms: ['raft'], nodes: ['n1'] };
 

@@ -1,8 +1,8 @@
 // @module-tag slow
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { hostWith } from '../../runtime/api/test/running.ts';
-import { Workspace } from './served-nodes.ts';
+import { hostWith } from '../../../runtime/api/test/running.ts';
+import { Workspace } from '../served-nodes.ts';
 
 const addCommandsIn = (text: string): readonly string[] => text.match(/hypersync members add.*/g) ?? [];
 

@@ -1,8 +1,8 @@
 // @module-tag slow
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { expect, it } from 'vitest';
-import { hostWith } from '../../runtime/api/test/running.ts';
-import { Workspace, type Variables } from './served-nodes.ts';
+import { hostWith } from '../../../runtime/api/test/running.ts';
+import { Workspace, type Variables } from '../served-nodes.ts';
 
 /** Starts a node with these variables, and returns functions that run commands on its host. */
 async function nodeWith(settings: Variables) {

@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { expect, it, vi } from 'vitest';
-import { FOUR_NODES, inServedCluster } from '../../../test/world/served-cluster.ts';
-import { CatchUp } from '../../runtime/host/src/lifecycle/catch-up.ts';
+import { FOUR_NODES, inServedCluster } from '../../../../test/world/served-cluster.ts';
+import { CatchUp } from '../../../runtime/host/src/lifecycle/catch-up.ts';
 
 it.for(['raft', 'crdt', 'quorum', 'paxos', 'merkle-tree', 'vector-clock'])(
   'one %s node grows to three and shrinks again with its data',
