@@ -52,7 +52,7 @@ export interface StorageIds {
   flush(): Promise<void>;
 }
 
-/** The JSON content of the `lives` file. The field names are part of the on-disk format. */
+/** @internal The JSON content of the `lives` file. The field names are part of the on-disk format. */
 export interface StoredIds {
   readonly own: string;
   /** Counts the changes. Earlier releases keep it as it is. */
@@ -119,7 +119,7 @@ async function readIds(path: string): Promise<StoredIds | string> {
 export const memoryStorageIds = (own = 'in memory'): StorageIds =>
   new StorageIdTable({ own, epoch: 0, others: {} }, async () => {});
 
-/** Keeps the storage IDs in memory, and hands each new version to `write`. */
+/** @internal Keeps the storage IDs in memory, and hands each new version to `write`. */
 export class StorageIdTable implements StorageIds {
   readonly #write: (current: StoredIds) => Promise<void>;
   #current: StoredIds;
