@@ -1,8 +1,9 @@
-import { createHash } from 'node:crypto';
+import crypto, { createHash } from 'node:crypto';
+import { syncBuiltinESMExports } from 'node:module';
 import { setImmediate as nextTurn, setTimeout as afterRealMs } from 'node:timers';
 import { crc32 } from 'node:zlib';
 import { Prng } from '@hypersync/consensus-kit';
-import { VirtualClock } from './virtual-clock.ts';
+import { replace, VirtualClock } from './virtual-clock.ts';
 
 /** Minimum and maximum delays in microseconds, modeled on a local network, an SSD and a worker thread. */
 const TAKES = {
@@ -76,7 +77,7 @@ export class Simulation {
 
     const simulation = new Simulation(conditions);
     const restore = simulation.clock.install();
-    const restoreServices = conditions.realIo && simulation.clock.installForServices();
+    const restoreMore = conditions.realIo ? simulation.clock.installForServices() : seedIds(conditions.seed);
     try {
       const value = await simulation.#drive(scenario(simulation));
       return { value, trace: simulation.#trace.digest('hex') };
@@ -84,7 +85,7 @@ export class Simulation {
       const what = cause instanceof Error ? cause.message : String(cause);
       throw new Error(`seed ${conditions.seed}, after ${simulation.ms} simulated ms: ${what}`, { cause });
     } finally {
-      restoreServices?.();
+      restoreMore();
       restore();
       Simulation.#current = null;
       nextTurn(ended.resolve);
@@ -143,6 +144,23 @@ export class Simulation {
       if (!this.clock.tick()) throw new Error('it waits for something that is not simulated');
     }
   }
+}
+
+/** Derives the IDs that nodes take from `node:crypto` from the seed, until the returned function is called. */
+function seedIds(seed: number): () => void {
+  const random = new Prng(seed, 4);
+  const next = (): number => random.nextInt(2 ** 30);
+  const undo = [
+    replace(crypto, 'randomInt', (one: number, end?: number) =>
+      end === undefined ? next() % one : one + (next() % (end - one)),
+    ),
+    replace(crypto, 'randomUUID', () => `00000000-0000-4000-8000-${String(next()).padStart(12, '0')}`),
+  ];
+  syncBuiltinESMExports();
+  return () => {
+    for (const restore of undo) restore();
+    syncBuiltinESMExports();
+  };
 }
 
 /** Turns the event loop until no request for a file has been pending for a few turns. */

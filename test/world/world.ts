@@ -437,8 +437,8 @@ export class World {
     else simulation.note(`${host} decides ${JSON.stringify(event.decision.position)}`, event.decision.value);
     this.#check(() => {
       if (this.#options.faulty?.[host] === undefined && this.isJudged(host)) this.oracle.saw(event);
-      this.onEvent(event, host);
     });
+    this.#check(() => this.onEvent(event, host));
   }
 
   #check(invariant: () => void): void {
