@@ -5,7 +5,7 @@ import { extended, NEW_SESSION } from '@hypersync/interface';
 import type { Node } from '../../packages/runtime/host/src/node/node.ts';
 import { READINGS } from './judge/decisions.ts';
 import { textsOf, type Judge } from './judge/judge.ts';
-import { isLinearizable, type Write } from './judge/ledger.ts';
+import { BY_PLAN, isLinearizable, type Write } from './judge/ledger.ts';
 import type { Site } from './site.ts';
 
 /** The pause between two requests is shortest just after an event, and doubles up to the longest. */
@@ -73,7 +73,9 @@ export class Clients {
     const result = await this.#call('write', name, () => node.propose(proposal, timeout));
     // An event that is retried in the next epoch becomes a plain value there.
     const isAstray = result.kind === 'ok' && write.isEvent && node.descriptor.id !== 'gossip';
-    if (!wasCovered || !this.#judge.covers(name) || isAstray) ledger.expect(write, 'excused');
+    write.isAcknowledged = result.kind === 'ok';
+    if (!wasCovered || !this.#judge.covers(name)) ledger.excuseOne('a stray or removed host took them', write);
+    else if (isAstray) ledger.excuseOne(BY_PLAN, write);
     else if (result.kind === 'ok') ledger.acknowledged(write, result.value.position);
     else if (result.kind === 'refused' && write.expected === 'undecided') ledger.expect(write, 'refused');
     return outcomeOf(result);

@@ -5,6 +5,7 @@ import { IS_LONG, IS_STRICT } from '../strict.ts';
 import { ORDERED } from '../world/mechanisms.ts';
 import { crashAt, migrateOnce, migrateRepeatedly } from './directed.ts';
 import { expectPromisesKept } from './expect-life.ts';
+import { checkStep } from './steps.ts';
 
 const OLDEST = { seed: SEED, state: 'inline', featureVersion: 1 } as const;
 const NEWEST = { seed: SEED, state: 'store', featureVersion: 4 } as const;
@@ -30,7 +31,10 @@ describe('a member that crashes during a migration', () => {
     'from %s to %s loses no write at a step of the conversion to checkpoints',
     async (from, to) => {
       const leader = { from, to, victim: 'leader' } as const;
-      const steps = (await crashAt(leader, null, RAISED)).steps.filter((step) => /(blob|root).* #1$/.test(step));
+      const { steps: all } = await crashAt(leader, null, RAISED);
+      // A file or --at can name each of them.
+      for (const step of all) checkStep(step);
+      const steps = all.filter((step) => /(blob|root).* #1$/.test(step));
       expect(steps.length).toBeGreaterThanOrEqual(4);
       // In the short form, the pairs divide the steps among themselves.
       const chosen = IS_LONG || !IS_STRICT ? steps : steps.filter((_, i) => i % 2 === ORDERED.indexOf(from));

@@ -5,7 +5,7 @@ import type { LifeParts } from './judge/verdict.ts';
 import { Violation } from './judge/violation.ts';
 import { install, live, type Life } from './life.ts';
 import { HOST_NAMES, type LifeEvent, type Setup, type Verb } from './script.ts';
-import { watchSteps } from './steps.ts';
+import { isStepOfAnyHost, watchSteps } from './steps.ts';
 
 const MEMBERS = HOST_NAMES.slice(0, 4);
 /** How often an operator repeats a migration that a crash has interrupted. */
@@ -106,7 +106,7 @@ export async function crashAt(
     yield migration(parts, asked, to, variant);
     if (step === null)
       watchSteps(site.world, name, (reached) => {
-        if (!/^(change|flush) /.test(reached)) steps.push(reached);
+        if (!isStepOfAnyHost(reached)) steps.push(reached);
         return reached.startsWith('after it dropped');
       });
     else {

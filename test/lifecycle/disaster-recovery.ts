@@ -7,7 +7,7 @@ import type { Node } from '../../packages/runtime/host/src/node/node.ts';
 import { isKeyed } from '../../packages/runtime/host/src/plugins/requests.ts';
 import type { Outcome } from './faults.ts';
 import { textsOf, type Judge } from './judge/judge.ts';
-import { isLinearizable } from './judge/ledger.ts';
+import { BY_RESTORE, isLinearizable } from './judge/ledger.ts';
 import type { Operator } from './operator.ts';
 import type { Site } from './site.ts';
 
@@ -59,7 +59,7 @@ export class DisasterRecovery {
     const saved = new Set(backup.entries.flatMap(({ values }) => textsOf(values)));
     this.#judge.decisions.allowRepeats([...saved]);
     ledger.isRestoring = true;
-    ledger.excuse();
+    ledger.excuse(BY_RESTORE);
     this.#judge.historyBreaks();
     return this.#command(`restore at ${via}`, via, async () => {
       const isAtomic = await restoreInto(node, backup, id).finally(() => this.#restoresRunning--);
@@ -87,7 +87,7 @@ export class DisasterRecovery {
     for (const name of running) site.kill(name);
     await site.pass(100);
     this.#judge.historyBreaks();
-    for (const name of survivors) await ledger.excuseUnlessAt([name]);
+    for (const name of survivors) await ledger.excuseUnlessAt('the survivor lacked them', [name]);
     for (const name of survivors) {
       const host = site.world.host(name);
       host.directory.mend();
@@ -121,7 +121,7 @@ export class DisasterRecovery {
     }
     world.oracle.forgetCluster();
     membership.rebuilt(first, wiped);
-    ledger.excuse();
+    ledger.excuse('the cluster was rebuilt');
     ledger.droppedThrough = 0;
     this.#judge.historyBreaks();
     for (const name of wiped) site.start(name);

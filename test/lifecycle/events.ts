@@ -1,7 +1,7 @@
 /** @file Carries out each kind of event. README.md says what they mean. */
 import { BEYOND_MODEL, type Outcome } from './faults.ts';
 import { probe, recover, type LifeParts } from './judge/verdict.ts';
-import type { LifeEvent, Verb } from './script.ts';
+import { HOST_KINDS, kindOf, type LifeEvent, type Verb } from './script.ts';
 
 /** How long an operator waits for a member or a command. */
 const PATIENCE_MS = 12_000;
@@ -23,20 +23,19 @@ const ACTIONS: Readonly<Record<Verb, Action>> = {
     return site.kill(name);
   },
   start: ({ site }, ...names) => names.forEach((name) => site.start(name)),
-  partition: ({ site }, ...names) => {
-    for (const other of site.names.filter((name) => !names.includes(name)))
-      for (const name of names) {
+  partition: ({ site }, ...names) =>
+    site.impairAll((other) => {
+      for (const name of names.includes(other) ? [] : names) {
         site.world.network.impair(name, other, 'silent');
         site.world.network.impair(other, name, 'silent');
       }
-  },
+    }),
   drop: ({ site }, from, to) => site.world.network.impair(from, to, 'silent'),
   reset: ({ site }, one, other) => site.world.cut(one, other),
   slow: ({ site }, from, to, ms) => site.world.network.impair(from, to, { delayMs: Number(ms) }),
-  throttle: ({ site }, name, ms) => {
-    for (const other of site.names) site.world.network.impair(name, other, { delayMs: Number(ms) });
-  },
-  heal: ({ site }) => site.world.network.heal(),
+  throttle: ({ site }, name, ms) =>
+    site.impairAll((other) => site.world.network.impair(name, other, { delayMs: Number(ms) })),
+  heal: ({ site }) => site.heal(),
   replay: ({ site, judge: { membership } }) => {
     const { world } = site;
     const { number, mechanism } = membership.latest;
@@ -71,13 +70,17 @@ const ACTIONS: Readonly<Record<Verb, Action>> = {
   recover: ({ recovery }, ...survivors) => recovery.recover(survivors),
   'rebuild-cluster': ({ recovery }) => recovery.rebuild(),
   'follow-steps': (parts) => endFaults(parts),
-  write: async ({ clients }, name, count) => {
-    for (let left = Number(count); left > 0; left -= 8) {
-      const results = await Promise.all(
-        Array.from({ length: Math.min(8, left) }, () => clients.write(name, { isLarge: true })),
-      );
-      if (results.some((result) => result !== 'ok')) return;
+  write: async ({ site, clients }, name, count) => {
+    if (site.nodeOf(name)?.isMember !== true) return 'skipped: the node is not running';
+    const results: string[] = [];
+    while (results.length < Number(count) && !results.some((result) => result !== 'ok')) {
+      const length = Math.min(8, Number(count) - results.length);
+      results.push(...(await Promise.all(Array.from({ length }, () => clients.write(name, { isLarge: true })))));
     }
+    const errors = results.filter((result) => result !== 'ok');
+    const rest = errors.length > 0 ? `; ${errors.length} end with ${[...new Set(errors)].join(' or ')}` : '';
+    site.tell(`  ${name} has acknowledged ${results.length - errors.length} of ${count} writes${rest}`);
+    return 'done';
   },
   'await-ready': async ({ site, judge: { membership } }, ...names) => {
     const isDone = (name: string): boolean =>
@@ -93,31 +96,25 @@ const ACTIONS: Readonly<Record<Verb, Action>> = {
     if (!(await site.until(() => operator.isIdle, DETECTION_MS))) return 'skipped: a command is running';
     return probe(parts, DETECTION_MS);
   },
+  wait: () => {},
 };
-
-/** The events whose arguments are all hosts. Most others name one host, first. */
-const ALL_HOSTS: readonly Verb[] = [
-  'crash',
-  'power-cut',
-  'start',
-  'partition',
-  'drop',
-  'reset',
-  'recover',
-  'await-ready',
-];
 
 /** Carries out an event. Its first effects happen at once, so that they can hit a node between two steps. */
 export async function perform(parts: LifeParts, { verb, args }: LifeEvent): Promise<Outcome> {
-  const hosts = ALL_HOSTS.includes(verb) ? args : args.slice(0, verb === 'copy' ? 0 : 1);
-  if (!hosts.every((name) => parts.site.names.includes(name))) return 'skipped: no such host';
-  return (await ACTIONS[verb](parts, ...args)) ?? 'done';
+  const { names } = parts.site;
+  const missing = args.filter((name, i) => HOST_KINDS.includes(kindOf(verb, i)) && !names.includes(name));
+  if (missing.length === 0) return (await ACTIONS[verb](parts, ...args)) ?? 'done';
+  const reason = `there is no host ${missing.join(' or ')} now`;
+  const present = args.filter((name) => !missing.includes(name));
+  if (kindOf(verb, 0) !== 'HOSTS' || present.length === 0) return `skipped: ${reason}`;
+  await ACTIONS[verb](parts, ...present);
+  return `partly skipped: ${reason}`;
 }
 
 /** Repairs the network and the disks, starts all hosts, and waits for the cluster to recover. */
 export async function endFaults(parts: LifeParts): Promise<void> {
   const { site } = parts;
-  site.world.network.heal();
+  site.heal();
   for (const name of site.names) {
     site.world.host(name).directory.mend();
     site.start(name);

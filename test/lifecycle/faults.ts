@@ -6,7 +6,7 @@ import { cloneOf, MEETING_MS } from './judge/membership.ts';
 import type { Site } from './site.ts';
 
 /** An event has happened, or was skipped for the reason that this gives. */
-export type Outcome = 'done' | 'timed out' | `skipped: ${string}`;
+export type Outcome = 'done' | 'timed out' | `${'skipped' | 'partly skipped'}: ${string}`;
 
 export const BEYOND_MODEL = 'skipped: beyond the fault model';
 
@@ -76,7 +76,7 @@ export class DataFaults {
     membership.isDisaster = true;
     for (const name of members.filter((one) => one !== survivor)) await this.wipe(name, 'disk');
     this.#judge.historyBreaks();
-    await ledger.excuseUnlessAt([survivor]);
+    await ledger.excuseUnlessAt('the survivor lacked them', [survivor]);
     return 'done';
   }
 
@@ -98,7 +98,10 @@ export class DataFaults {
       directory.damageLogs();
       if (!membership.needsNoQuorum) return 'done';
       const last = ledger.writes.filter(({ host }) => host === name).slice(-2);
-      ledger.excuse((write) => last.includes(write) || write.hasDelete === true);
+      ledger.excuse(
+        'they were at the end of a damaged log',
+        (write) => last.includes(write) || write.hasDelete === true,
+      );
     }
     return 'done';
   }
@@ -118,7 +121,7 @@ export class DataFaults {
     const files = await this.#oldFiles(name, label);
     if (typeof files === 'string') return files;
     if (this.#site.world.hosts.some((host) => host.name === cloneOf(name))) return 'skipped: it has had a clone';
-    this.#site.world.addHost(cloneOf(name), files);
+    this.#site.create(cloneOf(name), files);
     return this.#startStray(cloneOf(name));
   }
 
@@ -129,7 +132,7 @@ export class DataFaults {
     const files = snapshot?.hosts.get(name);
     if (snapshot === undefined || files === undefined) return 'skipped: no such snapshot';
     // Only members that have seen the newer log can notice an old copy, and only clusters with IDs a former one.
-    const isNoticed = site.world.network.isWhole && membership.members.every((one) => site.isReady(one));
+    const isNoticed = site.isConnected && membership.members.every((one) => site.isReady(one));
     const isOfFormer = snapshot.rebuilds < membership.rebuilds;
     const canTell = !isOfFormer || (hasIdentity(membership.latest) && files.clusterFile?.clusterId != null);
     if (!membership.mayLose(name) || !isNoticed || !canTell || site.now - snapshot.at < LEAST_AGE_MS)

@@ -13,7 +13,7 @@ import { Judge } from './judge/judge.ts';
 import { checkData, checkEpochs, probe, type LifeParts } from './judge/verdict.ts';
 import { Violation } from './judge/violation.ts';
 import { Operator } from './operator.ts';
-import { formatEvent, HOST_NAMES, type LifeEvent, type Script, type Setup } from './script.ts';
+import { formatEvent, HOST_NAMES, kindOf, LEADER, type LifeEvent, type Script, type Setup } from './script.ts';
 import { Site } from './site.ts';
 import { watchSteps } from './steps.ts';
 import { Tally } from './tally.ts';
@@ -24,11 +24,20 @@ const MACHINES = { store: KeyValue, inline: Application, streamed: StreamingAppl
 /** Yields the events of a life. It may look at the cluster, but must change nothing, or its list would not repeat. */
 export type EventSource = (parts: LifeParts) => Iterable<LifeEvent>;
 
+interface Miss {
+  readonly event: LifeEvent;
+  readonly reason: Outcome | typeof NOT_REACHED;
+}
+
+export const NOT_REACHED = 'the step was not reached';
+
 export interface Life {
   /** The events up to the end or the failure. They repeat the life exactly. */
   readonly script: Script;
   /** What became of each event. */
   readonly outcomes: readonly Outcome[];
+  /** The events that were skipped, or did not happen at their step. */
+  readonly misses: readonly Miss[];
   readonly violation: Violation | null;
   /** The mechanism of each epoch that the cluster has had. */
   readonly mechanisms: readonly string[];
@@ -66,7 +75,7 @@ export function replay({ setup, events }: Script, trace?: (line: string) => void
 /** @param onTrace Receives every message and step. */
 export async function live(setup: Setup, source: EventSource, onTrace?: (line: string) => void): Promise<Life> {
   const installed = await install();
-  const [events, outcomes]: [LifeEvent[], Outcome[]] = [[], []];
+  const [events, outcomes, misses]: [LifeEvent[], Outcome[], Miss[]] = [[], [], []];
   // One life in four runs on overloaded machines.
   const conditions = { seed: setup.seed, story: onTrace, ...(setup.seed % 4 === 0 && { stalls: 300 }) };
   let parts = null as LifeParts | null;
@@ -77,21 +86,30 @@ export async function live(setup: Setup, source: EventSource, onTrace?: (line: s
       parts = assemble(world, setup.seed);
       for (const event of source(parts)) {
         events.push(event);
-        outcomes.push(await happen(parts, event));
+        outcomes.push(await happen(parts, event, misses));
       }
       await conclude(parts);
     }),
   ]);
   const { site, judge } = parts ?? {};
+  const violation = result.status === 'fulfilled' ? null : violationOf((result.reason as Error).cause);
+  if (violation !== null) site?.tell(`the promise "${violation.promise}" is broken`);
+  if (violation?.promise === 'one-record') violation.message += judge?.membership.describeRivalRecords() ?? '';
   return {
     script: { setup, events },
     outcomes,
-    violation: result.status === 'fulfilled' ? null : violationOf((result.reason as Error).cause),
+    misses,
+    violation,
     mechanisms: [setup.mechanism, ...(judge?.membership.epochs.map(({ mechanism }) => mechanism).slice(1) ?? [])],
     story: site?.story ?? [],
     tally: site?.tally ?? new Tally(),
     trace: result.status === 'fulfilled' ? result.value.trace : '',
   };
+}
+
+/** Returns a line for each event of a file that has not happened as it is written. */
+export function describeMisses({ misses }: Life, file: string): readonly string[] {
+  return misses.map(({ event, reason }) => `${file}:${event.line}: ${formatEvent(event)}: ${reason}`);
 }
 
 /** Any other error is an assertion of the simulated world or of a node. */
@@ -126,26 +144,35 @@ function assemble(world: World, seed: number): LifeParts {
   };
 }
 
-async function happen(parts: LifeParts, event: LifeEvent): Promise<Outcome> {
+async function happen(parts: LifeParts, event: LifeEvent, misses: Miss[]): Promise<Outcome> {
   const { site, clients } = parts;
+  const { verb, step } = event;
+  const named = (): readonly string[] =>
+    event.args.map((arg, i) => (arg === LEADER && kindOf(verb, i) !== 'LABEL' ? (site.leader ?? arg) : arg));
+  // The steps that are counted must be those of the host that the event hits.
+  const watched = step === undefined ? null : named();
   const { promise, resolve } = Promise.withResolvers<Outcome>();
   let isOver = false;
   const act = (atStep: boolean): true => {
     if (isOver) return true;
     isOver = true;
     stopWatching?.();
-    const { verb, args, step } = event;
+    const args = watched ?? named();
     site.tell(formatEvent({ afterMs: 0, verb, args, ...(atStep && step !== undefined && { step }) }).slice(3));
     if (step !== undefined) site.tally.count('awaited step', atStep ? 'reached' : 'not reached');
-    resolve(perform(parts, event));
+    if (step !== undefined && !atStep) {
+      site.tell(`  the step "${step}" was not reached`);
+      misses.push({ event, reason: NOT_REACHED });
+    }
+    resolve(perform(parts, { ...event, args }));
     return true;
   };
-  const stopWatching =
-    event.step === undefined ? null : watchSteps(site.world, event.args[0], (name) => name === event.step && act(true));
+  const stopWatching = watched && watchSteps(site.world, watched[0], (name) => name === step && act(true));
   site.world.simulation.clock.after(1000 * event.afterMs, () => act(false));
   const outcome = await promise;
   if (outcome !== 'done') site.tell(`  ${outcome}`);
-  site.tally.count(`event ${event.verb}`, outcome.split(':')[0]!);
+  if (outcome.includes('skipped')) misses.push({ event, reason: outcome });
+  site.tally.count(`event ${verb}`, outcome.split(':')[0]!);
   clients.stir();
   return outcome;
 }
@@ -156,9 +183,14 @@ async function conclude(parts: LifeParts): Promise<void> {
   await endFaults(parts);
   clients.stop();
   // The manual says to repeat a restore that was interrupted.
-  if (judge.ledger.isRestoring) recovery.restore(judge.membership.members[0]!);
+  if (judge.ledger.isRestoring) {
+    site.tell('the operator repeats the restore');
+    recovery.restore(judge.membership.members[0]!);
+  }
   await site.until(() => clients.isIdle && operator.isIdle, 60_000);
   await endFaults(parts);
+  const { members, latest } = judge.membership;
+  site.checked('recovery', `all members (${members.join(' ')}) are ready in epoch ${latest.number}`);
   await probe(parts, 0);
   await checkData(parts);
   await checkEpochs(parts);

@@ -60,9 +60,7 @@ export class Operator {
         return null;
       if (!site.names.includes(name)) {
         const peers = [...members.map(({ id }) => id), name].sort();
-        const files = site.world.blankFiles({ id: name, peers, mechanism, joins: true });
-        if (site.retired.delete(name)) Object.assign(site.world.host(name), files);
-        else site.world.addHost(name, files);
+        site.create(name, site.world.blankFiles({ id: name, peers, mechanism, joins: true }));
         membership.joins(name);
       }
       if (membership.isStray(name)) return null;
@@ -114,6 +112,7 @@ export class Operator {
       const epoch = this.#judge.membership.epochs.find(isDone);
       if (epoch !== undefined) this.#site.fail('true-result', `${command}, but epoch ${epoch.number} has that change`);
     }
+    if (this.#refused.length > 0) this.#site.checked('true-result', 'no refused change of settings has taken effect');
   }
 
   #change(command: string, via: string, targetFor: (epoch: Epoch) => MigrationTarget | null): Outcome {
@@ -136,7 +135,7 @@ export class Operator {
       const errors = await this.#ask(isStray ? [node] : this.#askersBeside(node), target);
       const isRefused = errors.every((error) => error !== null && REFUSALS.includes(error.code));
       if (isRefused) membership.withdraw(next);
-      const result = errors.includes(null) ? 'ok' : `${errors[0]!.code}: ${errors[0]!.message.slice(0, 200)}`;
+      const result = errors.includes(null) ? 'ok' : `${errors[0]!.code}: ${errors[0]!.message}`;
       if (site.nodeOf(via) !== node) return 'crashed';
       if (isStray || membership.isStray(via) || rebuilds !== membership.rebuilds) return result;
 

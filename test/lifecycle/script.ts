@@ -1,7 +1,9 @@
 /** @file The text form of a life: a cluster's setup and a list of events. README.md describes the format. */
 import { FEATURE_VERSION } from '../../packages/runtime/host/src/epoch/epoch.ts';
 import { MECHANISMS } from '../world/mechanisms.ts';
+import { cloneOf } from './judge/membership.ts';
 import { PROMISES, type Promised } from './judge/violation.ts';
+import { checkStep, isStepOfAnyHost } from './steps.ts';
 
 /** `store` is the built-in state. The others are an application's state machine, with small or streamed snapshots. */
 export const STATE_KINDS = ['store', 'inline', 'streamed'] as const;
@@ -20,51 +22,63 @@ export interface Setup {
   readonly latencyMs: number;
 }
 
-/** Each kind of event, with the least and the greatest number of its arguments. */
-const ARGUMENTS = {
-  crash: [1, 9],
-  'power-cut': [1, 9],
-  stop: [1, 1],
-  start: [1, 9],
-  partition: [1, 9],
-  drop: [2, 2],
-  reset: [2, 2],
-  slow: [3, 3],
-  throttle: [2, 2],
-  heal: [0, 0],
-  replay: [0, 0],
-  'hang-disk': [1, 1],
-  'fill-disk': [1, 1],
-  'mend-disk': [1, 1],
-  'damage-log': [1, 1],
-  'damage-state': [1, 1],
-  'lose-disk': [1, 1],
-  'rebuild-host': [1, 1],
-  'lose-all-but': [1, 1],
-  copy: [1, 1],
-  'old-disk': [2, 2],
-  'old-host': [2, 2],
-  clone: [2, 2],
-  add: [2, 2],
-  remove: [2, 2],
-  retire: [1, 1],
-  migrate: [2, 3],
-  configure: [1, 1],
-  raise: [1, 1],
-  backup: [1, 1],
-  restore: [1, 1],
-  recover: [1, 2],
-  'rebuild-cluster': [0, 0],
-  'follow-steps': [0, 0],
-  write: [2, 2],
-  'await-ready': [1, 9],
-  'await-commands': [0, 0],
-  probe: [0, 0],
+/** Each kind of event, with its arguments. */
+const USAGES = {
+  crash: 'HOSTS',
+  'power-cut': 'HOSTS',
+  stop: 'HOST',
+  start: 'HOSTS',
+  partition: 'HOSTS',
+  drop: 'FROM TO',
+  reset: 'HOST HOST',
+  slow: 'FROM TO MS',
+  throttle: 'HOST MS',
+  heal: '',
+  replay: '',
+  'hang-disk': 'HOST',
+  'fill-disk': 'HOST',
+  'mend-disk': 'HOST',
+  'damage-log': 'HOST',
+  'damage-state': 'HOST',
+  'lose-disk': 'HOST',
+  'rebuild-host': 'HOST',
+  'lose-all-but': 'HOST',
+  copy: 'LABEL',
+  'old-disk': 'HOST LABEL',
+  'old-host': 'HOST LABEL',
+  clone: 'HOST LABEL',
+  add: 'VIA NAME',
+  remove: 'VIA MEMBER',
+  retire: 'HOST',
+  migrate: 'VIA MECHANISM [VERSION]',
+  configure: 'VIA',
+  raise: 'VIA',
+  backup: 'VIA',
+  restore: 'VIA',
+  recover: 'HOST [HOST]',
+  'rebuild-cluster': '',
+  'follow-steps': '',
+  write: 'HOST COUNT',
+  'await-ready': 'HOSTS',
+  'await-commands': '',
+  probe: '',
+  wait: '',
 } as const;
 
-export type Verb = keyof typeof ARGUMENTS;
+export type Verb = keyof typeof USAGES;
 
-export const VERBS = Object.keys(ARGUMENTS) as readonly Verb[];
+export const VERBS = Object.keys(USAGES) as readonly Verb[];
+
+/** Returns the word of an event's usage that stands for an argument. */
+export function kindOf(verb: Verb, index: number): string | undefined {
+  return USAGES[verb] === 'HOSTS' ? 'HOSTS' : USAGES[verb].match(/\w+/g)?.[index];
+}
+
+/** The kinds of argument that name a host which must exist when the event happens. */
+export const HOST_KINDS: readonly (string | undefined)[] = ['HOSTS', 'HOST', 'FROM', 'TO', 'VIA'];
+
+/** Stands for the host that leads when the event happens. */
+export const LEADER = 'leader';
 
 export interface LifeEvent {
   /** The time since the previous event. With a step, it is the longest wait for that step. */
@@ -73,6 +87,8 @@ export interface LifeEvent {
   readonly args: readonly string[];
   /** The step of a node at which the event happens; see steps.ts. */
   readonly step?: string;
+  /** Its line in a file. */
+  readonly line?: number;
 }
 
 export interface Script {
@@ -103,53 +119,121 @@ export function formatScript({ setup, events, breaks }: Script): string {
   return `${head.join('\n')}\n\n${events.map((event) => `${formatEvent(event)}\n`).join('')}`;
 }
 
+export function oneOf<T extends string>(what: string, allowed: readonly T[], text: string): T {
+  const found = allowed.find((one) => one === text);
+  if (found !== undefined) return found;
+  throw new Error(`There is no ${what} "${text}".${allowed.length > 0 ? ` Use one of ${allowed.join(', ')}.` : ''}`);
+}
+
+export function integerOf(what: string, text: string, least = 1, most = 2 ** 32 - 1): number {
+  if (/^\d+$/.test(text) && Number(text) >= least && Number(text) <= most) return Number(text);
+  throw new Error(`${what} needs an integer from ${least} to ${most}, not "${text}".`);
+}
+
 const SETTINGS = ['seed', 'mechanism', 'size', 'feature-version', 'state', 'weight', 'latency', 'breaks'];
 
-/** Throws an error that names `source` and the line or setting which is wrong. */
+/** Throws an error that names `source` and the line which is wrong. */
 export function parseScript(text: string, source: string): Script {
-  const settings = new Map<string, string>();
-  const events: LifeEvent[] = [];
-  for (const [index, raw] of text.split('\n').entries()) {
-    const line = raw.trim();
-    if (line === '' || line.startsWith('#')) continue;
-    const [name = '', ...values] = line.split(/\s+/);
-    if (name.startsWith('+')) events.push(parseEvent(line, `${source}:${index + 1}`));
-    else if (SETTINGS.includes(name) && values.length === 1) settings.set(name, values[0]!);
-    else throw new Error(`${source}:${index + 1}: "${line}" is neither an event nor a setting with one value.`);
-  }
-  const count = (name: string, fallback?: number, most = 2 ** 32 - 1): number => {
-    const value = Number(settings.get(name) ?? fallback);
-    if (!Number.isInteger(value) || value < 1 || value > most)
-      throw new Error(`${source}: "${name}" needs an integer from 1 to ${most}.`);
-    return value;
+  const lines = text
+    .split('\n')
+    .map((raw, index) => ({ words: raw.trim().split(/\s+/), line: index + 1 }))
+    .filter(({ words: [first] }) => first !== '' && !first!.startsWith('#'));
+  if (lines.length === 0) throw new Error(`${source}: The file is empty. test/lifecycle/README.md has an example.`);
+  const at = <T>(line: number, read: () => T): T => {
+    try {
+      return read();
+    } catch (cause) {
+      throw new Error(`${source}:${line}: ${(cause as Error).message}`, { cause });
+    }
   };
-  const oneOf = <T extends string>(name: string, allowed: readonly T[]): T | undefined => {
-    const found = allowed.find((value) => value === settings.get(name));
-    if (found === undefined && settings.has(name))
-      throw new Error(`${source}: "${name}" must be one of ${allowed.join(', ')}.`);
-    return found;
+
+  const settings = new Map<string, { readonly value: string; readonly line: number }>();
+  for (const { words, line } of lines)
+    at(line, () => {
+      const [name = '', value = ''] = words;
+      if (words.some((word, i) => word.startsWith('#') && !(/^#\d+$/.test(word) && words.slice(0, i).includes('@'))))
+        throw new Error('A comment needs a line of its own.');
+      if (name.startsWith('+')) return;
+      if (VERBS.some((verb) => verb === name)) throw new Error(`An event starts with a delay, as in "+0 ${name}".`);
+      oneOf('setting', SETTINGS, name);
+      if (words.length !== 2) throw new Error(`"${name}" takes one value.`);
+      if (settings.has(name)) throw new Error(`"${name}" is set twice.`);
+      settings.set(name, { value, line });
+    });
+  const setting = <T>(name: string, read: (value: string) => T): T | undefined => {
+    const found = settings.get(name);
+    return found && at(found.line, () => read(found.value));
+  };
+  const integer = (name: string, least: number, most?: number): number | undefined =>
+    setting(name, (value) => integerOf(`"${name}"`, value, least, most));
+  const required = (name: string, most: number): number => {
+    if (!settings.has(name)) throw new Error(`${source}: The line "${name} N" is missing, with N from 1 to ${most}.`);
+    return integer(name, 1, most)!;
   };
   const setup = {
-    seed: count('seed', 1),
-    mechanism: oneOf('mechanism', MECHANISMS) ?? 'raft',
-    size: count('size', undefined, MAX_MEMBERS),
-    featureVersion: count('feature-version', undefined, FEATURE_VERSION),
-    state: oneOf('state', STATE_KINDS) ?? 'store',
-    weight: count('weight', 1),
-    latencyMs: settings.has('latency') ? count('latency', undefined, 1000) : 0,
+    seed: integer('seed', 1) ?? 1,
+    mechanism: setting('mechanism', (value) => oneOf('mechanism', MECHANISMS, value)) ?? 'raft',
+    size: required('size', MAX_MEMBERS),
+    featureVersion: required('feature-version', FEATURE_VERSION),
+    state: setting('state', (value) => oneOf('state', STATE_KINDS, value)) ?? 'store',
+    weight: integer('weight', 1) ?? 1,
+    latencyMs: integer('latency', 0, 1000) ?? 0,
   };
-  const breaks = oneOf('breaks', PROMISES);
+  const breaks = setting('breaks', (value) => oneOf('promise', PROMISES, value));
+  const names = { hosts: new Set([...HOST_NAMES.slice(0, setup.size), LEADER]), labels: new Set<string>() };
+  const events = lines
+    .filter(({ words: [first] }) => first!.startsWith('+'))
+    .map(({ words, line }) => ({ ...at(line, () => parseEvent(words, names)), line }));
   return { setup, events, ...(breaks !== undefined && { breaks }) };
 }
 
-function parseEvent(line: string, place: string): LifeEvent {
-  const [action = '', step] = line.split(/\s+@\s+/);
-  const [delay = '', name, ...args] = action.split(/\s+/);
-  const verb = VERBS.find((one) => one === name);
-  if (!/^\+\d{1,7}$/.test(delay)) throw new Error(`${place}: "${delay}" is not a delay in ms, such as +250.`);
-  if (verb === undefined) throw new Error(`${place}: there is no event "${name ?? ''}".`);
-  const [least, most] = ARGUMENTS[verb];
-  if (args.length < least || args.length > most)
-    throw new Error(`${place}: "${verb}" takes ${least === most ? least : `${least} to ${most}`} arguments.`);
-  return { afterMs: Number(delay), verb, args, ...(step !== undefined && { step }) };
+/** The hosts and copies that the earlier lines have created. */
+interface Names {
+  readonly hosts: Set<string>;
+  readonly labels: Set<string>;
+}
+
+/** Also adds the names that the event creates. */
+function parseEvent(words: readonly string[], names: Names): LifeEvent {
+  const end = words.includes('@') ? words.indexOf('@') : words.length;
+  const [delay = '', name = '', ...args] = words.slice(0, end);
+  const afterMs = integerOf('The delay after "+"', delay.slice(1), 0, 600_000);
+  const verb = oneOf('event', VERBS, name);
+  const least = USAGES[verb].split(' ').filter((word) => /^\w/.test(word)).length;
+  if (args.length < least || args.some((_, i) => kindOf(verb, i) === undefined))
+    throw new Error(`The usage is "${`${verb} ${USAGES[verb]}`.trim()}".`);
+  if (verb === 'copy') names.labels.add(args[0]!);
+  for (const [i, text] of args.entries()) checkArgument(kindOf(verb, i)!, text, names);
+  if (verb === 'add') names.hosts.add(args[1]!);
+  if (verb === 'clone')
+    for (const host of args[0] === LEADER ? [...names.hosts] : [args[0]!]) names.hosts.add(cloneOf(host));
+  // A printed step may replace a member with a host that has the next free name.
+  if (verb === 'follow-steps') for (const host of HOST_NAMES) names.hosts.add(host);
+  if (end === words.length) return { afterMs, verb, args };
+
+  const step = words.slice(end + 1).join(' ');
+  checkStep(step);
+  if (!isStepOfAnyHost(step) && !HOST_KINDS.includes(kindOf(verb, 0)))
+    throw new Error(`"${verb}" names no host, so its step must be "change #N" or "flush #N".`);
+  return { afterMs, verb, args, step };
+}
+
+function checkArgument(kind: string, text: string, { hosts, labels }: Names): unknown {
+  switch (kind) {
+    case 'MS':
+      return integerOf(kind, text, 0, 60_000);
+    case 'COUNT':
+      return integerOf(kind, text, 1, 10_000);
+    case 'VERSION':
+      return integerOf(kind, text, 1, FEATURE_VERSION);
+    case 'MECHANISM':
+      return oneOf('mechanism', MECHANISMS, text);
+    case 'LABEL':
+      return oneOf('earlier copy with the label', [...labels], text);
+    case 'NAME':
+      if (!/^[a-z]$/.test(text)) throw new Error(`The name of a host is a letter from a to z, not "${text}".`);
+      return text;
+    default:
+      return oneOf('host', [...hosts], text);
+  }
 }

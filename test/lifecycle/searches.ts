@@ -3,11 +3,14 @@ import { MECHANISMS, ORDERED } from '../world/mechanisms.ts';
 import { crashAt, migrateOnce, migrateRepeatedly, ROLES, type CrashCase, type Variant } from './directed.ts';
 import { liveAtRandom, type Restrictions } from './draw.ts';
 import type { Life } from './life.ts';
+import type { Script } from './script.ts';
 
 /** A life, and the flags that run it again. */
 export interface Trial {
   readonly life: Life;
   readonly flags: string;
+  /** The content of the file that `flags` names, if the life comes from one. */
+  readonly written?: Script;
 }
 
 export type Search = AsyncGenerator<Trial, void>;

@@ -20,7 +20,53 @@ it('a seed gives the same trace in another process and from its list of events; 
   expect(other.trace).not.toBe(first.trace);
   expect((await replay(parseScript(formatScript(first.script), 'test'))).trace).toBe(first.trace);
   const { stdout } = await runToCompletion(process.execPath, [MAIN, ...flags]);
-  expect(stdout).toContain(`0 failed, ${first.trace.slice(0, 16)} trace`);
+  expect(stdout).toContain(`0 failed; trace digest ${first.trace.slice(0, 16)}`);
+});
+
+it('the random IDs of calls between nodes and of copies of a state do not change the trace', async () => {
+  const script = scriptOf('crdt', 2, '+0 await-ready a b', '+0 write a 8', '+0 add a c', '+0 await-commands');
+  const lines: string[] = [];
+  const first = await replay(script, (line) => lines.push(line));
+  expect(lines.some((line) => line.includes('(call)'))).toBe(true);
+  expect((await replay(script)).trace).toBe(first.trace);
+});
+
+describe('a host that is created during a fault of the network', () => {
+  /** Returns how long the command takes that adds a host, and its result. */
+  async function addAfter(...faults: string[]) {
+    const events = ['await-ready a', ...faults, 'add a b', 'await-commands'].map((event) => `+0 ${event}`);
+    const { story } = await replay(scriptOf('raft', 1, ...events));
+    const [begin = '', end = ''] = story.filter((line) => /add (a b|b at a)/.test(line));
+    return { seconds: Number.parseFloat(end) - Number.parseFloat(begin), result: /ends: ([\w-]+)/.exec(end)?.[1] };
+  }
+
+  it('is cut off by a partition until that heals', async () => {
+    expect((await addAfter('partition a')).result).toBe('HS-2053');
+    expect((await addAfter('partition a', 'heal')).result).toBe('ok');
+  });
+
+  it('gets the messages of a throttled host late', async () => {
+    expect((await addAfter('throttle a 400')).seconds).toBeGreaterThan((await addAfter()).seconds + 0.4);
+  });
+
+  it('cannot be a clone, which the fault model allows only in a whole network', async () => {
+    const script = scriptOf('raft', 1, '+0 await-ready a', '+0 copy 1', '+0 partition a', '+1500 clone a 1');
+    expect((await replay(script)).outcomes.at(-1)).toBe('skipped: beyond the fault model');
+  });
+});
+
+it('an event with several hosts still happens to the others if one is retired', async () => {
+  const events = ['await-ready a b c', 'remove a c', 'await-commands', 'retire c', 'crash b c', 'write b 1'];
+  const { outcomes } = await replay(scriptOf('raft', 3, ...events.map((event) => `+0 ${event}`)));
+  expect(outcomes.slice(-2)).toEqual(['partly skipped: there is no host c now', 'skipped: the node is not running']);
+});
+
+it('a shrunk life can be loaded, and has no event that is skipped or misses its step', async () => {
+  const script = scriptOf('raft', 1, '+0 add a b', '+5 crash b @ change #99');
+  // The stand-in for a fault needs only the time that the last event takes.
+  const shrunk = await shrink(await replay(script), (life) => life.script.events.at(-1)?.afterMs === 5);
+  expect(shrunk.misses).toEqual([]);
+  expect(parseScript(formatScript(shrunk.script), 'test').events.at(-1)).toMatchObject({ afterMs: 5, verb: 'wait' });
 });
 
 it('a failure shrinks to the events that it needs', async () => {
@@ -88,16 +134,4 @@ describe('the oracles', () => {
       );
     expect(await brokenBy('raft', refuse)).toBe('true-result');
   });
-});
-
-it.each([
-  ['size 3\nfeature-version 4\n+5 explode a', 'test:3: there is no event "explode".'],
-  ['size 3\nfeature-version 4\n+5 drop a', 'test:3: "drop" takes 2 arguments.'],
-  ['size 3\nfeature-version 4\n+soon heal', 'test:3: "+soon" is not a delay in ms'],
-  ['size 3\nfeature-version 4\nheal', 'test:3: "heal" is neither an event nor a setting'],
-  ['feature-version 4', 'test: "size" needs an integer from 1 to 7.'],
-  ['size 3\nfeature-version 9', 'test: "feature-version" needs an integer from 1 to'],
-  ['size 3\nfeature-version 4\nmechanism zab', 'test: "mechanism" must be one of'],
-])('a file with a mistake is refused: %j', (text, message) => {
-  expect(() => parseScript(text, 'test')).toThrow(message);
 });

@@ -1,7 +1,7 @@
 import { errorFrom, type HyperSyncError } from '@hypersync/base';
 import type { Descriptor } from '@hypersync/interface';
 import type { Node } from '../../packages/runtime/host/src/node/node.ts';
-import type { SimulatedHost } from '../world/host.ts';
+import type { HostFiles, SimulatedHost } from '../world/host.ts';
 import type { World } from '../world/world.ts';
 import { Violation, type Promised } from './judge/violation.ts';
 import { Tally } from './tally.ts';
@@ -21,6 +21,9 @@ export class Site {
   readonly #enabled = new Set<string>();
   /** The hosts that have been given up. */
   readonly retired = new Set<string>();
+  /** The faults of the network that also hit each host that is created before it heals. */
+  readonly #standingFaults: ((host: string) => void)[] = [];
+  #hasFailed = false;
 
   constructor(world: World) {
     this.world = world;
@@ -37,6 +40,34 @@ export class Site {
   /** The hosts whose node has loaded and not crashed. */
   get running(): readonly string[] {
     return this.names.filter((name) => this.nodeOf(name) !== null);
+  }
+
+  /** The first host that is ready and takes itself for the leader. */
+  get leader(): string | undefined {
+    return this.names.find((name) => this.isReady(name) && this.nodeOf(name)!.leader === name);
+  }
+
+  /** Whether all hosts can reach each other, and could reach a new one. */
+  get isConnected(): boolean {
+    return this.world.network.isWhole && this.#standingFaults.length === 0;
+  }
+
+  /** Applies a fault of the network to every host, including those that are created before it heals. */
+  impairAll(impair: (host: string) => void): void {
+    this.#standingFaults.push(impair);
+    for (const { name } of this.world.hosts) impair(name);
+  }
+
+  heal(): void {
+    this.#standingFaults.length = 0;
+    this.world.network.heal();
+  }
+
+  /** Creates a host that is not running yet. It takes the place and the address of a retired one of that name. */
+  create(name: string, files: HostFiles): void {
+    if (this.retired.delete(name)) return void Object.assign(this.world.host(name), files);
+    this.world.addHost(name, files);
+    for (const impair of this.#standingFaults) impair(name);
   }
 
   isOn(name: string): boolean {
@@ -105,7 +136,13 @@ export class Site {
     this.world.simulation.note(line);
   }
 
+  /** Tells of a check that has passed. */
+  checked(promise: Promised, finding: string): void {
+    if (!this.#hasFailed) this.tell(`  checked ${promise}: ${finding}`);
+  }
+
   fail(promise: Promised, message: string): void {
+    this.#hasFailed = true;
     this.world.simulation.fail(new Violation(promise, message));
   }
 

@@ -4,7 +4,7 @@ import type { NodeEvent } from '../../../packages/runtime/host/src/epoch/node-ev
 import { describeEvent } from '../../../packages/runtime/host/src/telemetry/event-texts.ts';
 import type { Site } from '../site.ts';
 import { Decisions } from './decisions.ts';
-import { Ledger, type Write } from './ledger.ts';
+import { BY_PLAN, Ledger, type Write } from './ledger.ts';
 import { Membership } from './membership.ts';
 import { Register } from './register.ts';
 
@@ -66,7 +66,7 @@ export class Judge {
     const had = ledger.writes.filter(hadIt!);
     const shared = new Map(others.map((other, i) => [other, had.filter(haveIt[i]!)]));
     this.#losses.set(name, { at: this.#site.now, shared });
-    await ledger.excuseUnlessAt(others);
+    await ledger.excuseUnlessAt('only a lost disk had them', others);
   }
 
   /** Call when the cluster's history starts again from a survivor or a backup. */
@@ -86,13 +86,17 @@ export class Judge {
       const members = epoch.members.map(({ id }) => id).join(' ');
       this.#tell(name, `is in epoch ${epoch.number}: ${epoch.mechanism} on ${members}`);
       membership.entered(name, epoch);
+    } else if (event.type === 'sealed') {
+      membership.holds(name, `the stop sign of epoch ${event.end.position.epoch}`, event.end.sign.metadata);
+    } else if (event.type === 'leader') {
+      if (event.leader === event.node) this.#tell(name, `leads in term ${event.term}`);
     } else if (event.type === 'decision' && event.applied && !membership.isStray(name)) {
       const mechanism = site.world.oracle.mechanismOf(event.decision.position.epoch);
       if (mechanism !== undefined) this.decisions.applied(name, mechanism, event.decision);
     } else if (event.type !== 'decision' && TOLD.includes(event.type)) {
       const what = event.type === 'identity' ? event.identity.kind : event.type;
       site.tally.count('node event', event.type === 'node-failed' ? event.error.code : what);
-      this.#tell(name, `logs: ${describeEvent(event).text.slice(0, 200)}`);
+      this.#tell(name, `logs: ${describeEvent(event).text}`);
     }
   }
 
@@ -107,16 +111,18 @@ export class Judge {
     this.#site.tally.count('epoch', `${from.guarantee} to ${to.guarantee}`);
     if (to.guarantee !== 'total-order' && to.guarantee !== 'register') this.register.close();
     // The plan of such a change says that it drops the history of events.
-    if (from.id !== to.id || previous.featureVersion !== next.featureVersion) ledger.excuse(({ isEvent }) => isEvent);
+    if (from.id !== to.id || previous.featureVersion !== next.featureVersion)
+      ledger.excuse(BY_PLAN, ({ isEvent }) => isEvent);
     if (to.guarantee === 'approximate') {
       ledger.droppedThrough = next.number - 1;
-      ledger.excuse();
+      ledger.excuse(BY_PLAN);
     }
     const removed = previous.members.map(({ id }) => id).filter((id) => !membership.members.includes(id));
     // The plan warns that a member which is out of reach takes its own writes with it.
     if (!needsAllToSeal(from) || removed.length === 0 || this.#site.now - this.disturbedAt > REMOVAL_MS) return;
     for (const name of removed) this.#abandoned.add(name);
-    this.#site.spawn(ledger.excuseUnlessAt(membership.members.filter((name) => !membership.isStray(name))));
+    const staying = membership.members.filter((name) => !membership.isStray(name));
+    this.#site.spawn(ledger.excuseUnlessAt('only a removed member had them', staying));
   }
 
   /** Checks that a member which has rejoined has the writes that it had before and that a connected member has. */

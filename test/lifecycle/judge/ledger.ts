@@ -25,6 +25,10 @@ export interface Write {
   /** Where it was acknowledged. */
   position?: Position;
   hasDelete?: true;
+  /** Whether its client was told that it has succeeded, even by a host that the promises do not cover. */
+  isAcknowledged?: boolean;
+  /** Why it may be lost. */
+  excuse?: string;
 }
 
 /** The first keys to be written. A mechanism or a format might mistake them for something else. */
@@ -33,6 +37,9 @@ const ODD_KEYS = ['__proto__', '0', 'value', 'events', 'a/b', 'ключ'];
 const LARGE_BYTES = 1000;
 /** Gossip retains only its latest events. */
 const RETAINED_EVENTS = 60;
+
+export const BY_RESTORE = 'a restore may undo them';
+export const BY_PLAN = 'the plan of a migration drops them';
 
 export const isLinearizable = ({ class: kind }: Position): boolean => kind === 'total-order' || kind === 'register';
 
@@ -53,10 +60,11 @@ export class Ledger {
   begin(host: string, isEvent: boolean, isLarge: boolean): Write {
     const key = (isEvent ? undefined : this.#oddKeys.shift()) ?? `k${this.writes.length}`;
     const value = `<w${this.writes.length}>`.padEnd(isLarge ? LARGE_BYTES : 0);
-    const write: Write = { key, value, host, isEvent, expected: this.isRestoring ? 'excused' : 'undecided', since: 0 };
+    const write: Write = { key, value, host, isEvent, expected: 'undecided', since: 0 };
+    if (this.isRestoring) this.excuseOne(BY_RESTORE, write);
     this.writes.push(write);
     const events = isEvent ? this.writes.filter((one) => one.isEvent) : [];
-    if (events.length > RETAINED_EVENTS) this.excuse((one) => one.isEvent);
+    if (events.length > RETAINED_EVENTS) this.excuse('gossip retains only its latest events', (one) => one.isEvent);
     return write;
   }
 
@@ -72,24 +80,49 @@ export class Ledger {
 
   acknowledged(write: Write, position: Position): void {
     write.position = position;
-    if (position.epoch <= this.droppedThrough) this.expect(write, 'excused');
+    if (position.epoch <= this.droppedThrough) this.excuseOne(BY_PLAN, write);
     else if (write.expected === 'undecided') this.expect(write, 'present');
   }
 
-  excuse(isAffected: (write: Write) => boolean = () => true): void {
-    for (const write of this.writes) if (write.expected !== 'refused' && isAffected(write)) write.expected = 'excused';
+  excuseOne(why: string, write: Write): void {
+    if (write.expected !== 'excused') write.excuse = why;
+    write.expected = 'excused';
+  }
+
+  excuse(why: string, isAffected: (write: Write) => boolean = () => true): void {
+    for (const write of this.writes) if (write.expected !== 'refused' && isAffected(write)) this.excuseOne(why, write);
   }
 
   /** Excuses the writes that none of these hosts has on its disk, and the deletes that one of them lacks. */
-  async excuseUnlessAt(hosts: readonly string[]): Promise<void> {
+  async excuseUnlessAt(why: string, hosts: readonly string[]): Promise<void> {
     const holds = await this.searcherOf(hosts);
-    this.excuse((write) => write.expected === 'undecided' || holds(write) === (write.expected === 'deleted'));
+    this.excuse(why, (write) => write.expected === 'undecided' || holds(write) === (write.expected === 'deleted'));
   }
 
   /** Returns a function that tells whether one of these hosts has a write on its disk now. */
   async searcherOf(hosts: readonly string[]): Promise<(write: Write) => boolean> {
     const disks = await Promise.all(hosts.map((name) => this.#site.world.host(name).directory.contents()));
     return ({ value }) => disks.some((bytes) => bytes.includes(value));
+  }
+
+  /**
+   * Tells what the last check of the data has found.
+   *
+   * @param isThere Whether the cluster has a write, or null if the excused writes were not looked for.
+   */
+  summarize(isThere: ((write: Write) => boolean) | null): void {
+    const count = (wanted: Expectation): number => this.writes.filter(({ expected }) => expected === wanted).length;
+    const found = `${count('present')} present, ${count('deleted')} deleted and ${count('refused')} refused`;
+    this.#site.checked('durability', `the writes are as their clients were told: ${found}`);
+    const excused = this.writes.filter((one) => one.expected === 'excused' && one.isAcknowledged && !one.hasDelete);
+    const lost = excused.filter((write) => isThere?.(write) !== true);
+    const fate = isThere === null ? 'unchecked' : 'lost';
+    for (const [why, { length }] of Map.groupBy(lost, ({ excuse }) => excuse)) {
+      this.#site.tell(
+        `  excused: ${length} of the acknowledged writes ${length === 1 ? 'is' : 'are'} ${fate}, because ${why}`,
+      );
+      this.#site.tally.count('excused write', fate, length);
+    }
   }
 
   /**

@@ -1,4 +1,4 @@
-import { encodeEpoch, type Epoch } from '../../../packages/runtime/host/src/epoch/epoch.ts';
+import { decodeEpoch, encodeEpoch, type Epoch } from '../../../packages/runtime/host/src/epoch/epoch.ts';
 import { needsAllToSeal } from '../../../packages/runtime/host/src/epoch/fault-model.ts';
 import { quorumOf } from '../../../packages/runtime/host/src/epoch/quorum.ts';
 import type { Site } from '../site.ts';
@@ -19,6 +19,8 @@ const textOf = (epoch: Epoch): string => Buffer.from(encodeEpoch(epoch)).toStrin
 export class Membership {
   readonly #site: Site;
   readonly #epochs = new Map<number, Epoch>();
+  /** For each stop sign and each epoch's record, the texts that were seen and the hosts that have each. */
+  readonly #holders = new Map<string, Map<string, Set<string>>>();
   readonly #strays = new Map<string, Stray>();
   /** The members that have not been ready since they were added or lost data. */
   readonly #withoutData = new Set<string>();
@@ -120,6 +122,7 @@ export class Membership {
   /** Call when the operator has founded the cluster again on these hosts. All others belong to the former one. */
   rebuilt(first: Epoch, hosts: readonly string[]): void {
     this.#epochs.clear();
+    this.#holders.clear();
     this.#requested = [];
     this.#clusterId = null;
     this.rebuilds++;
@@ -142,6 +145,7 @@ export class Membership {
   /** Checks that an epoch which a host has entered has one record. */
   entered(name: string, epoch: Epoch): void {
     if (this.#strays.has(name)) return;
+    this.holds(name, `the record of epoch ${epoch.number}`, encodeEpoch(epoch));
     const known = this.#epochs.get(epoch.number) ?? epoch;
     if (textOf(known) !== textOf(epoch))
       this.#site.fail(
@@ -155,6 +159,29 @@ export class Membership {
     this.latest = epoch;
     this.#requested = this.#requested.filter(({ number }) => number > epoch.number);
     this.onEpoch(epoch, previous);
+  }
+
+  /** Call with each epoch record that a host has decided or entered. All hosts must have one for each `subject`. */
+  holds(name: string, subject: string, record: Uint8Array): void {
+    if (this.#strays.has(name)) return;
+    const [texts, text] = [
+      this.#holders.get(subject) ?? new Map<string, Set<string>>(),
+      Buffer.from(record).toString(),
+    ];
+    this.#holders.set(subject, texts.set(text, (texts.get(text) ?? new Set<string>()).add(name)));
+  }
+
+  /** Returns a line for each of the records that contradict each other, with its holders and the fields that differ. */
+  describeRivalRecords(): string {
+    const rivals = [...this.#holders].filter(([, texts]) => texts.size > 1);
+    const lines = rivals.flatMap(([subject, texts]) => {
+      const epochs = [...texts.keys()].map((text) => decodeEpoch(Buffer.from(text), subject));
+      return [...texts.values()].map((hosts, i) => {
+        const fields = differingFields(epochs[i === 0 ? 1 : 0]!, epochs[i]!).map(([key, own]) => `${key} ${own}`);
+        return `\n  ${subject} at ${[...hosts].sort().join(' ')}: ${fields.sort().join(', ')}`;
+      });
+    });
+    return lines.join('');
   }
 
   /** Notices the members that have become ready. Call it often. */
@@ -190,6 +217,13 @@ export class Membership {
 export const cloneOf = (name: string): string => `${name}2`;
 
 function differences(one: Epoch, other: Epoch): string {
+  return differingFields(one, other)
+    .map(([key, now, before]) => `${key} is ${now} instead of ${before}`)
+    .join(', ');
+}
+
+/** Returns the name of each field that differs, its value in `other` and its value in `one`. */
+function differingFields(one: Epoch, other: Epoch): readonly (readonly string[])[] {
   const fieldsOf = ({ config, members, ...rest }: Epoch): Record<string, unknown> => ({
     ...rest,
     members: members.map(({ id }) => id),
@@ -197,8 +231,6 @@ function differences(one: Epoch, other: Epoch): string {
   });
   const [first, second] = [fieldsOf(one), fieldsOf(other)];
   return Object.keys({ ...first, ...second })
-    .map((key) => [key, JSON.stringify(second[key]), JSON.stringify(first[key])])
-    .filter(([, now, before]) => now !== before)
-    .map(([key, now, before]) => `${key} is ${now} instead of ${before}`)
-    .join(', ');
+    .map((key) => [key, JSON.stringify(second[key] ?? null), JSON.stringify(first[key] ?? null)])
+    .filter(([, now, before]) => now !== before);
 }

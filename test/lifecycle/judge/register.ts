@@ -36,6 +36,11 @@ export class Register {
     const verdict = checkLinearizable(this.#history);
     if (!verdict.ok && !verdict.gaveUp) this.#site.fail('guarantee', verdict.explanation);
     if (this.#history.length > 0) this.#site.tally.count('register history', verdict.ok ? 'linearizable' : 'undecided');
+    if (this.#history.length > 0 && verdict.ok)
+      this.#site.checked(
+        'guarantee',
+        `the history of key "r${this.#keys}" is linearizable (length ${this.#history.length})`,
+      );
     this.#history = [];
     this.#keys++;
   }

@@ -6,6 +6,7 @@ import type { Clients } from '../clients.ts';
 import { followPrintedSteps, type StepParts } from '../printed-steps.ts';
 import type { Site } from '../site.ts';
 import { textsOf } from './judge.ts';
+import type { Write } from './ledger.ts';
 import { Violation } from './violation.ts';
 
 export interface LifeParts extends StepParts {
@@ -48,6 +49,12 @@ export async function probe({ site, judge, clients }: LifeParts, settleMs: numbe
         `${name} is ready all along, but a write ends with ${result}${statusLines(site, members)}`,
       );
   }
+  if (latest !== membership.latest) return site.tell('  the probe is void, because the epoch has changed');
+  if (ready.size > 0) site.checked('true-status', `a write succeeds at each ready member (${[...ready].join(' ')})`);
+  for (const name of members.filter((one) => !ready.has(one)))
+    site.tell(
+      `  ${name} ${membership.isStray(name) ? 'is a stray' : 'was not ready all along'}: ${site.statusOf(name)}`,
+    );
 }
 
 /** Lets the operator follow the printed steps until all members are ready. Throws if they never are. */
@@ -117,14 +124,14 @@ export async function checkData({ site, judge, clients }: LifeParts): Promise<vo
   const { membership, ledger } = judge;
   const { members, latest } = membership;
   const { guarantee } = site.descriptorOf(latest.mechanism);
-  if (guarantee === 'approximate') return;
+  if (guarantee === 'approximate') return ledger.summarize(() => false);
   if (guarantee === 'register') {
     // Members may rightly hold different values, so only reads tell. Each sees what the one before has returned.
     const writes = ledger.writes.filter(({ expected, isEvent }) => expected !== 'excused' && !isEvent);
     const open = writes.filter(({ expected }) => expected === 'undecided');
     await Promise.all(writes.map((write, i) => clients.read(members[i % members.length]!, write)));
     for (const name of [...members, ...members]) await Promise.all(open.map((write) => clients.read(name, write)));
-    return;
+    return ledger.summarize(null);
   }
 
   const end = site.now + RECOVERY_MS;
@@ -136,14 +143,15 @@ export async function checkData({ site, judge, clients }: LifeParts): Promise<vo
       states.map((state) => state.get(key)?.toSorted().join() ?? 'none');
     const differing = states.flatMap((state) => [...state.keys()]).find((key) => new Set(valuesOf(key)).size > 1);
     if (differing === undefined) {
-      for (const write of ledger.writes)
-        ledger.check(write, states[0]!.get(write.isEvent ? DEFAULT_KEY : write.key) ?? [], calledAt, 'every member');
+      site.checked('guarantee', 'all members have the same keys and values');
+      const found = ({ isEvent, key }: Write): readonly string[] => states[0]!.get(isEvent ? DEFAULT_KEY : key) ?? [];
+      for (const write of ledger.writes) ledger.check(write, found(write), calledAt, 'every member');
       // An export may have a key that a read by its name does not find.
       for (const write of ledger.writes.filter(({ isEvent }) => !isEvent).slice(0, READ_BY_NAME)) {
         const { values } = await site.nodeOf(members[0]!)!.read(write.key, PATIENT);
         ledger.check(write, textsOf(values), calledAt, `a read at ${members[0]}`);
       }
-      return;
+      return ledger.summarize((write) => found(write).includes(write.value));
     }
     if (site.now > end) {
       const values = valuesOf(differing).map((text, i) => `${members[i]} has ${text.trim()}`);
@@ -158,9 +166,13 @@ export async function checkEpochs({ site, judge: { membership } }: LifeParts): P
   const { members, latest } = membership;
   if (site.descriptorOf(latest.mechanism).guarantee !== 'total-order') return;
   const geneses = members.map((name) => sha512Hex(encodeGenesis(site.nodeOf(name)!.member.genesis)));
-  if (new Set(geneses).size > 1)
-    throw new Violation('one-record', `the members began epoch ${latest.number} with different states`);
+  if (new Set(geneses).size > 1) {
+    const digests = members.map((name, i) => `${name} has ${geneses[i]!.slice(0, 8)}`).join(', ');
+    throw new Violation('one-record', `the members began epoch ${latest.number} with different states: ${digests}`);
+  }
+  site.checked('one-record', `all members began epoch ${latest.number} with the same record and state`);
   const isTidy = (name: string): boolean => Math.min(...site.world.epochsOf(name)) === latest.number;
   if (!(await site.until(() => members.every(isTidy), NOTICE_MS)))
     throw new Violation('invariant', `${members.find((name) => !isTidy(name))} never drops an earlier epoch`);
+  site.checked('invariant', 'no member keeps an earlier epoch');
 }
