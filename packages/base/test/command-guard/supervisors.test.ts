@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { COMPILE_CACHE } from '../../../../test/runner/compile-cache.ts';
 import { resolveContainment } from '../../src/command-guard/index.ts';
 import { sendSignal } from '../../src/command-guard/process-table.ts';
 import { findSupervisors, isRunning, procFile } from './processes.ts';
@@ -14,7 +15,7 @@ const DAEMON = `(env -i setsid sh -c 'echo "ready $$"; exec sleep 100' &); exec 
 
 async function startHolder({ containment = 'process-tree', leaseMs = Infinity, script = DAEMON } = {}) {
   const argv = [HOLDER, containment, String(leaseMs), `env | grep ^HYPERSYNC_GUARD_; ${script}`];
-  const env = { PATH: process.env['PATH'], NODE: process.execPath, HOLDER, DAEMON };
+  const env = { PATH: process.env['PATH'], NODE_COMPILE_CACHE: COMPILE_CACHE, NODE: process.execPath, HOLDER, DAEMON };
   const child = spawn(process.execPath, argv, { env, detached: true, stdio: ['ignore', 'pipe', 'ignore'] });
   onTestFinished(() => void child.kill('SIGKILL'));
   let output = '';

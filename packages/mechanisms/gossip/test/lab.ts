@@ -12,6 +12,8 @@ export class Lab extends Cluster<'convergent'> {
   readonly #hop: Micros;
   readonly #due = new Map<string, Micros>();
   readonly #stalledUntil = new Map<string, Micros>();
+  /** The messages that have arrived and that each member has yet to read. */
+  readonly #waiting = new Map<string, Cluster<'convergent'>['flights']>();
   readonly #views = new Map<string, string>();
   /** Each time that a member declared another one dead. */
   readonly deaths: { readonly of: string; readonly at: Micros }[] = [];
@@ -35,18 +37,19 @@ export class Lab extends Cluster<'convergent'> {
   pass(time: Micros): void {
     for (const end = this.now + time; this.now < end;) {
       this.now += this.#hop;
-      const arriving = Map.groupBy(this.flights, ({ to }) => to);
-      this.flights = [];
-      for (const id of this.ids) {
-        const flights = arriving.get(id) ?? [];
-        if ((this.#stalledUntil.get(id) ?? 0) > this.now) this.flights.push(...flights);
-        else this.#wake(id, flights);
+      for (const flight of this.flights.splice(0)) {
+        const waiting = this.#waiting.get(flight.to);
+        if (waiting === undefined) this.#waiting.set(flight.to, [flight]);
+        else waiting.push(flight);
       }
+      for (const id of this.ids) if ((this.#stalledUntil.get(id) ?? 0) <= this.now) this.#wake(id);
     }
   }
 
   /** As in an event loop, a member that resumes from a stall runs its timers before it reads its messages. */
-  #wake(id: string, flights: Cluster<'convergent'>['flights']): void {
+  #wake(id: string): void {
+    const flights = this.#waiting.get(id) ?? [];
+    this.#waiting.delete(id);
     if ((this.#due.get(id) ?? 0) <= this.now) this.step(id, { t: 'time' });
     if (flights.length > 0)
       this.step(id, ...flights.map(({ from, bytes }) => ({ t: 'message', from, bytes }) as const));

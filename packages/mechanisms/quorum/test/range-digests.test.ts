@@ -17,7 +17,9 @@ function start(featureVersion = 4) {
   const values = new Map<string, string>();
   const write = (numbers: readonly number[], text: string, absent = '') => {
     cluster.passes = ({ to }) => to !== absent;
-    for (const number of numbers) {
+    for (const [i, number] of numbers.entries()) {
+      // Each step of a replica takes time in proportion to its open writes.
+      if (i % 50 === 49) cluster.run(10_000);
       const key = `k${String(number).padStart(5, '0')}`;
       values.set(key, text);
       cluster.propose(absent === 'a' ? 'b' : 'a', { kind: 'write', key, value: Buffer.alloc(VALUE_BYTES, text) });
