@@ -1,11 +1,17 @@
 // @module-tag slow
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { IS_LONG } from '../../../../../test/strict.ts';
+import { Rescuer } from '../../src/containers/lifecycle/rescuer.ts';
 import { CONTRACT } from './engine-contract.ts';
 import { FAULTS, PREVIOUS_CONTAINERS, strikeAt } from './fault-cases.ts';
 import { standInRig } from './handover-rig.ts';
 import { MemoryStore } from './memory-store.ts';
 import { TWO_HOST_CASES } from './two-host-cases.ts';
+
+/** Starts no rescue process for the agents in this process, which must then roll their deploys back themselves. */
+function withoutRescuers(): Disposable {
+  return vi.spyOn(Rescuer.prototype, 'watch').mockResolvedValue();
+}
 
 describe('on the stand-in engine', () => {
   it.for(Object.entries(CONTRACT))('%s', async ([, check]) => check((await standInRig()).rig, '127.0.0.1:1'));
@@ -17,6 +23,7 @@ describe('on the stand-in engine', () => {
 
   // The runs are concurrent, because some wait five seconds for a stop that was never sent.
   it('a container runs after each fault at each change of a deploy', { tags: ['slow'], timeout: 180_000 }, async () => {
+    using _ = withoutRescuers();
     const faults = Object.entries(FAULTS).filter(([name]) => IS_LONG || !name.startsWith('SIGKILL'));
     const runs = faults.flatMap(([name, fault]) =>
       PREVIOUS_CONTAINERS.map(async (previous) => {
@@ -36,6 +43,7 @@ describe('on the stand-in engine', () => {
   });
 
   it('a container runs after a failed read in a deploy', { tags: ['slow'], timeout: 180_000 }, async () => {
+    using _ = withoutRescuers();
     // Only the long run takes every read.
     const step = 3;
     const lanes = IS_LONG ? step : 1;
