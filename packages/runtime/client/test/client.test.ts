@@ -297,7 +297,8 @@ describe('a client', () => {
   });
 
   it('soon tries another node if one accepts the connection and stays silent', async () => {
-    const mute = createServer(() => {});
+    // It reads, so that its socket closes with the client's.
+    const mute = createServer((socket) => socket.on('error', () => {}).resume());
     await new Promise<void>((resolve) => void mute.listen(0, '127.0.0.1', resolve));
     open.push({ close: () => mute.close() });
     const { service } = await node();
