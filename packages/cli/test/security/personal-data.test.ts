@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fixedClock } from '@hypersync/base';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { freePort } from '@hypersync/network';
-import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { openPersonalData } from '@hypersync/server/personal-data';
 import { startRunning } from '../../../runtime/api/test/running.ts';
 import { publicKeyOf } from '../../../runtime/host/src/driver/key-ring.ts';
@@ -14,8 +14,10 @@ import { startNodes } from '../../../runtime/host/test/running-nodes.ts';
 import type { Environment } from '../../src/environment.ts';
 import { serveNode } from '../../src/library/serve-node.ts';
 import { programWith } from '../program.ts';
+import { quickScrypt } from './quick-scrypt.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'hypersync personal '));
+beforeAll(quickScrypt);
 afterAll(() => rmSync(folder, { recursive: true }));
 writeFileSync(join(folder, 'passphrase'), 'correct horse battery staple\n');
 

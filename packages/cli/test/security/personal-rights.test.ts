@@ -13,6 +13,7 @@ import { openPersonalData } from '@hypersync/server/personal-data';
 import { startRunning } from '../../../runtime/api/test/running.ts';
 import { serveNode } from '../../src/library/serve-node.ts';
 import { program, programWith } from '../program.ts';
+import { quickScrypt } from './quick-scrypt.ts';
 
 const manual = readFileSync(new URL('../../../docs/applications/personal-data-access.md', import.meta.url), 'utf8');
 const STRICT = /```yaml\n(version: 1.*?)```/s.exec(manual)![1]!;
@@ -27,6 +28,7 @@ let services: NodeServices;
 let service: PersonalDataService;
 let as: Record<(typeof NAMES)[number], PersonalData>;
 
+beforeAll(quickScrypt);
 beforeAll(async () => {
   const { host, nodes } = opened.use(await startRunning({ nodes: 1 }));
   service = await openPersonalData(nodes[0]!, { directory: join(folder, 'keys') });
