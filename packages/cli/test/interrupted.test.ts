@@ -5,13 +5,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { snapshotLines } from '@hypersync/host';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { fixtureHost } from '../../runtime/host/test/fixture-host.ts';
 import { programWith } from './program.ts';
+import { installedProgram } from './shared-installation.ts';
 
-const MAIN = fileURLToPath(new URL('../src/main.ts', import.meta.url));
+const MAIN = await installedProgram();
 
 describe('a command that is interrupted', () => {
   let stop: AbortController;

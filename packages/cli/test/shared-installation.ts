@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { toUtf8 } from '@hypersync/base';
 import { createFakeVendor, installFake } from '@hypersync/testkit';
 import { madeOnce } from '../../../test/e2e/harness/shared.ts';
@@ -28,4 +29,9 @@ export async function sharedInstallation(): Promise<string> {
     vendor.publish();
     await installFake(vendor, 'core', root);
   });
+}
+
+/** Returns the path of that installation's program. A start from the sources takes several times as long. */
+export async function installedProgram(): Promise<string> {
+  return join(await sharedInstallation(), 'current/runtime/runtime.mjs');
 }

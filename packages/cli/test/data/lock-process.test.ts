@@ -2,15 +2,15 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { serveCluster, type ServedCluster } from '../../../runtime/client/test/served-cluster.ts';
+import { installedProgram } from '../shared-installation.ts';
 
-const MAIN = fileURLToPath(new URL('../../src/main.ts', import.meta.url));
+const MAIN = await installedProgram();
 
 describe('hypersync lock as a process', { tags: ['slow'] }, () => {
   let cluster: ServedCluster;
-  beforeAll(async () => void (cluster = await serveCluster('raft', 3)));
+  beforeAll(async () => void (cluster = await serveCluster('raft', 1)));
   afterAll(() => cluster[Symbol.asyncDispose]());
 
   function start(...argv: string[]) {
