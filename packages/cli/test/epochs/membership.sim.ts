@@ -58,3 +58,19 @@ it('a command that reaches too few Byzantine members gives the one to run on eac
     const answers = await Promise.all([a.run(command), b.run(`${command} --api ${b.api}`)]);
     for (const { stdout } of answers) expect(stdout).toContain('raft, epoch 2');
   }));
+
+it('a Byzantine cluster says that a new node does not list one of the members that are asked', () =>
+  inServedCluster({ mechanisms: ['pbft'], nodes: ['a', 'b', 'c', 'd'], joiners: ['e'] }, async (cluster) => {
+    const host = cluster.world.host('e');
+    host.file = { ...host.file, peers: ['a', 'b', 'c'] };
+    await cluster.member('e').start();
+    const { stderr } = await cluster.member('d').run(...cluster.addCommand('e'));
+    expect(stderr).toMatch(/"e" is running.*does not list node "d".*"peers"/);
+  }));
+
+it('proof-of-stake answers a write and a read with the default timeouts', () =>
+  inServedCluster({ mechanisms: ['proof-of-stake'], nodes: FOUR_NODES, realDurations: true }, async ({ members }) => {
+    const [a, b] = members;
+    await a.cli('propose color blue');
+    expect((await b.run('read color')).stdout).toMatch(/^blue/);
+  }));

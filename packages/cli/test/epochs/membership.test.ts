@@ -77,19 +77,4 @@ describe('in a Byzantine cluster', { tags: ['slow'] }, () => {
     expect(start).toContain(`'{"max_pending":99}' --allow-weaker`);
     expect((await space.succeed(space.on('a'), start.replaceAll("'", ''))).out).toContain('raft, epoch 3');
   });
-
-  it('says that a new node does not list one of the members that are asked', async () => {
-    const { space } = await startedCluster(IDS, 'pbft');
-    const [add] = addCommandsIn(await space.certify(['e'], 'pbft'));
-    const path = space.on('e')['CONSENSUS_CONFIG']!;
-    writeFileSync(path, readFileSync(path, 'utf8').replace(/.*id: d,.*\n/, ''));
-    await space.serve(space.on('e')).started;
-    expect((await space.run(space.on('d'), add!)).err).toMatch(/"e" is running.*does not list node "d".*"peers"/);
-  });
-
-  it('proof-of-stake answers a write and a read with the default timeouts', async () => {
-    const { space } = await startedCluster(IDS, 'proof-of-stake');
-    await space.succeed(space.on('a'), 'propose color blue');
-    expect((await space.succeed(space.on('b'), 'read color')).out).toMatch(/^blue/);
-  });
 });
