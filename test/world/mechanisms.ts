@@ -3,6 +3,7 @@ import { effectiveConfig, loadCatalog } from '@hypersync/manifest';
 import type { Host } from '../../packages/runtime/host/src/plugins/host.ts';
 import { fixtureHost, type PluginFixture } from '../../packages/runtime/host/test/fixture-host.ts';
 import { realMechanism } from '../../packages/runtime/host/test/real-mechanism.ts';
+import { importPlugin } from '../../packages/runtime/host/test/unsandboxed.ts';
 
 const catalog = loadCatalog();
 
@@ -33,9 +34,6 @@ export interface Installed {
   readonly plugins: ReadonlyMap<string, MechanismPlugin>;
 }
 
-/** A cache, because bundling takes longer than most runs. */
-const bundled = new Map<string, Promise<{ made: PluginFixture; plugin: MechanismPlugin }>>();
-
 export interface Tuning {
   /** Makes the mechanisms keep as little of their logs as they can, so that a member that lags needs a snapshot. */
   readonly shortLogs?: boolean;
@@ -47,8 +45,7 @@ export interface Tuning {
 
 /** Loads this repository's mechanisms with a tier's configuration. It reads files, so call it outside a simulation. */
 export async function mechanismsAt(ids: readonly string[], tuning: Tuning = {}): Promise<Installed> {
-  for (const id of ids) if (!bundled.has(id)) bundled.set(id, load(id));
-  const all = await Promise.all([...new Set(ids)].map((id) => bundled.get(id)!));
+  const all = await Promise.all([...new Set(ids)].map(load));
   const plugins = new Map(all.map(({ plugin }) => [plugin.descriptor.id, plugin]));
   return {
     host: await fixtureHost(all.map(({ made }) => tuned(made, tuning))),
@@ -75,8 +72,7 @@ async function load(id: string): Promise<{ made: PluginFixture; plugin: Mechanis
   const { profile } = catalog.mechanisms.find((mechanism) => mechanism.id === id)!;
   const config = effectiveConfig(catalog, 'qm-venture', id);
   const made: PluginFixture = { ...(await realMechanism(id)), edit: (entry) => ({ ...entry, config, profile }) };
-  const module: unknown = await import(`data:text/javascript;base64,${Buffer.from(made.source).toString('base64')}`);
-  return { made, plugin: (module as { default: MechanismPlugin }).default };
+  return { made, plugin: await importPlugin(made.source) };
 }
 
 function quick<T extends Readonly<Record<string, unknown>>>(config: T): T {

@@ -1,20 +1,21 @@
 // @module-tag slow
 import { selfTest } from '@hypersync/host';
 import { describe, expect, it } from 'vitest';
-import { fixtureHost, SEQUENCER } from '../../runtime/host/test/fixture-host.ts';
+import { SEQUENCER } from '../../runtime/host/test/fixture-host.ts';
+import { sandboxedHost } from '../../runtime/host/test/sandboxed-host.ts';
 import { sequencerSource } from '../../runtime/host/test/sequencer.ts';
 import { program } from './program.ts';
 
 describe('list', () => {
   it('names every mechanism, its class and version', async () => {
-    const { code, out } = await program(fixtureHost(), 'list', '--output', 'json');
+    const { code, out } = await program(sandboxedHost(), 'list', '--output', 'json');
     expect(code).toBe(0);
     expect(JSON.parse(out)).toMatchObject({
       schemaVersion: 1,
       tier: 'core',
       mechanisms: [{ id: 'sequencer', version: '1.0.0', guarantee: 'total-order', minNodes: 1 }],
     });
-    expect((await program(fixtureHost(), 'list')).out).toMatch(
+    expect((await program(sandboxedHost(), 'list')).out).toMatch(
       /^generation 1, tier core[^]*sequencer +1\.0\.0 +total-order/,
     );
   });
@@ -22,7 +23,7 @@ describe('list', () => {
 
 describe('self-test', () => {
   it('runs a cluster to agreement and reports success', async () => {
-    const { code, out, err } = await program(fixtureHost(), 'self-test', '--output', 'json');
+    const { code, out, err } = await program(sandboxedHost(), 'self-test', '--output', 'json');
     expect(JSON.parse(out)).toMatchObject({ ok: true, mechanisms: [{ mechanism: 'sequencer', ok: true, decided: 3 }] });
     expect(err).toMatch(/ok {5}sequencer 1\.0\.0 \(total-order, 1 nodes\): agreed on 3 values/);
     expect(code).toBe(0);
@@ -41,7 +42,7 @@ describe('self-test', () => {
     ['has a mismatched descriptor', '"finality":"immediate"', '"finality":"none"', 'HS-2007', 80],
   ])('fails for a plugin that %s', async (_, from, to, errorCode, exit) => {
     const source = sequencerSource((text) => text.replace(from, to));
-    const host = fixtureHost([{ ...SEQUENCER, source, minNodes: 3 }]);
+    const host = sandboxedHost([{ ...SEQUENCER, source, minNodes: 3 }]);
     const { code, out } = await program(
       host,
       'self-test',
@@ -55,20 +56,20 @@ describe('self-test', () => {
   });
 
   it.each([{ byTier: 1 }, { byLicense: 1 }])('tests a mechanism that needs more nodes than %j', async (limit) => {
-    const host = await fixtureHost([{ ...SEQUENCER, minNodes: 3 }]);
+    const host = await sandboxedHost([{ ...SEQUENCER, minNodes: 3 }]);
     const result = await selfTest({ host: { ...host, limits: { ...host.limits, ...limit } }, timeoutMs: 20_000 });
     expect(result).toMatchObject({ ok: true, mechanisms: [{ nodes: 3, decided: 3 }] });
   });
 
   it('a generation without mechanisms does not pass', async () => {
-    expect(await selfTest({ host: await fixtureHost([]), timeoutMs: 100 })).toMatchObject({ ok: false });
+    expect(await selfTest({ host: await sandboxedHost([]), timeoutMs: 100 })).toMatchObject({ ok: false });
   });
 });
 
 describe('run', () => {
   it('proposes and prints what each node decided', async () => {
     const argv = ['run', '--mechanism', 'sequencer', '--nodes', '3', '--propose', 'hello', '--propose', 'world'];
-    const { code, out } = await program(fixtureHost(), ...argv);
+    const { code, out } = await program(sandboxedHost(), ...argv);
     expect(code).toBe(0);
     const lines = out
       .trim()
@@ -86,7 +87,7 @@ describe('run', () => {
 
   it('refuses more nodes than the tier has, with the exit code for it', async () => {
     const { code, out } = await program(
-      fixtureHost(),
+      sandboxedHost(),
       'run',
       '--mechanism',
       'sequencer',
@@ -111,7 +112,7 @@ describe('usage', () => {
     [['list', '--unknown'], /unknown option/],
     [['run', '--mechanism', 'sequencer', '--config', '[]'], /--config/],
   ])('%j is refused with 64', async (argv, message) => {
-    const { code, err } = await program(fixtureHost(), ...argv);
+    const { code, err } = await program(sandboxedHost(), ...argv);
     expect(code).toBe(64);
     expect(err).toMatch(message);
   });

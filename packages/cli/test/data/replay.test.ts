@@ -6,13 +6,14 @@ import { createNode } from '@hypersync/host';
 import { freePort } from '@hypersync/network';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { encodeChunk } from '../../../runtime/host/src/replay/record-format.ts';
-import { fixtureHost, SEQUENCER } from '../../../runtime/host/test/fixture-host.ts';
+import { SEQUENCER } from '../../../runtime/host/test/fixture-host.ts';
+import { sandboxedHost } from '../../../runtime/host/test/sandboxed-host.ts';
 import { checkOutput } from '../../../delivery/manifest/src/output-schemas.ts';
 import { program } from '../program.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'hypersync replay '));
 const [dataDir, file] = [join(folder, 'data'), join(folder, 'a.record')];
-const host = fixtureHost();
+const host = sandboxedHost();
 const replay = (...args: string[]) => program(host, 'replay', ...args);
 let saved: Awaited<ReturnType<typeof program>>;
 
@@ -52,7 +53,7 @@ it('replays a saved file like the data directory, including earlier incarnations
 });
 
 it('refuses a plugin build other than the recorded one', async () => {
-  const other = fixtureHost([{ ...SEQUENCER, source: `${SEQUENCER.source}\n` }]);
+  const other = sandboxedHost([{ ...SEQUENCER, source: `${SEQUENCER.source}\n` }]);
   expect(await program(other, 'replay', file)).toMatchObject({
     code: 65,
     out: '',

@@ -3,15 +3,14 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { fixtureHost } from '../../../runtime/host/test/fixture-host.ts';
-import { realMechanism } from '../../../runtime/host/test/real-mechanism.ts';
+import { bundledMechanism, sandboxedHost } from '../../../runtime/host/test/sandboxed-host.ts';
 import { bundle } from '../../../runtime/sandbox/test/bundle.ts';
 import { descriptor } from '../../../sdk/template/keyed/src/descriptor.ts';
 import { startKeyed } from './keyed-cluster.ts';
 
 it("a vendor's plugin gets keys, watches, operations, backups and checked migrations by declaring them", async () => {
   const source = await bundle('packages/sdk/template/keyed/src/index.ts');
-  const host = await fixtureHost([{ source, descriptor, minNodes: 1 }, await realMechanism('raft')]);
+  const host = await sandboxedHost([{ source, descriptor, minNodes: 1 }, await bundledMechanism('raft')]);
   await using directory = await mkdtempDisposable(join(tmpdir(), 'hypersync-vendor-'));
   await using cluster = await startKeyed([descriptor.id], { host });
   const { node } = cluster;

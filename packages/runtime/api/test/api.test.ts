@@ -3,15 +3,18 @@ import { createConnection } from 'node:net';
 import type { Worker } from 'node:worker_threads';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Traces } from '@hypersync/host';
+import { bundledMechanism, sandboxedHost } from '../../host/test/sandboxed-host.ts';
 import { OPERATIONS } from '../src/contract/operations/index.ts';
 import { openApi, type Api, type Selection } from '../src/index.ts';
 import { errorOf, problemOf } from '../src/problem.ts';
-import { ask, catalog, hostWith, startRunning, type Running } from './running.ts';
+import { ask, catalog, configured, hostWith, PRO, startRunning, type Running } from './running.ts';
 
 describe('the API over a cluster', () => {
   let running: Running;
   beforeAll(async () => {
-    running = await startRunning();
+    // A test counts the worker threads.
+    const host = await sandboxedHost([configured(await bundledMechanism('raft'))], PRO);
+    running = await startRunning({ host });
     await running.nodes[0]!.propose('first', { timeoutMs: 20_000 });
   });
   afterAll(() => running[Symbol.asyncDispose]());

@@ -22,14 +22,19 @@ export interface Running extends AsyncDisposable {
   readonly apis: readonly Api[];
 }
 
-async function made(id: string): Promise<PluginFixture> {
+export const PRO = { tier: 'pro', title: 'PRO', maxNodes: 24 } as const;
+
+/** Gives a mechanism its profile and its settings from the catalog. */
+export function configured(plugin: PluginFixture): PluginFixture {
+  const { id } = plugin.descriptor;
   const source = catalog.mechanisms.find((mechanism) => mechanism.id === id)!;
   const config = effectiveConfig(catalog, tierCovers('advanced', source.firstTier) ? 'advanced' : source.firstTier, id);
-  return { ...(await realMechanism(id)), edit: (entry) => ({ ...entry, config, profile: source.profile }) };
+  return { ...plugin, edit: (entry) => ({ ...entry, config, profile: source.profile }) };
 }
 
+/** Returns a host whose mechanisms run on this thread. */
 export async function hostWith(...mechanisms: readonly string[]): Promise<Host> {
-  return fixtureHost(await Promise.all(mechanisms.map(made)), { tier: 'pro', title: 'PRO', maxNodes: 24 });
+  return fixtureHost(await Promise.all(mechanisms.map(async (id) => configured(await realMechanism(id)))), PRO);
 }
 
 export async function startRunning(

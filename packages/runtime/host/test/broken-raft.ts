@@ -1,6 +1,5 @@
 import type { Host } from '../src/plugins/host.ts';
-import { fixtureHost } from './fixture-host.ts';
-import { realMechanism } from './real-mechanism.ts';
+import { bundledMechanism, sandboxedHost } from './sandboxed-host.ts';
 
 /** A value that is long enough to set off the bug. */
 export const TRIGGER: string = 'secret'.repeat(500);
@@ -16,8 +15,8 @@ const BUG = `
 
 /** Returns a host whose Raft lowers its commit index on node "n1" when that node is asked to write {@link TRIGGER}. */
 export async function hostWithBrokenRaft(): Promise<Host> {
-  const raft = await realMechanism('raft');
+  const raft = await bundledMechanism('raft');
   if (!raft.source.includes(ASSERTION)) throw new Error(`The Raft plugin does not contain "${ASSERTION}".`);
   const source = raft.source.replace(ASSERTION, BUG + ASSERTION);
-  return fixtureHost([{ ...raft, source }], { tier: 'pro', title: 'PRO', maxNodes: 24 });
+  return sandboxedHost([{ ...raft, source }], { tier: 'pro', title: 'PRO', maxNodes: 24 });
 }

@@ -5,6 +5,7 @@ import type { NodeEvent } from '../src/epoch/node-event.ts';
 import type { Lagged } from '../src/primitives/event-stream.ts';
 import { startCluster, type ClusterOptions } from '../src/embedded/start-cluster.ts';
 import { fixtureHost, SEQUENCER } from './fixture-host.ts';
+import { sandboxedHost } from './sandboxed-host.ts';
 import { sequencerSource } from './sequencer.ts';
 
 const running: Cluster[] = [];
@@ -24,9 +25,9 @@ const texts = (values: readonly Uint8Array[]): string[] => values.map((value) =>
 const settled = (cluster: Cluster, count: number): Promise<boolean> =>
   cluster.until(() => cluster.nodes.every((node) => cluster.state(node).applied >= count), 5000);
 
-describe('a cluster of sandboxed nodes', () => {
+describe('a cluster in one process', () => {
   it('decides the same values in the same order on every node, whichever node receives them', async () => {
-    const cluster = await start({ workers: 'per-node' });
+    const cluster = await start({ host: await sandboxedHost(), workers: 'per-node' });
     await Promise.all(['n1', 'n2', 'n3', 'n1', 'n2'].map((node, i) => cluster.propose(`v${i}`, { node })));
     expect(await settled(cluster, 5)).toBe(true);
     const [first, ...others] = cluster.nodes.map((node) => texts(cluster.state(node).recent));
@@ -159,7 +160,7 @@ describe('faults of a plugin', () => {
 
   it('stop only the affected node, which can be restarted', async () => {
     const cluster = await start({
-      host: await fixtureHost([crashing]),
+      host: await sandboxedHost([crashing]),
       workers: 'per-node',
     });
     const events = cluster.events();
@@ -175,7 +176,7 @@ describe('faults of a plugin', () => {
 
   it('an endless loop stops only its own node if each node has a worker', async () => {
     const cluster = await start({
-      host: await fixtureHost([crashing]),
+      host: await sandboxedHost([crashing]),
       workers: 'per-node',
       limits: { stepTimeoutMs: 1000 },
     });
@@ -190,7 +191,7 @@ describe('faults of a plugin', () => {
         'this.deliver(index + 1, value, out);\n          if',
       ),
     );
-    const cluster = await start({ host: await fixtureHost([{ ...SEQUENCER, source: skipping }]), nodes: 1 });
+    const cluster = await start({ host: await sandboxedHost([{ ...SEQUENCER, source: skipping }]), nodes: 1 });
     await expect(cluster.propose('x')).rejects.toMatchObject({ code: 'HS-2020' });
     expect(cluster.state('n1').applied).toBe(0);
   });

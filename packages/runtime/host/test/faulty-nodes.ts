@@ -3,17 +3,17 @@ import { MemoryNetwork } from '@hypersync/network';
 import { KeyValue } from '@hypersync/state';
 import { EventStream } from '../src/primitives/event-stream.ts';
 import type { Host } from '../src/plugins/host.ts';
+import { realmSource } from '../src/plugins/realms.ts';
 import { createKeyRing } from '../src/driver/key-ring.ts';
 import { ChangeNotifier } from '../src/primitives/notifier.ts';
 import type { NodeDeps } from '../src/lifecycle/deps.ts';
 import { memoryStorage } from '../src/datadir/node-storage.ts';
 import { Node } from '../src/node/node.ts';
 import { systemTime } from '../src/primitives/time.ts';
-import { openUnsandboxedRealm } from './unsandboxed-realm.ts';
 
 /**
- * Starts n1, n2 and n3 in this process, with automatic restarts and without sandboxes. `inject` overrides a node's
- * dependencies to inject faults.
+ * Starts n1, n2 and n3 in this process, with automatic restarts. `inject` overrides a node's dependencies to inject
+ * faults.
  */
 export async function faultyNodes(
   host: Host,
@@ -30,7 +30,7 @@ export async function faultyNodes(
       joins: false,
       plugin: (wanted) => host.plugin(wanted),
       admit: () => {},
-      openRealm: openUnsandboxedRealm,
+      openRealm: realmSource(host.parts, {}, 'per-node').open,
       storage: memoryStorage(),
       addressOf: () => '',
       network: async (handlers) => network.open(id, handlers),

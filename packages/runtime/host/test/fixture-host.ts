@@ -4,8 +4,8 @@ import { capabilityPath } from '@hypersync/manifest/builds';
 import type { VerifiedPlugin } from '@hypersync/store';
 import { FEATURE_VERSION } from '../src/epoch/epoch.ts';
 import { admitGeneration, type Host } from '../src/plugins/host.ts';
-import { runtimePartsWithoutWarmUp } from '../../sandbox/test/bundle.ts';
 import { SEQUENCER_DESCRIPTOR, sequencerSource } from './sequencer.ts';
+import { UNSANDBOXED } from './unsandboxed.ts';
 
 /** A plugin fixture that takes the place of what `loadGeneration` would verify. */
 export interface PluginFixture {
@@ -74,6 +74,7 @@ export function runtimeEntry(version: string, featureVersion = FEATURE_VERSION):
   return { ...artifact, entry: 'runtime.mjs', interfaceRange: '^1.0.0', node: '>=24' };
 }
 
+/** Returns a host with these plugins, which run on the test's own thread. See also sandboxed-host.ts. */
 export async function fixtureHost(
   made: readonly PluginFixture[] = [SEQUENCER],
   manifest: Partial<TierManifest> = {},
@@ -102,6 +103,6 @@ export async function fixtureHost(
       latestSignedTime: 0,
       licenseKeys: license.keys,
     },
-    await runtimePartsWithoutWarmUp(),
+    UNSANDBOXED,
   );
 }

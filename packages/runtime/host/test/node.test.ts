@@ -10,8 +10,7 @@ import { publicKeyOf } from '../src/driver/key-ring.ts';
 import { createNode, type CreateNodeOptions } from '../src/create-node.ts';
 import type { Node } from '../src/node/node.ts';
 import { reportOf } from '../src/node/report.ts';
-import { fixtureHost } from './fixture-host.ts';
-import { realMechanism } from './real-mechanism.ts';
+import { bundledMechanism, sandboxedHost } from './sandboxed-host.ts';
 
 const IDS = ['a', 'b', 'c', 'd'];
 const NEWCOMER = 'e';
@@ -24,7 +23,7 @@ describe('nodes with a real network and a real disk', () => {
   let options: ReadonlyMap<string, CreateNodeOptions>;
 
   beforeAll(async () => {
-    host = await fixtureHost(await Promise.all(['raft', 'pbft'].map((id) => realMechanism(id))));
+    host = await sandboxedHost(await Promise.all(['raft', 'pbft'].map((id) => bundledMechanism(id))));
     const { authority, nodes } = issueCertificates({
       nodes: [...IDS, NEWCOMER].map((id) => ({ id, hosts: ['127.0.0.1'] })),
     });

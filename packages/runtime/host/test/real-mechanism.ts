@@ -1,22 +1,13 @@
-import { bundle } from '../../sandbox/test/bundle.ts';
 import type { PluginFixture } from './fixture-host.ts';
-
-const fixtures = new Map<string, Promise<PluginFixture>>();
+import { importPlugin } from './unsandboxed.ts';
 
 /**
- * Bundles one of this repository's mechanisms as the publisher would, once per process. It is found by name, because
- * the host imports no mechanism.
+ * Returns one of this repository's mechanisms as a plugin that imports its sources. Unlike bundles, such plugins share
+ * their libraries and so their compiled code. The real sandbox refuses them; see `bundledMechanism`.
  */
 export async function realMechanism(id: string, profile: { minNodes?: number } = {}): Promise<PluginFixture> {
-  const fixture = fixtures.get(id) ?? build(id);
-  fixtures.set(id, fixture);
-  return { ...(await fixture), ...profile };
-}
-
-async function build(id: string): Promise<PluginFixture> {
-  const source = await bundle(`packages/mechanisms/${id}/src/index.ts`);
-  const module = (await import(`data:text/javascript;base64,${Buffer.from(source).toString('base64')}`)) as {
-    default: { descriptor: PluginFixture['descriptor'] };
-  };
-  return { source, descriptor: module.default.descriptor };
+  // It is found by name, because the host imports no mechanism.
+  const entry = new URL(`../../../mechanisms/${id}/src/index.ts`, import.meta.url);
+  const source = `export { default } from ${JSON.stringify(entry.href)};`;
+  return { source, descriptor: (await importPlugin(source)).descriptor, ...profile };
 }

@@ -40,7 +40,8 @@ const SOURCE = `
 const descriptor = ${JSON.stringify(SEQUENCER_DESCRIPTOR)};
 const none = () => ({ persist: [], send: [], crypto: [], deliver: [], resolve: [], evidence: [], install: null, sealed: null });
 const EMPTY = new Uint8Array(0);
-const pack = (kind, numbers, value) => Uint8Array.of(kind, ...numbers.flatMap((n) => [n >> 16 & 255, n >> 8 & 255, n & 255]), ...value);
+const concat = (head, tail) => { const all = new Uint8Array(head.length + tail.length); all.set(head); all.set(tail, head.length); return all; };
+const pack = (kind, numbers, value) => concat([kind, ...numbers.flatMap((n) => [n >> 16 & 255, n >> 8 & 255, n & 255])], value);
 const unpack = (bytes, count) => ({ numbers: Array.from({ length: count }, (_, i) => bytes[1 + 3 * i] * 65536 + bytes[2 + 3 * i] * 256 + bytes[3 + 3 * i]), value: bytes.slice(1 + 3 * count) });
 const FORWARD = 1, ORDER = 2, DONE = 3;
 class Sequencer {
@@ -87,7 +88,7 @@ class Sequencer {
       case 'signed': {
         const message = this.waiting.get(input.token);
         this.waiting.delete(input.token);
-        out.send.push({ to: this.leader, lane: 'bulk', bytes: Uint8Array.of(...message, ...input.signature) });
+        out.send.push({ to: this.leader, lane: 'bulk', bytes: concat(message, input.signature) });
         return;
       }
       case 'message': return this.receive(input, out);

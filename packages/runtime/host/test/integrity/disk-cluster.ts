@@ -14,11 +14,11 @@ import type { NodeEvent } from '../../src/epoch/node-event.ts';
 import type { NodeDeps } from '../../src/lifecycle/deps.ts';
 import { Node } from '../../src/node/node.ts';
 import { plainConfig } from '../../src/plugins/config.ts';
+import { realmSource } from '../../src/plugins/realms.ts';
 import { EventStream } from '../../src/primitives/event-stream.ts';
 import { ChangeNotifier } from '../../src/primitives/notifier.ts';
 import { systemTime } from '../../src/primitives/time.ts';
 import type { Installed } from '../../../../../test/world/mechanisms.ts';
-import { openUnsandboxedRealm } from '../unsandboxed-realm.ts';
 
 /** So small that a checkpoint follows every few commands, and the log is cleaned within a short run. */
 const GEOMETRY = { bytes: 16 * 1024, records: 16 };
@@ -100,7 +100,7 @@ export class DiskCluster implements AsyncDisposable {
       joins: false,
       plugin: (mechanism) => host.plugin(mechanism),
       admit: () => {},
-      openRealm: openUnsandboxedRealm,
+      openRealm: realmSource(host.parts, {}, 'per-node').open,
       addressOf: () => '',
       network: async (handlers) => this.#network.open(self, handlers),
       keys: () => DIGEST_KEYS,

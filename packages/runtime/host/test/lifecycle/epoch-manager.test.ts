@@ -2,11 +2,12 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { queryObjects } from 'node:v8';
 import { HyperSyncError } from '@hypersync/base';
 import { freePort, type PeerState } from '@hypersync/network';
+import { collectGarbage } from '@hypersync/testkit';
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { KeyValue } from '@hypersync/state';
+import { replace } from '../../../../../test/world/virtual-clock.ts';
 import type { Host } from '../../src/plugins/host.ts';
 import { createNode } from '../../src/create-node.ts';
 import { durableStorage } from '../../src/datadir/durable-storage.ts';
@@ -46,11 +47,22 @@ function failsOnce(
 
 it('a node does not keep the members of ended epochs in memory', async () => {
   const host = await fixtureHost([await realMechanism('raft'), await realMechanism('paxos')]);
-  const countMembers = (): number => queryObjects(EpochMember, { format: 'count' });
-  const before = countMembers();
+  const loaded: WeakRef<EpochMember>[] = [];
+  const { load } = EpochMember.prototype;
+  // A spy would keep each member alive.
+  const restore = replace(EpochMember.prototype, 'load', function (this: EpochMember) {
+    loaded.push(new WeakRef(this));
+    return load.call(this);
+  });
+  onTestFinished(restore);
+  const countMembers = (): number => {
+    collectGarbage();
+    return loaded.filter((member) => member.deref() !== undefined).length;
+  };
   await using running = await startNodes({ host, mechanism: 'raft', nodes: 1 });
   for (const mechanism of ['paxos', 'raft']) await running.nodes[0]!.migration.start({ mechanism });
-  await expect.poll(countMembers, { interval: 500 }).toBeLessThanOrEqual(before + 1);
+  expect(loaded.length).toBeGreaterThanOrEqual(3);
+  await expect.poll(countMembers, { interval: 500 }).toBe(1);
 });
 
 it('a member whose mechanism is not running does not count toward fault tolerance', async () => {

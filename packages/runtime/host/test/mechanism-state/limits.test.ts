@@ -4,16 +4,20 @@ import { prefixRange } from '@hypersync/network';
 import { describe, expect, it, vi } from 'vitest';
 import type { CreateNodeOptions } from '../../src/create-node.ts';
 import type { Node } from '../../src/node/node.ts';
-import { fixtureHost } from '../fixture-host.ts';
-import { realMechanism } from '../real-mechanism.ts';
+import { bundledMechanism, sandboxedHost } from '../sandboxed-host.ts';
 import { startNodes, type RunningNodes } from '../running-nodes.ts';
 
 const MIB = 2 ** 20;
 const catalog = loadCatalog();
 
 async function start(mechanism: string, options: Partial<CreateNodeOptions> = {}): Promise<RunningNodes> {
-  const plugins = [...new Set([mechanism, 'raft'])].map((id) => realMechanism(id, { minNodes: 1 }));
-  return startNodes({ host: await fixtureHost(await Promise.all(plugins)), mechanism, nodes: 1, each: () => options });
+  const plugins = [...new Set([mechanism, 'raft'])].map((id) => bundledMechanism(id, { minNodes: 1 }));
+  return startNodes({
+    host: await sandboxedHost(await Promise.all(plugins)),
+    mechanism,
+    nodes: 1,
+    each: () => options,
+  });
 }
 
 const put = (node: Node, key: string, bytes: number): Promise<unknown> =>
@@ -74,9 +78,9 @@ it.each([
 
 describe('a plugin that holds 320 MiB of heap', () => {
   async function startHeavy(options: Partial<CreateNodeOptions>): Promise<void> {
-    const crdt = await realMechanism('crdt', { minNodes: 1 });
+    const crdt = await bundledMechanism('crdt', { minNodes: 1 });
     const ballast = 'export const ballast = Array.from({ length: 4096 }, () => new Array(10_240).fill(0));';
-    const host = await fixtureHost([{ ...crdt, source: `${crdt.source}\n${ballast}` }]);
+    const host = await sandboxedHost([{ ...crdt, source: `${crdt.source}\n${ballast}` }]);
     await using cluster = await startNodes({ host, mechanism: 'crdt', nodes: 1, each: () => options });
     await put(cluster.nodes[0]!, 'k', 1);
   }

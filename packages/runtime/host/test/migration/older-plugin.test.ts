@@ -6,14 +6,14 @@ import { defaultFeatureVersion } from '../../src/node/plugin-support.ts';
 import { reportOf } from '../../src/node/report.ts';
 import type { Host } from '../../src/plugins/host.ts';
 import { fixtureHost, runtimeEntry, type PluginFixture } from '../fixture-host.ts';
-import { realMechanism } from '../real-mechanism.ts';
+import { bundledMechanism } from '../sandboxed-host.ts';
 import { startNodes } from '../running-nodes.ts';
 
 const TOO_OLD = 'mechanism-pbft 7.0.0 is too old for feature version 3';
 
 /** Returns PBFT as if it had been built with this number and this declaration. */
 async function pbftBuild(version: string, maxFeatureVersion: number): Promise<PluginFixture> {
-  const pbft = await realMechanism('pbft');
+  const pbft = await bundledMechanism('pbft');
   const original = pbft.descriptor as Descriptor;
   const source = pbft.source
     .replaceAll(`"${original.version}"`, `"${version}"`)
@@ -37,7 +37,7 @@ describe('a plugin that declares feature version 2', () => {
   let current: Host;
   let older: Host;
   beforeAll(async () => {
-    const raft = await realMechanism('raft');
+    const raft = await bundledMechanism('raft');
     // The numbers suggest the opposite of what the builds declare.
     current = await fixtureHost([raft, await pbftBuild('1.0.0', 3)], { runtime: runtimeEntry('0.2.0') });
     older = await fixtureHost([raft, await pbftBuild('7.0.0', 2)], { runtime: runtimeEntry('7.0.0') });

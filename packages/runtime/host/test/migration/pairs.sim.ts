@@ -3,8 +3,8 @@ import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { Cluster } from '../../src/embedded/cluster.ts';
 import type { Host } from '../../src/plugins/host.ts';
 import { startCluster } from '../../src/embedded/start-cluster.ts';
-import { fixtureHost, type PluginFixture } from '../fixture-host.ts';
-import { realMechanism } from '../real-mechanism.ts';
+import { type PluginFixture } from '../fixture-host.ts';
+import { bundledMechanism, sandboxedHost } from '../sandboxed-host.ts';
 
 const catalog = loadCatalog();
 const text = (value: Uint8Array | undefined): string => new TextDecoder().decode(value);
@@ -12,17 +12,17 @@ const text = (value: Uint8Array | undefined): string => new TextDecoder().decode
 async function made(id: string): Promise<PluginFixture> {
   const source = catalog.mechanisms.find((mechanism) => mechanism.id === id)!;
   const config = effectiveConfig(catalog, 'advanced', id);
-  return { ...(await realMechanism(id)), edit: (entry) => ({ ...entry, config, profile: source.profile }) };
+  return { ...(await bundledMechanism(id)), edit: (entry) => ({ ...entry, config, profile: source.profile }) };
 }
 
 describe('a migration with the real sandbox and signatures', () => {
   let host: Host;
   beforeAll(async () => {
-    host = await fixtureHost(await Promise.all(['raft', 'pbft', 'quorum', 'crdt', 'merkle-tree'].map(made)));
+    host = await sandboxedHost(await Promise.all(['raft', 'pbft', 'quorum', 'crdt', 'merkle-tree'].map(made)));
   });
 
   const start = async (mechanism: string): Promise<Cluster> => {
-    const cluster = await startCluster({ host, mechanism, nodes: 4 });
+    const cluster = await startCluster({ host, mechanism, nodes: 4, workers: 'shared' });
     onTestFinished(() => cluster.stop({ drainMs: 0 }));
     return cluster;
   };

@@ -1,13 +1,16 @@
 /** @file A process that raises the feature version, and kills itself at the given step of its file operations. */
-import { readFileSync } from 'node:fs';
+import { flushCompileCache } from 'node:module';
 import { nodeLogFiles } from '@hypersync/storage';
-import { fixtureHost, type PluginFixture } from '../fixture-host.ts';
+import { fixtureHost } from '../fixture-host.ts';
+import { realMechanism } from '../real-mechanism.ts';
 import { RAISE, singleNode } from '../single-node.ts';
 
-const [plugin = '', dataDir = '', step] = process.argv.slice(2);
-const host = await fixtureHost([JSON.parse(readFileSync(plugin, 'utf8')) as PluginFixture]);
+const [dataDir = '', step] = process.argv.slice(2);
+const host = await fixtureHost([await realMechanism('raft')]);
 const node = await (await singleNode(host, dataDir)).start();
 await node.read('k0');
+// Node would write its cache only at the exit.
+flushCompileCache();
 
 // Every file appears by a rename. The one of `begin` commits the conversion, so the moment after it counts too.
 let stepsLeft = Number(step);

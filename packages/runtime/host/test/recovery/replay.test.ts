@@ -13,7 +13,7 @@ import { recordRealm } from '../../src/replay/recorder.ts';
 import { replayRecord, type ReplayedCall, type ReplayOptions } from '../../src/replay/replay.ts';
 import { packRecord, unpackRecord } from '../../src/replay/saved-record.ts';
 import { runtimeParts } from '../../../sandbox/test/bundle.ts';
-import { fixtureHost } from '../fixture-host.ts';
+import { sandboxedHost } from '../sandboxed-host.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hypersync-replay-'));
 const over = new HyperSyncError('HS-2021', 'The test is over.');
@@ -24,7 +24,7 @@ let parts: SandboxCode;
 let plugin: AdmittedPlugin;
 beforeAll(async () => {
   parts = await runtimeParts();
-  plugin = (await fixtureHost()).plugin('sequencer');
+  plugin = (await sandboxedHost()).plugin('sequencer');
 });
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 

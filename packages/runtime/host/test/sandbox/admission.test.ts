@@ -7,8 +7,8 @@ import { describe, expect, it } from 'vitest';
 import { admitPlugin, hostRange } from '../../src/plugins/admission.ts';
 import { openHost } from '../../src/plugins/host.ts';
 import { startCluster } from '../../src/embedded/start-cluster.ts';
-import { fixtureHost, SEQUENCER, verifiedPlugin, type PluginFixture } from '../fixture-host.ts';
-import { realMechanism } from '../real-mechanism.ts';
+import { SEQUENCER, verifiedPlugin, type PluginFixture } from '../fixture-host.ts';
+import { bundledMechanism, sandboxedHost } from '../sandboxed-host.ts';
 import { startNodes } from '../running-nodes.ts';
 import { SEQUENCER_DESCRIPTOR, sequencerSource } from '../sequencer.ts';
 
@@ -97,7 +97,7 @@ describe('checks before any plugin code runs', () => {
 describe('checks when the module is evaluated', () => {
   it('rejects a module whose descriptor differs from the signed one: HS-2007', async () => {
     const source = sequencerSource((text) => text.replace('"reads":["sequential"]', '"reads":["linearizable"]'));
-    const host = await fixtureHost([{ ...SEQUENCER, source }]);
+    const host = await sandboxedHost([{ ...SEQUENCER, source }]);
     await expect(startCluster({ host, mechanism: 'sequencer', nodes: 1 })).rejects.toMatchObject({
       code: 'HS-2007',
       exitCode: 80,
@@ -105,7 +105,7 @@ describe('checks when the module is evaluated', () => {
   });
 
   it('rejects a module that imports another: HS-2008', async () => {
-    const host = await fixtureHost([{ ...SEQUENCER, source: 'import "node:fs"; export default {};' }]);
+    const host = await sandboxedHost([{ ...SEQUENCER, source: 'import "node:fs"; export default {};' }]);
     await expect(startCluster({ host, mechanism: 'sequencer', nodes: 3 })).rejects.toMatchObject({
       code: 'HS-2008',
       exitCode: 80,
@@ -140,42 +140,42 @@ describe('limits on cluster size', () => {
   };
   const evidence = { bundle: true, provenance: true, license: true } as const;
   const pro = { tier: 'pro', maxNodes: 24, evidence } as const;
-  const start = async (nodes: number, host: ReturnType<typeof fixtureHost>) => {
+  const start = async (nodes: number, host: ReturnType<typeof sandboxedHost>) => {
     const cluster = await startCluster({ host: await host, mechanism: 'sequencer', nodes, workers: 'shared' });
     await cluster.stop({ drainMs: 0 });
     return 'started';
   };
 
   it('enforces the limit of the tier, and names the tier that lifts it', async () => {
-    await expect(start(9, fixtureHost())).rejects.toMatchObject({
+    await expect(start(9, sandboxedHost())).rejects.toMatchObject({
       code: 'HS-2013',
       exitCode: 77,
       message: expect.stringMatching(/9 nodes exceeds the limit of 8 for the CORE tier/),
       hint: expect.stringMatching(/Basic/),
     });
-    await expect(start(8, fixtureHost())).resolves.toBe('started');
+    await expect(start(8, sandboxedHost())).resolves.toBe('started');
   });
 
   it('enforces the limit of the license', async () => {
     const license = await licensed({ nodes: 3 });
-    await expect(start(4, fixtureHost([SEQUENCER], pro, license))).rejects.toMatchObject({
+    await expect(start(4, sandboxedHost([SEQUENCER], pro, license))).rejects.toMatchObject({
       code: 'HS-2013',
       details: { limit: 3, by: 'license' },
     });
-    await expect(start(3, fixtureHost([SEQUENCER], pro, license))).resolves.toBe('started');
+    await expect(start(3, sandboxedHost([SEQUENCER], pro, license))).resolves.toBe('started');
   });
 
   it('starts a cluster under an expired license', async () => {
     const license = await licensed({ expires: Date.UTC(2025, 0, 2) });
-    await expect(start(3, fixtureHost([SEQUENCER], pro, license))).resolves.toBe('started');
+    await expect(start(3, sandboxedHost([SEQUENCER], pro, license))).resolves.toBe('started');
   });
 
   it.each([
     ['an expired license', { expires: Date.UTC(2025, 0, 2) }, 'HS-1303'],
     ['a license for fewer nodes', { nodes: 1 }, 'HS-2013'],
   ])('with %s a running cluster may migrate, but not grow', async (_, terms, code) => {
-    const raft = await realMechanism('raft');
-    const host = await fixtureHost([raft], pro, await licensed(terms));
+    const raft = await bundledMechanism('raft');
+    const host = await sandboxedHost([raft], pro, await licensed(terms));
     const [first, second] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`];
     const alone = { mechanism: 'raft', nodes: 1 };
     await using running = await startNodes({ ...alone, host, each: () => ({ bindAddress: first }) });
@@ -183,7 +183,7 @@ describe('limits on cluster size', () => {
     expect(await migration.plan({ mechanism: 'raft' })).toMatchObject({ problem: null });
     const newcomer = { nodeId: 'n2', bindAddress: second, joins: true, peers: [{ id: 'n1', address: first }] };
     const members = [...epoch.members, { id: 'n2', address: second, weight: 1, publicKey: '' }];
-    const joining = startNodes({ ...alone, host: await fixtureHost([raft]), each: () => newcomer });
+    const joining = startNodes({ ...alone, host: await sandboxedHost([raft]), each: () => newcomer });
     const growth = migration.start({ mechanism: 'raft', members });
     await expect(growth).rejects.toThrow(`Node "n1" reports ${code}`);
     await (await joining)[Symbol.asyncDispose]();
@@ -196,7 +196,7 @@ describe('limits on cluster size', () => {
   ])('with %s no cluster forms, but diagnosis works', async (_, terms, code) => {
     const made = 'token' in terms ? terms : await licensed('tier' in terms ? terms : {});
     const broken = 'forged' in terms ? { ...made, token: `${made.token?.slice(0, -4)}AAAA` } : made;
-    const host = await fixtureHost([SEQUENCER], pro, broken);
+    const host = await sandboxedHost([SEQUENCER], pro, broken);
     const forming = startCluster({ host, mechanism: 'sequencer', nodes: 1 });
     await expect(forming).rejects.toMatchObject({
       code: typeof code === 'string' ? code : expect.stringMatching(code),
@@ -206,7 +206,7 @@ describe('limits on cluster size', () => {
   });
 
   it.each([2, 6, 0, 1.5])('enforces the size range of the mechanism: rejects %s nodes for 3 to 5', async (nodes) => {
-    const host = await fixtureHost([{ ...SEQUENCER, minNodes: 3, maxNodes: 5 }]);
+    const host = await sandboxedHost([{ ...SEQUENCER, minNodes: 3, maxNodes: 5 }]);
     await expect(startCluster({ host, mechanism: 'sequencer', nodes })).rejects.toMatchObject({ code: 'HS-2014' });
   });
 });

@@ -1,8 +1,7 @@
 import { issueCertificates } from '@hypersync/network';
 import type { CreateNodeOptions } from '../../src/create-node.ts';
 import type { Node } from '../../src/node/node.ts';
-import { fixtureHost } from '../fixture-host.ts';
-import { realMechanism } from '../real-mechanism.ts';
+import { bundledMechanism, sandboxedHost } from '../sandboxed-host.ts';
 import { startNodes, type RunningNodes } from '../running-nodes.ts';
 
 /**
@@ -28,7 +27,7 @@ const ROUND_MS = 2500;
 
 /** Measures the cost of the sandbox with two clusters in this process, both with mutual TLS and real disks. */
 export async function sandboxCost(mechanism: string, load: Load): Promise<SandboxCost> {
-  const host = await fixtureHost([await realMechanism(mechanism)]);
+  const host = await sandboxedHost([await bundledMechanism(mechanism)]);
   const worker = new URL('../../../sandbox/test/free-worker.ts', import.meta.url);
   const free = { ...host, plugin: (id: string) => host.plugin(id), parts: { ...host.parts, worker } };
   const [sandboxed, unsandboxed] = await costsInTurn({ host }, { host: free }, mechanism, load);
@@ -37,7 +36,7 @@ export async function sandboxCost(mechanism: string, load: Load): Promise<Sandbo
 
 /** Measures the cost of recording inputs for replay in the same way. */
 export async function recordingCost(mechanism: string, load: Load): Promise<Costs> {
-  const host = await fixtureHost([await realMechanism(mechanism)]);
+  const host = await sandboxedHost([await bundledMechanism(mechanism)]);
   return costsInTurn({ host, record: true }, { host }, mechanism, load);
 }
 

@@ -2,8 +2,8 @@
 import { loadCatalog, effectiveConfig } from '@hypersync/manifest';
 import { expect, it } from 'vitest';
 import { selfTest } from '../../src/embedded/self-test.ts';
-import { fixtureHost, type PluginFixture } from '../fixture-host.ts';
-import { realMechanism } from '../real-mechanism.ts';
+import { type PluginFixture } from '../fixture-host.ts';
+import { bundledMechanism, sandboxedHost } from '../sandboxed-host.ts';
 
 /** The mechanisms of the PRO tier, bundled as the publisher does, with that tier's configuration and profile. */
 it('all nine PRO mechanisms pass the self-test in the sandbox', async () => {
@@ -15,12 +15,12 @@ it('all nine PRO mechanisms pass the self-test in the sandbox', async () => {
       const source = catalog.mechanisms.find((mechanism) => mechanism.id === id);
       const config = effectiveConfig(catalog, 'pro', id);
       return {
-        ...(await realMechanism(id)),
+        ...(await bundledMechanism(id)),
         edit: (entry) => ({ ...entry, config, profile: source?.profile ?? entry.profile }),
       };
     }),
   );
-  const result = await selfTest({ host: await fixtureHost(made), timeoutMs: 25_000 });
+  const result = await selfTest({ host: await sandboxedHost(made), timeoutMs: 25_000 });
   expect(
     result.mechanisms.flatMap(({ mechanism, error }) => (error === null ? [] : [`${mechanism}: ${error.message}`])),
   ).toEqual([]);

@@ -12,18 +12,16 @@ import type { CreateNodeOptions } from '../../src/create-node.ts';
 import { durableStorage } from '../../src/datadir/durable-storage.ts';
 import type { Node } from '../../src/node/node.ts';
 import type { Host } from '../../src/plugins/host.ts';
-import { fixtureHost, type PluginFixture } from '../fixture-host.ts';
+import { fixtureHost } from '../fixture-host.ts';
 import { realMechanism } from '../real-mechanism.ts';
 import { startNodes } from '../running-nodes.ts';
 import { fill, intactKeys, RAISE, singleNode, stateIn } from '../single-node.ts';
 
 const KEYS = 10;
 const folder = mkdtempSync(join(tmpdir(), 'hypersync state '));
-let raft: PluginFixture;
 let host: Host;
 beforeAll(async () => {
-  raft = await realMechanism('raft');
-  host = await fixtureHost([raft]);
+  host = await fixtureHost([await realMechanism('raft')]);
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
@@ -119,8 +117,7 @@ it('a member whose state directory was deleted fetches it from the others', { ta
 });
 
 it('a process that is killed during the conversion loses nothing', { tags: ['slow'], timeout: 300_000 }, async () => {
-  const [original, plugin] = [await filledDirectory('original', 1), join(folder, 'raft.json')];
-  writeFileSync(plugin, JSON.stringify(raft));
+  const original = await filledDirectory('original', 1);
   const script = fileURLToPath(new URL('../recovery/killed-conversion.ts', import.meta.url));
   let step = 0;
   for (let isKilled = true; isKilled;) {
@@ -128,7 +125,7 @@ it('a process that is killed during the conversion loses nothing', { tags: ['slo
     step += IS_LONG || step === 0 ? 1 : 3;
     const dataDir = join(folder, `step-${step}`);
     cpSync(original, dataDir, { recursive: true });
-    const child = spawn(process.execPath, [script, plugin, dataDir, String(step)], { stdio: 'inherit' });
+    const child = spawn(process.execPath, [script, dataDir, String(step)], { stdio: 'inherit' });
     const [code, signal] = (await once(child, 'exit')) as [number | null, string | null];
     isKilled = signal === 'SIGKILL';
     expect(code, `step ${step}`).toBe(isKilled ? null : 0);
