@@ -1,4 +1,4 @@
-import { isBuiltin } from 'node:module';
+import { builtinModules, isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { codes, HyperSyncError, LIMITS, readUserText, type JsonObject } from '@hypersync/base';
@@ -114,7 +114,7 @@ export async function bundle(request: BundleRequest): Promise<Bundle> {
     platform: request.kind === 'plugin' ? 'neutral' : 'node',
     tsconfig: false,
     ...(request.outside === true && OUTSIDE_OPTIONS),
-    external: (id, importer = '') => !isUnused(id, importer) && isExternal(id, request),
+    external: anyOf(externalIds(request).filter((id) => !(id in UNUSED))),
     onLog: (_level, log) => {
       if (log.code === 'UNRESOLVED_IMPORT') problems.push(stripVTControlCharacters(log.message));
     },
@@ -122,13 +122,19 @@ export async function bundle(request: BundleRequest): Promise<Bundle> {
       request.outside === true && importsFrom(request.checkout),
       {
         name: 'leave-out',
-        resolveId: (id, importer = '') => (isUnused(id, importer) ? `${LEFT_OUT}${id}` : null),
-        load: (id) => (id.startsWith(LEFT_OUT) ? leftOut(id.slice(LEFT_OUT.length)) : null),
+        resolveId: {
+          filter: { id: anyOf(Object.keys(UNUSED)) },
+          handler(id, importer = '') {
+            if (isUnused(id, importer)) return `${LEFT_OUT}${id}`;
+            return isBuiltin(id) ? { id, external: true } : null;
+          },
+        },
+        load: { filter: { id: new RegExp(`^${LEFT_OUT}`) }, handler: (id) => leftOut(id.slice(LEFT_OUT.length)) },
       },
       {
         name: 'replace',
-        resolveId: (id) => (request.replace.has(id) ? id : null),
-        load: (id) => request.replace.get(id) ?? null,
+        resolveId: { filter: { id: anyOf(request.replace.keys()) }, handler: (id) => id },
+        load: { filter: { id: anyOf(request.replace.keys()) }, handler: (id) => request.replace.get(id) },
         renderChunk: (code, chunk) =>
           request.kind === 'program' ? rewriteBuiltinImports(chunk.fileName, code, request.portable) : null,
       },
@@ -172,8 +178,13 @@ export async function bundle(request: BundleRequest): Promise<Bundle> {
   }
 }
 
-function isExternal(id: string, { external }: BundleRequest): boolean {
-  return isBuiltin(id) || OMITTED_MODULES.has(id) || external?.has(id) === true;
+/** Returns a pattern for exactly these texts. It spares the bundler a call into JavaScript for every import. */
+function anyOf(texts: Iterable<string>): RegExp {
+  return new RegExp(`^(?:${[...texts].map((text) => text.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&')).join('|')})$`);
+}
+
+function externalIds({ external = new Set() }: BundleRequest): readonly string[] {
+  return [...builtinModules, ...builtinModules.map((id) => `node:${id}`), ...OMITTED_MODULES, ...external];
 }
 
 function codeSplitting({ chunks, kind, together = [] }: BundleRequest): boolean | CodeSplittingOptions {
@@ -205,8 +216,9 @@ async function remainingImports(
     return found.map((specifier) => `${name} still imports ${specifier}`);
   }
   const literal = dynamic.flatMap((source) => /^['"](.+)['"]$/.exec(source)?.[1] ?? []);
+  const external = new Set(externalIds(request));
   return [...static_, ...literal]
-    .filter((specifier) => !isExternal(specifier, request))
+    .filter((specifier) => !external.has(specifier))
     .filter((specifier) => !(specifier.startsWith('./') && files.has(specifier.slice(2))))
     .map((specifier) => `${name} still imports ${specifier}`);
 }
