@@ -14,7 +14,8 @@ import { expectRecordedContainer } from './harness/containers.ts';
 import { currentInstallation } from './harness/deployment.ts';
 import { explainFailure } from './harness/explain-failure.ts';
 import { fixture } from './harness/fixture.ts';
-import { openInstallation, outputInProcess, startInProcess } from './harness/in-process.ts';
+import { openInstallation, outputInProcess, serveInProcess, startInProcess } from './harness/in-process.ts';
+import { runtimeOf, Shell } from './harness/programs.ts';
 import { isSince020, isSince030, RELEASES, type Release } from './releases.ts';
 
 const MIGRATED_ENTRIES = new Map([...content.SMALL_ENTRIES, ...content.LARGE_ENTRIES]);
@@ -29,11 +30,11 @@ async function open(test: TestContext, release: Release, name: string): Promise<
 }
 
 async function createEmpty(test: TestContext): Promise<Cluster> {
-  return explainFailure(test, await Cluster.configure(await currentInstallation(), 'raft', 1));
+  return explainFailure(test, await Cluster.configure(await currentInstallation(), 'raft', 1, hypersync));
 }
 
-async function start(cluster: Cluster, ...settings: readonly string[]): Promise<void> {
-  await cluster.startWith(cluster.ids, (...args) => startInProcess(host, ...args, ...settings));
+function start(cluster: Cluster, ...settings: readonly string[]): Promise<void> {
+  return startInProcess(host, cluster, cluster.ids, ...settings);
 }
 
 function hypersync(...args: readonly string[]): Promise<Run['json']> {
@@ -41,7 +42,7 @@ function hypersync(...args: readonly string[]): Promise<Run['json']> {
 }
 
 /** Returns what the released runtime printed about the cluster. */
-function recordedOutput({ directory }: Cluster): Run['json'] {
+function recordedOutput({ directory }: Pick<Cluster, 'directory'>): Run['json'] {
   return JSON.parse(readFileSync(join(directory, 'output.json'), 'utf8').replaceAll('<dir>', directory));
 }
 
@@ -105,8 +106,13 @@ describe.for(RELEASES)('the data that $version stored', (release) => {
       const { audit } = recordedOutput(cluster);
       expect(await hypersync('audit', 'verify', ...flags)).toMatchObject(audit);
       expect(globSync('n1/data/**/*.image', { cwd: cluster.directory })).not.toEqual([]);
-      // These nodes are processes of the installed runtime, so that the bundled code reads old data too.
-      await cluster.start(cluster.ids, await currentInstallation());
+      // One node is a process of the installed runtime, so that the bundled code reads old data too.
+      const installation = await currentInstallation();
+      await cluster.startWith(cluster.ids, (...args) =>
+        args.includes(flags[1]!)
+          ? new Shell().startServer(runtimeOf(installation), ...args)
+          : serveInProcess(host, ...args),
+      );
       expect(await (await cluster.get('n1', '/v1/cluster/mechanism')).json()).toMatchObject({ epoch: 2 });
       await cluster.expectEntries(cluster.ids, MIGRATED_ENTRIES);
       if (version >= 2) {
@@ -124,7 +130,7 @@ describe.for(RELEASES)('the data that $version stored', (release) => {
     });
 
     it('a backup verifies and restores into a new cluster', async (test) => {
-      await using source = await open(test, release, `migrated-v${version}`);
+      const source = { directory: join(await fixture(release, 'clusters'), `migrated-v${version}`) };
       const file = join(source.directory, 'backup.snapshot');
       expect(await hypersync('snapshot', 'verify', file)).toMatchObject(recordedOutput(source).snapshot);
       await using target = await createEmpty(test);

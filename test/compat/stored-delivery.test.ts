@@ -6,6 +6,7 @@ import { IS_LONG } from '../strict.ts';
 import { BUCKET_TREE, serveBucket } from './harness/bucket.ts';
 import { CURRENT } from './harness/checkout.ts';
 import {
+  currentInstallation,
   currentVersions,
   installedPackages,
   releasedDeployment,
@@ -53,10 +54,6 @@ describe.for(RELEASES)('the vendor and the host that $version stored', (release)
     });
   }
 
-  it('the installed libraries keep their exports and types', async () => {
-    expect(await breakingLibraryChanges(released.root, upgraded.root)).toEqual([]);
-  });
-
   it('the current installer accepts the offline bundle with the license', async () => {
     using host = new Scratch();
     const flags = ['--tier', TIER, '--license', released.license, '--offline', released.bundle, '--root', host.path];
@@ -74,6 +71,12 @@ describe.for(RELEASES)('the vendor and the host that $version stored', (release)
     const result = await output(runtimeOf(upgraded.root), 'self-test', '--root', copy.root, ...flags);
     expect(result.mechanisms).toMatchObject(sample.map((mechanism) => ({ mechanism, ok: true })));
   });
+});
+
+it('the installed libraries keep their exports and types', async () => {
+  const roots = await Promise.all(RELEASES.map(async (release) => (await releasedDeployment(release)).root));
+  const changes = await breakingLibraryChanges(roots, await currentInstallation());
+  expect(RELEASES.flatMap(({ version }, i) => changes[i]!.map((change) => `${version}: ${change}`))).toEqual([]);
 });
 
 describe.for(RELEASES.filter(isSince020))('the evidence, bucket and ceremony that $version stored', (release) => {

@@ -23,12 +23,12 @@ async function open(test: TestContext, release: Release, name: string): Promise<
   return explainFailure(test, await Cluster.open(stored, await currentInstallation()));
 }
 
-function start(cluster: Cluster): Promise<void> {
-  return cluster.startWith(cluster.ids, (...args) => startInProcess(host, ...args));
+function hypersync(...args: readonly string[]): Promise<Run['json']> {
+  return outputInProcess(host, ...args);
 }
 
 function commandsOn(cluster: Cluster, id = 'n1'): (...args: readonly string[]) => Promise<Run['json']> {
-  return (...args) => outputInProcess(host, ...args, ...cluster.configFlags(id));
+  return (...args) => hypersync(...args, ...cluster.configFlags(id));
 }
 
 /** Returns what the released runtime printed, with the paths of this copy. */
@@ -76,16 +76,17 @@ describe.for(RELEASES.filter(isSince040))('the additions of feature version 4 th
   describe.for(Object.entries(content.WITHOUT_TOTAL_ORDER))('under %s', ([mechanism, size]) => {
     it('every member has all values with their types, also one that was away', async (test) => {
       await using cluster = await open(test, release, mechanism);
-      await start(cluster);
+      await startInProcess(host, cluster);
       await expectContentEverywhere(cluster, mechanism);
     });
 
     it('a backup verifies, and restores the same values into a new cluster', async (test) => {
       await using source = await open(test, release, mechanism);
       const file = join(source.directory, 'backup.snapshot');
-      expect(await outputInProcess(host, 'snapshot', 'verify', file)).toMatchObject(recordedOutput(source).snapshot);
-      await using target = explainFailure(test, await Cluster.configure(await currentInstallation(), mechanism, size));
-      await start(target);
+      expect(await hypersync('snapshot', 'verify', file)).toMatchObject(recordedOutput(source).snapshot);
+      const empty = await Cluster.configure(await currentInstallation(), mechanism, size, hypersync);
+      await using target = explainFailure(test, empty);
+      await startInProcess(host, target);
       await commandsOn(target)('snapshot', 'restore', file);
       await expectContentEverywhere(target, mechanism);
     });
@@ -93,7 +94,7 @@ describe.for(RELEASES.filter(isSince040))('the additions of feature version 4 th
 
   it("the cluster keeps a member's changed address and a client's revocation", async (test) => {
     await using cluster = await open(test, release, 'moved');
-    await start(cluster);
+    await startInProcess(host, cluster);
     const { access } = recordedOutput(cluster);
     expect(access.settings.revoked).toMatchObject([{ name: 'shop' }]);
     expect((await commandsOn(cluster)('access', 'show')).settings).toMatchObject(access.settings);
@@ -115,7 +116,7 @@ describe.for(RELEASES.filter(isSince040))('the additions of feature version 4 th
   it('a member that has rejoined keeps its place, and one with only its cluster file rejoins', async (test) => {
     await using cluster = await open(test, release, 'rejoined');
     rmSync(join(cluster.directory, 'n2/data'), { recursive: true });
-    await start(cluster);
+    await startInProcess(host, cluster);
     await cluster.expectEntries(cluster.ids, content.SMALL_ENTRIES);
     const { clusterId, members } = recordedOutput(cluster);
     for (const id of cluster.ids) {
@@ -136,18 +137,18 @@ describe.for(RELEASES.filter(isSince040))('the additions of feature version 4 th
       const path = join(cluster.directory, file);
       writeFileSync(path, relocate(readFileSync(path, 'utf8')));
     }
-    await start(cluster);
+    await startInProcess(host, cluster);
 
     const { kv } = await cluster.client(cluster.ids);
     for (const [id, { schedule, list }] of Object.entries<Run['json']>(recordedOutput(cluster).backups)) {
-      const hypersync = commandsOn(cluster, id);
-      expect(await hypersync('backups', 'schedule')).toMatchObject(schedule);
-      expect(await hypersync('backups', 'list')).toMatchObject(list);
+      const ask = commandsOn(cluster, id);
+      expect(await ask('backups', 'schedule')).toMatchObject(schedule);
+      expect(await ask('backups', 'list')).toMatchObject(list);
       for (const key of content.SMALL_ENTRIES.keys()) await kv.delete(key);
-      await hypersync('backups', 'restore', 'latest', '--exact');
+      await ask('backups', 'restore', 'latest', '--exact');
       await cluster.expectEntries([id], content.SMALL_ENTRIES);
-      await hypersync('backups', 'run');
-      expect((await hypersync('backups', 'list')).backups).toMatchObject([{ number: 1 }, { number: 2 }]);
+      await ask('backups', 'run');
+      expect((await ask('backups', 'list')).backups).toMatchObject([{ number: 1 }, { number: 2 }]);
     }
   });
 });

@@ -1,7 +1,7 @@
 /** @file Source trees that the suite compares: the working tree, and a released commit built from git history. */
 import { execFile } from 'node:child_process';
-import { globSync, readdirSync, readFileSync, readlinkSync, rmSync, statSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { globSync, mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { madeOnce } from '../../e2e/harness/shared.ts';
@@ -78,28 +78,46 @@ export async function checkOut({ version, commit }: Release): Promise<Checkout> 
     });
     await execute('tar', ['-xf', archive], { cwd: directory });
     rmSync(archive);
-    await linkInstalledPackages(directory);
-    const flags = ['--no-save', '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund'];
-    await execute('npm', ['install', ...flags], { cwd: directory });
+    await installDependencies(directory);
   });
   return new Checkout(root);
 }
 
-/**
- * Hard-links the packages that both lock files pin to the same bytes, so that npm installs only the others. To another
- * file system, it copies them.
- */
-async function linkInstalledPackages(checkout: string): Promise<void> {
-  const flags = statSync(checkout).dev === statSync(join(CURRENT.root, 'node_modules')).dev ? '-al' : '-a';
-  type Lock = { readonly packages: Readonly<Record<string, { readonly integrity?: string }>> };
-  const released = (readJson(checkout, 'package-lock.json') as Lock).packages;
-  const installed = (readJson(CURRENT.root, 'node_modules/.package-lock.json') as Lock).packages;
-  const shared = Object.entries(released)
-    .filter(([path, { integrity }]) => integrity !== undefined && integrity === installed[path]?.integrity)
+/** The entries of a lock file by path. A workspace's entry is a link to the folder `resolved`. */
+type Locked = Record<string, { integrity?: string; optional?: boolean; link?: boolean; resolved?: string }>;
+
+/** Hard-links the packages that both lock files pin to the same bytes. npm runs only if the checkout needs others. */
+async function installDependencies(checkout: string): Promise<void> {
+  const released = Object.entries((readJson(checkout, 'package-lock.json') as { packages: Locked }).packages);
+  const installed = (readJson(CURRENT.root, 'node_modules/.package-lock.json') as { packages: Locked }).packages;
+  const pinned = released.filter(([, { integrity }]) => integrity !== undefined);
+  const isShared = ([path, { integrity }]: (typeof pinned)[number]): boolean =>
+    integrity === installed[path]?.integrity;
+  const shared = pinned
+    .filter(isShared)
     .map(([path]) => path)
     .filter((path) => path.lastIndexOf('node_modules/') === 0);
-  if (shared.length === 0) return;
-  await execute('cp', [flags, '--parents', ...shared, ...commandsOf(shared), checkout], { cwd: CURRENT.root });
+  const cwd = await installedBeside(checkout);
+  if (shared.length > 0) await execute('cp', ['-al', '--parents', ...shared, ...commandsOf(shared), checkout], { cwd });
+
+  for (const [path, { resolved }] of released.filter(([, { link }]) => link === true)) {
+    mkdirSync(join(checkout, dirname(path)), { recursive: true });
+    symlinkSync(relative(dirname(path), resolved!), join(checkout, path));
+  }
+  // An optional package that the working tree lacks is for another platform.
+  if (pinned.every((entry) => isShared(entry) || (entry[1].optional === true && !(entry[0] in installed)))) return;
+  const flags = ['--no-save', '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund'];
+  await execute('npm', ['install', ...flags], { cwd: checkout });
+}
+
+/** Returns a folder with the working tree's `node_modules` on the file system of `checkout`, as hard links need. */
+async function installedBeside(checkout: string): Promise<string> {
+  if (statSync(checkout).dev === statSync(join(CURRENT.root, 'node_modules')).dev) return CURRENT.root;
+  return madeOnce('installed-packages', async (folder) => {
+    mkdirSync(join(folder, 'node_modules'));
+    const names = readdirSync(join(CURRENT.root, 'node_modules')).filter((name) => name !== '.cache');
+    await execute('cp', ['-a', ...names, join(folder, 'node_modules')], { cwd: join(CURRENT.root, 'node_modules') });
+  });
 }
 
 /** Returns the links in `node_modules/.bin` that lead into these packages. npm reinstalls a package that lacks one. */

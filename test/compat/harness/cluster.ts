@@ -53,13 +53,21 @@ export class Cluster implements AsyncDisposable {
     this.#clientRoot = clientRoot;
   }
 
-  /** Writes certificates and configuration with the runtime at `root`, whose client library the cluster then uses. */
-  static async configure(root: string, mechanism: string, size: number): Promise<Cluster> {
+  /**
+   * Writes certificates and configuration with the runtime at `root`, whose client library the cluster then uses.
+   * @param hypersync Runs a command in place of that runtime.
+   */
+  static async configure(
+    root: string,
+    mechanism: string,
+    size: number,
+    hypersync = (...args: readonly string[]): Promise<unknown> => output(runtimeOf(root), ...args),
+  ): Promise<Cluster> {
     const cluster = new Cluster(new Scratch(), root);
     const ids = Array.from({ length: size }, (_, i) => `n${i + 1}`);
     const nodes = ids.map((id, i) => `${id}=127.0.0.1:${7001 + i}`).join();
     const flags = ['--nodes', nodes, '--clients', 'app=admin,shop=write', '--mechanism', mechanism];
-    await output(runtimeOf(root), 'certs', ...flags, '--out', cluster.directory);
+    await hypersync('certs', ...flags, '--out', cluster.directory);
     await cluster.#assignPorts(ids);
     return cluster;
   }

@@ -3,6 +3,7 @@ import { copyFileSync, globSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { madeOnce, removeTree } from '../../e2e/harness/shared.ts';
 import { copyTree, type Run } from '../../e2e/harness/vendor.ts';
+import { copyRuntime } from './anchor.ts';
 import { CURRENT, readJson, readPackage, type Checkout, type Package } from './checkout.ts';
 import { fixture, Scratch } from './fixture.ts';
 import { Shell, withFlags } from './programs.ts';
@@ -30,12 +31,12 @@ export class Deployment implements Disposable {
   /** Runs programs at a time at which the deployment's metadata and license are valid. */
   readonly shell: Shell;
 
-  constructor(directory: string, shell: Shell) {
+  constructor(directory: string, shell: Shell, installer = join(directory, 'hyper-install/hyper-install.mjs')) {
     this.directory = directory;
     this.workspace = join(directory, 'vendor');
     this.tree = join(directory, 'vendor/tree');
     this.passphrase = join(directory, 'passphrase');
-    this.installer = join(directory, 'hyper-install/hyper-install.mjs');
+    this.installer = installer;
     this.license = join(directory, 'license.jwt');
     this.bundle = join(directory, 'bundle.tgz');
     this.root = join(directory, 'host');
@@ -113,9 +114,12 @@ export class Deployment implements Disposable {
     }
   }
 
-  /** Returns a copy that a test may change. Declare it with `using`. */
+  /**
+   * Returns a copy that a test may change. Declare it with `using`. It runs the original's installer, because Node's
+   * compile cache is keyed by path.
+   */
   copy(env: Readonly<Record<string, string>> = {}): Deployment {
-    return new Deployment(new Scratch(this.directory).path, this.shell.with(env));
+    return new Deployment(new Scratch(this.directory).path, this.shell.with(env), this.installer);
   }
 
   [Symbol.dispose](): void {
@@ -156,7 +160,7 @@ export async function releasedDeployment(
     const writtenAt = Date.parse(readFileSync(join(directory, 'written-at'), 'utf8'));
     writeFileSync(join(folder, 'offset'), String(writtenAt - Date.now()));
   });
-  return new Deployment(directory, Shell.shiftedBy(readJson(clock, 'offset') as number));
+  return new Deployment(directory, Shell.shiftedBy(readJson(clock, 'offset') as number, 'short-self-test.mjs'));
 }
 
 /** Copies the vendor, the host and the installer of a release's `delivery` archive into the directory of another. */
@@ -175,8 +179,9 @@ export async function rebuiltDeployment(release: Release): Promise<Deployment> {
     rmSync(join(it.workspace, 'builds'), { recursive: true });
     if (release.version === newest.version) return void (await it.publish(CURRENT, 'build'));
     // Only the runtime depends on the workspace, whose root of trust it embeds.
-    await it.publish(CURRENT, 'build', 'runtime');
-    it.copyBuilds(await rebuiltDeployment(newest), isSince030(release) ? '!(runtime-*)' : 'mechanism-*');
+    const built = await rebuiltDeployment(newest);
+    await copyRuntime(built.workspace, it.workspace);
+    it.copyBuilds(built, isSince030(release) ? '!(runtime-*)' : 'mechanism-*');
   });
 }
 
@@ -191,6 +196,13 @@ export async function upgradedDeployment(release: Release): Promise<Deployment> 
     copyTree(join((await rebuiltDeployment(release)).workspace, 'builds'), join(it.workspace, 'builds'));
     await it.publish(CURRENT, 'publish');
     await it.shell.withRegistry(CURRENT, it.tree, (url) => it.install(it.installer, 'upgrade', '--registry', url));
+  });
+}
+
+/** A deployment that has a build of the working tree's gossip with the version 9.0.0. It fits any workspace. */
+export async function deploymentWithNewGossip(): Promise<Deployment> {
+  return derive('new-gossip', await releasedDeployment(RELEASES[0]!), async (it) => {
+    await it.publish(CURRENT, 'build', 'gossip', '--version', '9.0.0');
   });
 }
 

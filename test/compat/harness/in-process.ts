@@ -5,6 +5,7 @@ import { systemClock, systemRandom } from '@hypersync/base';
 import { openHost, type Host, type TrustAnchor } from '@hypersync/host';
 import type { Environment } from '../../../packages/cli/src/environment.ts';
 import { programWith, type Finished } from '../../../packages/cli/test/program.ts';
+import type { Cluster } from './cluster.ts';
 import type { Server } from './programs.ts';
 
 /** Verifies and opens an installation with the trust anchor of its own runtime. */
@@ -21,8 +22,18 @@ export async function outputInProcess(host: Host, ...args: readonly string[]): P
   return JSON.parse(out);
 }
 
+/** Starts nodes of a cluster with the plugins of `host`, and waits until each is ready. */
+export function startInProcess(
+  host: Host,
+  cluster: Cluster,
+  ids: readonly string[] = cluster.ids,
+  ...settings: readonly string[]
+): Promise<void> {
+  return cluster.startWith(ids, (...args) => serveInProcess(host, ...args, ...settings));
+}
+
 /** Starts a server with the plugins of `host`, and resolves once it has printed its first line. */
-export async function startInProcess(host: Host, ...args: readonly string[]): Promise<Server> {
+export async function serveInProcess(host: Host, ...args: readonly string[]): Promise<Server> {
   const interrupted = new AbortController();
   const started = Promise.withResolvers<void>();
   let log = '';

@@ -30,9 +30,15 @@ export class Shell {
     this.#surroundings = { env, clock: { now: () => Date.now() + offsetMs } };
   }
 
-  /** Returns a shell whose programs have a wall clock that is ahead by `offsetMs`. */
-  static shiftedBy(offsetMs: number): Shell {
-    return new Shell({ NODE_OPTIONS: `--import=${new URL(`clock.mjs?${offsetMs}`, import.meta.url).href}` }, offsetMs);
+  /**
+   * Returns a shell whose programs have a wall clock that is ahead by `offsetMs`.
+   * @param preloads The names of further modules in this folder that each program loads first.
+   */
+  static shiftedBy(offsetMs: number, ...preloads: readonly string[]): Shell {
+    const flags = [`clock.mjs?${offsetMs}`, ...preloads].map(
+      (name) => `--import=${new URL(name, import.meta.url).href}`,
+    );
+    return new Shell({ NODE_OPTIONS: flags.join(' ') }, offsetMs);
   }
 
   /** Returns a shell with the same clock and further environment variables. */

@@ -3,7 +3,9 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { checkOut, CURRENT, type Checkout } from '../harness/checkout.ts';
 import {
+  currentInstallation,
   currentVersions,
+  deploymentWithNewGossip,
   installedPackages,
   rebuiltDeployment,
   releasedDeployment,
@@ -96,21 +98,23 @@ describe.for(RELEASES)('the programs of $version', (release) => {
       released.shell.withRegistry(server, released.tree, (url) => registrySurface(url, released));
     expect(missing(await surface(await checkOut(release)), await surface(CURRENT))).toEqual([]);
   });
+});
 
-  it.for([
-    'list',
-    'list --tier PRO',
-    'info raft',
-    'tier-info',
-    'compare raft pbft',
-    'recommend --nodes 5',
-    'explain HS-1301',
-  ])('hypersync %s prints every JSON field that it printed', async (command) => {
-    const args = command.split(' ');
-    const { root } = await upgradedDeployment(release);
-    const [before, after] = await Promise.all([released.root, root].map((one) => output(runtimeOf(one), ...args)));
-    expect(missing(fieldsOf(before), fieldsOf(after))).toEqual([]);
-  });
+it.for([
+  'list',
+  'list --tier PRO',
+  'info raft',
+  'tier-info',
+  'compare raft pbft',
+  'recommend --nodes 5',
+  'explain HS-1301',
+])('hypersync %s prints every JSON field that a release printed', async (command) => {
+  const args = command.split(' ');
+  const current = fieldsOf(await output(runtimeOf(await currentInstallation()), ...args));
+  for (const release of RELEASES) {
+    const released = await output(runtimeOf((await releasedDeployment(release)).root), ...args);
+    expect(missing(fieldsOf(released), current), release.version).toEqual([]);
+  }
 });
 
 describe.for(RELEASES.filter((one) => !isSince030(one)))(
@@ -118,7 +122,7 @@ describe.for(RELEASES.filter((one) => !isSince030(one)))(
   (release) => {
     it('its installer sees only what has reached all of stable, and its runtime is in no other channel', async () => {
       using copy = (await releasedDeployment(release)).copy();
-      await copy.publish(CURRENT, 'build', 'gossip', '--version', '9.0.0');
+      copy.copyBuilds(await deploymentWithNewGossip(), 'mechanism-gossip-9.0.0.*');
       await expect(copy.publish(CURRENT, 'publish', '--channel', 'beta')).rejects.toThrow('HS-1791');
       copy.copyBuilds(await rebuiltDeployment(release), 'runtime-*');
       // This starts the history, and gives a workspace of 0.1.0 its evidence policy.

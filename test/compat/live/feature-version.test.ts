@@ -1,13 +1,14 @@
 import { hash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { FEATURE_VERSION } from '@hypersync/host';
-import { describe, expect, it } from 'vitest';
-import { run } from '../../e2e/harness/vendor.ts';
+import { FEATURE_VERSION, type Host } from '@hypersync/host';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { run, type Run } from '../../e2e/harness/vendor.ts';
 import { IS_LONG } from '../../strict.ts';
 import { Cluster } from '../harness/cluster.ts';
-import { releasedDeployment, upgradedDeployment } from '../harness/deployment.ts';
-import { output, runtimeOf } from '../harness/programs.ts';
+import { currentInstallation, releasedDeployment } from '../harness/deployment.ts';
+import { openInstallation, outputInProcess, startInProcess } from '../harness/in-process.ts';
+import { runtimeOf } from '../harness/programs.ts';
 import { isSince020, RELEASES } from '../releases.ts';
 
 /** Returns the digest of every file below a directory. */
@@ -24,6 +25,10 @@ const CLUSTERS = [
 
 const OUTDATED_RELEASES = RELEASES.filter(({ featureVersion }) => featureVersion < FEATURE_VERSION);
 
+let host: Host;
+beforeAll(async () => void (host = await openInstallation(await currentInstallation())));
+afterAll(() => host?.close());
+
 describe.for(OUTDATED_RELEASES)('a cluster formed by $version', (release) => {
   const clusters = CLUSTERS.filter((_, i) => IS_LONG || OUTDATED_RELEASES.indexOf(release) % CLUSTERS.length === i);
   const refusal =
@@ -32,32 +37,39 @@ describe.for(OUTDATED_RELEASES)('a cluster formed by $version', (release) => {
       : `this data directory needs feature version ${FEATURE_VERSION}`;
 
   it.for(clusters)('raises its feature version once all members are upgraded, with %s', async ([mechanism, size]) => {
-    const [released, upgraded] = [await releasedDeployment(release), await upgradedDeployment(RELEASES.at(-1)!)];
+    const released = await releasedDeployment(release);
     await using cluster = await Cluster.configure(released.root, mechanism, size);
     const { ids } = cluster;
     const [first, last] = [ids[0]!, ids.at(-1)!];
-    const hypersync = (...args: string[]) => output(runtimeOf(upgraded.root), ...args, ...cluster.configFlags(first));
-    const restart = async (id: string, root: string): Promise<void> => {
+    const hypersync = (...args: string[]): Promise<Run['json']> =>
+      outputInProcess(host, ...args, ...cluster.configFlags(first));
+    const upgrade = async (id: string): Promise<void> => {
       await cluster.stop([id]);
-      await cluster.start([id], root);
+      await startInProcess(host, cluster, [id]);
     };
     await cluster.start(ids, released.root);
     const client = await cluster.client(ids);
     const entries = new Map<string, string>();
+    const put = async (key: string, value: string): Promise<void> => {
+      await client.propose(key, value);
+      entries.set(key, value);
+    };
+    // Each call writes 3 MB. Members take a snapshot within that, or every 4 MiB from feature version 2 on, so the
+    // state is in both a snapshot and the log.
     const write = async (prefix: string): Promise<void> => {
-      // Enough for a snapshot, so that the state is in both a snapshot and the log.
-      for (let i = 0; i < 50; i++) {
-        const [key, value] = [`${prefix}/${i}`, `${i}`.repeat(40_000)];
-        await client.propose(key, value);
-        entries.set(key, value);
+      await put(`${prefix}/before`, 'small');
+      for (let round = 0; round < 10; round++) {
+        await Promise.all([0, 1, 2].map((i) => put(`${prefix}/${i}`, `${round} ${i} `.repeat(25_000))));
       }
+      await put(`${prefix}/after`, 'small');
     };
     await write('released');
     expect(await hypersync('feature-version')).toMatchObject({ reason: expect.stringContaining(`"${first}"`) });
 
-    for (const id of ids) await restart(id, upgraded.root);
+    for (const id of ids) await upgrade(id);
     await write('upgraded');
-    await restart(last, released.root);
+    await cluster.stop([last]);
+    await cluster.start([last], released.root);
     await cluster.expectEntries([last], entries);
     expect((await hypersync('status')).running).toMatchObject({
       featureVersion: release.featureVersion,
@@ -67,7 +79,7 @@ describe.for(OUTDATED_RELEASES)('a cluster formed by $version', (release) => {
     const obstacle = `Node \\"${last}\\" runs a release that does not support feature version ${FEATURE_VERSION}`;
     await expect(hypersync('feature-version', 'raise', '--yes')).rejects.toThrow(obstacle);
 
-    await restart(last, upgraded.root);
+    await upgrade(last);
     expect(await hypersync('feature-version', 'raise', '--yes')).toMatchObject({
       featureVersion: FEATURE_VERSION,
       changed: true,
@@ -84,7 +96,7 @@ describe.for(OUTDATED_RELEASES)('a cluster formed by $version', (release) => {
       stderr: expect.stringContaining(refusal),
     });
     expect(contentsOf(dataDir)).toEqual(before);
-    await cluster.start([last], upgraded.root);
+    await startInProcess(host, cluster, [last]);
     await cluster.expectEntries([last], entries);
   });
 });

@@ -11,7 +11,7 @@ import { commandLineSurface } from '../surface/command-line.ts';
 import { restSurface, schemaSurface } from '../surface/json.ts';
 import { missing } from '../surface/missing.ts';
 import { protobufSurface } from '../surface/protobuf.ts';
-import { breakingTypeChangesOfEach, tsconfig } from '../surface/types.ts';
+import { breakingTypeChangesOfEach, COMPILER_SETTINGS, tsconfig } from '../surface/types.ts';
 
 async function errorSurface(checkout: Checkout) {
   const base = pathToFileURL(join(checkout.packageDirectory('@hypersync/base'), 'src/index.ts')).href;
@@ -55,7 +55,8 @@ it('the released examples and mechanisms compile against the current packages', 
   writeFileSync(join(project, 'tsconfig.json'), tsconfig({ files }));
   const tsc = join(CURRENT.root, 'node_modules/typescript/bin/tsc');
   // Each further checker would check the shared declarations again.
-  expect(await run(process.execPath, [tsc, '-p', project, '--singleThreaded'])).toMatchObject({ stdout: '', code: 0 });
+  const line = [tsc, '-p', project, '--singleThreaded'];
+  expect(await run(process.execPath, line, COMPILER_SETTINGS)).toMatchObject({ stdout: '', code: 0 });
 });
 
 /** Releases up to 0.3.0 described the data of these events as strings, but have always sent objects. */

@@ -1,12 +1,14 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@hypersync/client';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import type { Host } from '@hypersync/host';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { versionsOf } from '../../e2e/harness/versions.ts';
 import { SEED } from '../../seed.ts';
 import { IS_LONG } from '../../strict.ts';
 import { Cluster, EVENTUALLY } from '../harness/cluster.ts';
-import { releasedDeployment, upgradedDeployment } from '../harness/deployment.ts';
+import { currentInstallation, releasedDeployment } from '../harness/deployment.ts';
+import { openInstallation, startInProcess } from '../harness/in-process.ts';
 import { unpackSdk } from '../harness/sdk.ts';
 import { RELEASES } from '../releases.ts';
 import { fieldsOf } from '../surface/json.ts';
@@ -21,26 +23,41 @@ const CLUSTERS = [
 /** Errors after which a client cannot know whether its write took effect. A restart may cause them. */
 const OUTCOME_UNKNOWN = ['HS-2017', 'HS-2058', 'HS-2213'];
 
+/** The pause between two writes of a client while the test waits for them or stops a node, and at other times. */
+const PAUSE_MS = { busy: 150, calm: 700 };
+
 /** Keeps writing distinct keys and records each acknowledged write. */
 class Writers {
   readonly acknowledged = new Map<string, string>();
   readonly unexpectedErrors: unknown[] = [];
   readonly #loops: Promise<unknown>;
   #isStopped = false;
+  #pauseMs = PAUSE_MS.calm;
 
   constructor(clients: readonly Client[]) {
     this.#loops = Promise.all(clients.map((client, i) => this.#write(client, `writer-${i}`)));
     onTestFinished(() => void (this.#isStopped = true));
   }
 
-  async expectProgress() {
-    const target = this.acknowledged.size + 12;
-    await expect.poll(() => this.acknowledged.size, EVENTUALLY).toBeGreaterThanOrEqual(target);
+  /** Waits for twelve more writes. With `event`, that happens amid them, and twelve further ones follow. */
+  async expectProgress(event?: () => Promise<void>) {
+    this.#pauseMs = PAUSE_MS.busy;
+    await this.#untilAcknowledged(12);
+    if (event !== undefined) {
+      await event();
+      await this.#untilAcknowledged(12);
+    }
+    this.#pauseMs = PAUSE_MS.calm;
   }
 
   async stop() {
     this.#isStopped = true;
     await this.#loops;
+  }
+
+  async #untilAcknowledged(count: number) {
+    const target = this.acknowledged.size + count;
+    await expect.poll(() => this.acknowledged.size, EVENTUALLY).toBeGreaterThanOrEqual(target);
   }
 
   async #write(client: Client, prefix: string) {
@@ -52,7 +69,7 @@ class Writers {
       } catch (error) {
         if (!OUTCOME_UNKNOWN.includes((error as { code: string }).code)) this.unexpectedErrors.push(error);
       }
-      await sleep(80);
+      await sleep(this.#pauseMs);
     }
   }
 }
@@ -73,13 +90,17 @@ async function nodeSurface(cluster: Cluster, id: string) {
   return lines;
 }
 
+let host: Host;
+beforeAll(async () => void (host = await openInstallation(await currentInstallation())));
+afterAll(() => host?.close());
+
 describe.for(RELEASES)('a rolling upgrade from $version under writes from its client', (release) => {
   // The seed gives each earlier release one mechanism. feature-version.test.ts upgrades a further cluster of each.
   const chosen = CLUSTERS[(SEED + RELEASES.indexOf(release)) % CLUSTERS.length]!;
   const clusters = IS_LONG || release === RELEASES.at(-1) ? CLUSTERS : [chosen];
 
   it.for(clusters)('loses no write and no metric with %s', async ([mechanism, size]) => {
-    const [released, upgraded] = [await releasedDeployment(release), await upgradedDeployment(RELEASES.at(-1)!)];
+    const released = await releasedDeployment(release);
     await using cluster = await Cluster.configure(released.root, mechanism, size);
     const { ids } = cluster;
     await cluster.start(ids, released.root);
@@ -97,14 +118,14 @@ describe.for(RELEASES)('a rolling upgrade from $version under writes from its cl
     const version = versionsOf(mechanism).current;
     for (const id of ids) {
       // Released and upgraded nodes must form a quorum together while this one is down.
-      await cluster.stop([id]);
-      await writers.expectProgress();
-      await cluster.start([id], upgraded.root);
+      await writers.expectProgress(() => cluster.stop([id]));
+      // One node is a process of the installed runtime.
+      await (id === 'n1' ? cluster.start([id], await currentInstallation()) : startInProcess(host, cluster, [id]));
       expect(await (await cluster.get(id, '/v1/cluster/mechanism')).json()).toMatchObject({ mechanism, version });
-      await writers.expectProgress();
       await cluster.expectEntries([id], new Map(writers.acknowledged));
     }
 
+    await writers.expectProgress();
     await writers.stop();
     expect(writers.unexpectedErrors).toEqual([]);
     await cluster.expectEntries(ids, writers.acknowledged);

@@ -1,17 +1,22 @@
-import { expect, it } from 'vitest';
+import type { Host } from '@hypersync/host';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import type { Run } from '../../e2e/harness/vendor.ts';
 import { Cluster, eventually } from '../harness/cluster.ts';
-import { releasedDeployment, upgradedDeployment } from '../harness/deployment.ts';
-import { output, runtimeOf } from '../harness/programs.ts';
+import { currentInstallation, releasedDeployment } from '../harness/deployment.ts';
+import { openInstallation, outputInProcess, startInProcess } from '../harness/in-process.ts';
 import { RELEASES } from '../releases.ts';
 
 /** The last release before these mechanisms changed their formats. */
 const RELEASE = RELEASES[2]!;
 
+let host: Host;
+beforeAll(async () => void (host = await openInstallation(await currentInstallation())));
+afterAll(() => host?.close());
+
 it.for(['gossip', 'vector-clock', 'crdt', 'merkle-tree', 'quorum'])(
   '%s keeps every write beside a released member, through a rollback and through the raise',
   async (mechanism) => {
     const released = await releasedDeployment(RELEASE);
-    const upgraded = await upgradedDeployment(RELEASES.at(-1)!);
     await using cluster = await Cluster.configure(released.root, mechanism, 2);
     const { ids } = cluster;
     const written: string[] = [];
@@ -28,7 +33,7 @@ it.for(['gossip', 'vector-clock', 'crdt', 'merkle-tree', 'quorum'])(
     const valuesAt = async (id: string, stage: string): Promise<string[]> => {
       // In a plain read, each new event displaces one of the previous epoch.
       if (mechanism === 'gossip' && stage === 'raised') {
-        const answer = await output(runtimeOf(upgraded.root), 'call', 'events.read', ...cluster.configFlags(id));
+        const answer: Run['json'] = await outputInProcess(host, 'call', 'events.read', ...cluster.configFlags(id));
         return answer.output.events.map(({ value }: { value: string }) => value);
       }
       const client = await cluster.client([id]);
@@ -37,17 +42,19 @@ it.for(['gossip', 'vector-clock', 'crdt', 'merkle-tree', 'quorum'])(
     };
 
     const stages = [
-      ['released', ids, released],
-      ['mixed', ['n1'], upgraded],
-      ['rolled back', ['n1'], released],
-      ['upgraded', ids, upgraded],
+      ['released', ids, 'released'],
+      ['mixed', ['n1'], 'current'],
+      ['rolled back', ['n1'], 'released'],
+      ['upgraded', ids, 'current'],
     ] as const;
-    for (const [stage, restarted, { root }] of stages) {
+    for (const [stage, restarted, runtime] of stages) {
       await cluster.stop(restarted);
-      await cluster.start(restarted, root);
+      await (runtime === 'released'
+        ? cluster.start(restarted, released.root)
+        : startInProcess(host, cluster, restarted));
       await writeEverywhere(stage);
     }
-    await output(runtimeOf(upgraded.root), 'feature-version', 'raise', '--yes', ...cluster.configFlags('n1'));
+    await outputInProcess(host, 'feature-version', 'raise', '--yes', ...cluster.configFlags('n1'));
     await writeEverywhere('raised');
   },
 );

@@ -12,6 +12,12 @@ const MAX_DEPTH = 12;
 /** String literal types that programs match on. Other literals, such as message texts, count as `string`. */
 const IDENTIFIER = /^([a-z][\w.-]*|HS-\d+)$/;
 
+/**
+ * The compiler is a Go program. It keeps most of what it allocates, so frequent collections only cost time. It gets one
+ * question at a time, for which further threads only spin.
+ */
+export const COMPILER_SETTINGS = { GOGC: '400', GOMAXPROCS: '1' };
+
 /** A property, parameter, result or type argument. */
 interface Member {
   readonly types: readonly Type[];
@@ -46,7 +52,7 @@ export function breakingTypeChangesOfEach(
   const directory = mkdtempSync(join(tmpdir(), 'hypersync-types-'));
   const config = join(directory, 'tsconfig.json');
   writeFileSync(config, tsconfig({ files: [...released, after].flatMap((entries) => [...entries.values()]) }));
-  const api = new API({ cwd: directory });
+  const api = startCompiler(directory);
   try {
     const comparison = new Comparison(api.updateSnapshot({ openProjects: [config] }).getProjects()[0]!);
     return released.map((before) => {
@@ -56,6 +62,17 @@ export function breakingTypeChangesOfEach(
   } finally {
     api.close();
     rmSync(directory, { recursive: true });
+  }
+}
+
+/** Starts the compiler with `COMPILER_SETTINGS`. It has no option for its environment, and inherits this process's. */
+function startCompiler(cwd: string): API {
+  const { env } = process;
+  process.env = { ...env, ...COMPILER_SETTINGS };
+  try {
+    return new API({ cwd });
+  } finally {
+    process.env = env;
   }
 }
 
