@@ -22,7 +22,7 @@ beforeAll(async () => {
   vendor = await SiteVendor.create(site);
   [h1, h2, h3] = await site.boot(3);
   await Promise.all([vendor.install(h1), vendor.install(h2), vendor.deliver(h3)]);
-}, 900_000);
+});
 
 afterAll(async () => {
   await vendor?.close();
@@ -169,7 +169,10 @@ it('the cluster comes back after all hosts were off until their certificates exp
     await host.cutPower();
   }
   await Promise.all([h1, h2, h3].map((host) => host.start()));
-  for (const host of [h1, h2, h3]) await host.until('hypersync status', 180);
+  for (const host of [h1, h2, h3]) {
+    await host.until('curl --fail --silent --insecure --max-time 5 https://127.0.0.1:8000/readyz', 180);
+    await host.until('hypersync status');
+  }
   expect(await h2.run('hypersync get color')).toBe('blue');
 });
 
@@ -264,7 +267,7 @@ it('a founder that is lost before the founding can be replaced', async () => {
 it('--init and --join work from a bundle, and keep it for the updater', async () => {
   await h1.run('hyper-install bundle --tier core --release 1 --out core.tgz');
   await h1.get('/root/core.tgz', site.folder);
-  await vendor.stopRegistry();
+  await Promise.all([vendor.stopRegistry(), h1.cutPower()]);
   const [h4, h5] = await site.boot(2);
   for (const host of [h4, h5]) await Promise.all([vendor.deliver(host), host.put(`${site.folder}/core.tgz`, '/root')]);
 

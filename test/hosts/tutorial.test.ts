@@ -33,9 +33,9 @@ it("the README shows the tutorial's commands", () => {
 });
 
 describe.each([
-  { mechanism: 'raft', tier: 'pro', size: 3, founding: 'Found the cluster' },
-  { mechanism: 'simple-bft', tier: 'core', size: 4, founding: 'Without a license' },
-])('the tutorial with $mechanism under $tier', ({ mechanism, tier, size, founding }) => {
+  { mechanism: 'raft', tier: 'pro', size: 3, founding: 'Found the cluster', continues: false },
+  { mechanism: 'simple-bft', tier: 'core', size: 4, founding: 'Without a license', continues: true },
+])('the tutorial with $mechanism under $tier', ({ mechanism, tier, size, founding, continues }) => {
   let site: Site;
   let vendor: SiteVendor;
   let hosts: readonly Host[];
@@ -83,6 +83,9 @@ describe.each([
     expect((await last.attempt('hypersync read color', { user: 'guest' })).code).not.toBe(0);
   });
 
+  // The later steps are the same for both clusters, and the Byzantine one needs more of its members for each.
+  if (!continues) return;
+
   it('comes back by itself after a power cut of all hosts', async () => {
     // The timer looks for this change soon after the boot, which spares the test a wait of five minutes.
     await follow(last, 'Back it up');
@@ -103,6 +106,7 @@ describe.each([
   });
 
   it('restores a backup that the timer has taken', async () => {
+    await last.until('ls /srv/backups/*/*/*.snapshot');
     await last.until(`hypersync status | grep 'The last backup in /srv/backups is'`);
     await first.until(`hypersync status | grep 'The last backup in /var/lib/hypersync-backups/h1 is'`);
     await first.run('hypersync propose color red; hypersync propose mistake yes');

@@ -9,6 +9,8 @@ readonly SELF SITE=$1
 readonly DROPPED=-sys_time,-sys_module,-sys_rawio,-syslog,-wake_alarm,-audit_control,-audit_read,-mac_admin
 # The scripts of all hosts share Node's compile cache, which saves a fifth of each command. Services do not get it.
 readonly COMPILE_CACHE=/var/cache/node
+# With this, the installers of scripts and updaters self-test one plugin.
+readonly SHORT_SELF_TEST=/usr/lib/short-self-test.mjs
 
 cgroup() { cat "$SITE/cgroup"; }
 bridge_pid() { cat "$SITE/bridge.pid"; }
@@ -95,7 +97,11 @@ do_init() {
   grep -qsw "h$1" etc/hosts || printf '127.0.0.1 localhost\n10.0.0.%s h%s\n' "$1" "$1" >etc/hosts
   mkdir -p ".$COMPILE_CACHE"
   mount --bind "$SITE/compiled" ".$COMPILE_CACHE"
-  echo 'Defaults env_keep += NODE_COMPILE_CACHE' >etc/sudoers.d/compile-cache
+  cp "${SELF%/*}/../../compat/harness/short-self-test.mjs" ".$SHORT_SELF_TEST"
+  mkdir -p usr/lib/systemd/system/hypersync-updater@.service.d
+  printf '[Service]\nEnvironment=NODE_OPTIONS=--import=%s\n' "$SHORT_SELF_TEST" \
+    >usr/lib/systemd/system/hypersync-updater@.service.d/short-self-test.conf
+  echo 'Defaults env_keep += "NODE_COMPILE_CACHE NODE_OPTIONS"' >etc/sudoers.d/node
   if [ -n "${3:-}" ]; then
     mkdir -p volume
     mount --bind "$3" volume
@@ -135,7 +141,7 @@ do_run() {
   exec nsenter --target "$pid" --mount --uts --ipc --net --pid --cgroup \
     /usr/bin/setpriv --bounding-set "$DROPPED" --reuid "$2" --regid "$2" --init-groups \
     /usr/bin/env -i -C "$home" HOME="$home" USER="$2" LANG=C.UTF-8 PATH=/usr/local/bin:/usr/sbin:/usr/bin \
-    NODE_COMPILE_CACHE="$COMPILE_CACHE" bash -e -o pipefail -c "$3"
+    NODE_COMPILE_CACHE="$COMPILE_CACHE" NODE_OPTIONS="--import=$SHORT_SELF_TEST" bash -e -o pipefail -c "$3"
 }
 
 # cut N: pulls the cable first, so that peers see silence and no reset.

@@ -9,6 +9,7 @@ import { readBuilds, storeBuild } from '../../../packages/delivery/publisher/src
 import { openWorkspace } from '../../../packages/delivery/publisher/src/workspace.ts';
 import { madeOnce } from '../../e2e/harness/shared.ts';
 import { copyTree, Vendor } from '../../e2e/harness/vendor.ts';
+import { publisherInProcess } from '../../harness/in-process.ts';
 import { runToCompletion, type BackgroundProcess } from '../../harness/process.ts';
 import type { Host } from './host.ts';
 import { BRIDGE_ADDRESS, Site } from './site.ts';
@@ -64,10 +65,17 @@ export class SiteVendor implements AsyncDisposable {
     this.#registry = null;
   }
 
+  /** Like `workspace.publish`, in the test's process. Use it for the commands that bundle nothing. */
+  async publish(...args: readonly string[]): Promise<void> {
+    const flags = ['-w', this.workspace.path('vendor'), '--passphrase-file', this.workspace.path('pass')];
+    const { code, stderr } = await publisherInProcess([...args, ...flags], { clock: systemClock, env: {} });
+    if (code !== 0) throw new Error(`hyper-publish ${args.join(' ')} ended with ${code}:\n${stderr}`);
+  }
+
   /** Issues a license and returns its text. The flags are those of `hyper-publish license issue`. */
   async license(tier: string, ...flags: readonly string[]): Promise<string> {
     const file = join(mkdtempSync(this.workspace.path('license-')), 'license.jwt');
-    await this.workspace.publish('license', 'issue', '--customer', 'Customer', '--tier', tier, '--out', file, ...flags);
+    await this.publish('license', 'issue', '--customer', 'Customer', '--tier', tier, '--out', file, ...flags);
     return readFileSync(file, 'utf8');
   }
 
@@ -112,7 +120,7 @@ export class SiteVendor implements AsyncDisposable {
     files.set('package.json', toUtf8(JSON.stringify({ ...newest.manifest, version })));
     change(files);
     storeBuild(workspace, await finish({ ...newest, version }, files));
-    await this.workspace.publish('publish');
+    await this.publish('publish');
     return version;
   }
 
@@ -177,7 +185,9 @@ async function writeInstallation(folder: string, tier: string): Promise<void> {
   await vendor.deliver(host);
   const isFree = tier.toLowerCase() === 'core';
   if (!isFree) await host.write('license.jwt', await vendor.license(tier));
-  await host.run(`${INSTALLER} --tier ${tier} ${isFree ? '' : '--license license.jwt'} --release 1 --channel stable`);
+  const flags = `--tier ${tier} ${isFree ? '' : '--license license.jwt'} --release 1 --channel stable`;
+  // This installation self-tests every plugin.
+  await host.run(`env -u NODE_OPTIONS ${INSTALLER} ${flags}`);
   await host.run('tar -C /var/lib -cf installation.tar hypersync');
   await host.get('/root/installation.tar', folder);
 }
