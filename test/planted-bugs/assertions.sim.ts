@@ -1,8 +1,10 @@
-import { describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { mechanismsWithBugs, plantedBugs } from './catalogue.ts';
 import { work } from './evaluate.ts';
+import type { Finding } from './search.ts';
+import type { Job } from './worker.ts';
 
-/** For each mechanism, a planted bug and the asserted rule that it breaks. */
+/** For each mechanism, a planted bug in its own package and the asserted rule that it breaks. */
 const CASES: Readonly<Record<string, readonly [bug: string, rule: string]>> = {
   crdt: ['delta-without-its-interval', 'a delta is joined after its causes'],
   'geometric-consensus': ['reports-before-a-quorum', 'most reported values are from correct members'],
@@ -20,22 +22,27 @@ const CASES: Readonly<Record<string, readonly [bug: string, rule: string]>> = {
   'vector-clock': ['causes-of-others-not-checked', 'an event is delivered after its causes'],
 };
 
-/** Returns the first violation that the mechanism's bug causes. */
-async function violationOf(mechanism: string, keepsAssertions: boolean): Promise<string | undefined> {
+/** Returns the search for the first violation that the mechanism's bug causes. */
+function jobFor(mechanism: string, keepsAssertions: boolean): Job {
   const bug = plantedBugs(mechanism).find(({ id }) => id === CASES[mechanism]?.[0]);
   if (bug === undefined) throw new Error(`No planted bug is chosen for mechanism "${mechanism}".`);
   const limits = { seeds: 50, cpuSeconds: Number.MAX_SAFE_INTEGER };
-  const [finding] = await work({ mechanism, bug, searches: [{ run: bug.run, limits }], keepsAssertions });
-  return finding?.caught?.message;
+  return { mechanism, bug, searches: [{ run: bug.run, limits }], keepsAssertions };
 }
 
 describe('the production assertions', () => {
-  it.each(mechanismsWithBugs())('catch a bug that is planted in %s', async (mechanism) => {
-    expect(await violationOf(mechanism, true)).toContain(`The invariant "${CASES[mechanism]![1]}" does not hold`);
+  const mechanisms = mechanismsWithBugs();
+  let findings: readonly Finding[];
+  beforeAll(async () => void (findings = await work(...mechanisms.map((mechanism) => jobFor(mechanism, true)))));
+
+  it.each(mechanisms)('catch a bug that is planted in %s', (mechanism) => {
+    const { caught } = findings[mechanisms.indexOf(mechanism)]!;
+    expect(caught?.message).toContain(`The invariant "${CASES[mechanism]![1]}" does not hold`);
   });
 
   it("leave a bug to the simulator's checks when they are disabled", async () => {
-    const violation = await violationOf('vector-clock', false);
+    const [finding] = await work(jobFor('vector-clock', false));
+    const violation = finding?.caught?.message;
     expect(violation).toBeDefined();
     expect(violation).not.toContain('The invariant');
   });

@@ -100,12 +100,13 @@ export async function searchScenarios(
 }
 
 /**
- * Runs a job in a worker process.
+ * Runs jobs in one worker process, and returns the findings of all their searches. No job's simulation may load the
+ * file of another job's bug.
  * @throws An error with the worker's stderr if it fails.
  */
-export async function work(job: Job): Promise<readonly Finding[]> {
-  const name = job.bug?.id ?? 'unmodified code';
-  const child = spawn(process.execPath, ['--disable-warning=ExperimentalWarning', WORKER, JSON.stringify(job)], {
+export async function work(...jobs: readonly Job[]): Promise<readonly Finding[]> {
+  const name = jobs.map(({ bug }) => bug?.id ?? 'unmodified code').join(', ');
+  const child = spawn(process.execPath, ['--disable-warning=ExperimentalWarning', WORKER, JSON.stringify(jobs)], {
     stdio: ['ignore', 'pipe', 'pipe'],
     // Loading takes longer than most searches. The cache is checked against the source that has the bug.
     env: { NODE_COMPILE_CACHE: COMPILE_CACHE, ...process.env },
@@ -115,7 +116,9 @@ export async function work(job: Job): Promise<readonly Finding[]> {
   child.stdout.setEncoding('utf8').on('data', (text: string) => (output += text));
   child.stderr.setEncoding('utf8').on('data', (text: string) => (complaint += text));
   // A bug can make a step loop forever, in which case the worker never checks its own time limit.
-  const most = job.searches.reduce((sum, { limits }) => sum + Math.min(limits.cpuSeconds, 600), 30);
+  const most = jobs
+    .flatMap(({ searches }) => searches)
+    .reduce((sum, { limits }) => sum + Math.min(limits.cpuSeconds, 600), 30);
   const timer = setTimeout(() => child.kill('SIGKILL'), 8 * most * 1000);
   const { promise, resolve, reject } = Promise.withResolvers<number | string>();
   child.on('error', reject).on('close', (code, signal) => resolve(code ?? String(signal)));

@@ -1,5 +1,6 @@
-// Usage: `node worker.ts JOB`, where JOB is JSON. Prints the findings as one line of JSON. Each bug needs its own
-// process, because a module cannot be unloaded. The bug is applied as the file is loaded and is never written to disk.
+// Usage: `node worker.ts JOBS`, where JOBS is a JSON list. Prints the findings as one line of JSON. Only bugs in
+// different mechanisms can share a process, because a module cannot be unloaded. A bug is applied as its file is loaded
+// and is never written to disk.
 import { disableAssertions, plantOnLoad } from './load-hook.ts';
 import type { PlantedBug } from './plant.ts';
 import type { Finding, Search } from './search.ts';
@@ -13,20 +14,24 @@ export interface Job {
   readonly keepsAssertions?: boolean;
 }
 
-const job = JSON.parse(process.argv[2] ?? 'null') as Job;
-const isPlanted = job.bug === null ? () => true : plantOnLoad(job.bug);
-if (job.bug !== null && job.keepsAssertions !== true) disableAssertions();
+const jobs = (JSON.parse(process.argv[2] ?? '[]') as readonly Job[]).map((job) => ({
+  ...job,
+  isPlanted: job.bug === null ? () => true : plantOnLoad(job.bug),
+}));
+if (jobs.some(({ bug, keepsAssertions }) => bug !== null && keepsAssertions !== true)) disableAssertions();
 
 // Import these after registering the hook, so that it applies to the mechanism and its libraries.
 const { search } = await import('./search.ts');
 const { DIRECTED_TEST, runDirectedTest } = await import('./directed-test.ts');
 const { mechanismPath, simulationOfMechanism } = await import('../sim/simulations.ts');
-const simulation = await simulationOfMechanism(job.mechanism);
-if (!isPlanted())
-  throw new Error(`The simulation of mechanism "${job.mechanism}" does not load ${job.bug?.file ?? ''}.`);
-const findings: Finding[] = job.searches.map((one) => {
-  const { test } = one.run;
-  if (test === undefined || one.ignore?.includes(DIRECTED_TEST) === true) return search(simulation, one);
-  return runDirectedTest({ ...test, file: mechanismPath(job.mechanism, test.file) }, job.bug);
-});
+const findings: Finding[] = [];
+for (const { mechanism, bug, searches, isPlanted } of jobs) {
+  const simulation = await simulationOfMechanism(mechanism);
+  if (!isPlanted()) throw new Error(`The simulation of mechanism "${mechanism}" does not load ${bug?.file ?? ''}.`);
+  for (const one of searches) {
+    const { test } = one.run;
+    if (test === undefined || one.ignore?.includes(DIRECTED_TEST) === true) findings.push(search(simulation, one));
+    else findings.push(runDirectedTest({ ...test, file: mechanismPath(mechanism, test.file) }, bug));
+  }
+}
 process.stdout.write(`${JSON.stringify(findings)}\n`);
