@@ -74,7 +74,8 @@ export class Clients {
     // An event that is retried in the next epoch becomes a plain value there.
     const isAstray = result.kind === 'ok' && write.isEvent && node.descriptor.id !== 'gossip';
     write.isAcknowledged = result.kind === 'ok';
-    if (!wasCovered || !this.#judge.covers(name)) ledger.excuseOne('a stray or removed host took them', write);
+    if (!wasCovered || !this.#judge.covers(name))
+      ledger.excuseOne(`${name} took them after it was removed, or as a stray`, write);
     else if (isAstray) ledger.excuseOne(BY_PLAN, write);
     else if (result.kind === 'ok') ledger.acknowledged(write, result.value.position);
     else if (result.kind === 'refused' && write.expected === 'undecided') ledger.expect(write, 'refused');

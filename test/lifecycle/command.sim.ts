@@ -133,6 +133,12 @@ it('the story of a pass has its setup, the outcome of each event, the leaders an
     expect(stdout).toContain(line);
 });
 
+it('an event without an effect gives a warning with the reason', async () => {
+  const { stdout } = await runFile(`${HEAD}+0 await-ready a b c\n+0 mend-disk a\n+0 lose-disk b\n+0 remove a c\n`);
+  expect(stdout).toContain('mend-disk a: skipped: the disk has no fault');
+  expect(stdout).toContain('remove a c: skipped: beyond the fault model, because the operator must first wait for b');
+});
+
 it('the story of a fork has its time, both records and their holders', async () => {
   const { code, stdout } = await run(join(KEPT, 'quorum-two-changes-fork-the-cluster.life'), '--story');
   expect(code).toBe(0);

@@ -184,7 +184,10 @@ async function run(flags: Flags, search: Search, shared: string, say: Say): Prom
       say(`${again}\n  ${known === null ? 'FAILED' : `known fault ${known}`}: ${violation.message.split('\n')[0]}`);
     if (known !== null && isNews) firstFinds.set(known, `${known.padEnd(40)} first in life ${lives}: ${own}`);
     if (isNews && (known === null || flags.shrink === true)) await explain(life, flags.shrink !== false, say);
-    else if (flags.story === true || isUnmet) tellStory(life, say);
+    else if (flags.story === true || isUnmet) {
+      if (written !== undefined && !isNews && !isUnmet) say(own);
+      tellStory(life, say);
+    }
   }
 
   const all = `${lives} ${lives === 1 ? 'life' : 'lives'}`;

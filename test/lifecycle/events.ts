@@ -48,7 +48,11 @@ const ACTIONS: Readonly<Record<Verb, Action>> = {
   },
   'hang-disk': ({ site }, name) => void site.world.volumeOf(name).hang(),
   'fill-disk': ({ site }, name) => void site.world.fillDisk(name),
-  'mend-disk': ({ site }, name) => site.world.host(name).directory.mend(),
+  'mend-disk': ({ site }, name) => {
+    const { directory } = site.world.host(name);
+    if (!directory.isFull && !site.world.volumeOf(name).isImpaired) return 'skipped: the disk has no fault';
+    return directory.mend();
+  },
   'damage-log': ({ faults }, name) => faults.damage(name, 'log'),
   'damage-state': ({ faults }, name) => faults.damage(name, 'state'),
   'lose-disk': ({ faults }, name) => faults.lose(name, 'disk'),
@@ -117,6 +121,7 @@ export async function endFaults(parts: LifeParts): Promise<void> {
   site.heal();
   for (const name of site.names) {
     site.world.host(name).directory.mend();
+    if (!site.isOn(name)) site.tell(`  ${name} starts`);
     site.start(name);
   }
   await recover(parts);

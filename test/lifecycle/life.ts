@@ -191,6 +191,8 @@ async function conclude(parts: LifeParts): Promise<void> {
   await endFaults(parts);
   const { members, latest } = judge.membership;
   site.checked('recovery', `all members (${members.join(' ')}) are ready in epoch ${latest.number}`);
+  site.checked('no-false-removal', 'no member has stayed stopped');
+  site.checked('no-silent-split', 'no other host has served beside the cluster without an alarm');
   await probe(parts, 0);
   await checkData(parts);
   await checkEpochs(parts);

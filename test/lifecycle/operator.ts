@@ -128,7 +128,9 @@ export class Operator {
     const next = { number: node.epoch.number + 1, mechanism, members, config: config as Epoch['config'] };
     const isStray = membership.isStray(via);
     const weakens = mechanism !== node.epoch.mechanism || members.length < node.epoch.members.length;
-    if (weakens && !membership.survives(next)) return BEYOND_MODEL;
+    const blank = members.map(({ id }) => id).filter((id) => !membership.isIntact(id));
+    if (weakens && !membership.survives(next))
+      return `${BEYOND_MODEL}, because the operator must first wait for ${blank.join(' or ')} to be ready`;
     if (!isStray) membership.request(next);
     return this.run(`${command} at ${via}`, async () => {
       const [from, rebuilds] = [node.epoch.number, membership.rebuilds];

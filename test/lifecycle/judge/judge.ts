@@ -87,6 +87,7 @@ export class Judge {
       this.#tell(name, `is in epoch ${epoch.number}: ${epoch.mechanism} on ${members}`);
       membership.entered(name, epoch);
     } else if (event.type === 'sealed') {
+      this.#tell(name, `ends epoch ${event.end.position.epoch}`);
       membership.holds(name, `the stop sign of epoch ${event.end.position.epoch}`, event.end.sign.metadata);
     } else if (event.type === 'leader') {
       if (event.leader === event.node) this.#tell(name, `leads in term ${event.term}`);

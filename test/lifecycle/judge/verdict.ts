@@ -55,6 +55,8 @@ export async function probe({ site, judge, clients }: LifeParts, settleMs: numbe
     site.tell(
       `  ${name} ${membership.isStray(name) ? 'is a stray' : 'was not ready all along'}: ${site.statusOf(name)}`,
     );
+  for (const name of site.names.filter((one) => !members.includes(one)))
+    site.tell(`  ${name} is no member: ${site.statusOf(name)}`);
 }
 
 /** Lets the operator follow the printed steps until all members are ready. Throws if they never are. */
