@@ -112,7 +112,7 @@ export const AUDIT_EVENTS = {
   'cluster.founded': ['cluster', 'The node became a founding member of a cluster.', 'clusterId'],
   'cluster.replaced': ['cluster', 'All members were blank, so the node gave up its former cluster.', 'formerId'],
   'cluster.unrecorded': ['cluster', 'The cluster file could not be written.', 'problem'],
-  'member.rejoined': ['cluster', 'A member that had lost its data was readmitted.', 'member, epoch'],
+  'member.rejoined': ['cluster', 'A member was readmitted without its earlier state.', 'member, epoch'],
   'node.waiting': ['cluster', 'The node has lost its data, and cannot rejoin yet.', ''],
   'log.set-aside': ['cluster', 'A damaged consensus log was moved aside.', 'problem, directory'],
   'discovery.failed': ['cluster', 'The addresses of the members could not be looked up.', 'code'],

@@ -32,7 +32,7 @@ export function describeIdentityChange(change: IdentityChange): EventDescription
     case 'waiting':
       return { id: 'node.waiting', level: 'warn', text: change.message, facts: {} };
     case 'rejoined': {
-      const text = `Node "${change.member}" had lost its data, and votes again from epoch ${change.epoch}`;
+      const text = `Node "${change.member}" was readmitted without its earlier state, and votes again from epoch ${change.epoch}`;
       return { id: 'member.rejoined', level: 'warn', text, facts };
     }
   }
