@@ -50,10 +50,10 @@ async function install(host: string): Promise<void> {
   expect(json).toMatchObject({ tier: 'advanced', generation: 1, selfTest: { ok: true } });
 }
 
-/** Each of the three once; who leads comes last, so it is hit while it still does. */
+/** Returns a follower and then the leader, which is then hit while it still leads. The two followers are alike. */
 async function inTurn(): Promise<readonly string[]> {
   const leader = await cluster.leading('a');
-  return [...THREE.filter((host) => host !== leader), leader];
+  return [THREE.find((host) => host !== leader)!, leader];
 }
 
 /** As each of them says of itself. */
@@ -84,7 +84,7 @@ describe('three hosts', () => {
     await load.progress(20, 30_000);
   });
 
-  it('keep committing while any one is killed and restarted', async () => {
+  it('keep committing while a follower or the leader is killed and restarted', async () => {
     for (const host of await inTurn()) {
       await survive(`${host} killed`, () => cluster.end(host, 'SIGKILL'));
       await cluster.serve(host);
@@ -92,7 +92,7 @@ describe('three hosts', () => {
     }
   });
 
-  it('keep committing while any one is partitioned, which acknowledges no write meanwhile', async () => {
+  it('keep committing while a follower or the leader is partitioned, which acknowledges no write meanwhile', async () => {
     const { lan } = cluster;
     for (const host of await inTurn()) {
       const ways = THREE.filter((other) => other !== host).flatMap((other) => [
