@@ -1,6 +1,7 @@
 /** @file Runs the examples of the manual, as they are printed, against an installed runtime. */
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { NODE_FLAGS } from './node-flags.ts';
 import type { NodeHost } from './nodes.ts';
 import { run, type Run } from './vendor.ts';
 
@@ -19,7 +20,7 @@ export function blocksOf(page: string, heading: string, language = 'sh'): string
  * Runs a shell script in the host's folder, with its `hypersync` and Node on the path. It stops at the first failure.
  */
 export function runScript(host: NodeHost, script: string, env: Record<string, string> = {}): Promise<Run> {
-  const prologue = 'set -eo pipefail; cd "$1"; hypersync() { node "$HYPERSYNC_PROGRAM" "$@"; }';
+  const prologue = `set -eo pipefail; cd "$1"; hypersync() { node ${NODE_FLAGS.join(' ')} "$HYPERSYNC_PROGRAM" "$@"; }`;
   return run('bash', ['-c', `${prologue}\n${script}`, 'bash', host.folder], {
     PATH: `${dirname(process.execPath)}:${process.env['PATH']}`,
     HYPERSYNC_PROGRAM: join(host.folder, 'root/current/runtime/runtime.mjs'),

@@ -7,6 +7,7 @@ import { createInterface } from 'node:readline';
 import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
 import { BackgroundProcess } from '../../harness/process.ts';
 import { copyInstallation } from './installation.ts';
+import { NODE_FLAGS } from './node-flags.ts';
 import { removeTree } from './shared.ts';
 import { run, type Run } from './vendor.ts';
 
@@ -58,7 +59,7 @@ export class NodeHost {
     // The cache is keyed by path, so the first node of each installation fills it for the others.
     const isFirstNode = args[0] === 'serve' && !this.#hasServed;
     this.#hasServed ||= isFirstNode;
-    const flags = isFirstNode ? [SAVE_COMPILE_CACHE] : [];
+    const flags = isFirstNode ? [...NODE_FLAGS, SAVE_COMPILE_CACHE] : NODE_FLAGS;
     return new BackgroundProcess(process.execPath, [...flags, this.#program, ...args, '--output', 'json'], {
       env: { ...process.env, ...env },
     });

@@ -12,6 +12,7 @@ import { secretOf } from '@hypersync/registry-client';
 import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
 import { publish } from '../../../packages/delivery/publisher/src/publication/publish.ts';
 import { openWorkspace } from '../../../packages/delivery/publisher/src/workspace.ts';
+import { publisherInProcess } from '../../harness/in-process.ts';
 import { BackgroundProcess, runToCompletion } from '../../harness/process.ts';
 import { NODE_FLAGS } from './node-flags.ts';
 import { madeOnce, removeTree } from './shared.ts';
@@ -36,7 +37,10 @@ function bareEnvironment(): Record<string, string> {
 /** Runs a process and waits for it to exit. */
 export async function run(command: string, args: readonly string[], env: Record<string, string> = {}): Promise<Run> {
   const line = command === process.execPath ? [...NODE_FLAGS, ...args] : args;
-  const { code, stdout, stderr } = await runToCompletion(command, line, { env: { ...bareEnvironment(), ...env } });
+  return withJson(await runToCompletion(command, line, { env: { ...bareEnvironment(), ...env } }));
+}
+
+function withJson({ code, stdout, stderr }: Omit<Run, 'json'>): Run {
   let json: unknown = null;
   try {
     json = JSON.parse(stdout);
@@ -93,16 +97,12 @@ export class Vendor {
     return join(this.folder, ...parts);
   }
 
+  /** Runs `hyper-publish`. Builds get a process, because the bundler and the compiler would keep their memory. */
   async publish(...args: string[]): Promise<Run> {
-    const program = join(CHECKOUT, 'packages/delivery/publisher/src/main.ts');
-    const done = await run(process.execPath, [
-      program,
-      ...args,
-      '-w',
-      this.path('vendor'),
-      '--passphrase-file',
-      this.path('pass'),
-    ]);
+    const line = [...args, '-w', this.path('vendor'), '--passphrase-file', this.path('pass')];
+    const done = ['build', 'installer'].includes(args[0] ?? '')
+      ? await run(process.execPath, [join(CHECKOUT, 'packages/delivery/publisher/src/main.ts'), ...line])
+      : withJson(await publisherInProcess(line, { clock: systemClock, env: bareEnvironment() }));
     if (done.code !== 0) throw new Error(`hyper-publish ${args.join(' ')} ended with ${done.code}:\n${done.stderr}`);
     return done;
   }
