@@ -107,11 +107,12 @@ async function runLoad(name: LoadName, { nodes, flooded, acknowledged }: Cluster
   const visit = async (node: LimitedNode, client: ListenerClient): Promise<void> => {
     const place = `${client.name} of ${node.id}`;
     unserved.add(place);
-    for (const bytes of [SMALL, LARGE]) {
-      await sleep(LOAD_MS / 5);
+    await sleep(LOAD_MS / 4);
+    const served = [SMALL, LARGE].map(async (bytes) => {
       await modest.retry(() => modest.write(client, bytes));
       await modest.retry(() => client.list(bytes === SMALL ? 'none/' : 'large/1'));
-    }
+    });
+    await Promise.all(served);
     unserved.delete(place);
   };
   for (const node of flooded) {
