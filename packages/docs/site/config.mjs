@@ -33,7 +33,8 @@ export default {
   markdown,
   themeConfig: {
     nav: sidebar.map((reader) => ({ text: reader.text, link: firstLink(reader) })),
-    sidebar,
+    // Most pages describe one error code. The full sidebar would be most of their size and of the build's time.
+    sidebar: { '/errors/HS-': [{ text: 'All error codes', link: '/errors/' }], '/': sidebar },
     outline: [2, 3],
     search: { provider: 'local', options: { detailedView: true, miniSearch } },
   },
