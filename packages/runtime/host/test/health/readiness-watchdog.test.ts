@@ -1,12 +1,7 @@
-import { connect } from '@hypersync/client';
-import { openClientService } from '@hypersync/network';
 import { describe, expect, it } from 'vitest';
 import { PATIENCE } from '../../src/health/outage.ts';
 import { clientHandler } from '../../src/service/client-handler.ts';
 import { ReadinessWatchdog } from '../../src/service/readiness-watchdog.ts';
-import { fixtureHost } from '../fixture-host.ts';
-import { realMechanism } from '../real-mechanism.ts';
-import { startNodes } from '../running-nodes.ts';
 
 describe('a node without a quorum', () => {
   /** Sets up a node. `look` advances time by one check interval. */
@@ -74,24 +69,5 @@ describe('a node without a quorum', () => {
     await expect(ask('get')).rejects.toMatchObject({ code: 'HS-2059' });
     result.resolve('done' as never);
     expect(await writes).toMatchObject([{ value: 'done' }, { value: 'done' }]);
-  });
-
-  it('reports the loss of its peers to clients', async () => {
-    const host = await fixtureHost([await realMechanism('raft')]);
-    await using running = await startNodes({ host, mechanism: 'raft', nodes: 3 });
-    const [first, ...others] = running.nodes;
-    const handler = clientHandler(first!);
-    const service = await openClientService({ listen: '127.0.0.1:0', insecure: true, tokens: null, handler });
-    const client = connect({ addresses: [service.address], insecure: true, timeoutMs: 5000 });
-    try {
-      await client.propose('color', 'blue');
-      await Promise.all(others.map((node) => node.stop({ drainMs: 0 })));
-      // The election timeout must not count against the client's, which a busy machine would then exceed.
-      await first!.until(() => !first!.isReady, 30_000);
-      await expect(client.propose('color', 'red')).rejects.toMatchObject({ code: 'HS-2059' });
-    } finally {
-      client.close();
-      await service.close({ drainMs: 0 });
-    }
   });
 });

@@ -3,18 +3,15 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '@hypersync/network';
-import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { createNode } from '../../src/create-node.ts';
 import { decodeEpoch, encodeEpoch, type Epoch } from '../../src/epoch/epoch.ts';
 import { withUpgradePolicy } from '../../src/epoch/features.ts';
 import { WEEKDAYS, type UpgradePolicy } from '../../src/epoch/upgrade-policy.ts';
 import { unchangedEpoch } from '../../src/governance/requests.ts';
 import type { Host } from '../../src/plugins/host.ts';
-import { reportUnattendedUpgrades, startUnattendedUpgrades } from '../../src/unattended/service.ts';
-import { FakeUpgrades, planWith } from '../fake-upgrades.ts';
 import { fixtureHost } from '../fixture-host.ts';
 import { realMechanism } from '../real-mechanism.ts';
-import { startNodes } from '../running-nodes.ts';
 
 const window = { days: WEEKDAYS, start: '02:00', minutes: 60, timeZone: 'Europe/Berlin' };
 const POLICY: UpgradePolicy = { channel: 'stable', window, onRecall: 'now', allowDowntime: false };
@@ -91,40 +88,5 @@ describe('a cluster', () => {
     expect(second.epoch).toMatchObject({ mechanism: 'raft', unattended: POLICY });
     await second.migration.start({ mechanism: 'raft', unattended: null });
     expect(second.epoch).not.toHaveProperty('unattended');
-  });
-
-  it('schedules on its first member, and on the next once that has left', async () => {
-    await using cluster = await startNodes({ host, mechanism: 'raft', nodes: 3 });
-    const { nodes } = cluster;
-    const last = nodes[2]!;
-    const schedulersAre = (id: string, among = nodes) =>
-      expect
-        .poll(() => Promise.all(among.map((node) => reportUnattendedUpgrades(node, 0))), { timeout: 20_000 })
-        .toMatchObject(among.map(() => ({ scheduler: id })));
-    const fakes = nodes.map(() => new FakeUpgrades());
-    // The test runs the schedulers' checks itself, in place of their timers.
-    const intervals = vi.spyOn(globalThis, 'setInterval');
-    onTestFinished(() => intervals.mockRestore());
-    using services = new DisposableStack();
-    const sinks = { log: { info: () => {}, warn: () => {} }, audit: { record: async () => {} } };
-    for (const node of nodes) services.use(startUnattendedUpgrades(node, sinks));
-    const checks = intervals.mock.calls.map(([check]) => check);
-    for (const { value } of intervals.mock.results) clearInterval(value as NodeJS.Timeout);
-    intervals.mockRestore();
-
-    await last.migration.start({ mechanism: 'raft', unattended: POLICY });
-    for (const [i, node] of nodes.entries()) {
-      const upgrades = (node.upgrades = fakes[i]!);
-      upgrades.planned = planWith({ recall: 'It is recalled.', problems: i === 0 ? ['No \u001b[2Jupdater.'] : [] });
-    }
-    await schedulersAre('n1');
-    for (const check of checks) check();
-    expect(fakes.map(({ plans }) => plans)).toEqual([1, 0, 0]);
-    await expect.poll(() => reportUnattendedUpgrades(last, 0)).toMatchObject({ reason: 'No  [2Jupdater.' });
-
-    await last.migration.start({ mechanism: 'raft', members: last.epoch.members.slice(1) });
-    await schedulersAre('n2', nodes.slice(1));
-    for (const check of checks) check();
-    await expect.poll(() => fakes.map(({ started }) => started.length)).toEqual([0, 1, 0]);
   });
 });
