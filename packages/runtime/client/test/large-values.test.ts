@@ -1,9 +1,11 @@
 // @module-tag slow
 import { randomBytes } from 'node:crypto';
 import { codes, LIMITS } from '@hypersync/base';
-import { expect, it } from 'vitest';
+import { clientHandler } from '@hypersync/host';
+import { openClientService } from '@hypersync/network';
+import { expect, it, onTestFinished } from 'vitest';
 import { op, type Changes } from '../src/index.ts';
-import { serveCluster } from './served-cluster.ts';
+import { clientOf, serveCluster } from './served-cluster.ts';
 
 const key = 'k'.repeat(LIMITS.storeKeyBytes);
 
@@ -58,4 +60,30 @@ it('refuses a transaction with more operations than a node decodes', async () =>
   const success = Array.from({ length: LIMITS.txnBranchOperations }, () => op.get('k'));
   const sent = cluster.client().execute({ type: 'txn', compare: [], success, failure: [] });
   await expect(sent).rejects.toMatchObject({ code: codes.limitExceeded, hint: 'Split the transaction.' });
+});
+
+async function firstChangeOf(watch: AsyncIterator<Changes, undefined>): Promise<string> {
+  for (;;) {
+    const [change] = (await watch.next()).value!.changes;
+    if (change !== undefined) return `${change.entry.key.text()}=${change.entry.value.text()}`;
+  }
+}
+
+it('delivers a large change to each of many watches on one connection without closing it', async () => {
+  await using cluster = await serveCluster('raft', 1);
+  const limits = { answerBytes: 2_000_000 };
+  const service = await openClientService({
+    listen: '127.0.0.1:0',
+    insecure: true,
+    tokens: null,
+    handler: clientHandler(cluster.nodes[0]!),
+    limits,
+  });
+  onTestFinished(() => service.close({ drainMs: 0 }));
+  const client = clientOf([service.address]);
+  const { revision } = await client.kv.put('fan-out', 'v'.repeat(500_000));
+  const watches = Array.from({ length: 40 }, () => client.kv.watch('fan-out', { revision }));
+  const seen = await Promise.all(watches.map(firstChangeOf));
+  expect(seen.map((change) => change.length)).toEqual(watches.map(() => 500_008));
+  expect(service.refusals().size).toBe(0);
 });

@@ -7,7 +7,7 @@ import { hostWith } from '../../api/test/running.ts';
 import { startNodes } from '../../host/test/running-nodes.ts';
 import { connect, type Client, type ConnectOptions } from '../src/index.ts';
 
-/** Real nodes in this process, each with a client service. */
+/** Nodes in this process, each with a client service. */
 export interface ServedCluster extends AsyncDisposable {
   readonly nodes: readonly Node[];
   readonly addresses: readonly string[];
@@ -20,7 +20,11 @@ export async function serveCluster(
   size: number,
   options: Partial<CreateNodeOptions> = {},
 ): Promise<ServedCluster> {
-  const cluster = await startNodes({ host: await hostWith(mechanism), mechanism, nodes: size, each: () => options });
+  return serveNodes(await startNodes({ host: await hostWith(mechanism), mechanism, nodes: size, each: () => options }));
+}
+
+/** Opens a client service for each node. Disposing of the result also disposes of the nodes. */
+export async function serveNodes(cluster: Pick<ServedCluster, 'nodes'> & AsyncDisposable): Promise<ServedCluster> {
   const services = await Promise.all(cluster.nodes.map((node) => open(clientHandler(node))));
   const addresses = services.map(({ address }) => address);
   return {

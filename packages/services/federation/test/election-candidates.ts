@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
+import { eventually } from '../../../../test/world/member.ts';
 import type { Election } from '../src/election/election.ts';
 import { startForge } from '../src/forge/forge.ts';
 import { ForgeClient } from '../src/protocol/forge-client.ts';
@@ -33,7 +34,7 @@ export function candidate(
 
 /** Waits until all candidates name this leader. */
 export function agreeOn(leader: string, ...candidates: readonly TestCandidate[]): Promise<void> {
-  return expect.poll(() => candidates.map(({ role }) => role.leaderId())).toEqual(candidates.map(() => leader));
+  return eventually(() => expect(candidates.map(({ role }) => role.leaderId())).toEqual(candidates.map(() => leader)));
 }
 
 /** Starts a forge for one test, and returns its seals and a function that creates clients of it. */

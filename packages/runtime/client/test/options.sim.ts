@@ -1,14 +1,17 @@
-// @module-tag slow
 import { clientHandler } from '@hypersync/host';
 import * as fc from 'fast-check';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { SEED } from '../../../../test/seed.ts';
 import { compare, connect, errorCodes, mayHaveTakenEffect, op, type Client } from '../src/index.ts';
-import { clientOf, serve, serveCluster, type ServedCluster } from './served-cluster.ts';
+import { clientOf, serve, type ServedCluster } from './served-cluster.ts';
+import { simulateEachTest } from './simulated-cluster.ts';
 
+const simulateCluster = simulateEachTest('raft', 'crdt');
 let cluster: ServedCluster;
-beforeAll(async () => void (cluster = await serveCluster('raft', 1)));
-afterAll(() => cluster[Symbol.asyncDispose]());
+beforeEach(async () => {
+  cluster = await simulateCluster('raft', 1);
+  onTestFinished(() => cluster[Symbol.asyncDispose]());
+});
 
 const INVALID = { code: errorCodes.invalidArgument };
 const bytes = (text: string) => Buffer.from(text);
@@ -216,7 +219,7 @@ describe('a conditional write through kv', () => {
   });
 
   it('is refused without total order, like an election', async () => {
-    await using keyed = await serveCluster('crdt', 1);
+    await using keyed = await simulateCluster('crdt', 1);
     const { kv } = keyed.client();
     const election = keyed.client().election('e');
     await expect(election.leader()).rejects.toMatchObject({ code: 'HS-2019' });

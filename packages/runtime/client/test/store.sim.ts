@@ -1,16 +1,19 @@
-// @module-tag slow
 import { codes, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
 import { clientHandler } from '@hypersync/host';
-import { openClientService } from '@hypersync/network';
 import type { ClientHandler, ExecuteOptions, KeyWatchBatch, StoreResponse, TxnRequest } from '@hypersync/network';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { eventually } from '../../../../test/world/member.ts';
 import { tokenFor } from '../../api/test/running.ts';
 import { compare, op, type Changes, type Entry } from '../src/index.ts';
-import { clientOf, serve, serveCluster, type ServedCluster } from './served-cluster.ts';
+import { clientOf, serve, type ServedCluster } from './served-cluster.ts';
+import { simulateEachTest } from './simulated-cluster.ts';
 
+const simulateCluster = simulateEachTest('raft');
 let cluster: ServedCluster;
-beforeAll(async () => void (cluster = await serveCluster('raft', 3)));
-afterAll(() => cluster[Symbol.asyncDispose]());
+beforeEach(async () => {
+  cluster = await simulateCluster('raft', 3);
+  onTestFinished(() => cluster[Symbol.asyncDispose]());
+});
 
 const real = (node = 0) => clientHandler(cluster.nodes[node]!) as Required<ClientHandler>;
 const shown = (entries: readonly Entry[]) => entries.map(({ key, value }) => `${key.text()}=${value.text()}`);
@@ -207,8 +210,8 @@ describe('a key watch', () => {
     expect(await take(watch, 8)).toEqual([0, 1, 2, 3, 4, 5, 6, 7].map((n) => `w/${n}=${n}`));
   });
 
-  it('leaves a node that has lost its quorum', { tags: ['slow'] }, async () => {
-    await using isolated = await serveCluster('raft', 2);
+  it('leaves a node that has lost its quorum', async () => {
+    await using isolated = await simulateCluster('raft', 2);
     // A watch would skip a node that has no leader yet.
     await isolated.nodes[0]!.propose({ key: 'elected', value: '' }, { timeoutMs: 60_000 });
     const addresses = [isolated.addresses[0]!, cluster.addresses[0]!];
@@ -225,7 +228,7 @@ describe('a key watch', () => {
   it('reports previous values and progress, and is removed from its node when it is aborted', async () => {
     const { kv } = cluster.client({ followsLeader: false });
     const watches = () => cluster.nodes[0]!.store.status?.watches;
-    await expect.poll(watches).toBe(0);
+    await eventually(() => expect(watches()).toBe(0));
     const { revision } = await kv.put('seen', 'v');
     await kv.delete('seen');
     const stop = new AbortController();
@@ -238,7 +241,7 @@ describe('a key watch', () => {
     const pending = watch.next();
     stop.abort();
     expect(await pending).toMatchObject({ done: true });
-    await expect.poll(watches).toBe(0);
+    await eventually(() => expect(watches()).toBe(0));
   });
 });
 
@@ -274,22 +277,4 @@ describe('with a faulty node', () => {
     const client = await answering(...[1, 8, 8].map((revision) => ({ type: 'put', revision }) as const));
     expect(await client.kv.put('k', 'v')).toMatchObject({ revision: 8 });
   });
-});
-
-it('delivers a large change to each of many watches on one connection without closing it', async () => {
-  const limits = { answerBytes: 2_000_000 };
-  const service = await openClientService({
-    listen: '127.0.0.1:0',
-    insecure: true,
-    tokens: null,
-    handler: real(),
-    limits,
-  });
-  onTestFinished(() => service.close({ drainMs: 0 }));
-  const client = clientOf([service.address]);
-  const { revision } = await client.kv.put('fan-out', 'v'.repeat(500_000));
-  const watches = Array.from({ length: 40 }, () => client.kv.watch('fan-out', { revision }));
-  const seen = await Promise.all(watches.map((watch) => take(watch, 1)));
-  expect(seen.map(([change]) => change?.length)).toEqual(watches.map(() => 500_008));
-  expect(service.refusals().size).toBe(0);
 });

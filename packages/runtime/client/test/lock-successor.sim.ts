@@ -1,12 +1,15 @@
-// @module-tag slow
 import { setTimeout as sleep } from 'node:timers/promises';
 import { clientHandler } from '@hypersync/host';
 import type { ClientHandler } from '@hypersync/network';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { eventually } from '../../../../test/world/member.ts';
+import { replace } from '../../../../test/world/virtual-clock.ts';
 import type { Client, Lock } from '../src/index.ts';
 import { delayedContender } from './delayed-contender.ts';
-import { clientOf, serve, serveCluster, type ServedCluster } from './served-cluster.ts';
+import { clientOf, serve, type ServedCluster } from './served-cluster.ts';
+import { simulateEachTest } from './simulated-cluster.ts';
 
+const simulateCluster = simulateEachTest('raft');
 const LONG = { ttlSeconds: 600 };
 
 const REMOVALS: Record<string, (client: Client, holder: Lock) => Promise<unknown>> = {
@@ -22,15 +25,17 @@ async function revokeAll({ leases }: Client): Promise<void> {
 
 describe.each([2, 3])('at feature version %i', (featureVersion) => {
   let cluster: ServedCluster;
-  beforeAll(async () => void (cluster = await serveCluster('raft', 1, { featureVersion })));
-  afterAll(() => cluster[Symbol.asyncDispose]());
+  beforeEach(async () => {
+    cluster = await simulateCluster('raft', 1, featureVersion);
+    onTestFinished(() => cluster[Symbol.asyncDispose]());
+  });
 
   const removals: typeof REMOVALS = {
     ...REMOVALS,
     ...(featureVersion >= 3 && { 'all leases are revoked': revokeAll }),
   };
   const untilQueued = ({ kv }: Client, name: string, count: number) =>
-    expect.poll(() => kv.count({ prefix: `${name}/` })).toMatchObject({ count });
+    eventually(async () => expect(await kv.count({ prefix: `${name}/` })).toMatchObject({ count }));
 
   it.each(Object.entries(removals))("a new contender waits for the holder's release after %s", async (name, remove) => {
     const client = cluster.client();
@@ -91,10 +96,11 @@ describe.each([2, 3])('at feature version %i', (featureVersion) => {
 
   it('the signal of a lock aborts when the wall clock shows that its time is over', async () => {
     await using lock = await cluster.client().lock('suspended');
-    const now = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 60_000);
-    onTestFinished(() => now.mockRestore());
-    expect(lock.signal.aborted).toBe(true);
-    now.mockRestore();
+    const later = Date.now() + 60_000;
+    const restore = replace(Date, 'now', () => later);
+    const { aborted } = lock.signal;
+    restore();
+    expect(aborted).toBe(true);
     expect(lock.remainingMs).toBe(0);
   });
 });

@@ -1,13 +1,14 @@
-// @module-tag slow
 import { expect, it, vi } from 'vitest';
+import { eventually } from '../../../../test/world/member.ts';
 import { verifyKeyProof, type Client, type GossipPage } from '../src/index.ts';
-import { serveCluster } from './served-cluster.ts';
+import { simulateEachTest } from './simulated-cluster.ts';
 
+const simulateCluster = simulateEachTest('vector-clock', 'merkle-tree', 'geometric-consensus', 'crdt', 'gossip');
 const BINARY = Uint8Array.of(0xff, 0);
 
-/** Runs steps against a real node, and checks that they use every operation and input field of its descriptor. */
+/** Runs steps against a node, and checks that they use every operation and input field of its descriptor. */
 async function coverOperations(mechanism: string, steps: (client: Client) => Promise<void>, nodes = 1): Promise<void> {
-  await using cluster = await serveCluster(mechanism, nodes);
+  await using cluster = await simulateCluster(mechanism, nodes);
   const client = cluster.client();
   const call = vi.spyOn(client, 'call');
   await steps(client);
@@ -45,7 +46,9 @@ it('client.agreement offers every operation of the geometric mechanisms', async 
   const steps = async ({ agreement }: Client): Promise<void> => {
     const member = await agreement.submit([1, 2]);
     const missing = ['n1', 'n2', 'n3', 'n4'].filter((id) => id !== member);
-    await expect.poll(() => agreement.result()).toMatchObject({ status: 'waiting', value: null, missing });
+    await eventually(async () =>
+      expect(await agreement.result()).toMatchObject({ status: 'waiting', value: null, missing }),
+    );
   };
   await coverOperations('geometric-consensus', steps, 4);
 });

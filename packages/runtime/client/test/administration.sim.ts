@@ -1,11 +1,12 @@
-// @module-tag slow
 import type { NodeReport } from '@hypersync/host';
 import { expect, expectTypeOf, it } from 'vitest';
 import type { NodeStatus } from '../src/index.ts';
-import { serveCluster } from './served-cluster.ts';
+import { simulateEachTest } from './simulated-cluster.ts';
+
+const simulateCluster = simulateEachTest('raft');
 
 it('plans a migration without starting it, and reports the new epoch after one', async () => {
-  await using cluster = await serveCluster('raft', 3);
+  await using cluster = await simulateCluster('raft', 3);
   const client = cluster.client({ addresses: cluster.addresses.slice(0, 1) });
   await client.propose('key', 'value');
   const request = { mechanism: 'raft', config: { maxInflightAppends: 7 } };
@@ -18,7 +19,7 @@ it('plans a migration without starting it, and reports the new epoch after one',
 });
 
 it('a malformed migration request is refused with the name of the field', async () => {
-  await using cluster = await serveCluster('raft', 1);
+  await using cluster = await simulateCluster('raft', 1);
   const client = cluster.client();
 
   await expect(client.migrate({ to: 'raft' } as never)).rejects.toThrow('the field "mechanism"');

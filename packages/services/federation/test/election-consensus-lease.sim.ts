@@ -1,8 +1,9 @@
-// @module-tag slow
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { freePort } from '../../../runtime/network/src/primitives/free-port.ts';
-import { clientOf, kill, serveCluster, type ServedCluster } from '../../../runtime/client/test/served-cluster.ts';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { eventually } from '../../../../test/world/member.ts';
+import { replace } from '../../../../test/world/virtual-clock.ts';
+import { clientOf, kill, type ServedCluster } from '../../../runtime/client/test/served-cluster.ts';
+import { simulateEachTest } from '../../../runtime/client/test/simulated-cluster.ts';
 import {
   clusterDeploymentStore,
   readClusterHistory,
@@ -14,17 +15,18 @@ import { ConsensusLeaseElection } from '../src/election/consensus-lease.ts';
 import type { ConsensusLeaseOptions, Peer } from '../src/election/election.ts';
 import { agreeOn, candidate, testForge, type TestCandidate } from './election-candidates.ts';
 
+const simulateCluster = simulateEachTest('raft', 'crdt');
 let cluster: ServedCluster;
-let environments = 0;
-beforeAll(async () => void (cluster = await serveCluster('raft', 1)));
-beforeEach(() => void environments++);
-afterAll(() => cluster[Symbol.asyncDispose]());
+beforeEach(async () => {
+  cluster = await simulateCluster('raft', 1);
+  onTestFinished(() => cluster[Symbol.asyncDispose]());
+});
 
-const environment = (): string => `env-${environments}`;
+const environment = 'production';
 
 /** The TTL is so long that a change of leader cannot be due to an expiry, unless a test shortens it. */
 function create(nodeId: string, { client = cluster.client(), ...options }: Partial<ConsensusLeaseOptions> = {}) {
-  const defaults = { client, environment: environment(), leaseTtlSeconds: 300 };
+  const defaults = { client, environment, leaseTtlSeconds: 300 };
   return candidate(nodeId, (common) => new ConsensusLeaseElection({ ...common, ...defaults, ...options }));
 }
 
@@ -45,12 +47,12 @@ it('witnesses learn the address of the leader, and the best of them succeeds it 
   const [b, c] = [await join('b'), await join('c', { priority: 1 })];
   await agreeOn('a', b, c);
   expect(b.role.leaderAddress()).toBe('http://a.test');
-  await expect.poll(() => b.election.peers().map(({ nodeId }) => nodeId)).toEqual(['c', 'a', 'b']);
-  const queue = { prefix: `federation/${environment()}/leader/` };
+  await eventually(() => expect(b.election.peers().map(({ nodeId }) => nodeId)).toEqual(['c', 'a', 'b']));
+  const queue = { prefix: `federation/${environment}/leader/` };
   const client = cluster.client();
   const queued = async () =>
     (await client.kv.list(queue)).entries.map(({ value }) => (value.json() as Peer).nodeId).sort();
-  await expect.poll(queued).toEqual(['a', 'c']);
+  await eventually(async () => expect(await queued()).toEqual(['a', 'c']));
 
   const events: string[] = [];
   const token = a.role.fencingToken()!;
@@ -77,11 +79,11 @@ it('the leader resigns once for a preferred leader, which outranks a higher prio
 it('the leader does not resign for a better candidate that dies', async () => {
   const b = await lead('b');
   const [token, client, observer] = [b.role.fencingToken(), cluster.client(), cluster.client()];
-  const queued = async () => (await observer.kv.count({ prefix: `federation/${environment()}/leader/` })).count;
+  const queued = async () => (await observer.kv.count({ prefix: `federation/${environment}/leader/` })).count;
   await join('a', { client, leaseTtlSeconds: 2, priority: 1 });
-  await expect.poll(queued).toBe(2);
+  await eventually(async () => expect(await queued()).toBe(2));
   await kill(client);
-  await expect.poll(queued).toBe(1);
+  await eventually(async () => expect(await queued()).toBe(1));
   expect(b.role.fencingToken()).toBe(token);
 });
 
@@ -89,7 +91,7 @@ it('a duplicate node ID is refused without disturbing the leader, but not in ano
   const first = await lead('a');
   const token = first.role.fencingToken();
   await expect(join('a')).rejects.toMatchObject({ code: 'HS-2521' });
-  await lead('a', { environment: `${environment()}-other` });
+  await lead('a', { environment: `${environment}-other` });
   expect(first.role.fencingToken()).toBe(token);
 });
 
@@ -105,35 +107,36 @@ it('a restarted agent waits for the leases of its previous process, and then lea
 it('a forward step of the wall clock ends leadership at once, and the agent campaigns again', async () => {
   const a = await lead('a');
   const token = a.role.fencingToken()!;
-  const now = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 3_600_000);
+  const later = Date.now() + 3_600_000;
+  const restore = replace(Date, 'now', () => later);
   const isLeader = a.role.amLeader();
-  now.mockRestore();
+  restore();
   expect(isLeader).toBe(false);
-  await expect.poll(() => a.role.fencingToken() ?? 0).toBeGreaterThan(token);
+  await eventually(() => expect(a.role.fencingToken() ?? 0).toBeGreaterThan(token));
 });
 
 it('a backward step of the wall clock does not extend leadership', async () => {
   const a = await lead('a');
   const [wall, monotonic] = [Date.now() - 3_600_000, performance.now() + 300_000];
-  const clocks = [vi.spyOn(Date, 'now').mockReturnValue(wall), vi.spyOn(performance, 'now').mockReturnValue(monotonic)];
+  const undo = [replace(Date, 'now', () => wall), replace(performance, 'now', () => monotonic)];
   const isLeader = a.role.amLeader();
-  for (const clock of clocks) clock.mockRestore();
+  for (const restore of undo) restore();
   expect(isLeader).toBe(false);
 });
 
 it('an agent registers again after its keys were deleted, and ignores values that no agent wrote', async () => {
   const [a, client] = [await lead('a'), cluster.client()];
-  const [token, prefix] = [a.role.fencingToken()!, `federation/${environment()}/`];
+  const [token, prefix] = [a.role.fencingToken()!, `federation/${environment}/`];
   await client.kv.delete({ prefix });
   const lease = await client.leases.grant(300);
   await client.kv.put(`${prefix}candidates/x`, 'not JSON', { lease });
   await client.kv.put(`${prefix}candidates/y`, { nodeId: 'y', priority: 'high' }, { lease });
-  await expect.poll(() => a.role.fencingToken() ?? 0).toBeGreaterThan(token);
+  await eventually(() => expect(a.role.fencingToken() ?? 0).toBeGreaterThan(token));
   expect(a.election.peers()).toHaveLength(1);
 });
 
 it('an agent stays a witness while the cluster is unreachable', async () => {
-  const client = clientOf([`127.0.0.1:${await freePort()}`]);
+  const client = clientOf(['127.0.0.1:1']);
   const a = await join('a', { client, leaseTtlSeconds: 1 });
   expect([a.role.amLeader(), a.messages]).toEqual([false, ['The cluster is unavailable. Retrying.']]);
   const b = create('b', { client });
@@ -141,7 +144,7 @@ it('an agent stays a witness while the cluster is unreachable', async () => {
 });
 
 it('a mechanism without total order is refused at the start', async () => {
-  const gossip = await serveCluster('crdt', 1);
+  const gossip = await simulateCluster('crdt', 1);
   onTestFinished(() => gossip[Symbol.asyncDispose]());
   await expect(join('a', { client: gossip.client() })).rejects.toMatchObject({ code: 'HS-2019' });
 });
@@ -149,8 +152,8 @@ it('a mechanism without total order is refused at the start', async () => {
 it('the leader reports to a forge, which issues the lease token', async () => {
   const forge = (await testForge()).client();
   const a = await lead('a', { forge });
-  await expect.poll(() => a.role.leaseToken()).not.toBeNull();
-  const told = () => forge.leader({ environment: environment() });
+  await eventually(() => expect(a.role.leaseToken()).not.toBeNull());
+  const told = () => forge.leader({ environment });
   expect(await told()).toMatchObject({ method: 'consensus-lease', leader: 'a', term: a.role.fencingToken() });
   await a.election.stop();
   expect(await told()).toMatchObject({ leader: null });
@@ -161,18 +164,18 @@ async function expectToStay(leader: TestCandidate, nodeId: string): Promise<void
   const token = leader.role.fencingToken();
   const client = cluster.client();
   const queued = async () => {
-    const { entries } = await client.kv.list({ prefix: `federation/${environment()}/leader/` });
+    const { entries } = await client.kv.list({ prefix: `federation/${environment}/leader/` });
     return entries.map(({ value }) => (value.json() as Peer).nodeId);
   };
-  await expect.poll(queued).toContain(nodeId);
+  await eventually(async () => expect(await queued()).toContain(nodeId));
   await sleep(300);
   expect(leader.role.fencingToken() ?? 'a witness').toBe(token);
 }
 
 const EAGER = { takeoverDelayMs: 0 };
-const status = async () => (await readClusterStatus(cluster.client(), environment()))[0]!;
+const status = async () => (await readClusterStatus(cluster.client(), environment))[0]!;
 const switchTo = (nodeId: string, signal?: AbortSignal) =>
-  switchOver(cluster.client(), { environment: environment(), nodeId }, signal);
+  switchOver(cluster.client(), { environment, nodeId }, signal);
 
 function withEngine(engine: Workload['engine']) {
   const state: { -readonly [K in keyof Workload]: Workload[K] } = { engine, containers: [], deploys: [] };
@@ -180,7 +183,7 @@ function withEngine(engine: Workload['engine']) {
 }
 
 it('an agent takes over a registration that a restore has left without a lease', async () => {
-  await cluster.client().kv.put(`federation/${environment()}/candidates/a`, 'restored');
+  await cluster.client().kv.put(`federation/${environment}/candidates/a`, 'restored');
   expect((await lead('a')).role.amLeader()).toBe(true);
 });
 
@@ -212,14 +215,14 @@ it('a leader whose engine has died steps down only for an agent that has one', a
   await join('b', EAGER);
   const c = await join('c', third);
   first.state.engine = 'unavailable';
-  await expect.poll(async () => (await status()).nodes[0]).toMatchObject({ nodeId: 'a', engine: 'unavailable' });
+  await eventually(async () => expect((await status()).nodes[0]).toMatchObject({ nodeId: 'a', engine: 'unavailable' }));
   await expectToStay(a, 'b');
 
   third.state.engine = 'available';
   await agreeOn('c', a, c);
-  await expect
-    .poll(async () => (await status()).history[0])
-    .toMatchObject({ leader: 'c', reason: 'engine-unavailable' });
+  await eventually(async () =>
+    expect((await status()).history[0]).toMatchObject({ leader: 'c', reason: 'engine-unavailable' }),
+  );
   await expect(switchTo('a')).rejects.toThrow('engine of agent "a" is unavailable');
   first.state.engine = 'available';
   await agreeOn('a', a, c);
@@ -248,7 +251,9 @@ describe('a switchover', () => {
     await kill(client);
     const withdrawal = new AbortController();
     const pending = switchTo('b', withdrawal.signal);
-    await expect.poll(() => cluster.client().kv.get(`federation/${environment()}/switchover`)).toBeDefined();
+    await eventually(async () =>
+      expect(await cluster.client().kv.get(`federation/${environment}/switchover`)).toBeDefined(),
+    );
     await expect(switchTo('a')).rejects.toThrow('Another switchover');
     await expectToStay(a, 'b');
     withdrawal.abort(new Error('withdrawn'));
@@ -270,7 +275,7 @@ describe('a switchover', () => {
       epoch: 1,
       ttlSeconds: 9,
     };
-    await client.kv.put(`federation/${environment()}/candidates/z`, older, { lease: await client.leases.grant(300) });
+    await client.kv.put(`federation/${environment}/candidates/z`, older, { lease: await client.leases.grant(300) });
     await expect(switchTo('a')).rejects.toThrow('"z" does not support switchovers');
     expect((await status()).nodes.map(({ nodeId }) => nodeId)).toEqual(['a', 'b', 'z']);
   });
@@ -278,14 +283,14 @@ describe('a switchover', () => {
 
 describe('the cluster', () => {
   const history = async (query = {}) =>
-    (await readClusterHistory(cluster.client(), { environment: environment(), ...query })).map(
+    (await readClusterHistory(cluster.client(), { environment, ...query })).map(
       ({ sequence, kind, leader, previous, reason }) => `${sequence} ${kind} ${leader} ${previous} ${reason}`,
     );
 
   it('keeps the leader changes with their reasons after the agents have gone', async () => {
     const client = cluster.client();
     await lead('a', { client, leaseTtlSeconds: 2 });
-    await expect.poll(history).toHaveLength(1);
+    await eventually(async () => expect(await history()).toHaveLength(1));
     client.close();
     await (await lead('b')).election.stop();
     const expected = [
@@ -300,11 +305,11 @@ describe('the cluster', () => {
 
   it('drops the oldest history, and ignores keys that no agent wrote', async () => {
     const client = cluster.client();
-    const prefix = `federation/${environment()}/terms/`;
+    const prefix = `federation/${environment}/terms/`;
     for (const key of ['000000000001', '000000000002', '000000001000', 'other']) await client.kv.put(prefix + key, 'x');
-    await client.kv.put(`federation/${environment()}`, 'x');
+    await client.kv.put(`federation/${environment}`, 'x');
     await lead('a');
-    await expect.poll(history).toEqual(['1001 leader-elected a null lease']);
+    await eventually(async () => expect(await history()).toEqual(['1001 leader-elected a null lease']));
     expect((await client.kv.list({ prefix })).entries[0]!.key.text()).toBe(`${prefix}000000000002`);
     expect(await readClusterStatus(client)).toContainEqual(await status());
   });
@@ -323,21 +328,24 @@ describe('the cluster', () => {
     } as const;
     engine.state.containers = [{ name: 'web', image: 'web:1', state: 'running' }];
     engine.state.deploys = [{ ...deploy, id: '1' }];
-    await expect
-      .poll(status)
-      .toMatchObject({ nodes: [{ containers: engine.state.containers }], deploys: [{ id: '1' }] });
+    await eventually(async () =>
+      expect(await status()).toMatchObject({
+        nodes: [{ containers: engine.state.containers }],
+        deploys: [{ id: '1' }],
+      }),
+    );
     // A restore can bring back an older list.
-    await cluster.client().kv.put(`federation/${environment()}/workload/containers/a`, '[]', { lease: 'keep' });
-    await expect
-      .poll(status, { timeout: 30_000, interval: 250 })
-      .toMatchObject({ nodes: [{ containers: engine.state.containers }] });
+    await cluster.client().kv.put(`federation/${environment}/workload/containers/a`, '[]', { lease: 'keep' });
+    await eventually(async () =>
+      expect(await status()).toMatchObject({ nodes: [{ containers: engine.state.containers }] }),
+    );
     engine.state.deploys = [{ ...deploy, id: '2' }, ...engine.state.deploys];
     await a.election.stop();
     expect(await status()).toMatchObject({ nodes: [], deploys: engine.state.deploys });
   });
 
   it('accepts what the environment should run only from its leader', async () => {
-    const store = clusterDeploymentStore(cluster.client(), environment());
+    const store = clusterDeploymentStore(cluster.client(), environment);
     const a = await lead('a');
     const token = a.role.fencingToken()!;
     await store.put('web', 'one', token);

@@ -1,20 +1,24 @@
-// @module-tag slow
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { clientHandler } from '@hypersync/host';
 import { narrowLeaseId } from '@hypersync/kv-model';
 import type { ClientHandler } from '@hypersync/network';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { beforeEach, expect, it, onTestFinished } from 'vitest';
+import { eventually } from '../../../../test/world/member.ts';
 import { op, type Client } from '../src/index.ts';
 import { delayedContender } from './delayed-contender.ts';
-import { clientOf, serve, serveCluster, type ServedCluster } from './served-cluster.ts';
+import { clientOf, serve, type ServedCluster } from './served-cluster.ts';
+import { simulateEachTest } from './simulated-cluster.ts';
 
+const simulateCluster = simulateEachTest('raft', 'pbft');
 let cluster: ServedCluster;
-beforeAll(async () => void (cluster = await serveCluster('raft', 3)));
-afterAll(() => cluster[Symbol.asyncDispose]());
+beforeEach(async () => {
+  cluster = await simulateCluster('raft', 3);
+  onTestFinished(() => cluster[Symbol.asyncDispose]());
+});
 
 const real = () => clientHandler(cluster.nodes[0]!) as Required<ClientHandler>;
-const queued = (client: Client, name: string) => async () => (await client.kv.count({ prefix: `${name}/` })).count;
+const queued = async (client: Client, name: string) => (await client.kv.count({ prefix: `${name}/` })).count;
 
 /** Lets each client take the lock three times, and checks that the holders neither overlap nor repeat a token. */
 async function contend(clients: readonly Client[]): Promise<void> {
@@ -31,7 +35,7 @@ async function contend(clients: readonly Client[]): Promise<void> {
   };
   await Promise.all(clients.map(work));
   expect(tokens).toEqual([...new Set(tokens)].sort((a, b) => a - b));
-  expect(await queued(clients[0]!, 'shared')()).toBe(0);
+  expect(await queued(clients[0]!, 'shared')).toBe(0);
 }
 
 it('a lock has one holder at a time, also within one client, and its fencing tokens increase', async () => {
@@ -39,8 +43,8 @@ it('a lock has one holder at a time, also within one client, and its fencing tok
   await contend([...clients, clients[0]!]);
 });
 
-it('a lock works for clients that tolerate a Byzantine node', { tags: ['slow'] }, async () => {
-  await using byzantine = await serveCluster('pbft', 4);
+it('a lock works for clients that tolerate a Byzantine node', async () => {
+  await using byzantine = await simulateCluster('pbft', 4);
   await contend([1, 2, 3].map(() => byzantine.client({ faulty: 1 })));
   const client = byzantine.client({ faulty: 1 });
   const holder = await client.lock('revoked');
@@ -72,13 +76,13 @@ it('a waiter watches only its predecessor, and an aborted wait leaves the queue 
   const holder = await client.lock('queue');
   const stop = new AbortController();
   const aborted = client.lock('queue', { signal: stop.signal });
-  await expect.poll(queued(client, 'queue')).toBe(2);
+  await eventually(async () => expect(await queued(client, 'queue')).toBe(2));
   const waiting = last.lock('queue');
-  await expect.poll(() => watched.length).toBe(1);
+  await eventually(() => expect(watched.length).toBe(1));
   expect(watched).not.toContain(holder.key);
   stop.abort(new Error('given up'));
   await expect(aborted).rejects.toThrow('given up');
-  await expect.poll(() => watched.at(1)).toBe(holder.key);
+  await eventually(() => expect(watched.at(1)).toBe(holder.key));
   expect(await Promise.race([waiting, sleep(50, 'waits')])).toBe('waits');
   await holder.release();
   await (await waiting).release();
@@ -112,7 +116,7 @@ it('a holder and a waiter learn at once that their keys are gone', async () => {
   const client = cluster.client();
   const holder = await client.lock('cleared');
   const waiting = client.lock('cleared').catch((error: unknown) => error);
-  await expect.poll(queued(client, 'cleared')).toBe(2);
+  await eventually(async () => expect(await queued(client, 'cleared')).toBe(2));
   await Promise.all([once(holder.signal, 'abort'), client.kv.delete({ prefix: 'cleared/' })]);
   expect([holder.signal.reason, await waiting]).toMatchObject([{ code: 'HS-2403' }, { code: 'HS-2403' }]);
   await expect(holder.proclaim('late')).rejects.toMatchObject({ code: 'HS-2403' });
@@ -174,7 +178,7 @@ it('a lock that is tried once is not granted while it is held, or while a former
   const client = cluster.client();
   const holder = (await client.tryLock('tried'))!;
   expect(await client.tryLock('tried')).toBeUndefined();
-  expect(await queued(client, 'tried')()).toBe(1);
+  expect(await queued(client, 'tried')).toBe(1);
   await client.kv.delete(holder.key);
   expect(await client.tryLock('tried')).toBeUndefined();
   await holder.release();
@@ -186,7 +190,7 @@ it('a wait that times out leaves the queue', async () => {
   const client = cluster.client();
   await using _holder = await client.lock('timed');
   await expect(client.lock('timed', { timeoutMs: 500 })).rejects.toMatchObject({ code: 'HS-2017' });
-  await expect.poll(queued(client, 'timed')).toBe(1);
+  await eventually(async () => expect(await queued(client, 'timed')).toBe(1));
 });
 
 it.each(['waits', 'has been aborted'])('closing a client leaves the queue of a campaign that %s', async (state) => {
@@ -194,8 +198,8 @@ it.each(['waits', 'has been aborted'])('closing a client leaves the queue of a c
   await using _term = await client.election(state).campaign('first');
   const stop = new AbortController();
   const waiting = standby.election(state).campaign('standby', { signal: stop.signal });
-  await expect.poll(queued(client, state)).toBe(2);
+  await eventually(async () => expect(await queued(client, state)).toBe(2));
   if (state !== 'waits') stop.abort();
   await Promise.all([standby.close(), expect(waiting).rejects.toThrow()]);
-  await expect.poll(queued(client, state)).toBe(1);
+  await eventually(async () => expect(await queued(client, state)).toBe(1));
 });

@@ -1,16 +1,20 @@
-// @module-tag slow
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { codes, ERRORS, HyperSyncError, type ErrorCode } from '@hypersync/base';
 import { clientHandler } from '@hypersync/host';
 import type { ClientHandler } from '@hypersync/network';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { eventually } from '../../../../test/world/member.ts';
 import { errorCodes, mayHaveTakenEffect } from '../src/index.ts';
-import { clientOf, serve, serveCluster, type ServedCluster } from './served-cluster.ts';
+import { clientOf, serve, type ServedCluster } from './served-cluster.ts';
+import { simulateEachTest } from './simulated-cluster.ts';
 
+const simulateCluster = simulateEachTest('raft');
 let cluster: ServedCluster;
-beforeAll(async () => void (cluster = await serveCluster('raft', 1)));
-afterAll(() => cluster[Symbol.asyncDispose]());
+beforeEach(async () => {
+  cluster = await simulateCluster('raft', 1);
+  onTestFinished(() => cluster[Symbol.asyncDispose]());
+});
 
 const real = () => clientHandler(cluster.nodes[0]!) as Required<ClientHandler>;
 const noQuorum = () => new HyperSyncError(codes.noQuorum, 'No quorum.', { details: { retryable: true } });
@@ -122,12 +126,12 @@ it('a contender that gives up during an outage leaves the queue when the outage 
   await using _holder = await client.lock('abandoned');
   const stop = new AbortController();
   const waiting = clientOf([node.address]).lock('abandoned', { signal: stop.signal });
-  await expect.poll(queued).toBe(2);
+  await eventually(async () => expect(await queued()).toBe(2));
   node.fail();
   stop.abort();
   await expect(waiting).rejects.toBe(stop.signal.reason);
   node.recover();
-  await expect.poll(queued).toBe(1);
+  await eventually(async () => expect(await queued()).toBe(1));
 });
 
 it('a contender with a timeout joins the queue again after an outage that has cost it its lease', async () => {
@@ -136,11 +140,11 @@ it('a contender with a timeout joins the queue again after an outage that has co
   const keys = async () => (await client.kv.list({ prefix: 'rejoined/' })).entries.map(({ key }) => key.text());
   const holder = await client.lock('rejoined');
   const waiting = clientOf([node.address]).lock('rejoined', { ttlSeconds: 3, timeoutMs: Infinity });
-  await expect.poll(keys).toHaveLength(2);
+  await eventually(async () => expect(await keys()).toHaveLength(2));
   const before = await keys();
   node.fail();
   await holder.release();
-  await expect.poll(keys).toEqual([]);
+  await eventually(async () => expect(await keys()).toEqual([]));
   node.recover();
   await using lock = await waiting;
   expect([before.includes(lock.key), lock.signal.aborted]).toEqual([false, false]);
@@ -188,7 +192,9 @@ it('a request that is cut off because another has found no quorum reports that c
   const stop = new AbortController();
   const options = { signal: stop.signal, timeoutMs: Infinity };
   const calls = [kv.put('k', 1, { ...options, onOutage: (error) => errors.push(error) }), kv.get('k', options)];
-  await expect.poll(() => errors).toMatchObject([{ code: errorCodes.noQuorum, message: `${address}: No quorum.` }]);
+  await eventually(() =>
+    expect(errors).toMatchObject([{ code: errorCodes.noQuorum, message: `${address}: No quorum.` }]),
+  );
   stop.abort();
   await Promise.allSettled(calls);
 });

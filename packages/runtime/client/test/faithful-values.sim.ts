@@ -1,15 +1,21 @@
-// @module-tag slow
 import { inspect, isDeepStrictEqual } from 'node:util';
 import { runInNewContext } from 'node:vm';
 import * as fc from 'fast-check';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { SEED } from '../../../../test/seed.ts';
 import { compare, errorCodes, mayHaveTakenEffect, op, Value, type Client } from '../src/index.ts';
-import { serveCluster, type ServedCluster } from './served-cluster.ts';
+import type { ServedCluster } from './served-cluster.ts';
+import { simulateEachTest } from './simulated-cluster.ts';
 
+const simulateCluster = simulateEachTest('raft');
 let cluster: ServedCluster;
-beforeAll(async () => void (cluster = await serveCluster('raft', 1)));
-afterAll(() => cluster[Symbol.asyncDispose]());
+beforeEach(async () => {
+  cluster = await simulateCluster('raft', 1);
+  onTestFinished(() => cluster[Symbol.asyncDispose]());
+});
+
+/** Virtual time does not wait for a module that Vitest has yet to transform. */
+const copy = await import(new URL('../src/value.ts?copy', import.meta.url).href);
 
 class Point {
   x = 1;
@@ -169,7 +175,6 @@ describe('a value', () => {
   });
 
   it('from another copy of the library is stored as its bytes', async () => {
-    const copy = await import(new URL('../src/value.ts?copy', import.meta.url).href);
     expect(copy.Value).not.toBe(Value);
     expect((await store(cluster.client(), 'kv.put', new copy.Value(Buffer.from('hi'))))?.text()).toBe('hi');
   });
