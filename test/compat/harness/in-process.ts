@@ -5,14 +5,15 @@ import { systemClock, systemRandom } from '@hypersync/base';
 import { openHost, type Host, type TrustAnchor } from '@hypersync/host';
 import type { Environment } from '../../../packages/cli/src/environment.ts';
 import { programWith, type Finished } from '../../../packages/cli/test/program.ts';
+import { UNSANDBOXED } from '../../../packages/runtime/host/test/unsandboxed.ts';
 import type { Cluster } from './cluster.ts';
 import type { Server } from './programs.ts';
 
-/** Verifies and opens an installation with the trust anchor of its own runtime. */
+/** Verifies and opens an installation with the trust anchor of its own runtime. Its plugins run on this thread. */
 export async function openInstallation(root: string): Promise<Host> {
   const library = pathToFileURL(join(root, 'current/runtime/host.mjs')).href;
   const { anchor } = (await import(library)) as { readonly anchor: TrustAnchor };
-  return openHost({ root, anchor });
+  return openHost({ root, anchor, parts: UNSANDBOXED });
 }
 
 /** Runs a command with `--output json` and returns its result. Throws if it fails. */
