@@ -4,7 +4,6 @@ import type { Worker } from 'node:worker_threads';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Traces } from '@hypersync/host';
 import { bundledMechanism, sandboxedHost } from '../../host/test/sandboxed-host.ts';
-import { OPERATIONS } from '../src/contract/operations/index.ts';
 import { openApi, type Api, type Selection } from '../src/index.ts';
 import { errorOf, problemOf } from '../src/problem.ts';
 import { ask, catalog, configured, hostWith, PRO, startRunning, type Running } from './running.ts';
@@ -187,24 +186,6 @@ describe('the API over a cluster', () => {
     for await (const part of socket) answer += String(part);
     expect(answer).toContain('HS-2314');
   });
-});
-
-it('recognizes a retry at another crdt member, and merges concurrent mutations', async () => {
-  await using running = await startRunning({ mechanisms: ['crdt'] });
-  const [first, other] = running.apis as [Api, Api];
-  const request = { body: { key: 'color', value: 'blue' }, headers: { 'idempotency-key': 'k-1' } };
-  const held = async (): Promise<unknown> => (await ask(other, '/v1/values/color')).body['values'];
-  await ask(first, '/v1/proposals', request);
-  await ask(first, '/v1/proposals', { body: { key: 'color', value: 'red' } });
-  await expect.poll(held).toEqual(['red']);
-  await ask(other, '/v1/proposals', request);
-  expect(await held()).toEqual(['red']);
-  // five more on a counter, from both sides at once: tag, action, sign, amount
-  const add = { body: { key: 'seen', value: { base64: 'AQEABQ==' }, mutates: true } };
-  await Promise.all([ask(first, '/v1/proposals', add), ask(other, '/v1/proposals', add)]);
-  const seen = async (): Promise<unknown> => (await ask(other, '/v1/values/seen')).body['values'];
-  await expect.poll(seen).toEqual([Buffer.of(1, 0, 10).toString()]);
-  expect(OPERATIONS.propose.description).toMatch(/total-order .* once, .* Other mechanisms may write .* again/);
 });
 
 it('passes on the trace context of a request', async () => {

@@ -95,13 +95,20 @@ export interface Asking {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
+export interface Sent {
+  readonly method: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body?: string;
+}
+
 /** Sends a request and validates the response against both published documents. */
 export async function ask(
-  api: Api,
+  api: Pick<Api, 'address'>,
   path: string,
   { body, token, headers, method = body === undefined ? 'GET' : 'POST' }: Asking = {},
+  send: (url: string, request: Sent) => Promise<Pick<Response, 'status' | 'headers' | 'text'>> = fetch,
 ): Promise<Answered> {
-  const answer = await fetch(`${api.address}${path}`, {
+  const answer = await send(`${api.address}${path}`, {
     method,
     headers: {
       ...(body === undefined ? {} : { 'content-type': 'application/json' }),

@@ -1,49 +1,40 @@
-// @module-tag slow
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { Client } from '@hypersync/client';
 import type { StoreRequest } from '@hypersync/kv-model';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { startRunning, type Running } from '../../../runtime/api/test/running.ts';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { eventually } from '../../../../test/world/member.ts';
+import type { SimulatedMember } from '../../../../test/world/served-cluster.ts';
+import { shareCluster } from '../../../runtime/api/test/simulated.ts';
 import { delayedContender } from '../../../runtime/client/test/delayed-contender.ts';
 import { clientOf } from '../../../runtime/client/test/served-cluster.ts';
 import { lease, put, snapshotOf } from '../../../runtime/etcd-api/test/etcd-database.ts';
-import { serveNode } from '../../src/library/host.ts';
 import { program } from '../program.ts';
 
 const LONG = { ttlSeconds: 600 };
-const folder = mkdtempSync(join(tmpdir(), 'hypersync restored locks '));
-const file = join(folder, 'backup');
-afterAll(() => rmSync(folder, { recursive: true }));
 afterEach(() => void vi.restoreAllMocks());
 
 describe.each([2, 3])('at feature version %i', (featureVersion) => {
-  let running: Running;
-  let services: Awaited<ReturnType<typeof serveNode>>;
+  let member: SimulatedMember;
+  let file: string;
   let client: Client;
-  beforeAll(async () => {
-    running = await startRunning({ nodes: 1, node: () => ({ featureVersion }) });
-    const addresses = { clientAddress: '127.0.0.1:0', apiAddress: '127.0.0.1:0' };
-    services = await serveNode(running.nodes[0]!, { host: running.host, credentials: null, ...addresses });
-  });
-  afterAll(async () => {
-    await services.close();
-    await running[Symbol.asyncDispose]();
+  shareCluster({ mechanisms: ['raft'], nodes: ['n1'], featureVersion }, ({ members, folder }) => {
+    [member] = members;
+    file = join(folder, 'backup');
   });
   beforeEach(async () => {
-    client = clientOf([services.clientAddress!]);
+    client = clientOf([member.clientAddress]);
     await client.kv.delete({ from: '' });
   });
 
-  const run = (...argv: string[]) => program(null, ...argv, '--clients', services.clientAddress!);
+  const run = (...argv: string[]) => program(null, ...argv, '--clients', member.clientAddress);
   const snapshot = async (action: string, ...flags: string[]): Promise<void> =>
-    expect(await run('snapshot', action, file, ...flags, '--api', services.apiUrl!)).toMatchObject({ code: 0 });
+    expect(await run('snapshot', action, file, ...flags, '--api', member.api)).toMatchObject({ code: 0 });
   const entries = async () => (await client.kv.list({ prefix: '' })).entries;
 
   function refuse(type: StoreRequest['type'], error: HyperSyncError): void {
-    const { store } = running.nodes[0]!;
+    const { store } = member.node;
     const execute = store.execute.bind(store);
     vi.spyOn(store, 'execute').mockImplementation((request: StoreRequest, options) =>
       request.type === type ? Promise.reject(error) : execute(request, options),
@@ -57,9 +48,7 @@ describe.each([2, 3])('at feature version %i', (featureVersion) => {
       else writeFileSync(file, await snapshotOf({ key: [] }));
       const holder = await client.lock(kind, LONG);
       refuse('restore-commit', new HyperSyncError(codes.clientForbidden, 'The restore was interrupted.'));
-      expect((await run('snapshot', 'restore', file, '--exact', '--api', services.apiUrl!)).err).toContain(
-        'interrupted',
-      );
+      expect((await run('snapshot', 'restore', file, '--exact', '--api', member.api)).err).toContain('interrupted');
       vi.restoreAllMocks();
       await snapshot('restore', '--exact');
       expect(await entries()).toEqual([]);
@@ -73,12 +62,12 @@ describe.each([2, 3])('at feature version %i', (featureVersion) => {
   it('a holder loses the lock to a restored earlier one, and its successor waits for both', async () => {
     const earlier = await client.lock('earlier', LONG);
     const waiting = client.lock('earlier', LONG);
-    await expect.poll(entries).toHaveLength(2);
+    await eventually(async () => expect(await entries()).toHaveLength(2));
     await snapshot('save');
     await earlier.release();
     const holder = await waiting;
     await snapshot('restore', '--exact');
-    await expect.poll(() => holder.signal.reason).toMatchObject({ details: { reason: 'displaced' } });
+    await eventually(() => expect(holder.signal.reason).toMatchObject({ details: { reason: 'displaced' } }));
     await client.kv.delete({ prefix: 'earlier/' });
     const { acquired } = await delayedContender(client, 'earlier');
     await holder.release();
@@ -88,7 +77,7 @@ describe.each([2, 3])('at feature version %i', (featureVersion) => {
   it('an exact restore keeps the holder and the waiter in the backup, and from version 3 on renews its token', async () => {
     const holder = await client.lock('same', LONG);
     const waiting = client.lock('same', LONG);
-    await expect.poll(entries).toHaveLength(2);
+    await eventually(async () => expect(await entries()).toHaveLength(2));
     await snapshot('save');
     const { revision } = await client.kv.put('later', 1);
     await snapshot('restore', '--exact');
@@ -102,7 +91,7 @@ describe.each([2, 3])('at feature version %i', (featureVersion) => {
     const dead = await client.lock(name, LONG);
     const waiting = client.lock(name, LONG);
     for (const key of ['candidate', 'unused']) await client.kv.put(key, 'saved', { lease: dead.lease });
-    await expect.poll(entries).toHaveLength(4);
+    await eventually(async () => expect(await entries()).toHaveLength(4));
     await snapshot('save');
     await dead.release();
     await using holder = await waiting;

@@ -1,4 +1,3 @@
-// @module-tag slow
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,10 +7,12 @@ import { clientHandler, snapshotLines } from '@hypersync/host';
 import { RESERVED_PREFIX } from '@hypersync/kv-model';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { openClientService } from '@hypersync/network';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, describe, expect, it, vi } from 'vitest';
+import { eventually } from '../../../../test/world/member.ts';
 import { encodeMutation } from '../../../mechanisms/crdt/src/mutation.ts';
+import { open } from '../../../runtime/api/test/simulated.ts';
 import { clientOf } from '../../../runtime/client/test/served-cluster.ts';
-import { startKeyed, type KeyedCluster } from './keyed-cluster.ts';
+import { inKeyed, shareKeyed, type KeyedCluster, type SimulatedKeyed } from './keyed-cluster.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'hypersync-keyed-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -28,9 +29,8 @@ async function nextChanges(watch: AsyncIterableIterator<Changes>): Promise<strin
 }
 
 describe.each(['crdt', 'vector-clock', 'merkle-tree', 'quorum'])('under %s', (mechanism) => {
-  let cluster: KeyedCluster;
-  beforeAll(async () => void (cluster = await startKeyed([mechanism])));
-  afterAll(() => cluster[Symbol.asyncDispose]());
+  let cluster: SimulatedKeyed;
+  shareKeyed({ mechanisms: [mechanism] }, (started) => (cluster = started));
 
   it('pages, counts and deletes of a prefix skip the reserved keys', async () => {
     const { kv } = cluster.client();
@@ -58,7 +58,7 @@ describe.each(['crdt', 'vector-clock', 'merkle-tree', 'quorum'])('under %s', (me
       const client = cluster.client();
       const decisions = client.watch();
       const watch = await startWatch(client, 'w/');
-      const stream = await fetch(`${cluster.apiUrl}/v1/watch?prefix=w/`);
+      const stream = await open(`${cluster.apiUrl}/v1/watch?prefix=w/`, { method: 'GET', headers: {} });
       await client.kv.put('w/door', '');
       expect(await nextChanges(watch)).toEqual(['put w/door=']);
       await client.delete('w/door');
@@ -71,7 +71,7 @@ describe.each(['crdt', 'vector-clock', 'merkle-tree', 'quorum'])('under %s', (me
       }
       expect(lengths).toEqual([0, null]);
       let text = '';
-      for await (const chunk of stream.body!.pipeThrough(new TextDecoderStream())) {
+      for await (const chunk of stream.setEncoding('utf8') as AsyncIterable<string>) {
         text += chunk;
         if (text.includes('event: delete')) break;
       }
@@ -95,35 +95,20 @@ describe.each(['crdt', 'vector-clock', 'merkle-tree', 'quorum'])('under %s', (me
   });
 });
 
+const CART = { entries: [{ value: 'eggs', siblings: [{ value: 'milk' }] }] };
+
+async function fillCart(cluster: KeyedCluster): Promise<void> {
+  for (const value of ['milk', 'eggs']) await cluster.json(`call siblings.put key=cart value=${value}`);
+}
+
 describe('a mechanism with siblings', () => {
-  let cluster: KeyedCluster;
-  beforeAll(async () => {
-    cluster = await startKeyed(['vector-clock', 'raft']);
-    for (const value of ['milk', 'eggs']) await cluster.json(`call siblings.put key=cart value=${value}`);
-  });
-  afterAll(() => cluster[Symbol.asyncDispose]());
-  const CART = { entries: [{ value: 'eggs', siblings: [{ value: 'milk' }] }] };
+  let cluster: SimulatedKeyed;
+  shareKeyed({ mechanisms: ['vector-clock', 'raft'] }, (started) => fillCart((cluster = started)));
 
   it('shows them in lists', async () => {
     expect((await cluster.rest('/v1/values?key=cart')).body).toMatchObject(CART);
     expect(await cluster.json('read cart --prefix')).toMatchObject(CART);
     expect((await cluster.run('read cart --prefix')).out).toContain('cart = "milk" (sibling 1 of 2)');
-  });
-
-  it('keeps them in a backup, and a restore that drops them says so', async () => {
-    const file = join(folder, 'siblings');
-    await cluster.json(`snapshot save ${file}`);
-    await using same = await startKeyed(['vector-clock']);
-    for (let i = 0; i < 2; i++) await same.json(`snapshot restore ${file}`);
-    expect(await same.json('read cart --prefix')).toMatchObject(CART);
-    await using other = await startKeyed(['merkle-tree']);
-    expect(await other.json(`snapshot restore ${file}`)).toMatchObject({ flattened: 1 });
-  });
-
-  it('says which requests need a later feature version', async () => {
-    await using older = await startKeyed(['vector-clock'], { featureVersion: 3 });
-    for (const line of ['delete cart', 'call siblings.delete key=cart context=x'])
-      expect((await older.run(line)).err).toMatch(/HS-2019.*feature-version raise/s);
   });
 
   it('lists its operations, and checks the name and input of a call', async () => {
@@ -199,12 +184,12 @@ describe('a mechanism with siblings', () => {
     const lines: string[] = [];
     const stdout = { write: (line: string) => void lines.push(line) };
     const running = cluster.run('watch g --output json', { stdout, interrupted: stop.signal });
-    await expect.poll(() => opened).toHaveBeenCalled();
+    await eventually(() => expect(opened).toHaveBeenCalled());
     await cluster.node.restart();
     opened.mockClear();
-    await expect.poll(() => opened).toHaveBeenCalled();
+    await eventually(() => expect(opened).toHaveBeenCalled());
     await cluster.node.call('siblings.put', { key: 'g', value: 'v' });
-    await expect.poll(() => lines.at(-1)).toContain('key-change');
+    await eventually(() => expect(lines.at(-1)).toContain('key-change'));
     // A slow restart interrupts the watch more than once, because the node is not ready meanwhile.
     expect(lines.join('')).toMatch(/^(.*watch\.gap.*\n)+.*key-change.*\n$/);
     stop.abort();
@@ -221,13 +206,32 @@ describe('a mechanism with siblings', () => {
   });
 });
 
-describe('a mechanism with data types', () => {
-  let cluster: KeyedCluster;
-  beforeAll(async () => {
-    cluster = await startKeyed(['crdt']);
-    await cluster.json('call counter.add key=visits amount=5');
+it('a backup keeps siblings, and a restore that drops them says so', async () => {
+  const file = join(folder, 'siblings');
+  await inKeyed({ mechanisms: ['vector-clock'] }, async (cluster) => {
+    await fillCart(cluster);
+    await cluster.json(`snapshot save ${file}`);
   });
-  afterAll(() => cluster[Symbol.asyncDispose]());
+  await inKeyed({ mechanisms: ['vector-clock'] }, async (same) => {
+    for (let i = 0; i < 2; i++) await same.json(`snapshot restore ${file}`);
+    expect(await same.json('read cart --prefix')).toMatchObject(CART);
+  });
+  await inKeyed({ mechanisms: ['merkle-tree'] }, async (other) => {
+    expect(await other.json(`snapshot restore ${file}`)).toMatchObject({ flattened: 1 });
+  });
+});
+
+it('a mechanism with siblings says which requests need a later feature version', () =>
+  inKeyed({ mechanisms: ['vector-clock'], featureVersion: 3 }, async (older) => {
+    for (const line of ['delete cart', 'call siblings.delete key=cart context=x'])
+      expect((await older.run(line)).err).toMatch(/HS-2019.*feature-version raise/s);
+  }));
+
+const addVisits = (cluster: KeyedCluster) => cluster.json('call counter.add key=visits amount=5');
+
+describe('a mechanism with data types', () => {
+  let cluster: SimulatedKeyed;
+  shareKeyed({ mechanisms: ['crdt'] }, (started) => addVisits((cluster = started)));
   const FIVE = { type: 'pn-counter', value: '5' };
 
   it('shows a typed value as text, beside the binary encoding of a read', async () => {
@@ -241,17 +245,6 @@ describe('a mechanism with data types', () => {
     expect(await nextChanges(watch)).toEqual(['put tags=["a"]']);
     await client.crdt.removeFromSet('tags', 'a');
     expect(await nextChanges(watch)).toEqual(['delete tags=']);
-  });
-
-  it('restores a counter as a counter, and under another mechanism as text', async () => {
-    const file = join(folder, 'types');
-    await cluster.json(`snapshot save ${file}`);
-    await using same = await startKeyed(['crdt']);
-    for (let i = 0; i < 2; i++) await same.json(`snapshot restore ${file}`);
-    expect(await same.json('call counter.add key=visits amount=5')).toMatchObject({ output: { value: 10 } });
-    await using other = await startKeyed(['raft']);
-    expect(await other.json(`snapshot restore ${file}`)).toMatchObject({ untyped: 1 });
-    expect((await other.run('read visits')).out).toBe('5');
   });
 
   it('does not let a backup without types overwrite a typed value', async () => {
@@ -285,12 +278,32 @@ describe('a mechanism with data types', () => {
   });
 });
 
-it('a migration plan counts all siblings, and shows only those that its caller may read', async () => {
-  await using cluster = await startKeyed(['vector-clock', 'raft']);
-  const { siblings } = cluster.client();
-  for (const key of ['cart', 'secret']) for (const value of ['milk', 'eggs']) await siblings.put(key, value);
-  cluster.deny((permission) => permission.action === 'keys:read' && permission.keys === 'secret');
-  const { body, text } = await cluster.rest('/v1/cluster/migration/plan', { body: { mechanism: 'raft' } });
-  expect(body['data']).toMatchObject([{ kind: 'siblings', count: 2, examples: [{ key: 'cart' }] }]);
-  expect(text).not.toContain('secret');
+it('a counter is restored as a counter, and under another mechanism as text', async () => {
+  const file = join(folder, 'types');
+  await inKeyed({ mechanisms: ['crdt'] }, async (cluster) => {
+    await addVisits(cluster);
+    // The backup also holds a set that has become empty.
+    const { crdt } = cluster.client();
+    await crdt.addToSet('tags', 'a');
+    await crdt.removeFromSet('tags', 'a');
+    await cluster.json(`snapshot save ${file}`);
+  });
+  await inKeyed({ mechanisms: ['crdt'] }, async (same) => {
+    for (let i = 0; i < 2; i++) await same.json(`snapshot restore ${file}`);
+    expect(await addVisits(same)).toMatchObject({ output: { value: 10 } });
+  });
+  await inKeyed({ mechanisms: ['raft'] }, async (other) => {
+    expect(await other.json(`snapshot restore ${file}`)).toMatchObject({ untyped: 1 });
+    expect((await other.run('read visits')).out).toBe('5');
+  });
 });
+
+it('a migration plan counts all siblings, and shows only those that its caller may read', () =>
+  inKeyed({ mechanisms: ['vector-clock', 'raft'] }, async (cluster) => {
+    const { siblings } = cluster.client();
+    for (const key of ['cart', 'secret']) for (const value of ['milk', 'eggs']) await siblings.put(key, value);
+    cluster.deny((permission) => permission.action === 'keys:read' && permission.keys === 'secret');
+    const { body, text } = await cluster.rest('/v1/cluster/migration/plan', { body: { mechanism: 'raft' } });
+    expect(body['data']).toMatchObject([{ kind: 'siblings', count: 2, examples: [{ key: 'cart' }] }]);
+    expect(text).not.toContain('secret');
+  }));

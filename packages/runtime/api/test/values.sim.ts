@@ -1,17 +1,16 @@
 import { LIMITS } from '@hypersync/base';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ask, startRunning, type Running } from './running.ts';
+import { describe, expect, it } from 'vitest';
+import { eventually } from '../../../../test/world/member.ts';
+import { inServedCluster, type ServedCluster } from '../../../../test/world/served-cluster.ts';
+import { OPERATIONS } from '../src/contract/operations/index.ts';
+import { askAt, shareCluster } from './simulated.ts';
 
 describe('values over REST', () => {
-  let running: Running;
-  beforeAll(async () => {
-    running = await startRunning();
-    await running.nodes[0]!.propose('first', { timeoutMs: 20_000 });
-  });
-  afterAll(() => running[Symbol.asyncDispose]());
+  let members: ServedCluster['members'];
+  shareCluster({ mechanisms: ['raft'] }, (cluster) => (members = cluster.members));
   const propose = (body: unknown, headers: Record<string, string> = {}) =>
-    ask(running.apis[0]!, '/v1/proposals', { body, headers });
-  const read = async (path: string) => (await ask(running.apis[1]!, `/v1/values/${path}`)).body;
+    askAt(members[0].api, '/v1/proposals', { body, headers });
+  const read = async (path: string) => (await askAt(members[1].api, `/v1/values/${path}`)).body;
 
   it.each(['app/db/host', '/leading', 'trailing/', 'a//b', '100%/ü ?#;', 'a%2Fb', ''])(
     'reads the key %j with its slashes encoded or not',
@@ -24,7 +23,7 @@ describe('values over REST', () => {
   );
 
   it('names the allowed method for a key with slashes', async () => {
-    expect((await ask(running.apis[0]!, '/v1/values/a/b', { method: 'POST' })).status).toBe(405);
+    expect((await askAt(members[0].api, '/v1/values/a/b', { method: 'POST' })).status).toBe(405);
   });
 
   it.each(
@@ -57,28 +56,28 @@ describe('values over REST', () => {
     await propose({ key: 'again', value: { base64: bytes.toString('base64') } });
     const [value] = (await read('again'))['values'] as unknown[];
     expect((await propose({ key: 'again', value, expected: value })).body['success']).toBe(true);
-    expect(bytes.equals((await running.nodes[0]!.read('again')).values[0]!)).toBe(true);
+    expect(bytes.equals((await members[0].node.read('again')).values[0]!)).toBe(true);
   });
 
   it('accepts the deepest transaction', async () => {
     let body: object = { success: [{ get: { key: 'k' } }] };
     for (let depth = 1; depth < LIMITS.txnOperations; depth++) body = { success: [{ transaction: body }] };
-    expect((await ask(running.apis[0]!, '/v1/transactions', { body })).body['succeeded']).toBe(true);
+    expect((await askAt(members[0].api, '/v1/transactions', { body })).body['succeeded']).toBe(true);
   });
 
   it.each([LIMITS.defaultStoreRequestBytes, LIMITS.storeRequestBytes])(
     'accepts binary values up to a limit of %i bytes',
     async (requestBytes) => {
-      await running.nodes[0]!.migration.start({ mechanism: 'raft', store: { requestBytes } });
+      await members[0].node.migration.start({ mechanism: 'raft', store: { requestBytes } });
       const valueOf = (bytes: number) => ({ base64: Buffer.alloc(bytes, 0xff).toString('base64') });
-      const put = (value: object) => ask(running.apis[0]!, '/v1/values/k', { method: 'PUT', body: { value } });
+      const put = (value: object) => askAt(members[0].api, '/v1/values/k', { method: 'PUT', body: { value } });
       const largest = valueOf(requestBytes - 1);
       expect((await put(largest)).status).toBe(200);
       expect((await read('k'))['values']).toEqual([largest]);
 
       const value = valueOf(requestBytes);
       const body = { success: [{ put: { key: 'k', value } }] };
-      const refused = [put(value), propose({ key: 'k', value }), ask(running.apis[0]!, '/v1/transactions', { body })];
+      const refused = [put(value), propose({ key: 'k', value }), askAt(members[0].api, '/v1/transactions', { body })];
       for (const answer of refused) expect((await answer).body['detail']).toContain(`the limit is ${requestBytes}`);
     },
   );
@@ -94,3 +93,20 @@ describe('values over REST', () => {
     expect(await swap(null)).toMatchObject({ success: false, current: 'mine' });
   });
 });
+
+it('recognizes a retry at another crdt member, and merges concurrent mutations', () =>
+  inServedCluster({ mechanisms: ['crdt'] }, async ({ members: [first, other] }) => {
+    const request = { body: { key: 'color', value: 'blue' }, headers: { 'idempotency-key': 'k-1' } };
+    const held = async (): Promise<unknown> => (await askAt(other.api, '/v1/values/color')).body['values'];
+    await askAt(first.api, '/v1/proposals', request);
+    await askAt(first.api, '/v1/proposals', { body: { key: 'color', value: 'red' } });
+    await eventually(async () => expect(await held()).toEqual(['red']));
+    await askAt(other.api, '/v1/proposals', request);
+    expect(await held()).toEqual(['red']);
+    // five more on a counter, from both sides at once: tag, action, sign, amount
+    const add = { body: { key: 'seen', value: { base64: 'AQEABQ==' }, mutates: true } };
+    await Promise.all([askAt(first.api, '/v1/proposals', add), askAt(other.api, '/v1/proposals', add)]);
+    const seen = async (): Promise<unknown> => (await askAt(other.api, '/v1/values/seen')).body['values'];
+    await eventually(async () => expect(await seen()).toEqual([Buffer.of(1, 0, 10).toString()]));
+    expect(OPERATIONS.propose.description).toMatch(/total-order .* once, .* Other mechanisms may write .* again/);
+  }));

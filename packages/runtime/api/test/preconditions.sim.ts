@@ -1,19 +1,17 @@
-// @module-tag slow
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ask, startRunning, type Running } from './running.ts';
+import { describe, expect, it } from 'vitest';
+import { askAt, shareCluster } from './simulated.ts';
 
-let running: Running;
+let api: string;
 const send = (method: string, path: string, headers: Record<string, string> = {}, body?: unknown) =>
-  ask(running.apis[0]!, path, { method, headers, body });
+  askAt(api, path, { method, headers, body });
 const put = (value: string, headers = {}) => send('PUT', '/v1/values/k', headers, { value });
 const stored = async () => (await send('GET', '/v1/values/k')).body['values'];
 
 function withCluster(mechanism: string): void {
-  beforeAll(async () => {
-    running = await startRunning({ mechanisms: [mechanism], nodes: 1 });
-    await running.nodes[0]!.propose({ key: 'k', value: 'first' }, { timeoutMs: 20_000 });
+  shareCluster({ mechanisms: [mechanism], nodes: ['n1'] }, async ({ members: [member] }) => {
+    api = member.api;
+    await member.node.propose({ key: 'k', value: 'first' });
   });
-  afterAll(() => running[Symbol.asyncDispose]());
 }
 
 describe('preconditions under total order', () => {

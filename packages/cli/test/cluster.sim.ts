@@ -1,32 +1,13 @@
-// @module-tag slow
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { clientHandler } from '@hypersync/host';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
-import { openClientService, type ClientService } from '@hypersync/network';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { startRunning, tokenFor, type Running } from '../../runtime/api/test/running.ts';
+import { describe, expect, it } from 'vitest';
+import { eventually } from '../../../test/world/member.ts';
+import { inServedCluster, type SimulatedMember } from '../../../test/world/served-cluster.ts';
+import { tokenFor } from '../../runtime/api/test/running.ts';
+import { shareCluster } from '../../runtime/api/test/simulated.ts';
+import { serveNode } from '../src/library/host.ts';
 import { program, programWith, type Finished } from './program.ts';
-
-let running: Running;
-let clients: ClientService;
-let folder = '';
-beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'hypersync commands '));
-  running = await startRunning({ mechanisms: ['raft', 'paxos', 'crdt'] });
-  const handler = clientHandler(running.nodes[0]!);
-  clients = await openClientService({ listen: '127.0.0.1:0', insecure: true, tokens: null, handler });
-  await running.nodes[0]!.propose('first', { timeoutMs: 30_000 });
-});
-afterAll(async () => {
-  await clients?.close();
-  await running?.[Symbol.asyncDispose]();
-  rmSync(folder, { recursive: true, force: true });
-});
-
-const admin = (...argv: readonly string[]) => program(null, ...argv, '--api', running.apis[0]!.address);
-const client = (...argv: readonly string[]) => program(null, ...argv, '--clients', clients.address);
 
 /** One object, which its schema describes. */
 async function json(finished: Promise<Finished>): Promise<Record<string, unknown>> {
@@ -37,6 +18,15 @@ async function json(finished: Promise<Finished>): Promise<Record<string, unknown
 }
 
 describe('commands against a running cluster', () => {
+  let member: SimulatedMember;
+  let folder: string;
+  shareCluster({ mechanisms: ['raft', 'paxos', 'crdt'] }, (cluster) => {
+    [member] = cluster.members;
+    folder = cluster.folder;
+  });
+  const admin = (...argv: readonly string[]) => program(null, ...argv, '--api', member.api);
+  const client = (...argv: readonly string[]) => program(null, ...argv, '--clients', member.clientAddress);
+
   it('read returns a proposed value', async () => {
     expect(await client('propose', 'color', 'blue')).toMatchObject({ code: 0, out: 'decided: color = blue\n' });
     expect(await client('read', 'color')).toMatchObject({ code: 0, out: 'blue' });
@@ -55,7 +45,7 @@ describe('commands against a running cluster', () => {
         for (chunks = 0; chunks < most; chunks++) yield Buffer.from(text);
       };
     const write = (stdin: () => AsyncIterable<Uint8Array>) =>
-      programWith({ stdin }, null, 'propose', 'piped', '-', '--clients', clients.address);
+      programWith({ stdin }, null, 'propose', 'piped', '-', '--clients', member.clientAddress);
     expect(await write(from('in parts, ', 2))).toMatchObject({ code: 0 });
     expect((await client('read', 'piped')).out).toBe('in parts, in parts, ');
     const refused = await write(from('x'.repeat(100_000), 1000));
@@ -79,7 +69,7 @@ describe('commands against a running cluster', () => {
         if (lines.at(-1)?.['kind'] === 'decision') stop.abort();
       },
     };
-    const argv = ['watch', '--clients', clients.address, '--output', 'json'];
+    const argv = ['watch', '--clients', member.clientAddress, '--output', 'json'];
     const watching = programWith({ stdout, interrupted: stop.signal }, null, ...argv);
     // The watch misses writes made before it has started.
     while (!stop.signal.aborted) await client('propose', 'seen', 'yes');
@@ -89,7 +79,6 @@ describe('commands against a running cluster', () => {
   });
 
   it('status shows the desired, installed and running state', async () => {
-    // A pause of this process for longer than the election timeout starts an election, during which no node is ready.
     const status = (...argv: readonly string[]) => admin('status', '--wait', '30', ...argv);
     expect(await json(status('--output', 'json'))).toMatchObject({
       desired: null,
@@ -181,11 +170,11 @@ describe('commands against a running cluster', () => {
     });
     expect(await json(admin('migrate', 'status', '--output', 'json'))).toMatchObject({ epoch: 2, mechanism: 'paxos' });
     expect((await admin('migrate', 'verify')).out).toMatch(/^Epoch 2 of paxos: (Every member|No member)/);
-    await expect
-      .poll(async () => (await admin('migrate', 'verify')).out)
-      .toBe(
+    await eventually(async () =>
+      expect((await admin('migrate', 'verify')).out).toBe(
         'Epoch 2 of paxos: Every member started with the same state. The epoch certificate is signed by "n1", "n2", "n3" (high confidence).\n',
-      );
+      ),
+    );
     expect(await json(admin('migrate', 'verify', '--output', 'json'))).toMatchObject({
       certificate: { epoch: 2, mechanism: 'paxos', signatures: [{ member: 'n1' }, { member: 'n2' }, { member: 'n3' }] },
     });
@@ -194,29 +183,21 @@ describe('commands against a running cluster', () => {
   });
 });
 
-it('a migration warns about a member that it could not check', async () => {
-  await using cluster = await startRunning({ mechanisms: ['raft', 'paxos'] });
-  const [asked, , dead] = cluster.nodes;
-  await asked!.propose('first', { timeoutMs: 30_000 });
-  await dead!.stop();
-  const { code, out, err } = await program(
-    null,
-    'migrate',
-    'start',
-    '--to',
-    'paxos',
-    '--api',
-    cluster.apis[0]!.address,
-  );
-  expect([code, out]).toEqual([0, 'The migration is complete: paxos, epoch 2.\n']);
-  expect(err.match(/Warning: Node "\w+" is unreachable/g)).toEqual([`Warning: Node "${dead!.id}" is unreachable`]);
-});
+it('a migration warns about a member that it could not check', () =>
+  inServedCluster({ mechanisms: ['raft', 'paxos'] }, async ({ members: [asked, , dead] }) => {
+    await asked.node.propose('first');
+    await dead.stop();
+    const { code, out, err } = await program(null, 'migrate', 'start', '--to', 'paxos', '--api', asked.api);
+    expect([code, out]).toEqual([0, 'The migration is complete: paxos, epoch 2.\n']);
+    expect(err.match(/Warning: Node "\w+" is unreachable/g)).toEqual([`Warning: Node "${dead.id}" is unreachable`]);
+  }));
 
 describe('choosing the target node', () => {
-  it('an unreachable node gives exit 69 and names the address', async () => {
-    const finished = await program(null, 'status', '--api', 'http://127.0.0.1:1');
-    expect(finished).toMatchObject({ code: 69, err: expect.stringContaining('http://127.0.0.1:1 is unreachable') });
-  });
+  it('an unreachable node gives exit 69 and names the address', () =>
+    inServedCluster({ mechanisms: ['raft'], nodes: ['n1'] }, async () => {
+      const finished = await program(null, 'status', '--api', 'http://127.0.0.1:1');
+      expect(finished).toMatchObject({ code: 69, err: expect.stringContaining('http://127.0.0.1:1 is unreachable') });
+    }));
 
   it('a missing address is an error that names the flags to set', async () => {
     for (const argv of [['status'], ['read', 'x']]) {
@@ -225,14 +206,16 @@ describe('choosing the target node', () => {
     }
   });
 
-  it('sends the token from a file, and reports a rejection by the API', async () => {
-    await using guarded = await startRunning({ nodes: 3, api: { tokens: [tokenFor('read')] } });
-    const file = join(folder, 'token');
-    writeFileSync(file, 'secret-read\n');
-    const ask = (...argv: readonly string[]) => program(null, ...argv, '--api', guarded.apis[0]!.address);
-    expect(await ask('members')).toMatchObject({ code: 77, err: expect.stringContaining('HS-2301') });
-    expect(await ask('members', '--token-file', file)).toMatchObject({ code: 0 });
-    const refused = await ask('migrate', 'start', '--to', 'raft', '--token-file', file);
-    expect(refused).toMatchObject({ code: 77, err: expect.stringContaining('HS-2302') });
-  });
+  it('sends the token from a file, and reports a rejection by the API', () =>
+    inServedCluster({ mechanisms: ['raft'] }, async (cluster) => {
+      const options = { host: cluster.world.installed.host, credentials: null, tokens: [tokenFor('read')] };
+      const guarded = await serveNode(cluster.members[0].node, { ...options, apiAddress: '127.0.0.1:0' });
+      const file = cluster.write('token', 'secret-read\n');
+      const ask = (...argv: readonly string[]) => program(null, ...argv, '--api', guarded.apiUrl!);
+      expect(await ask('members')).toMatchObject({ code: 77, err: expect.stringContaining('HS-2301') });
+      expect(await ask('members', '--token-file', file)).toMatchObject({ code: 0 });
+      const refused = await ask('migrate', 'start', '--to', 'raft', '--token-file', file);
+      expect(refused).toMatchObject({ code: 77, err: expect.stringContaining('HS-2302') });
+      await guarded.close();
+    }));
 });

@@ -1,9 +1,11 @@
 import { HyperSyncError } from '@hypersync/base';
+import type { Host } from '@hypersync/host';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
+import { eventually } from '../../../../test/world/member.ts';
+import type { SimulatedMember } from '../../../../test/world/served-cluster.ts';
 import { FakeUpgrades, PLAN, statusAt } from '../../../runtime/host/test/fake-upgrades.ts';
-import { startRunning, type Running } from '../../../runtime/api/test/running.ts';
-import { freePort } from '../../../runtime/network/src/primitives/free-port.ts';
+import { shareCluster } from '../../../runtime/api/test/simulated.ts';
 import type { Environment } from '../../src/environment.ts';
 import { programWith, type Finished } from '../program.ts';
 
@@ -13,17 +15,20 @@ const RESTARTING = statusAt({ state: 'restarting' }, 'upgraded', 'restarting', '
 const ROLLED_BACK = statusAt({ state: 'rolled-back', reason: REASON }, 'reverted', 'reverted', 'unchanged');
 const STUCK = statusAt({ state: 'rolling-back', reason: REASON, isStuck: true }, 'upgraded', 'reverting', 'unchanged');
 
-let running: Running;
+let asked: SimulatedMember;
+let installed: Host;
 let fake: FakeUpgrades;
-beforeAll(async () => void (running = await startRunning()));
-afterAll(() => running[Symbol.asyncDispose]());
+shareCluster({ mechanisms: ['raft'] }, ({ members, world }) => {
+  [asked] = members;
+  installed = world.installed.host;
+});
 beforeEach(() => {
   fake = new FakeUpgrades();
-  running.nodes[0]!.upgrades = fake;
+  asked.node.upgrades = fake;
 });
 
 function run(line: string, changes: Partial<Environment> = {}): Promise<Finished> {
-  return programWith(changes, null, ...line.split(' '), '--api', running.apis[0]!.address);
+  return programWith(changes, null, ...line.split(' '), '--api', asked.api);
 }
 
 async function json(line: string): Promise<Finished & { readonly result: unknown }> {
@@ -70,7 +75,7 @@ describe('upgrade', () => {
   });
 
   it('shows the policy through another member if the first is down', async () => {
-    const apis = `http://127.0.0.1:${await freePort()},${running.apis[0]!.address}`;
+    const apis = `http://127.0.0.1:1,${asked.api}`;
     expect(await programWith({}, null, 'upgrade', 'auto', '--api', apis)).toMatchObject({ code: 0 });
   });
 
@@ -131,12 +136,11 @@ describe('upgrade', () => {
     fake.afterRequest = [RESTARTING];
     const interrupted = new AbortController();
     const finished = run('upgrade --yes', { interrupted: interrupted.signal });
-    await expect.poll(starts).toHaveLength(1);
+    await eventually(() => expect(starts()).toHaveLength(1));
     interrupted.abort();
     const { code, err } = await finished;
     expect(code).toBe(130);
-    for (const action of ['watch', 'abort'])
-      expect(err).toContain(`upgrade ${action} --api ${running.apis[0]!.address}`);
+    for (const action of ['watch', 'abort']) expect(err).toContain(`upgrade ${action} --api ${asked.api}`);
     expect(fake.requests).toHaveLength(2);
   });
 
@@ -204,14 +208,14 @@ describe.each(['status', 'members'])('%s', (command) => {
 });
 
 it('status advises a manual restart only without updaters and without an upgrade', async () => {
-  const host = Promise.resolve({ ...running.host, generation: running.host.generation + 1 });
+  const host = Promise.resolve({ ...installed, generation: installed.generation + 1 });
   const advice = async (): Promise<string> => {
-    const { out } = await programWith({ env: { HYPERSYNC_API: running.apis[0]!.address } }, host, 'status');
+    const { out } = await programWith({ env: { HYPERSYNC_API: asked.api } }, host, 'status');
     return out.slice(out.indexOf('The node runs generation'));
   };
   expect(await advice()).toContain('Run hypersync upgrade');
   fake.script = [RESTARTING];
   expect(await advice()).toMatch(/^The node runs generation \d+\. Leave generation \d+ to the upgrade in progress\.$/m);
-  running.nodes[0]!.upgrades = null;
+  asked.node.upgrades = null;
   expect(await advice()).toContain('Restart it');
 });

@@ -1,27 +1,19 @@
-import { clientHandler } from '@hypersync/host';
-import { openClientService, type ClientService } from '@hypersync/network';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { startRunning, type Running } from '../../../runtime/api/test/running.ts';
+import { describe, expect, it } from 'vitest';
+import type { SimulatedMember } from '../../../../test/world/served-cluster.ts';
+import { shareCluster } from '../../../runtime/api/test/simulated.ts';
 import type { Environment } from '../../src/environment.ts';
 import { programWith } from '../program.ts';
 
-let running: Running;
-let service: ClientService;
-beforeAll(async () => {
-  running = await startRunning();
-  const handler = clientHandler(running.nodes[0]!);
-  service = await openClientService({ listen: '127.0.0.1:0', insecure: true, tokens: null, handler });
+let member: SimulatedMember;
+shareCluster({ mechanisms: ['raft'] }, async ({ members }) => {
+  [member] = members;
   await write('first', 'value');
-});
-afterAll(async () => {
-  await service.close({ drainMs: 0 });
-  await running[Symbol.asyncDispose]();
 });
 
 const write = (key: string, value: string | Uint8Array | null) =>
-  running.nodes[0]!.propose({ key, value }, { timeoutMs: 20_000 });
+  member.node.propose({ key, value }, { timeoutMs: 20_000 });
 const runWith = (changes: Partial<Environment>, ...argv: string[]) =>
-  programWith(changes, null, ...argv, '--clients', service.address);
+  programWith(changes, null, ...argv, '--clients', member.clientAddress);
 const run = (...argv: string[]) => runWith({}, ...argv);
 
 async function output(isTTY: boolean, ...argv: string[]): Promise<Buffer> {
@@ -41,7 +33,7 @@ async function watched(count: number, ...flags: string[]): Promise<string[]> {
   return lines;
 }
 
-const lastPosition = (): string => `1-${running.nodes[0]!.member.state.applied}`;
+const lastPosition = (): string => `1-${member.node.member.state.applied}`;
 
 describe('read', () => {
   it.each([
@@ -85,7 +77,7 @@ describe('watch', () => {
     await write('admin = true', null);
     await write('leader.changed:', 'x (not applied)');
     await write('c', Uint8Array.of(0xff));
-    await running.nodes[0]!.propose('admin = true');
+    await member.node.propose('admin = true');
     expect((await watched(7, '--after', start)).join('').split('\n')).toEqual([
       'plain = two words',
       'a = "x\\nadmin = true"',

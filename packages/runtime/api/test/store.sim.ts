@@ -1,26 +1,31 @@
-// @module-tag slow
 import { LIMITS } from '@hypersync/base';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { openApi } from '../src/index.ts';
+import { describe, expect, it } from 'vitest';
+import { eventually } from '../../../../test/world/member.ts';
+import { inServedCluster, type ServedCluster } from '../../../../test/world/served-cluster.ts';
+import { openApi, type Api } from '../src/index.ts';
 import { complaints } from './contract.ts';
-import { ask, catalog, startRunning, tokenFor, type Asking, type Running } from './running.ts';
+import { catalog, tokenFor, type Asking } from './running.ts';
+import { askAt, open, shareCluster } from './simulated.ts';
 
-let running: Running;
-beforeAll(async () => {
-  running = await startRunning();
-  await running.nodes[0]!.propose({ key: 'first', value: '1' }, { timeoutMs: 20_000 });
-});
-afterAll(() => running[Symbol.asyncDispose]());
+const RAFT = { mechanisms: ['raft'] };
+let cluster: ServedCluster;
 
 const send = async (method: string, path: string, more: Asking = {}, node = 0) =>
-  (await ask(running.apis[node]!, path, { method, ...more })).body;
+  (await askAt(cluster.members[node]!.api, path, { method, ...more })).body;
 const get = (path: string) => send('GET', path);
 const put = (key: string, body: object) => send('PUT', `/v1/values/${key}`, { body });
 const transact = (body: object) => send('POST', '/v1/transactions', { body });
 const keysOf = (page: Record<string, unknown>) => (page['entries'] as { key: unknown }[]).map(({ key }) => key);
 const putAll = (...keys: string[]) => transact({ success: keys.map((key) => ({ put: { key, value: 'v' } })) });
 
+function openGuarded(role: 'read' | 'write'): Promise<Api> {
+  const { host } = cluster.world.installed;
+  return openApi({ host, catalog, node: cluster.members[0].node, listen: '127.0.0.1:0', tokens: [tokenFor(role)] });
+}
+
 describe('keys over REST', () => {
+  shareCluster(RAFT, (started) => (cluster = started));
+
   it('reports revisions, and reads at an earlier one', async () => {
     const { revision } = (await put('a/b', { value: 'old' })) as { revision: number };
     expect(await put('a/b', { value: 'new', previous: true })).toMatchObject({
@@ -127,9 +132,8 @@ describe('keys over REST', () => {
     ['read', 'POST', '/v1/leases/1/keep-alive'],
     ['write', 'POST', '/v1/compaction'],
   ] as const)('does not let the %s role %s %s', async (role, method, path) => {
-    const { host, nodes } = running;
-    const api = await openApi({ host, catalog, node: nodes[0]!, listen: '127.0.0.1:0', tokens: [tokenFor(role)] });
-    expect((await ask(api, path, { method, token: `secret-${role}` })).status).toBe(403);
+    const api = await openGuarded(role);
+    expect((await askAt(api.address, path, { method, token: `secret-${role}` })).status).toBe(403);
     await api.close();
   });
 
@@ -138,14 +142,15 @@ describe('keys over REST', () => {
     [403, { success: [{ get: { key: 'a' } }], failure: [{ put: { key: 'a', value: '1' } }] }],
     [403, { success: [{ transaction: { success: [{ delete: { key: 'a' } }] } }] }],
   ])('answers the read role with %i for the transaction %j', async (status, body) => {
-    const { host, nodes } = running;
-    const api = await openApi({ host, catalog, node: nodes[0]!, listen: '127.0.0.1:0', tokens: [tokenFor('read')] });
-    expect((await ask(api, '/v1/transactions', { body, token: 'secret-read' })).status).toBe(status);
+    const api = await openGuarded('read');
+    expect((await askAt(api.address, '/v1/transactions', { body, token: 'secret-read' })).status).toBe(status);
     await api.close();
   });
 });
 
 describe('key watches over REST', () => {
+  shareCluster(RAFT, (started) => (cluster = started));
+
   interface Event {
     readonly id: string | undefined;
     readonly event: string;
@@ -154,9 +159,9 @@ describe('key watches over REST', () => {
 
   async function* watch(query: string, lastEventId = '', node = 0): AsyncGenerator<Event, void> {
     const headers = { accept: 'text/event-stream', ...(lastEventId && { 'last-event-id': lastEventId }) };
-    const { body } = await fetch(`${running.apis[node]!.address}/v1/watch?${query}`, { headers });
+    const response = await open(`${cluster.members[node]!.api}/v1/watch?${query}`, { method: 'GET', headers });
     let text = '';
-    for await (const part of body!.pipeThrough(new TextDecoderStream())) {
+    for await (const part of response.setEncoding('utf8') as AsyncIterable<string>) {
       const blocks = (text + part).split('\n\n');
       text = blocks.pop()!;
       for (const block of blocks) {
@@ -189,13 +194,13 @@ describe('key watches over REST', () => {
       const [progress, ...rest] = await take(watch(query, id, i % 3), all.length - i);
       expect([progress!.id, rest]).toEqual([id, all.slice(i + 1)]);
     }
-    await expect.poll(() => running.nodes.map(({ store }) => store.status!.watches)).toEqual([0, 0, 0]);
+    await eventually(() => expect(cluster.members.map(({ node }) => node.store.status!.watches)).toEqual([0, 0, 0]));
   });
 
   it('ends with an error when its history is compacted, and refuses to resume', async () => {
     const events = watch('prefix=w/');
     const { id } = (await events.next()).value!;
-    const { store } = running.nodes[0]!;
+    const { store } = cluster.members[0].node;
     await store.execute({ type: 'restore-begin', id: 5, exact: true, revision: 0 });
     await store.execute({ type: 'restore-commit', id: 5, length: 0 });
     expect(await take(events, 9)).toMatchObject([{ event: 'problem', data: { code: 'HS-2401' } }]);
@@ -205,19 +210,19 @@ describe('key watches over REST', () => {
   });
 });
 
-it('lists, writes and deletes at feature version 1, and raises it by migration', async () => {
-  await using old = await startRunning({ node: () => ({ featureVersion: 1 }) });
-  const call = async (path: string, more?: Asking) => (await ask(old.apis[0]!, path, more)).body;
-  for (const key of ['a', 'b', 'c'])
-    await call(`/v1/values/${key}?timeoutMs=20000`, { method: 'PUT', body: { value: key } });
-  await call('/v1/values/b', { method: 'DELETE' });
-  const first = await call('/v1/values?limit=1');
-  expect(keysOf(await call(`/v1/values?cursor=${String(first['next'])}`))).toEqual(['c']);
-  const grant = () => call('/v1/leases', { body: { ttlSeconds: 60 } });
-  expect(await grant()).toMatchObject({ code: 'HS-2019', detail: expect.stringContaining('feature version 2') });
-  const body = { mechanism: 'raft', featureVersion: 2, store: { quotaBytes: 100_000 } };
-  expect(await call('/v1/cluster/migration', { body })).toMatchObject({ effect: 'migrated' });
-  expect(await call('/v1/cluster/migration', { body })).toMatchObject({ effect: 'unchanged' });
-  expect(await call('/v1/cluster/mechanism')).toMatchObject({ featureVersion: 2, store: body.store });
-  expect(await grant()).toMatchObject({ ttlSeconds: 60 });
-});
+it('lists, writes and deletes at feature version 1, and raises it by migration', () =>
+  inServedCluster({ ...RAFT, featureVersion: 1 }, async ({ members: [old] }) => {
+    const call = async (path: string, more?: Asking) => (await askAt(old.api, path, more)).body;
+    for (const key of ['a', 'b', 'c'])
+      await call(`/v1/values/${key}?timeoutMs=20000`, { method: 'PUT', body: { value: key } });
+    await call('/v1/values/b', { method: 'DELETE' });
+    const first = await call('/v1/values?limit=1');
+    expect(keysOf(await call(`/v1/values?cursor=${String(first['next'])}`))).toEqual(['c']);
+    const grant = () => call('/v1/leases', { body: { ttlSeconds: 60 } });
+    expect(await grant()).toMatchObject({ code: 'HS-2019', detail: expect.stringContaining('feature version 2') });
+    const body = { mechanism: 'raft', featureVersion: 2, store: { quotaBytes: 100_000 } };
+    expect(await call('/v1/cluster/migration', { body })).toMatchObject({ effect: 'migrated' });
+    expect(await call('/v1/cluster/migration', { body })).toMatchObject({ effect: 'unchanged' });
+    expect(await call('/v1/cluster/mechanism')).toMatchObject({ featureVersion: 2, store: body.store });
+    expect(await grant()).toMatchObject({ ttlSeconds: 60 });
+  }));

@@ -1,21 +1,21 @@
-// @module-tag slow
 import { Readable } from 'node:stream';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { beforeAll, expect, it } from 'vitest';
+import { inServedCluster } from '../../../../test/world/served-cluster.ts';
 import { programWith, type Finished } from '../program.ts';
-import { startKeyed } from './keyed-cluster.ts';
 
 const saved = { root: '', present: '', absent: '', unproven: '' };
 
-beforeAll(async () => {
-  await using cluster = await startKeyed(['merkle-tree']);
-  await cluster.node.propose({ key: 'apple', value: 'red' });
-  await cluster.node.propose({ key: '\ufffd', value: '' });
-  saved.root = (await cluster.node.call('tree.root', {})).output['root'] as string;
-  saved.present = (await cluster.run('call tree.prove key=apple')).out;
-  saved.absent = (await cluster.run('call tree.absence of=pear --output json')).out;
-  saved.unproven = (await cluster.run('call tree.prove key=pear')).out;
-});
+beforeAll(() =>
+  inServedCluster({ mechanisms: ['merkle-tree'], nodes: ['n1'] }, async ({ members: [member] }) => {
+    await member.node.propose({ key: 'apple', value: 'red' });
+    await member.node.propose({ key: '\ufffd', value: '' });
+    saved.root = (await member.node.call('tree.root', {})).output['root'] as string;
+    saved.present = (await member.run('call tree.prove key=apple')).stdout;
+    saved.absent = (await member.run('call tree.absence of=pear --output json')).stdout;
+    saved.unproven = (await member.run('call tree.prove key=pear')).stdout;
+  }),
+);
 
 function verify(input: string, ...words: string[]): Promise<Finished> {
   return programWith({ stdin: () => Readable.from([Buffer.from(input)]) }, null, 'verify-proof', ...words);
