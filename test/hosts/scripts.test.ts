@@ -42,7 +42,7 @@ it("the README's commands start a node, and deploy.sh restarts a host's nodes in
   // No node could start again with a revoked license, so rollback.sh stops none.
   await host.write('/root/revoked.jwt', await vendor.license('basic', '--serial', 'revoked'));
   await host.run('hyper-install license revoked.jwt --force');
-  await vendor.publish('license', 'revoke', 'revoked');
+  await vendor.workspace.publish('license', 'revoke', 'revoked');
   expect(await host.attempt('hyper-install upgrade')).toMatchObject({ code: 77 });
   const pid = await host.unit('hypersync@a', 'MainPID');
   expect(await host.attempt('dist/deployment/rollback.sh')).toMatchObject({ code: 77 });

@@ -135,7 +135,14 @@ describe('a host that was set up by hand with the units of release 0.3.0', () =>
     const { plugins } = await host.json<{ plugins: { raft: { version: string } } }>(
       'cat /var/lib/hypersync/current/lock.json',
     );
-    await vendor.publish('yank', `raft@${plugins.raft.version}`, '--level', 'quarantine', '--reason', 'It is broken.');
+    await vendor.workspace.publish(
+      'yank',
+      `raft@${plugins.raft.version}`,
+      '--level',
+      'quarantine',
+      '--reason',
+      'It is broken.',
+    );
     expect(await host.until(`journalctl -u ${NODE} -o cat | grep 'It is broken'`)).toContain('quarantine');
   });
 

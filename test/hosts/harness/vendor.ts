@@ -9,7 +9,6 @@ import { readBuilds, storeBuild } from '../../../packages/delivery/publisher/src
 import { openWorkspace } from '../../../packages/delivery/publisher/src/workspace.ts';
 import { madeOnce } from '../../e2e/harness/shared.ts';
 import { copyTree, Vendor } from '../../e2e/harness/vendor.ts';
-import { publisherInProcess } from '../../harness/in-process.ts';
 import { runToCompletion, type BackgroundProcess } from '../../harness/process.ts';
 import type { Host } from './host.ts';
 import { BRIDGE_ADDRESS, Site } from './site.ts';
@@ -65,17 +64,10 @@ export class SiteVendor implements AsyncDisposable {
     this.#registry = null;
   }
 
-  /** Like `workspace.publish`, in the test's process. Use it for the commands that bundle nothing. */
-  async publish(...args: readonly string[]): Promise<void> {
-    const flags = ['-w', this.workspace.path('vendor'), '--passphrase-file', this.workspace.path('pass')];
-    const { code, stderr } = await publisherInProcess([...args, ...flags], { clock: systemClock, env: {} });
-    if (code !== 0) throw new Error(`hyper-publish ${args.join(' ')} ended with ${code}:\n${stderr}`);
-  }
-
   /** Issues a license and returns its text. The flags are those of `hyper-publish license issue`. */
   async license(tier: string, ...flags: readonly string[]): Promise<string> {
     const file = join(mkdtempSync(this.workspace.path('license-')), 'license.jwt');
-    await this.publish('license', 'issue', '--customer', 'Customer', '--tier', tier, '--out', file, ...flags);
+    await this.workspace.publish('license', 'issue', '--customer', 'Customer', '--tier', tier, '--out', file, ...flags);
     return readFileSync(file, 'utf8');
   }
 
@@ -120,7 +112,7 @@ export class SiteVendor implements AsyncDisposable {
     files.set('package.json', toUtf8(JSON.stringify({ ...newest.manifest, version })));
     change(files);
     storeBuild(workspace, await finish({ ...newest, version }, files));
-    await this.publish('publish');
+    await this.workspace.publish('publish');
     return version;
   }
 
