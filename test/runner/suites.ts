@@ -19,6 +19,13 @@ export const INTEGRATION_FILES = '**/*.integration.test.ts';
 const COMPLIANCE = 'packages/mechanisms/*/test/compliance.test.ts';
 /** It cannot carry the tag for slow tests, because vendors get a copy of it. */
 const KEYED_TEMPLATE = 'packages/sdk/template/keyed/test/compliance.test.ts';
+/** A cheap test in the simulated cluster for the examples and for each of its interfaces. */
+const QUICK_SIMULATIONS = [
+  'packages/examples/test/*.sim.ts',
+  'packages/cli/test/{data/values,upgrade/command}.sim.ts',
+  'packages/runtime/api/test/values.sim.ts',
+  'packages/runtime/host/test/requests/clients.sim.ts',
+];
 /** Checks the output of `npm run docs`. It belongs to `tidy` so that `npm run check` finds a stale page. */
 const GENERATED = 'packages/**/test/generated.test.ts';
 
@@ -44,7 +51,7 @@ export const SUITES: readonly Suite[] = [
   {
     name: 'sim',
     include: [COMPLIANCE, KEYED_TEMPLATE, '{packages,test}/**/*.sim.ts'],
-    quickInclude: [COMPLIANCE, 'packages/examples/test/*.sim.ts'],
+    quickInclude: [COMPLIANCE, ...QUICK_SIMULATIONS],
     timeoutSeconds: 240,
     isDefault: true,
   },
