@@ -28,6 +28,8 @@ const CHECKS = [
   'oxfmt --check',
 ];
 const SLOW_CHECKS = ['knip --no-progress --no-config-hints'];
+/** The compiler and the linter's type checker are written in Go, and keep most of what they allocate. */
+const CHECK_SETTINGS = { GOGC: '400' };
 
 function execute([command = '', ...args]: readonly string[], env: Readonly<Record<string, string>> = {}): boolean {
   const { status } = spawnSync(join(bin, command), args, {
@@ -46,7 +48,7 @@ function execute([command = '', ...args]: readonly string[], env: Readonly<Recor
 function runCheck(command: string, index: number, all: readonly string[]): FileReport {
   const start = performance.now();
   const cpuAtStart = cpuSecondsSoFar();
-  const isClean = execute(command.split(' '));
+  const isClean = execute(command.split(' '), CHECK_SETTINGS);
   const times = { seconds: (performance.now() - start) / 1000, cpuSeconds: cpuSecondsSoFar() - cpuAtStart };
   const failures = isClean ? [] : ['see its output above'];
   const report = { suite: 'check', path: command, ...times, passed: isClean ? 1 : 0, failures, skipped: [] };
