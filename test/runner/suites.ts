@@ -52,7 +52,8 @@ export const SUITES: readonly Suite[] = [
     name: 'sim',
     include: [COMPLIANCE, KEYED_TEMPLATE, '{packages,test}/**/*.sim.ts'],
     quickInclude: [COMPLIANCE, ...QUICK_SIMULATIONS],
-    timeoutSeconds: 240,
+    // In `.ci/run`, this suite may get only a twentieth of a core for minutes.
+    timeoutSeconds: 900,
     isDefault: true,
   },
   {

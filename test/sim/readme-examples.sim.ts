@@ -18,7 +18,7 @@ it.each(simulatedMechanisms())('the README example of %s runs and prints the doc
     cwd: import.meta.dirname,
     env: { ...process.env, FORCE_COLOR: '0' },
     encoding: 'utf8',
-    timeout: 60_000,
+    timeout: 600_000,
   });
   expect(status, stderr).toBe(0);
   expect([stdout]).toEqual(blocksOf(readme, 'text'));

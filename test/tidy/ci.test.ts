@@ -47,7 +47,9 @@ it('the jobs for each change run the checks and every suite, with the slow tests
 });
 
 it('a full run has every job in exactly one lane', async () => {
-  const lanes = [...read('.ci/run').matchAll(/^ +run_lane (.+) &$/gm)].flatMap(([, jobs]) => jobs!.split(' '));
+  const lanes = [...read('.ci/run').matchAll(/^ +run_(?:background_)?lane (.+) &$/gm)].flatMap(([, jobs]) =>
+    jobs!.split(' '),
+  );
   expect(lanes.sort()).toEqual((await jobsOf('JOBS')).sort());
 });
 

@@ -75,24 +75,20 @@ async function move(world: World, mechanism: string): Promise<string> {
   return letters.join(' ') || 'yes';
 }
 
-it.for(IDS)(
-  'a migration from %s loses only what its plan and the manual list, and saves that',
-  { timeout: 300_000 },
-  async (from) => {
-    const cells: string[] = [];
-    for (const to of IDS) {
-      const options = { mechanisms: [from, to], nodes: NODES, featureVersion: FEATURE_VERSION };
-      const run = () =>
-        inWorld(options, (world) => move(world, to)).catch((cause: Error) =>
-          Promise.reject(new Error(`To ${to}: ${cause.message}`, { cause })),
-        );
-      cells.push(to === from ? '' : (await run()).value);
-    }
-    const row = `| **${from}** | ${cells.join(' | ')} |`;
-    if (process.env['HYPERSYNC_REWRITE'] === '1')
-      writeFileSync(PAGE, readFileSync(PAGE, 'utf8').replace(new RegExp(String.raw`^\| \*\*${from}\*\* .*`, 'm'), row));
-    expect(readFileSync(PAGE, 'utf8').split('\n')).toEqual(
-      expect.arrayContaining([`| from \\ to | ${IDS.join(' | ')} |`, row]),
-    );
-  },
-);
+it.for(IDS)('a migration from %s loses only what its plan and the manual list, and saves that', async (from) => {
+  const cells: string[] = [];
+  for (const to of IDS) {
+    const options = { mechanisms: [from, to], nodes: NODES, featureVersion: FEATURE_VERSION };
+    const run = () =>
+      inWorld(options, (world) => move(world, to)).catch((cause: Error) =>
+        Promise.reject(new Error(`To ${to}: ${cause.message}`, { cause })),
+      );
+    cells.push(to === from ? '' : (await run()).value);
+  }
+  const row = `| **${from}** | ${cells.join(' | ')} |`;
+  if (process.env['HYPERSYNC_REWRITE'] === '1')
+    writeFileSync(PAGE, readFileSync(PAGE, 'utf8').replace(new RegExp(String.raw`^\| \*\*${from}\*\* .*`, 'm'), row));
+  expect(readFileSync(PAGE, 'utf8').split('\n')).toEqual(
+    expect.arrayContaining([`| from \\ to | ${IDS.join(' | ')} |`, row]),
+  );
+});
