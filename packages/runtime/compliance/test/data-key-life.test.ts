@@ -7,6 +7,8 @@ import { ALICE, cluster, value } from './key-cluster.ts';
 const BOB = { ...ALICE, subject: 'bob' };
 const AT_RISK = { code: codes.dataKeysAtRisk, message: expect.stringContaining('personal data') };
 const MISSING = { code: codes.dataKeysMissing };
+/** The first byte of a request for the entries of a bucket. */
+const BUCKET = 3;
 const allow = async (): Promise<void> => {};
 
 const change = (service: PersonalDataService | undefined, next: string, unreachable = '', waitMs = 0) =>
@@ -55,9 +57,13 @@ describe('a change of members', () => {
     await at('a').put({ ...ALICE, value });
     await start('b');
     ids.push('b');
+    const answer = services['a']!.answer.bind(services['a']);
+    const withoutBuckets = vi
+      .spyOn(services['a']!, 'answer')
+      .mockImplementation((request) => (request[0] === BUCKET ? Promise.reject(new Error('Busy.')) : answer(request)));
     await expect(change(services['b'], 'b')).rejects.toThrow('Node "b": It is still copying');
     const waiting = change(services['b'], 'b', '', 20_000);
-    await services['b']!.maintain();
+    withoutBuckets.mockRestore();
     await waiting;
     ids.shift();
     expect(await at('b').get(ALICE)).toMatchObject({ value });

@@ -16,6 +16,14 @@ describe('personal values', () => {
     expect([await at('b').delete(ALICE), await at('b').delete(ALICE)]).toEqual([true, false]);
   });
 
+  it.each(['a', 'abc'])('can be written to the new members %s before their first maintenance', async (members) => {
+    const { ids, at, start } = await cluster([]);
+    ids.push(...members.split(''));
+    for (const id of ids) await start(id);
+    await at('a').put({ ...ALICE, value });
+    expect(await at(ids.at(-1)!).get(ALICE)).toMatchObject({ value });
+  });
+
   it('are listed in pages, across purposes and only for their subject', async () => {
     const { at } = await cluster();
     const wanted = ['billing', 'support'].flatMap((purpose) => 'vwxyz'.split('').map((name) => ({ purpose, name })));

@@ -49,6 +49,7 @@ export class KeyReplica {
   readonly #table: KeyTable;
   readonly #members: Members;
   readonly #clock: Clock;
+  #completing: Promise<unknown> | undefined;
 
   constructor(table: KeyTable, members: Members, clock: Clock) {
     this.#table = table;
@@ -141,9 +142,7 @@ export class KeyReplica {
     const received = decodeEntries(request.subarray(SUBJECT_END));
     await this.#table.merge(received);
     // This member may have confirmed keys and erasures before it lost its file, so it must not count as ignorant.
-    this.#requireRecoverable();
-    if (!this.#table.isComplete)
-      throw new HyperSyncError(codes.dataKeysUnavailable, 'It is still copying the keys from the other members.');
+    if (!this.#table.isComplete) await this.#complete();
     const destroyed = received.map(({ id }) => this.#table.get(id)!).filter(({ state }) => state === 'destroyed');
     const now = Buffer.alloc(TIME_BYTES);
     now.writeUIntBE(this.#clock.now(), 0, TIME_BYTES);
@@ -166,6 +165,14 @@ export class KeyReplica {
     const needed = Math.min(others.length, Math.ceil((others.length + 1) / 2));
     if (!this.#table.isComplete && others.length - failed.length >= needed) await this.#table.markComplete();
     return failed;
+  }
+
+  /** Copies the keys at once, because a request can arrive before the next round of maintenance. */
+  async #complete(): Promise<void> {
+    this.#completing ??= this.synchronize().finally(() => (this.#completing = undefined));
+    await this.#completing;
+    if (!this.#table.isComplete)
+      throw new HyperSyncError(codes.dataKeysUnavailable, 'It is still copying the keys from the other members.');
   }
 
   /** Without its keys, a single member would answer that the data of their subjects does not exist. */

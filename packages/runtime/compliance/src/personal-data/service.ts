@@ -12,7 +12,7 @@ import { PersonalData } from './personal-data.ts';
 import type { RecordStore } from './record-store.ts';
 
 const INTERVAL_MS = 2000;
-/** The interval while the table is incomplete, because the member cannot answer until then. */
+/** The interval while the table is incomplete, because some keys may have too few copies until then. */
 const INCOMPLETE_INTERVAL_MS = 200;
 /** The most subjects whose retention ends in one round, so that a backlog does not delay synchronization. */
 const EXPIRIES_PER_ROUND = 500;
