@@ -35,11 +35,12 @@ beforeEach(({ skip }) => skip(missing !== null, missing ?? ''));
 afterAll(() => cleanup.disposeAsync());
 
 async function openRig(
-  { onTestFinished }: TestContext,
+  { onTestFailed, onTestFinished }: TestContext,
   real: RealEngine,
   tag = '1',
   environment?: string,
 ): Promise<Rig> {
+  onTestFailed(() => console.error(real.log()));
   const rig = await Rig.open(real.host, `${registry}/app:${tag}`, environment);
   onTestFinished(() => rig.close());
   return rig;

@@ -100,8 +100,13 @@ export class RealEngine implements AsyncDisposable {
   /** Removes every container, and with it its control group, which would outlast the engine. */
   async clear(): Promise<void> {
     const engine = await this.#connect();
-    const containers = await engine.containers({});
-    await Promise.allSettled(containers.map(({ id }) => engine.remove(id)));
+    // One at a time, because some of them share a network. A container with --rm may already be on its way out.
+    for (const { id } of await engine.containers({})) await engine.remove(id).catch(() => {});
+  }
+
+  /** Returns the end of the engine's log. */
+  log(): string {
+    return this.#daemon?.output() ?? '';
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
