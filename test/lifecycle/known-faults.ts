@@ -54,6 +54,14 @@ export const KNOWN_FAULTS: Readonly<Record<string, readonly Signature[]>> = {
       after: ['rebuild-host', 'old-host'],
     },
   ],
+  'rebuilt-founder-votes-under-stake': [
+    {
+      promise: 'invariant',
+      message: /votes in epoch 1 as its former self/,
+      after: ['rebuild-host'],
+      under: ['proof-of-stake'],
+    },
+  ],
   'advice-forks-cluster-of-away-member': [
     {
       promise: 'one-record',
