@@ -49,6 +49,7 @@ export class KeyReplica {
   readonly #table: KeyTable;
   readonly #members: Members;
   readonly #clock: Clock;
+  /** The synchronization that requests wait for while the table is incomplete. They share it, to copy only once. */
   #completing: Promise<unknown> | undefined;
 
   constructor(table: KeyTable, members: Members, clock: Clock) {
@@ -167,7 +168,11 @@ export class KeyReplica {
     return failed;
   }
 
-  /** Copies the keys at once, because a request can arrive before the next round of maintenance. */
+  /**
+   * Copies the keys now, because a request can arrive before the next round of maintenance.
+   *
+   * @throws HS-2662 if too few members answer, and HS-2663 if this is the only member and it has lost keys.
+   */
   async #complete(): Promise<void> {
     this.#completing ??= this.synchronize().finally(() => (this.#completing = undefined));
     await this.#completing;
