@@ -11,17 +11,17 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 /** Enough for as many files as runner/turns.ts usually lets run at once. */
 const WORKERS = Number(process.env['HYPERSYNC_WORKERS'] ?? availableParallelism() + 1);
 const PRELOAD = `--import=${new URL('runner/preload.ts', import.meta.url).href}`;
-/** Simulations allocate many short-lived objects, and the other workers leave no core for parallel collection. */
-const SIMULATION_FLAGS = ['--max-semi-space-size=64', '--single-threaded-gc'];
 /**
- * The other tests run much code briefly and allocate many buffers. Fewer full collections and later optimization save
- * about a tenth of their CPU time. The programs that they start keep the defaults.
+ * Tests run much code briefly and allocate many buffers, and the other workers leave no core for V8's helper threads.
+ * Fewer full collections and later optimization save about a sixth of their CPU time.
  */
-const SHORT_RUN_FLAGS = [
-  '--single-threaded-gc',
+const V8_FLAGS = [
+  '--single-threaded',
   '--external-memory-accounted-in-global-limit',
   '--initial-old-space-size=256',
   '--min-semi-space-size=16',
+  '--no-memory-reducer',
+  '--no-flush-bytecode',
   '--invocation-count-for-turbofan=30000',
 ];
 /** A timeout only ends a test that hangs, so it grows with the samples of the scheduled run. */
@@ -61,7 +61,7 @@ function project(suite: Suite): TestProjectInlineConfiguration {
       // No test replaces a module, so Vitest need not parse each file for calls of `vi.mock`.
       experimental: { viteModuleRunner: false, nodeLoader: false },
       runner: 'test/runner/file-runner.ts',
-      execArgv: [PRELOAD, ...(name === 'sim' ? SIMULATION_FLAGS : SHORT_RUN_FLAGS)],
+      execArgv: [PRELOAD, ...V8_FLAGS],
     },
   };
 }

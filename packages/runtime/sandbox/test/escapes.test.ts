@@ -287,7 +287,7 @@ describe.concurrent('resources', { tags: ['slow'] }, () => {
     ['a heap bomb', 'const keep = []; for (;;) keep.push({ a: [1, 2, 3] })'],
     ['arrays that double', 'let keep = [{}]; for (;;) keep = [...keep.map((x) => ({ x })), ...keep]'],
   ])('%s terminates its worker, not the process', async (_, statement) => {
-    const worker = start({ memoryMb: 64, stepTimeoutMs: 20_000 });
+    const worker = start({ ...SLOW_ALLOCATION, memoryMb: 32 });
     const realm = await worker.open('big', text(loop(statement)));
     await expect(describeMessage(realm)).rejects.toMatchObject({ code: 'HS-2011', details: { reason: 'memory' } });
   });
