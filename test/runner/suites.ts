@@ -38,8 +38,16 @@ const LONG_UPGRADES = 'test/e2e/upgrades/*.long.test.ts';
 /** These install providers and packages and take a tenth of a whole run, so only the scheduled run has them. */
 const LONG_INTEGRATION = ['test/e2e/cloud.integration.test.ts', 'test/e2e/package.integration.test.ts'];
 
+/** In `.ci/run`, a suite with a low priority may get only a twentieth of a core for minutes. */
+const BACKGROUND_TIMEOUT_SECONDS = 900;
+
 export const SUITES: readonly Suite[] = [
-  { name: 'tidy', include: ['test/tidy/*.test.ts', GENERATED], timeoutSeconds: 60, isDefault: true },
+  {
+    name: 'tidy',
+    include: ['test/tidy/*.test.ts', GENERATED],
+    timeoutSeconds: BACKGROUND_TIMEOUT_SECONDS,
+    isDefault: true,
+  },
   {
     name: 'unit',
     include: ['{packages,registry,installer,deployment}/**/test/**/*.test.ts', 'test/{runner,harness}/*.test.ts'],
@@ -52,8 +60,7 @@ export const SUITES: readonly Suite[] = [
     name: 'sim',
     include: [COMPLIANCE, KEYED_TEMPLATE, '{packages,test}/**/*.sim.ts'],
     quickInclude: [COMPLIANCE, ...QUICK_SIMULATIONS],
-    // In `.ci/run`, this suite may get only a twentieth of a core for minutes.
-    timeoutSeconds: 900,
+    timeoutSeconds: BACKGROUND_TIMEOUT_SECONDS,
     isDefault: true,
   },
   {

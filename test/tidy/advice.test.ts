@@ -56,7 +56,7 @@ beforeAll(() => {
     ...code.matchAll(/['"]([A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+)['"]/g).map(([, name]) => name!),
   ];
   for (const name of names) known.add(name);
-}, 60_000);
+});
 
 function propertiesOf(schema: unknown): readonly string[] {
   if (typeof schema !== 'object' || schema === null) return [];

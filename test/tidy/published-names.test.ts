@@ -59,7 +59,7 @@ async function currentPackages(): Promise<readonly PublishedPackage[]> {
   return packages;
 }
 
-it('every published name that the newest release lacks is listed as public', { timeout: 300_000 }, async () => {
+it('every published name that the newest release lacks is listed as public', async () => {
   const released = new Set((await releasedPackages()).flatMap(publishedNames));
   const current = new Set((await currentPackages()).flatMap(publishedNames));
   const added = [...current].filter((name) => !released.has(name) && !ERROR_TABLE.test(name));
