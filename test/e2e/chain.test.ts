@@ -17,7 +17,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { buildable } from '../../packages/delivery/publisher/src/builds.ts';
-import { copyInstallation } from './harness/installation.ts';
+import { linkInstallation } from './harness/installation.ts';
 import { run, Vendor } from './harness/vendor.ts';
 import { versionsOf } from './harness/versions.ts';
 
@@ -58,7 +58,7 @@ describe('with the vendor’s installer bundle', () => {
   });
 
   it.concurrent('--tier "QM Imperium" with its license installs fourteen, and all of them decide', async () => {
-    const { json } = await copyInstallation(vendor.path('imperium'));
+    const { json } = await linkInstallation(vendor.path('imperium'));
     const decided = ALL.map((mechanism) => ({ mechanism, ok: true }));
     expect(json).toMatchObject({ tier: 'qm-imperium', selfTest: { runtime: { mechanisms: decided } } });
     expect(plugins('imperium')).toEqual(ALL);

@@ -17,7 +17,7 @@ const command = (...args: string[]) => host.hypersync(...args, '--api', nodes[0]
 const metrics = async () => (await fetch(`${nodes[0]!.first.api}/metrics`)).text();
 
 beforeAll(async () => {
-  [vendor, host] = await Promise.all([Vendor.create(), NodeHost.create()]);
+  [vendor, host] = await Promise.all([Vendor.create(), NodeHost.withOwnInstallation()]);
   configurations = await host.configure('cluster');
   nodes = await Promise.all(configurations.map((path) => host.serve(path)));
   expect(await metrics()).toMatch(/^hypersync_quarantined 0$/m);

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
 import { blocksOf } from '../e2e/harness/manual.ts';
+import { SHORT_SELF_TEST } from '../e2e/harness/node-flags.ts';
 import { removeTree } from '../e2e/harness/shared.ts';
 import { copyCheckout, makeRepository, SYSTEM } from '../harness/fresh-clone.ts';
 import { BackgroundProcess, runToCompletion } from '../harness/process.ts';
@@ -16,7 +17,7 @@ const IS_REPEATABLE = /^(hypersync (put|get) |node first|\S*python3 )/;
 
 const home = mkdtempSync(join(tmpdir(), 'hypersync-reader-'));
 const clone = join(home, 'clone');
-const shell = { cwd: clone, env: { ...SYSTEM, HOME: home } };
+const shell = { cwd: clone, env: { ...SYSTEM, ...SHORT_SELF_TEST, HOME: home } };
 const [quickStart = '', demoCommand = '', ...otherCommands] = blocksOf('README.md', 'Try it')[0]!.trim().split('\n');
 
 const read = (page: string) => readFileSync(new URL(`../../packages/docs/${page}`, import.meta.url), 'utf8');

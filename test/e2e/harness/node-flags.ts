@@ -12,3 +12,8 @@ const SHORT_RUN_FLAGS = [
  * harness, and measure the defaults.
  */
 export const NODE_FLAGS: readonly string[] = process.env['VITEST'] === undefined ? [] : SHORT_RUN_FLAGS;
+
+/** The environment of an installer whose self-test is not the subject of the test. It then runs one plugin. */
+export const SHORT_SELF_TEST = {
+  NODE_OPTIONS: `--import=${new URL('../../harness/short-self-test.mjs', import.meta.url).href}`,
+} as const;

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
 import { BackgroundProcess } from '../../harness/process.ts';
-import { copyInstallation } from './installation.ts';
+import { copyInstallation, linkInstallation } from './installation.ts';
 import { NODE_FLAGS } from './node-flags.ts';
 import { removeTree } from './shared.ts';
 import { run, type Run } from './vendor.ts';
@@ -39,7 +39,14 @@ export class NodeHost {
   readonly #program = join(this.folder, 'root/current/runtime/runtime.mjs');
   #hasServed = false;
 
+  /** Creates a host that shares its installation with other tests, and must not change it. */
   static async create(): Promise<NodeHost> {
+    const host = new NodeHost();
+    await linkInstallation(join(host.folder, 'root'));
+    return host;
+  }
+
+  static async withOwnInstallation(): Promise<NodeHost> {
     const host = new NodeHost();
     await copyInstallation(join(host.folder, 'root'));
     return host;
@@ -56,7 +63,7 @@ export class NodeHost {
 
   /** Starts a command without waiting for it to exit. */
   start(args: readonly string[], env: Readonly<Record<string, string>> = {}): BackgroundProcess {
-    // The cache is keyed by path, so the first node of each installation fills it for the others.
+    // The first node fills the compile cache for the others.
     const isFirstNode = args[0] === 'serve' && !this.#hasServed;
     this.#hasServed ||= isFirstNode;
     const flags = isFirstNode ? [...NODE_FLAGS, SAVE_COMPILE_CACHE] : NODE_FLAGS;

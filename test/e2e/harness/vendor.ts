@@ -14,7 +14,7 @@ import { publish } from '../../../packages/delivery/publisher/src/publication/pu
 import { openWorkspace } from '../../../packages/delivery/publisher/src/workspace.ts';
 import { publisherInProcess } from '../../harness/in-process.ts';
 import { BackgroundProcess, runToCompletion } from '../../harness/process.ts';
-import { NODE_FLAGS } from './node-flags.ts';
+import { NODE_FLAGS, SHORT_SELF_TEST } from './node-flags.ts';
 import { madeOnce, removeTree } from './shared.ts';
 
 const CHECKOUT = fileURLToPath(new URL('../../..', import.meta.url));
@@ -108,8 +108,8 @@ export class Vendor {
   }
 
   /**
-   * Publishes with only these mechanisms in the Advanced tier. Every installation change self-tests all plugins, so a
-   * smaller tier saves time.
+   * Publishes with only these mechanisms in the Advanced tier. A smaller tier takes less time to install, to verify
+   * and to self-test.
    */
   async publishAdvancedWith(mechanisms: readonly string[]): Promise<void> {
     const all = loadCatalog();
@@ -124,10 +124,13 @@ export class Vendor {
     return file;
   }
 
-  /** Runs the installer on `root` with JSON output. */
+  /** Runs the installer on `root` with JSON output. In a test, its self-test runs only one plugin. */
   install(root: string, ...args: string[]): Promise<Run> {
-    const [node, bundle] = this.installer;
-    return run(node, [bundle, ...args, '--root', this.path(root), '--output', 'json']);
+    return this.#install(root, args, process.env['VITEST'] === undefined ? {} : SHORT_SELF_TEST);
+  }
+
+  installWithFullSelfTest(root: string, ...args: string[]): Promise<Run> {
+    return this.#install(root, args, {});
   }
 
   runtime(root: string, ...args: string[]): Promise<Run> {
@@ -180,6 +183,11 @@ export class Vendor {
   async close(): Promise<void> {
     await this.#stop();
     removeTree(this.folder);
+  }
+
+  #install(root: string, args: readonly string[], env: Record<string, string>): Promise<Run> {
+    const [node, bundle] = this.installer;
+    return run(node, [bundle, ...args, '--root', this.path(root), '--output', 'json'], env);
   }
 
   async #init(): Promise<void> {
