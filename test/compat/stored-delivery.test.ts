@@ -74,9 +74,7 @@ describe.for(RELEASES)('the vendor and the host that $version stored', (release)
 });
 
 it('the installed libraries keep their exports and types', async () => {
-  const roots = await Promise.all(RELEASES.map(async (release) => (await releasedDeployment(release)).root));
-  const changes = await breakingLibraryChanges(roots, await currentInstallation());
-  expect(RELEASES.flatMap(({ version }, i) => changes[i]!.map((change) => `${version}: ${change}`))).toEqual([]);
+  expect(await breakingLibraryChanges(await currentInstallation())).toEqual([]);
 });
 
 describe.for(RELEASES.filter(isSince020))('the evidence, bucket and ceremony that $version stored', (release) => {

@@ -1,4 +1,4 @@
-import { readFileSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { checkOut, CURRENT, type Checkout } from '../harness/checkout.ts';
@@ -18,39 +18,8 @@ import { output, runtimeOf } from '../harness/programs.ts';
 import { isSampled, isSince030, RELEASES } from '../releases.ts';
 import { fieldsOf } from '../surface/json.ts';
 import { missing } from '../surface/missing.ts';
-
-/** The status and the JSON fields of the response to each registry route, with and without a license. */
-async function registrySurface(url: string, { license, root }: Deployment) {
-  const version = versionsByName(installedPackages(root))['@hypersync/mechanism-raft'];
-  const npmRoutes = [
-    '/@hypersync%2fmechanism-raft',
-    '/@hypersync/mechanism-raft',
-    `/@hypersync/mechanism-raft/-/mechanism-raft-${version}.tgz`,
-    `/-/npm/v1/attestations/@hypersync%2fmechanism-raft@${version}`,
-    '/-/npm/v1/keys',
-    '/-/ping',
-    '/-/whoami',
-    '/-/v1/search?text=raft',
-  ];
-  const routes = [
-    ...npmRoutes,
-    ...npmRoutes.map((route) => `/tiers/pro${route}`),
-    `/-/hypersync/bundles/mechanism-raft-${version}.sigstore.json`,
-    '/-/hypersync/tuf/metadata/1.root.json',
-    '/-/hypersync/tuf/metadata/timestamp.json',
-  ];
-  const callers = { anonymous: {}, licensed: { authorization: `Bearer ${readFileSync(license, 'utf8').trim()}` } };
-  const lines = [];
-  for (const [caller, headers] of Object.entries(callers)) {
-    for (const route of routes) {
-      const response = await fetch(url + route, { headers });
-      const body = await response.text();
-      const isJson = response.headers.get('content-type')?.includes('json');
-      lines.push(...fieldsOf(isJson ? JSON.parse(body) : null, `${caller} ${route} ${response.status} $`));
-    }
-  }
-  return lines;
-}
+import { registrySurface } from '../surface/registry.ts';
+import { describedOnce } from '../surface/released.ts';
 
 describe.for(RELEASES)('the programs of $version', (release) => {
   let released: Deployment;
@@ -94,9 +63,10 @@ describe.for(RELEASES)('the programs of $version', (release) => {
   });
 
   it('the current registry answers every route of its registry with the same fields', async () => {
-    const surface = (server: Checkout): Promise<string[]> =>
+    const surface = (server: Checkout): Promise<readonly string[]> =>
       released.shell.withRegistry(server, released.tree, (url) => registrySurface(url, released));
-    expect(missing(await surface(await checkOut(release)), await surface(CURRENT))).toEqual([]);
+    const expected = await describedOnce(release, 'registry', async () => surface(await checkOut(release)));
+    expect(missing(expected, await surface(CURRENT))).toEqual([]);
   });
 });
 
@@ -112,7 +82,8 @@ it.for([
   const args = command.split(' ');
   const current = fieldsOf(await output(runtimeOf(await currentInstallation()), ...args));
   for (const release of RELEASES) {
-    const released = await output(runtimeOf((await releasedDeployment(release)).root), ...args);
+    const { root } = await releasedDeployment(release);
+    const released = await describedOnce(release, `hypersync ${command}`, () => output(runtimeOf(root), ...args));
     expect(missing(fieldsOf(released), current), release.version).toEqual([]);
   }
 });

@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { run } from '../../e2e/harness/vendor.ts';
 import { checkOut, CURRENT, type Checkout } from '../harness/checkout.ts';
 import { commandLinePath } from '../harness/fixture.ts';
 import { RELEASES } from '../releases.ts';
@@ -11,7 +10,9 @@ import { commandLineSurface } from '../surface/command-line.ts';
 import { restSurface, schemaSurface } from '../surface/json.ts';
 import { missing } from '../surface/missing.ts';
 import { protobufSurface } from '../surface/protobuf.ts';
-import { breakingTypeChangesOfEach, COMPILER_SETTINGS, tsconfig } from '../surface/types.ts';
+import { describedOnce } from '../surface/released.ts';
+import { compilerErrorsIn, typeGraphOf } from '../surface/type-graph.ts';
+import { breakingTypeChanges } from '../surface/types.ts';
 
 async function errorSurface(checkout: Checkout) {
   const base = pathToFileURL(join(checkout.packageDirectory('@hypersync/base'), 'src/index.ts')).href;
@@ -31,12 +32,13 @@ it('every command and flag of every release still exists', async () => {
 });
 
 it('every export of the releases and every member of its types still exists', async () => {
-  const checkouts = await Promise.all(RELEASES.map(checkOut));
-  const changes = breakingTypeChangesOfEach(
-    checkouts.map((one) => one.packages()),
-    CURRENT.packages(),
-  );
-  expect(RELEASES.flatMap(({ version }, i) => changes[i]!.map((change) => `${version}: ${change}`))).toEqual([]);
+  const current = typeGraphOf(CURRENT.packages());
+  for (const release of RELEASES) {
+    const released = await describedOnce(release, 'types', async () =>
+      typeGraphOf((await checkOut(release)).packages()),
+    );
+    expect.soft(breakingTypeChanges(released, current), release.version).toEqual([]);
+  }
 });
 
 it('the released examples and mechanisms compile against the current packages', async () => {
@@ -48,15 +50,11 @@ it('the released examples and mechanisms compile against the current packages', 
     const sources = released.find('packages/**/{examples,mechanisms/*}/src/**/*.ts');
     expect(sources.length).toBeGreaterThan(0);
     for (const source of sources) cpSync(join(released.root, source), join(project, release.version, source));
-    files.push(...sources.map((source) => join(release.version, source)));
+    files.push(...sources.map((source) => join(project, release.version, source)));
   }
   symlinkSync(join(CURRENT.root, 'node_modules'), join(project, 'node_modules'));
   writeFileSync(join(project, 'package.json'), '{ "type": "module" }');
-  writeFileSync(join(project, 'tsconfig.json'), tsconfig({ files }));
-  const tsc = join(CURRENT.root, 'node_modules/typescript/bin/tsc');
-  // Each further checker would check the shared declarations again.
-  const line = [tsc, '-p', project, '--singleThreaded'];
-  expect(await run(process.execPath, line, COMPILER_SETTINGS)).toMatchObject({ stdout: '', code: 0 });
+  expect(compilerErrorsIn(files)).toEqual([]);
 });
 
 /** Releases up to 0.3.0 described the data of these events as strings, but have always sent objects. */

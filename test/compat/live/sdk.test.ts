@@ -4,13 +4,15 @@ import { expect, it } from 'vitest';
 import type { Package } from '../harness/checkout.ts';
 import { rebuiltDeployment, releasedDeployment } from '../harness/deployment.ts';
 import { unpackSdk } from '../harness/sdk.ts';
-import { isSince030, RELEASES } from '../releases.ts';
+import { isSince030, RELEASES, type Release } from '../releases.ts';
 import { missing } from '../surface/missing.ts';
-import { breakingTypeChangesOfEach } from '../surface/types.ts';
+import { describedOnce } from '../surface/released.ts';
+import { typeGraphOf } from '../surface/type-graph.ts';
+import { breakingTypeChanges } from '../surface/types.ts';
 
 const WITH_SDK = RELEASES.filter(isSince030);
 
-const releasedSdks = () => Promise.all(WITH_SDK.map(async (one) => unpackSdk(await releasedDeployment(one))));
+const releasedSdk = async (release: Release) => unpackSdk(await releasedDeployment(release));
 const currentSdk = async () => unpackSdk(await rebuiltDeployment(RELEASES.at(-1)!));
 
 /** Lists what the main entry point of each package exports at run time. */
@@ -23,14 +25,17 @@ async function valuesOf(packages: readonly Package[]): Promise<readonly string[]
 }
 
 it('the published client and the rest of the SDK keep their entry points and types', async () => {
-  const changes = breakingTypeChangesOfEach(await releasedSdks(), await currentSdk());
-  expect(WITH_SDK.flatMap(({ version }, i) => changes[i]!.map((change) => `${version}: ${change}`))).toEqual([]);
+  const current = typeGraphOf(await currentSdk());
+  for (const release of WITH_SDK) {
+    const released = await describedOnce(release, 'sdk', async () => typeGraphOf(await releasedSdk(release)));
+    expect.soft(breakingTypeChanges(released, current), release.version).toEqual([]);
+  }
 });
 
 it('the published client and the rest of the SDK keep their values', async () => {
   const current = await valuesOf(await currentSdk());
-  for (const packages of await releasedSdks()) {
-    const released = await valuesOf(packages);
+  for (const release of WITH_SDK) {
+    const released = await valuesOf(await releasedSdk(release));
     expect(released).toContain('@hypersync/client: connect');
     expect(missing(released, current)).toEqual([]);
   }

@@ -1,23 +1,22 @@
-/** @file Compares the type declarations of the libraries in two installations. */
-import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import type { Package } from '../harness/checkout.ts';
-import { installedPackages } from '../harness/deployment.ts';
-import { Scratch } from '../harness/fixture.ts';
+/** @file Compares the type declarations of the libraries in the released installations and in a current one. */
+import { installedPackages, releasedDeployment } from '../harness/deployment.ts';
 import { importLibrary } from '../harness/services.ts';
-import { breakingTypeChangesOfEach } from './types.ts';
+import { RELEASES } from '../releases.ts';
+import { describedOnce } from './released.ts';
+import { typeGraphOf } from './type-graph.ts';
+import { breakingTypeChanges } from './types.ts';
 
-/** Returns one list of breaking changes for each released installation. */
-export async function breakingLibraryChanges(
-  releasedRoots: readonly string[],
-  currentRoot: string,
-): Promise<readonly (readonly string[])[]> {
-  using scratch = new Scratch();
-  const released = releasedRoots.map((root, i) =>
-    installedPackages(root).map((one) => withOwnModuleNames(one, scratch.path, `released-${i}`)),
-  );
-  const changes = breakingTypeChangesOfEach(released, installedPackages(currentRoot));
-  return Promise.all(changes.map((found, i) => withoutHiddenConstructors(found, releasedRoots[i]!)));
+/** Returns the breaking changes since every release, each after the release's version. */
+export async function breakingLibraryChanges(currentRoot: string): Promise<readonly string[]> {
+  const current = typeGraphOf(installedPackages(currentRoot));
+  const problems: string[] = [];
+  for (const release of RELEASES) {
+    const { root } = await releasedDeployment(release);
+    const released = await describedOnce(release, 'libraries', async () => typeGraphOf(installedPackages(root)));
+    const changes = await withoutHiddenConstructors(breakingTypeChanges(released, current), root);
+    problems.push(...changes.map((change) => `${release.version}: ${change}`));
+  }
+  return problems;
 }
 
 /** The declarations offer a constructor even for a class that the library exports only as a type. */
@@ -28,15 +27,4 @@ async function withoutHiddenConstructors(changes: readonly string[], releasedRoo
     if (library === undefined || name in (await importLibrary<object>(releasedRoot, library))) problems.push(problem);
   }
   return problems;
-}
-
-/** Copies a package's declarations. The compiler would merge ambient modules of one name, and then find no change. */
-function withOwnModuleNames(original: Package, parent: string, prefix: string): Package {
-  const directory = join(parent, prefix, original.name);
-  mkdirSync(directory, { recursive: true });
-  for (const file of globSync('*.d.ts', { cwd: original.directory })) {
-    const text = readFileSync(join(original.directory, file), 'utf8');
-    writeFileSync(join(directory, file), text.replaceAll(`'${original.name}/`, `'${prefix}/${original.name}/`));
-  }
-  return { ...original, directory };
 }
