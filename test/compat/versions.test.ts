@@ -4,7 +4,7 @@ import { rebuiltDeployment, releasedDeployment } from './harness/deployment.ts';
 import { RELEASES } from './releases.ts';
 
 it.for(RELEASES)('a package whose bytes differ from $version has a higher version', async (release) => {
-  // The runtime embeds the vendor's root of trust, so both builds come from the same workspace.
+  // The runtime embeds the vendor's root of trust, so both builds are for the same workspace.
   const before = (await releasedDeployment(release)).builds();
   const after = (await rebuiltDeployment(release)).builds();
   expect(before.length).toBeGreaterThan(0);

@@ -1,9 +1,9 @@
 /** @file A vendor and a host as a release left them, and the same two after an upgrade to the working tree. */
 import { copyFileSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { madeOnce, removeTree } from '../../e2e/harness/shared.ts';
-import { copyTree, type Run } from '../../e2e/harness/vendor.ts';
-import { copyRuntime } from './anchor.ts';
+import { copyTree, Vendor, type Run } from '../../e2e/harness/vendor.ts';
+import { copyInstaller, copyRuntime } from './anchor.ts';
 import { CURRENT, readJson, readPackage, type Checkout, type Package } from './checkout.ts';
 import { fixture, Scratch } from './fixture.ts';
 import { Shell, withFlags } from './programs.ts';
@@ -108,7 +108,7 @@ export class Deployment implements Disposable {
   }
 
   /** Takes over those builds of another workspace whose file names match a glob pattern. */
-  copyBuilds({ workspace }: Deployment, pattern: string): void {
+  copyBuilds({ workspace }: Pick<Deployment, 'workspace'>, pattern: string): void {
     for (const file of globSync(`builds/${pattern}`, { cwd: workspace })) {
       copyFileSync(join(workspace, file), join(this.workspace, file));
     }
@@ -174,14 +174,16 @@ export async function continueDeployment(release: Release, directory: string): P
 
 /** A copy of the released deployment whose builds are those of the working tree. Nothing new is published yet. */
 export async function rebuiltDeployment(release: Release): Promise<Deployment> {
-  const newest = RELEASES.at(-1)!;
   return derive(`rebuilt-${release.version}`, await releasedDeployment(release), async (it) => {
     rmSync(join(it.workspace, 'builds'), { recursive: true });
-    if (release.version === newest.version) return void (await it.publish(CURRENT, 'build'));
+    // Until its version is raised, the runtime must have the released bytes, which only a real build gives.
+    if (release.version === currentVersions()['@hypersync/runtime']) return void (await it.publish(CURRENT, 'build'));
+    const vendor = await Vendor.create();
+    await using _vendor = { [Symbol.asyncDispose]: () => vendor.close() };
     // Only the runtime depends on the workspace, whose root of trust it embeds.
-    const built = await rebuiltDeployment(newest);
-    await copyRuntime(built.workspace, it.workspace);
-    it.copyBuilds(built, isSince030(release) ? '!(runtime-*)' : 'mechanism-*');
+    const workspace = vendor.path('vendor');
+    await copyRuntime(workspace, it.workspace);
+    it.copyBuilds({ workspace }, isSince030(release) ? '!(runtime-*)' : 'mechanism-*');
   });
 }
 
@@ -192,7 +194,9 @@ export async function rebuiltDeployment(release: Release): Promise<Deployment> {
 export async function upgradedDeployment(release: Release): Promise<Deployment> {
   return derive(`upgraded-${release.version}`, await releasedDeployment(release), async (it) => {
     rmSync(join(it.directory, 'hyper-install'), { recursive: true });
-    await it.publish(CURRENT, 'installer', '--out', it.directory);
+    const newest = RELEASES.at(-1)!;
+    if (release.version === newest.version) await it.publish(CURRENT, 'installer', '--out', it.directory);
+    else copyInstaller(dirname((await upgradedDeployment(newest)).installer), it.workspace, it.directory);
     copyTree(join((await rebuiltDeployment(release)).workspace, 'builds'), join(it.workspace, 'builds'));
     await it.publish(CURRENT, 'publish');
     await it.shell.withRegistry(CURRENT, it.tree, (url) => it.install(it.installer, 'upgrade', '--registry', url));

@@ -81,11 +81,11 @@ export class Shell {
   async withRegistry<T>(checkout: Checkout, tree: string, use: (url: string) => Promise<T>): Promise<T> {
     const port = String(await freePort());
     const url = `http://127.0.0.1:${port}`;
-    const flags = ['--tree', tree, '--port', port, '--origin', url, '--log-level', 'silent'];
+    const flags = ['--port', port, '--origin', url, '--log-level', 'silent'];
     const stop =
       checkout === CURRENT
-        ? await serveRegistryInProcess(flags, this.#surroundings)
-        : (await this.startServer(checkout.program('hyper-registry'), 'serve', ...flags)).stop;
+        ? await serveRegistryInProcess(['--tree', tree, ...flags], this.#surroundings)
+        : (await this.startServer(checkout.program('hyper-registry'), 'serve', '--tree', tree, ...flags)).stop;
     try {
       return await use(url);
     } finally {
