@@ -106,10 +106,10 @@ describe.for(RELEASES)('the data that $version stored', (release) => {
       const { audit } = recordedOutput(cluster);
       expect(await hypersync('audit', 'verify', ...flags)).toMatchObject(audit);
       expect(globSync('n1/data/**/*.image', { cwd: cluster.directory })).not.toEqual([]);
-      // One node is a process of the installed runtime, so that the bundled code reads old data too.
+      // One node of the oldest release is a process of the installed runtime, so that its bundle reads old data too.
       const installation = await currentInstallation();
       await cluster.startWith(cluster.ids, (...args) =>
-        args.includes(flags[1]!)
+        release === RELEASES[0] && args.includes(flags[1]!)
           ? new Shell().startServer(runtimeOf(installation), ...args)
           : serveInProcess(host, ...args),
       );
@@ -200,23 +200,8 @@ describe.for(RELEASES.filter(isSince030))('the additions of feature version 3 th
     expect(await valuesOf(content.ERASED_SUBJECT[0])).toEqual([]);
   }
 
-  it('the cluster keeps its settings, past epochs, leases and record of key backups', async (test) => {
-    await using cluster = await open(test, release, 'secured');
-    const etcdAddress = `127.0.0.1:${await freePort()}`;
-    await start(cluster, '--etcd-address', etcdAddress);
-    await expectSecuredData(cluster, etcdAddress);
-    const ask = (...args: string[]): Promise<Run['json']> => hypersync(...args, ...cluster.configFlags('n1'));
-    const { access, unattended, epochs, personalData } = recordedOutput(cluster);
-    expect((await ask('access', 'show')).settings).toMatchObject(access.settings);
-    expect((await ask('upgrade', 'auto')).policy).toMatchObject(unattended.policy);
-    expect(await ask('governance', 'epochs')).toMatchObject(epochs);
-    expect((await ask('personal-data', 'status')).keys.backups).toMatchObject([personalData.keys.backups[0]]);
-    expect(await ask('quota')).toMatchObject({ txnOperations: SECURED.txnOperations });
-  });
-
-  it('a retry is recognized, a claim delays the next holder, and a recorded container starts', async (test) => {
-    await using cluster = await open(test, release, 'secured');
-    await start(cluster);
+  /** Checks that a retry is recognized, that a claim delays the next holder, and that a recorded container starts. */
+  async function expectUnfinishedWork(cluster: Cluster): Promise<void> {
     const client = await cluster.client(cluster.ids);
     await cluster.proposeOnce('n1', SECURED.retried);
     expect((await client.kv.get(SECURED.retried.key))?.value.text()).toBe('later');
@@ -226,6 +211,21 @@ describe.for(RELEASES.filter(isSince030))('the additions of feature version 3 th
     await expect(client.lock(SECURED.lock, { signal: waiting.signal, onDelay })).rejects.toThrow('is claimed');
 
     await expectRecordedContainer(clusterDeploymentStore(client, content.ENVIRONMENT));
+  }
+
+  it('the cluster keeps its settings, past epochs, leases, claims, retries and records', async (test) => {
+    await using cluster = await open(test, release, 'secured');
+    const etcdAddress = `127.0.0.1:${await freePort()}`;
+    await start(cluster, '--etcd-address', etcdAddress);
+    await expectUnfinishedWork(cluster);
+    await expectSecuredData(cluster, etcdAddress);
+    const ask = (...args: string[]): Promise<Run['json']> => hypersync(...args, ...cluster.configFlags('n1'));
+    const { access, unattended, epochs, personalData } = recordedOutput(cluster);
+    expect((await ask('access', 'show')).settings).toMatchObject(access.settings);
+    expect((await ask('upgrade', 'auto')).policy).toMatchObject(unattended.policy);
+    expect(await ask('governance', 'epochs')).toMatchObject(epochs);
+    expect((await ask('personal-data', 'status')).keys.backups).toMatchObject([personalData.keys.backups[0]]);
+    expect(await ask('quota')).toMatchObject({ txnOperations: SECURED.txnOperations });
   });
 
   it('the backups of the store and of the data keys restore into a new cluster', async (test) => {

@@ -2,6 +2,7 @@ import { hash } from 'node:crypto';
 import { globSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
+import type { Run } from '../e2e/harness/vendor.ts';
 import { ROLLOUT } from './content.ts';
 import { CURRENT, readJson } from './harness/checkout.ts';
 import { Cluster, eventually } from './harness/cluster.ts';
@@ -13,7 +14,7 @@ import {
   type Deployment,
 } from './harness/deployment.ts';
 import { explainFailure } from './harness/explain-failure.ts';
-import { output, runtimeOf } from './harness/programs.ts';
+import { openInstallation, outputInProcess, startInProcess } from './harness/in-process.ts';
 import { isSince030, RELEASES } from './releases.ts';
 
 function installedGossip({ root }: Deployment): string | undefined {
@@ -96,9 +97,11 @@ describe.for(RELEASES.filter(isSince030))('the rollout that $version stored', (r
   });
 
   it('a current node knows of the interrupted upgrade', async (test) => {
+    const host = await openInstallation(current.root);
+    test.onTestFinished(() => host.close());
     await using cluster = explainFailure(test, await Cluster.open(join(stored.directory, 'cluster'), current.root));
-    await cluster.start(cluster.ids, current.root);
-    const status = await output(runtimeOf(current.root), 'upgrade', 'status', ...cluster.configFlags('n1'));
+    await startInProcess(host, cluster);
+    const status: Run['json'] = await outputInProcess(host, 'upgrade', 'status', ...cluster.configFlags('n1'));
     expect(status.upgrade).toMatchObject({ release: 2 });
   });
 });

@@ -1,9 +1,11 @@
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import type { Host } from '@hypersync/host';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { bytes, TestClient, tlsChannel } from '../../../packages/runtime/etcd-api/test/client.ts';
 import { freePort } from '../../../packages/runtime/network/src/index.ts';
 import { Cluster } from '../harness/cluster.ts';
 import { currentInstallation, releasedDeployment } from '../harness/deployment.ts';
+import { openInstallation, startInProcess } from '../harness/in-process.ts';
 import { output, runtimeOf } from '../harness/programs.ts';
 import { RELEASES } from '../releases.ts';
 
@@ -11,11 +13,15 @@ const WIDE = 2n ** 63n - 1n;
 const TTL = 9_000_000_000;
 const VALUE = 'x'.repeat(1_500_000);
 
+let host: Host;
+beforeAll(async () => void (host = await openInstallation(await currentInstallation())));
+afterAll(() => host?.close());
+
 it('the programs of release 0.2.0 work with a 64-bit lease, the longest TTL and a value of 1.5 MB', async () => {
   const released = await releasedDeployment(RELEASES[1]!);
   await using cluster = await Cluster.configure(released.root, 'raft', 1);
   const address = `127.0.0.1:${await freePort()}`;
-  await cluster.start(cluster.ids, await currentInstallation(), '--etcd-address', address);
+  await startInProcess(host, cluster, cluster.ids, '--etcd-address', address);
   const hypersync = (...args: string[]) => output(runtimeOf(released.root), ...args, ...cluster.configFlags('n1'));
   using etcd = new TestClient(address, {}, tlsChannel(cluster.credentials()));
   const client = await cluster.client(cluster.ids);
