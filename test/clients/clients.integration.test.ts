@@ -5,9 +5,13 @@ import { readdirSync, writeFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { runProgram, type Finished } from '../../deployment/quickstart/programs.ts';
-import { Vendor } from '../e2e/harness/vendor.ts';
+import type { Finished } from '../../deployment/quickstart/programs.ts';
+import { run, Vendor } from '../e2e/harness/vendor.ts';
 import { Project, startLab, type PublishedPackage, type RunningLab } from './lab.ts';
+
+const SHORT_SELF_TEST = {
+  NODE_OPTIONS: `--import=${new URL('../compat/harness/short-self-test.mjs', import.meta.url).href}`,
+};
 
 let lab: RunningLab;
 beforeAll(async () => {
@@ -127,8 +131,11 @@ describe('pnpm', () => {
 
 describe('a stock Verdaccio', () => {
   beforeAll(() => lab.fillVerdaccio());
-  const install = (root: string, ...args: readonly string[]): Promise<Finished> =>
-    runProgram(lab.installer, [...args, '--root', join(lab.folder, root), '--output', 'json']);
+  const install = async (root: string, ...args: readonly string[]): Promise<Finished> => {
+    const line = [lab.installer, ...args, '--root', join(lab.folder, root), '--output', 'json'];
+    const { code, stdout, stderr } = await run(process.execPath, line, SHORT_SELF_TEST);
+    return { status: code ?? 1, stdout, stderr };
+  };
   const stock = (tokenFile: string): readonly string[] => {
     return ['--registry', lab.verdaccio.address, '--registry-kind', 'npm', '--token-file', tokenFile];
   };

@@ -6,9 +6,11 @@ import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSyn
 import { once } from 'node:events';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { systemClock } from '@hypersync/base';
 import { CHECKOUT, startServer, type Finished } from '../../deployment/quickstart/programs.ts';
 import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
 import { removeTree } from '../e2e/harness/shared.ts';
+import { publisherInProcess } from '../harness/in-process.ts';
 import { runToCompletion } from '../harness/process.ts';
 import { stockTools, type Tools } from './tools.ts';
 import { startVerdaccio } from './verdaccio.ts';
@@ -74,10 +76,13 @@ const PUBLISHER_MS = 180_000;
 
 type Publisher = (...args: readonly string[]) => Promise<void>;
 
+function workspaceFlags(folder: string): readonly string[] {
+  return ['-w', join(folder, 'vendor'), '--passphrase-file', join(folder, 'pass')];
+}
+
 function publisherOf(folder: string): Publisher {
-  const where = ['-w', join(folder, 'vendor'), '--passphrase-file', join(folder, 'pass')];
   return async (...args) => {
-    const line = [join(CHECKOUT, 'packages/delivery/publisher/src/main.ts'), ...args, ...where];
+    const line = [join(CHECKOUT, 'packages/delivery/publisher/src/main.ts'), ...args, ...workspaceFlags(folder)];
     const { code, stdout, stderr } = await runToCompletion(process.execPath, line, { timeout: PUBLISHER_MS });
     const ending = code === null ? `did not end within ${PUBLISHER_MS / 1000} s` : `ended with ${code}`;
     if (code !== 0) throw new Error(`hyper-publish ${args.join(' ')} ${ending}:\n${stdout}${stderr}`);
@@ -96,7 +101,6 @@ async function createVendor(folder: string, address: string): Promise<void> {
 async function build(folder: string, servers: Set<number>, published: string | undefined): Promise<Lab> {
   const tools = stockTools();
   const address = `http://127.0.0.1:${await freePort()}`;
-  const publish = publisherOf(folder);
   const licenses = {
     'QM Venture': join(folder, 'qm-venture.jwt'),
     Advanced: join(folder, 'advanced.jwt'),
@@ -107,7 +111,19 @@ async function build(folder: string, servers: Set<number>, published: string | u
   if (published === undefined) await createVendor(folder, address);
   else cpSync(published, folder, { recursive: true });
   for (const [tier, file] of Object.entries(licenses)) {
-    await publish('license', 'issue', '--customer', 'Clients', '--tier', tier, '--out', file);
+    const line = [
+      'license',
+      'issue',
+      '--customer',
+      'Clients',
+      '--tier',
+      tier,
+      '--out',
+      file,
+      ...workspaceFlags(folder),
+    ];
+    const { code, stderr } = await publisherInProcess(line, { clock: systemClock, env: {} });
+    if (code !== 0) throw new Error(`hyper-publish license issue ended with ${code}:\n${stderr}`);
   }
   const tree = join(folder, 'vendor/tree');
   const serve = ['serve', '--tree', tree, '--port', new URL(address).port, '--origin', address, '--log-level', 'warn'];

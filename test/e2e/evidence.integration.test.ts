@@ -2,7 +2,8 @@
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import { expect, it } from 'vitest';
+import { systemClock } from '@hypersync/base';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
 import { startSeaweed } from '../../packages/delivery/object-store/test/servers.ts';
 import { checkOutput } from '../../packages/delivery/publisher/test/output-schema.ts';
@@ -12,7 +13,8 @@ import {
   startSigstoreServices,
 } from '../../packages/delivery/publisher/test/sigstore/sigstore-services.ts';
 import { makeToken, PIN } from '../../packages/delivery/publisher/test/signing/softhsm.ts';
-import { BackgroundProcess } from '../harness/process.ts';
+import { copyInstaller, copyRuntime } from '../compat/harness/anchor.ts';
+import { publisherInProcess, serveRegistryInProcess } from '../harness/in-process.ts';
 import { IS_LONG } from '../strict.ts';
 import { removeTree } from './harness/shared.ts';
 import { run, Vendor, type Run } from './harness/vendor.ts';
@@ -38,24 +40,17 @@ async function succeed(args: readonly string[], env: Record<string, string> = {}
   return done;
 }
 
-async function startRegistry(location: string, port: number, env: Record<string, string>): Promise<AsyncDisposable> {
-  const args = ['serve', '--tree', location, '--port', String(port), '--log-level', 'silent'];
-  const server = new BackgroundProcess(process.execPath, [join(CHECKOUT, 'registry/src/main.ts'), ...args], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-    env,
-  });
-  await server.firstLine();
-  return server;
-}
-
-/** Copies the shared vendor's plugins. Unlike the runtime, which contains the trust anchor, they suit every vendor. */
-async function copyPluginBuilds(builds: string): Promise<void> {
+/** Gives the vendor in a folder the shared vendor's builds and installer, with its own trust anchor. */
+async function copyBuilds(folder: string): Promise<void> {
   const shared = await Vendor.create();
-  const from = shared.path('vendor/builds');
+  await using _shared = { [Symbol.asyncDispose]: () => shared.close() };
+  const [from, workspace] = [shared.path('vendor/builds'), join(folder, 'vendor')];
   const isWanted = (name: string): boolean =>
     ONLY_PLUGIN === null ? !name.startsWith('runtime-') : name.startsWith(`mechanism-${ONLY_PLUGIN}-`);
-  cpSync(from, builds, { recursive: true, filter: (path) => path === from || isWanted(basename(path)) });
-  await shared.close();
+  const filter = (path: string): boolean => path === from || isWanted(basename(path));
+  cpSync(from, join(workspace, 'builds'), { recursive: true, filter });
+  await copyRuntime(shared.path('vendor'), workspace);
+  copyInstaller(shared.path('hyper-install'), workspace, folder);
 }
 
 /** Gives a workspace tiers that all have only this mechanism. */
@@ -75,23 +70,26 @@ async function withVendor(folder: string, use: () => Promise<void>): Promise<voi
   const [token, port, location] = [makeToken(folder), await freePort(), store.newLocation()];
   writeFileSync(path('pass'), 'a passphrase for one test run\n');
   const env = { ...store.env, ...token.env, HYPERSYNC_PKCS11_PIN: PIN, HYPERSYNC_WORKSPACE: path('vendor') };
-  const publisher = (...args: readonly string[]) =>
-    succeed(
-      [join(CHECKOUT, 'packages/delivery/publisher/src/main.ts'), ...args, '--passphrase-file', path('pass')],
-      env,
-    );
+  const passphrase = ['--passphrase-file', path('pass')];
+  // The PKCS#11 module reads the environment of the process.
+  vi.stubEnv('SOFTHSM2_CONF', token.env.SOFTHSM2_CONF);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const publisher = async (...args: readonly string[]): Promise<void> => {
+    const { code, stderr } = await publisherInProcess([...args, ...passphrase], { clock: systemClock, env });
+    expect(code, `${args.join(' ')}\n${stderr}`).toBe(0);
+  };
   await publisher('init', '--vendor', 'Acme', '--registry', `http://127.0.0.1:${port}`, '--token', token.uri);
   await publisher(...sigstore.configure, ...sigstore.keyless);
   await publisher('tree', 'move', '--to', location);
   if (ONLY_PLUGIN !== null) offerOnly(ONLY_PLUGIN, path('vendor'));
-  await copyPluginBuilds(path('vendor/builds'));
-  await publisher('build', 'runtime');
-  await publisher('publish');
-  await publisher('installer', '--out', folder);
+  await copyBuilds(folder);
+  await succeed([join(CHECKOUT, 'packages/delivery/publisher/src/main.ts'), 'publish', ...passphrase], env);
   await publisher('license', 'issue', '--customer', 'Globex', '--tier', 'QM Imperium', '--out', path('license.jwt'));
   await publisher('bundle', '--tier', 'QM Imperium', '--out', path('bundle.tgz'));
   rmSync(path('vendor'), { recursive: true });
-  await using _registry = await startRegistry(location, port, store.env);
+  const flags = ['--tree', location, '--port', String(port), '--log-level', 'silent'];
+  const stopRegistry = await serveRegistryInProcess(flags, { clock: systemClock, env: store.env });
+  await using _registry = { [Symbol.asyncDispose]: stopRegistry };
   await use();
 }
 

@@ -9,7 +9,9 @@ import { promisify } from 'node:util';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { launchChromium } from '../../../../runtime/web/test/chromium.ts';
-import { readManual } from '../../src/manual/pages.ts';
+import { writeFiles } from '../../src/build/write-files.ts';
+import { manualPlaces, readManual } from '../../src/manual/pages.ts';
+import { siteFiles } from '../../src/manual/site.ts';
 import { ownCheckout } from '../../src/own-checkout.ts';
 
 const TYPES: Record<string, string> = { '.html': 'text/html', '.js': 'text/javascript', '.css': 'text/css' };
@@ -27,12 +29,31 @@ let site: string;
 let browser: Browser;
 let page: Page;
 
+/**
+ * Copies the manual's sources. Two thirds of the pages each describe one error code in the same form, and a page costs
+ * more than its text, so all but one of those are joined into a single page.
+ */
+function copySources(): string {
+  const [checkout, copy] = [ownCheckout(), join(root, 'checkout')];
+  const read = (path: string): Buffer => readFileSync(join(checkout, path));
+  const paths = [...manualPlaces(checkout).keys(), ...siteFiles(checkout)];
+  const joined = paths.filter((path) => /\/errors\/HS-(?!2058)\d+\.md$/.test(path));
+  const files = new Map(paths.filter((path) => !joined.includes(path)).map((path) => [path, read(path)]));
+  files.set(joined[0]!, Buffer.from(joined.map(read).join('\n')));
+  writeFiles(copy, files);
+  mkdirSync(join(copy, 'packages/mechanisms'), { recursive: true });
+  return copy;
+}
+
 beforeAll(async () => {
   mkdirSync(out);
   for (const name of ['.hyper-publish-site', 'removed.html', 'robots.txt'])
     writeFileSync(join(out, name), 'removed.html');
   const main = join(import.meta.dirname, '../../src/main.ts');
-  await promisify(execFile)(process.execPath, [main, 'manual', '--out', out, '--base', '/manual']);
+  const args = [main, 'manual', '--source', copySources(), '--out', out, '--base', '/manual'];
+  // VitePress keeps most of what it allocates, so frequent collections only cost time.
+  const env = { ...process.env, NODE_OPTIONS: '--max-semi-space-size=64' };
+  await promisify(execFile)(process.execPath, args, { env });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   site = `http://127.0.0.1:${(server.address() as AddressInfo).port}/manual/`;
   browser = await launchChromium();

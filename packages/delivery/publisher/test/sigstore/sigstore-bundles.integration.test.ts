@@ -104,7 +104,9 @@ const CAN_ISOLATE = spawnSync('unshare', ['-rn', 'true']).status === 0;
 /** Runs cosign without a network where the system allows that, and always with a proxy that is not listening. */
 function cosign(...args: readonly string[]) {
   const proxies = { TUF_MIRROR: CLOSED, HTTPS_PROXY: CLOSED, HTTP_PROXY: CLOSED };
-  const env = { PATH: process.env['PATH'], HOME: directory, COSIGN_PASSWORD: '', ...proxies };
+  // Each run ends before it needs to collect garbage or a second thread.
+  const go = { GOGC: 'off', GOMAXPROCS: '1' };
+  const env = { PATH: process.env['PATH'], HOME: directory, COSIGN_PASSWORD: '', ...proxies, ...go };
   const [program = '', ...rest] = [...(CAN_ISOLATE ? ['unshare', '-rn'] : []), 'cosign', ...args];
   return spawnSync(program, rest, { cwd: directory, env, encoding: 'utf8' });
 }
