@@ -12,7 +12,7 @@ import { secretOf } from '@hypersync/registry-client';
 import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
 import { publish } from '../../../packages/delivery/publisher/src/publication/publish.ts';
 import { openWorkspace } from '../../../packages/delivery/publisher/src/workspace.ts';
-import { publisherInProcess } from '../../harness/in-process.ts';
+import { publisherInProcess, serveRegistryInProcess } from '../../harness/in-process.ts';
 import { BackgroundProcess, runToCompletion } from '../../harness/process.ts';
 import { NODE_FLAGS, SHORT_SELF_TEST } from './node-flags.ts';
 import { madeOnce, removeTree } from './shared.ts';
@@ -50,6 +50,8 @@ function withJson({ code, stdout, stderr }: Omit<Run, 'json'>): Run {
   return { code, stdout, stderr, json };
 }
 
+const quietlyAt = (port: string): string[] => ['--port', port, '--log-level', 'silent'];
+
 /** Copies a tree, preserving links and modes. */
 export function copyTree(from: string, to: string): void {
   execFileSync('cp', ['-a', `${from}/.`, to]);
@@ -58,7 +60,7 @@ export function copyTree(from: string, to: string): void {
 /** A vendor with everything published and its installer bundle; all by the real programs. */
 export class Vendor {
   readonly folder: string;
-  #server: BackgroundProcess | null = null;
+  #stopRegistry: (() => Promise<void>) | null = null;
 
   private constructor(folder: string) {
     this.folder = folder;
@@ -138,14 +140,28 @@ export class Vendor {
   }
 
   /**
-   * Starts the registry at the built-in address. All copies share that address, so only one test file may call this.
-   * Others use `serveAt`.
+   * Starts the registry as a process at the built-in address. All copies share that address, so only one test file may
+   * call this. Others use `serveAt`.
    */
-  serve(): Promise<void> {
-    return this.#serve('--port', new URL(this.address).port);
+  async serve(): Promise<void> {
+    const args = [
+      join(CHECKOUT, 'registry/src/main.ts'),
+      'serve',
+      '--tree',
+      this.path('vendor', 'tree'),
+      ...quietlyAt(new URL(this.address).port),
+    ];
+    const server = new BackgroundProcess(process.execPath, [...NODE_FLAGS, ...args], {
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
+    await server.firstLine();
+    this.#stopRegistry = () => server.stop();
   }
 
-  /** Starts the registry with TLS at another local address. Returns the installer flags that select it. */
+  /**
+   * Starts the registry with TLS at another local address. Returns the installer flags that select it. It runs in this
+   * process, so do not wait for its clients synchronously.
+   */
   async serveAt(host: string): Promise<readonly string[]> {
     const { authority, nodes } = issueCertificates({ nodes: [{ id: 'registry', hosts: [host] }] });
     const { certificate, key } = nodes.get('registry')!;
@@ -156,7 +172,17 @@ export class Vendor {
     const port = String(await freePort());
     const origin = `https://${host}:${port}`;
     const tls = ['--tls-cert', file('registry.crt', certificate), '--tls-key', file('registry.key', key)];
-    await this.#serve('--host', host, '--port', port, '--origin', origin, ...tls);
+    const flags = [
+      '--tree',
+      this.path('vendor', 'tree'),
+      ...quietlyAt(port),
+      '--host',
+      host,
+      '--origin',
+      origin,
+      ...tls,
+    ];
+    this.#stopRegistry = await serveRegistryInProcess(flags, { clock: systemClock, env: bareEnvironment() });
     return ['--registry', origin, '--ca', file('registry-ca.crt', authority.certificate)];
   }
 
@@ -202,20 +228,9 @@ export class Vendor {
     await this.publish('installer', '--out', this.folder);
   }
 
-  async #serve(...where: readonly string[]): Promise<void> {
-    const args = ['serve', '--tree', this.path('vendor', 'tree'), ...where, '--log-level', 'silent'];
-    const program = join(CHECKOUT, 'registry/src/main.ts');
-    const server = new BackgroundProcess(process.execPath, [...NODE_FLAGS, program, ...args], {
-      stdio: ['ignore', 'pipe', 'inherit'],
-    });
-    await server.firstLine();
-    this.#server = server;
-  }
-
   async #stop(): Promise<void> {
-    const server = this.#server;
-    if (server === null) return;
-    this.#server = null;
-    await server.stop();
+    const stop = this.#stopRegistry;
+    this.#stopRegistry = null;
+    await stop?.();
   }
 }
