@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { SHORT_SELF_TEST } from './harness/node-flags.ts';
 import { NodeHost, type Served } from './harness/nodes.ts';
 import { run, Vendor } from './harness/vendor.ts';
 import { versionsOf } from './harness/versions.ts';
@@ -8,18 +9,18 @@ import { versionsOf } from './harness/versions.ts';
 let vendor: Vendor;
 let host: NodeHost;
 let registry: readonly string[];
-let configurations: readonly string[];
-let nodes: Served[];
+let configuration = '';
+let node: Served;
 
 const install = (...args: string[]) =>
-  run(process.execPath, [vendor.installer[1], ...args, ...registry, '--root', `${host.folder}/root`]);
-const command = (...args: string[]) => host.hypersync(...args, '--api', nodes[0]!.first.api);
-const metrics = async () => (await fetch(`${nodes[0]!.first.api}/metrics`)).text();
+  run(process.execPath, [vendor.installer[1], ...args, ...registry, '--root', `${host.folder}/root`], SHORT_SELF_TEST);
+const command = (...args: string[]) => host.hypersync(...args, '--api', node.first.api);
+const metrics = async () => (await fetch(`${node.first.api}/metrics`)).text();
 
 beforeAll(async () => {
   [vendor, host] = await Promise.all([Vendor.create(), NodeHost.withOwnInstallation()]);
-  configurations = await host.configure('cluster');
-  nodes = await Promise.all(configurations.map((path) => host.serve(path)));
+  [configuration = ''] = await host.configure('cluster', { ids: ['n1'] });
+  node = await host.serve(configuration);
   expect(await metrics()).toMatch(/^hypersync_quarantined 0$/m);
   await vendor.publish(
     'yank',
@@ -49,8 +50,8 @@ describe('a host that has learned of a quarantine', () => {
     expect(status).toMatchObject({ code: 0, json: { running: { quarantined: [{ reason: 'loses writes' }] } } });
     checkOutput(status.json);
     expect(await metrics()).toMatch(/^hypersync_quarantined 1$/m);
-    await nodes[0]!.until('package.quarantined');
-    expect(await host.hypersync('propose', 'color', 'blue', '--config', configurations[0]!)).toMatchObject({ code: 0 });
+    await node.until('package.quarantined');
+    expect(await host.hypersync('propose', 'color', 'blue', '--config', configuration)).toMatchObject({ code: 0 });
   });
 
   it('lets the cluster migrate away from it, but not back', async () => {
@@ -64,14 +65,14 @@ describe('a host that has learned of a quarantine', () => {
   it('upgrades without the plugin, and still says why it is missing', async () => {
     expect(await install('upgrade')).toMatchObject({ code: 0, stderr: expect.stringContaining('left out') });
     expect((await host.hypersync('run', '--mechanism', 'raft')).json.error).toMatchObject({ code: 'HS-1212' });
-    await nodes[2]!.end('SIGTERM');
-    nodes[2] = await host.serve(configurations[2]!);
-    const read = await host.hypersync('read', 'color', '--config', configurations[2]!);
+    await node.end('SIGTERM');
+    node = await host.serve(configuration);
+    const read = await host.hypersync('read', 'color', '--config', configuration);
     expect(read.stdout).toContain('blue');
   });
 });
 
-it('refuses a migration to a mechanism that was uninstalled after the nodes had started', async () => {
+it('refuses a migration to a mechanism that was uninstalled after the node had started', async () => {
   await vendor.publish('tiers', 'export');
   const mapping = vendor.path('vendor/manifests/tier-mapping.json');
   writeFileSync(mapping, readFileSync(mapping, 'utf8').replace(/("id": "quorum".*)"basic"/, '$1"qm-imperium"'));

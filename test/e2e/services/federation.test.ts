@@ -39,14 +39,14 @@ async function takeover(agents: readonly Agent[], fault: (leader: Agent) => unkn
   return { leader, result, ms: actsOf(others).find(({ at }) => at >= began)!.at - began };
 }
 
-async function agentsOfCluster(configurations: readonly string[]): Promise<Agent[]> {
-  const ports = configurations.map((path) => Number(/client_address: ".*:(\d+)"/.exec(readFileSync(path, 'utf8'))![1]));
+async function agentsOfCluster(configuration: string): Promise<Agent[]> {
+  const port = Number(/client_address: ".*:(\d+)"/.exec(readFileSync(configuration, 'utf8'))![1]);
   const credential = (name: string): string => join(host.folder, 'cluster/clients/app', name);
   return Promise.all(
     ['a', 'b', 'c'].map(async (id) => {
       const agent = await Agent.create(host, id);
       await agent.start({
-        BRH_CLUSTER_CLIENTS: (await Promise.all(ports.map((port) => agent.route(port)))).join(),
+        BRH_CLUSTER_CLIENTS: await agent.route(port),
         BRH_CLUSTER_CA: credential('ca.crt'),
         BRH_CLUSTER_CERT: credential('client.crt'),
         BRH_CLUSTER_KEY: credential('client.key'),
@@ -64,9 +64,10 @@ describe('agent processes that receive deploys', { tags: ['slow'] }, () => {
   afterAll(() => host?.remove());
 
   it('never have two acting leaders with consensus-lease', async ({ annotate }) => {
-    const configurations = await host.configure('cluster');
-    const nodes = await Promise.all(configurations.map((path) => host.serve(path)));
-    const agents = await agentsOfCluster(configurations);
+    // Only the agents and their connections fail, so one member is enough.
+    const [configuration = ''] = await host.configure('cluster', { ids: ['n1'] });
+    const node = await host.serve(configuration);
+    const agents = await agentsOfCluster(configuration);
 
     const killed = await takeover(agents, (leader) => leader.end('SIGKILL'));
     await killed.leader.start();
@@ -86,7 +87,7 @@ describe('agent processes that receive deploys', { tags: ['slow'] }, () => {
 
     // One leader's lease spans a migration, and its successor's token comes from the new mechanism.
     await settledLeader(agents);
-    const migration = await host.hypersync('migrate', 'start', '--to', 'paxos', '--api', nodes[0]!.first.api);
+    const migration = await host.hypersync('migrate', 'start', '--to', 'paxos', '--api', node.first.api);
     expect(migration.json).toMatchObject({ kind: 'migrated', epoch: 2 });
     const lost = await takeover(agents, (leader) => leader.end('SIGKILL'));
 
