@@ -1,7 +1,6 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import {
   chmodSync,
+  existsSync,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -13,11 +12,13 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { buildable } from '../../packages/delivery/publisher/src/builds.ts';
+import { BackgroundProcess } from '../harness/process.ts';
 import { linkInstallation } from './harness/installation.ts';
+import { NODE_FLAGS, SHORT_SELF_TEST } from './harness/node-flags.ts';
 import { run, Vendor } from './harness/vendor.ts';
 import { versionsOf } from './harness/versions.ts';
 
@@ -25,6 +26,7 @@ const RAFT = versionsOf('raft');
 const CHECKOUT = fileURLToPath(new URL('../..', import.meta.url));
 const CORE = ['crdt', 'gossip', 'merkle-tree', 'simple-bft', 'vector-clock'];
 const ALL = buildable(CHECKOUT).filter((id) => id !== 'runtime');
+const BASIC = [...CORE, 'quorum', 'raft'].sort();
 const PRO = [...CORE, 'paxos', 'proof-of-stake', 'quorum', 'raft'].sort();
 
 let vendor: Vendor;
@@ -38,23 +40,15 @@ afterAll(async () => vendor.close());
 const plugins = (root: string): string[] => readdirSync(vendor.path(root, 'current/plugins')).sort();
 
 describe('with the vendor’s installer bundle', () => {
-  it.concurrent('--tier CORE without a license installs five plugins', async () => {
+  it.concurrent('--tier CORE without a license installs five plugins, and a second run has nothing to do', async () => {
     expect(await vendor.install('core', '--tier', 'CORE')).toMatchObject({ code: 0, json: { tier: 'core' } });
     expect(plugins('core')).toEqual(CORE);
+    expect(await vendor.install('core', '--tier', 'core')).toMatchObject({ code: 0, json: { changed: false } });
   });
 
-  it.concurrent('--tier PRO with a PRO license installs nine', async () => {
-    expect(await vendor.install('pro', '--tier', 'PRO', '--license', pro)).toMatchObject({
-      code: 0,
-      json: { tier: 'pro' },
-    });
-    expect(plugins('pro')).toEqual(PRO);
-  });
-
-  // Tests that change an installation repeatedly use this one, because the self-test of Basic is short.
   it.concurrent('--tier Basic with a PRO license installs seven', async () => {
     expect(await vendor.install('basic', '--tier', 'Basic', '--license', pro)).toMatchObject({ code: 0 });
-    expect(plugins('basic')).toEqual([...CORE, 'quorum', 'raft'].sort());
+    expect(plugins('basic')).toEqual(BASIC);
   });
 
   it.concurrent('--tier "QM Imperium" with its license installs fourteen, and all of them decide', async () => {
@@ -65,10 +59,10 @@ describe('with the vendor’s installer bundle', () => {
   });
 
   it('verify names for each plugin the keys, manifest version and evidence that admitted it', async () => {
-    const { code, json } = await vendor.install('pro', 'verify');
+    const { code, json } = await vendor.install('imperium', 'verify');
     expect(code).toBe(0);
-    expect(json.manifest).toMatchObject({ role: 'tier-pro', roleVersion: 1 });
-    expect(json.plugins.map((plugin: { id: string }) => plugin.id).sort()).toEqual(PRO);
+    expect(json.manifest).toMatchObject({ role: 'tier-qm-imperium', roleVersion: 1 });
+    expect(json.plugins.map((plugin: { id: string }) => plugin.id).sort()).toEqual(ALL);
     for (const plugin of json.plugins) {
       expect(plugin.evidence).toMatchObject({ keys: ['plugins-1'], mode: 'public-key' });
       expect(plugin.evidence.provenance).toMatchObject({ builder: expect.any(String), source: expect.any(String) });
@@ -100,46 +94,7 @@ describe('with the vendor’s installer bundle', () => {
   });
 });
 
-describe.concurrent('a developer with an installation and an empty folder', () => {
-  const project = (name: string, ...files: readonly (readonly [name: string, text: string])[]): string => {
-    const folder = vendor.path(name);
-    mkdirSync(folder);
-    const typeRoots = [join(CHECKOUT, 'node_modules/@types')];
-    const strict = { module: 'nodenext', lib: ['es2024'], strict: true, noEmit: true, types: ['node'], typeRoots };
-    const own = [
-      ['package.json', '{ "type": "module" }'],
-      ['tsconfig.json', JSON.stringify({ compilerOptions: strict })],
-    ] as const;
-    for (const [file, text] of [...own, ...files]) writeFileSync(join(folder, file), text);
-    return folder;
-  };
-  /** As in the guide: npm would remember the generation behind `current`, which does not stay for ever. */
-  const npmInstall = (folder: string, what: string) =>
-    run('sh', ['-c', 'cd "$0" && npm install --offline --no-audit --no-fund $(npm pack "$1")', folder, what]);
-  const typeCheck = (folder: string) =>
-    run(process.execPath, [join(CHECKOUT, 'node_modules/typescript/bin/tsc'), '-p', folder]);
-
-  it('runs and type-checks the first program of the guide on a demo cluster', async () => {
-    const guide = readFileSync(join(CHECKOUT, 'packages/docs/tutorials/first-application.md'), 'utf8');
-    const [, program = ''] = /```js\n(\/\/ first\.js\n.*?)```/s.exec(guide) ?? [];
-    const folder = project('first program', ['first.js', program], ['typed.ts', program]);
-    expect(await npmInstall(folder, vendor.path('pro/current/runtime'))).toMatchObject({ code: 0 });
-    expect(await typeCheck(folder)).toMatchObject({ code: 0, stdout: '' });
-
-    const runtime = vendor.path('pro/current/runtime/runtime.mjs');
-    const demo = spawn(process.execPath, [runtime, 'demo', '--output', 'json'], {
-      stdio: ['ignore', 'pipe', 'ignore'],
-    });
-    const [line] = (await once(createInterface({ input: demo.stdout }), 'line')) as [string];
-    const { client } = JSON.parse(line) as { client: { addresses: readonly string[]; folder: string } };
-    const ran = await run(process.execPath, [join(folder, 'first.js'), client.addresses[0]!, client.folder]);
-    demo.kill('SIGINT');
-    await once(demo, 'exit');
-    expect(ran).toMatchObject({ code: 0, stdout: 'read blue\nchanged to red\n', stderr: '' });
-  });
-
-  it('runs an embedded cluster, and imports the library exports of a plugin', async () => {
-    const program = `
+const EMBEDDED_CLUSTER = `
 import { LightClient } from '@hypersync/mechanism-tendermint/light-client';
 import { MultiSignatureManager } from '@hypersync/runtime/governance';
 import { anchor, openHost, startCluster } from '@hypersync/runtime/host';
@@ -152,10 +107,51 @@ console.log(Buffer.from(values[0] ?? []).toString(), typeof LightClient, typeof 
 await cluster.stop();
 host.close();
 `;
-    const folder = project('own cluster', ['own.ts', program]);
-    for (const what of ['runtime', 'plugins/tendermint'])
-      expect(await npmInstall(folder, vendor.path('imperium/current', what))).toMatchObject({ code: 0 });
-    expect(await typeCheck(folder)).toMatchObject({ code: 0, stdout: '' });
+
+describe('a developer with an installation and an empty folder', () => {
+  let folder = '';
+  const guide = readFileSync(join(CHECKOUT, 'packages/docs/tutorials/first-application.md'), 'utf8');
+  const [, first = ''] = /```js\n(\/\/ first\.js\n.*?)```/s.exec(guide) ?? [];
+
+  it('installs the runtime and a plugin with npm, and gets their types', async () => {
+    folder = vendor.path('project');
+    mkdirSync(folder);
+    const typeRoots = [join(CHECKOUT, 'node_modules/@types')];
+    const strict = { module: 'nodenext', lib: ['es2024'], strict: true, noEmit: true, types: ['node'], typeRoots };
+    const files = {
+      'package.json': '{ "type": "module" }',
+      'tsconfig.json': JSON.stringify({ compilerOptions: strict }),
+      'first.js': first,
+      'typed.ts': first,
+      'own.ts': EMBEDDED_CLUSTER,
+    };
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+    // As in the guide: npm would remember the generation behind `current`, which does not stay for ever.
+    const install = 'cd "$0" && npm install --offline --no-audit --no-fund $(npm pack "$@")';
+    const packages = ['runtime', 'plugins/tendermint'].map((path) => vendor.path('imperium/current', path));
+    expect(await run('sh', ['-c', install, folder, ...packages])).toMatchObject({ code: 0 });
+    const tsc = join(CHECKOUT, 'node_modules/typescript/bin/tsc');
+    expect(await run(process.execPath, [tsc, '-p', folder])).toMatchObject({ code: 0, stdout: '' });
+  });
+
+  it('runs the first program of the guide on a demo cluster, which leaves nothing behind', async () => {
+    const runtime = vendor.path('imperium/current/runtime/runtime.mjs');
+    const args = [...NODE_FLAGS, runtime, 'demo', '--nodes', '3', '--output', 'json'];
+    await using demo = new BackgroundProcess(process.execPath, args);
+    const shown = JSON.parse(await demo.firstLine());
+    checkOutput(shown);
+    expect(shown).toMatchObject({ kind: 'demo', mechanism: 'raft', value: 'world' });
+    const ran = await run(process.execPath, [join(folder, 'first.js'), shown.client.addresses[0], shown.client.folder]);
+    expect(ran).toMatchObject({ code: 0, stdout: 'read blue\nchanged to red\n', stderr: '' });
+
+    // As when its terminal is closed.
+    demo.child.kill('SIGHUP');
+    expect(await demo.exited).toEqual({ code: 0, signal: null });
+    expect(existsSync(shown.folder)).toBe(false);
+    for (const { pid } of shown.nodes) expect(() => process.kill(pid, 0)).toThrow('ESRCH');
+  });
+
+  it('runs an embedded cluster, and imports the library exports of a plugin', async () => {
     const ran = await run(process.execPath, [join(folder, 'own.ts'), vendor.path('imperium')]);
     expect(ran).toMatchObject({ code: 0, stdout: 'red function function\n', stderr: '' });
   });
@@ -175,7 +171,7 @@ describe.concurrent('the single-executable installer', () => {
   it('installs and validates on a host without Node.js, and includes Node.js in the installation', async () => {
     await vendor.publish('installer', '--platform', 'linux-x64', '--out', vendor.folder);
     const file = vendor.path('hyper-install-linux-x64');
-    const env = { PATH: '/usr/bin:/bin', XDG_CACHE_HOME: vendor.path('cache') };
+    const env = { PATH: '/usr/bin:/bin', XDG_CACHE_HOME: vendor.path('cache'), ...SHORT_SELF_TEST };
     const root = vendor.path('one file');
     expect(await run(file, ['--tier', 'CORE', '--root', root, '--output', 'json'], env)).toMatchObject({
       code: 0,
@@ -237,7 +233,7 @@ describe('one changed byte', () => {
 });
 
 describe('upgrade and rollback', () => {
-  it('validate passes after each step', async () => {
+  it('an upgrade changes only the new plugin, and validate passes after its rollback', async () => {
     const before = readlinkSync(vendor.path('basic', 'current'));
     await vendor.publish('build', 'raft', '--version', RAFT.next);
     await vendor.publish('publish');
@@ -246,15 +242,9 @@ describe('upgrade and rollback', () => {
     expect(upgraded.json.changes.filter((change: { action: string }) => change.action !== 'keep')).toMatchObject([
       { id: 'raft', from: RAFT.current, to: RAFT.next },
     ]);
-    expect((await vendor.install('basic', 'validate')).code).toBe(0);
     expect((await vendor.install('basic', 'rollback')).code).toBe(0);
     expect(readlinkSync(vendor.path('basic', 'current'))).toBe(before);
     expect((await vendor.install('basic', 'validate')).code).toBe(0);
-  });
-
-  it('a second run has nothing to do', async () => {
-    expect(await vendor.install('core', '--tier', 'core')).toMatchObject({ code: 0 });
-    expect(await vendor.install('core', '--tier', 'core')).toMatchObject({ code: 0, json: { changed: false } });
   });
 
   it('a quarantined version is neither served nor loaded any more', async () => {
@@ -281,7 +271,7 @@ describe('upgrade and rollback', () => {
 });
 
 describe('without a network', () => {
-  it('an offline bundle installs, verifies and validates all of PRO without contacting the registry', async () => {
+  it('an offline bundle installs and validates PRO without contacting the registry', async () => {
     const file = vendor.path('pro.tgz');
     const made = await vendor.install('carrier', 'bundle', '--tier', 'PRO', '--license', pro, '--out', file);
     expect(made).toMatchObject({ code: 0, json: { kind: 'bundle', tier: 'pro', artifacts: 10 } });

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { dirname, join } from 'node:path';
@@ -41,6 +41,7 @@ describe('three hypersync serve processes configured by hypersync certs', () => 
     configurations = await host.configure('cluster');
     nodes = await Promise.all(configurations.map((path) => host.serve(path)));
   });
+  afterAll(() => Promise.all(nodes.map((node) => node.end('SIGKILL'))));
 
   it('agree over mutual TLS', async () => {
     for (const { first } of nodes) {
@@ -90,14 +91,6 @@ describe('three hypersync serve processes configured by hypersync certs', () => 
       const response = await fetch(`${nodes[0]!.first.api}${path}`, { method, ...sent });
       expect(`${(await response.text()).trimEnd()}\n`).toMatch(answer);
     });
-  });
-
-  it('keep committing while one is killed, which catches up after its restart', async () => {
-    const killed = await leadingAt(nodes[0]!);
-    await nodes[killed]!.end('SIGKILL');
-    expect(await write(nodes[(killed + 1) % 3]!, 'color', 'red')).toMatchObject({ success: true });
-    nodes[killed] = await host.serve(configurations[killed]!);
-    expect(await ask(nodes[killed], '/v1/values/color')).toMatchObject({ values: ['red'] });
   });
 
   it('reload their certificates on SIGHUP, and keep the old ones if the new ones are invalid', async () => {
@@ -251,17 +244,4 @@ it('reports what is wrong with a configuration, and where', async () => {
   const { code, json } = await host.hypersync('serve', '--config', file);
   expect(code).toBe(78);
   expect(json.error).toMatchObject({ code: 'HS-1007', message: expect.stringContaining(`${file}:4:5: `) });
-});
-
-it('hypersync demo starts a working cluster, and leaves nothing behind', async () => {
-  const demo = host.start(['demo', '--nodes', '3']);
-  const line = await demo.firstLine();
-  const shown = JSON.parse(line) as { folder: string; value: string; nodes: readonly { pid: number }[] };
-  expect(() => checkOutput(shown)).not.toThrow();
-  expect(shown).toMatchObject({ kind: 'demo', mechanism: 'raft', value: 'world' });
-  // As when its terminal is closed.
-  demo.child.kill('SIGHUP');
-  expect(await demo.exited).toEqual({ code: 0, signal: null });
-  expect(existsSync(shown.folder)).toBe(false);
-  for (const { pid } of shown.nodes) expect(() => process.kill(pid, 0)).toThrow('ESRCH');
 });

@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { BackgroundProcess } from '../harness/process.ts';
+import { SHORT_SELF_TEST } from './harness/node-flags.ts';
 import { run, Vendor, type Run } from './harness/vendor.ts';
 
 let vendor: Vendor;
@@ -10,7 +11,7 @@ let registry: readonly string[];
 
 const hypersync = (...args: string[]): Promise<Run> => vendor.runtime('host', ...args);
 const kept = (...args: string[]): Promise<Run> =>
-  run(vendor.path('host/bin/hyper-install'), [...args, '--output', 'json']);
+  run(vendor.path('host/bin/hyper-install'), [...args, '--output', 'json'], SHORT_SELF_TEST);
 
 function edit(file: string, from: string | RegExp, to: string): void {
   const path = vendor.path('vendor/manifests', file);

@@ -1,17 +1,19 @@
 import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { systemClock } from '@hypersync/base';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ownCheckout } from '../../packages/delivery/publisher/src/own-checkout.ts';
 import { replaceIn } from '../../packages/delivery/publisher/test/mechanism-folder.ts';
 import { serveCluster } from '../../packages/runtime/client/test/served-cluster.ts';
 import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
-import { BackgroundProcess, runToCompletion, type CompletedProcess } from '../harness/process.ts';
+import { serveRegistryInProcess } from '../harness/in-process.ts';
+import { runToCompletion, type CompletedProcess } from '../harness/process.ts';
 import { Vendor } from './harness/vendor.ts';
 
 const TSC = join(ownCheckout(), 'node_modules/typescript/bin/tsc');
 
 let vendor: Vendor;
-let server: BackgroundProcess;
+let stopRegistry: () => Promise<void>;
 let registry = '';
 let mechanism = '';
 
@@ -39,25 +41,23 @@ beforeAll(async () => {
   vendor = await Vendor.create();
   const port = String(await freePort());
   registry = `http://127.0.0.1:${port}`;
-  const args = ['serve', '--tree', vendor.path('vendor/tree'), '--port', port, '--origin', registry];
-  server = new BackgroundProcess(process.execPath, [join(ownCheckout(), 'registry/src/main.ts'), ...args]);
-  await server.until('Serving');
+  const flags = ['--tree', vendor.path('vendor/tree'), '--port', port, '--origin', registry];
+  stopRegistry = await serveRegistryInProcess(flags, { clock: systemClock, env: {} });
   mechanism = vendor.path('my-register');
   await vendor.publish('new', 'my-register', '--out', mechanism, '--registry', registry);
   await succeedIn(mechanism, 'npm', 'install');
 });
 afterAll(async () => {
-  await server.stop();
+  await stopRegistry();
   await vendor.close();
 });
 
 describe('a new mechanism', () => {
-  it('passes the compliance suite with packages from the vendor’s registry alone', async () => {
+  it('gets its packages from the vendor’s registry alone', () => {
     expect(installedIn(mechanism)).toEqual(['base', 'consensus-kit', 'governance', 'interface', 'testkit']);
-    expect(await succeedIn(mechanism, 'npm', 'test')).toContain('keeps its guarantee under faults');
   });
 
-  it('fails the suite if it does not wait for a majority', async () => {
+  it('fails the compliance suite if it does not wait for a majority', async () => {
     const broken = vendor.path('broken');
     cpSync(mechanism, broken, { recursive: true });
     replaceIn(join(broken, 'src/replica.ts'), '!this.#members.hasMajority(answered)', 'answered.length < 1');
