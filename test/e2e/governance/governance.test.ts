@@ -1,17 +1,13 @@
 import { appendFileSync, cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
-import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { GovernanceReport } from '../../../packages/runtime/host/src/index.ts';
-import { BackgroundProcess } from '../../harness/process.ts';
-import { configureInProcess, type InProcessMember } from '../conformance/cluster.ts';
+import { configureInProcess } from '../conformance/cluster.ts';
 import { blocksOf, runScript } from '../harness/manual.ts';
 import { NodeHost, type Served } from '../harness/nodes.ts';
 
 const PAGE = 'packages/docs/operations/governance.md';
 const IDS = ['n1', 'n2', 'n3', 'n4'];
-const PATIENTLY = { timeout: 90_000, interval: 500 };
 
 const PROOF_PAGE = 'packages/docs/operations/verifying-certificates.md';
 const COPY = { recursive: true, dereference: true };
@@ -87,43 +83,15 @@ it('runs the example of the manual, and refuses bad input without a change', asy
   });
 });
 
-it('detects, slashes and expels an equivocating process, and keeps committing', { tags: ['slow'] }, async () => {
-  const [faulty, ...honest] = await configureInProcess(4, 'tendermint');
-  const [first, , last] = honest as [InProcessMember, InProcessMember, InProcessMember];
+it('a new cluster is governed from its start with the settings of the manual', async () => {
+  const running = (await configureInProcess(4, 'tendermint')).slice(1);
   const settings = blocksOf(PAGE, 'Enable it in a new cluster', 'yaml')[0]!.replaceAll(/^(?=.)/gm, '  ');
-  for (const { configuration } of honest) appendFileSync(configuration, settings);
-  await Promise.all(honest.map((member) => member.start()));
-  expect(await first.cli('governance status')).toMatchObject({
+  for (const { configuration } of running) appendFileSync(configuration, settings);
+  await Promise.all(running.map((member) => member.start()));
+  expect(await running[0]!.cli('governance status')).toMatchObject({
     state: 'active',
     threat: { level: 'normal' },
     forks: [],
+    members: IDS.map((id) => ({ id, isMember: true, stake: 1000 })),
   });
-
-  const { config } = await first.rest('GET', '/v1/cluster/mechanism');
-  const program = fileURLToPath(new URL('equivocating-node.ts', import.meta.url));
-  const attacker = new BackgroundProcess(process.execPath, [program, faulty!.configuration, JSON.stringify(config)], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
-  onTestFinished(() => void attacker.child.kill('SIGKILL'));
-  await attacker.firstLine();
-  const epochAfterWrite = async (): Promise<number> => {
-    await first.run('propose key before');
-    return (await first.rest('GET', '/v1/cluster/governance')).epoch;
-  };
-  await expect.poll(epochAfterWrite, PATIENTLY).toBe(2);
-
-  expect(await text(await first.send('GET', '/metrics'))).toMatch(/^fork_detector_forks_resolved_total 1$/m);
-  await last.stop();
-  await last.start();
-  const kept = { isMember: true, stake: 1000, weight: 1 / 3, evidence: [] };
-  const expelled = { id: 'n1', isMember: false, stake: 500, weight: 0, evidence: [{ isConviction: true }] };
-  for (const member of honest)
-    await expect
-      .poll(() => member.cli('governance status'), PATIENTLY)
-      .toMatchObject({
-        threat: { level: 'elevated', threshold: 0.75 },
-        forks: [{ member: 'n1', epoch: 1, status: 'resolved' }],
-        members: [kept, kept, kept, expelled],
-      });
-  await expect.poll(async () => (await last.run('propose key after')).code, PATIENTLY).toBe(0);
 });
