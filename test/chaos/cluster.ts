@@ -5,6 +5,7 @@ import type { JsonValue } from '@hypersync/base';
 import { connect, type Client } from '@hypersync/client';
 import type { Health } from '@hypersync/host';
 import { copyInstallation } from '../e2e/harness/installation.ts';
+import { NODE_FLAGS, SHORT_SELF_TEST } from '../e2e/harness/node-flags.ts';
 import { run, type Run, type Vendor } from '../e2e/harness/vendor.ts';
 import { HangingDisks } from '../harness/hanging-disk.ts';
 import { BackgroundProcess } from '../harness/process.ts';
@@ -59,7 +60,8 @@ export class HostCluster {
   /** Runs `hyper-install` on a host, against a TLS registry on its network. Throws with the output on failure. */
   async install(host: string, command: string, ...args: string[]): Promise<Run> {
     const registry = command === 'rollback' ? [] : await (this.#registry ??= this.#vendor.serveAt(this.lan.gateway));
-    return this.#runOn(host, [...this.#vendor.installer, command, ...args, ...registry, '--root', this.#rootOf(host)]);
+    const line = [...this.#vendor.installer, command, ...args, ...registry, '--root', this.#rootOf(host)];
+    return this.#runOn(host, line, SHORT_SELF_TEST);
   }
 
   /** Copies a prepared installation. Faster than `install` for tests that are not about installing. */
@@ -128,7 +130,14 @@ export class HostCluster {
    * @param within A command prefix to start the node with.
    */
   async serve(host: string, flags: readonly string[] = [], within: readonly string[] = []): Promise<void> {
-    const [command, ...space] = [...this.lan.on(host), ...within, process.execPath, '--import', CLOCK_OFFSET];
+    const [command, ...space] = [
+      ...this.lan.on(host),
+      ...within,
+      process.execPath,
+      ...NODE_FLAGS,
+      '--import',
+      CLOCK_OFFSET,
+    ];
     const args = [...space, this.#programOf(host), 'serve', '--output', 'json', ...flags];
     const env = { ...process.env, ...this.#settingsOf(host), ...this.#disks?.environmentOf(host) };
     const node = new BackgroundProcess(command, args, { env, maxOutputLength: 16_000 });
@@ -237,9 +246,9 @@ export class HostCluster {
     };
   }
 
-  async #runOn(host: string, program: readonly string[]): Promise<Run> {
+  async #runOn(host: string, program: readonly string[], env: Record<string, string> = {}): Promise<Run> {
     const [command = '', ...args] = [...this.lan.on(host), ...program];
-    const done = await run(command, [...args, '--output', 'json'], this.#settingsOf(host));
+    const done = await run(command, [...args, '--output', 'json'], { ...this.#settingsOf(host), ...env });
     if (done.code === 0) return done;
     throw new Error(`on ${host}, ${program.slice(1).join(' ')} ended with ${done.code}: ${done.stdout}${done.stderr}`);
   }

@@ -57,7 +57,13 @@ async function main({ minutes, seed, faults }: Options): Promise<void> {
   const lan = openLan();
   const { possible, missing } = sortOut(faults, lan);
   for (const line of missing) process.stdout.write(`left out: ${line}\n`);
-  const trial = new Trial(vendor, lan, { faults: possible, seed, pace: BUSY, mostWrites: 300 });
+  const trial = new Trial(vendor, lan, {
+    hosts: ['a', 'b', 'c', 'd'],
+    faults: possible,
+    seed,
+    pace: BUSY,
+    mostWrites: 300,
+  });
   const end = async (): Promise<void> => {
     await trial.end();
     await vendor.close();

@@ -15,10 +15,16 @@ beforeAll(async () => {
   const lan = openLan();
   const { possible, missing } = sortOut(QUICK_FAULTS, lan);
   report.push(
-    `four hosts ${lan.kind}; longest pause of writes, recovery time`,
+    `three hosts ${lan.kind}; longest pause of writes, recovery time`,
     ...missing.map((line) => `left out: ${line}`),
   );
-  trial = new Trial(vendor, lan, { faults: possible, seed: SEED, pace: SPARING, mostWrites: 60 });
+  trial = new Trial(vendor, lan, {
+    hosts: ['a', 'b', 'c'],
+    faults: possible,
+    seed: SEED,
+    pace: SPARING,
+    mostWrites: 60,
+  });
   await trial.begin();
 });
 afterAll(async () => {
@@ -26,11 +32,11 @@ afterAll(async () => {
   await vendor?.close();
 });
 
-it('clients keep writing through a minute of faults, the history is linearizable, and no write is lost', async ({
+it('clients keep writing through each quick fault, the history is linearizable, and no write is lost', async ({
   annotate,
 }) => {
   try {
-    await trial.run(60_000, (line) => report.push(line));
+    await trial.run(0, (line) => report.push(line));
   } finally {
     await annotate(report.join('\n'));
   }

@@ -9,7 +9,6 @@ import { Load, type Pace } from './load.ts';
 import { checkPause, untilAllReady } from './progress.ts';
 import { StoreLoad } from './store-load.ts';
 
-const HOSTS = ['a', 'b', 'c', 'd'];
 /** Number of writes before a fault, and the minimum number during it. */
 const FEW = 20;
 /** Timeout for those writes, long enough for every client to fail over. */
@@ -34,6 +33,8 @@ export interface Round {
 }
 
 interface Plan {
+  /** A migration to PBFT needs four. */
+  readonly hosts: readonly string[];
   readonly faults: readonly Fault[];
   readonly seed: number;
   readonly pace: Pace;
@@ -61,11 +62,11 @@ export class Trial {
   /** Installs all hosts and starts raft on them. */
   async begin(): Promise<void> {
     const cluster = this.#cluster;
-    await cluster.add(...HOSTS);
-    for (const host of HOSTS) await cluster.installImage(host);
+    await cluster.add(...this.#plan.hosts);
+    for (const host of cluster.hosts) await cluster.installImage(host);
     for (const { prepare } of this.#plan.faults) await prepare?.(cluster, this.#vendor);
     await cluster.configure('raft');
-    await Promise.all(HOSTS.map((host) => cluster.serve(host)));
+    await Promise.all(cluster.hosts.map((host) => cluster.serve(host)));
   }
 
   /**
@@ -100,7 +101,7 @@ export class Trial {
   async #round(fault: Fault, number: number): Promise<Round> {
     const [cluster, random] = [this.#cluster, this.#random];
     for (const client of this.#clients) client.close();
-    this.#clients = HOSTS.map((host) => cluster.client(host));
+    this.#clients = cluster.hosts.map((host) => cluster.client(host));
     const load = new Load(this.#clients, this.#plan.pace, `${number}`);
     this.#loads.push(load);
     await load.progress(FEW, PATIENCE_MS);
@@ -149,8 +150,8 @@ export class Trial {
    * time after that.
    */
   async #victim({ hosts = (all) => all }: Fault, isFirstTime: boolean): Promise<string> {
-    const possible = hosts(HOSTS);
-    const leader = await this.#cluster.leading(HOSTS[0]!);
+    const possible = hosts(this.#plan.hosts);
+    const leader = await this.#cluster.leading(this.#plan.hosts[0]!);
     const hitsLeader = possible.includes(leader) && (isFirstTime || this.#random.chance(1, 2));
     return hitsLeader ? leader : this.#random.pick(possible);
   }

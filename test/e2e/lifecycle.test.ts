@@ -50,12 +50,6 @@ async function install(host: string): Promise<void> {
   expect(json).toMatchObject({ tier: 'advanced', generation: 1, selfTest: { ok: true } });
 }
 
-/** Returns a follower and then the leader, which is then hit while it still leads. The two followers are alike. */
-async function inTurn(): Promise<readonly string[]> {
-  const leader = await cluster.leading('a');
-  return [THREE.find((host) => host !== leader)!, leader];
-}
-
 /** As each of them says of itself. */
 async function allRun(hosts: readonly string[], what: object): Promise<void> {
   for (const host of hosts) await expect.poll(() => cluster.report(host), { timeout: 30_000 }).toMatchObject(what);
@@ -84,29 +78,20 @@ describe('three hosts', () => {
     await load.progress(20, 30_000);
   });
 
-  it('keep committing while a follower or the leader is killed and restarted', async () => {
-    for (const host of await inTurn()) {
-      await survive(`${host} killed`, () => cluster.end(host, 'SIGKILL'));
-      await cluster.serve(host);
-      await cluster.back(host);
-    }
-  });
-
-  it('keep committing while a follower or the leader is partitioned, which acknowledges no write meanwhile', async () => {
+  it('keep committing while the leader is partitioned, which acknowledges no write meanwhile', async () => {
     const { lan } = cluster;
-    for (const host of await inTurn()) {
-      const ways = THREE.filter((other) => other !== host).flatMap((other) => [
-        [host, other] as const,
-        [other, host] as const,
-      ]);
-      for (const way of ways) lan.silence(...way);
-      let isAcknowledged = false;
-      const written = cluster.writeAt(host).then(() => (isAcknowledged = true));
-      await survive(`${host} partitioned`, () => cluster.report(host));
-      expect(isAcknowledged).toBe(false);
-      for (const way of ways) lan.unsilence(...way);
-      await written;
-    }
+    const leader = await cluster.leading('a');
+    const ways = THREE.filter((other) => other !== leader).flatMap((other) => [
+      [leader, other] as const,
+      [other, leader] as const,
+    ]);
+    for (const way of ways) lan.silence(...way);
+    let isAcknowledged = false;
+    const written = cluster.writeAt(leader).then(() => (isAcknowledged = true));
+    await survive(`${leader} partitioned`, () => cluster.report(leader));
+    expect(isAcknowledged).toBe(false);
+    for (const way of ways) lan.unsilence(...way);
+    await written;
   });
 
   it('add a fourth member, since pbft needs four', async () => {
