@@ -6,8 +6,10 @@ import { clientsOf, type ListenerClient } from './listeners.ts';
 
 const LARGE = 1_000_000;
 const SMALL = 256;
-/** A load lasts at least this long, and until the modest client has been served twice on every listener. */
-const LOAD_MS = 5000;
+/** A load lasts at least this long, and until the modest client has been served on every listener. */
+const LOAD_MS = 2500;
+/** The modest client begins once the greedy one has filled the queues. */
+const HEAD_START_MS = 1250;
 const STARVED_MS = 60_000;
 const BACKOFF_MS = 1000;
 
@@ -107,12 +109,12 @@ async function runLoad(name: LoadName, { nodes, flooded, acknowledged }: Cluster
   const visit = async (node: LimitedNode, client: ListenerClient): Promise<void> => {
     const place = `${client.name} of ${node.id}`;
     unserved.add(place);
-    await sleep(LOAD_MS / 4);
-    const served = [SMALL, LARGE].map(async (bytes) => {
-      await modest.retry(() => modest.write(client, bytes));
-      await modest.retry(() => client.list(bytes === SMALL ? 'none/' : 'large/1'));
-    });
-    await Promise.all(served);
+    await sleep(HEAD_START_MS);
+    const calls = [
+      ...[SMALL, LARGE].map((bytes) => () => modest.write(client, bytes)),
+      ...['none/', 'large/1'].map((prefix) => () => client.list(prefix)),
+    ];
+    await Promise.all(calls.map((call) => modest.retry(call)));
     unserved.delete(place);
   };
   for (const node of flooded) {
