@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { NODE_FLAGS, SHORT_SELF_TEST } from '../harness/node-flags.ts';
 import { run, Vendor } from '../harness/vendor.ts';
 
 const SCRIPT = fileURLToPath(new URL('../../../deployment/container/install.sh', import.meta.url));
@@ -16,8 +17,10 @@ beforeAll(async () => {
   await vendor.publishAdvancedWith(['gossip', 'raft']);
   const [license, flags] = await Promise.all([vendor.license('Advanced'), vendor.serveAt('127.0.0.1')]);
   const program = vendor.path('installer');
-  writeFileSync(program, `#!/bin/sh\nexec '${vendor.installer.join("' '")}' "$@"\n`, { mode: 0o755 });
+  const [node, bundle] = vendor.installer;
+  writeFileSync(program, `#!/bin/sh\nexec '${node}' ${NODE_FLAGS.join(' ')} '${bundle}' "$@"\n`, { mode: 0o755 });
   settings = {
+    ...SHORT_SELF_TEST,
     HYPERSYNC_INSTALLER_PROGRAM: program,
     HYPERSYNC_REGISTRY: flags[1]!,
     HYPERSYNC_CA: flags[3]!,
@@ -28,25 +31,22 @@ beforeAll(async () => {
 });
 afterAll(() => vendor?.close());
 
-/** Runs the script on a volume. Returns the release that it reports, the volume's pin and the script's warnings. */
+/** Runs the script on a volume. Returns the release that it reports, and its warnings. */
 async function start(volume: string, env: Record<string, string>) {
   const files = { HYPERSYNC_ROOT: vendor.path(volume), HYPERSYNC_RELEASE_FILE: vendor.path(`${volume} release`) };
   const { code, stderr } = await run('sh', [SCRIPT], { ...settings, ...files, ...env });
   expect(code, stderr).toBe(0);
-  const { pin } = (await vendor.install(volume, 'status')).json;
-  return { release: Number(readFileSync(files.HYPERSYNC_RELEASE_FILE, 'utf8')), pin, stderr };
+  return { release: Number(readFileSync(files.HYPERSYNC_RELEASE_FILE, 'utf8')), stderr };
 }
 
-it('installs a named release, and follows the channel again without one', async () => {
-  expect(await start('pinned', { HYPERSYNC_RELEASE: '2' })).toMatchObject({ release: 2, pin: 2 });
-  expect(await start('pinned', {})).toMatchObject({ release: 3, pin: null });
-  expect(await start('pinned', { HYPERSYNC_RELEASE: '2' })).toMatchObject({ release: 2 });
-});
+const pinOf = async (volume: string): Promise<number | null> => (await vendor.install(volume, 'status')).json.pin;
 
-it('gives an empty volume the release of the other members, although the channel has moved on', async () => {
-  expect(await start('new', { HYPERSYNC_REVISION_RELEASE: '2' })).toMatchObject({ release: 2, pin: null });
-  const next = { HYPERSYNC_REVISION: '2', HYPERSYNC_CLUSTER_RELEASE: '2' };
-  expect(await start('new', next)).toMatchObject({ release: 3, pin: null });
+it('installs a named release, and follows the channel again without one', async () => {
+  expect(await start('pinned', { HYPERSYNC_RELEASE: '2' })).toMatchObject({ release: 2 });
+  expect(await pinOf('pinned')).toBe(2);
+  expect(await start('pinned', {})).toMatchObject({ release: 3 });
+  expect(await pinOf('pinned')).toBe(null);
+  expect(await start('pinned', { HYPERSYNC_RELEASE: '2' })).toMatchObject({ release: 2 });
 });
 
 it('installs the release of the channel with a warning, if that of the cluster is not available', async () => {
@@ -63,14 +63,18 @@ async function damage(volume: string, command: string): Promise<void> {
 }
 
 describe('a volume whose channel has moved on', () => {
-  beforeAll(() => start('old', { HYPERSYNC_REVISION_RELEASE: '2' }));
+  it('gets the release of the other members while it is empty', async () => {
+    expect(await start('old', { HYPERSYNC_REVISION_RELEASE: '2' })).toMatchObject({ release: 2 });
+    expect(await pinOf('old')).toBe(null);
+  });
 
   it.each([
     ['a plugin', 'f=current/plugins/raft/package.json; chmod u+w $f; echo >$f'],
     ['its generations and trust metadata', 'chmod -R u+w generations; rm -r generations trust'],
   ])('fetches its release again after damage to %s', async (_, command) => {
     await damage('old', command);
-    expect(await start('old', { HYPERSYNC_LICENSE: SCRIPT })).toMatchObject({ release: 2, pin: null });
+    expect(await start('old', { HYPERSYNC_LICENSE: SCRIPT })).toMatchObject({ release: 2 });
+    expect(await pinOf('old')).toBe(null);
   });
 
   it.each([
@@ -89,8 +93,10 @@ describe('a volume whose channel has moved on', () => {
     expect(readFileSync(vendor.path('old/license/license.jwt'), 'utf8').trim()).toBe(renewed);
   });
 
-  it('rolls back to a generation that was collected', async () => {
-    expect(await start('old', { HYPERSYNC_REVISION: '2', HYPERSYNC_LICENSE: '' })).toMatchObject({ release: 3 });
+  it('follows the channel at the next revision, and rolls back to a generation that was collected', async () => {
+    const next = { HYPERSYNC_REVISION: '2', HYPERSYNC_CLUSTER_RELEASE: '2', HYPERSYNC_LICENSE: '' };
+    expect(await start('old', next)).toMatchObject({ release: 3 });
+    expect(await pinOf('old')).toBe(null);
     await vendor.install('old', 'gc', '--keep', '0');
     expect(await start('old', {})).toMatchObject({ release: 2 });
   });
