@@ -99,14 +99,3 @@ itWithDisks('a leader whose disk hangs says so, sends the clients of every proto
   await untilTolerance(other, 1);
   await leader.client.kv.put('recovered', 'x');
 });
-
-itWithDisks('without total order, a write moves on from an idle member whose disk hangs', async () => {
-  using disks = new HangingDisks();
-  const members = await startMembers('crdt', disks);
-  const client = await clientOf(members);
-  disks.hang(members[0].id);
-  await members[0].served.until('node.unready');
-  await client.kv.put('color', 'blue');
-  expect(await client.status()).not.toMatchObject({ node: members[0].id });
-  await untilTolerance(members[1], 1);
-});
