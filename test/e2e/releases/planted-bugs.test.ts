@@ -1,10 +1,10 @@
 /** @file Plants bugs in the publisher and the installer. Plans show each of them truly, so only intent can catch it. */
-import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { runDirectedTest } from '../../planted-bugs/directed-test.ts';
-import { SEED } from '../../seed.ts';
+import { runToCompletion } from '../../harness/process.ts';
+import { NODE_FLAGS } from '../harness/node-flags.ts';
 
-const MODEL = { file: join(import.meta.dirname, 'model.test.ts'), name: `seed ${SEED}:` };
+const MODEL = fileURLToPath(new URL('model/main.ts', import.meta.url));
 
 const BUGS = [
   {
@@ -30,6 +30,7 @@ const BUGS = [
   },
 ];
 
-test.for(BUGS)('the model test catches $id', { timeout: 600_000 }, (bug) => {
-  expect(runDirectedTest(MODEL, bug).caught?.message).toContain(bug.check);
+test.for(BUGS)('the model test catches $id', { timeout: 600_000 }, async (bug) => {
+  const { stdout, stderr } = await runToCompletion(process.execPath, [...NODE_FLAGS, MODEL, JSON.stringify(bug)]);
+  expect(stdout, stderr).toContain(bug.check);
 });
