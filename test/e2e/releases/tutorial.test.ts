@@ -1,44 +1,77 @@
-import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, globSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { createInterface } from 'node:readline';
+import type { Duplex } from 'node:stream';
+import { systemClock } from '@hypersync/base';
 import { expect, onTestFinished, test } from 'vitest';
 import { ownCheckout } from '../../../packages/delivery/publisher/src/own-checkout.ts';
 import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
-import { run, Vendor } from '../harness/vendor.ts';
+import { publisherInProcess } from '../../harness/in-process.ts';
+import { BackgroundProcess } from '../../harness/process.ts';
+import { SHORT_SELF_TEST } from '../harness/node-flags.ts';
+import { Vendor } from '../harness/vendor.ts';
+
+/** Except for builds, `hyper-publish` sends its arguments to descriptor 3, and runs the script that comes back. */
+const PROLOGUE = String.raw`
+set -e
+trap 'kill $(jobs -p)' EXIT
+hyper-registry() { exec node "$CHECKOUT/registry/src/main.ts" "$@"; }
+hyper-publish() {
+  [ "$1" != build ] || { node "$CHECKOUT/packages/delivery/publisher/src/main.ts" "$@"; return; }
+  (IFS=$'\t'; echo "$*" >&3)
+  read -r -d '' answer <&3
+  eval "$answer"
+}
+`;
+
+const quoted = (text: string): string => `'${text.replaceAll("'", String.raw`'\''`)}'`;
+
+/** Runs the shell's `hyper-publish` commands in this process, because starting one costs more than its work. */
+async function answerPublisher(shell: Duplex): Promise<void> {
+  const surroundings = { clock: systemClock, env: { HYPERSYNC_WORKSPACE: 'vendor' } };
+  for await (const line of createInterface({ input: shell })) {
+    const { code, stdout, stderr } = await publisherInProcess(line.split('\t'), surroundings);
+    shell.write(`printf %s ${quoted(stderr)} >&2; printf %s ${quoted(stdout)}; return ${code}\0`);
+  }
+}
 
 /** Runs the commands of a tutorial, and returns the output of each block. */
 async function follow(file: string) {
   // The vendor is brought to the end of the first tutorial, with a registry address of its own.
   const vendor = await Vendor.create();
-  onTestFinished(() => vendor.close());
+  const directory = process.cwd();
+  process.chdir(vendor.folder);
+  onTestFinished(() => {
+    process.chdir(directory);
+    return vendor.close();
+  });
   const port = String(await freePort());
   const registry = `http://127.0.0.1:${port}`;
-  const facts = vendor.path('vendor/vendor.json');
-  writeFileSync(facts, JSON.stringify({ ...JSON.parse(readFileSync(facts, 'utf8')), registry }));
+  // Replacing the address that is built into the installer saves building another.
+  // The name of the builder begins with it too, and must stay.
+  const address = new RegExp(`${vendor.address}(?!/)`, 'g');
+  for (const path of ['vendor/vendor.json', ...globSync('hyper-install/*.mjs')])
+    writeFileSync(path, readFileSync(path, 'utf8').replaceAll(address, registry));
   await vendor.publish('publish');
-  await vendor.publish('installer', '--out', vendor.path('dist'));
+  symlinkSync('.', vendor.path('dist'));
   copyFileSync(vendor.path('pass'), vendor.path('passphrase'));
-  mkdirSync(vendor.path('bin'));
-  const programs = { 'hyper-publish': 'packages/delivery/publisher', 'hyper-registry': 'registry' };
-  for (const [name, folder] of Object.entries(programs))
-    writeFileSync(
-      vendor.path('bin', name),
-      `#!/bin/sh\nexec node "${join(ownCheckout(), folder, 'src/main.ts')}" "$@"\n`,
-      { mode: 0o755 },
-    );
 
   const page = readFileSync(join(ownCheckout(), 'packages/docs/tutorials', file), 'utf8');
   const blocks = [...page.matchAll(/^```sh\n([^]*?)^```$/gm)].map(([, block]) => block);
-  const script = [
-    'set -e; cd "$0"; trap \'kill $(jobs -p)\' EXIT',
-    blocks.join('echo "=== next step"\n').replace('4873', port),
-  ];
-  const { code, stdout, stderr } = await run('bash', ['-c', script.join('\n'), vendor.folder], {
-    PATH: `${vendor.path('bin')}:${dirname(process.execPath)}:${process.env['PATH']}`,
+  const script = PROLOGUE + blocks.join('echo "=== next step"\n').replace('4873', port);
+  const env = {
+    ...SHORT_SELF_TEST,
+    NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'],
+    CHECKOUT: ownCheckout(),
+    PATH: `${dirname(process.execPath)}:${process.env['PATH']}`,
     HOME: vendor.path('home'),
     npm_config_registry: `${registry}/no-public-packages/`,
     npm_config_audit: 'false',
     npm_config_update_notifier: 'false',
-  });
+  };
+  await using shell = new BackgroundProcess('bash', ['-c', script], { env, stdio: ['ignore', 'pipe', 'pipe', 'pipe'] });
+  const [{ code }] = await Promise.all([shell.closed, answerPublisher(shell.child.stdio[3] as Duplex)]);
+  const [stdout, stderr] = [shell.output('stdout'), shell.output('stderr')];
   expect(code, `${stdout.slice(-2000)}${stderr.slice(-2000)}`).toBe(0);
   return { vendor, blocks: stdout.split('=== next step'), stderr };
 }
