@@ -30,5 +30,7 @@ export async function copyCheckout(folder: string): Promise<void> {
 /** Commits the files of a folder to a new repository. */
 export async function makeRepository(folder: string): Promise<void> {
   const commit = ['-c', 'user.name=test', '-c', 'user.email=test@example.com', 'commit', '-qm', 'test'];
-  for (const args of [['init', '-q'], ['add', '-A'], commit]) await git(args, folder);
+  // Compressing the files would take seconds.
+  for (const args of [['init', '-q'], ['config', 'core.compression', '0'], ['add', '-A'], commit])
+    await git(args, folder);
 }
