@@ -3,12 +3,14 @@ import { beforeAll, beforeEach, expect, it } from 'vitest';
 import { blocksOf } from '../e2e/harness/manual.ts';
 import { Engine } from './harness/engine.ts';
 import { IMAGE } from './harness/image.ts';
-import { Workload } from './harness/workload.ts';
+import { SLOW_RAFT, Workload } from './harness/workload.ts';
 
 const PAGE = 'packages/docs/operations/containers.md';
 const PROJECT = 'deployment/container';
-const DEPLOY = '../deploy.sh --compose . --tier CORE';
-const NODES = ['n1', 'n2', 'n3', 'n4'];
+const DEPLOY = '../deploy.sh --compose . --tier';
+const NODES = ['n1', 'n2', 'n3'];
+/** The project has a fourth node until it changes to Raft. */
+const FOUNDERS = [...NODES, 'n4'];
 
 let engine: Engine;
 beforeAll(async () => {
@@ -28,7 +30,7 @@ const attempt = (script: string) => engine.attempt(`cd ${PROJECT}\n${script}`);
 const inspect = (template: string, nodes = NODES) =>
   run(`docker inspect --format '${template}' ${nodes.map((node) => `hypersync-${node}-1`).join(' ')}`);
 const startTimes = (nodes = NODES) => inspect('{{.State.StartedAt}} {{.State.Running}}', nodes);
-const onEveryNode = (line: string): string => NODES.map(() => line).join('\n');
+const onEveryNode = (line: string, nodes = NODES): string => nodes.map(() => line).join('\n');
 const hypersync = (node: string, words: string) => run(`docker exec hypersync-${node}-1 hypersync ${words}`);
 
 function startWorkload(): Promise<Workload> {
@@ -49,42 +51,53 @@ it('starts a secure cluster without preparation', async () => {
   const anonymous = `fetch('https://127.0.0.1:7201/v1/cluster').then(({ status }) => console.log(status))`;
   expect(await run(`NODE_EXTRA_CA_CERTS=cluster/ca.crt node -e "${anonymous}"`)).toBe('401');
   expect(await run('stat -c %u:%a cluster/ca.key cluster/clients/admin/client.key')).toBe('1234:600\n1234:600');
-  expect(await inspect('{{.Config.User}} {{with .HostConfig}}{{.ReadonlyRootfs}} {{.CapDrop}}{{end}}')).toBe(
-    onEveryNode('10001:10001 true [ALL]'),
+  expect(await inspect('{{.Config.User}} {{with .HostConfig}}{{.ReadonlyRootfs}} {{.CapDrop}}{{end}}', FOUNDERS)).toBe(
+    onEveryNode('10001:10001 true [ALL]', FOUNDERS),
   );
-  expect(await inspect('{{range .Mounts}}{{if eq .Destination "/var/lib/hypersync"}}{{.RW}}{{end}}{{end}}')).toBe(
-    onEveryNode('false'),
-  );
+  const isWritable = '{{range .Mounts}}{{if eq .Destination "/var/lib/hypersync"}}{{.RW}}{{end}}{{end}}';
+  expect(await inspect(isWritable, FOUNDERS)).toBe(onEveryNode('false', FOUNDERS));
   const keys = await run(`docker exec hypersync-n1-1 find /etc /var -name ca.key -o -name signing.key`);
   expect(keys).toBe('/etc/hypersync/signing.key');
+});
+
+it('restores a backup into a smaller Raft cluster, with a license that only its owner can read', async () => {
+  await run(`
+    docker compose rm --stop --force n4
+    rm -r cluster/n4
+    sed -i '/^  n4:/,+4d; /- n4:/d' compose.yaml
+    sed -i '/id: n4/d; s/simple-bft/raft\\n    config: ${JSON.stringify(SLOW_RAFT)}/' cluster/n?/node.yaml
+    install -o 1234 -m 600 ../../license.jwt license/
+    echo HYPERSYNC_TIER=Basic >.env
+    ${commandsOf('From a backup')}`);
+  expect(await hypersync('n3', 'read greeting')).toContain('hello');
 });
 
 it('upgrades the release and the image, and rolls both back without a registry', async () => {
   await engine.publishRelease();
   await engine.tagImage('hypersync:next');
   await using workload = await startWorkload();
-  await run(`sed -i 's/${IMAGE}/hypersync:next/' compose.yaml\n${commandsOf('Upgrade')}`);
-  expect(await hypersync('n1', 'status')).toContain('release 2 on "n1", "n2", "n3", "n4"');
+  await run(`sed -i 's/${IMAGE}/hypersync:next/' compose.yaml\n${commandsOf('Upgrade').replace('CORE', 'Basic')}`);
+  expect(await hypersync('n1', 'status')).toContain('release 2 on "n1", "n2", "n3"');
   expect(await inspect('{{.Config.Image}}')).toBe(onEveryNode('hypersync:next'));
 
   await engine.vendor.stopRegistry();
   await run(commandsOf('Roll back'));
   await engine.vendor.startRegistry();
-  expect(await hypersync('n1', 'status')).toContain('release 1 on "n1", "n2", "n3", "n4"');
+  expect(await hypersync('n1', 'status')).toContain('release 1 on "n1", "n2", "n3"');
   expect(await inspect('{{.Config.Image}}')).toBe(onEveryNode(IMAGE));
   expect((await workload.finish()).longestGapSeconds).toBeLessThan(30);
 });
 
 it('stops a bad change at the node that is down, and restores the installation', async () => {
-  const before = await startTimes(['n1', 'n3', 'n4']);
+  const before = await startTimes(['n1', 'n3']);
   engine.write(`${PROJECT}/compose.override.yaml`, 'services: { n2: { command: ["false"] } }');
   // A failure without a new revision keeps the target of a rollback.
-  expect((await attempt(`docker compose stop n2; ${DEPLOY}`)).code).toBe(69);
+  expect((await attempt(`docker compose stop n2; ${DEPLOY} Basic`)).code).toBe(69);
   expect(engine.read(`${PROJECT}/.env.previous`)).toContain('HYPERSYNC_REVISION=2');
-  const { code, stderr } = await attempt(`${DEPLOY} --revision 2`);
+  const { code, stderr } = await attempt(`${DEPLOY} Basic --revision 2`);
   await run('rm compose.override.yaml');
   expect(code, stderr).toBe(69);
-  expect(await startTimes(['n1', 'n3', 'n4'])).toBe(before);
+  expect(await startTimes(['n1', 'n3'])).toBe(before);
   expect(await run('docker exec hypersync-n1-1 readlink /var/lib/hypersync/current')).toBe('generations/1');
   expect(engine.read(`${PROJECT}/.env`)).toContain('HYPERSYNC_REVISION=1');
 });
@@ -94,16 +107,7 @@ it('takes back a node that lost its volume and its certificate', async () => {
   expect(await hypersync('n2', 'read greeting')).toContain('hello');
 });
 
-it('restores a backup into a new Raft cluster, with a license that only its owner can read', async () => {
-  await run(`
-    install -o 1234 -m 600 ../../license.jwt license/
-    echo HYPERSYNC_TIER=Basic >.env
-    sed -i s/simple-bft/raft/ cluster/n?/node.yaml
-    ${commandsOf('From a backup')}`);
-  expect(await hypersync('n3', 'read greeting')).toContain('hello');
-});
-
-it.each([`${DEPLOY} --yes`, 'HYPERSYNC_TIER=CORE HYPERSYNC_ALLOW_LOSS=true docker compose up --detach'])(
+it.each([`${DEPLOY} CORE --yes`, 'HYPERSYNC_TIER=CORE HYPERSYNC_ALLOW_LOSS=true docker compose up --detach'])(
   'keeps the running mechanism and every node after %s',
   async (command) => {
     const before = await startTimes();
@@ -114,9 +118,9 @@ it.each([`${DEPLOY} --yes`, 'HYPERSYNC_TIER=CORE HYPERSYNC_ALLOW_LOSS=true docke
 );
 
 it('founds no second cluster from a blank majority, and recovers from the survivor', async () => {
-  await run('docker compose down; docker volume rm hypersync_n{2,3,4}; docker compose up --detach n2 n3 n4');
+  await run('docker compose down; docker volume rm hypersync_n{2,3}; docker compose up --detach n2 n3');
   await engine.until('docker logs hypersync-n2-1 2>&1 | grep node.waiting');
   await run(commandsOf('From a survivor'));
-  await hypersync('n4', 'status --wait 60');
-  expect(await hypersync('n4', 'read greeting')).toContain('hello');
+  await hypersync('n3', 'status --wait 60');
+  expect(await hypersync('n3', 'read greeting')).toContain('hello');
 });

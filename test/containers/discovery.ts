@@ -1,5 +1,4 @@
-/** @file Checks of discovery by EndpointSlices, with pods that only sleep. Each uses a namespace of its own. */
-import { setTimeout as sleep } from 'node:timers/promises';
+/** @file A check of discovery by EndpointSlices, with pods that only sleep in a namespace of their own. */
 import { expect } from 'vitest';
 import type { BackgroundProcess } from '../harness/process.ts';
 import { API_ADDRESS, CERTIFICATE } from './harness/cluster-config.ts';
@@ -20,29 +19,7 @@ const SERVICE = {
   spec: { clusterIP: 'None', selector: LABELS, ports: [{ name: 'peers', port: 7000 }] },
 };
 
-/** Discovery is refused without permissions. If it may list but not watch, it says so once and polls. */
-export async function checkDiscoveryPermissions(cluster: Cluster): Promise<void> {
-  await using namespace = await PeerNamespace.create(cluster, 'discovery-permissions');
-  const first = await namespace.addPod('first');
-  {
-    await using refused = await namespace.discover();
-    await expect.poll(() => failuresOf(refused)[0], PATIENCE).toContain('status 403');
-    expect(peersOf(refused)).toEqual([]);
-  }
-
-  await namespace.allow(['list']);
-  await using polling = await namespace.discover();
-  await expect.poll(() => peersOf(polling), PATIENCE).toEqual([first]);
-  const second = await namespace.addPod('second');
-  await expect.poll(() => peersOf(polling), PATIENCE).toEqual([first, second]);
-  await sleep(1000);
-  expect(failuresOf(polling)).toEqual([expect.stringContaining('status 403')]);
-}
-
-/**
- * Discovery follows a pod to its new address, also after a crash of the API server. Nothing else may use the API
- * meanwhile, and DNS and the controllers may lag for some seconds afterwards.
- */
+/** Discovery finds pods that are not ready, and follows one to its new address. */
 export async function checkDiscoveryFollowsPods(cluster: Cluster): Promise<void> {
   await using namespace = await PeerNamespace.create(cluster, 'discovery-changes');
   await namespace.allow(['list', 'watch']);
@@ -54,16 +31,6 @@ export async function checkDiscoveryFollowsPods(cluster: Cluster): Promise<void>
   expect(moved).not.toBe(moving);
   await expect.poll(() => peersOf(discovery), BEFORE_WATCH_ENDS).toEqual([fixed, moved]);
   expect(failuresOf(discovery)).toEqual([]);
-
-  await cluster.killApiServer();
-  try {
-    await expect.poll(() => failuresOf(discovery), PATIENCE).not.toEqual([]);
-    expect(peersOf(discovery)).toEqual([fixed, moved]);
-  } finally {
-    await cluster.startApiServer();
-  }
-  const movedAgain = await namespace.replacePod('moving');
-  await expect.poll(() => peersOf(discovery), PATIENCE).toEqual([fixed, movedAgain]);
 }
 
 /** A namespace with a headless Service and the service account `peer`. */

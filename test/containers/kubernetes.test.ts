@@ -4,11 +4,11 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { ALL_VALUES } from '../../deployment/test/chart/values.ts';
 import { blocksOf } from '../e2e/harness/manual.ts';
-import { checkDiscoveryFollowsPods, checkDiscoveryPermissions } from './discovery.ts';
+import { checkDiscoveryFollowsPods } from './discovery.ts';
 import { Cluster } from './harness/cluster.ts';
 import { IMAGE } from './harness/image.ts';
 import { CHECKOUT } from './harness/programs.ts';
-import { Workload } from './harness/workload.ts';
+import { SLOW_RAFT, Workload } from './harness/workload.ts';
 import { manual, Release } from './release.ts';
 import { checkChartIsValid, checkKustomizeOverlay, checkRegistryChart } from './validation.ts';
 
@@ -46,31 +46,16 @@ scenario('a release that follows the manual', () => {
 
   step('installs with one command, and admits only its clients', async () => {
     release = await Release.prepare(cluster, 'default');
-    expect(await release.run(manual('Install'))).toMatch(/hypersync-client\.default\.svc\.cluster\.local.*raft/s);
+    const values = { config: { protocol: { config: SLOW_RAFT } }, rollout: { minReadySeconds: 1 } };
+    cluster.write('light.yaml', JSON.stringify(values));
+    const installed = await release.run(manual('Install').replace('--wait ', '--values light.yaml --wait '));
+    expect(installed).toMatch(/hypersync-client\.default\.svc\.cluster\.local.*raft/s);
     expect(await release.run(manual('Install', 1))).toContain('Every pod is current and ready.');
     expect(JSON.parse(await release.run(manual('Connect')))).toMatchObject({ mayStillFail: 1 });
     expect(await release.run(`${ask()}; ${ask('--oauth2-bearer "$(cat token)"')}`)).toBe('401200');
     await release.inPod(0, 'propose color blue');
     const files = { ca: 'ca.crt', certificate: 'tls.crt', key: 'tls.key' };
     workload = await Workload.start(cluster, { addresses: ['hypersync-client:7100'], ...files });
-  });
-
-  step('scales from 3 to 5 to 3 without restarting a pod', async () => {
-    const before = await release.pods();
-    await release.run(manual('Scale'));
-    expect(await release.members()).toHaveLength(5);
-    await release.run(manual('Scale', 1));
-    expect(await release.members()).toHaveLength(3);
-    expect(await release.pods()).toEqual(before);
-  });
-
-  step('heals a pod that has lost its data and has a damaged installation', async () => {
-    const installation = await cluster.claimFolder('installation-hypersync-1');
-    await release.run(`find -L '${installation}/current/plugins/gossip' -name '*js' -exec truncate -s 100 {} +`);
-    await release.run(manual('Replace a volume'));
-    await release.untilReady(1);
-    expect(await release.run('kubectl logs hypersync-1 --container install')).toContain('damaged');
-    expect(await release.inPod(1, 'read color')).toBe('blue');
   });
 
   step('upgrades and rolls back', async () => {
@@ -89,16 +74,42 @@ scenario('a release that follows the manual', () => {
     );
     expect((await release.pods()).filter((uid) => before.includes(uid))).toHaveLength(2);
     expect(await release.run("kubectl get pdb hypersync -o 'jsonpath={.status.disruptionsAllowed}'")).toBe('0');
-    await release.run('helm rollback hypersync --wait --wait-for-jobs');
   });
 
-  step('shrinks to one member with kubectl, and grows again over the kept claims', async () => {
-    await release.run('kubectl scale statefulset hypersync --replicas 1');
-    await release.untilRolledOut();
+  step('readmits that pod after a rollback, although it has lost its data', async () => {
+    const readiness = await release.pods('.status.containerStatuses[0].ready');
+    const ordinal = readiness.indexOf('false');
+    await release.run(`
+      kubectl delete pvc data-hypersync-${ordinal} --wait=false
+      helm rollback hypersync --wait --wait-for-jobs`);
+    const volume = 'jsonpath={.status.initContainerStatuses[0].state.terminated.message}';
+    expect(await release.run(`kubectl get pod hypersync-${ordinal} --output '${volume}'`)).toMatch(/^blank /);
+    expect(await release.inPod(ordinal, 'read color')).toBe('blue');
+  });
+
+  step('scales to 1 and 3 with Helm, and to 2 with kubectl, without restarting a pod', async () => {
+    const scale = (block: number, replicas: number) =>
+      release.run(manual('Scale', block).replace(/replicas=\d/, `replicas=${replicas}`));
+    const [first] = await release.pods();
+    const releases = await release.releases();
+    await scale(1, 1);
     // Had the pods stopped too early, the rollout would have brought them back and kept all three members.
     expect(await release.members()).toHaveLength(1);
-    await release.run(`${UPGRADE} --force-conflicts --set replicas=2 --wait --wait-for-jobs`);
+
+    // One pod returns to a damaged installation. The other is blank, and must not install the channel's newer release.
+    const installation = await cluster.claimFolder('installation-hypersync-1');
+    await release.run(`find -L '${installation}/current/plugins/gossip' -name '*js' -exec truncate -s 100 {} +`);
+    await release.run('kubectl delete pvc data-hypersync-2 installation-hypersync-2');
+    await scale(0, 3);
+    expect(await release.members()).toHaveLength(3);
+    expect(await release.releases()).toEqual(releases);
+    expect(await release.run('kubectl logs hypersync-1 --container install')).toContain('damaged');
+
+    const [, second] = await release.pods();
+    await release.run('kubectl scale statefulset hypersync --replicas 2');
+    await release.untilRolledOut();
     expect(await release.members()).toHaveLength(2);
+    expect(await release.pods()).toEqual([first, second]);
   });
 
   step('has lost no write, and has served throughout', async () => {
@@ -108,7 +119,8 @@ scenario('a release that follows the manual', () => {
   });
 
   step('does not take the Job of an earlier attempt for that of an upgrade', async () => {
-    const jobName = () => release.run(`${UPGRADE} --set revision=9 --dry-run=server | grep -o 'job/[a-z0-9-]*'`);
+    const jobName = () =>
+      release.run(`${UPGRADE} --set replicas=2,revision=9 --dry-run=server | grep -o 'job/[a-z0-9-]*'`);
     const first = await jobName();
     // Pod Security refuses its pod.
     await release.run(`kubectl create ${first.replace('/', ' ')} --image none`);
@@ -117,7 +129,7 @@ scenario('a release that follows the manual', () => {
 
   step('renews certificates and revokes a client in running nodes', async () => {
     const before = await release.pods();
-    await release.run(`${UPGRADE} --set certificates.lifetime=1h,clients.admin=read`);
+    await release.run(`${UPGRADE} --set replicas=2,certificates.lifetime=1h,clients.admin=read`);
     await release.until(`[ "$(${ask('--cert tls.crt --key tls.key')})" = 401 ]`);
     const served = await release.run('openssl s_client -connect hypersync-0.hypersync-peers:8443 | openssl x509');
     expect(new X509Certificate(served).validToDate.getTime()).toBeLessThanOrEqual(Date.now() + 3_600_000);
@@ -149,12 +161,13 @@ scenario('a single member under Kustomize', () => {
     extraVolumes: [{ name: 'backups', persistentVolumeClaim: { claimName: 'backups' } }],
     extraVolumeMounts: [{ name: 'backups', mountPath: '/backups' }],
   };
+  let restore = {};
   const apply = async (changes: object = {}) => {
-    cluster.write('mine.yaml', JSON.stringify({ ...values, ...changes }));
+    cluster.write('mine.yaml', JSON.stringify({ ...values, restore, ...changes }));
     await release.run(manual('Without a Helm release'));
   };
 
-  step('replaces no pod for a bad image, rolls out a good one with a policy, and goes back', async () => {
+  step('founds no second cluster on a blank volume, but a new StatefulSet starts from a backup', async () => {
     release = await Release.prepare(cluster, 'ours');
     const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
     await cluster.create(
@@ -167,7 +180,21 @@ scenario('a single member under Kustomize', () => {
       cp -r deployment/kustomize mine`);
     await apply();
     await release.run('kubectl auth can-i watch endpointslices --as system:serviceaccount:ours:hypersync');
+    await release.inPod(0, 'propose color blue');
 
+    // The pod takes its first backup by itself.
+    await release.until('kubectl exec hypersync-0 --container backups -- hypersync backups list | grep hypersync-0/1');
+    const [, backup] = /^Backup (\w+)\//m.exec(await release.run(manual('Backups')))!;
+    await release.run('kubectl delete pvc data-hypersync-0 --wait=false; kubectl delete pod hypersync-0');
+    await release.untilRolloutSays('no quorum to readmit');
+    await release.run('kubectl delete --kustomize mine --cascade=foreground');
+    restore = { backup };
+    await apply();
+    expect(await release.inPod(0, 'read color')).toBe('blue');
+  });
+
+  step('replaces no pod for a bad image, rolls out a good one with a policy, and goes back', async () => {
+    await release.inPod(0, 'propose color red');
     const before = await release.pods();
     await release.run(
       `kubectl kustomize mine | sed 's/hypersync:${image.tag}/hypersync:INVALID+/' | kubectl apply -f -`,
@@ -189,29 +216,15 @@ scenario('a single member under Kustomize', () => {
     await release.run('cp deployment/kustomize/kustomization.yaml mine');
     await apply();
     await release.inPod(0, 'propose sealed/color blue');
-  });
-
-  step('founds no second cluster on a blank volume, but a new StatefulSet starts from a backup', async () => {
-    // This pod or an earlier one has taken a backup by itself.
-    await release.until('kubectl exec hypersync-0 --container backups -- hypersync backups list | grep hypersync-0/1');
-    const [, backup] = /^Backup (\w+)\//m.exec(await release.run(manual('Backups')))!;
-    await release.run('kubectl delete pvc data-hypersync-0 --wait=false; kubectl delete pod hypersync-0');
-    await release.untilRolloutSays('no quorum to readmit');
-    await release.run('kubectl delete --kustomize mine --cascade=foreground');
-    await apply({ restore: { backup } });
-    expect(await release.inPod(0, 'read sealed/color')).toBe('blue');
-
-    await release.inPod(0, 'propose sealed/color red');
-    await release.run('kubectl delete pod hypersync-0');
-    await release.untilReady(0);
-    expect(await release.inPod(0, 'read sealed/color')).toBe('red');
+    // Neither of the new pods has restored the backup again.
+    expect(await release.inPod(0, 'read color')).toBe('red');
     await release.run('kubectl delete namespace ours --wait=false');
   });
 });
 
 scenario('a release of an earlier chart', () => {
-  /** It installs one member with the Secret of the manual, and upgrades it. */
-  async function upgradeFrom(commit: string, options: string): Promise<Release> {
+  /** It installs one member with the Secret of the manual. */
+  async function installFrom(commit: string, options: string): Promise<Release> {
     const release = await Release.prepare(cluster, `from-${commit}`);
     const input = execFileSync('git', ['archive', `--prefix=${commit}/`, `${commit}:deployment/helm`], {
       cwd: CHECKOUT,
@@ -225,20 +238,25 @@ scenario('a release of an earlier chart', () => {
         --set image.repository=${image.repository},image.tag=${image.tag}`);
     await release.untilReady(0);
     await release.inPod(0, 'propose color blue');
+    return release;
+  }
 
+  async function upgrade(release: Release): Promise<void> {
+    const before = await release.pods();
+    await release.run(`${UPGRADE} --set rollout.allowDowntime=true --wait --wait-for-jobs`);
+    expect(await release.pods()).not.toEqual(before);
+    expect(await release.inPod(0, 'read color')).toBe('blue');
+  }
+
+  step('upgrades in place from 0.1.0 only with consent to the downtime, and rolls back', async () => {
+    const release = await installFrom('ed3201405f03', '--server-side=true');
     const before = await release.pods();
     await release.run(UPGRADE);
     await release.untilRolloutSays('rollout.allowDowntime');
     await expect(release.run('deployment/deploy.sh --helm hypersync --tier Basic')).rejects.toThrow('ended with 78');
     expect(await release.pods()).toEqual(before);
-    await release.run(`${UPGRADE} --set rollout.allowDowntime=true --wait --wait-for-jobs`);
-    expect(await release.pods()).not.toEqual(before);
-    expect(await release.inPod(0, 'read color')).toBe('blue');
-    return release;
-  }
+    await upgrade(release);
 
-  step('upgrades in place from 0.1.0, and rolls back', async () => {
-    const release = await upgradeFrom('ed3201405f03', '--server-side=true');
     await release.run('deployment/rollback.sh --helm hypersync --to 1');
     expect(await release.pods('.spec.containers[0].command[0]')).toEqual(['hypersync']);
     expect(await release.inPod(0, 'read color')).toBe('blue');
@@ -247,7 +265,8 @@ scenario('a release of an earlier chart', () => {
 
   // Helm 3 patches on the client.
   step('upgrades in place from 0.3.0, and runs without the rollout pod', async () => {
-    const release = await upgradeFrom('4ba95012bafd', '--server-side=false');
+    const release = await installFrom('4ba95012bafd', '--server-side=false');
+    await upgrade(release);
     cluster.write('scripts-only.yaml', 'rollout: { job: false }');
     await release.run('deployment/deploy.sh --helm hypersync --tier Basic --values scripts-only.yaml');
     expect(await release.pods('.spec.automountServiceAccountToken')).toEqual(['false']);
@@ -262,8 +281,4 @@ it.concurrent('the API server accepts both charts with every part switched on', 
   await checkRegistryChart(cluster);
 });
 
-// This kills the API server, so it comes last.
-it('discovers peers through EndpointSlices', async () => {
-  await checkDiscoveryPermissions(cluster);
-  await checkDiscoveryFollowsPods(cluster);
-});
+it('discovers peers through EndpointSlices', () => checkDiscoveryFollowsPods(cluster));

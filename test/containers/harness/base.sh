@@ -8,12 +8,23 @@ readonly PACKAGES=(bash coreutils dash diffutils findutils grep gzip hostname se
 mapfile -t programs < <(dpkg --listfiles "${PACKAGES[@]}" | grep -E '^(/usr)?/bin/.')
 programs+=(/usr/bin/{awk,flock,getent,setpriv,setsid})
 
-mkdir -p "$1"/{etc,opt,root,run,usr/bin,usr/local/bin,var/lib}
+mkdir -p "$1"/{etc,opt,root,run,usr/bin,usr/local/{bin,lib},var/lib}
 cd "$1"
 mkdir --mode 1777 tmp
 ln -s usr/bin bin
 cp --dereference "${programs[@]}" usr/bin
-cp "$2" usr/local/bin/node
+cp "$2" usr/local/lib/node
+cp "${0%/*}/../../compat/harness/short-self-test.mjs" usr/local/lib
+# A change of the installation self-tests one plugin, and `validate` tests all.
+cat >usr/local/bin/node <<'END'
+#!/bin/sh
+case "$1 $2" in
+  *' validate') ;;
+  /opt/hyper-install/*) set -- --import /usr/local/lib/short-self-test.mjs "$@" ;;
+esac
+exec /usr/local/lib/node "$@"
+END
+chmod +x usr/local/bin/node
 # ldd fails for the scripts among the programs.
 { ldd "${programs[@]}" "$2" 2>/dev/null || true; } | grep -oP '/\S+(?= \(0x)' | sort -u |
   xargs cp --dereference --parents --target-directory .

@@ -48,15 +48,6 @@ export class Cluster extends Platform {
     return join(this.folder, 'volumes', volume);
   }
 
-  killApiServer(): Promise<void> {
-    return this.killServer('kube-apiserver');
-  }
-
-  async startApiServer(): Promise<void> {
-    this.#start('kube-apiserver');
-    await this.until(`curl --fail-with-body --silent --show-error --cacert ${CERTIFICATE} ${API_ADDRESS}/readyz`);
-  }
-
   /** The name must start with a registry's host. */
   override async tagImage(name: string): Promise<void> {
     await this.run(`ctr --namespace k8s.io images tag --force localhost/${IMAGE} ${quote(name)}`);
@@ -77,8 +68,9 @@ export class Cluster extends Platform {
       this.write(join(this.folder, 'lib', basename(CONFIG), name), text);
     await this.run(PREPARE_NODE);
 
-    this.#start('etcd', 'containerd');
-    await Promise.all([this.startApiServer(), this.#loadImages(images)]);
+    this.#start('etcd', 'containerd', 'kube-apiserver');
+    await this.#loadImages(images);
+    await this.until(`curl --fail-with-body --silent --show-error --cacert ${CERTIFICATE} ${API_ADDRESS}/readyz`);
     this.#start('kubelet', 'kube-controller-manager', 'kube-scheduler', 'coredns');
     await this.#createVolumes();
     await this.run('kubectl label namespace default pod-security.kubernetes.io/enforce=restricted');

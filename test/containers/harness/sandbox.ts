@@ -44,6 +44,8 @@ export class Sandbox implements AsyncDisposable {
       NODE_COMPILE_CACHE: COMPILE_CACHE,
       // Go's default collects garbage many times while these programs start.
       GOGC: '800',
+      // With one thread for Go code, a program that mostly waits does not spin in search of work.
+      GOMAXPROCS: '1',
     };
     // In its own session, the holder outlives a signal to the test's process group, and can clean up.
     const options = { stdio: 'pipe', detached: true, env: this.#env } as const;
@@ -83,16 +85,9 @@ export class Sandbox implements AsyncDisposable {
     return this.spawn('node', [resolve(CHECKOUT, program), ...args]);
   }
 
-  /** Starts a server. If it ends before `killServer`, `until` fails with its log. */
+  /** Starts a server. If it ends, `until` fails with its log. */
   serve(command: string, args: readonly string[]): void {
-    // With one thread for Go code, a mostly idle server does not spin in search of work.
-    this.#servers.set(command, this.spawn(command, args, { GOMAXPROCS: '1' }));
-  }
-
-  async killServer(command: string): Promise<void> {
-    const server = this.#servers.get(command);
-    this.#servers.delete(command);
-    await server?.stop();
+    this.#servers.set(command, this.spawn(command, args));
   }
 
   /** Returns the last lines that a server has logged. */

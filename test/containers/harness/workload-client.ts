@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from '@hypersync/client';
 import type { Operation, WorkloadOptions } from './workload.ts';
 
-const PAUSE_MS = 400;
+const PAUSE_MS = 800;
 const CALL_TIMEOUT_MS = 10_000;
 /** How long the cluster may be unavailable at the start and at the end. */
 const PATIENCE_MS = 120_000;

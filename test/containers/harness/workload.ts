@@ -15,11 +15,14 @@ export interface WorkloadReport {
   /** The number of acknowledged writes. */
   readonly writes: number;
   readonly reads: number;
-  /** The longest time between two acknowledged writes, including the client's own pause of 0.4 s. */
+  /** The longest time between two acknowledged writes, including the client's own pause of 0.8 s. */
   readonly longestGapSeconds: number;
   /** The message of each call that failed, or had no answer within 10 s. */
   readonly failures: readonly string[];
 }
+
+/** Raft settings with which an idle member takes less CPU time. They are enough for this client. */
+export const SLOW_RAFT = { heartbeatIntervalMs: 400, electionTimeoutMs: 2000 };
 
 /** Returns the figures of a history. Throws unless it is linearizable. */
 export function checkWorkload(lines: Operation[]): Omit<WorkloadReport, 'failures'> {
@@ -33,7 +36,7 @@ export function checkWorkload(lines: Operation[]): Omit<WorkloadReport, 'failure
   };
 }
 
-/** A client in a sandbox that makes about two writes and two linearizable reads a second. */
+/** A client in a sandbox that makes about one write and one linearizable read a second. */
 export class Workload implements AsyncDisposable {
   readonly #client: BackgroundProcess;
 
