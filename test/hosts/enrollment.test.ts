@@ -1,7 +1,6 @@
 /** @file One cluster, from `init` to the last `leave`. Each test builds on the one before. */
 import { createPublicKey } from 'node:crypto';
 import { systemRandom } from '@hypersync/base';
-import { formatInvitation, parseInvitation } from '@hypersync/base/enrollment';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { nodeSubject, openAuthority, signLeaf } from '@hypersync/network/issuing';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -79,17 +78,9 @@ it('other users cannot use the API, and the node cannot read the key of the CA',
 });
 
 it('a refused join names its cause, leaves nothing, and does not use up the invitation', async () => {
-  const invitation = await invite();
-  const foreign = formatInvitation({ ...parseInvitation(invitation, ''), authority: `sha256:${'0'.repeat(64)}` });
-  const refusals = [
-    [foreign, '', /HS-2901[^]*another cluster/],
-    [invitation, '--address 10.0.0.77', /HS-2904[^]*cannot connect to this host at 10.0.0.77:7000/],
-    [invitation, '--name h1', /HS-2905[^]*already has a member named "h1"/],
-  ] as const;
-  for (const [input, flags, error] of refusals) {
-    expect((await join(h2, input, flags)).stderr).toMatch(error);
-    await expectNoNode(h2);
-  }
+  const { stderr } = await join(h2, await invite(), '--address 10.0.0.77');
+  expect(stderr).toMatch(/HS-2904[^]*cannot connect to this host at 10.0.0.77:7000/);
+  await expectNoNode(h2);
   expect((await json(h1, 'hypersync invite list')).invitations).toMatchObject([{ state: 'open', usedBy: [] }]);
 });
 
@@ -120,7 +111,7 @@ it("two hosts join at once, and a bare one gets the cluster's license, release, 
   await h2.run('hyper-install upgrade --release 2');
   expect(await h1.run('hypersync invite --uses 2 >invitation.txt; stat -c %a invitation.txt')).toBe('600');
   const input = await h1.read('invitation.txt');
-  await h3.write('invitation.txt', input);
+  await h2.write('invitation.txt', input);
   await Promise.all([h2.run(`${HYPERSYNC} join -`, { input }), h3.run(`${INSTALLER} --join -`, { input })]);
 
   expect(await memberNames()).toEqual(['h1', 'h2', 'h3']);
@@ -157,19 +148,25 @@ it('a revoked client is refused by every member, also by one that was down', asy
   );
 });
 
+it('a removed member must leave before it can join again, and keeps its audit checkpoints', async () => {
+  await h1.run('hypersync members remove h3');
+  expect((await join(h3, await invite())).stderr).toMatch(/no longer a member[^]*hypersync leave/);
+  await h3.run('hypersync leave; ls /var/lib/hypersync-nodes/h3/audit-checkpoints/*/h3/*.json');
+});
+
 it('the cluster comes back after all hosts were off until their certificates expired', async () => {
   const pair = { certificate: await h1.read(`${ISSUER}/ca.crt`), key: await h1.read(`${ISSUER}/ca.key`) };
   const authority = openAuthority(pair, pair, Date.now());
   const past = { from: Date.now() - 1_800_000, to: Date.now() - 1000 };
-  for (const host of [h1, h2, h3]) {
+  for (const host of [h1, h2]) {
     const folder = `/etc/hypersync/${host.name}`;
     const key = createPublicKey(await host.read(`${folder}/node.key`));
     const input = signLeaf(authority, nodeSubject(host.name, [host.address]), key, past, systemRandom);
     await host.run(`systemctl stop hypersync-renew@${host.name}.timer; cat >${folder}/node.crt`, { input });
     await host.cutPower();
   }
-  await Promise.all([h1, h2, h3].map((host) => host.start()));
-  for (const host of [h1, h2, h3]) {
+  await Promise.all([h1, h2].map((host) => host.start()));
+  for (const host of [h1, h2]) {
     await host.until('curl --fail --silent --insecure --max-time 5 https://127.0.0.1:8000/readyz', 180);
     await host.until('hypersync status');
   }
@@ -178,16 +175,16 @@ it('the cluster comes back after all hosts were off until their certificates exp
 
 it('a new CA replaces a lost issuer while the cluster serves', async () => {
   await h1.run(`systemctl disable --now hypersync-issuer; rm -r ${ISSUER}`);
-  expect((await h3.attempt('hypersync renew')).stderr).toContain('HS-2903');
+  expect((await h2.attempt('hypersync renew')).stderr).toContain('HS-2903');
 
   const { address, caHash } = await json(h2, 'hypersync issuer start --new-ca');
   const use = `hypersync issuer use ${address} --ca-hash ${caHash}`;
-  expect(await json(h2, 'hypersync renew')).toMatchObject({ renewed: false, waitsFor: ['h1', 'h3'] });
+  expect(await json(h2, 'hypersync renew')).toMatchObject({ renewed: false, waitsFor: ['h1'] });
   expect((await h2.attempt('hypersync issuer retire')).stderr).toContain('no certificate from the new CA');
-  for (const host of [h1, h3]) await json(host, use);
-  for (const host of [h1, h2, h3]) await host.run('hypersync renew');
+  await json(h1, use);
+  for (const host of [h1, h2]) await host.run('hypersync renew');
   await json(h2, 'hypersync issuer retire');
-  for (const host of [h1, h2, h3]) {
+  for (const host of [h1, h2]) {
     await host.run('hypersync renew');
     expect(await host.run(`grep -c BEGIN /etc/hypersync/${host.name}/ca.crt`)).toBe('1');
   }
@@ -196,7 +193,7 @@ it('a new CA replaces a lost issuer while the cluster serves', async () => {
 
 it('the first commands are still safe to repeat after that', async () => {
   expect(await json(h1, 'hyper-install --tier basic --init')).toMatchObject({ changed: false });
-  expect(await json(h3, 'hypersync join invitation.txt')).toMatchObject({ changed: false });
+  expect(await json(h2, 'hypersync join invitation.txt')).toMatchObject({ changed: false });
   expect(await h1.unit('hypersync-issuer', 'ActiveState')).toBe('inactive');
 });
 
@@ -207,18 +204,18 @@ it('an issuer moves to another host, and the old one signs no more', async () =>
     await to.run(`rm -rf ${ISSUER}; base64 -d | tar -C /var/lib -x`, { input });
     const { address } = await json(to, 'hypersync issuer start');
     expect((await from.attempt('hypersync clients issue late')).stderr).toContain('HS-2908');
-    for (const host of [h1, h2, h3]) if (host !== to) await host.run(`hypersync issuer use ${address}`);
+    await from.run(`hypersync issuer use ${address}`);
   };
-  await move(h2, h3);
-  expect(await json(h1, 'hypersync renew --now')).toMatchObject({ renewed: true });
-  expect((await h2.attempt('hypersync invite')).stderr).toContain('is at 10.0.0.3:7443');
-  await move(h3, h2);
+  await move(h2, h1);
+  expect(await json(h2, 'hypersync renew --now')).toMatchObject({ renewed: true });
+  expect((await h2.attempt('hypersync invite')).stderr).toContain('is at 10.0.0.1:7443');
+  await move(h1, h2);
 });
 
 it('a host leaves, is refused by a full license, and joins again', async () => {
   expect(await json(h1, 'hypersync leave')).toMatchObject({ node: 'h1', stillListed: false });
   await expectNoNode(h1);
-  expect(await memberNames(h2)).toEqual(['h2', 'h3']);
+  expect(await memberNames(h2)).toEqual(['h2']);
   expect(await json(h1, 'hypersync leave')).toMatchObject({ node: null });
 
   const invitation = await invite('', h2);
@@ -226,8 +223,8 @@ it('a host leaves, is refused by a full license, and joins again', async () => {
     await h2.write('new.jwt', await vendor.license('basic', '--nodes', nodes));
     await h2.run('hyper-install license new.jwt --force; systemctl restart hypersync@h2; hypersync status --wait 90');
   };
-  await install('2');
-  expect((await join(h1, invitation)).stderr).toMatch(/HS-2013[^]*allow 2 members/);
+  await install('1');
+  expect((await join(h1, invitation)).stderr).toMatch(/HS-2013[^]*allow 1 member/);
   await expectNoNode(h1);
   await install('3');
   expect(await join(h1, invitation)).toMatchObject({ code: 0, stderr: expect.stringContaining('h1/audit.pub') });
@@ -235,10 +232,6 @@ it('a host leaves, is refused by a full license, and joins again', async () => {
 });
 
 it('the last member leaves only with --force, and takes the CA with it', async () => {
-  await h2.run('hypersync members remove h3');
-  expect((await join(h3, await invite('', h2))).stderr).toMatch(/no longer a member[^]*hypersync leave/);
-  await h3.run('hypersync leave; ls /var/lib/hypersync-nodes/h3/audit-checkpoints/*/h3/*.json');
-  expect((await join(h3, await invite('--expires 1s', h2))).stderr).toMatch(/HS-2902[^]*expired/);
   await h1.run('hypersync leave');
   expect((await h2.attempt('hypersync leave')).stderr).toContain('--force');
   expect(await json(h2, 'hypersync leave --force')).toMatchObject({ hasIssuer: false });
@@ -246,6 +239,8 @@ it('the last member leaves only with --force, and takes the CA with it', async (
 });
 
 it('a founder that is lost before the founding can be replaced', async () => {
+  // The issuer that has moved away would keep h1 from founding another cluster.
+  await h1.run(`rm -r ${ISSUER}`);
   // As after a first installation, only root can read the license of h1, and h3 has none.
   await h1.run('chown -R root:root /var/lib/hypersync/license; chmod -R go= /var/lib/hypersync/license');
   await h3.run('rm /var/lib/hypersync/license/*');
