@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ControlPlane, eventually } from './etcd/control-plane.ts';
 import { blocksOf, runScript } from '../e2e/harness/manual.ts';
 import { NodeHost, type Served } from '../e2e/harness/nodes.ts';
-import { run } from '../e2e/harness/vendor.ts';
+import { run, type Run } from '../e2e/harness/vendor.ts';
 import { IS_LONG } from '../strict.ts';
 import { KubernetesClient } from './etcd/kubernetes-client.ts';
 import { startEtcd, startHyperSync } from './etcd/servers.ts';
@@ -30,7 +30,7 @@ const PATIENT = { ETCDCTL_DIAL_TIMEOUT: '30s' };
 const FULL = randomBytes(768 * 1024).toString('base64');
 const FULL_CONFIG_MAPS = 65;
 /** The namespaces and resources whose objects are compared across a move. */
-const COMPARED = ['bulk configmaps', 'bulk secrets', 'bulk events', 'shop configmaps', 'shop secrets'];
+const COMPARED = ['bulk configmaps', 'bulk secrets', 'bulk events', 'shop secrets'];
 
 const versionOf = (identity: string): number => Number(identity.split(' ')[2]);
 
@@ -45,25 +45,28 @@ function encryptionFlag(folder: string): string {
   return `--encryption-provider-config=${path}`;
 }
 
-describe('kube-apiserver, from etcd to four members and back', () => {
+/** Config maps are served from the API server's cache. Each list and watch of secrets reaches the store. */
+const commonFlagsIn = (folder: string): string[] => [
+  '--watch-cache-sizes=secrets#0',
+  encryptionFlag(folder),
+  ...FEATURES,
+];
+
+describe('kube-apiserver, from etcd to HyperSync and back', () => {
   let host: NodeHost;
   let plane: ControlPlane;
   let etcd: Awaited<ReturnType<typeof startEtcd>>;
-  let nodes: readonly Served[];
-  let addresses: readonly string[];
-  let clients: readonly KubernetesClient[] = [];
+  let node: Served;
+  let member: string;
   let commonFlags: readonly string[];
-  let flags: readonly string[];
   let original: readonly string[];
   let eventLease: string;
-  const names: string[] = [];
 
   beforeAll(async () => {
     host = await NodeHost.create();
     plane = new ControlPlane(host.folder);
     etcd = await startEtcd(host.folder);
-    // Config maps are served from the API server's cache. Each list and watch of secrets reaches the store.
-    commonFlags = ['--watch-cache-sizes=secrets#0', encryptionFlag(host.folder), ...FEATURES];
+    commonFlags = commonFlagsIn(host.folder);
     await plane.startApiOn([...commonFlags, `--etcd-servers=http://${etcd.address}`]);
     for (const namespace of ['shop', 'bulk']) await plane.run(['kubectl', 'create', 'namespace', namespace]);
     await withClient('bulk configmaps', async (client) => {
@@ -74,15 +77,10 @@ describe('kube-apiserver, from etcd to four members and back', () => {
     const involvedObject = { kind: 'ConfigMap', namespace: 'bulk', name: 'full-0' };
     await withClient('bulk events', (client) => client.create('filled', { involvedObject }));
     original = await identities();
-    ({ nodes, addresses } = await startHyperSync(host, MEMBERS));
-    flags = [
-      ...commonFlags,
-      `--etcd-servers=${addresses.map((address) => `https://${address}`).join()}`,
-      ...blocksOf(PAGE, 'Move to HyperSync', 'text')[0]!.trim().split('\n').slice(1),
-    ];
+    const { nodes, addresses } = await startHyperSync(host, ['n1']);
+    [node, member] = [nodes[0]!, `https://${addresses[0]}`];
   });
   afterAll(async () => {
-    for (const client of clients) client.close();
     plane?.stop();
     await etcd?.stop();
     await host?.remove();
@@ -126,20 +124,80 @@ describe('kube-apiserver, from etcd to four members and back', () => {
     const env = {
       ETCD: etcd.address,
       CONSENSUS_CONFIG: 'cluster/n1/node.yaml',
-      HYPERSYNC_API: nodes[0]!.first.api,
+      HYPERSYNC_API: node.first.api,
     };
     eventLease = await leaseOfEvent();
     expect([original.length, eventLease]).toEqual([FULL_CONFIG_MAPS + 2, expect.stringContaining('TTL(3660s)')]);
-    await eventually(leader);
+    await eventually(async () => expect((await fetch(`${node.first.api}/readyz`)).status).toBe(200));
     await followManual('Prepare', env);
     await plane.killApi();
     await followManual('Move to HyperSync', env);
     await etcd.stop();
-    await plane.startApiOn(flags);
+    const tlsFlags = blocksOf(PAGE, 'Move to HyperSync', 'text')[0]!.trim().split('\n').slice(1);
+    await plane.startApiOn([...commonFlags, `--etcd-servers=${member}`, ...tlsFlags, '--etcd-compaction-interval=1s']);
     expect(await identities()).toEqual(original);
     expect(await readAndWriteFull('on-hypersync')).toBeGreaterThan(Math.max(...original.map(versionOf)));
+  });
+
+  it('compacts the history, and then refuses to list from an old version', async () => {
+    const path = '--raw=/api/v1/namespaces/shop/secrets';
+    const { resourceVersion } = JSON.parse(await plane.run(['kubectl', 'get', path])).metadata;
+    const listOld = () =>
+      plane.run(['kubectl', 'get', `${path}?resourceVersionMatch=Exact&resourceVersion=${resourceVersion}`]);
+    await withClient('shop secrets', (client) => client.create('newer'));
+    await eventually(() => expect(listOld()).rejects.toThrow('too old'));
+    expect(await plane.run(['kubectl', 'get', path])).toContain('newer');
+  });
+
+  it('finds them all, and the lease of the event, after the move back to etcd', async () => {
+    const before = await identities();
+    expect(before).toEqual(expect.arrayContaining([...original]));
+    await plane.killApi();
+    const [folder, peer] = [join(host.folder, 'restored'), 'http://127.0.0.1:2380'];
+    const restored = { DATA_DIR: join(folder, 'etcd'), NAME: 'default', PEER_URL: peer, MEMBERS: `default=${peer}` };
+    await followManual('Move back to etcd', { MEMBER: member, ...restored });
+    await node.end('SIGKILL');
+    etcd = await startEtcd(folder);
+    await plane.startApiOn([...commonFlags, `--etcd-servers=http://${etcd.address}`]);
+    expect(await identities()).toEqual(before);
+    expect(await leaseOfEvent()).toBe(eventLease);
+    expect(await readAndWriteFull('on-etcd')).toBeGreaterThan(Math.max(...before.map(versionOf)));
+  });
+});
+
+describe('kube-apiserver on four members', () => {
+  let host: NodeHost;
+  let plane: ControlPlane;
+  let nodes: readonly Served[];
+  let clients: readonly KubernetesClient[] = [];
+  /** Objects of the largest size, which the migration must carry over. */
+  let large: KubernetesClient;
+  const names: string[] = [];
+
+  beforeAll(async () => {
+    host = await NodeHost.create();
+    plane = new ControlPlane(host.folder);
+    const cluster = await startHyperSync(host, MEMBERS);
+    const { addresses, tls } = cluster;
+    nodes = cluster.nodes;
+    await eventually(leader);
+    await plane.startApiOn([
+      ...commonFlagsIn(host.folder),
+      `--etcd-servers=${addresses.map((address) => `https://${address}`).join()}`,
+      `--etcd-cafile=${tls.ca}`,
+      `--etcd-certfile=${tls.cert}`,
+      `--etcd-keyfile=${tls.key}`,
+    ]);
+    await plane.run(['kubectl', 'create', 'namespace', 'shop']);
+    large = new KubernetesClient(plane, 'default', 'secrets');
+    for (const name of ['first', 'second', 'third']) await large.create(name, { stringData: { a: FULL } });
     clients = ['configmaps', 'secrets'].map((resource) => new KubernetesClient(plane, 'shop', resource));
     await Promise.all(clients.map((client) => client.startWatch()));
+  });
+  afterAll(async () => {
+    for (const client of [...clients, large]) client?.close();
+    plane?.stop();
+    await host?.remove();
   });
 
   async function createAndList(): Promise<void> {
@@ -165,6 +223,7 @@ describe('kube-apiserver, from etcd to four members and back', () => {
   }
 
   it('creates, lists and watches objects while the cluster migrates from raft to pbft', async () => {
+    const before = await large.identities();
     await createAndList();
     const migration = host.hypersync(
       'migrate',
@@ -176,10 +235,20 @@ describe('kube-apiserver, from etcd to four members and back', () => {
     );
     await workThrough(migration);
     expect((await migration).json).toMatchObject({ kind: 'migrated' });
+    expect([before.length, await large.identities()]).toEqual([3, before]);
   });
 
   it('continues when the primary is killed', async () => {
     await workThrough((await eventually(leader)).end('SIGKILL'));
+  });
+
+  it('lists the objects of an earlier version', async () => {
+    const path = '--raw=/api/v1/namespaces/shop/secrets';
+    const { resourceVersion } = JSON.parse(await plane.run(['kubectl', 'get', path])).metadata;
+    await createAndList();
+    const query = `resourceVersionMatch=Exact&resourceVersion=${resourceVersion}`;
+    const { items } = JSON.parse(await plane.run(['kubectl', 'get', `${path}?${query}`]));
+    expect(items.map(({ metadata }: Run['json']) => metadata.name)).toEqual(names.slice(0, -1));
   });
 
   it('then deletes an object, and has neither lost nor repeated an event', async () => {
@@ -206,35 +275,5 @@ describe('kube-apiserver, from etcd to four members and back', () => {
       expect(await configMaps.list()).toEqual(names.slice(1));
     }
     expect((await fromCache()) - before).toBeGreaterThanOrEqual(LISTS - 1);
-  });
-
-  it('compacts the history, and then refuses to list from an old version', async () => {
-    const path = '--raw=/api/v1/namespaces/shop/secrets';
-    const { resourceVersion } = JSON.parse(await plane.run(['kubectl', 'get', path])).metadata;
-    const listOld = () =>
-      plane.run(['kubectl', 'get', `${path}?resourceVersionMatch=Exact&resourceVersion=${resourceVersion}`]);
-    await clients[1]!.create('newer');
-    expect(await listOld()).not.toContain('newer');
-    for (const client of clients) client.close();
-    await plane.killApi();
-    await plane.startApiOn([...flags, '--etcd-compaction-interval=1s']);
-    await eventually(() => expect(listOld()).rejects.toThrow('too old'));
-    expect(await plane.run(['kubectl', 'get', path])).toContain('newer');
-  });
-
-  it('finds them all, and the lease of the event, after the move back to etcd', async () => {
-    const before = await identities();
-    expect(before).toEqual(expect.arrayContaining([...original]));
-    await plane.killApi();
-    const member = addresses[nodes.findIndex(({ process }) => process.signalCode === null)];
-    const [folder, peer] = [join(host.folder, 'restored'), 'http://127.0.0.1:2380'];
-    const restored = { DATA_DIR: join(folder, 'etcd'), NAME: 'default', PEER_URL: peer, MEMBERS: `default=${peer}` };
-    await followManual('Move back to etcd', { MEMBER: `https://${member}`, ...restored });
-    await Promise.all(nodes.map((node) => node.end('SIGKILL')));
-    etcd = await startEtcd(folder);
-    await plane.startApiOn([...commonFlags, `--etcd-servers=http://${etcd.address}`]);
-    expect(await identities()).toEqual(before);
-    expect(await leaseOfEvent()).toBe(eventLease);
-    expect(await readAndWriteFull('on-etcd')).toBeGreaterThan(Math.max(...before.map(versionOf)));
   });
 });
