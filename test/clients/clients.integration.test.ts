@@ -6,12 +6,9 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Finished } from '../../deployment/quickstart/programs.ts';
+import { SHORT_SELF_TEST } from '../e2e/harness/node-flags.ts';
 import { run, Vendor } from '../e2e/harness/vendor.ts';
 import { Project, startLab, type PublishedPackage, type RunningLab } from './lab.ts';
-
-const SHORT_SELF_TEST = {
-  NODE_OPTIONS: `--import=${new URL('../compat/harness/short-self-test.mjs', import.meta.url).href}`,
-};
 
 let lab: RunningLab;
 beforeAll(async () => {

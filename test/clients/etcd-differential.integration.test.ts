@@ -1,8 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { NodeHost } from '../e2e/harness/nodes.ts';
 import { RawClient, type Message, type RawStream } from './etcd/raw-client.ts';
-import { startEtcd, startHyperSync } from './etcd/servers.ts';
+import { configureHyperSync, startEtcd } from './etcd/servers.ts';
 import { Workload } from './etcd/workload.ts';
+import { startInProcess, type NodesInProcess } from './nodes-in-process.ts';
 
 const SEEDS = [1, 2];
 const ROUNDS = 4;
@@ -22,6 +23,7 @@ const eventsOf = ({ replies }: RawStream): Message[] => replies.flatMap((reply) 
 
 describe('HyperSync and real etcd', () => {
   let host: NodeHost;
+  let node: NodesInProcess;
   let etcd: Awaited<ReturnType<typeof startEtcd>>;
   /** The client of etcd, then that of HyperSync. */
   let clients: readonly RawClient[] = [];
@@ -30,12 +32,14 @@ describe('HyperSync and real etcd', () => {
   beforeAll(async () => {
     host = await NodeHost.create();
     etcd = await startEtcd(host.folder);
-    const { addresses, tls } = await startHyperSync(host, ['n1']);
+    const { configurations, addresses, tls } = await configureHyperSync(host, ['n1']);
+    node = await startInProcess(host, configurations);
     clients = [new RawClient(etcd.address), new RawClient(addresses[0]!, tls)];
   });
   afterAll(async () => {
     for (const client of clients) client.close();
     await etcd?.stop();
+    await node?.stop();
     await host?.remove();
   });
 

@@ -6,8 +6,9 @@ import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { NodeHost } from '../e2e/harness/nodes.ts';
 import type { Message } from './etcd/raw-client.ts';
-import { startEtcd, startHyperSync } from './etcd/servers.ts';
+import { configureHyperSync, startEtcd } from './etcd/servers.ts';
 import { Workload } from './etcd/workload.ts';
+import { startInProcess, type NodesInProcess } from './nodes-in-process.ts';
 
 /** Sends a POST, or a GET without a body, and resolves when the response has begun. */
 type Send = (path: string, body?: string) => Promise<IncomingMessage>;
@@ -49,6 +50,7 @@ function formOf(value: unknown, path = ''): string[] {
 
 describe("HyperSync's JSON gateway and that of real etcd", () => {
   let host: NodeHost;
+  let node: NodesInProcess;
   let etcd: Awaited<ReturnType<typeof startEtcd>>;
   /** That of etcd, then that of HyperSync. */
   let senders: readonly Send[];
@@ -56,7 +58,8 @@ describe("HyperSync's JSON gateway and that of real etcd", () => {
   beforeAll(async () => {
     host = await NodeHost.create();
     etcd = await startEtcd(host.folder);
-    const { addresses, tls } = await startHyperSync(host, ['n1']);
+    const { configurations, addresses, tls } = await configureHyperSync(host, ['n1']);
+    node = await startInProcess(host, configurations);
     const pem = { ca: readFileSync(tls.ca), cert: readFileSync(tls.cert), key: readFileSync(tls.key) };
     senders = [`http://${etcd.address}`, `https://${addresses[0]}`].map((url) => async (path, body) => {
       const send = url.startsWith('https') ? requestHttps : requestHttp;
@@ -66,6 +69,7 @@ describe("HyperSync's JSON gateway and that of real etcd", () => {
   });
   afterAll(async () => {
     await etcd?.stop();
+    await node?.stop();
     await host?.remove();
   });
 

@@ -2,10 +2,12 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { NodeHost } from '../e2e/harness/nodes.ts';
+import { eventually } from '../compat/harness/cluster.ts';
+import { NodeHost, type Served } from '../e2e/harness/nodes.ts';
 import { run } from '../e2e/harness/vendor.ts';
 import { Patroni } from './etcd/patroni.ts';
-import { startHyperSync, type EtcdCluster } from './etcd/servers.ts';
+import { configureHyperSync, type EtcdCluster } from './etcd/servers.ts';
+import { startInProcess, type NodesInProcess } from './nodes-in-process.ts';
 
 /** Debian's interpreter, which has the package python3-etcd3gw. */
 const PYTHON = '/usr/bin/python3';
@@ -14,6 +16,9 @@ const IS_REPLICA = 'SELECT pg_is_in_recovery()';
 describe("programs that use etcd's member list and HTTP routes, with mutual TLS to three members", () => {
   let host: NodeHost;
   let cluster: EtcdCluster;
+  /** The member that crashes. */
+  let n1: Served;
+  let others: NodesInProcess;
   let urls: readonly string[];
 
   function etcdctl(words: string): ReturnType<typeof run> {
@@ -24,10 +29,16 @@ describe("programs that use etcd's member list and HTTP routes, with mutual TLS 
 
   beforeAll(async () => {
     host = await NodeHost.create();
-    cluster = await startHyperSync(host, ['n1', 'n2', 'n3']);
+    cluster = await configureHyperSync(host, ['n1', 'n2', 'n3']);
+    n1 = await host.serve(cluster.configurations[0]!);
+    others = await startInProcess(host, cluster.configurations.slice(1));
+    await eventually(async () => expect((await fetch(`${n1.first.api}/readyz`)).status).toBe(200));
     urls = cluster.addresses.map((address) => `https://${address}`);
   });
-  afterAll(() => host?.remove());
+  afterAll(async () => {
+    await others?.stop();
+    await host?.remove();
+  });
 
   it('etcdctl reaches the whole cluster from one endpoint, finds equal hashes and no alarm', async () => {
     expect((await etcdctl('put color blue')).stdout).toBe('OK\n');
@@ -103,7 +114,7 @@ describe("programs that use etcd's member list and HTTP routes, with mutual TLS 
     await second.untilAnswers(`${IS_REPLICA}, count(*) FROM orders`, 't|1');
     expect((await etcdctl('get /service/shop/leader --print-value-only')).stdout).toBe('first\n');
 
-    await Promise.all([first.crash(), cluster.nodes[0]!.end('SIGKILL')]);
+    await Promise.all([first.crash(), n1.end('SIGKILL')]);
     await second.untilAnswers(IS_REPLICA, 'f');
     await second.untilAnswers('INSERT INTO orders SELECT max(id) + 1 FROM orders RETURNING id', '2');
   });

@@ -4,7 +4,8 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { bytes, TestClient } from '../../packages/runtime/etcd-api/test/client.ts';
 import { NodeHost } from '../e2e/harness/nodes.ts';
 import { run } from '../e2e/harness/vendor.ts';
-import { startEtcd, startHyperSync } from './etcd/servers.ts';
+import { configureHyperSync, startEtcd } from './etcd/servers.ts';
+import { startInProcess, type NodesInProcess } from './nodes-in-process.ts';
 
 const PATIENT = { ETCDCTL_DIAL_TIMEOUT: '30s', ETCDCTL_COMMAND_TIMEOUT: '30s' };
 const ALL = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
@@ -50,16 +51,19 @@ async function fill(address: string): Promise<void> {
 
 describe('snapshots between the real etcd and HyperSync', () => {
   let host: NodeHost;
+  let node: NodesInProcess;
   let ours: string[];
   let configuration: string;
   let original: Awaited<ReturnType<typeof stateOf>>;
   const file = (name: string): string => join(host.folder, name);
   const restore = (name: string) =>
-    host.hypersync('snapshot', 'restore', '--exact', file(name), '--config', configuration);
+    node.hypersync('snapshot', 'restore', '--exact', file(name), '--config', configuration);
 
   beforeAll(async () => {
     host = await NodeHost.create();
-    const [etcd, { addresses, tls }] = await Promise.all([startEtcd(host.folder), startHyperSync(host, ['n1'])]);
+    const { configurations, addresses, tls } = await configureHyperSync(host, ['n1']);
+    node = await startInProcess(host, configurations);
+    const etcd = await startEtcd(host.folder);
     ours = [`--endpoints=https://${addresses[0]}`, `--cacert=${tls.ca}`, `--cert=${tls.cert}`, `--key=${tls.key}`];
     configuration = file('cluster/n1/node.yaml');
     try {
@@ -70,7 +74,10 @@ describe('snapshots between the real etcd and HyperSync', () => {
       await etcd.stop();
     }
   });
-  afterAll(() => host?.remove());
+  afterAll(async () => {
+    await node?.stop();
+    await host?.remove();
+  });
 
   /** Starts etcd from a snapshot of HyperSync. */
   async function moveOut(name: string): Promise<string> {
@@ -90,9 +97,8 @@ describe('snapshots between the real etcd and HyperSync', () => {
     ['a snapshot', 'etcd.db', true],
     ['the database of a stopped member', 'etcd/member/snap/db', false],
   ])('HyperSync restores %s with its revisions and leases', async (_case, name, checksum) => {
-    const { json, stderr } = await restore(name);
     const etcd = { checksum, leases: 2, leftOut: { history: 81, users: 1, members: 1, buckets: [] } };
-    expect(json, stderr).toMatchObject({ revision: original.revision, etcd });
+    expect(await restore(name)).toMatchObject({ revision: original.revision, etcd });
     const { revision, content } = await stateOf(ours);
     expect([revision > original.revision, content]).toEqual([true, original.content]);
   });
@@ -108,11 +114,11 @@ describe('snapshots between the real etcd and HyperSync', () => {
     await etcdctl(server, 'compact', '--physical', String(saved.revision + 1));
     await etcdctl(server, 'snapshot', 'save', file('shrunk.db'));
     await etcdctl('snapshot', 'status', file('shrunk.db'));
-    expect((await restore('shrunk.db')).json).toMatchObject({ entries: 2, revision: saved.revision + 1 });
+    expect(await restore('shrunk.db')).toMatchObject({ entries: 2, revision: saved.revision + 1 });
   });
 
   it('HyperSync restores its own export', async () => {
-    expect((await restore('back.db')).code).toBe(0);
+    await restore('back.db');
     expect((await stateOf(ours)).content).toEqual(original.content);
   });
 });

@@ -6,6 +6,7 @@ import { OLDEST_CLIENT_NODE } from '@hypersync/base/old-node';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { NodeHost } from '../e2e/harness/nodes.ts';
 import { run, Vendor } from '../e2e/harness/vendor.ts';
+import { startInProcess, type NodesInProcess } from './nodes-in-process.ts';
 import { oldestNode } from './tools.ts';
 
 const TSC = fileURLToPath(new URL('../../node_modules/.bin/tsc', import.meta.url));
@@ -55,6 +56,7 @@ console.log(JSON.stringify({ node: process.versions.node, mechanism, nextEpoch, 
 const PACKAGES = ['client', 'base', 'interface'];
 
 let host: NodeHost;
+let nodes: NodesInProcess;
 let addresses: string[];
 const inFolder = (path: string): string => join(host.folder, path);
 const installed = (name: string): string => inFolder(`node_modules/@hypersync/${name}`);
@@ -72,11 +74,14 @@ beforeAll(async () => {
   await vendor.close();
 
   const configurations = await host.configure('cluster', { role: 'admin' });
-  const [node] = await Promise.all(configurations.map((path) => host.serve(path)));
+  nodes = await startInProcess(host, configurations);
   const ports = configurations.map((path) => /client_address: "(.*)"/.exec(readFileSync(path, 'utf8'))![1]!);
-  addresses = [new URL(node!.first.api).host, ...ports];
+  addresses = [nodes.apiAddresses[0]!, ...ports];
 });
-afterAll(() => host?.remove());
+afterAll(async () => {
+  await nodes?.stop();
+  await host?.remove();
+});
 
 it.each(['runtime', ...PACKAGES])('the package %s allows the oldest Node.js', (name) => {
   const { engines } = JSON.parse(readFileSync(join(installed(name), 'package.json'), 'utf8'));

@@ -3,10 +3,6 @@ import { expect, it, onTestFinished } from 'vitest';
 import { startFleet } from './fleet.ts';
 import { run, Vendor } from './harness/vendor.ts';
 
-const SHORT_SELF_TEST = {
-  NODE_OPTIONS: `--import=${new URL('../compat/harness/short-self-test.mjs', import.meta.url).href}`,
-};
-
 it('hosts and npm install from an object store while one of two servers is killed', async () => {
   const vendor = await Vendor.create();
   onTestFinished(() => vendor.close());
@@ -16,10 +12,7 @@ it('hosts and npm install from an object store while one of two servers is kille
   const redirects = (): number => fleet.proxy.requests().filter(({ status }) => status === 307).length;
 
   const flags = ['--tier', 'Basic', '--license', license, '--registry', url];
-  const [node, installer] = vendor.installer;
-  const install = (root: string) =>
-    run(node, [installer, ...flags, '--root', vendor.path(root), '--output', 'json'], SHORT_SELF_TEST);
-  const installations = Promise.all(['a', 'b', 'c'].map(install));
+  const installations = Promise.all(['a', 'b', 'c'].map((host) => vendor.install(host, ...flags)));
   await expect.poll(redirects, { interval: 2, timeout: 60_000 }).toBeGreaterThan(0);
   fleet.servers[0]!.kill('SIGKILL');
   const redirectsBeforeKill = redirects();

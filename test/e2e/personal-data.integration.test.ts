@@ -1,14 +1,18 @@
 import { appendFileSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { systemClock, systemRandom } from '@hypersync/base';
 import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { expect, it, onTestFinished } from 'vitest';
+import { programWith } from '../../packages/cli/test/program.ts';
 import {
   decodeEntries,
   ENTRY_BYTES,
   hashSubject,
 } from '../../packages/runtime/compliance/src/personal-data/key-entry.ts';
+import { runOf } from '../world/member.ts';
 import { blocksOf, runScript } from './harness/manual.ts';
 import { NodeHost } from './harness/nodes.ts';
+import type { Run } from './harness/vendor.ts';
 
 const PAGE = 'packages/docs/applications/personal-data.md';
 const ALICE = 'alice@example.com';
@@ -32,19 +36,24 @@ it('erases a subject from every file, across a lost key file, a stopped member a
   const envOf = (i: number) => ({ CONSENSUS_DATA_DIR: dataDir(i), CONSENSUS_RECORD: 'true' });
   for (const path of configurations) appendFileSync(path, blocksOf(PAGE, 'Enable it', 'yaml')[0]!);
   const nodes = await Promise.all(configurations.map((path, i) => host.serve(path, envOf(i))));
-  const shell = (script: string, i = 0) => {
+  const variablesOf = (i: number) => {
     const { api } = nodes[i]!.first;
-    return runScript(host, script, {
-      ...envOf(i),
-      CONSENSUS_CONFIG: configurations[i]!,
-      HYPERSYNC_API: api,
-      API: api,
-    });
+    return { ...envOf(i), CONSENSUS_CONFIG: configurations[i]!, HYPERSYNC_API: api, API: api };
   };
-  const succeed = async (script: string, i = 0) => {
-    const result = await shell(script, i);
+  const followManual = async (script: string): Promise<string> => {
+    const { code, stdout, stderr } = await runScript(host, script, variablesOf(0));
+    expect(code, stderr).toBe(0);
+    return stdout;
+  };
+  /** Runs a command line in this process. */
+  const shell = async (line: string, i = 0): Promise<Run> => {
+    const machine = { env: variablesOf(i), cwd: host.folder, clock: systemClock, random: systemRandom };
+    return runOf(await programWith(machine, null, ...line.split(' ').slice(1)));
+  };
+  const succeed = async (line: string, i = 0) => {
+    const result = await shell(line, i);
     expect(result.code, result.stderr).toBe(0);
-    if (script.endsWith('--output json')) checkOutput(result.json);
+    if (line.endsWith('--output json')) checkOutput(result.json);
     return result;
   };
   const keysOf = async (i: number) => (await succeed('hypersync personal-data status --output json', i)).json.keys;
@@ -52,10 +61,8 @@ it('erases a subject from every file, across a lost key file, a stopped member a
   for (const i of [0, 1, 2]) await expect.poll(() => keysOf(i)).toMatchObject({ complete: true });
 
   const [commands, requests] = blocksOf(PAGE, 'Store, export and erase');
-  expect((await succeed(commands!)).stdout).toMatch(
-    /12 Harbour Road.*billing address: 15 B.*All members have confirmed/s,
-  );
-  expect((await succeed(requests!)).stdout).toContain('Trieste');
+  expect(await followManual(commands!)).toMatch(/12 Harbour Road.*billing address: 15 B.*All members have confirmed/s);
+  expect(await followManual(requests!)).toContain('Trieste');
   expect(JSON.parse(readFileSync(join(host.folder, 'alice.json'), 'utf8'))).toMatchObject({
     subject: ALICE,
     values: [{ value: '12 Harbour Road' }, { value: 'sailing', expiresAt: expect.any(String) }],
@@ -87,7 +94,8 @@ it('erases a subject from every file, across a lost key file, a stopped member a
   const count = 'hypersync read hypersync/personal/ --prefix --count';
   await expect.poll(async () => (await shell(count)).stdout.trim()).toBe('1');
 
-  await succeed('hypersync snapshot verify cluster/old.snapshot; hypersync audit verify', 1);
+  await succeed('hypersync snapshot verify cluster/old.snapshot', 1);
+  await succeed('hypersync audit verify', 1);
   for (const node of nodes) await node.end('SIGTERM');
   expect(filesWith(cluster, [...secrets, ALICE, '12 Harbour Road', 'Trieste'])).toEqual([]);
   expect(JSON.stringify(logs)).not.toContain(ALICE);

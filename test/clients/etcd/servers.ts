@@ -15,7 +15,7 @@ export interface TlsFiles {
 }
 
 export interface EtcdCluster {
-  readonly nodes: readonly Served[];
+  readonly configurations: readonly string[];
   /** The `etcd_address` of each node. */
   readonly addresses: readonly string[];
   /** The credentials of an admin. */
@@ -42,12 +42,8 @@ export async function startEtcd(folder: string): Promise<{ address: string; stop
   return { address, stop: () => etcd.stop('SIGKILL') };
 }
 
-/** Starts a Raft cluster that serves the etcd API with mutual TLS. Its files are in the host's folder `cluster`. */
-export async function startHyperSync(
-  host: NodeHost,
-  ids: readonly string[],
-  env: Record<string, string> = {},
-): Promise<EtcdCluster> {
+/** Configures a Raft cluster that serves the etcd API with mutual TLS, in the host's folder `cluster`. */
+export async function configureHyperSync(host: NodeHost, ids: readonly string[]): Promise<EtcdCluster> {
   const configurations = await host.configure('cluster', { ids, role: 'admin' });
   const addresses = await Promise.all(ids.map(freeAddress));
   for (const [index, path] of configurations.entries()) {
@@ -56,6 +52,15 @@ export async function startHyperSync(
   }
   const file = (name: string): string => join(host.folder, 'cluster', name);
   const tls = { ca: file('ca.crt'), cert: file('clients/app/client.crt'), key: file('clients/app/client.key') };
-  const nodes = await Promise.all(configurations.map((path) => host.serve(path, env)));
-  return { nodes, addresses, tls };
+  return { configurations, addresses, tls };
+}
+
+/** Starts such a cluster as processes. */
+export async function startHyperSync(
+  host: NodeHost,
+  ids: readonly string[],
+  env: Record<string, string> = {},
+): Promise<EtcdCluster & { readonly nodes: readonly Served[] }> {
+  const cluster = await configureHyperSync(host, ids);
+  return { ...cluster, nodes: await Promise.all(cluster.configurations.map((path) => host.serve(path, env))) };
 }

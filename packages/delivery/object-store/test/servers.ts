@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { toUtf8 } from '@hypersync/base';
 import { BackgroundProcess } from '../../../../test/harness/process.ts';
+import { COMPILE_CACHE } from '../../../../test/runner/compile-cache.ts';
 import { installedOnDemand, TOOL_CACHE } from '../../../benchmark/src/on-demand.ts';
 import { freePort } from '../../../runtime/network/src/primitives/free-port.ts';
 import { openStore } from '../src/index.ts';
@@ -23,6 +24,7 @@ const BUCKET = 'registry';
 export const S3_DOMAIN = 's3.invalid';
 const HOST = '127.0.0.1';
 const START_MS = 90_000;
+const SAVE_COMPILE_CACHE = new URL('../../../../test/harness/save-compile-cache.ts', import.meta.url).href;
 
 /** Starts SeaweedFS, whose `weed` program must be on the PATH. */
 export async function startSeaweed(): Promise<StoreServer> {
@@ -47,7 +49,8 @@ export async function startSeaweed(): Promise<StoreServer> {
   const { AwsClient } = await import('aws4fetch');
   const client = new AwsClient({ accessKeyId: accessKey, secretAccessKey: secretKey, service: 's3', retries: 0 });
   const createBucket = async () => (await client.fetch(`${endpoint}/${BUCKET}`, { method: 'PUT' })).text();
-  return run({ scheme: 's3', command: ['weed', ...args], variables: {}, directory, endpoint, env, createBucket });
+  const variables = { GOGC: '400' };
+  return run({ scheme: 's3', command: ['weed', ...args], variables, directory, endpoint, env, createBucket });
 }
 
 /** Starts Azurite's Blob service, which is installed on first use. */
@@ -58,7 +61,11 @@ export async function startAzurite(): Promise<StoreServer> {
   );
   const directory = mkdtempSync(join(tmpdir(), 'azurite-'));
   const [account, key, port] = ['testaccount', randomBytes(32).toString('base64'), await freePort()];
-  const command = [process.execPath, join(home, 'node_modules/azurite/dist/src/blob/main.js')];
+  const command = [
+    process.execPath,
+    `--import=${SAVE_COMPILE_CACHE}`,
+    join(home, 'node_modules/azurite/dist/src/blob/main.js'),
+  ];
   command.push('--blobHost', HOST, '--blobPort', String(port), '--location', directory);
   command.push('--disableTelemetry', '--skipApiVersionCheck', '--silent');
   const endpoint = `http://${HOST}:${port}/${account}`;
@@ -68,7 +75,7 @@ export async function startAzurite(): Promise<StoreServer> {
   return run({
     scheme: 'azure',
     command,
-    variables: { AZURITE_ACCOUNTS: `${account}:${key}` },
+    variables: { AZURITE_ACCOUNTS: `${account}:${key}`, NODE_COMPILE_CACHE: COMPILE_CACHE },
     directory,
     endpoint,
     env: { AZURE_STORAGE_ACCOUNT: account, AZURE_STORAGE_KEY: key },
