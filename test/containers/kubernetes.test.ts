@@ -118,9 +118,17 @@ scenario('a release that follows the manual', () => {
     expect(longestGapSeconds).toBeLessThan(LONGEST_GAP_SECONDS);
   });
 
+  const jobOfUpgrade = (flags: string) =>
+    release.run(`${UPGRADE} ${flags} --dry-run=server | grep -o 'job/[a-z0-9-]*'`);
+
+  step('starts a new Job for an upgrade that only undoes kubectl scale', async () => {
+    const existing = await release.run("kubectl get jobs --output name | sed 's/.batch//'");
+    expect(existing).toContain('job/hypersync-rollout-');
+    expect(existing).not.toContain(await jobOfUpgrade('--force-conflicts'));
+  });
+
   step('does not take the Job of an earlier attempt for that of an upgrade', async () => {
-    const jobName = () =>
-      release.run(`${UPGRADE} --set replicas=2,revision=9 --dry-run=server | grep -o 'job/[a-z0-9-]*'`);
+    const jobName = () => jobOfUpgrade('--set replicas=2,revision=9');
     const first = await jobName();
     // Pod Security refuses its pod.
     await release.run(`kubectl create ${first.replace('/', ' ')} --image none`);

@@ -50,15 +50,18 @@
 
 {{/*
 A Job runs once and cannot be changed, so each change gives it a new name. Helm leaves the Job of a failed upgrade
-behind, and would take its result for that of another attempt with the same values.
+behind, and would take its result for that of another attempt with the same values. An upgrade that undoes
+`kubectl scale` is a change too, although its values are the same.
 */}}
 {{- define "hypersync.job" -}}
 {{- $name := include "hypersync.name" . }}
 {{- $change := include "hypersync.change" . }}
 {{- $prefix := print (trunc 46 $name) "-rollout-" }}
-{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "metadata" "annotations" dict }}
-{{- if eq (get $installed "hypersync/change") $change }}
-{{- (get $installed "hypersync/rollout" | fromJson).job }}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $annotations := dig "metadata" "annotations" dict $installed }}
+{{- $isSameSize := eq (dig "spec" "replicas" 0 $installed | int) (int .Values.replicas) }}
+{{- if and $isSameSize (eq (get $annotations "hypersync/change") $change) }}
+{{- (get $annotations "hypersync/rollout" | fromJson).job }}
 {{- else if lookup "batch/v1" "Job" .Release.Namespace (print $prefix $change) }}
 {{- print $prefix (print $change .Release.Revision | sha256sum | trunc 8) }}
 {{- else }}
