@@ -1,4 +1,5 @@
 const SHORT_RUN_FLAGS = [
+  '--no-memory-reducer',
   '--min-semi-space-size=16',
   '--initial-old-space-size=128',
   '--invocation-count-for-feedback-allocation=64',
@@ -8,7 +9,7 @@ const SHORT_RUN_FLAGS = [
 
 /**
  * V8 flags for the Node.js programs that tests start directly. Most of them end within a second, and the defaults spend
- * about a tenth of that on collecting a tiny heap and on optimizing code that runs once. The benchmarks also use this
+ * about a tenth of that on collecting a small heap and on optimizing code that runs once. The benchmarks also use this
  * harness, and measure the defaults.
  */
 export const NODE_FLAGS: readonly string[] = process.env['VITEST'] === undefined ? [] : SHORT_RUN_FLAGS;
