@@ -201,12 +201,12 @@ async function rollBackAndRaise(cluster: Cluster, release: Release, written: Ent
   await cluster.expectEntries([last], entries);
 }
 
-/** The newest release runs every mechanism. The seed gives each other release one, and PBFT too if that is CRDT. */
+/** The newest release runs every mechanism. Each other release runs PBFT, and the seed gives it one more. */
 function mechanismsOf(release: Release): readonly Mechanism[] {
   const all = Object.keys(SIZES) as Mechanism[];
   if (IS_LONG || release === RELEASES.at(-1)) return all;
   const chosen = all[(SEED + RELEASES.indexOf(release)) % all.length]!;
-  return chosen === 'crdt' ? [chosen, 'pbft'] : [chosen];
+  return [chosen === 'pbft' ? 'raft' : chosen, 'pbft'];
 }
 
 describe.for(RELEASES)('a rolling upgrade from $version under writes from its client', (release) => {
