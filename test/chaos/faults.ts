@@ -330,7 +330,7 @@ export const FAULTS: readonly Fault[] = [
   upgraded,
 ];
 
-/** Process, network and disk faults that take only seconds, for the one-minute test. */
+/** Process, network and disk faults that take only seconds, for the test that runs on every change. */
 export const QUICK_FAULTS: readonly Fault[] = [
   moved,
   torn,

@@ -49,7 +49,7 @@ function stateDamage(name: string, kinds: readonly FileKind[], member: 'running'
   };
 }
 
-/** Damage to a segment of a running member, which the one-minute test can always expect to be found. */
+/** Damage to a segment of a running member, which a short test can always expect to be found. */
 export const DAMAGED_SEGMENT = stateDamage('segment damaged while running', ['segment'], 'running');
 
 export const STATE_DAMAGE: readonly Fault[] = [

@@ -160,7 +160,8 @@ export async function releasedDeployment(
     const writtenAt = Date.parse(readFileSync(join(directory, 'written-at'), 'utf8'));
     writeFileSync(join(folder, 'offset'), String(writtenAt - Date.now()));
   });
-  return new Deployment(directory, Shell.shiftedBy(readJson(clock, 'offset') as number, 'short-self-test.mjs'));
+  const offsetMs = readJson(clock, 'offset') as number;
+  return new Deployment(directory, Shell.shiftedBy(offsetMs, '../../harness/short-self-test.mjs'));
 }
 
 /** Copies the vendor, the host and the installer of a release's `delivery` archive into the directory of another. */

@@ -14,7 +14,7 @@ mkdir --mode 1777 tmp
 ln -s usr/bin bin
 cp --dereference "${programs[@]}" usr/bin
 cp "$2" usr/local/lib/node
-cp "${0%/*}/../../compat/harness/short-self-test.mjs" usr/local/lib
+cp "${0%/*}/../../harness/short-self-test.mjs" usr/local/lib
 # A change of the installation self-tests one plugin, and `validate` tests all.
 cat >usr/local/bin/node <<'END'
 #!/bin/sh

@@ -97,7 +97,7 @@ do_init() {
   grep -qsw "h$1" etc/hosts || printf '127.0.0.1 localhost\n10.0.0.%s h%s\n' "$1" "$1" >etc/hosts
   mkdir -p ".$COMPILE_CACHE"
   mount --bind "$SITE/compiled" ".$COMPILE_CACHE"
-  cp "${SELF%/*}/../../compat/harness/short-self-test.mjs" ".$SHORT_SELF_TEST"
+  cp "${SELF%/*}/../../harness/short-self-test.mjs" ".$SHORT_SELF_TEST"
   mkdir -p usr/lib/systemd/system/hypersync-updater@.service.d
   printf '[Service]\nEnvironment=NODE_OPTIONS=--import=%s\n' "$SHORT_SELF_TEST" \
     >usr/lib/systemd/system/hypersync-updater@.service.d/short-self-test.conf
