@@ -18,6 +18,8 @@ const NOTICE_MS = 10_000;
 /** The time that a cluster gets after each step. Mechanisms have backed off, and a command has timed out by then. */
 const RECOVERY_MS = 45_000;
 const MAX_STEPS = 12;
+/** The manual delays a readmission after repeated losses and after a clone stops. `RECOVERY_MS` starts afterwards. */
+const DELAYED_READMISSION = /once a minute|Another process runs under its name/;
 const READ_BY_NAME = 6;
 /** Far above the default, so that only a write which would never succeed counts. */
 const PATIENT = { timeoutMs: 40_000 };
@@ -77,8 +79,7 @@ export async function recover(parts: LifeParts): Promise<void> {
   for (let steps = 0, stepAt = site.now; steps < MAX_STEPS && site.now < stepAt + RECOVERY_MS;) {
     if (await site.until(isHealthy, steps === 0 ? 2000 : NOTICE_MS / 2)) return;
     if (operator.isIdle && (await followPrintedSteps(parts, taken))) [steps, stepAt] = [steps + 1, site.now];
-    // A member that keeps losing its data is readmitted once a minute.
-    else if (membership.members.some((name) => site.statusOf(name).includes('once a minute')))
+    else if (membership.members.some((name) => DELAYED_READMISSION.test(site.statusOf(name))))
       [steps, stepAt] = [steps + 0.5, site.now];
   }
   if (isHealthy()) return;
