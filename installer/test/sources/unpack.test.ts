@@ -1,3 +1,4 @@
+// @module-tag slow
 import { gzipSync } from 'node:zlib';
 import { LIMITS } from '@hypersync/base';
 import { Parser } from 'tar';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { once } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
