@@ -62,6 +62,17 @@ export const KNOWN_FAULTS: Readonly<Record<string, readonly Signature[]>> = {
       under: ['proof-of-stake'],
     },
   ],
+  'rebuilt-founder-votes-after-peers-replaced': [
+    { promise: 'invariant', message: /votes in epoch 1 as its former self/, after: ['rebuild-host'], under: OWN_STATE },
+  ],
+  'gossip-drops-inherited-events': [
+    {
+      promise: 'durability',
+      message: /every member lacks the event/,
+      after: ['configure', 'migrate'],
+      under: ['gossip'],
+    },
+  ],
   'advice-forks-cluster-of-away-member': [
     {
       promise: 'one-record',
