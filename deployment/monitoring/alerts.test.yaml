@@ -241,7 +241,7 @@ tests:
           - exp_labels: { severity: critical, job: hypersync, instance: n1 }
             exp_annotations:
               summary: "n1 has met a peer that is not who it should be"
-              description: "A peer belongs to another cluster with the same names, or two processes run under one name. Run hypersync status on the node for the peer and the steps."
+              description: "A peer belongs to another cluster with the same names, runs twice, or claims an epoch without proof. Run hypersync status on the node for the peer and the steps."
 
   - name: HyperSyncNotRejoining
     interval: 1m

@@ -163,7 +163,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has met a peer that is not who it should be"
-          description: "A peer belongs to another cluster with the same names, or two processes run under one name. Run hypersync status on the node for the peer and the steps."
+          description: "A peer belongs to another cluster with the same names, runs twice, or claims an epoch without proof. Run hypersync status on the node for the peer and the steps."
 
       - alert: HyperSyncNotRejoining
         expr: hypersync_rejoining > 0

@@ -21,15 +21,6 @@ interface Signature {
 const OWN_STATE = ['crdt', 'merkle-tree', 'vector-clock', 'gossip'];
 
 export const KNOWN_FAULTS: Readonly<Record<string, readonly Signature[]>> = {
-  'away-member-after-peers-replaced': [{ promise: 'recovery', message: /^.*which knows the former members/ }],
-  'old-copy-of-founder-splits-cluster': [
-    { promise: 'no-silent-split', message: /serves apart/, after: ['old-disk', 'old-host'] },
-    { promise: 'recovery', message: /\(epoch 1\) It is ready/, after: ['old-disk', 'old-host'], under: OWN_STATE },
-  ],
-  'second-cluster-in-later-epoch': [
-    { promise: 'no-false-removal', message: /is a member/, after: ['rebuild-host'] },
-    { promise: 'no-silent-split', message: /serves apart/, after: ['rebuild-host'] },
-  ],
   'key-named-value-lost-under-gossip': [{ promise: 'durability', message: /lacks key "value"/, under: ['gossip'] }],
   'one-bad-bit-drops-offline-writes': [
     { promise: 'durability', message: /lacks/, after: ['damage-log'], under: OWN_STATE },
@@ -49,13 +40,6 @@ export const KNOWN_FAULTS: Readonly<Record<string, readonly Signature[]>> = {
       under: ['proof-of-stake'],
     },
   ],
-  'wiped-founder-founds-again': [
-    {
-      promise: 'recovery',
-      message: /\(epoch 1\) .* took part in epoch 1 with a different/,
-      after: ['rebuild-host', 'old-host'],
-    },
-  ],
   'rebuilt-founder-votes-under-stake': [
     {
       promise: 'invariant',
@@ -64,9 +48,6 @@ export const KNOWN_FAULTS: Readonly<Record<string, readonly Signature[]>> = {
       under: ['proof-of-stake'],
     },
   ],
-  'rebuilt-founder-votes-after-peers-replaced': [
-    { promise: 'invariant', message: /votes in epoch 1 as its former self/, after: ['rebuild-host'], under: OWN_STATE },
-  ],
   'gossip-drops-inherited-events': [
     {
       promise: 'durability',
@@ -74,14 +55,6 @@ export const KNOWN_FAULTS: Readonly<Record<string, readonly Signature[]>> = {
       after: ['configure', 'migrate'],
       under: ['gossip'],
       belowFeatureVersion: 4,
-    },
-  ],
-  'advice-forks-cluster-of-away-member': [
-    {
-      promise: 'one-record',
-      message: /another record: .*members is/,
-      after: ['lose-disk', 'rebuild-host'],
-      under: OWN_STATE,
     },
   ],
   'rejoined-member-is-ready-without-data': [{ promise: 'true-status', message: /is ready without/, under: OWN_STATE }],

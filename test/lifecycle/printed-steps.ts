@@ -53,12 +53,11 @@ const STEPS: readonly Step[] = [
   },
   {
     name: 'wipe',
-    text: /run hypersync wipe --force, and start the node/,
+    text: /run hypersync wipe --force, and start the node with --join true/,
     take: async ({ site, judge, faults }, host) => {
       await faults.wipe(host, 'disk');
-      const { file, clusterFile } = site.world.host(host);
-      // A node that remembers no other member founds its first epoch again.
-      if (file.joins || (clusterFile?.members.length ?? 0) > 1) judge.membership.joins(host);
+      site.world.host(host).file = { ...site.world.host(host).file, joins: true };
+      judge.membership.joins(host);
       site.start(host);
       return true;
     },

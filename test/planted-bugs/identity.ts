@@ -7,24 +7,24 @@ const SEEDS = 40;
 /** The file in packages/runtime/host/src, the correct text and its replacement. */
 const BUGS: Readonly<Record<string, readonly [string, string, string]>> = {
   'enters-any-epoch': [
-    'identity/admission.ts',
-    "return hasUnusedPlace(view, epoch) ? 'allowed' : 'refused';",
+    'lifecycle/admission.ts',
+    "return hasUnusedPlace(node, epoch) ? 'allowed' : 'refused';",
     "return 'allowed';",
   ],
   'ignores-the-incarnation': [
-    'identity/admission.ts',
-    "return named === view.incarnation ? 'allowed' : 'refused';",
+    'lifecycle/admission.ts',
+    "return named === incarnation ? 'allowed' : 'refused';",
     "return 'allowed';",
   ],
-  'votes-before-asking': [
-    'identity/identity.ts',
-    "this.#takesPart = this.view.standing === 'member';",
-    'this.#takesPart = true;',
-  ],
+  'votes-before-asking': ['lifecycle/switching.ts', "isUnfounded(node, record) ? 'founding' : 'voting'", "'voting'"],
 };
 
 /** Peers that have met the former incarnation would stop the node before it votes, and so hide a gap in the check. */
-const IGNORES_OBJECTIONS = ['lifecycle/participation.ts', 'return this.identity.loseState();', 'return;'] as const;
+const IGNORES_OBJECTIONS = [
+  'lifecycle/meeting.ts',
+  'peerOf(node, id).reportsOurLoss)) withdraw(node);',
+  'false)) return;',
+] as const;
 
 const bug = BUGS[process.argv[2] ?? ''];
 if (bug === undefined) throw new Error(`Name one of these bugs: ${Object.keys(BUGS).join(', ')}.`);

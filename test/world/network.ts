@@ -57,6 +57,7 @@ interface End {
   readonly handlers: TransportHandlers;
   readonly links: Map<NodeId, Link>;
   epoch: number | undefined;
+  clusterId: string | undefined;
 }
 
 export class SimulatedNetwork {
@@ -85,13 +86,13 @@ export class SimulatedNetwork {
   }
 
   open(host: string, self: NodeId, handlers: TransportHandlers): Transport {
-    const end: End = { host, self, handlers, links: new Map(), epoch: undefined };
+    const end: End = { host, self, handlers, links: new Map(), epoch: undefined, clusterId: undefined };
     this.#ends.set(host, end);
     this.#off.delete(host);
     this.#pathsChanged();
     return {
       self,
-      connect: (peers, epoch) => this.#connect(end, peers, epoch),
+      connect: (peers, epoch, clusterId) => this.#connect(end, peers, epoch, clusterId),
       send: (to, channel, bytes, lane) => this.#send(end.links.get(to), channel, bytes, lane),
       peers: () => [...end.links.values()].map(stateOf),
       bulkProgress: (from) => {
@@ -125,9 +126,10 @@ export class SimulatedNetwork {
     for (const { handlers } of this.#ends.values()) handlers.congestion?.(members);
   }
 
-  #connect(end: End, peers: readonly PeerAddress[], epoch: number | undefined): void {
+  #connect(end: End, peers: readonly PeerAddress[], epoch?: number, clusterId?: string): void {
     if (!this.#isOpen(end)) return;
     end.epoch = epoch;
+    end.clusterId = clusterId;
     for (const [id, link] of end.links) {
       if (peers.some((peer) => peer.id === id)) continue;
       end.links.delete(id);
@@ -283,13 +285,14 @@ export class SimulatedNetwork {
 
   /** Handles a call, which is a request to dial back if the caller has the greater ID. Returns why it is refused. */
   #answer(callee: End, caller: Link): string | null {
-    const { self: id, host: address } = caller.end;
+    const { self: id, host: address, clusterId = null } = caller.end;
     const known = callee.links.get(id);
     const isConnected = !dials(caller) && known?.outgoing != null;
     if (isConnected || known === undefined)
-      callee.handlers.unexpected?.({ id, address, listedIn: caller.peer.listedIn ?? 0, isConnected });
+      callee.handlers.unexpected?.({ id, address, listedIn: caller.peer.listedIn ?? 0, clusterId, isConnected });
     const link = callee.links.get(id);
-    if (link === undefined) return `${codes.peerNotAMember}: ${describeNonMember(callee.self, id, callee.epoch)}`;
+    if (link === undefined)
+      return `${codes.peerNotAMember}: ${describeNonMember(callee.self, id, callee.epoch, callee.clusterId)}`;
     if (dials(caller)) this.#join(caller, link);
     else if (link.outgoing === null) {
       // The named address takes turns with the known one.

@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { expect, it, vi } from 'vitest';
 import { FOUR_NODES, inServedCluster } from '../../../../test/world/served-cluster.ts';
-import { CatchUp } from '../../../runtime/host/src/lifecycle/catch-up.ts';
+import { ProgressExchange } from '../../../runtime/host/src/health/progress-exchange.ts';
 
 it.for(['raft', 'crdt', 'quorum', 'paxos', 'merkle-tree', 'vector-clock'])(
   'one %s node grows to three and shrinks again with its data',
@@ -21,24 +21,24 @@ it.for(['raft', 'crdt', 'quorum', 'paxos', 'merkle-tree', 'vector-clock'])(
 );
 
 it('a crdt member that is still switching epochs does not count as lost', async () => {
-  const { receive } = CatchUp.prototype;
-  let firstDigest = '';
-  let switchedAt: number | undefined;
-  // Between two epochs, b has stopped one mechanism and has not announced the next.
-  using _ = vi.spyOn(CatchUp.prototype, 'receive').mockImplementation(function (this: CatchUp, from, message) {
-    const isAnnouncement = from === 'b' && message.t === 'at';
-    if (isAnnouncement && message.epoch === 1) firstDigest = message.digest;
-    if (!isAnnouncement || message.epoch !== 2) return receive.call(this, from, message);
-    switchedAt ??= performance.now() + 1500;
-    if (performance.now() >= switchedAt) return receive.call(this, from, message);
-    receive.call(this, from, { t: 'at', epoch: 1, digest: firstDigest, runs: false });
-    setTimeout(() => receive.call(this, from, message), switchedAt - performance.now() + 10);
+  const { recordStart } = ProgressExchange.prototype;
+  let wasSlow = false;
+  // Between two epochs, b has stopped one mechanism and has not started the next.
+  using _ = vi.spyOn(ProgressExchange.prototype, 'recordStart').mockImplementation(async function (
+    this: ProgressExchange,
+    member,
+  ) {
+    if (member.self === 'b' && member.genesis.epoch.number === 2) {
+      wasSlow = true;
+      await new Promise((resolve) => setTimeout(resolve, 1500));
+    }
+    return recordStart.call(this, member);
   });
   await inServedCluster({ mechanisms: ['crdt'], nodes: ['a', 'b', 'c'] }, async ({ members: [, , c] }) => {
     await c.cli('members remove a');
     expect(await c.run('members remove b')).toMatchObject({ code: 0 });
   });
-  expect(switchedAt).toBeDefined();
+  expect(wasSlow).toBe(true);
 });
 
 it('a single gossip node accepts a broadcast, which has an empty key', () =>

@@ -6,7 +6,7 @@ import type { Host } from '../src/plugins/host.ts';
 import { realmSource } from '../src/plugins/realms.ts';
 import { createKeyRing } from '../src/driver/key-ring.ts';
 import { ChangeNotifier } from '../src/primitives/notifier.ts';
-import type { NodeDeps } from '../src/lifecycle/deps.ts';
+import type { NodeDeps } from '../src/runner/deps.ts';
 import { memoryStorage } from '../src/datadir/node-storage.ts';
 import { Node } from '../src/node/node.ts';
 import { systemTime } from '../src/primitives/time.ts';

@@ -7,7 +7,7 @@ export type {
   TransportHandlers,
   UnexpectedCall,
 } from './peer/transport.ts';
-export { refusingEpoch } from './peer/non-member.ts';
+export { refusingCluster, refusingEpoch } from './peer/non-member.ts';
 export { MemoryNetwork } from './peer/memory-network.ts';
 export { openTransport, type GrpcTransport, type TransportOptions } from './peer/open-transport.ts';
 export { freePort } from './primitives/free-port.ts';

@@ -109,6 +109,7 @@ export const AUDIT_EVENTS = {
   'peer.forgetful': ['cluster', 'A peer rejoined without its data.', 'peer'],
   'peer.foreign': ['cluster', 'A peer belongs to another cluster with the same names.', 'peer'],
   'peer.duplicate': ['cluster', 'Two processes run under the name of a peer.', 'peer'],
+  'peer.unproven': ['cluster', 'A peer claims a later epoch that too few known members confirm.', 'peer'],
   'cluster.founded': ['cluster', 'The node became a founding member of a cluster.', 'clusterId'],
   'cluster.replaced': ['cluster', 'All members were blank, so the node gave up its former cluster.', 'formerId'],
   'cluster.unrecorded': ['cluster', 'The cluster file could not be written.', 'problem'],

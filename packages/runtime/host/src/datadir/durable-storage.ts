@@ -221,7 +221,7 @@ class DirectoryStorage implements Omit<NodeStorage, 'readExclusion' | 'writeExcl
 
   /** @throws HS-2024 if the rest of the directory shows that the node has been in a later epoch than it finds. */
   async #findLatest(): Promise<EpochEntry | null> {
-    const reached = Math.max(this.storageIds.epoch, this.#files.mark.epoch);
+    const reached = Math.max(this.storageIds.seen.epoch, this.#files.mark.epoch);
     for (const epoch of (await numbersIn(this.#epochs)).reverse()) {
       if (epoch < reached) break;
       const entry = await this.#folderOf(epoch).readEntry();

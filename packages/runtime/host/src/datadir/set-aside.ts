@@ -60,7 +60,7 @@ export async function setAside(dataDir: string, self: NodeId): Promise<string> {
     await nodeLogFiles.syncFolder(unfinished);
 
     const { storageIds } = await durableStorage(dataDir, self);
-    storageIds.markStateLost(await lastEpochIn(join(unfinished, 'epochs')));
+    storageIds.setIdentity({ ...storageIds.identity, lostIn: await lastEpochIn(join(unfinished, 'epochs')) });
     await storageIds.flush();
 
     const kept = join(archive, String(((await numbersIn(archive)).at(-1) ?? 0) + 1));

@@ -5,6 +5,30 @@ import type { WriterMarks } from '../epoch/epoch.ts';
 import type { StartHistory } from '../epoch/peer-messages.ts';
 import { CORRUPT, readExpendable, type GuardedFile } from './guarded-file.ts';
 
+/** What a data directory records about itself. */
+export interface StoredIdentity {
+  /** Its storage ID. */
+  readonly incarnation: string;
+  /** The ID that the founders chose; null if this node is none of them, or they have not chosen yet. */
+  readonly clusterId: string | null;
+  /** This node's vote on that ID, in hex; null if it has cast none. */
+  readonly foundingVote: string | null;
+  /**
+   * The last epoch of which this node has lost votes; 0 if none. It is stored because the peers that have reported the
+   * loss may be unreachable when this node next starts.
+   */
+  readonly lostIn: number;
+  /** The value of `lostIn` when the node last took a new storage ID in order to rejoin; null if it never has. */
+  readonly renewedIn: number | null;
+}
+
+/** The first storage ID that each member has presented. */
+export interface SeenIncarnations {
+  /** The latest epoch in which this node has seen another member; 0 if none. */
+  readonly epoch: number;
+  readonly incarnations: Readonly<Record<NodeId, string>>;
+}
+
 /**
  * Tracks which data directory each member uses. A member that comes back with an empty directory has
  * lost its votes and its log, and would vote as if nothing had been decided. Each data directory therefore has a random
@@ -12,33 +36,10 @@ import { CORRUPT, readExpendable, type GuardedFile } from './guarded-file.ts';
  * old copy of a directory, whose storage ID is unchanged.
  */
 export interface StorageIds {
-  /** The storage ID of this node's data directory. */
-  readonly own: string;
-  /** The latest epoch in which this node has seen another member; 0 if none. */
-  readonly epoch: number;
-  /**
-   * Whether `id` is the first storage ID that the member presented. Stores it if there is none yet.
-   *
-   * @param since The epoch from which the stored IDs count. The default is this one.
-   */
-  matches(epoch: number, member: NodeId, id: string, since?: number): boolean;
-  /** Returns the first storage ID that a member has presented since an epoch; null if there is none. */
-  seenOf(member: NodeId, since: number): string | null;
-  /** The ID that the founders chose; null if this node is none of them, or they have not chosen yet. */
-  readonly clusterId: string | null;
-  setClusterId(id: string | null): void;
-  /** This node's vote on that ID, in hex; null if it has cast none. */
-  readonly foundingVote: string | null;
-  setFoundingVote(vote: string): void;
-  /**
-   * The epoch in which peers reported that this node has lost its state; 0 if none. It is stored because those peers
-   * may be unreachable when this node next starts.
-   */
-  readonly stateLostInEpoch: number;
-  /** @param renewed The storage ID with which the node asks to rejoin, if it does. */
-  markStateLost(epoch: number, renewed?: string): void;
-  /** Whether the node took a new storage ID when it last lost its state. */
-  readonly isRenewed: boolean;
+  readonly identity: StoredIdentity;
+  setIdentity(identity: StoredIdentity): void;
+  readonly seen: SeenIncarnations;
+  setSeen(seen: SeenIncarnations): void;
   /** Returns how long the other members' logs of an epoch were when this node last stored that. */
   marksIn(epoch: number): WriterMarks;
   setMarks(epoch: number, marks: WriterMarks): void;
@@ -131,55 +132,27 @@ export class StorageIdTable implements StorageIds {
     this.#write = write;
   }
 
-  get own(): string {
-    return this.#current.own;
+  get identity(): StoredIdentity {
+    const { own, clusterId = null, foundingVote = null, forgotten = 0, renewedIn = null } = this.#current;
+    return { incarnation: own, clusterId, foundingVote, lostIn: forgotten, renewedIn };
   }
 
-  get epoch(): number {
-    return this.#current.epoch;
+  setIdentity({ incarnation, clusterId, foundingVote, lostIn, renewedIn }: StoredIdentity): void {
+    this.#change({
+      own: incarnation,
+      clusterId,
+      forgotten: lostIn,
+      ...(foundingVote !== null && { foundingVote }),
+      ...(renewedIn !== null && { renewedIn }),
+    });
   }
 
-  get stateLostInEpoch(): number {
-    return this.#current.forgotten ?? 0;
+  get seen(): SeenIncarnations {
+    return { epoch: this.#current.epoch, incarnations: this.#current.others };
   }
 
-  get isRenewed(): boolean {
-    return this.#current.renewedIn === this.stateLostInEpoch;
-  }
-
-  get clusterId(): string | null {
-    return this.#current.clusterId ?? null;
-  }
-
-  setClusterId(clusterId: string | null): void {
-    this.#change({ clusterId });
-  }
-
-  get foundingVote(): string | null {
-    return this.#current.foundingVote ?? null;
-  }
-
-  setFoundingVote(foundingVote: string): void {
-    this.#change({ foundingVote });
-  }
-
-  matches(epoch: number, member: NodeId, id: string, since = epoch): boolean {
-    const seen = this.seenOf(member, since);
-    if (seen === null || epoch > this.epoch) {
-      const others = since > this.epoch ? {} : this.#current.others;
-      this.#change({ epoch: Math.max(epoch, this.epoch), others: { ...others, [member]: seen ?? id } });
-    }
-    return (seen ?? id) === id;
-  }
-
-  seenOf(member: NodeId, since: number): string | null {
-    const { epoch, others } = this.#current;
-    return since <= epoch && Object.hasOwn(others, member) ? others[member]! : null;
-  }
-
-  markStateLost(epoch: number, renewed?: string): void {
-    if (renewed !== undefined) this.#change({ forgotten: epoch, renewedIn: epoch, own: renewed, others: {} });
-    else if (epoch !== this.stateLostInEpoch) this.#change({ forgotten: epoch });
+  setSeen({ epoch, incarnations }: SeenIncarnations): void {
+    this.#change({ epoch, others: incarnations });
   }
 
   marksIn(epoch: number): WriterMarks {

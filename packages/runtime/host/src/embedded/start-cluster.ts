@@ -9,7 +9,7 @@ import { createKeyRing } from '../driver/key-ring.ts';
 import type { ClusterMember, Epoch } from '../epoch/epoch.ts';
 import { nextFeatures } from '../epoch/features.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
-import type { NodeDeps } from '../lifecycle/deps.ts';
+import type { NodeDeps } from '../runner/deps.ts';
 import { Node } from '../node/node.ts';
 import { checkConfig, plainConfig } from '../plugins/config.ts';
 import type { Host } from '../plugins/host.ts';

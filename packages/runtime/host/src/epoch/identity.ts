@@ -89,6 +89,8 @@ export type RejoinRefusal = 'wrong-key' | 'duplicate' | 'too-often';
 export interface IdentityReport {
   readonly t: 'identity';
   readonly standing: Standing;
+  /** The phase of the sender's lifecycle. Release 0.4.0 omits it. */
+  readonly phase?: string;
   /** The ID that the sender has or remembers. */
   readonly clusterId: string | null;
   readonly incarnation: string;
@@ -113,6 +115,7 @@ export interface IdentityReport {
 export const isIdentityReport = record<IdentityReport>({
   t: oneOf('identity'),
   standing: oneOf('founding', 'member', 'blank', 'lost'),
+  phase: optional(textUpTo(64)),
   clusterId: nullable(isRandomId),
   incarnation: isRandomId,
   process: isRandomId,
@@ -126,9 +129,12 @@ export const isIdentityReport = record<IdentityReport>({
   refusal: nullable(oneOf('wrong-key', 'duplicate', 'too-often')),
 });
 
-export const ALARM_KINDS = ['foreign-cluster', 'duplicate-member'] as const;
+export const ALARM_KINDS = ['foreign-cluster', 'duplicate-member', 'unproven-epoch'] as const;
 
-/** A peer belongs to another cluster with the same names, or two processes run under its name. */
+/**
+ * A peer belongs to another cluster with the same names, two processes run under its name, or it claims a later epoch
+ * that too few known members confirm.
+ */
 export interface IdentityAlarm {
   readonly kind: (typeof ALARM_KINDS)[number];
   readonly peer: NodeId;

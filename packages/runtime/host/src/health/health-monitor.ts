@@ -20,8 +20,10 @@ export interface MonitoredNode {
   readonly ended: HyperSyncError | null;
   readonly fault: HyperSyncError | null;
   readonly peers: readonly PeerState[];
-  readonly peerEpochs: { readonly behind: readonly NodeId[] };
-  readonly participation: { readonly waitingError: HyperSyncError; absenceOf(peer: NodeId): string | null };
+  /** The members that have not announced this epoch or a later one. */
+  readonly behind: readonly NodeId[];
+  readonly waitingError: HyperSyncError;
+  absenceOf(peer: NodeId): string | null;
 }
 
 export interface MonitorDeps
@@ -100,7 +102,7 @@ export class HealthMonitor {
     const { descriptor, genesis, driver, state, isLeaving } = node.member;
     const { lastStatus: status } = driver;
     const peers = new Map(node.peers.map((peer) => [peer.id, peer]));
-    const { behind } = node.peerEpochs;
+    const { behind } = node;
     // A peer announces a new epoch before its next report, and one that has sent neither may be in any epoch.
     const isInEarlierEpoch = (id: NodeId): boolean =>
       behind.includes(id) && (this.progress.lastReportOf(id)?.epoch ?? Infinity) < genesis.epoch.number;
@@ -139,7 +141,7 @@ export class HealthMonitor {
   get unreadiness(): Unreadiness | null {
     const { node } = this.#deps;
     if (node.isMember) return this.judge().reason;
-    return { kind: 'waiting', message: node.participation.waitingError.message };
+    return { kind: 'waiting', message: node.waitingError.message };
   }
 
   /** @throws HS-2059 while the disk hangs. Its reason tells the client that the write has had no effect. */
@@ -160,7 +162,7 @@ export class HealthMonitor {
   absenceOf(peer: NodeId): string | null {
     if (this.progress.isOutdated(peer)) return 'it was restored from an old copy of its data directory';
     if (this.progress.frontiers?.differsFrom(peer) === true) return 'its state has diverged from that of this node';
-    return this.#deps.node.participation.absenceOf(peer);
+    return this.#deps.node.absenceOf(peer);
   }
 
   /** Returns what a member's build supports, or null if it sends no reports. */

@@ -4,7 +4,7 @@ import type { LogPosition } from '@hypersync/kv-model';
 import { Store, type Checkpoint } from '@hypersync/state';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { includesHonestMember, majorityClaim } from '../epoch/fault-model.ts';
-import type { Checkpointed } from '../lifecycle/node-state.ts';
+import type { Checkpointed } from '../runner/node-state.ts';
 import { currentCheckpoints, currentMember, faultModelOf, isStateLoaded, pause, peersOf } from './context.ts';
 import type { IntegrityContext } from './context.ts';
 import type { DigestExchange, Round } from './digest-exchange.ts';

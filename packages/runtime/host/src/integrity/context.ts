@@ -2,8 +2,8 @@ import type { NodeId } from '@hypersync/interface';
 import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import type { FaultModel } from '../epoch/fault-model.ts';
-import type { EpochManager } from '../lifecycle/epoch-manager.ts';
-import type { Checkpointed } from '../lifecycle/node-state.ts';
+import type { EpochManager } from '../runner/epoch-manager.ts';
+import type { Checkpointed } from '../runner/node-state.ts';
 import type { PeerCalls } from '../requests/peer-calls.ts';
 import type { Findings } from './findings.ts';
 

@@ -2,7 +2,7 @@ import { backgroundErrorHandler } from '@hypersync/base/background-errors';
 import type { Checkpoint } from '@hypersync/state';
 import type { Finding } from '../epoch/finding.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
-import type { NodeDeps, StateObserver } from '../lifecycle/deps.ts';
+import type { NodeDeps, StateObserver } from '../runner/deps.ts';
 import { ClusterChecker, type ClusterCheck } from './cluster-check.ts';
 import { Comparison } from './comparison.ts';
 import { currentCheckpoints, isStateLoaded, pause, type IntegrityContext } from './context.ts';

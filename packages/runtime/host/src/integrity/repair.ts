@@ -2,7 +2,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { backgroundErrorHandler } from '@hypersync/base/background-errors';
 import { Store, unrepairableError, type Damage } from '@hypersync/state';
 import type { Finding } from '../epoch/finding.ts';
-import type { Checkpointed } from '../lifecycle/node-state.ts';
+import type { Checkpointed } from '../runner/node-state.ts';
 import { currentCheckpoints, currentMember, isStateLoaded, pause, type IntegrityContext } from './context.ts';
 
 /** The wait between attempts doubles from the first value to the second. */
@@ -51,8 +51,7 @@ export class Repair {
     const { findings, epochs } = this.#context;
     findings.add({ kind: 'divergence', file: null, problem });
     findings.resolve(({ kind }) => kind === 'dispute');
-    if (currentCheckpoints(this.#context) === null)
-      return epochs().participation.halt(divergedError(problem, REPLACE_HINT));
+    if (currentCheckpoints(this.#context) === null) return epochs().halt(divergedError(problem, REPLACE_HINT));
     this.#reloadReason = divergedError(problem, FETCH_HINT);
     epochs().state.discard(this.#reloadReason).catch(this.#onFailed);
     this.#stopMechanism();

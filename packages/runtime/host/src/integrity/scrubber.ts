@@ -1,7 +1,7 @@
 import { codes, errorFrom } from '@hypersync/base';
 import { damagedBlob, Store } from '@hypersync/state';
 import type { NodeStorage } from '../datadir/node-storage.ts';
-import type { Checkpointed } from '../lifecycle/node-state.ts';
+import type { Checkpointed } from '../runner/node-state.ts';
 import { currentCheckpoints, currentMember, isStateLoaded, pause, type IntegrityContext } from './context.ts';
 
 const BACKGROUND_BYTES_PER_MS = (8 * 1024 * 1024) / 1000;

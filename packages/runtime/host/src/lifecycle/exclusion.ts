@@ -1,120 +1,123 @@
-import type { HyperSyncError } from '@hypersync/base';
+/** @file The ways in which a node ends up out of its cluster. It then serves no clients, but stays connected. */
+import { codes, type HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import type { PeerState } from '@hypersync/network';
-import type { StoredExclusion } from '../datadir/exclusion-file.ts';
-import type { NodeStorage } from '../datadir/node-storage.ts';
+import { refusingCluster, refusingEpoch } from '@hypersync/network';
 import type { Genesis } from '../epoch/epoch.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
-import { needsAllToSeal } from '../epoch/fault-model.ts';
+import { includesHonestMember, needsAllToSeal } from '../epoch/fault-model.ts';
+import { exclusionError, presumedRemovedError, removedError } from './errors.ts';
 import {
-  exclusionError,
-  isPresumedRemoved,
-  isRefusal,
-  isRefusedByLaterEpoch,
-  PRESUMED_REMOVED_MS,
-  presumedRemovedError,
-  removedError,
-} from './peers.ts';
+  clusterIdOf,
+  connectedOf,
+  expectedOf,
+  isCredible,
+  isForeign,
+  isObjection,
+  knownClusterOf,
+} from './knowledge.ts';
+import { peerOf, peersWhere, reportersOf, updatePeer } from './peer.ts';
+import { withdraw } from './rejoining.ts';
+import {
+  basePhase,
+  moveTo,
+  updateIdentity,
+  updateMemory,
+  type Draft,
+  type ExclusionCause,
+  type Lifecycle,
+  type Link,
+} from './state.ts';
+import { REFUSAL_MS } from './timeouts.ts';
 
-export interface ExclusionDeps {
-  readonly self: NodeId;
-  readonly member: () => EpochMember | null;
-  readonly peers: () => readonly PeerState[];
-  readonly storage: Pick<NodeStorage, 'readExclusion' | 'writeExclusion'>;
-  /** Receives the reason for an exclusion, and any failure to store it. */
-  readonly report: (reason: unknown) => void;
+/** A node that has the wrong cluster or the wrong state must not even vote, so its mechanism stops. */
+export function exclude(node: Draft, cause: ExclusionCause, error: HyperSyncError): void {
+  moveTo(node, { kind: 'excluded', cause, error, from: basePhase(node) });
+  if (cause === 'superseded' || cause === 'diverged') node.effects.push({ kind: 'retire', reason: error });
+  node.effects.push({ kind: 'report', error });
 }
 
-/** Tracks whether a node is out of its cluster. It then serves no clients, but stays connected for its peers. */
-export class Exclusion {
-  readonly #deps: ExclusionDeps;
-  #reason: HyperSyncError | null = null;
-  /** Whether the removal was only inferred from peers' refusals. Such an exclusion can be lifted. */
-  #isPresumed = false;
-  #stored: StoredExclusion | null = null;
-  #writes: Promise<void> = Promise.resolve();
-  #isClosed = false;
+/** Call when the cluster has begun an epoch without this node. The removal is durable before it is reported. */
+export function leave(node: Draft, genesis: Genesis): void {
+  const { epoch, phase, setup } = node;
+  if (epoch === null || (phase.kind === 'excluded' && phase.cause === 'removed')) return;
+  const { number } = epoch.record;
+  updateMemory(node, { exclusion: { kind: 'removed', epoch: number } });
+  moveTo(node, { kind: 'leaving', error: removedError(setup.self, number, genesis), from: phase });
+}
 
-  constructor(deps: ExclusionDeps) {
-    this.#deps = deps;
-  }
+/** Whether a peer has refused this node as a non-member of its own cluster. Another cluster cannot remove it. */
+export function isRefusal(node: Lifecycle, link: Link): boolean {
+  return link.problem?.startsWith(codes.peerNotAMember) === true && !isForeignRefusal(node, link);
+}
 
-  get reason(): HyperSyncError | null {
-    return this.#reason;
-  }
+export function isForeignRefusal(node: Lifecycle, link: Link): boolean {
+  const [own, named] = [clusterIdOf(node), refusingCluster(link)];
+  return own !== null && named !== null && named !== own;
+}
 
-  exclude(reason: HyperSyncError, isPresumed = false): void {
-    if (this.#reason !== null || this.#deps.member() === null) return;
-    this.#reason = reason;
-    this.#isPresumed = isPresumed;
-    this.#deps.report(reason);
-  }
+/** Call when a peer has connected, disconnected or refused this node. */
+export function noteRefusal(node: Draft, link: Link): void {
+  const { phase, epoch, facts } = node;
+  // A peer that accepts this node shows that it has not been removed after all.
+  if (link.connected && phase.kind === 'excluded' && phase.cause === 'presumed') moveTo(node, phase.from);
+  if (link.connected || epoch === null || !isRefusal(node, link)) return;
+  // A node that needs no quorum would go on acknowledging writes that never reach the cluster.
+  const isUrgent = needsAllToSeal(epoch.descriptor) && !facts.isEnding && isRefusedByLaterEpoch(node, [link]);
+  const dueAt = peerOf(node, link.id).refusalDueAt ?? facts.now + REFUSAL_MS;
+  updatePeer(node, link.id, { refusalDueAt: isUrgent ? facts.now : dueAt });
+}
 
-  /** Whether the node must not even vote. A removed one does, because slower members may need it to end its epoch. */
-  get isSuperseded(): boolean {
-    return this.#stored?.kind === 'superseded';
-  }
+/** Finds out from the peers' refusals whether the node was removed while it was away. */
+export function judgeRefusals(node: Draft): void {
+  const { facts, setup, epoch } = node;
+  const due = peersWhere(node, ({ refusalDueAt }) => refusalDueAt !== null && refusalDueAt <= facts.now);
+  for (const id of due) updatePeer(node, id, { refusalDueAt: null });
+  if (due.length === 0 || epoch === null) return;
 
-  /** Reads the exclusion of an earlier process. It takes effect with `entered`. */
-  async load(): Promise<StoredExclusion | null> {
-    this.#stored = await this.#deps.storage.readExclusion();
-    return this.#stored;
-  }
+  if (isRefusedByLaterEpoch(node, facts.links)) {
+    updateMemory(node, { exclusion: { kind: 'refused', epoch: epoch.record.number } });
+    exclude(node, 'refused', presumedRemovedError(setup.self));
+  } else if (connectedOf(node).length === 0 && isRefusedBy(node, facts.links))
+    exclude(node, 'presumed', presumedRemovedError(setup.self));
+}
 
-  /** Call when the node has resumed an epoch, or has entered a new one and so is a member again. */
-  entered(epoch: number, isResumed: boolean): void {
-    this.#reason = null;
-    if (this.#stored === null) return;
-    if (isResumed && epoch <= this.#stored.epoch) this.exclude(exclusionError(this.#deps.self, this.#stored));
-    else void this.#store(null);
-  }
+/** Nodes that were removed together stay connected to each other, so one connection does not disprove a removal. */
+function isRefusedByLaterEpoch(node: Lifecycle, links: readonly Link[]): boolean {
+  const later = links.filter((link) => (refusingEpoch(link) ?? 0) > node.epoch!.record.number);
+  return isRefusedBy(node, later);
+}
 
-  /** Call when the cluster has begun an epoch without this node. The removal is durable before it is reported. */
-  async excludeFrom(genesis: Genesis): Promise<void> {
-    const { self, member } = this.#deps;
-    const lastEpoch = member()?.genesis.epoch.number;
-    if (lastEpoch === undefined) return;
-    await this.#store({ kind: 'removed', epoch: lastEpoch });
-    this.exclude(removedError(self, lastEpoch, genesis));
-    this.#isPresumed = false;
-  }
+function isRefusedBy(node: Lifecycle, links: readonly Link[]): boolean {
+  const refusing = links.filter((link) => isRefusal(node, link)).map(({ id }) => id);
+  return includesHonestMember(knownClusterOf(node), ({ id }) => refusing.includes(id));
+}
 
-  /** Stores an exclusion, and returns the error with which the node must stop. */
-  record(exclusion: StoredExclusion): HyperSyncError {
-    void this.#store(exclusion);
-    return exclusionError(this.#deps.self, exclusion);
-  }
+/**
+ * A peer proves that its cluster is the older one by knowing an earlier incarnation of this node. That does not count
+ * after a rebuild: if this cluster has a member of its own under the peer's name, or has forgotten the older one.
+ */
+export function checkForOlderCluster(node: Draft): void {
+  const { record, descriptor } = node.epoch!;
+  const objectors = reportersOf(node, (report, id) => {
+    if (!isObjection(node, report) || leftoversOf(node).includes(id)) return false;
+    const isOwnName = (expectedOf(node, id) ?? report.incarnation) === report.incarnation;
+    return isOwnName && (isForeign(node, id) || (record.number === 1 && report.epoch > 1));
+  });
+  if (!isCredible(node, objectors)) return;
+  if (!objectors.some((id) => isForeign(node, id))) return withdraw(node);
 
-  /** Resolves when nothing here uses the data directory any more. */
-  close(): Promise<void> {
-    this.#isClosed = true;
-    return this.#writes;
+  const isNew = node.founding.isDone && record.number === 1;
+  if (isNew && descriptor.guarantee === 'total-order' && node.facts.isUnused) {
+    updateIdentity(node, { clusterId: null });
+    return withdraw(node);
   }
+  updateMemory(node, { exclusion: { kind: 'superseded', epoch: record.number } });
+  exclude(node, 'superseded', exclusionError(node.setup.self, 'superseded'));
+}
 
-  peerChanged(peer: PeerState): void {
-    // A peer that accepts this node shows that it has not been removed after all.
-    if (peer.connected && this.#isPresumed) this.#reason = null;
-    if (peer.connected || !isRefusal(peer)) return;
-    const member = this.#deps.member();
-    // A node that needs no quorum would go on acknowledging writes that never reach the cluster.
-    const takesWrites = member !== null && needsAllToSeal(member.descriptor) && !member.isLeaving && !member.sealed;
-    if (takesWrites && isRefusedByLaterEpoch(member, [peer])) this.#checkRemoval();
-    else setTimeout(() => this.#checkRemoval(), PRESUMED_REMOVED_MS).unref();
-  }
-
-  #checkRemoval(): void {
-    const { self, peers } = this.#deps;
-    const member = this.#deps.member();
-    if (this.#reason !== null || this.#isClosed || member === null) return;
-    const isCertain = isRefusedByLaterEpoch(member, peers());
-    if (isCertain) void this.#store({ kind: 'refused', epoch: member.genesis.epoch.number });
-    if (isCertain || isPresumedRemoved(member, peers())) this.exclude(presumedRemovedError(self), !isCertain);
-  }
-
-  #store(exclusion: StoredExclusion | null): Promise<void> {
-    const { storage, report } = this.#deps;
-    this.#stored = exclusion;
-    this.#writes = this.#writes.then(() => storage.writeExclusion(exclusion)).catch(report);
-    return this.#writes;
-  }
+/** Returns the peers that are left over from a cluster which the operator gave up, unless they are its majority. */
+function leftoversOf(node: Lifecycle): readonly NodeId[] {
+  const forgotten = node.setup.identity?.clusterFile.forgotten ?? null;
+  if (forgotten === null) return [];
+  const peers = reportersOf(node, ({ clusterId }, id) => clusterId === forgotten.clusterId && isForeign(node, id));
+  return 2 * peers.length > forgotten.members.length ? [] : peers;
 }

@@ -1,6 +1,6 @@
 import { AdaptiveQuorumManager, THREAT_LEVELS, WHOLE, type Metric } from '@hypersync/governance';
 import { threatOf } from '../epoch/threat.ts';
-import { stabilityOf } from '../lifecycle/peers.ts';
+import { stabilityOf } from '../runner/addresses.ts';
 import { governanceReportOf, type GovernanceReport } from '../node/governance-report.ts';
 import type { Node } from '../node/node.ts';
 import { counter, each, histogram, type Family } from './family.ts';

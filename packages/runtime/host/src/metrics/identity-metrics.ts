@@ -6,7 +6,11 @@ import { each, single, type Family } from './family.ts';
 export function identityMetrics({ identity: { alarms, waiting } }: Node): readonly Family[] {
   return [
     each(
-      ['gauge', 'hypersync_identity_alarms', 'Number of peers that belong to another cluster, or that run twice.'],
+      [
+        'gauge',
+        'hypersync_identity_alarms',
+        'Number of peers that belong to another cluster, run twice or claim an unproven epoch.',
+      ],
       'kind',
       ALARM_KINDS,
       (kind) => [kind, alarms.filter((alarm) => alarm.kind === kind).length],

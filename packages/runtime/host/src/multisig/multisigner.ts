@@ -5,8 +5,8 @@ import { bytesEqual, codes, errorFrom, HyperSyncError, isHyperSyncError, type Er
 import { multiSignatureDriver, type MultiSignatureDriver } from '../driver/multi-signatures.ts';
 import type { Genesis } from '../epoch/epoch.ts';
 import { threatOf } from '../epoch/threat.ts';
-import { ownEpoch } from '../lifecycle/catch-up.ts';
 import type { Node } from '../node/node.ts';
+import { describeEpoch } from '../runner/genesis.ts';
 import type { MultiSignatureProblem } from '../telemetry/multisig-status.ts';
 import { digestOf, managerFor, statementText, thresholdOf, type Certified, type MemberKeys } from './certificate.ts';
 import { fileNameOf, saveCertificate } from './certificate-files.ts';
@@ -117,9 +117,9 @@ export class MultiSigner {
     const { member, checkpoints } = this.#node;
     const { genesis } = member;
     if (this.#epoch?.genesis !== genesis) {
-      const { epoch, record, digest: beginning } = ownEpoch(member);
+      const { recordDigest: record, digest: beginning } = describeEpoch(member, {}).epoch;
       const members = genesis.epoch.members.map(({ id, weight }) => ({ id, weight }));
-      const statement = { type: 'epoch', epoch, record, beginning } as const;
+      const statement = { type: 'epoch', epoch: genesis.epoch.number, record, beginning } as const;
       this.#epoch = { genesis, certified: { statement, threatLevel: threatOf(genesis).level, members } };
     }
     const { certified } = this.#epoch;

@@ -3,7 +3,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { publicKeyOf, requirePublicKeys } from '../driver/key-ring.ts';
 import type { Epoch } from '../epoch/epoch.ts';
-import type { NodeDeps } from '../lifecycle/deps.ts';
+import type { NodeDeps } from '../runner/deps.ts';
 import type { Host } from '../plugins/host.ts';
 import { checkGrowth, checkNodes } from '../plugins/node-limits.ts';
 import { systemTime } from '../primitives/time.ts';

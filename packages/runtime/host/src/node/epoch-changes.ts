@@ -1,12 +1,14 @@
 import type { NodeId } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
 import { Continuation } from '../continuation/continuation.ts';
-import { identifyEpoch } from '../identity/admission.ts';
-import { Readmitter } from '../identity/readmitter.ts';
-import { isWithoutData } from '../identity/view.ts';
-import type { NodeDeps } from '../lifecycle/deps.ts';
+import { identifyEpoch } from '../lifecycle/admission.ts';
+import { isWithoutData, standingOf } from '../lifecycle/knowledge.ts';
+import { peerOf as knownPeer } from '../lifecycle/peer.ts';
+import { FOUNDING_MS } from '../lifecycle/timeouts.ts';
+import type { NodeDeps } from '../runner/deps.ts';
 import { Migration, type MigrationDeps, type Presence } from '../migration/coordinator.ts';
 import { plainConfig } from '../plugins/config.ts';
+import { Readmitter } from '../runner/readmitter.ts';
 import { offerState, servePrefetch, type JoiningParts } from './joining.ts';
 
 type NodeParts = JoiningParts & Pick<MigrationDeps, 'notifier' | 'assess' | 'preflight'>;
@@ -17,7 +19,6 @@ export function createEpochChanges(
   parts: NodeParts,
 ): { readonly migration: Migration; readonly continuation: Continuation; readonly readmitter: Readmitter } {
   const { epochs } = parts;
-  const { identity } = epochs.participation;
   const peerOf = (member: NodeId): PeerState | undefined => epochs.peers.find(({ id }) => id === member);
   const common = { ...parts, self: deps.self, isInactive: (peer: NodeId) => epochs.health.absenceOf(peer) !== null };
   const continuation = new Continuation({
@@ -34,16 +35,17 @@ export function createEpochChanges(
     ...offerState(deps, parts),
     continuation,
     preflight: async (epoch, coordinator) => {
-      await identity?.awaitFounding();
+      // The next epoch must name the ID of a cluster that is being founded.
+      await parts.notifier.until(() => standingOf(epochs.lifecycle) !== 'founding', FOUNDING_MS);
       await parts.preflight(epoch, coordinator);
     },
-    isWithoutData: (member) => isWithoutData(identity?.view.reports.of(member)?.standing),
-    identify: (current, next) => (identity === null ? next : identifyEpoch(identity.view, current, next)),
+    isWithoutData: (member) => isWithoutData(knownPeer(epochs.lifecycle, member).report?.standing),
+    identify: (current, next) => identifyEpoch(epochs.lifecycle, current, next),
     member: () => epochs.member,
     addressOf: (member) => (member === deps.self ? deps.reporting?.address : peerOf(member)?.address),
     ended: () => epochs.ended,
-    behind: () => epochs.peerEpochs.behind,
-    agreement: () => epochs.peerEpochs.agreement,
+    behind: () => epochs.behind,
+    agreement: () => epochs.agreement,
     send: (to, message) => epochs.send(to, message),
     descriptorOf: (mechanism) => deps.plugin(mechanism).descriptor,
     defaultsOf: (mechanism) => plainConfig(deps.plugin(mechanism).entry.config),

@@ -1,8 +1,9 @@
 import type { NodeId } from '@hypersync/interface';
 import type { IdentityAlarm } from '../epoch/identity.ts';
-import type { Identity } from '../identity/identity.ts';
-import { isWithoutData } from '../identity/view.ts';
-import { explainWaiting } from '../identity/waiting.ts';
+import { alarmsOf, explainWaiting } from '../lifecycle/explain.ts';
+import { clusterIdOf, connectedOf, isWithoutData, othersOf } from '../lifecycle/knowledge.ts';
+import { peerOf } from '../lifecycle/peer.ts';
+import type { Lifecycle } from '../lifecycle/state.ts';
 import { describeAlarm } from '../telemetry/identity-texts.ts';
 
 /** Which cluster a node belongs to, and what is wrong with its identity or those of its peers. */
@@ -15,12 +16,9 @@ export interface IdentityStatus {
   readonly alarms: readonly (IdentityAlarm & { readonly message: string })[];
 }
 
-export function identityStatusOf(identity: Identity | null): IdentityStatus {
-  if (identity === null) return { clusterId: null, waiting: null, withoutData: [], alarms: [] };
-  const { view } = identity;
-  const alarms = view.alarms.map((alarm) => ({ ...alarm, message: describeAlarm(alarm) }));
-  const withoutData = view.others.filter(
-    (id) => view.connected.includes(id) && isWithoutData(view.reports.of(id)?.standing),
-  );
-  return { clusterId: view.clusterId, waiting: explainWaiting(view), withoutData, alarms };
+export function identityStatusOf(node: Lifecycle): IdentityStatus {
+  const alarms = alarmsOf(node).map((alarm) => ({ ...alarm, message: describeAlarm(alarm) }));
+  const blank = connectedOf(node).filter((id) => isWithoutData(peerOf(node, id).report?.standing));
+  const withoutData = othersOf(node).filter((id) => blank.includes(id));
+  return { clusterId: clusterIdOf(node), waiting: explainWaiting(node), withoutData, alarms };
 }

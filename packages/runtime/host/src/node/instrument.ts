@@ -2,7 +2,7 @@ import type { NodeId } from '@hypersync/interface';
 import type { Transport } from '@hypersync/network';
 import type { Disk } from '@hypersync/storage';
 import type { KeyRing } from '../driver/key-ring.ts';
-import type { NodeDeps } from '../lifecycle/deps.ts';
+import type { NodeDeps } from '../runner/deps.ts';
 import type { NodeStats } from '../telemetry/node-stats.ts';
 
 /** Wraps a node's dependencies to measure network traffic, disk flush latency and signature verification. */
@@ -34,7 +34,7 @@ export function instrument(deps: NodeDeps, stats: NodeStats): NodeDeps {
 function instrumentTransport(transport: Transport, stats: NodeStats): Transport {
   return {
     self: transport.self,
-    connect: (peers, epoch) => transport.connect(peers, epoch),
+    connect: (peers, epoch, clusterId) => transport.connect(peers, epoch, clusterId),
     peers: () => transport.peers(),
     bulkProgress: (from) => transport.bulkProgress?.(from) ?? 0,
     close: (options) => transport.close(options),

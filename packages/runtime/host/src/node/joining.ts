@@ -5,7 +5,8 @@ import { hasFeature } from '@hypersync/kv-model';
 import type { Epoch } from '../epoch/epoch.ts';
 import { decodePrefetchRequest, PREFETCH_TOPIC, type PrefetchStatus } from '../epoch/messages/prefetch.ts';
 import { COPY_PART_TOPIC, decodePartRequest, encodePart, PREFETCH_COPY_TOPIC } from '../epoch/messages/state-copies.ts';
-import type { NodeDeps } from '../lifecycle/deps.ts';
+import { trustedBy } from '../lifecycle/catching-up.ts';
+import type { NodeDeps } from '../runner/deps.ts';
 import type { JoinerDeps } from '../migration/joiners.ts';
 import type { PeerCalls } from '../requests/peer-calls.ts';
 import { CopyServer } from '../transfer/copy-server.ts';
@@ -21,11 +22,11 @@ export interface JoiningParts extends SourceParts {
 /** Fetches what coordinators ask for, unless the node takes part in an epoch. */
 export function servePrefetch({ epochs, calls }: JoiningParts): void {
   const serve = (topic: string, answer: (request: Uint8Array, from: NodeId) => PrefetchStatus): void => {
-    const isWaiting = (): boolean => (epochs.isMember ? epochs.participation.refusal !== null : epochs.state.isUnused);
+    const isWaiting = (): boolean => (epochs.isMember ? epochs.ended !== null : epochs.state.isUnused);
     calls.serve(topic, async (...call) => encode(isWaiting() ? answer(...call) : NOTHING_TO_FETCH), PROSPECTIVE);
   };
   serve(PREFETCH_TOPIC, (request, from) =>
-    epochs.state.prefetcher.request(from, decodePrefetchRequest(request), epochs.participation.noEpoch),
+    epochs.state.prefetcher.request(from, decodePrefetchRequest(request), trustedBy(epochs.lifecycle)),
   );
   serve(PREFETCH_COPY_TOPIC, (request, from) => {
     const fetchPart = (wanted: Uint8Array): Promise<Uint8Array> => calls.call(from, COPY_PART_TOPIC, wanted, 'control');
@@ -36,7 +37,7 @@ export function servePrefetch({ epochs, calls }: JoiningParts): void {
 /** Serves the state to prospective members, and returns what a coordinator needs to have them fetch it. */
 export function offerState({ plugin }: NodeDeps, parts: JoiningParts): JoinerDeps {
   const { epochs, calls } = parts;
-  const copies = new CopyServer((digest) => epochs.peerEpochs.genesisOf(digest));
+  const copies = new CopyServer((digest) => epochs.genesisOf(digest));
   const servePart = async (request: Uint8Array): Promise<Uint8Array> =>
     encodePart(await copies.serve(decodePartRequest(request)));
   calls.serve(COPY_PART_TOPIC, servePart, PROSPECTIVE);

@@ -17,9 +17,11 @@ import type { Health, Unreadiness } from '../health/health.ts';
 import type { MigrationReadiness } from '../health/health-monitor.ts';
 import { Integrity } from '../integrity/integrity.ts';
 import { Leadership } from '../leadership/leadership.ts';
-import type { NodeDeps } from '../lifecycle/deps.ts';
-import { EpochManager } from '../lifecycle/epoch-manager.ts';
-import { stateUsageOf, type StateUsage } from '../lifecycle/state-usage.ts';
+import { isSettling } from '../lifecycle/founding.ts';
+import { clusterIdOf } from '../lifecycle/knowledge.ts';
+import type { NodeDeps } from '../runner/deps.ts';
+import { EpochManager } from '../runner/epoch-manager.ts';
+import { stateUsageOf, type StateUsage } from '../runner/state-usage.ts';
 import type { TransferProgress } from '../transfer/progress.ts';
 import { MechanismState } from '../mechanism-state/mechanism-state.ts';
 import type { Migration } from '../migration/coordinator.ts';
@@ -221,17 +223,17 @@ export class Node {
    * instead of `epoch.clusterId`, which the first epoch lacks. A forced recovery keeps the ID.
    */
   get clusterId(): string | null {
-    return this.#epochs.participation.identity?.view.clusterId ?? null;
+    return clusterIdOf(this.#epochs.lifecycle);
   }
 
   /** Whether the node waits to rejoin, and which peers are not who they should be. */
   get identity(): IdentityStatus {
-    return identityStatusOf(this.#epochs.participation.identity);
+    return identityStatusOf(this.#epochs.lifecycle);
   }
 
   /** @private Whether founders that have just met are about to take part. */
   get isFounding(): boolean {
-    return this.#epochs.participation.identity?.isSettling === true;
+    return isSettling(this.#epochs.lifecycle);
   }
 
   /** Members proved to have misbehaved in earlier epochs, oldest first. The epoch's `certificate` covers this list. */
@@ -261,7 +263,7 @@ export class Node {
 
   /** Null unless this node is fetching the state from its peers. */
   get stateTransfer(): TransferProgress | null {
-    return this.#epochs.peerEpochs.progress ?? this.#epochs.state.checkpointed?.transfer.progress ?? null;
+    return this.#epochs.downloadProgress ?? this.#epochs.state.checkpointed?.transfer.progress ?? null;
   }
 
   /** The state of the connection to each peer. */

@@ -7,7 +7,7 @@ import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { encodePrefetchRequest, PREFETCH_TOPIC } from '../epoch/messages/prefetch.ts';
 import { PREFETCH_COPY_TOPIC } from '../epoch/messages/state-copies.ts';
-import type { EpochManager } from '../lifecycle/epoch-manager.ts';
+import type { EpochManager } from '../runner/epoch-manager.ts';
 import { readPages, withoutTypes } from '../migration/data/inspect.ts';
 import type { PrefetchSource } from '../migration/joiners.ts';
 import { exportsState } from '../plugins/requests.ts';

@@ -5,7 +5,7 @@ import { featureVersionOf } from '../epoch/features.ts';
 import type { Health, MemberHealth } from '../health/health.ts';
 import type { MigrationReadiness } from '../health/health-monitor.ts';
 import type { IntegrityReport } from '../integrity/integrity.ts';
-import { stateUsageOf, type StateUsage } from '../lifecycle/state-usage.ts';
+import { stateUsageOf, type StateUsage } from '../runner/state-usage.ts';
 import type { MigrationPhase } from '../migration/coordinator.ts';
 import type { IdentityStatus } from './identity-status.ts';
 import type { TransferProgress } from '../transfer/progress.ts';

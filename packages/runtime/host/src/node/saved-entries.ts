@@ -1,7 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { SavedState } from '@hypersync/state';
 import { needsAllToSeal } from '../epoch/fault-model.ts';
-import { exportState, requireExportable } from '../lifecycle/state-export.ts';
+import { exportState, requireExportable } from '../runner/state-export.ts';
 import { exportsState } from '../plugins/requests.ts';
 import type { CallOptions } from '../requests/calls.ts';
 import type { StoreHost } from './store-host.ts';

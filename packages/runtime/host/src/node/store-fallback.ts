@@ -11,7 +11,7 @@ import {
 } from '@hypersync/kv-model';
 import { boundsOf, bytesOfKey, isWithin, keyOfText, KeyValue, ResponseBudget } from '@hypersync/state';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { exportState } from '../lifecycle/state-export.ts';
+import { exportState } from '../runner/state-export.ts';
 import { deleteKeys, readKeys, stampOf } from '../mechanism-state/keys.ts';
 import { isKeyed } from '../plugins/requests.ts';
 import type { CallOptions, ProposeOptions } from '../requests/calls.ts';

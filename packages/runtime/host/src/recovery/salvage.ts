@@ -59,7 +59,7 @@ export async function beginRecovered(
   random: Random,
 ): Promise<Epoch> {
   const number = epoch.number + EPOCH_JUMP + Buffer.from(random.bytes(2)).readUInt16BE();
-  const { own, clusterId: founded } = storage.storageIds;
+  const { incarnation: own, clusterId: founded } = storage.storageIds.identity;
   const clusterId = epoch.clusterId ?? founded ?? toHex(random.bytes(16));
   // The survivor cannot know the incarnations of the others, so the epoch takes them as the first epoch does.
   const identity = hasIdentity(bootstrap) ? { clusterId, incarnations: { [self]: own }, recoveredIn: number } : {};
@@ -90,7 +90,8 @@ export async function salvage(
   if (entry === null)
     throw new HyperSyncError(codes.invalidEpoch, `The data directory ${dataDir} contains no epoch to recover.`);
   await claimForMachine(dataDir, machine, false);
-  const { clusterId, isRenewed } = storage.storageIds;
+  const { clusterId, lostIn, renewedIn } = storage.storageIds.identity;
+  const isRenewed = renewedIn === lostIn;
   if (entry.genesis.epoch.number === 1 && isRenewed && clusterId === null)
     throw new HyperSyncError(codes.invalidEpoch, `The data directory ${dataDir} has none of the cluster's data.`, {
       hint: 'Run the recovery on a member that has its data.',

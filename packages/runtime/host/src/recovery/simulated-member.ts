@@ -5,7 +5,7 @@ import { MemoryDisk } from '@hypersync/storage';
 import { createKeyRing } from '../driver/key-ring.ts';
 import { NodeDriver } from '../driver/node-driver.ts';
 import type { Epoch } from '../epoch/epoch.ts';
-import { sendToMembers } from '../lifecycle/peers.ts';
+import { sendToMembers } from '../runner/addresses.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
 import { systemTime } from '../primitives/time.ts';
 

@@ -2,9 +2,14 @@ import type { IdentityAlarm, IdentityChange } from '../epoch/identity.ts';
 import type { EventDescription } from './event-description.ts';
 
 export function describeAlarm({ kind, peer }: IdentityAlarm): string {
-  return kind === 'foreign-cluster'
-    ? `Node "${peer}" belongs to another cluster with the same names. Stop the members of the cluster that you do not want, run hypersync wipe --force --forget-cluster on each, and start them with --join true`
-    : `Two processes run as node "${peer}". Stop the one that does not have the member's data`;
+  switch (kind) {
+    case 'foreign-cluster':
+      return `Node "${peer}" belongs to another cluster with the same names. Stop the members of the cluster that you do not want, run hypersync wipe --force --forget-cluster on each, and start them with --join true`;
+    case 'duplicate-member':
+      return `Two processes run as node "${peer}". Stop the one that does not have the member's data`;
+    case 'unproven-epoch':
+      return `Node "${peer}" claims that the cluster is in a later epoch, but too few of the members that this node knows confirm that. If they have been replaced, list the present members in this node's peers setting, and restart it`;
+  }
 }
 
 export function describeIdentityChange(change: IdentityChange): EventDescription {
@@ -14,6 +19,8 @@ export function describeIdentityChange(change: IdentityChange): EventDescription
       return { id: 'peer.foreign', level: 'error', text: describeAlarm(change), facts };
     case 'duplicate-member':
       return { id: 'peer.duplicate', level: 'error', text: describeAlarm(change), facts };
+    case 'unproven-epoch':
+      return { id: 'peer.unproven', level: 'error', text: describeAlarm(change), facts };
     case 'founded':
       return { id: 'cluster.founded', level: 'info', text: `The cluster has the ID ${change.clusterId}`, facts };
     case 'all-blank': {

@@ -115,6 +115,24 @@ it('a second cluster stops serving for good when a member of the first returns, 
     for (const id of 'ab') await expect(put(world, id, 'green')).rejects.toThrow('names of an older one');
   }));
 
+it('a second cluster stops although its epoch is later than that of the first, whose members go on', () =>
+  inCluster('raft', 'a', { joiners: ['b', 'c'] }, async (world) => {
+    for (const id of 'bc') await world.join(id);
+    await setMembers(world, 'a', 'abc');
+    await ready(world, 'abc');
+    await put(world, 'b', 'blue');
+    for (const id of 'bc') world.kill(id);
+    world.isJudged = (host) => host !== 'a';
+    await startBlank(world, 'a', 'host');
+    for (const historyRevisions of [5000, 6000, 7000])
+      await world.node('a').migration.start({ mechanism: 'raft', store: { historyRevisions } });
+    for (const id of 'bc') await world.restart(id);
+    await world.simulation.pass(20_000);
+    await expect(put(world, 'a', 'red')).rejects.toThrow('names of an older one');
+    expect(world.node('b').identity.alarms).toMatchObject([{ kind: 'foreign-cluster', peer: 'a' }]);
+    expect(await valuesAt(world, 'c')).toEqual(['blue']);
+  }));
+
 it('a cluster that an operator has rebuilt goes on when one old host returns, and raises an alarm', () =>
   inCluster('raft', 'abc', {}, async (world) => {
     await ready(world, 'abc');

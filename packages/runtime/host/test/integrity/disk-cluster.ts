@@ -11,7 +11,7 @@ import type { KeyRing } from '../../src/driver/key-ring.ts';
 import type { Epoch } from '../../src/epoch/epoch.ts';
 import { nextFeatures } from '../../src/epoch/features.ts';
 import type { NodeEvent } from '../../src/epoch/node-event.ts';
-import type { NodeDeps } from '../../src/lifecycle/deps.ts';
+import type { NodeDeps } from '../../src/runner/deps.ts';
 import { Node } from '../../src/node/node.ts';
 import { plainConfig } from '../../src/plugins/config.ts';
 import { realmSource } from '../../src/plugins/realms.ts';

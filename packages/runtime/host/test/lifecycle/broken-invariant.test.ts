@@ -2,7 +2,7 @@
 import { codes, toUtf8 } from '@hypersync/base';
 import type { Store } from '@hypersync/state';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { Supervisor } from '../../src/lifecycle/supervisor.ts';
+import { Supervisor } from '../../src/runner/supervisor.ts';
 import { reportOf } from '../../src/node/report.ts';
 import { hostWithBrokenRaft, TRIGGER } from '../broken-raft.ts';
 import { startNodes } from '../running-nodes.ts';

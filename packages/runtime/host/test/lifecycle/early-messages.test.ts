@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { EarlyMessages } from '../../src/lifecycle/peer-router.ts';
+import { EarlyMessages } from '../../src/runner/peer-router.ts';
 
 it('limits the buffer per sender, and returns each message once', () => {
   const early = new EarlyMessages();

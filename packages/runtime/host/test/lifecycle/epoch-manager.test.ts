@@ -3,15 +3,15 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { HyperSyncError } from '@hypersync/base';
-import { freePort, type PeerState } from '@hypersync/network';
+import { freePort } from '@hypersync/network';
 import { collectGarbage } from '@hypersync/testkit';
-import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { replace } from '../../../../../test/world/virtual-clock.ts';
 import type { Host } from '../../src/plugins/host.ts';
 import { createNode } from '../../src/create-node.ts';
 import { durableStorage } from '../../src/datadir/durable-storage.ts';
 import { EpochMember } from '../../src/epoch/epoch-member.ts';
-import type { NodeDeps } from '../../src/lifecycle/deps.ts';
+import type { NodeDeps } from '../../src/runner/deps.ts';
 import { reportOf } from '../../src/node/report.ts';
 import { fixtureHost } from '../fixture-host.ts';
 import { realMechanism } from '../real-mechanism.ts';
@@ -238,37 +238,4 @@ describe('an epoch transition', () => {
     turn.resolve();
     await expect.poll(() => retired).toContain('n3');
   });
-});
-
-it('a node that was presumed removed serves again when a member connects', async () => {
-  const host = await fixtureHost([await realMechanism('raft')]);
-  let isCut = false;
-  let changed: (peer: PeerState) => void = () => {};
-  await using nodes = await faultyNodes(host, 'raft', (id, { network }) => ({
-    network: async (handlers) => {
-      const transport = await network(handlers);
-      if (id !== 'n3') return transport;
-      changed = handlers.changed;
-      const problem = 'HS-2205: n1 knows no member n3';
-      return {
-        self: id,
-        connect: (peers) => transport.connect(peers),
-        send: (...message) => transport.send(...message),
-        peers: () => transport.peers().map((peer) => (isCut ? { ...peer, connected: false, problem } : peer)),
-        close: (options) => transport.close(options),
-      };
-    },
-  }));
-  const third = nodes[2];
-  const [peer] = third.peers as [PeerState];
-  isCut = true;
-  vi.useFakeTimers({ toFake: ['setTimeout'] });
-  changed(third.peers[0]!);
-  vi.advanceTimersByTime(10_000);
-  vi.useRealTimers();
-  expect(third.ended).toMatchObject({ code: 'HS-2052' });
-  isCut = false;
-  changed(peer);
-  expect(third.ended).toBeNull();
-  await third.propose({ key: 'color', value: 'blue' }, { timeoutMs: 20_000 });
 });

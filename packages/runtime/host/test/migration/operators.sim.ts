@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest';
-import { EpochManager } from '../../src/lifecycle/epoch-manager.ts';
+import { EpochManager } from '../../src/runner/epoch-manager.ts';
 import { IN_TIME_MS } from './guarantees.ts';
 import { inWorld, type World } from '../../../../../test/world/world.ts';
 

@@ -33,7 +33,7 @@ it('a member sends its storage ID on each lane before any mechanism message, in 
 
 it('a member that has lost its state stays excluded after a restart, even if no peer reports it', async () => {
   await using nodes = await faultyNodes(host, 'raft', (id, { storage }) => {
-    if (id === 'n3') storage.storageIds.markStateLost(1);
+    if (id === 'n3') storage.storageIds.setIdentity({ ...storage.storageIds.identity, lostIn: 1 });
     return {};
   });
   await nodes[0].propose({ key: 'color', value: 'blue' });

@@ -5,7 +5,7 @@ import type { Realm } from '@hypersync/sandbox';
 import { MemoryDisk } from '@hypersync/storage';
 import type { AdmittedPlugin } from '../../src/plugins/admission.ts';
 import type { Epoch } from '../../src/epoch/epoch.ts';
-import { Preloader } from '../../src/lifecycle/preload.ts';
+import { Preloader } from '../../src/runner/preload.ts';
 
 const pluginOf = (id: string, guarantee: string) => ({ id, descriptor: { guarantee } }) as AdmittedPlugin;
 const [raft, paxos] = [pluginOf('raft', 'total-order'), pluginOf('paxos', 'total-order')];

@@ -6,6 +6,8 @@ import type { StateMachine } from '@hypersync/state';
 import { claimForMachine, durableStorage } from '../../src/datadir/durable-storage.ts';
 import type { EpochEntry } from '../../src/epoch/epoch.ts';
 
+const SEEN = { epoch: 1, incarnations: { b: 'first' } };
+
 const folder = mkdtempSync(join(tmpdir(), 'hypersync data '));
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
@@ -58,25 +60,25 @@ it('refuses an epoch whose log was deleted', async () => {
 it("remembers peers' storage IDs across a restart, even if the first write failed", async () => {
   const { storageIds } = await durableStorage(folder, 'a');
   mkdirSync(join(folder, 'lives.new'));
-  storageIds.matches(1, 'b', 'first');
+  storageIds.setSeen(SEEN);
   await expect(storageIds.flush()).rejects.toMatchObject({ code: 'HS-2027' });
   rmSync(join(folder, 'lives.new'), { recursive: true });
   await storageIds.flush();
-  expect((await durableStorage(folder, 'a')).storageIds.matches(1, 'b', 'second')).toBe(false);
+  expect((await durableStorage(folder, 'a')).storageIds.seen).toEqual(SEEN);
 });
 
 it('remembers across a restart that it has lost its state', async () => {
   const { storageIds } = await durableStorage(folder, 'a');
-  storageIds.markStateLost(3);
+  storageIds.setIdentity({ ...storageIds.identity, lostIn: 3 });
   await storageIds.flush();
-  expect((await durableStorage(folder, 'a')).storageIds.stateLostInEpoch).toBe(3);
+  expect((await durableStorage(folder, 'a')).storageIds.identity.lostIn).toBe(3);
 });
 
 it("acknowledges no write until peers' storage IDs are durable", async () => {
   const storage = await durableStorage(folder, 'a');
   const disk = await storage.openDisk(1);
   mkdirSync(join(folder, 'lives.new'));
-  storage.storageIds.matches(1, 'b', 'first');
+  storage.storageIds.setSeen(SEEN);
   disk.write({ token: 1, sync: true, writes: [{ op: 'put', key: 'vote', value: Uint8Array.of(1) }] });
   await expect(disk.flush()).rejects.toMatchObject({ code: 'HS-2027' });
   await disk.close();
@@ -90,7 +92,7 @@ it.each(['epochs', 'epochs/1/log/0000000001.log'])('refuses to start afresh if o
     const storage = await durableStorage(folder, 'a');
     if ((await storage.latest()) === null) await storage.begin(entry(1));
     await (await storage.openDisk(1)).close();
-    storage.storageIds.matches(1, 'b', 'first');
+    storage.storageIds.setSeen(SEEN);
     await storage.storageIds.flush();
   };
   await start();

@@ -7,7 +7,6 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { KeyValue } from '@hypersync/state';
 import type { Host } from '../../src/plugins/host.ts';
 import { createNode } from '../../src/create-node.ts';
-import { isRefusal } from '../../src/lifecycle/peers.ts';
 import { durableStorage } from '../../src/datadir/durable-storage.ts';
 import type { Node } from '../../src/node/node.ts';
 import { bootstrapRecovered, salvage } from '../../src/recovery/salvage.ts';
@@ -143,7 +142,9 @@ it('after a recovery, a returning old member is refused, or follows and discards
 
   // These two are a majority of the old members.
   const outsider = await start('c', 'abc');
-  expect(await outsider.until(() => outsider.peers.some(isRefusal), 20_000)).toBe(true);
+  expect(await outsider.until(() => outsider.peers.some(({ problem }) => problem?.startsWith('HS-2205')), 20_000)).toBe(
+    true,
+  );
   await expect(outsider.propose({ key: 'color', value: 'black' }, { timeoutMs: 300 })).rejects.toMatchObject({
     code: expect.stringMatching(/HS-20(17|59)/),
   });

@@ -124,7 +124,7 @@ describe('while the node runs', () => {
 
       const again = await start(directory);
       expect([again.disk.image().size, again.disk.records]).toEqual([WRITES + 2, WRITES + 2]);
-      expect(again.storage.storageIds.own).toBe(storage.storageIds.own);
+      expect(again.storage.storageIds.identity.incarnation).toBe(storage.storageIds.identity.incarnation);
       expect(await again.scrub()).toEqual([]);
     },
   );
@@ -192,7 +192,10 @@ describe('while the node is stopped', () => {
     const isExpected = /copy|length/.test(file) && ['deletion', 'an older copy'].includes(kind);
     expect(await again.scrub()).toMatchObject(isExpected ? [] : [{ file: join(directory, file), isRepaired: true }]);
     expect(readFileSync(join(directory, file))).toEqual(intact);
-    expect([again.disk.image().size, again.storage.storageIds.own]).toEqual([WRITES, storage.storageIds.own]);
+    expect([again.disk.image().size, again.storage.storageIds.identity.incarnation]).toEqual([
+      WRITES,
+      storage.storageIds.identity.incarnation,
+    ]);
   });
 
   it.for(casesFor(['epochs/1/begin', SEGMENT]))(

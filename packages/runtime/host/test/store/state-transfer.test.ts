@@ -4,7 +4,7 @@ import { expect, it, vi } from 'vitest';
 import { KeyValue, ReplicatedState } from '@hypersync/state';
 import { ChangeNotifier } from '../../src/primitives/notifier.ts';
 import type { OutcomeListener } from '../../src/driver/outcome-listener.ts';
-import { proposeInitialState } from '../../src/lifecycle/state-transfer.ts';
+import { proposeInitialState } from '../../src/runner/state-transfer.ts';
 import type { EpochMember } from '../../src/epoch/epoch-member.ts';
 
 it('offers a state in chunks that the next mechanism accepts', async () => {

@@ -1,40 +1,64 @@
 import { sha512Hex } from '@hypersync/base';
-import { expect, it, onTestFinished, vi } from 'vitest';
-import { CatchUp } from '../../src/lifecycle/catch-up.ts';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { GenesisDownload } from '../../src/transfer/genesis-download.ts';
 
-const PART_BYTES = 256 * 1024;
-const HALF = { numerator: 1, denominator: 2 };
+const PART = 256 * 1024;
+const genesis = new Uint8Array(300_000).fill(7);
+const digest = sha512Hex(genesis);
 
-it('finishes a slow download although the retry of an earlier, refused genesis falls due', async () => {
-  vi.useFakeTimers();
-  onTestFinished(() => void vi.useRealTimers());
-  const [refused, wanted] = [new Uint8Array(10), new Uint8Array(8 * PART_BYTES)];
-  const offered: number[] = [];
-  let served = refused;
-  const catchUp: CatchUp = new CatchUp({
-    now: () => performance.now(),
-    later: (callback, ms) => void setTimeout(callback, ms),
-    send(to, message) {
-      if (message.t !== 'want') return;
-      const bytes = served.subarray(message.offset, message.offset + PART_BYTES);
-      setTimeout(() => catchUp.receive(to, { ...message, t: 'part', total: served.length, bytes }), 1000);
-    },
-    async adopt(_from, { length }) {
-      offered.push(length);
-      return length === wanted.length;
-    },
-    storageIds: { own: '', matches: () => true },
-    isRunning: () => false,
-    onStateLost: () => {},
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+function downloadFrom(sources: string[]) {
+  const asked: string[] = [];
+  const done: Uint8Array[] = [];
+  const download = new GenesisDownload({
+    send: (to, message) => void (message.t === 'want' && asked.push(`${to} ${message.offset}`)),
+    progress: () => 0,
+    sourcesOf: () => sources,
+    copies: { sources: [], fetchGenesis: async () => null },
+    onDone: (_from, bytes) => void done.push(bytes),
   });
-  const faults = { model: 'crash', safety: HALF, liveness: HALF, minNodes: 3 } as const;
-  const noEpoch = { epoch: 0, record: '', digest: '', bytes: new Uint8Array(), members: [], config: {} };
-  catchUp.enter({ ...noEpoch, self: 'n1', faults, newcomers: ['n2'] });
+  download.start(digest);
+  /** Delivers a chunk from a peer: the correct one, unless `bytes` is given. */
+  const gives = (from: string, offset: number, bytes = genesis.subarray(offset, offset + PART)): void =>
+    download.receive(from, { t: 'part', digest, offset, total: genesis.length, bytes });
+  return { asked, done, gives };
+}
 
-  catchUp.receive('n2', { t: 'at', epoch: 1, digest: sha512Hex(refused), runs: true });
-  await vi.advanceTimersByTimeAsync(2000);
-  served = wanted;
-  catchUp.receive('n2', { t: 'at', epoch: 2, digest: sha512Hex(wanted), runs: true });
-  await vi.advanceTimersByTimeAsync(9000);
-  expect(offered).toEqual([refused.length, wanted.length]);
+it('a download accepts chunks only from its source, and switches source after bad data, short chunks or silence', () => {
+  const { asked, done, gives } = downloadFrom(['b', 'c', 'd']);
+  gives('d', 0, new Uint8Array(PART));
+  gives('b', 0, Uint8Array.of(7));
+  expect(asked).toEqual(['b 0', 'c 0']);
+  vi.advanceTimersByTime(10_000);
+  expect(asked.slice(2)).toEqual(['c 0', 'c 0', 'c 0', 'd 0']);
+  gives('d', 0);
+  gives('d', PART, new Uint8Array(genesis.length - PART));
+  // Only c is left. It may just have been busy.
+  expect(asked.slice(6)).toEqual([`d ${PART}`, 'c 0']);
+  gives('c', 0);
+  gives('c', PART);
+  expect(done).toEqual([genesis]);
+});
+
+it('a slow download resumes where it stopped', () => {
+  const { asked, done, gives } = downloadFrom(['b']);
+  vi.advanceTimersByTime(2000);
+  gives('b', 0);
+  vi.advanceTimersByTime(25_000);
+  expect(new Set(asked)).toEqual(new Set(['b 0', `b ${PART}`]));
+  expect(asked.filter((one) => one === 'b 0')).toHaveLength(1);
+  gives('b', PART);
+  expect(done).toEqual([genesis]);
+});
+
+it('a download whose sources have all sent bad data goes on when another peer announces the genesis', () => {
+  const sources = ['b'];
+  const { asked, gives } = downloadFrom(sources);
+  gives('b', 0, Uint8Array.of(7));
+  vi.advanceTimersByTime(30_000);
+  sources.push('c');
+  vi.advanceTimersByTime(1000);
+  expect(asked).toEqual(['b 0', 'c 0']);
 });

@@ -129,6 +129,7 @@ class MemberTransport implements GrpcTransport {
   #listener: GrpcListener | null = null;
   #cancelTick = (): void => {};
   #epoch: number | undefined;
+  #clusterId: string | undefined;
   #ticks = 0;
   #nextTickAt = Number.POSITIVE_INFINITY;
   #closed = false;
@@ -189,9 +190,10 @@ class MemberTransport implements GrpcTransport {
     return this.#listener?.address ?? '';
   }
 
-  connect(peers: readonly PeerAddress[], epoch?: number): void {
+  connect(peers: readonly PeerAddress[], epoch?: number, clusterId?: string): void {
     if (this.#closed) return;
     this.#epoch = epoch;
+    this.#clusterId = clusterId;
     const wanted = new Map(peers.filter(({ id }) => id !== this.self).map((peer) => [peer.id, peer]));
     for (const [id, link] of this.#links) {
       if (wanted.has(id)) continue;
@@ -262,6 +264,7 @@ class MemberTransport implements GrpcTransport {
         'hypersync-lane': purpose,
         'hypersync-address': this.address,
         'hypersync-epoch': String(peer.listedIn ?? 0),
+        ...(this.#clusterId !== undefined && { 'hypersync-cluster-id': this.#clusterId }),
         ...(peer.announcesMove === true && { 'hypersync-moved': 'true' }),
       },
       mismatch: (certificate) => {
@@ -315,10 +318,12 @@ class MemberTransport implements GrpcTransport {
         id: from,
         address: address ?? '',
         listedIn: Number(header('epoch')) || 0,
+        clusterId: header('cluster-id') || null,
         isConnected,
       });
     const link = this.#links.get(named.id ?? '');
-    if (link === undefined) return refuse(codes.peerNotAMember, describeNonMember(this.self, from, this.#epoch));
+    if (link === undefined)
+      return refuse(codes.peerNotAMember, describeNonMember(this.self, from, this.#epoch, this.#clusterId));
     if (lane === 'knock' && from > this.self) {
       call.end();
       this.#discovery?.miss();

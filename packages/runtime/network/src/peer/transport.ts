@@ -26,6 +26,11 @@ export interface UnexpectedCall {
   readonly address: string;
   /** The epoch in which the caller lists this node as a member; 0 if it names none. */
   readonly listedIn: number;
+  /**
+   * The ID of the caller's cluster; null if it names none.
+   * @internal
+   */
+  readonly clusterId?: string | null;
   readonly isConnected: boolean;
 }
 
@@ -99,8 +104,9 @@ export interface Transport {
   /**
    * Sets the peers (excluding this node): connects new ones and disconnects the rest. Has no effect after `close`.
    * @param epoch Is named to refused nodes, which can then tell their removal from a list that is out of date.
+   * @param clusterId Is named in every call and refusal, because an epoch's number means nothing without its cluster.
    */
-  connect(peers: readonly PeerAddress[], epoch?: number): void;
+  connect(peers: readonly PeerAddress[], epoch?: number, clusterId?: string): void;
   /**
    * Queues a message without copying it, so `bytes` must not be modified afterwards. A large message is not
    * sent again while an identical one is still crossing a slow link.

@@ -8,8 +8,8 @@ export const IDENTITY_SCHEMAS: Readonly<Record<string, Schema>> = {
     withoutData: list(text('Node ID.'), 'The connected members that have lost their data.'),
     alarms: list(ref('IdentityAlarm'), 'The peers that are not who they should be.'),
   }),
-  IdentityAlarm: object('A peer belongs to another cluster, or two processes run under its name.', {
-    kind: choice(['foreign-cluster', 'duplicate-member'], 'The kind of alarm.'),
+  IdentityAlarm: object('A peer belongs to another cluster, runs twice, or claims an epoch without proof.', {
+    kind: choice(['foreign-cluster', 'duplicate-member', 'unproven-epoch'], 'The kind of alarm.'),
     peer: text('The name of the peer.'),
     message: text('What is wrong, and what to do.'),
   }),

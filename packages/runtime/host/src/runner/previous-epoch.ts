@@ -41,7 +41,7 @@ export class PreviousEpoch {
    * peer does not take this node's word for the next epoch, and may have no quorum without it. It tries once.
    */
   resume(epoch: number, create: (genesis: Genesis) => EpochMember): Promise<void> {
-    const hasLog = epoch >= this.#droppedBefore && epoch > this.#deps.storage.storageIds.stateLostInEpoch;
+    const hasLog = epoch >= this.#droppedBefore && epoch > this.#deps.storage.storageIds.identity.lostIn;
     if (hasLog && this.member === null && epoch > this.#resumed.epoch)
       this.#resumed = { epoch, done: this.#run(epoch, create).catch(onResumeFailed) };
     return this.#resumed.done;

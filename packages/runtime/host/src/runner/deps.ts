@@ -7,13 +7,13 @@ import type { NodeStorage } from '../datadir/node-storage.ts';
 import type { KeyRing } from '../driver/key-ring.ts';
 import type { CallMessage } from '../epoch/messages/calls.ts';
 import type { ClusterMember, Epoch, Genesis } from '../epoch/epoch.ts';
-import type { RealmRecorder } from '../epoch/epoch-member.ts';
+import type { EpochMember, RealmRecorder } from '../epoch/epoch-member.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import type { MigrationMessage } from '../epoch/peer-messages.ts';
 import type { SecuritySettings } from '../epoch/security-settings.ts';
 import type { Reporting } from '../health/health-monitor.ts';
-import type { IdentityActions } from '../identity/identity.ts';
-import type { IdentitySettings } from '../identity/view.ts';
+import type { Readmission } from '../lifecycle/effects.ts';
+import type { IdentitySettings } from '../lifecycle/state.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
 import type { Time } from '../primitives/time.ts';
@@ -101,6 +101,6 @@ export interface EpochManagerEvents {
   readonly servedSecurity?: () => SecuritySettings | undefined;
   /** Receives peers' migration messages. */
   readonly peerMessage: (from: NodeId, message: MigrationMessage) => void;
-  readonly readmit?: IdentityActions['readmit'];
+  readonly readmit?: (member: EpochMember, readmission: Readmission) => void;
   readonly peerCall?: (from: NodeId, message: CallMessage) => void;
 }

@@ -1,27 +1,25 @@
 import type { NodeId } from '@hypersync/interface';
-import type { PeerAddress, UnexpectedCall } from '@hypersync/network';
+import type { Transport } from '@hypersync/network';
 import { periodsSince } from '../epoch/epoch-history.ts';
 import type { ClusterMember, Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import type { IdentityView } from '../identity/view.ts';
+import { clusterIdOf, followsClusterFile, isMemberOf } from '../lifecycle/knowledge.ts';
+import { callersOf } from '../lifecycle/meeting.ts';
+import { peerAddresses } from './addresses.ts';
 import type { NodeDeps } from './deps.ts';
-import { peerAddresses } from './peers.ts';
-
-const MAX_CALLERS = 64;
+import type { LifecycleRunner } from './lifecycle-runner.ts';
 
 interface ConnectedNode {
+  readonly runner: Pick<LifecycleRunner, 'state' | 'dispatch'>;
   readonly current: () => EpochMember | null;
   readonly previous: () => EpochMember | null;
-  readonly identity: IdentityView | undefined;
-  readonly connect: (peers: readonly PeerAddress[], epoch: number | undefined) => void;
+  readonly transport: () => Pick<Transport, 'connect'> | null;
 }
 
 /** Chooses the nodes to which a node is connected. */
 export class Connections {
   readonly #deps: NodeDeps;
   readonly #node: ConnectedNode;
-  /** Nodes that list this one as a member of an epoch which it does not know. */
-  readonly #callers = new Map<NodeId, PeerAddress>();
   #invited: readonly ClusterMember[] = [];
   /** Whether an epoch has been proposed in which this node has moved. */
   #isMoving = false;
@@ -37,10 +35,10 @@ export class Connections {
     this.update();
   }
 
-  /** Whether a node has been invited, and is not a member of the current epoch. */
-  isProspective(node: NodeId): boolean {
-    const isNode = ({ id }: ClusterMember): boolean => id === node;
-    return this.#invited.some(isNode) && this.#node.current()?.genesis.epoch.members.some(isNode) === false;
+  /** The nodes that have been invited, and are not members of the current epoch. */
+  get prospective(): readonly NodeId[] {
+    const epoch = this.#node.current()?.genesis.epoch;
+    return epoch === undefined ? [] : this.#invited.flatMap(({ id }) => (isMemberOf(epoch, id) ? [] : id));
   }
 
   /** Call when an epoch is proposed. If it moves this node, it may need peers that cannot find the node. */
@@ -50,30 +48,21 @@ export class Connections {
     this.update();
   }
 
-  /** Call when the node has entered an epoch. */
+  /** Call when the node enters an epoch. It takes effect with the next `update`. */
   reset(): void {
-    this.#callers.clear();
     this.#isMoving = false;
-    this.invite([]);
+    this.#invited = [];
   }
 
-  /** A node that may have lost its data answers members that were added after its configuration was written. */
-  onUnexpectedCall({ id, address, listedIn, isConnected }: UnexpectedCall): void {
-    const { identity } = this.#node;
-    if (isConnected) return identity?.reports.noteCall(id);
-    if (identity === undefined || listedIn <= 1 || this.#callers.size >= MAX_CALLERS) return;
-    if (!identity.awaitsAdmission && identity.lastEpoch > 1) return;
-    this.#callers.set(id, { id, address });
-    this.update();
-  }
-
-  /** Connects to the members of the current epoch, of the previous one while it runs, and to prospective members. */
+  /** Connects to the members of the current epoch, of the previous one while it runs, to callers and to invitees. */
   update(): void {
-    const { identity, previous, connect } = this.#node;
+    const { runner, previous, transport } = this.#node;
+    const { state } = runner;
     const current = this.#node.current();
     const epoch = current?.genesis.epoch;
-    const members = epoch?.members ?? [...this.#deps.bootstrap.epoch.members, ...(identity?.remembered?.members ?? [])];
-    const all = [...this.#callers.values(), ...(previous()?.genesis.epoch.members ?? []), ...members, ...this.#invited];
+    const remembered = followsClusterFile(state) ? state.memory.cluster!.members : [];
+    const members = [...(epoch ?? this.#deps.bootstrap.epoch).members, ...remembered];
+    const all = [...callersOf(state), ...(previous()?.genesis.epoch.members ?? []), ...members, ...this.#invited];
     const announcesMove = this.#isMoving || this.#hasMovedIn([...members, ...this.#invited]);
     const unaware = current === null ? [] : foundersWithout(current);
     const peers = peerAddresses(all, this.#deps, current).map((peer) => ({
@@ -82,8 +71,8 @@ export class Connections {
       ...(unaware.includes(peer.id) && { isEager: true }),
       ...(announcesMove && { announcesMove }),
     }));
-    identity?.reports.retain(peers.map(({ id }) => id));
-    connect(peers, epoch?.number);
+    transport()?.connect(peers, epoch?.number, clusterIdOf(state) ?? undefined);
+    runner.dispatch({ kind: 'linked', peers: peers.map(({ id }) => id) });
   }
 
   #hasMovedIn(members: readonly ClusterMember[]): boolean {

@@ -12,8 +12,8 @@ export interface SupervisorOptions {
 }
 
 /**
- * Serializes a node's epoch transitions and mechanism restarts, and retries both with exponential backoff. They share
- * one queue, so a mechanism is never restarted while the node is switching to the next epoch.
+ * The node's one queue of slow work: epoch transitions, restarts of the mechanism and the lifecycle's writes. So a
+ * mechanism is never restarted while the node loads the next epoch. It retries both with exponential backoff.
  */
 export class Supervisor {
   readonly #options: SupervisorOptions;
@@ -33,6 +33,11 @@ export class Supervisor {
   /** Runs `task` after all tasks queued before it, unless `stop` was called. The task must handle its own errors. */
   enqueue(task: () => Promise<void>): void {
     if (!this.#stopped) this.#queue = this.#queue.then(task);
+  }
+
+  /** Resolves when the tasks that are queued now have finished. */
+  idle(): Promise<void> {
+    return this.#queue;
   }
 
   /** Restarts a failed mechanism after a backoff, unless its member has been replaced or retired by then. */

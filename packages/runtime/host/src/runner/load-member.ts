@@ -9,10 +9,10 @@ import type { Snapshots } from '../epoch/snapshots.ts';
 import { cleanUpOnError } from '../primitives/clean-up-on-error.ts';
 import type { Links } from '../transfer/links.ts';
 import { repairsFromAnyMember } from '../transfer/repair-gate.ts';
+import { sendToMembers } from './addresses.ts';
 import type { EpochManagerEvents, NodeDeps } from './deps.ts';
 import type { EpochReports } from './epoch-reports.ts';
 import type { NodeState } from './node-state.ts';
-import { sendToMembers } from './peers.ts';
 import type { Preloader } from './preload.ts';
 import { exportState } from './state-export.ts';
 

@@ -1,12 +1,12 @@
 import { LIMITS } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
-import type { NodeId } from '@hypersync/interface';
 import type { Continuation } from '../continuation/continuation.ts';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { withIdentity } from '../epoch/identity.ts';
 import { isContinuable } from '../epoch/lineage.ts';
 import { unchangedEpoch } from '../governance/requests.ts';
+import type { Readmission } from '../lifecycle/effects.ts';
 import { stopSignFor } from '../migration/data/consent.ts';
 import { retiredWriters } from '../migration/plan.ts';
 
@@ -20,12 +20,6 @@ export interface ReadmitterDeps {
   /** Whether an administrator's request is in progress on this node. The log keeps one request per member. */
   readonly isCoordinating: () => boolean;
   readonly preload: (member: EpochMember, next: Epoch) => Promise<void>;
-}
-
-/** The new incarnations of members that have lost their data. */
-export interface Readmission {
-  readonly clusterId: string;
-  readonly incarnations: ReadonlyMap<NodeId, string>;
 }
 
 /**

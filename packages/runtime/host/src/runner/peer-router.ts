@@ -2,13 +2,23 @@ import { SUSPECT_PHI, type Lane, type NodeId } from '@hypersync/interface';
 import { isCallMessage, type CallMessage } from '../epoch/messages/calls.ts';
 import type { EpochCertifier } from '../epoch/certifier.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { decodePeerMessage, isProgressMessage, PEER_CHANNEL, type MigrationMessage } from '../epoch/peer-messages.ts';
+import {
+  decodePeerMessage,
+  isProgressMessage,
+  PEER_CHANNEL,
+  type MigrationMessage,
+  type PeerMessage,
+} from '../epoch/peer-messages.ts';
 import { isTransferMessage, type TransferMessage } from '../epoch/transfer-messages.ts';
 import type { HealthMonitor } from '../health/health-monitor.ts';
-import type { Identity } from '../identity/identity.ts';
-import type { ChangeNotifier } from '../primitives/notifier.ts';
-import { GRACE_MS, type CatchUp } from './catch-up.ts';
+import { isAnnouncementDue } from '../lifecycle/catching-up.ts';
+import { acceptsMessage, acceptsVotesOf } from '../lifecycle/meeting.ts';
+import { peerOf, type Announcement } from '../lifecycle/peer.ts';
+import { votes } from '../lifecycle/state.ts';
+import { GRACE_MS } from '../lifecycle/timeouts.ts';
+import { genesisPart, type GenesisDownload } from '../transfer/genesis-download.ts';
 import type { EpochReports } from './epoch-reports.ts';
+import type { LifecycleRunner } from './lifecycle-runner.ts';
 
 /** The recipients of incoming messages. Those that change with the epoch are looked up for each message. */
 export interface PeerRoutes {
@@ -18,8 +28,13 @@ export interface PeerRoutes {
   readonly previous: () => EpochMember | null;
   /** Called when a peer is still in the previous epoch, and this node has no member there. */
   readonly resume: (epoch: number) => void;
-  readonly catchUp: () => CatchUp | null;
-  readonly identity: Pick<Identity, 'screen' | 'takesPart' | 'acceptsVotesOf'> | null;
+  readonly runner: Pick<LifecycleRunner, 'state' | 'dispatch'>;
+  /** Returns monotonic time, in ms. */
+  readonly now: () => number;
+  readonly download: Pick<GenesisDownload, 'receive' | 'onAnnouncement'>;
+  /** Returns the encoded genesis of this node's epoch if it has this digest. */
+  readonly genesisOf: (digest: string) => Uint8Array | null;
+  readonly send: (to: NodeId, message: PeerMessage) => void;
   readonly certifier: Pick<EpochCertifier, 'receive'>;
   readonly health: Pick<HealthMonitor, 'progress' | 'builds' | 'selfCheck'>;
   readonly reports: Pick<EpochReports, 'peerIgnored'>;
@@ -28,8 +43,6 @@ export interface PeerRoutes {
   readonly transfer: (from: NodeId, message: TransferMessage) => void;
   /** Called after a peer has announced which epoch it is in. */
   readonly epochAnnounced: () => void;
-  /** Notifies the callers that wait for a peer to enter an epoch. */
-  readonly notifier: ChangeNotifier;
 }
 
 /**
@@ -54,7 +67,7 @@ export class PeerRouter {
 
   /** Call when the node has entered an epoch. Delivers the messages for that epoch that arrived early. */
   epochEntered(): void {
-    this.#enteredAt = performance.now();
+    this.#enteredAt = this.#routes.now();
     for (const message of this.#early.take()) this.receive(...message);
     this.repeatSuspicions();
   }
@@ -81,46 +94,57 @@ export class PeerRouter {
 
   receive(from: NodeId, channel: number, bytes: Uint8Array, lane: Lane): void {
     if (channel === PEER_CHANNEL) return this.#receiveControl(from, bytes);
-    const catchUp = this.#routes.catchUp();
-    if (catchUp !== null && catchUp.reasonToIgnore(from) !== null) return;
-    if (this.#routes.health.progress.isOutdated(from)) return;
-    const { identity } = this.#routes;
-    if (identity?.acceptsVotesOf(from) === false) return;
-    if (identity?.takesPart === false) return channel === 1 ? this.#early.keep(from, channel, bytes, lane) : undefined;
+    const { runner, health, now } = this.#routes;
+    if (!acceptsVotesOf(runner.state, from) || health.progress.isOutdated(from)) return;
     const current = this.#routes.current();
     const previous = this.#routes.previous();
+    const epoch = current?.genesis.epoch.number ?? 0;
+    if (!votes(runner.state) && current !== null)
+      return channel === 1 ? this.#early.keep(from, channel, bytes, lane) : undefined;
     const member = [current, previous].find((one) => one?.genesis.epoch.number === channel);
     member?.receive(from, bytes, lane);
-    if (channel - 1 === current?.genesis.epoch.number) this.#early.keep(from, channel, bytes, lane);
+    if (channel === epoch) return;
+    if (channel === epoch + 1) this.#early.keep(from, channel, bytes, lane);
     // Announce our epoch to a peer that is in another one. A peer in the previous epoch first gets a grace period, in
     // which it may finish that epoch by itself.
-    const graceExpired = performance.now() - this.#enteredAt > GRACE_MS;
-    if (previous === null && graceExpired && channel + 1 === current?.genesis.epoch.number)
-      this.#routes.resume(channel);
-    if (member == null || (member === previous && graceExpired)) catchUp?.announceThrottled(from);
+    const graceExpired = now() - this.#enteredAt > GRACE_MS;
+    if (previous === null && graceExpired && channel === epoch - 1) this.#routes.resume(channel);
+    if ((member == null || graceExpired) && isAnnouncementDue(runner.state, from, now()))
+      runner.dispatch({ kind: 'peer-confused', peer: from });
   }
 
   #receiveControl(from: NodeId, bytes: Uint8Array): void {
     const message = decodePeerMessage(bytes);
-    if (message === null || this.#routes.identity?.screen(from, message) === false || message.t === 'identity') return;
-    this.#routes.health.builds.observe(from, message);
-    if (message.t === 'supports') return;
-    const { migration, certifier, health, reports, epochAnnounced } = this.#routes;
+    if (message === null) return;
+    const { runner, migration, certifier, health, reports, download } = this.#routes;
+    if (message.t === 'identity' || message.t === 'life' || message.t === 'at' || message.t === 'forgot')
+      runner.dispatch({ kind: 'message', from, message });
+    if (message.t === 'identity' || !acceptsMessage(runner.state, from, message.t)) return;
+    health.builds.observe(from, message);
+    const { mismatch } = peerOf(runner.state, from);
+    if (message.t === 'life') return mismatch === null ? undefined : reports.peerIgnored(mismatch, from);
+    if (message.t === 'at') return this.#onAnnouncement(from, message);
+    if (message.t === 'want') return this.#serveGenesis(from, message.digest, message.offset);
+    if (message.t === 'part') return download.receive(from, message);
     if (message.t === 'prepare' || message.t === 'ready' || message.t === 'over') return migration(from, message);
     if (isTransferMessage(message)) return this.#routes.transfer(from, message);
     if (isCallMessage(message)) return this.#routes.call?.(from, message);
     if (message.t === 'vitals') return health.selfCheck.stalls.receive(from, message);
     if (message.t === 'vouch') return certifier.receive(from, message);
-    const catchUp = this.#routes.catchUp();
-    if (isProgressMessage(message))
-      return catchUp?.reasonToIgnore(from) == null ? health.progress.receive(from, message) : undefined;
-    catchUp?.receive(from, message);
-    const reason = message.t === 'life' ? catchUp?.reasonToIgnore(from) : null;
-    if (reason != null) reports.peerIgnored(reason, from);
-    if (message.t !== 'at') return;
-    this.#setRunning(from, message.runs);
-    epochAnnounced();
-    this.#routes.notifier.notify();
+    if (isProgressMessage(message) && mismatch === null) health.progress.receive(from, message);
+  }
+
+  #onAnnouncement(from: NodeId, { digest, runs }: Announcement): void {
+    this.#routes.download.onAnnouncement(from, digest);
+    this.#setRunning(from, runs);
+    this.#routes.epochAnnounced();
+  }
+
+  #serveGenesis(to: NodeId, digest: string, offset: number): void {
+    const genesis = this.#routes.genesisOf(digest);
+    const part = genesis === null ? null : genesisPart(genesis, digest, offset);
+    if (part === null) this.#routes.runner.dispatch({ kind: 'peer-confused', peer: to });
+    else this.#routes.send(to, part);
   }
 
   #setRunning(peer: NodeId, isRunning: boolean): void {

@@ -3,15 +3,14 @@ import { isLogLost } from '../datadir/recovery-steps.ts';
 import { canReadmit } from '../datadir/set-aside.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import type { EpochManagerEvents, NodeDeps } from './deps.ts';
+import type { LifecycleRunner } from './lifecycle-runner.ts';
 import type { Supervisor } from './supervisor.ts';
 
 interface FailingNode {
+  readonly runner: Pick<LifecycleRunner, 'dispatch'>;
   readonly supervisor: Supervisor;
   readonly current: () => EpochMember | null;
   readonly previous: () => EpochMember | null;
-  /** Tells the peers whether the mechanism is running. */
-  readonly announce: () => void;
-  readonly loseState: (epoch: number) => void;
 }
 
 /**
@@ -40,12 +39,6 @@ export class Failures {
     return this.#stopped.promise;
   }
 
-  /** What clients get in place of {@link fatal}. Its code makes them try another member. */
-  get refusal(): HyperSyncError | null {
-    if (this.#fatal === null) return null;
-    return new HyperSyncError(codes.nodeNotRunning, `Node "${this.#deps.self}" has stopped with ${this.#fatal.code}.`);
-  }
-
   /** Starts a member's mechanism, unless an invariant was broken while the member was loading. */
   async run(member: EpochMember): Promise<void> {
     if (this.#fatal !== null) return member.retire(this.#fatal);
@@ -67,35 +60,42 @@ export class Failures {
     else this.#emit(error);
   };
 
+  /** Handles a broken invariant of the lifecycle's state machine. */
+  onLifecycleFailed(error: HyperSyncError): void {
+    this.#stop(this.#node.current(), error, 'lifecycle');
+  }
+
   /** Handles a failure that has ended a member's mechanism. */
   onMemberFailed(member: EpochMember, thrown: unknown): void {
     const error = errorFrom(thrown);
     if (error.code === codes.invariantBroken) return this.#stop(member, error);
     if (member !== this.#node.current()) return;
     this.#emit(error);
-    this.#node.announce();
+    this.#node.runner.dispatch({ kind: 'mechanism-changed' });
     const { epoch } = member.genesis;
     const rejoins = this.#deps.identity?.rejoins === true && canReadmit(epoch);
-    if (rejoins && isLogLost(error)) this.#node.loseState(epoch.number);
+    if (rejoins && isLogLost(error)) this.#node.runner.dispatch({ kind: 'votes-lost' });
     else if (this.#deps.autoRestart) this.#node.supervisor.scheduleRestart(member);
   }
 
-  #stop(failed: EpochMember | null, cause: HyperSyncError): void {
+  #stop(failed: EpochMember | null, cause: HyperSyncError, source = sourceOf(cause)): void {
     if (this.#fatal !== null) return;
-    const { supervisor, current, previous, announce } = this.#node;
-    const fatal = this.#describe(failed, cause);
+    const { supervisor, current, previous, runner } = this.#node;
+    const fatal = this.#describe(failed, cause, source);
     this.#fatal = fatal;
     void supervisor.stop();
     for (const member of [current(), previous()]) member?.retire(fatal).catch(this.report);
+    // Clients get a code that makes them try another member.
+    const error = new HyperSyncError(codes.nodeNotRunning, `Node "${this.#deps.self}" has stopped with ${fatal.code}.`);
+    runner.dispatch({ kind: 'failed', error });
     this.#emit(fatal);
-    announce();
+    runner.dispatch({ kind: 'mechanism-changed' });
     this.#stopped.resolve(fatal);
   }
 
-  #describe(failed: EpochMember | null, cause: HyperSyncError): HyperSyncError {
+  #describe(failed: EpochMember | null, cause: HyperSyncError, source: string): HyperSyncError {
     const { self: node, bootstrap } = this.#deps;
     const { number: epoch, mechanism } = (failed?.genesis ?? bootstrap).epoch;
-    const source = 'plugin' in cause.details ? 'mechanism' : 'store';
     const who = `Node "${node}", running ${mechanism} in epoch ${epoch},`;
     const message = `${who} has stopped because of a fault in its ${source}. ${cause.message}`;
     return new HyperSyncError(cause.code, message, { details: { node, mechanism, epoch, source }, cause });
@@ -105,4 +105,8 @@ export class Failures {
     this.#events.emit({ type: 'node-failed', node: this.#deps.self, error });
     this.#events.notifier.notify();
   }
+}
+
+function sourceOf(cause: HyperSyncError): string {
+  return 'plugin' in cause.details ? 'mechanism' : 'store';
 }

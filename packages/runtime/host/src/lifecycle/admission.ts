@@ -1,0 +1,72 @@
+/** @file The rules that keep a node from voting with an incarnation that the cluster has not admitted. */
+import { isDeepStrictEqual } from 'node:util';
+import { sha512Hex, toUtf8 } from '@hypersync/base';
+import type { NodeId } from '@hypersync/interface';
+import type { Epoch } from '../epoch/epoch.ts';
+import { foundingEpochOf, hasIdentity, incarnationIn, withIdentity } from '../epoch/identity.ts';
+import { clusterIdOf, isCredible, isObjection, lastEpochOf } from './knowledge.ts';
+import { peerOf, reportersOf } from './peer.ts';
+import { basePhase, updateMemory, type Draft, type Lifecycle } from './state.ts';
+
+/** With `replaced`, another incarnation has taken the place of the one with which the node has been voting. */
+type Entry = 'allowed' | 'refused' | 'replaced';
+
+/**
+ * Judges whether a node may enter a later epoch that lists it. This alone keeps a blank node from voting as its former
+ * self. The peers check it too, but only those that have met the former incarnation.
+ */
+export function judgeEntry(node: Lifecycle, epoch: Epoch): Entry {
+  if (node.setup.identity === null) return 'allowed';
+  const { incarnation, lostIn } = node.memory.identity;
+  const named = incarnationIn(epoch, node.setup.self);
+  const { kind } = basePhase(node);
+  if (kind === 'voting') return named === null || named === incarnation ? 'allowed' : 'replaced';
+
+  const keepsOwnWrites = kind === 'outdated' && hasIdentity(node.epoch!.record);
+  if (keepsOwnWrites || incarnation !== node.saved.identity.incarnation || epoch.number <= lostIn) return 'refused';
+  if (named !== null) return named === incarnation ? 'allowed' : 'refused';
+  return hasUnusedPlace(node, epoch) ? 'allowed' : 'refused';
+}
+
+/** Whether an epoch takes any incarnation of this node, and none seems to have entered it. */
+function hasUnusedPlace(node: Lifecycle, epoch: Epoch): boolean {
+  if (hasIdentity(epoch) && epoch.number !== foundingEpochOf(epoch)) return false;
+  const objectors = reportersOf(node, (report) => report.epoch === epoch.number && isObjection(node, report));
+  return epoch.number > lastEpochOf(node) && !isCredible(node, objectors);
+}
+
+/** Puts an epoch into the cluster file. That precedes the node's first vote in it. */
+export function remember(node: Draft, { number: epoch, mechanism, members, clusterId }: Epoch): void {
+  const { incarnation, clusterId: founded } = node.memory.identity;
+  const cluster = { clusterId: clusterId ?? founded, incarnation, epoch, mechanism, members };
+  if (!isDeepStrictEqual(cluster, node.memory.cluster)) updateMemory(node, { cluster });
+}
+
+/**
+ * Whether the cluster file proves that the data directory has been in a later epoch than this. A file without an
+ * incarnation proves nothing, because a deployment has written it for the whole cluster.
+ */
+export function isOldCopy({ setup, memory: { cluster, identity } }: Lifecycle, epoch: Epoch): boolean {
+  if (cluster === null || cluster.epoch <= epoch.number || cluster.incarnation === '') return false;
+  const isOwnCluster = cluster.clusterId !== null && cluster.clusterId === (epoch.clusterId ?? identity.clusterId);
+  // Nobody else has a newer state of a cluster of one.
+  const hasOthers = cluster.members.some(({ id }) => id !== setup.self);
+  return hasOthers && (isOwnCluster || cluster.incarnation === identity.incarnation);
+}
+
+/**
+ * Adds the cluster's ID and the incarnations of new members to the request for the next epoch. A cluster without an ID
+ * derives one from its members' random incarnations, so that the requests of several members are the same.
+ */
+export function identifyEpoch(node: Lifecycle, current: Epoch, next: Epoch): Epoch {
+  if (node.setup.identity === null || !hasIdentity(next)) return next;
+  const reported = new Map<NodeId, string>();
+  for (const { id } of next.members) {
+    const incarnation =
+      id === node.setup.self ? node.memory.identity.incarnation : peerOf(node, id).report?.incarnation;
+    if (incarnation !== undefined) reported.set(id, incarnation);
+  }
+  const clusterId = clusterIdOf(node) ?? sha512Hex(toUtf8([...reported.values()].join())).slice(0, 32);
+  if (hasIdentity(current)) for (const { id } of current.members) reported.delete(id);
+  return withIdentity(next, { ...current, clusterId }, reported);
+}

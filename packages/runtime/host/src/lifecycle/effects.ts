@@ -1,0 +1,53 @@
+/** @file What the lifecycle asks of its runner. Where an effect has a result, the runner returns it as an event. */
+import type { HyperSyncError } from '@hypersync/base';
+import type { NodeId } from '@hypersync/interface';
+import type { SeenIncarnations, StoredIdentity } from '../datadir/storage-ids.ts';
+import type { ClusterMember, EpochEntry, Genesis } from '../epoch/epoch.ts';
+import type { IdentityChange } from '../epoch/identity.ts';
+import type { PeerMessage } from '../epoch/peer-messages.ts';
+
+/** The new incarnations of members that have lost their data. */
+export interface Readmission {
+  readonly clusterId: string;
+  readonly incarnations: ReadonlyMap<NodeId, string>;
+}
+
+export type Effect =
+  | { readonly kind: 'send'; readonly to: NodeId; readonly message: PeerMessage }
+  /** Make this message precede all later ones, on every connection. */
+  | { readonly kind: 'greet'; readonly message: PeerMessage }
+  /** The nodes to connect to have changed, or what to tell them in a call. */
+  | { readonly kind: 'connect' }
+  /** Change the data directory's record. The log acknowledges no write before the change is durable. */
+  | { readonly kind: 'set-identity'; readonly identity: StoredIdentity }
+  | { readonly kind: 'set-seen'; readonly seen: SeenIncarnations }
+  /** Make the latest `memory` durable. The result is `saved`. */
+  | { readonly kind: 'save' }
+  /** Sign `rejoinStatement` for this node. The result is `signed`. */
+  | { readonly kind: 'sign'; readonly incarnation: string }
+  /** Verify a member's signature of `rejoinStatement`. The result is `verified`. */
+  | {
+      readonly kind: 'verify';
+      readonly member: ClusterMember;
+      readonly incarnation: string;
+      readonly signature: string;
+    }
+  /** Look for writes that only this node has, and keep its files aside if it has none. The result is `inspected`. */
+  | { readonly kind: 'inspect-log' }
+  /** Download this genesis in place of any other. The result is `downloaded` or `genesis-unusable`. */
+  | { readonly kind: 'download'; readonly digest: string; readonly isCorrection: boolean }
+  | { readonly kind: 'cancel-download' }
+  /** Offer the first epoch of the configuration. */
+  | { readonly kind: 'bootstrap' }
+  /** Store and load an epoch. The results are `stored`, `loaded` and `entered`, or `switch-failed`. */
+  | { readonly kind: 'enter'; readonly entry: EpochEntry }
+  /** Start the present epoch again from the majority's genesis. The result is `corrected`. */
+  | { readonly kind: 'correct'; readonly genesis: Genesis }
+  /** Deliver the mechanism messages that arrived before the node voted. */
+  | { readonly kind: 'deliver-early' }
+  /** Stop the mechanism for the rest of its epoch. */
+  | { readonly kind: 'retire'; readonly reason: HyperSyncError }
+  /** Ask the members for an epoch with these incarnations. It is repeated until the present epoch has ended. */
+  | { readonly kind: 'readmit'; readonly readmission: Readmission }
+  | { readonly kind: 'report'; readonly error: HyperSyncError }
+  | { readonly kind: 'log'; readonly change: IdentityChange };

@@ -1,0 +1,204 @@
+/** @file Tells the operator and clients why a node or its peer does not take part, and what would change that. */
+import { codes, type HyperSyncError } from '@hypersync/base';
+import type { NodeId } from '@hypersync/interface';
+import { needsAllToSeal } from '../epoch/fault-model.ts';
+import type { IdentityAlarm, RejoinRefusal } from '../epoch/identity.ts';
+import { quorumOf } from '../epoch/quorum.ts';
+import type { TransferProgress } from '../transfer/progress.ts';
+import { isOwnCluster, laterGenesisOf } from './catching-up.ts';
+import { waitingError } from './errors.ts';
+import { isForeignRefusal } from './exclusion.ts';
+import { hasSignsOfCluster } from './founding.ts';
+import {
+  awaitsAdmission,
+  connectedOf,
+  expectedOf,
+  isDuplicated,
+  isForeign,
+  isMisconfigured,
+  isObjection,
+  isWithoutData,
+  knownClusterOf,
+  lastEpochOf,
+  othersOf,
+  standingOf,
+} from './knowledge.ts';
+import { peerOf, peersWhere, reportersOf } from './peer.ts';
+import { basePhase, votes, type Lifecycle, type Phase } from './state.ts';
+import { STEADY_MS } from './timeouts.ts';
+
+const REFUSALS: Readonly<Record<RejoinRefusal, string>> = {
+  'wrong-key':
+    'The members know it by another signing key. Put its key back, or add a node with a new name and remove this one.',
+  duplicate: 'Another process runs under its name, so the members do not readmit it. Stop one of the two.',
+  'too-often': 'It has lost its data several times in a row, so the members readmit it once a minute. Check its disk.',
+};
+
+const REBUILD =
+  'rebuild the cluster, which loses the writes since its latest backup. Check that backup with hypersync snapshot verify FILE. Stop every member, copy any data directories and data keys that are left, and run hypersync wipe --force --forget-cluster on each. Start them, and run hypersync snapshot restore FILE --exact, and hypersync personal-data keys restore FILE --passphrase-file FILE if you have a key backup';
+
+/** Returns why a node that has an epoch serves no clients, or has been stopped; null if it serves. */
+export function refusalOf(node: Lifecycle, transfer: TransferProgress | null, phase: Phase): HyperSyncError | null {
+  switch (phase.kind) {
+    case 'starting':
+    case 'founding':
+    case 'registering':
+    case 'voting':
+      return null;
+    case 'old-copy':
+    case 'withdrawing':
+    case 'awaiting-admission':
+      return node.epoch === null ? null : waitingErrorOf(node, transfer);
+    case 'switching':
+    case 'leaving':
+      return refusalOf(node, transfer, phase.from);
+    case 'outdated':
+    case 'excluded':
+    case 'failed':
+    case 'stopped':
+      return phase.error;
+  }
+}
+
+/** Returns what clients get from a node that waits for an epoch. */
+export function waitingErrorOf(node: Lifecycle, transfer: TransferProgress | null): HyperSyncError {
+  const { self } = node.setup;
+  const reason = explainWaiting(node);
+  if (transfer === null)
+    return waitingError(reason ?? `Node "${self}" is waiting to be added to the cluster.`, reason !== null);
+  const percent = Math.floor((100 * transfer.bytes) / transfer.totalBytes);
+  return waitingError(`Node "${self}" is waiting for its state transfer (${percent}%).`, reason !== null);
+}
+
+/** Returns null for a node that takes part, and for a new one that waits to be added. */
+export function explainWaiting(node: Lifecycle): string | null {
+  const { self, identity } = node.setup;
+  if (identity === null) return null;
+  if (basePhase(node).kind === 'old-copy') return explainOldCopy(node);
+  if (standingOf(node) === 'founding') return explainFounder(node);
+  if (!awaitsAdmission(node)) return null;
+  if (lastEpochOf(node) === 0 && reportersOf(node, (report) => isObjection(node, report)).length === 0) return null;
+  return `Node "${self}" has lost its data, and waits to rejoin its cluster. ${nextStep(node)}`;
+}
+
+function explainOldCopy(node: Lifecycle): string {
+  const { setup, epoch, memory } = node;
+  return `Node "${setup.self}" runs on an old copy of its data directory: that ends in epoch ${epoch!.record.number}, but its cluster file names epoch ${memory.cluster!.epoch}. It rejoins when it reaches the members that have that epoch (${othersOf(node).join(', ')}). If you have put every member back on purpose, stop them, delete their cluster files, and start them.`;
+}
+
+function explainFounder(node: Lifecycle): string | null {
+  const isMismatched = connectedOf(node).some((id) => isMisconfigured(node, id));
+  if (!hasSignsOfCluster(node) || needsAllToSeal(node.epoch!.descriptor) || isMismatched) return null;
+  return `Node "${node.setup.self}" has no data, but its cluster has been founded, and it may have voted before. ${nextStep(node)}`;
+}
+
+function nextStep(node: Lifecycle): string {
+  const { links } = node.facts;
+  const refusal = links.map(({ id }) => peerOf(node, id).report?.refusal).find((one) => one != null);
+  if (refusal != null) return REFUSALS[refusal];
+
+  const [intact, connected] = [intactPeers(node), connectedOf(node)];
+  if (intact.length === 0 && connected.some((id) => isForeign(node, id)))
+    return 'Its peers belong to another cluster. To join that one, stop it, run hypersync wipe --force --forget-cluster, and start it with --join true.';
+  if (connected.length === 0 && links.some(({ problem }) => problem?.startsWith(codes.peerNotAMember) === true))
+    return 'The members do not list it. Run hypersync members add on one of them, or stop it and run hypersync wipe --force --forget-cluster.';
+  if (intact.length > 0 && intact.every((id) => peerOf(node, id).report?.clusterId == null) && hasQuorum(node))
+    return stepWithoutIdentity(node);
+  if (awaitsAdmission(node) && !node.setup.identity!.rejoins)
+    return 'Rejoining is turned off. Start it with --rejoin true.';
+  return quorumStep(node);
+}
+
+/** Without a quorum, raising the feature version needs the writes of every member, and so of this node too. */
+function stepWithoutIdentity(node: Lifecycle): string {
+  if (needsAllToSeal(knownClusterOf(node).descriptor))
+    return 'That needs feature version 4. Add a node with a new name, and remove this one with --allow-weaker.';
+  return 'That needs feature version 4. Upgrade every member, and run hypersync feature-version raise on another one, which readmits it. Or add a node with a new name, and remove this one.';
+}
+
+function intactPeers(node: Lifecycle): readonly NodeId[] {
+  // Nodes before release 0.4.0 send no reports.
+  const hasData = (id: NodeId): boolean => (peerOf(node, id).report?.standing ?? 'member') === 'member';
+  return connectedOf(node).filter((id) => hasData(id) && !isForeign(node, id));
+}
+
+function hasQuorum(node: Lifecycle): boolean {
+  const [cluster, others, intact] = [knownClusterOf(node), othersOf(node), intactPeers(node)];
+  const unknown = intact.filter((id) => !others.includes(id)).map((id) => ({ id, weight: 1 }));
+  const members = [...cluster.members, ...unknown];
+  if (!needsAllToSeal(cluster.descriptor)) return quorumOf(cluster.descriptor, { ...cluster, members }).isMetBy(intact);
+  const connected = connectedOf(node);
+  return 2 * intact.length > members.length || (intact.length > 0 && others.every((id) => connected.includes(id)));
+}
+
+function quorumStep(node: Lifecycle): string {
+  if (hasQuorum(node))
+    return 'The other members are a quorum. If they do not admit it soon, run hypersync status on one of them.';
+  const [others, connected] = [othersOf(node), connectedOf(node)];
+  if (others.every((id) => connected.includes(id) && isWithoutData(peerOf(node, id).report?.standing)))
+    return `No member has its data. Put the data directories back, or ${REBUILD}.`;
+  const away = others.filter((id) => !connected.includes(id));
+  const first =
+    away.length === 0 ? 'If no data directory can be put back' : `Start ${away.join(', ')}. If that gives no quorum`;
+  const last = lastResort(node);
+  if (connected.length === 0)
+    return `No member has connected to it. If they run, check hypersync status on one of them: they may not reach its address, or another process may have its name. ${first}, ${last}.`;
+  return `The members that have their data are no quorum without it. ${first}, ${last}.`;
+}
+
+function lastResort(node: Lifecycle): string {
+  const { descriptor } = knownClusterOf(node);
+  if (needsAllToSeal(descriptor)) return `${removeAndAdd(node)}. If there is no such member, ${REBUILD}`;
+  if (descriptor.guarantee !== 'total-order' || descriptor.faults.model !== 'crash') return REBUILD;
+  return `stop a member that has its data, check that its peers setting lists all members, run hypersync recover --force-new-cluster there, and start it. This node then joins by itself. If there is no such member, ${REBUILD}`;
+}
+
+/** Members that are no majority can start an epoch only without all the others, and so without this node too. */
+function removeAndAdd(node: Lifecycle): string {
+  const { self } = node.setup;
+  const intact = intactPeers(node);
+  const leaving = knownClusterOf(node).members.filter(({ id }) => !intact.includes(id));
+  const { address = '', publicKey = '' } = leaving.find(({ id }) => id === self) ?? {};
+  const add = `hypersync members add ${self}=${address || 'HOST:PORT'}${publicKey === '' ? '' : ` --public-key ${publicKey}`}`;
+  if (intact.length === 0)
+    return `run hypersync members remove with --allow-weaker and the names of all members without data, on one that has its data, and then ${add}`;
+  const names = leaving.map(({ id }) => id).join(' ');
+  return `run hypersync members remove ${names} --allow-weaker on a member that has its data, and then ${add}`;
+}
+
+/** Returns why a reachable member is not participating, or null if no reason is known. */
+export function absenceOf(node: Lifecycle, id: NodeId): string | null {
+  if (id === node.setup.self) return null;
+  const { mismatch, announcement } = peerOf(node, id);
+  const problem = node.setup.identity === null ? null : identityProblem(node, id);
+  if (problem !== null) return problem;
+  if (mismatch === 'stranger') return 'it belongs to another cluster or is configured differently';
+  if (mismatch === 'forgetful') return 'it rejoined with a different data directory';
+  return announcement?.runs === false ? 'its mechanism is not running, or it is still fetching the state' : null;
+}
+
+function identityProblem(node: Lifecycle, id: NodeId): string | null {
+  if (isForeign(node, id)) return 'it belongs to another cluster';
+  const { report, introduction } = peerOf(node, id);
+  const isAdmitted = report?.standing === 'blank' && report.incarnation === expectedOf(node, id);
+  if (isWithoutData(report?.standing) && !isAdmitted) return 'it has lost its data, or has an old copy of it';
+  if (isMisconfigured(node, id)) return null;
+  if (introduction?.incarnation === '' && !isAdmitted) return 'it has not joined the cluster yet';
+  return standingOf(node) === 'founding' && !votes(node) ? 'this node has not joined the cluster yet' : null;
+}
+
+/** Returns the peers that are not who they should be, or whose claims the node cannot verify. */
+export function alarmsOf(node: Lifecycle): readonly IdentityAlarm[] {
+  const { links, now } = node.facts;
+  const foreign = links.filter((link) => (link.connected ? isForeign(node, link.id) : isForeignRefusal(node, link)));
+  const ahead = connectedOf(node).filter((id) => {
+    const { callerAddress, aheadSince } = peerOf(node, id);
+    return callerAddress !== null && now - (aheadSince ?? now) >= STEADY_MS && isOwnCluster(node, id);
+  });
+  const unproven = ahead.length > 0 && laterGenesisOf(node) === null ? ahead : [];
+  return [
+    ...foreign.map(({ id: peer }) => ({ kind: 'foreign-cluster', peer }) as const),
+    ...peersWhere(node, (_, id) => isDuplicated(node, id)).map((peer) => ({ kind: 'duplicate-member', peer }) as const),
+    ...unproven.map((peer) => ({ kind: 'unproven-epoch', peer }) as const),
+  ];
+}

@@ -1,0 +1,179 @@
+/**
+ * @file Decides what a node with an empty data directory and no cluster file does. It first asks its peers. If none
+ * knows of a cluster, a quorum of founders chooses an ID. Otherwise it takes its place only if nobody has used that.
+ */
+import { toHex } from '@hypersync/base';
+import type { NodeId } from '@hypersync/interface';
+import { refusingEpoch } from '@hypersync/network';
+import { encodeVote, NO_VOTE, type Vote } from '../continuation/votes.ts';
+import { needsAllToSeal } from '../epoch/fault-model.ts';
+import { remember } from './admission.ts';
+import { acceptedId, chosenId, newBallot, nextVote, parseVote, type Votes } from './founding-vote.ts';
+import {
+  connectedOf,
+  isCredible,
+  isMisconfigured,
+  isObjection,
+  isQuorum,
+  isWithoutData,
+  lastEpochOf,
+  othersOf,
+  standingOf,
+} from './knowledge.ts';
+import { peerOf, reportersOf } from './peer.ts';
+import { withdraw } from './rejoining.ts';
+import { moveTo, updateIdentity, votes, type Draft, type Founding, type Lifecycle } from './state.ts';
+import { ASK_MS, BALLOT_MS, BRIEF_LISTEN_MS, FOUNDING_MS, LISTEN_MS } from './timeouts.ts';
+
+/** With `too-late`, the cluster exists, and must admit this node before it votes. */
+type Outcome = 'pending' | 'too-late' | { readonly clusterId: string };
+
+/** Takes the next steps that the peers' reports allow. A mechanism without a quorum goes on with this while it votes. */
+export function advanceFounding(node: Draft): void {
+  const outcome = findCluster(node);
+  if (outcome === 'too-late') return withdraw(node);
+  if (outcome !== 'pending') {
+    updateIdentity(node, outcome);
+    updateFounding(node, { isDone: true });
+    node.effects.push({ kind: 'log', change: { kind: 'founded', ...outcome } }, { kind: 'connect' });
+  } else if (votes(node) || !node.founding.hasAsked || !needsAllToSeal(node.epoch!.descriptor)) return;
+  remember(node, node.epoch!.record);
+  if (!votes(node)) moveTo(node, { kind: 'registering' });
+}
+
+/** Whether the mechanism must not start yet, because it could commit by itself before the peers have been asked. */
+export function holdsMechanism(node: Lifecycle): boolean {
+  const { phase, epoch, setup } = node;
+  if (phase.kind !== 'founding' && phase.kind !== 'registering') return false;
+  return needsAllToSeal(epoch!.descriptor) || isQuorum(node, [setup.self]);
+}
+
+/** Whether this node or a peer has just connected as a founder, and is about to vote. */
+export function isSettling(node: Lifecycle): boolean {
+  if (node.setup.identity === null || node.facts.now - node.connectedAt > FOUNDING_MS) return false;
+  const connected = connectedOf(node);
+  if (lastEpochOf(node) !== 1 || isWithoutData(standingOf(node))) return false;
+  const isJoining = (id: NodeId): boolean => {
+    const { introduction, report } = peerOf(node, id);
+    return introduction?.incarnation === '' && !isWithoutData(report?.standing);
+  };
+  return isQuorum(node, [node.setup.self, ...connected]) && (!votes(node) || connected.some(isJoining));
+}
+
+/** Whether any peer says that the cluster has been founded. That is reason enough not to found another. */
+export function hasSignsOfCluster(node: Lifecycle): boolean {
+  const knowing = reportersOf(node, (report) => {
+    const hasHistory = report.epoch > (isWithoutData(report.standing) ? 0 : 1);
+    return hasHistory || report.clusterId !== null || isObjection(node, report);
+  });
+  return knowing.length > 0 || node.facts.links.some((link) => (refusingEpoch(link) ?? 0) > 1);
+}
+
+/** Returns the node's durable vote on the cluster's ID. Only that may reach the other founders. */
+export function foundingVoteOf({ saved: { identity } }: Lifecycle): Vote {
+  return (identity.foundingVote === null ? null : parseVote(identity.foundingVote)) ?? NO_VOTE;
+}
+
+function updateFounding(node: Draft, change: Partial<Founding>): void {
+  node.founding = { ...node.founding, ...change };
+}
+
+function findCluster(node: Draft): Outcome {
+  const { cluster, identity } = node.memory;
+  if (cluster !== null && cluster.incarnation !== identity.incarnation) return 'too-late';
+  const objectors = reportersOf(node, (report) => isObjection(node, report));
+  if (isCredible(node, objectors)) return 'too-late';
+  if (!node.founding.hasAsked) ask(node);
+
+  const clusterId = chosenId(knownVotes(node));
+  if (clusterId !== null) return { clusterId };
+  const isFirst = !hasSignsOfCluster(node);
+  const isSavingVote = identity.foundingVote !== node.saved.identity.foundingVote;
+  if (isSavingVote) updateFounding(node, { votedAt: node.facts.now });
+  else if (node.founding.hasAsked && (isFirst || identity.foundingVote !== null)) castVote(node, isFirst);
+  return followFounded(node);
+}
+
+function ask(node: Draft): void {
+  const { now, links } = node.facts;
+  const beganAt = node.founding.beganAt ?? now;
+  const isSilent = links.some(
+    ({ id, problem }) => peerOf(node, id).report === null && problem?.includes('ECONNREFUSED') !== true,
+  );
+  const hasAsked = now - beganAt >= Math.max(listenMs(node), isSilent ? ASK_MS : 0);
+  updateFounding(node, { beganAt, votedAt: now, hasAsked });
+}
+
+function listenMs(node: Lifecycle): number {
+  const { listensFirst, clusterFile } = node.setup.identity!;
+  if (!listensFirst) return 0;
+  if (!clusterFile.isWritable) return LISTEN_MS;
+  const others = othersOf(node);
+  const haveAllAnswered = others.length > 0 && others.every((id) => peerOf(node, id).report !== null);
+  return haveAllAnswered ? 0 : BRIEF_LISTEN_MS;
+}
+
+function knownVotes(node: Lifecycle, own = foundingVoteOf(node)): Votes {
+  const { self } = node.setup;
+  const known = new Map([[self, own]]);
+  for (const id of othersOf(node)) {
+    const text = peerOf(node, id).report?.vote;
+    const vote = text == null || isMisconfigured(node, id) ? null : parseVote(text);
+    if (vote !== null) known.set(id, vote);
+  }
+  return { self, votes: known, isQuorum: (founders) => isQuorum(node, founders) };
+}
+
+function castVote(node: Draft, mayPropose: boolean): void {
+  const durable = foundingVoteOf(node);
+  const react = (own: Vote): Vote => nextVote(knownVotes(node, own), node.randomId);
+  let vote = react(durable);
+  if (vote === durable && mayPropose && isBallotDue(node)) vote = react(newBallot(knownVotes(node)));
+  if (vote === durable) return;
+  updateIdentity(node, { foundingVote: toHex(encodeVote(vote)) });
+  updateFounding(node, { votedAt: node.facts.now, isWitness: node.founding.isWitness || mayPropose });
+}
+
+function isBallotDue(node: Draft): boolean {
+  const { setup, facts } = node;
+  const connected = connectedOf(node);
+  const present = [...knownVotes(node).votes.keys()].filter((id) => id === setup.self || connected.includes(id));
+  if (!isQuorum(node, present)) {
+    updateFounding(node, { votedAt: facts.now });
+    return false;
+  }
+  // The delay grows with the round, so that slow disks get their time.
+  const turns = present.sort().indexOf(setup.self) + Math.min(foundingVoteOf(node).promised.round, 10);
+  return facts.now - node.founding.votedAt >= turns * BALLOT_MS;
+}
+
+function followFounded(node: Lifecycle): Outcome {
+  const isFounded = (id: NodeId, clusterId: string | null): boolean => {
+    const { report } = peerOf(node, id);
+    return report?.standing === 'member' && report.clusterId === clusterId && !isMisconfigured(node, id);
+  };
+  for (const clusterId of new Set(node.peers.values().map(({ report }) => report?.clusterId ?? null))) {
+    const founded = reportersOf(node, (_, id) => isFounded(id, clusterId));
+    if (clusterId === null || !isCredible(node, founded)) continue;
+    if (acceptedId(foundingVoteOf(node)) === clusterId) return { clusterId };
+    // Those that knew an earlier incarnation may be gone. A node that has written by itself follows like any member.
+    const movedOn = founded.filter((id) => peerOf(node, id).report!.epoch > 1);
+    if (isCredible(node, movedOn) && !votes(node)) return 'too-late';
+    if (node.founding.hasAsked && isFirstStart(node, founded)) return { clusterId };
+  }
+  return 'pending';
+}
+
+/**
+ * It is certain if one of `founded` must be in any quorum that this node was in. A late founder may be needed for the
+ * quorum, so it also goes by a missing cluster file, or by a member that has always been running and has not met it.
+ */
+function isFirstStart(node: Lifecycle, founded: readonly NodeId[]): boolean {
+  const { setup, epoch } = node;
+  const denying = founded.filter((id) => !isObjection(node, peerOf(node, id).report!));
+  const unsure = othersOf(node).filter((id) => !denying.includes(id));
+  if (unsure.length === 0 || !isQuorum(node, [setup.self, ...unsure])) return true;
+  if (denying.length < founded.length) return false;
+  const witnesses = denying.filter((id) => peerOf(node, id).report!.isWitness);
+  return isCredible(node, witnesses) || setup.identity!.clusterFile.isWritable || needsAllToSeal(epoch!.descriptor);
+}

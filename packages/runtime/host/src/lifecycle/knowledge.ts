@@ -1,0 +1,137 @@
+/** @file What a node can conclude about itself and its peers. Nothing here changes the state. */
+import type { Descriptor, NodeId } from '@hypersync/interface';
+import type { ClusterMember, Epoch } from '../epoch/epoch.ts';
+import { faultyStores, includesHonestMember, needsAllToSeal, type FaultModel } from '../epoch/fault-model.ts';
+import { foundingEpochOf, hasIdentity, incarnationIn, type IdentityReport, type Standing } from '../epoch/identity.ts';
+import { quorumOf } from '../epoch/quorum.ts';
+import { peerOf } from './peer.ts';
+import { basePhase, type Lifecycle } from './state.ts';
+
+/** The members whom a node asks about its cluster. */
+export interface KnownCluster extends FaultModel {
+  readonly members: readonly ClusterMember[];
+  readonly descriptor: Descriptor;
+}
+
+/** Returns the ID that the node has, or remembers after the loss of its data. */
+export function clusterIdOf({ epoch, memory }: Lifecycle): string | null {
+  if (epoch === null) return memory.cluster?.clusterId ?? null;
+  return epoch.record.clusterId ?? memory.identity.clusterId;
+}
+
+/** Whether an epoch is the first of a cluster whose ID the node has yet to learn. */
+export function isUnfounded({ setup, memory }: Lifecycle, epoch: Epoch | undefined): boolean {
+  return setup.identity !== null && epoch?.number === 1 && hasIdentity(epoch) && memory.identity.clusterId === null;
+}
+
+/** Returns the summary of the node's phase that all releases understand. */
+export function standingOf(node: Lifecycle): Standing {
+  const { epoch, memory } = node;
+  if (epoch === null) return memory.identity.lostIn > 0 ? 'lost' : 'blank';
+  const { kind } = basePhase(node);
+  if (kind === 'awaiting-admission') return isUnfounded(node, epoch.record) ? 'blank' : 'lost';
+  if (kind === 'outdated' || kind === 'old-copy') return 'lost';
+  return isUnfounded(node, epoch.record) ? 'founding' : 'member';
+}
+
+export function isWithoutData(standing: Standing | undefined): boolean {
+  return standing === 'blank' || standing === 'lost';
+}
+
+export function awaitsAdmission(node: Lifecycle): boolean {
+  return node.epoch === null || basePhase(node).kind === 'awaiting-admission';
+}
+
+/** Returns the epoch that the node announces to its peers; 0 while it waits for one. */
+export function announcedEpochOf(node: Lifecycle): number {
+  return awaitsAdmission(node) ? 0 : node.epoch!.record.number;
+}
+
+/** Returns the last epoch in which the node may have voted, with any incarnation, as far as it knows. */
+export function lastEpochOf({ epoch, memory }: Lifecycle): number {
+  return Math.max(epoch?.record.number ?? memory.cluster?.epoch ?? 0, memory.identity.lostIn);
+}
+
+/** Whether the cluster file knows later members than the data directory does. */
+export function followsClusterFile(node: Lifecycle): boolean {
+  const { epoch, memory } = node;
+  return (memory.cluster?.epoch ?? 0) > (epoch?.record.number ?? 0) && isWithoutData(standingOf(node));
+}
+
+export function knownClusterOf(node: Lifecycle): KnownCluster {
+  const { epoch, setup, memory } = node;
+  const record = epoch?.record ?? setup.configured;
+  const { members, mechanism } = followsClusterFile(node) ? memory.cluster! : record;
+  const descriptor = mechanism === epoch?.record.mechanism ? epoch.descriptor : setup.descriptorOf(mechanism);
+  return { members, config: record.config, descriptor, faults: descriptor.faults };
+}
+
+/** Returns the other members of the known cluster. */
+export function othersOf(node: Lifecycle): readonly NodeId[] {
+  return knownClusterOf(node).members.flatMap(({ id }) => (id === node.setup.self ? [] : id));
+}
+
+export function isMemberOf({ members }: Pick<FaultModel, 'members'>, node: NodeId): boolean {
+  return members.some(({ id }) => id === node);
+}
+
+export function connectedOf({ facts }: Lifecycle): readonly NodeId[] {
+  return facts.links.flatMap(({ id, connected }) => (connected ? id : []));
+}
+
+/** Whether these nodes are a quorum of the known cluster. Under a mechanism that needs none, that is a majority. */
+export function isQuorum(node: Lifecycle, ids: readonly NodeId[]): boolean {
+  const cluster = knownClusterOf(node);
+  if (needsAllToSeal(cluster.descriptor)) return 2 * ids.length > cluster.members.length;
+  return quorumOf(cluster.descriptor, cluster).isMetBy(ids);
+}
+
+/** Whether one of these peers must be honest. If no node is assumed to lie, that includes unknown members. */
+export function isCredible(node: Lifecycle, peers: readonly NodeId[], model?: FaultModel): boolean {
+  if (peers.length === 0) return false;
+  const cluster = model ?? knownClusterOf(node);
+  if (cluster.faults.model === 'crash' && faultyStores(cluster.config) === 0) return true;
+  return includesHonestMember(cluster, ({ id }) => peers.includes(id));
+}
+
+/** Returns the first incarnation with which this node has met a member, while that must keep its incarnation. */
+export function firstSeenOf({ seen, setup }: Lifecycle, epoch: Epoch, member: NodeId): string | null {
+  const isCurrent = seen.epoch >= incarnationsHoldSince(epoch, setup.identity !== null);
+  return isCurrent && Object.hasOwn(seen.incarnations, member) ? seen.incarnations[member]! : null;
+}
+
+/** Returns the epoch since which a member without an entry in the record must have kept its incarnation. */
+export function incarnationsHoldSince(epoch: Epoch, canRejoin: boolean): number {
+  return canRejoin && hasIdentity(epoch) ? foundingEpochOf(epoch) : epoch.number;
+}
+
+/** Returns the incarnation with which a member votes; null if it is unknown, or this is no member. */
+export function expectedOf(node: Lifecycle, peer: NodeId): string | null {
+  const epoch = node.epoch?.record;
+  if (epoch === undefined || !isMemberOf(epoch, peer)) return null;
+  return incarnationIn(epoch, peer) ?? firstSeenOf(node, epoch, peer);
+}
+
+/** Whether the sender of a report knows this node by another incarnation. */
+export function isObjection({ memory }: Lifecycle, { standing, expected }: IdentityReport): boolean {
+  return !isWithoutData(standing) && expected !== null && expected !== memory.identity.incarnation;
+}
+
+/** Whether a peer has the data of another cluster. */
+export function isForeign(node: Lifecycle, id: NodeId): boolean {
+  const clusterId = clusterIdOf(node);
+  const { introduction, report } = peerOf(node, id);
+  if (clusterId === null || introduction === null || introduction.incarnation === '') return false;
+  if (introduction.clusterId !== null) return introduction.clusterId !== clusterId;
+  // A cluster never loses its ID, so a later epoch without one is not its own.
+  return report?.standing === 'member' && report.clusterId === null && report.epoch > lastEpochOf(node);
+}
+
+/** Whether a peer has another record of this node's epoch. */
+export function isMisconfigured(node: Lifecycle, id: NodeId): boolean {
+  return peerOf(node, id).mismatch === 'stranger';
+}
+
+export function isDuplicated(node: Lifecycle, id: NodeId): boolean {
+  return node.facts.now < peerOf(node, id).duplicateUntil;
+}

@@ -1,0 +1,153 @@
+/**
+ * @file What a node does when it meets another. Any two authenticated nodes compare their clusters, epochs and
+ * incarnations, even if only one of them lists the other as a member.
+ */
+import type { NodeId } from '@hypersync/interface';
+import type { UnexpectedCall } from '@hypersync/network';
+import { includesHonestMember } from '../epoch/fault-model.ts';
+import { incarnationIn, type IdentityReport } from '../epoch/identity.ts';
+import type { PeerMessage } from '../epoch/peer-messages.ts';
+import {
+  announcedEpochOf,
+  awaitsAdmission,
+  clusterIdOf,
+  firstSeenOf,
+  incarnationsHoldSince,
+  isForeign,
+  isMemberOf,
+  isMisconfigured,
+  knownClusterOf,
+  standingOf,
+} from './knowledge.ts';
+import { formatIntroduction, parseIntroduction, peerOf, updatePeer, type Handshake } from './peer.ts';
+import { withdraw } from './rejoining.ts';
+import { votes, type Draft, type Lifecycle } from './state.ts';
+import { DUPLICATE_MS } from './timeouts.ts';
+
+const MAX_CALLERS = 64;
+const PROCESSES_KEPT = 8;
+/** A peer asks to be dialed only while it is disconnected, so this many requests come from another process. */
+const DUPLICATE_CALLS = 4;
+
+/** What a node accepts from one that it does not list. None of it asks for data, or for a change. */
+const CALLER_MESSAGES: ReadonlySet<PeerMessage['t']> = new Set([
+  'at',
+  'life',
+  'part',
+  'supports',
+  'progress',
+  'starts',
+  'frontier',
+  'vouch',
+] as const);
+
+/** Links a caller that knows a later epoch or another cluster. Any other has been removed, and must be refused. */
+export function onCall(node: Draft, { id, address, listedIn, clusterId = null, isConnected }: UnexpectedCall): void {
+  if (node.setup.identity === null) return;
+  if (isConnected) return countCall(node, id);
+  const isAhead = listedIn > Math.max(1, announcedEpochOf(node));
+  const hasOtherId = listedIn > 0 && clusterId !== null && clusterId !== clusterIdOf(node);
+  if (!isAhead && !(hasOtherId && standingOf(node) === 'member')) return;
+  if (callersOf(node).length >= MAX_CALLERS) return;
+  updatePeer(node, id, { callerAddress: address });
+  node.effects.push({ kind: 'connect' });
+}
+
+function countCall(node: Draft, id: NodeId): void {
+  const { calls, hasReportedSinceCall } = peerOf(node, id);
+  if (!hasReportedSinceCall) return;
+  updatePeer(node, id, { calls: calls + 1, hasReportedSinceCall: false });
+  if (calls + 1 >= DUPLICATE_CALLS) updatePeer(node, id, { duplicateUntil: node.facts.now + DUPLICATE_MS });
+}
+
+/** A member stops calling a caller that has gone. A node without data needs it, and keeps its report. */
+export function onDisconnected(node: Draft, id: NodeId): void {
+  const { callerAddress, introduction } = peerOf(node, id);
+  if (callerAddress === null || introduction === null || standingOf(node) !== 'member') return;
+  updatePeer(node, id, { callerAddress: null });
+  node.effects.push({ kind: 'connect' });
+}
+
+export function callersOf({ peers }: Lifecycle): readonly { readonly id: NodeId; readonly address: string }[] {
+  return [...peers].flatMap(([id, { callerAddress: address }]) => (address === null ? [] : { id, address }));
+}
+
+/** Whether the rest of the node may see a peer's control message. */
+export function acceptsMessage(node: Lifecycle, from: NodeId, type: PeerMessage['t']): boolean {
+  // An operator may add a blank node to another cluster than the one that it remembers.
+  if (isForeign(node, from) && standingOf(node) !== 'blank') return false;
+  if (peerOf(node, from).callerAddress === null || CALLER_MESSAGES.has(type)) return true;
+  return awaitsAdmission(node) || node.facts.prospective.includes(from);
+}
+
+/** Whether a peer's mechanism messages may count, as far as its handshake tells. */
+export function acceptsVotesOf(node: Lifecycle, id: NodeId): boolean {
+  const { mismatch, introduction, callerAddress } = peerOf(node, id);
+  return mismatch === null && callerAddress === null && introduction?.incarnation !== '' && !isForeign(node, id);
+}
+
+/** Returns the message that precedes all others, so that a peer knows whether to accept this node's votes. */
+export function handshakeOf(node: Lifecycle): Handshake {
+  const epoch = announcedEpochOf(node);
+  const introduction = { incarnation: node.memory.identity.incarnation, clusterId: clusterIdOf(node) };
+  const life = votes(node) || node.setup.identity === null ? formatIntroduction(introduction) : '';
+  return { t: 'life', epoch, record: epoch === 0 ? '' : node.epoch!.recordDigest, life };
+}
+
+export function onHandshake(node: Draft, from: NodeId, handshake: Handshake): void {
+  updatePeer(node, from, { introduction: parseIntroduction(handshake.life) });
+  if (!acceptsMessage(node, from, 'life')) return;
+  if (handshake.epoch <= announcedEpochOf(node)) return checkHandshake(node, from, handshake);
+  const [first = handshake] = peerOf(node, from).earlyHandshakes;
+  if (handshake.epoch >= first.epoch)
+    updatePeer(node, from, { earlyHandshakes: [handshake.epoch === first.epoch ? first : handshake, handshake] });
+}
+
+/** Call when the node has entered an epoch. The peers that were there first do not repeat their handshakes. */
+export function checkEarlyHandshakes(node: Draft): void {
+  for (const [id, { earlyHandshakes }] of node.peers)
+    for (const handshake of earlyHandshakes) checkHandshake(node, id, handshake);
+}
+
+function checkHandshake(node: Draft, from: NodeId, { epoch, record, life }: Handshake): void {
+  if (epoch === 0 || epoch !== announcedEpochOf(node) || !isMemberOf(node.epoch!.record, from)) return;
+  if (record !== node.epoch!.recordDigest) return updatePeer(node, from, { mismatch: 'stranger' });
+  const isKnown = recognize(node, from, parseIntroduction(life).incarnation);
+  updatePeer(node, from, { mismatch: isKnown ? null : 'forgetful' });
+  if (!isKnown) node.effects.push({ kind: 'send', to: from, message: { t: 'forgot', epoch } });
+}
+
+/** Whether a member presents the incarnation with which it votes. The first one of each member is stored. */
+function recognize(node: Draft, member: NodeId, incarnation: string): boolean {
+  if (incarnation === '') return true;
+  const { seen, setup } = node;
+  const { record } = node.epoch!;
+  const first = firstSeenOf(node, record, member);
+  if (first === null || record.number > seen.epoch) {
+    const kept = seen.epoch >= incarnationsHoldSince(record, setup.identity !== null) ? seen.incarnations : {};
+    const incarnations = { ...kept, [member]: first ?? incarnation };
+    node.seen = { epoch: Math.max(record.number, seen.epoch), incarnations };
+  }
+  return (incarnationIn(record, member) ?? first ?? incarnation) === incarnation;
+}
+
+/** Handles a member's notice that this node has used another data directory in this epoch. */
+export function onLossReported(node: Draft, from: NodeId, epoch: number): void {
+  if (epoch !== announcedEpochOf(node) || isMisconfigured(node, from)) return;
+  updatePeer(node, from, { reportsOurLoss: true });
+  if (includesHonestMember(knownClusterOf(node), ({ id }) => peerOf(node, id).reportsOurLoss)) withdraw(node);
+}
+
+export function recordReport(node: Draft, from: NodeId, report: IdentityReport): void {
+  const { processes, wasBlank } = peerOf(node, from);
+  const { cluster } = node.memory;
+  const hasOldData = cluster?.clusterId == null ? report.epoch > 1 : report.clusterId === cluster.clusterId;
+  const isBlank = report.standing === 'blank' || report.standing === 'founding';
+  const staysBlank = wasBlank && report.standing !== 'lost' && !hasOldData;
+  updatePeer(node, from, { report, hasReportedSinceCall: true, wasBlank: isBlank || staysBlank });
+  if (processes.at(-1) === report.process) return;
+
+  updatePeer(node, from, { processes: [...processes, report.process].slice(-PROCESSES_KEPT) });
+  // A process that has been restarted does not speak again.
+  if (processes.includes(report.process)) updatePeer(node, from, { duplicateUntil: node.facts.now + DUPLICATE_MS });
+}

@@ -1,0 +1,119 @@
+/** @file The one record that the lifecycle keeps about each peer. */
+import type { NodeId } from '@hypersync/interface';
+import type { IdentityReport, RejoinRefusal } from '../epoch/identity.ts';
+import type { PeerMessage } from '../epoch/peer-messages.ts';
+
+export type Handshake = Extract<PeerMessage, { t: 'life' }>;
+export type Announcement = Extract<PeerMessage, { t: 'at' }>;
+
+/** The part of a handshake that identifies its sender. */
+export interface Introduction {
+  /** Empty if the peer does not vote. */
+  readonly incarnation: string;
+  readonly clusterId: string | null;
+}
+
+export interface RejoinRequest {
+  readonly incarnation: string;
+  readonly process: string;
+  readonly since: number;
+  readonly state: 'verifying' | 'settling' | 'supported' | RejoinRefusal;
+}
+
+export interface Peer {
+  /** The last message of each kind. They stay when the peer disconnects. */
+  readonly introduction: Introduction | null;
+  readonly report: IdentityReport | null;
+  readonly announcement: Announcement | null;
+  /** Where the peer listens, if this node is linked to it only because it has called. */
+  readonly callerAddress: string | null;
+
+  /** The first and the latest handshake for an epoch that this node has not entered yet. */
+  readonly earlyHandshakes: readonly Handshake[];
+  /**
+   * Why its messages are ignored. A `stranger` has another record of this epoch, so it belongs to another cluster or is
+   * configured differently. A `forgetful` member has come back to the epoch with another data directory.
+   */
+  readonly mismatch: 'stranger' | 'forgetful' | null;
+  /** Whether it calls this node forgetful. */
+  readonly reportsOurLoss: boolean;
+  /** Since when it has been announcing a later epoch than that of this node. */
+  readonly aheadSince: number | null;
+  /** When to judge its refusal of this node's calls. */
+  readonly refusalDueAt: number | null;
+  /** Whether it has been blank since this process started, and has not returned to the remembered cluster. */
+  readonly wasBlank: boolean;
+
+  /** The last processes that have reported under its name, oldest first. */
+  readonly processes: readonly string[];
+  /** Its requests to be dialed since the connection last changed, and whether a report has followed the last. */
+  readonly calls: number;
+  readonly hasReportedSinceCall: boolean;
+  /** Until when two processes count as running under its name. */
+  readonly duplicateUntil: number;
+
+  readonly request: RejoinRequest | null;
+  /** When it would have its full budget of rejoins again, and the last incarnation that has used some of it. */
+  readonly budget: { readonly fullAt: number; readonly incarnation: string };
+
+  /** What this node has last sent to it. */
+  readonly sentReport: { readonly text: string; readonly at: number } | null;
+  readonly announcedAt: number;
+}
+
+const NEVER = Number.NEGATIVE_INFINITY;
+
+const UNKNOWN: Peer = {
+  introduction: null,
+  report: null,
+  announcement: null,
+  callerAddress: null,
+  earlyHandshakes: [],
+  mismatch: null,
+  reportsOurLoss: false,
+  aheadSince: null,
+  refusalDueAt: null,
+  wasBlank: false,
+  processes: [],
+  calls: 0,
+  hasReportedSinceCall: false,
+  duplicateUntil: NEVER,
+  request: null,
+  budget: { fullAt: NEVER, incarnation: '' },
+  sentReport: null,
+  announcedAt: NEVER,
+};
+
+interface WithPeers {
+  readonly peers: ReadonlyMap<NodeId, Peer>;
+}
+
+export function peerOf({ peers }: WithPeers, id: NodeId): Peer {
+  return peers.get(id) ?? UNKNOWN;
+}
+
+export function updatePeer(node: { peers: WithPeers['peers'] }, id: NodeId, change: Partial<Peer>): void {
+  node.peers = new Map(node.peers).set(id, { ...peerOf(node, id), ...change });
+}
+
+export function peersWhere({ peers }: WithPeers, predicate: (peer: Peer, id: NodeId) => boolean): readonly NodeId[] {
+  return [...peers].filter(([id, peer]) => predicate(peer, id)).map(([id]) => id);
+}
+
+/** Returns the peers whose last report satisfies the predicate. */
+export function reportersOf(
+  node: WithPeers,
+  predicate: (report: IdentityReport, id: NodeId) => boolean,
+): readonly NodeId[] {
+  return peersWhere(node, ({ report }, id) => report !== null && predicate(report, id));
+}
+
+/** Both go into one field of the handshake, because a released node drops a handshake with further fields. */
+export function formatIntroduction({ incarnation, clusterId }: Introduction): string {
+  return clusterId === null ? incarnation : `${incarnation}@${clusterId}`;
+}
+
+export function parseIntroduction(text: string): Introduction {
+  const [incarnation = '', clusterId = null] = text.split('@');
+  return { incarnation, clusterId };
+}

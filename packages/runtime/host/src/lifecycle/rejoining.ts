@@ -1,0 +1,82 @@
+/**
+ * @file What a node does when it lacks votes that it has cast. It stops voting, takes a new incarnation, proves that
+ * with its key, and waits for an epoch that names it. `readmitting.ts` has the part of the other members.
+ */
+import { toHex } from '@hypersync/base';
+import { hasIdentity } from '../epoch/identity.ts';
+import { isOldCopy } from './admission.ts';
+import { restartCatchingUp } from './catching-up.ts';
+import { stateLostError, waitingError } from './errors.ts';
+import { isForeign, standingOf } from './knowledge.ts';
+import { peerOf } from './peer.ts';
+import { moveTo, updateIdentity, updateMemory, type Draft, type Lifecycle } from './state.ts';
+
+/** Call when the node turns out to lack votes. In other phases it casts none, or is leaving the epoch anyway. */
+export function withdraw(node: Draft): void {
+  const { kind } = node.phase;
+  if (kind === 'founding' || kind === 'registering' || kind === 'voting' || kind === 'old-copy')
+    moveTo(node, { kind: 'withdrawing', isInspecting: false });
+}
+
+/** A node takes a new incarnation only after it has made sure that it discards no write that only it has. */
+export function inspectLog(node: Draft): void {
+  if (node.setup.identity === null || !hasIdentity(node.epoch!.record)) return finishWithdrawal(node, false);
+  moveTo(node, { kind: 'withdrawing', isInspecting: true });
+  node.effects.push({ kind: 'inspect-log' });
+}
+
+export function finishWithdrawal(node: Draft, renews: boolean): void {
+  const { record } = node.epoch!;
+  const lostIn = isOldCopy(node, record) ? node.memory.cluster!.epoch : record.number;
+  if (renews) {
+    updateIdentity(node, { lostIn, renewedIn: lostIn, incarnation: toHex(node.randomId()) });
+    node.seen = { ...node.seen, incarnations: {} };
+  } else updateIdentity(node, { lostIn });
+  stayOut(node);
+  if (renews) restartCatchingUp(node);
+}
+
+/** Puts a node that has stored the loss of its votes into the phase in which it waits. */
+export function stayOut(node: Draft): void {
+  const { self } = node.setup;
+  const { identity, exclusion } = node.memory;
+  if (identity.renewedIn === identity.lostIn && exclusion?.kind !== 'outdated') {
+    moveTo(node, { kind: 'awaiting-admission' });
+    if (standingOf(node) === 'lost')
+      node.effects.push({ kind: 'report', error: stateLostError(self, identity.lostIn, true) });
+    const reason = waitingError(`Node "${self}" has lost its data, and waits to rejoin its cluster.`, true);
+    node.effects.push({ kind: 'retire', reason });
+  } else {
+    const error = stateLostError(self, exclusion?.epoch ?? identity.lostIn);
+    if (exclusion === null) updateMemory(node, { exclusion: { kind: 'outdated', epoch: identity.lostIn } });
+    moveTo(node, { kind: 'outdated', error });
+    node.effects.push({ kind: 'retire', reason: error }, { kind: 'report', error });
+  }
+}
+
+/** The node signs its incarnation once that is durable. Its reports then ask the members to readmit it. */
+export function awaitAdmission(node: Draft): void {
+  if (node.setup.identity === null) return;
+  if (forgetIfAllBlank(node) && !node.setup.joins) node.effects.push({ kind: 'bootstrap' });
+  const { incarnation } = node.memory.identity;
+  if (node.proof?.incarnation === incarnation || node.saved.identity.incarnation !== incarnation) return;
+  node.proof = { incarnation, signature: null };
+  node.effects.push({ kind: 'sign', incarnation });
+}
+
+/** Lets the node found a new cluster once all members of the remembered one are blank. Returns whether they are. */
+export function forgetIfAllBlank(node: Draft): boolean {
+  if (!areAllBlank(node)) return false;
+  node.effects.push({ kind: 'log', change: { kind: 'all-blank', formerId: node.memory.cluster!.clusterId } });
+  updateMemory(node, { cluster: null });
+  return true;
+}
+
+function areAllBlank(node: Lifecycle): boolean {
+  const { setup, epoch, memory } = node;
+  if (memory.cluster === null || memory.cluster.incarnation === memory.identity.incarnation) return false;
+  if (epoch !== null || standingOf(node) !== 'blank' || setup.identity?.refounds !== true) return false;
+  return memory.cluster.members.every(
+    ({ id }) => id === setup.self || peerOf(node, id).wasBlank || isForeign(node, id),
+  );
+}

@@ -1,0 +1,252 @@
+/** @file The states of a node's lifecycle and the transitions between them. README.md has the diagram. */
+import { invariant, type HyperSyncError } from '@hypersync/base';
+import type { Descriptor, NodeId, Status } from '@hypersync/interface';
+import type { PeerState } from '@hypersync/network';
+import type { ClusterFile, RememberedCluster } from '../datadir/cluster-file.ts';
+import type { StoredExclusion } from '../datadir/exclusion-file.ts';
+import type { SeenIncarnations, StoredIdentity } from '../datadir/storage-ids.ts';
+import type { Epoch } from '../epoch/epoch.ts';
+import type { Effect } from './effects.ts';
+import type { Peer } from './peer.ts';
+
+/** What a node is doing. A phase with `from` has interrupted another, which still decides whether the node votes. */
+export type Phase =
+  /** It is reading its data directory, and has no connections yet. */
+  | { readonly kind: 'starting' }
+  /** It has the first epoch from its configuration, and finds out whether that cluster exists. */
+  | { readonly kind: 'founding' }
+  /** It has found its place in the first epoch, and is making that durable. */
+  | { readonly kind: 'registering' }
+  /** It exchanges mechanism messages, and serves clients. */
+  | { readonly kind: 'voting' }
+  /** Its cluster file is ahead of its data directory. It changes nothing until a peer confirms that. */
+  | { readonly kind: 'old-copy' }
+  /** It lacks votes that it has cast, and checks its log for writes that only it has. */
+  | { readonly kind: 'withdrawing'; readonly isInspecting: boolean }
+  /** Its incarnation has never voted, and it waits for an epoch that names that incarnation. */
+  | { readonly kind: 'awaiting-admission' }
+  /** It lacks votes that it has cast, and cannot take a new incarnation. An operator must step in. */
+  | { readonly kind: 'outdated'; readonly error: HyperSyncError }
+  /** It is entering a later epoch. After `storing`, it never returns to an earlier one. */
+  | { readonly kind: 'switching'; readonly to: number; readonly step: SwitchStep; readonly from: Phase }
+  /** The cluster has begun an epoch without it, and it is making that durable. */
+  | { readonly kind: 'leaving'; readonly error: HyperSyncError; readonly from: Phase }
+  /** It serves no clients. A removed member still votes, because slower ones may need it to end their epoch. */
+  | { readonly kind: 'excluded'; readonly cause: ExclusionCause; readonly error: HyperSyncError; readonly from: Phase }
+  /** It has broken an invariant. It only tells its peers that its mechanism is not running. */
+  | { readonly kind: 'failed'; readonly error: HyperSyncError; readonly from: Phase }
+  | { readonly kind: 'stopped'; readonly error: HyperSyncError; readonly from: Phase };
+
+type SwitchStep = 'storing' | 'loading' | 'failed';
+
+/** A `presumed` removal is inferred from refusals that name no epoch. It ends when a peer accepts the node. */
+export type ExclusionCause = 'removed' | 'refused' | 'presumed' | 'superseded' | 'diverged';
+
+const OUT = ['switching', 'leaving', 'excluded'] as const;
+
+/** The phases that can follow each phase. `failed` and `stopped` can follow all others, and are left out. */
+export const TRANSITIONS: Readonly<Record<Phase['kind'], readonly Phase['kind'][]>> = {
+  starting: ['founding', 'voting', 'old-copy', 'awaiting-admission', 'outdated'],
+  founding: ['registering', 'withdrawing', ...OUT],
+  registering: ['voting', 'withdrawing', ...OUT],
+  voting: ['withdrawing', ...OUT],
+  'old-copy': ['withdrawing'],
+  withdrawing: ['withdrawing', 'awaiting-admission', 'outdated'],
+  'awaiting-admission': OUT,
+  outdated: OUT,
+  switching: ['founding', 'registering', 'voting', 'awaiting-admission', 'outdated', ...OUT],
+  leaving: ['excluded'],
+  excluded: ['founding', 'registering', 'voting', 'awaiting-admission', 'switching', 'leaving'],
+  failed: [],
+  stopped: [],
+};
+
+/** How a node behaves when it has no data. Each member decides this for itself. */
+export interface IdentitySettings {
+  readonly clusterFile: ClusterFile;
+  /** Whether the node asks to be readmitted after it has lost its data. */
+  readonly rejoins: boolean;
+  /** Whether it may found a new cluster once all members of the remembered one are blank. */
+  readonly refounds: boolean;
+  /** Whether it waits to be called by members that its configuration lacks, before it founds a cluster. */
+  readonly listensFirst: boolean;
+}
+
+/** What stays the same while the node's process runs. */
+export interface Setup {
+  readonly self: NodeId;
+  /** Distinguishes this process from others with the same name. */
+  readonly process: string;
+  /** The first epoch according to the configuration. */
+  readonly configured: Epoch;
+  readonly configuredPeers: readonly NodeId[];
+  /** Whether a node without data waits to be added, instead of starting `configured`. */
+  readonly joins: boolean;
+  /** Null for a node that ends with its process. It cannot lose its data, so it neither founds nor rejoins. */
+  readonly identity: IdentitySettings | null;
+  readonly descriptorOf: (mechanism: string) => Descriptor;
+}
+
+/** The epoch whose mechanism the node has loaded. */
+export interface LoadedEpoch {
+  readonly record: Epoch;
+  readonly descriptor: Descriptor;
+  /** The digest of `record`, which is the same on every member, and that of the whole genesis. */
+  readonly recordDigest: string;
+  readonly digest: string;
+  /** Whether the genesis holds a checkpoint, which must be the same on every member. */
+  readonly hasCheckpoint: boolean;
+  /** The epoch in which the node's write-ahead log began. */
+  readonly logEpoch: number;
+  /** The configured peers that have never been members, as far as the genesis tells. */
+  readonly newcomers: readonly NodeId[];
+}
+
+/** What the node keeps across restarts, apart from its epochs. */
+export interface Memory {
+  readonly identity: StoredIdentity;
+  /** The content of the cluster file. */
+  readonly cluster: RememberedCluster | null;
+  readonly exclusion: StoredExclusion | null;
+}
+
+export type Link = Pick<PeerState, 'id' | 'connected' | 'problem'>;
+
+/** What the runner observes at the time of an event. */
+export interface Facts {
+  /** Monotonic time, in ms. */
+  readonly now: number;
+  readonly links: readonly Link[];
+  /** The peers that are linked only because they may be added. */
+  readonly prospective: readonly NodeId[];
+  /** The members of whose state the node has fetched a copy, before it is added. */
+  readonly copySources: readonly NodeId[];
+  /** Whether the peers can count on the mechanism. */
+  readonly isRunning: boolean;
+  /** Whether the member takes no more writes in its epoch, because it has sealed it or handed its writes over. */
+  readonly isEnding: boolean;
+  /** Whether the member has applied no decision. */
+  readonly isUnused: boolean;
+  readonly status: Status | null;
+}
+
+/** The progress of this process as a founder. Its vote is in {@link Memory}. */
+export interface Founding {
+  readonly beganAt: number | null;
+  readonly votedAt: number;
+  /** Whether every peer has answered, is not running, or has had its time. */
+  readonly hasAsked: boolean;
+  /** Whether this process has voted before it heard of a founded cluster. */
+  readonly isWitness: boolean;
+  /** Whether this process has learned the cluster's ID. */
+  readonly isDone: boolean;
+}
+
+/** The genesis that the node is downloading or has downloaded. */
+export interface Download {
+  readonly digest: string;
+  /** When to download it again, because it could not be used; otherwise null. */
+  readonly retryAt: number | null;
+  readonly attempts: number;
+}
+
+/** The whole state of the lifecycle. It is plain data, which `step` never changes in place. */
+export interface Lifecycle {
+  readonly setup: Setup;
+  readonly facts: Facts;
+  readonly phase: Phase;
+  readonly epoch: LoadedEpoch | null;
+  /** What should be durable, what is, and whether the runner has been asked to close that gap. */
+  readonly memory: Memory;
+  readonly saved: Memory;
+  readonly isSaving: boolean;
+  readonly seen: SeenIncarnations;
+  readonly peers: ReadonlyMap<NodeId, Peer>;
+  readonly founding: Founding;
+  /** The signature with which the node proves an incarnation. It is null while the runner computes it. */
+  readonly proof: { readonly incarnation: string; readonly signature: string | null } | null;
+  readonly download: Download | null;
+  /** When a peer last connected. */
+  readonly connectedAt: number;
+  /** When each alarm last held, and when the present reason for waiting is due in the log. */
+  readonly alarmsSeenAt: ReadonlyMap<string, number>;
+  readonly waiting: { readonly message: string | null; readonly dueAt: number };
+}
+
+/** The next state while a step builds it. Its fields are replaced, and their values stay unchanged. */
+export type Draft = { -readonly [Field in keyof Lifecycle]: Lifecycle[Field] } & {
+  readonly effects: Effect[];
+  /** Returns 16 random bytes. */
+  readonly randomId: () => Uint8Array;
+};
+
+export function initialState(setup: Setup, memory: Memory, seen: SeenIncarnations): Lifecycle {
+  const mechanism = { isRunning: false, isEnding: false, isUnused: true, status: null };
+  return {
+    setup,
+    facts: { now: 0, links: [], prospective: [], copySources: [], ...mechanism },
+    phase: { kind: 'starting' },
+    epoch: null,
+    memory,
+    saved: memory,
+    isSaving: false,
+    seen,
+    peers: new Map(),
+    founding: { beganAt: null, votedAt: 0, hasAsked: false, isWitness: false, isDone: false },
+    proof: null,
+    download: null,
+    connectedAt: Number.NEGATIVE_INFINITY,
+    alarmsSeenAt: new Map(),
+    waiting: { message: null, dueAt: 0 },
+  };
+}
+
+export function moveTo(node: Draft, next: Phase): void {
+  const { kind } = node.phase;
+  const isEnd = next.kind === 'stopped' ? kind !== 'stopped' : next.kind === 'failed' && !hasEnded(node);
+  invariant(isEnd || TRANSITIONS[kind].includes(next.kind), `the phase ${next.kind} can follow ${kind}`);
+  node.phase = next;
+}
+
+export function hasEnded({ phase }: Lifecycle): boolean {
+  return phase.kind === 'failed' || phase.kind === 'stopped';
+}
+
+/** Returns the phase that the present one has interrupted, or the present one if it has interrupted none. */
+export function basePhase({ phase }: Pick<Lifecycle, 'phase'>): Phase {
+  return 'from' in phase ? basePhase({ phase: phase.from }) : phase;
+}
+
+/** Whether the node may send and accept mechanism messages. */
+export function votes(node: Lifecycle): boolean {
+  return basePhase(node).kind === 'voting';
+}
+
+/** Whether the node serves clients, or did so until it ended. */
+export function hasServed(phase: Phase): boolean {
+  return 'from' in phase && phase.kind !== 'excluded' ? hasServed(phase.from) : phase.kind === 'voting';
+}
+
+export function updateMemory(node: Draft, change: Partial<Memory>): void {
+  node.memory = { ...node.memory, ...change };
+}
+
+export function updateIdentity(node: Draft, change: Partial<StoredIdentity>): void {
+  updateMemory(node, { identity: { ...node.memory.identity, ...change } });
+}
+
+export function isSaved({ memory, saved }: Lifecycle): boolean {
+  return memory.identity === saved.identity && memory.cluster === saved.cluster && memory.exclusion === saved.exclusion;
+}
+
+/** Checks what must hold after every step. */
+export function checkInvariants(node: Lifecycle): void {
+  const { epoch, memory, saved, phase } = node;
+  if (phase.kind === 'voting') {
+    invariant(epoch !== null, 'a node votes only in an epoch');
+    invariant(memory.identity.lostIn < epoch.logEpoch, 'a node votes only with a log that it has not lost');
+    invariant(memory.identity.incarnation === saved.identity.incarnation, 'a node votes with a durable incarnation');
+  }
+  if (phase.kind === 'switching')
+    invariant(phase.to > (epoch?.record.number ?? 0), 'a node switches only to a later epoch');
+}

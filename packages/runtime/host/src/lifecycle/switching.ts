@@ -1,0 +1,119 @@
+/** @file How a node gets into an epoch: at its start, and whenever it is offered a later one. */
+import type { StoredExclusion } from '../datadir/exclusion-file.ts';
+import type { Epoch, EpochEntry, Genesis } from '../epoch/epoch.ts';
+import { hasIdentity, replacedBetween } from '../epoch/identity.ts';
+import { logEpochOf } from '../epoch/lineage.ts';
+import { isOldCopy, judgeEntry, remember } from './admission.ts';
+import { announceToAll, restartCatchingUp, retryDownloadLater } from './catching-up.ts';
+import { exclusionError } from './errors.ts';
+import { exclude, leave } from './exclusion.ts';
+import { announcedEpochOf, isMemberOf, isUnfounded } from './knowledge.ts';
+import { checkEarlyHandshakes } from './meeting.ts';
+import { updatePeer } from './peer.ts';
+import { forgetIfAllBlank, stayOut, withdraw } from './rejoining.ts';
+import { moveTo, updateIdentity, updateMemory, type Draft, type Lifecycle, type LoadedEpoch } from './state.ts';
+
+/** Call with the latest epoch and the exclusion in the data directory, before the node loads that epoch. */
+export function onOpened(node: Draft, stored: Genesis | null, exclusion: StoredExclusion | null): void {
+  updateMemory(node, { exclusion });
+  node.saved = node.memory;
+  if (stored === null) return void forgetIfAllBlank(node);
+  const { identity } = node.memory;
+  const isOutdated = identity.lostIn >= logEpochOf(stored, node.setup.self) && identity.renewedIn !== identity.lostIn;
+  // The operator has deleted the exclusion, in order to save the node's own writes. Its peers still refuse it.
+  if (isOutdated && exclusion === null && hasIdentity(stored.epoch)) updateIdentity(node, { lostIn: 0 });
+}
+
+/** Whether a node without a stored epoch starts the first epoch of its configuration. */
+export function mayBootstrap({ setup, memory }: Lifecycle): boolean {
+  return !setup.joins && (setup.identity === null || (memory.cluster === null && memory.identity.lostIn === 0));
+}
+
+/** Decides whether the node follows the cluster into an epoch, or out of the cluster if that epoch lacks it. */
+export function onOffered(node: Draft, entry: EpochEntry): void {
+  const { phase, setup } = node;
+  const { epoch } = entry.genesis;
+  const isUnfinished = phase.kind === 'switching' && phase.step === 'failed';
+  const stored = isUnfinished ? phase.to : 0;
+  if (epoch.number < stored || epoch.number <= (node.epoch?.record.number ?? 0)) return;
+  if (!mayChangeEpoch(node)) return retryDownloadLater(node);
+  if (!isMemberOf(epoch, setup.self)) return leave(node, entry.genesis);
+
+  const verdict = epoch.number === stored ? 'allowed' : judgeEntry(node, epoch);
+  if (verdict === 'replaced') withdraw(node);
+  if (verdict !== 'allowed') return retryDownloadLater(node);
+  moveTo(node, { kind: 'switching', to: epoch.number, step: 'storing', from: phase });
+  node.effects.push({ kind: 'enter', entry });
+}
+
+/** Whether the node is free to download a genesis and to enter its epoch. */
+export function mayChangeEpoch({ phase }: Lifecycle): boolean {
+  if (phase.kind === 'switching') return phase.step === 'failed';
+  if (phase.kind === 'excluded') return phase.cause !== 'superseded';
+  return ['founding', 'registering', 'voting', 'awaiting-admission', 'outdated'].includes(phase.kind);
+}
+
+/** A genesis of the present epoch is that of the majority, from which this node has diverged. */
+export function onDownloaded(node: Draft, genesis: Genesis): void {
+  const isPresent = genesis.epoch.number === announcedEpochOf(node) && node.phase.kind !== 'switching';
+  if (isPresent) node.effects.push({ kind: 'correct', genesis });
+  else onOffered(node, { genesis, offer: null });
+}
+
+export function onStored(node: Draft): void {
+  const { phase } = node;
+  if (phase.kind !== 'switching') return;
+  // An earlier switch that has failed is over now.
+  const from = phase.from.kind === 'switching' ? phase.from.from : phase.from;
+  moveTo(node, { ...phase, step: 'loading', from });
+}
+
+/** The application's state belongs to a stored epoch even if loading it has failed, so there is no way back. */
+export function onSwitchFailed(node: Draft): void {
+  const { phase } = node;
+  if (phase.kind !== 'switching') return;
+  moveTo(node, phase.step === 'storing' ? phase.from : { ...phase, step: 'failed' });
+  if (phase.step === 'loading') announceToAll(node);
+}
+
+/** Call when the node has opened the log of an epoch, before anybody can hear from it there. */
+export function onLoaded(node: Draft, epoch: Epoch): void {
+  const isKnown = node.setup.identity !== null && !isUnfounded(node, epoch);
+  const isCopy = node.phase.kind === 'starting' && isOldCopy(node, epoch);
+  if (isKnown && !isCopy && node.memory.identity.lostIn < epoch.number) remember(node, epoch);
+}
+
+/** Call when the node has made an epoch its present one. */
+export function onEntered(node: Draft, epoch: LoadedEpoch): void {
+  const before = node.epoch?.record ?? null;
+  const isResumed = node.phase.kind === 'starting';
+  node.epoch = epoch;
+  if (!isResumed) logRejoined(node, before, epoch.record);
+  choosePhase(node, epoch, isResumed);
+  for (const id of node.peers.keys()) updatePeer(node, id, { callerAddress: null });
+  restartCatchingUp(node);
+  checkEarlyHandshakes(node);
+  node.effects.push({ kind: 'connect' });
+}
+
+function choosePhase(node: Draft, { record, logEpoch }: LoadedEpoch, isResumed: boolean): void {
+  const { identity, exclusion: stored } = node.memory;
+  // A node that has entered a later epoch is a member again.
+  const exclusion = isResumed && stored !== null && record.number <= stored.epoch ? stored : null;
+  updateMemory(node, { exclusion });
+  if (identity.lostIn >= logEpoch || exclusion?.kind === 'outdated') stayOut(node);
+  else if (isResumed && exclusion === null && isOldCopy(node, record)) moveTo(node, { kind: 'old-copy' });
+  else moveTo(node, { kind: isUnfounded(node, record) ? 'founding' : 'voting' });
+  if (exclusion !== null && exclusion.kind !== 'outdated')
+    exclude(node, exclusion.kind, exclusionError(node.setup.self, exclusion.kind));
+}
+
+function logRejoined(node: Draft, before: Epoch | null, epoch: Epoch): void {
+  const { self, identity } = node.setup;
+  const hasReturned = before === null && epoch.number > 1 && identity?.clusterFile.found != null;
+  // A node that has skipped epochs cannot tell in which of them its peers came back.
+  const isNext = before?.number === epoch.number - 1;
+  const replaced = replacedBetween(before ?? epoch, epoch).filter((id) => isNext || id === self);
+  for (const member of hasReturned ? [self] : replaced)
+    node.effects.push({ kind: 'log', change: { kind: 'rejoined', member, epoch: epoch.number } });
+}

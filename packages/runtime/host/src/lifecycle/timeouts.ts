@@ -1,0 +1,51 @@
+/**
+ * @file Every duration of the lifecycle, in ms. A duration bounds how long a node waits for something. None of them is
+ * needed for safety, except where a node has no cluster file: then only asking and listening keep it from founding a
+ * second cluster.
+ */
+import { invariant } from '@hypersync/base';
+
+/** The interval of the runner's `tick` events, and so the precision of all other durations. */
+export const TICK_MS = 250;
+/** An unchanged report is repeated, because the transport may drop it. */
+export const REPEAT_MS = 1_000;
+/** The least interval between two announcements to a peer that keeps sending messages of another epoch. */
+export const ANNOUNCE_MS = 100;
+
+/** How long a founder waits for a peer that neither answers nor refuses the connection. */
+export const ASK_MS = 3_000;
+/** Slightly longer than the longest delay between a member's attempts to connect. */
+export const LISTEN_MS = 6_000;
+/** Likewise for a member that was added later, which retries sooner. It must do where a first start is likely. */
+export const BRIEF_LISTEN_MS = 1_500;
+/** A founder starts a ballot after this long without progress, times its place among those that are connected. */
+export const BALLOT_MS = 1_000;
+/** How long a request waits for founders that have just met. */
+export const FOUNDING_MS = 3_000;
+
+/** How long a member gets to finish its epoch by itself, before it downloads the genesis of a later one. */
+export const GRACE_MS = 1_000;
+/** The delay before a genesis that the node could not use is downloaded again. It doubles with each attempt. */
+export const FIRST_RETRY_MS = 5_000;
+export const MAX_RETRY_MS = 600_000;
+/** How long a refused member waits before it judges the refusals. A peer that is starting briefly refuses everyone. */
+export const REFUSAL_MS = 10_000;
+
+/** How long a request to rejoin must stand. If the former incarnation is still running, it reconnects in that time. */
+export const SETTLE_MS = 1_500;
+/** A member may rejoin `REJOIN_BURST` times in a row, and then at this interval, so that it cannot force epochs. */
+export const REJOIN_INTERVAL_MS = 60_000;
+export const REJOIN_BURST = 3;
+/** How long a second process under a member's name counts as running after the last sign of it. */
+export const DUPLICATE_MS = 30_000;
+
+/** A problem is logged once it has stood this long, so that a normal start prints no recovery steps. */
+export const STEADY_MS = 4_000;
+/** An alarm is logged again if it has been absent for this long. */
+export const REALARM_MS = 60_000;
+
+invariant(TICK_MS < Math.min(REPEAT_MS, BALLOT_MS, GRACE_MS), 'a tick is shorter than the durations that it measures');
+invariant(REPEAT_MS < Math.min(ASK_MS, SETTLE_MS), 'a dropped report is repeated before its absence has an effect');
+invariant(BRIEF_LISTEN_MS < LISTEN_MS && LISTEN_MS < DUPLICATE_MS, 'a duplicate reconnects before it is forgotten');
+invariant(Math.max(ASK_MS, SETTLE_MS + GRACE_MS) < STEADY_MS, 'a normal founding or rejoin logs no problem');
+invariant(GRACE_MS + FIRST_RETRY_MS < REFUSAL_MS, 'a member can catch up before it judges a refusal');

@@ -1,0 +1,539 @@
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
+import type { Lane, NodeId, Sealed } from '@hypersync/interface';
+import type { PeerState, Transport, TransportHandlers } from '@hypersync/network';
+import { EpochCertifier } from '../epoch/certifier.ts';
+import type { ClusterMember, Epoch, EpochEntry, Genesis } from '../epoch/epoch.ts';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import { canContinueWith } from '../epoch/lineage.ts';
+import type { PeerMessage } from '../epoch/peer-messages.ts';
+import { HealthMonitor } from '../health/health-monitor.ts';
+import { announcersOf, genesisAgreement, membersBehind } from '../lifecycle/catching-up.ts';
+import { absenceOf, refusalOf, waitingErrorOf } from '../lifecycle/explain.ts';
+import { holdsMechanism } from '../lifecycle/founding.ts';
+import { awaitsAdmission, standingOf } from '../lifecycle/knowledge.ts';
+import { hasEnded, hasServed, votes, type Facts, type Lifecycle } from '../lifecycle/state.ts';
+import { mayBootstrap } from '../lifecycle/switching.ts';
+import { GRACE_MS } from '../lifecycle/timeouts.ts';
+import { cleanUpOnError } from '../primitives/clean-up-on-error.ts';
+import { GenesisDownload } from '../transfer/genesis-download.ts';
+import { Links } from '../transfer/links.ts';
+import type { TransferProgress } from '../transfer/progress.ts';
+import { Connections } from './connections.ts';
+import type { EpochManagerEvents, NodeDeps } from './deps.ts';
+import { EpochReports } from './epoch-reports.ts';
+import { Failures } from './failures.ts';
+import { describeEpoch, subjectToCertify, validateGenesis } from './genesis.ts';
+import { LifecycleRunner, type EpochEffect } from './lifecycle-runner.ts';
+import { createCleanUp, createFormerMember, loadMember, type MemberSurroundings } from './load-member.ts';
+import { NodeState } from './node-state.ts';
+import { PeerRouter } from './peer-router.ts';
+import { preflight } from './preflight.ts';
+import { Preloader } from './preload.ts';
+import { PreviousEpoch, retireUnsealed } from './previous-epoch.ts';
+import { Reloader } from './reloader.ts';
+import { nextEpochEntry, proposeInitialState } from './state-transfer.ts';
+import { Supervisor } from './supervisor.ts';
+
+const onLastFlushFailed = bestEffortErrorHandler('Storing the log marks of peers');
+
+/**
+ * Loads, runs and retires a node's members as its lifecycle demands. One epoch is current at a time; the previous one
+ * keeps running while a slower peer may need it.
+ */
+export class EpochManager {
+  readonly #deps: NodeDeps;
+  readonly #events: EpochManagerEvents;
+  readonly #runner: LifecycleRunner;
+  readonly #reports: EpochReports;
+  readonly #preloader: Preloader;
+  readonly #previous: PreviousEpoch;
+  readonly #reloader: Reloader;
+  readonly #download: GenesisDownload;
+  readonly #router: PeerRouter;
+  readonly #supervisor: Supervisor;
+  readonly #connections: Connections;
+  readonly links: Links;
+  readonly state: NodeState;
+  /** Collects the members' signatures on each epoch's genesis. */
+  readonly certifier: EpochCertifier;
+  readonly health: HealthMonitor;
+  readonly failures: Failures;
+  #transport: Transport | null = null;
+  #member: EpochMember | null = null;
+  /** The member's genesis, encoded for lagging peers. */
+  #genesis: Uint8Array | null = null;
+  #offer: EpochEntry['offer'] = null;
+
+  constructor(deps: NodeDeps, events: EpochManagerEvents) {
+    this.#deps = deps;
+    this.#events = events;
+    this.links = new Links(deps.self, deps.time, () => this.#transport);
+    this.#reports = new EpochReports(deps.self, events.emit);
+    const { openRealm, storage } = deps;
+    this.#preloader = new Preloader({ openRealm, openDisk: (epoch) => storage.openDisk(epoch) });
+    this.#previous = new PreviousEpoch(deps);
+    this.certifier = new EpochCertifier({
+      self: deps.self,
+      now: () => deps.time.monotonic(),
+      later: (callback, ms) => void setTimeout(callback, ms).unref(),
+      send: (to, message) => this.send(to, message),
+      certified: (certificate) => events.emit({ type: 'certificate', node: deps.self, certificate }),
+    });
+    this.health = this.#createHealthMonitor();
+    this.state = new NodeState(deps, this.links, {
+      loading: (isLoading) => this.#onLoading(isLoading),
+      storeChanged: () => events.storeChanged?.(),
+      observer: events.observer,
+    });
+    this.#reloader = new Reloader({
+      state: this.state,
+      storage,
+      load: (genesis) => loadMember(genesis, this.#surroundings),
+    });
+    this.#runner = this.#createRunner();
+    this.#download = new GenesisDownload({
+      send: (to, message) => this.send(to, message),
+      progress: (from) => this.links.progress(from),
+      sourcesOf: (digest) => announcersOf(this.lifecycle, digest),
+      copies: this.state.copies,
+      onDone: (from, bytes) => void this.#onDownloaded(from, bytes),
+    });
+    this.#connections = new Connections(deps, {
+      runner: this.#runner,
+      current: () => this.#member,
+      previous: () => this.#previous.member,
+      transport: () => this.#transport,
+    });
+    this.#router = this.#createRouter();
+    this.#supervisor = new Supervisor({
+      isCurrent: (member) => member === this.#member,
+      restart: () => this.restart(),
+      restartFailed: (member, error) => this.failures.onMemberFailed(member, error),
+    });
+    this.failures = new Failures(deps, events, {
+      runner: this.#runner,
+      supervisor: this.#supervisor,
+      current: () => this.#member,
+      previous: () => this.#previous.member,
+    });
+  }
+
+  /** Resumes the latest stored epoch, bootstraps the first epoch, or waits to join. Then opens the transport. */
+  async start(): Promise<void> {
+    const { storage, bootstrap, network } = this.#deps;
+    const known = await storage.latest();
+    this.#runner.dispatch({ kind: 'opened', stored: known?.genesis ?? null, exclusion: await storage.readExclusion() });
+    await this.#supervisor.idle();
+    const entry = known ?? (mayBootstrap(this.lifecycle) ? { genesis: bootstrap, offer: null } : null);
+    if (known === null && entry !== null) await storage.begin(entry);
+    this.#offer = entry?.offer ?? null;
+    const member = entry === null ? null : await loadMember(entry.genesis, this.#surroundings);
+    if (member !== null) this.#runner.dispatch({ kind: 'loaded', epoch: member.genesis.epoch });
+    await this.#supervisor.idle();
+    const handlers: TransportHandlers = {
+      message: (from, channel, bytes, lane) => this.#router.receive(from, channel, bytes, lane),
+      suspicion: (peer, phi) => {
+        this.#router.suspect(peer, phi);
+        this.#events.notifier.notify();
+      },
+      changed: (peer) => this.#onPeer(peer),
+      unexpected: (call) => this.#runner.dispatch({ kind: 'called', call }),
+      ...this.links.createHandlers(() => this.#member?.genesis.epoch),
+      greeting: () => this.#runner.handshake,
+    };
+    this.#transport = await cleanUpOnError(network(handlers), createCleanUp(member));
+    if (member === null) this.#runner.dispatch({ kind: 'started-without-epoch' });
+    else this.#switchTo(member);
+    this.health.start();
+    this.#runner.startTicking();
+  }
+
+  /**
+   * Starts the mechanism. It is separate from `start` so that all nodes of an embedded cluster can receive before any
+   * of them sends.
+   */
+  async run(): Promise<void> {
+    const member = this.#member;
+    const { notifier } = this.#events;
+    await notifier.until(() => !holdsMechanism(this.lifecycle), Number.POSITIVE_INFINITY);
+    if (member === null || member.isRetired || this.lifecycle.phase.kind === 'stopped') return;
+    const cancelled = (): boolean => member !== this.#member || this.ended !== null;
+    const options = { session: this.#randomSeed() + 1, notifier, cancelled };
+    // Offer our state even if the start fails: the mechanism will be restarted, and no other member may have a state to
+    // offer.
+    await this.failures.run(member).finally(() => void proposeInitialState(member, this.#offer, options));
+  }
+
+  /** The state that decides whether this node votes and serves. */
+  get lifecycle(): Lifecycle {
+    return this.#runner.state;
+  }
+
+  /** Connects to prospective members so that they can be asked about a migration. An empty list disconnects them. */
+  invite(members: readonly ClusterMember[]): void {
+    this.#connections.invite(members);
+  }
+
+  /** Why the current mechanism is not running; null while it runs or the node is switching epochs. */
+  get fault(): HyperSyncError | null {
+    const { phase } = this.lifecycle;
+    const isLoading = phase.kind === 'switching' && phase.step === 'loading';
+    return this.failures.fatal ?? (isLoading ? null : this.member.driver.ended);
+  }
+
+  /** Why this node no longer participates, because it was stopped or excluded; otherwise null. */
+  get ended(): HyperSyncError | null {
+    return refusalOf(this.lifecycle, this.#download.progress, this.lifecycle.phase);
+  }
+
+  /** What clients get from a node that waits for an epoch. */
+  get waitingError(): HyperSyncError {
+    return waitingErrorOf(this.lifecycle, this.#download.progress);
+  }
+
+  /**
+   * This node's member in the latest epoch that it has entered.
+   *
+   * @throws HS-2020 if it has entered none.
+   */
+  get member(): EpochMember {
+    if (this.#member !== null) return this.#member;
+    if (this.#transport !== null) throw this.waitingError;
+    throw new HyperSyncError(codes.nodeNotRunning, `Node "${this.#deps.self}" has not started.`);
+  }
+
+  get isMember(): boolean {
+    return this.#member !== null;
+  }
+
+  get peers(): readonly PeerState[] {
+    return this.#transport?.peers() ?? [];
+  }
+
+  /** The leader that the mechanism last reported. A node that no longer hears from the others knows none. */
+  get leader(): NodeId | null {
+    return hasServed(this.lifecycle.phase) && this.#member?.isWithdrawn !== true ? this.#reports.leader : null;
+  }
+
+  /** The members that have not announced this epoch or a later one. */
+  get behind(): readonly NodeId[] {
+    return membersBehind(this.lifecycle);
+  }
+
+  /** For each other member, whether it started this epoch from the same genesis; null if it has not announced it. */
+  get agreement(): Readonly<Record<NodeId, boolean | null>> {
+    return genesisAgreement(this.lifecycle);
+  }
+
+  /** Null unless a genesis is being downloaded. */
+  get downloadProgress(): TransferProgress | null {
+    return this.#download.progress;
+  }
+
+  /** Returns the encoded genesis of this node's epoch if it has this digest. */
+  genesisOf(digest: string): Uint8Array | null {
+    return this.lifecycle.epoch?.digest === digest && !awaitsAdmission(this.lifecycle) ? this.#genesis : null;
+  }
+
+  /** Returns why a reachable member is not participating, or null if no reason is known. */
+  absenceOf(peer: NodeId): string | null {
+    return absenceOf(this.lifecycle, peer);
+  }
+
+  async restart(): Promise<void> {
+    const { member } = this;
+    await (this.#reloader.isNeededFor(member) ? this.#reload(member) : member.restart());
+    this.#router.repeatSuspicions();
+    this.#runner.dispatch({ kind: 'mechanism-changed' });
+    this.#events.emit({ type: 'node-restarted', node: this.#deps.self });
+  }
+
+  /** Call when damage has been repaired, so that a mechanism that has failed because of it need not wait. */
+  resetRestarts(): void {
+    this.#supervisor.resetRestarts();
+  }
+
+  /** Stops serving a state that differs from that of the majority, until the node restarts or enters another epoch. */
+  halt(error: HyperSyncError): void {
+    this.#runner.dispatch({ kind: 'diverged', error });
+  }
+
+  /** Offers an epoch that has been decided without this member's mechanism. */
+  enter(genesis: Genesis): void {
+    this.#offerEpoch(async () => ({ genesis, offer: null }));
+  }
+
+  /** Checks that this node could enter the epoch and preloads its mechanism. Throws the reason if it could not. */
+  preflight(epoch: Epoch): Promise<void> {
+    this.#connections.onProposal(epoch);
+    return this.health.trackPreflight(epoch, preflight(epoch, this.#member, this.#deps, this.#preloader));
+  }
+
+  /** Loads the mechanism of an epoch that needs no preflight checks. */
+  preload(member: EpochMember, next: Epoch): Promise<void> {
+    return this.#preloader.preload(member.deps.plugin, next, { keepsLog: canContinueWith(member, next) });
+  }
+
+  send(to: NodeId, message: PeerMessage, lane?: Lane): boolean {
+    return this.links.send(to, message, lane);
+  }
+
+  async end(reason: HyperSyncError, drainMs: number): Promise<void> {
+    if (this.lifecycle.phase.kind === 'stopped') return;
+    this.#runner.dispatch({ kind: 'stopped', error: reason });
+    this.#runner.stopTicking();
+    this.#download.cancel();
+    this.health.stop();
+    await this.#supervisor.stop();
+    // The last changes may have come while a save was in progress.
+    await this.#runner.save();
+    await Promise.all([this.#member?.end(reason), this.#previous.member?.end(reason), this.#preloader.close(reason)]);
+    await this.#transport?.close({ drainMs });
+    await this.state.close();
+    // The peers' log marks are only a safeguard, so a disk that cannot store them must not prevent the stop.
+    await this.#deps.storage.storageIds.flush().catch(onLastFlushFailed);
+  }
+
+  #createHealthMonitor(): HealthMonitor {
+    const deps = this.#deps;
+    return new HealthMonitor({
+      ...deps,
+      node: this,
+      random: this.#randomSeed,
+      now: () => deps.time.monotonic() / 1000,
+      send: (to, message, lane) => this.send(to, message, lane),
+      emit: this.#events.emit,
+      isCongested: () => this.links.congestion.isActive,
+      onAbsenceChanged: () => this.#runner.dispatch({ kind: 'mechanism-changed' }),
+      onPeerOutdated: (peer) => this.#reports.peerIgnored('forgetful', peer),
+      onOutdated: () => this.#runner.dispatch({ kind: 'votes-lost' }),
+    });
+  }
+
+  #createRunner(): LifecycleRunner {
+    return new LifecycleRunner(this.#deps, this.#events, {
+      facts: () => this.#facts,
+      member: () => this.#member,
+      send: (to, message) => this.send(to, message),
+      enqueue: (task) => this.#supervisor.enqueue(task),
+      carryOut: (effect) => this.#carryOut(effect),
+      report: (thrown) => this.failures.report(thrown),
+      onBrokenInvariant: (error) => this.failures.onLifecycleFailed(errorFrom(error)),
+    });
+  }
+
+  #createRouter(): PeerRouter {
+    return new PeerRouter({
+      runner: this.#runner,
+      now: () => this.#deps.time.monotonic() / 1000,
+      transfer: (from, message) => this.state.receive(from, message),
+      download: this.#download,
+      genesisOf: (digest) => this.genesisOf(digest),
+      send: (to, message) => this.send(to, message),
+      health: this.health,
+      current: () => this.#member,
+      previous: () => this.#previous.member,
+      resume: (epoch) =>
+        this.#supervisor.enqueue(() =>
+          this.#previous.resume(epoch, (genesis) => createFormerMember(genesis, this.#surroundings)),
+        ),
+      certifier: this.certifier,
+      reports: this.#reports,
+      migration: this.#events.peerMessage,
+      call: this.#events.peerCall,
+      epochAnnounced: () => this.#dropPreviousSoon(),
+    });
+  }
+
+  get #facts(): Omit<Facts, 'now'> {
+    const member = this.#member;
+    return {
+      links: this.peers,
+      prospective: this.#connections.prospective,
+      copySources: this.state.copies.sources,
+      isRunning: this.health.isParticipating,
+      isEnding: member !== null && (member.isLeaving || member.sealed),
+      isUnused: (member?.state.applied ?? 0) === 0,
+      status: member?.driver.lastStatus ?? null,
+    };
+  }
+
+  get #surroundings(): MemberSurroundings {
+    return {
+      deps: this.#deps,
+      events: this.#events,
+      state: this.state,
+      preloader: this.#preloader,
+      reports: this.#reports,
+      send: (to, channel, bytes, lane) => {
+        if (!votes(this.lifecycle)) return false;
+        this.health.progress.introduce(to, lane);
+        return this.#transport?.send(to, channel, bytes, lane) ?? false;
+      },
+      links: this.links,
+      seed: this.#randomSeed,
+      current: () => this.#member,
+      onLoaded: (member) => this.health.progress.recordStart(member),
+      onSealed: (member, end) => this.#onSealed(member, end),
+      onFailure: (member, error) => this.failures.onMemberFailed(member, error),
+    };
+  }
+
+  #carryOut(effect: EpochEffect): void {
+    switch (effect.kind) {
+      case 'connect':
+        return this.#connections.update();
+      case 'download':
+        if (effect.isCorrection) this.#events.observer?.onGenesisDiffers();
+        return this.#download.start(effect.digest);
+      case 'cancel-download':
+        return this.#download.cancel();
+      case 'bootstrap':
+        return this.enter(this.#deps.bootstrap);
+      case 'enter':
+        return this.#supervisor.enqueue(() => this.#enter(effect.entry));
+      case 'correct':
+        return this.#supervisor.enqueue(() => this.#correct(effect.genesis));
+      case 'deliver-early':
+        return this.#router.epochEntered();
+      case 'retire':
+        this.#member?.retire(effect.reason).catch(this.failures.report);
+        return this.#runner.dispatch({ kind: 'mechanism-changed' });
+    }
+  }
+
+  /** Offers the lifecycle the epoch that `find` returns, once the earlier tasks have finished. */
+  #offerEpoch(find: () => Promise<EpochEntry | null>): void {
+    this.#supervisor.enqueue(async () => {
+      try {
+        const entry = await find();
+        if (entry !== null) this.#runner.dispatch({ kind: 'offered', entry });
+      } catch (thrown) {
+        this.#offerAgain(find, thrown);
+      }
+    });
+  }
+
+  /** The previous epoch has ended, so retrying is the only way forward. A full disk, for one, may be temporary. */
+  #offerAgain(find: () => Promise<EpochEntry | null>, thrown: unknown): void {
+    this.failures.report(thrown);
+    if (this.#deps.autoRestart) this.#supervisor.scheduleTransition(() => this.#offerEpoch(find));
+    else this.#runner.dispatch({ kind: 'genesis-unusable' });
+  }
+
+  async #onDownloaded(from: NodeId, bytes: Uint8Array): Promise<void> {
+    const genesis = await validateGenesis(from, bytes, this.#deps, this.#preloader, this.#events.emit);
+    this.#runner.dispatch(genesis === null ? { kind: 'genesis-unusable' } : { kind: 'downloaded', genesis });
+  }
+
+  /**
+   * Stores a genesis, loads its mechanism and then switches to it. So after a crash at any point, the node resumes in
+   * either the old epoch or the new one.
+   */
+  async #enter(entry: EpochEntry): Promise<void> {
+    if (hasEnded(this.lifecycle)) return;
+    const { genesis } = entry;
+    const previous = this.#member;
+    let entered: EpochMember;
+    try {
+      this.#deps.checkPlugin?.(genesis.epoch);
+      await this.#deps.storage.begin(entry);
+      this.#runner.dispatch({ kind: 'stored' });
+      if (previous?.sealed === false) await retireUnsealed(previous, genesis);
+      entered = await loadMember(genesis, this.#surroundings);
+    } catch (thrown) {
+      this.#runner.dispatch({ kind: 'switch-failed' });
+      return this.#offerAgain(async () => entry, thrown);
+    }
+    this.#runner.dispatch({ kind: 'loaded', epoch: genesis.epoch });
+    await this.#runner.save();
+    this.#offer = entry.offer;
+    this.#dropPrevious();
+    this.#previous.member = previous?.sealed === true ? previous : null;
+    this.#switchTo(entered);
+    const running = this.run().catch((thrown: unknown) => this.failures.onMemberFailed(entered, thrown));
+    // A founder waits for its peers, and needs the queue meanwhile.
+    if (!holdsMechanism(this.lifecycle)) await running;
+  }
+
+  #switchTo(member: EpochMember): void {
+    const { epoch, bytes } = describeEpoch(member, this.#deps);
+    this.#reports.begin();
+    this.#member = member;
+    this.#genesis = bytes;
+    this.#connections.reset();
+    this.#runner.dispatch({ kind: 'entered', epoch });
+    this.health.progress.enter(member);
+    this.#dropPreviousSoon();
+    this.#runner.dispatch({ kind: 'mechanism-changed' });
+    this.#router.epochEntered();
+    this.#reports.entered(member.genesis);
+    this.certifier.enter(subjectToCertify(member, epoch));
+    this.#events.notifier.notify();
+  }
+
+  async #correct(genesis: Genesis): Promise<void> {
+    const { phase, epoch } = this.lifecycle;
+    if (epoch?.record.number !== genesis.epoch.number || phase.kind === 'switching') return;
+    try {
+      await this.#reloader.correctGenesis(this.member, genesis);
+    } catch (thrown) {
+      this.#runner.dispatch({ kind: 'genesis-unusable' });
+      this.failures.report(thrown);
+    }
+  }
+
+  async #reload(old: EpochMember): Promise<void> {
+    const member = await this.#reloader.reload(old);
+    if (member === null) return;
+    this.#member = member;
+    if (member.genesis !== old.genesis) {
+      const { epoch, bytes } = describeEpoch(member, this.#deps);
+      this.#genesis = bytes;
+      this.#runner.dispatch({ kind: 'corrected', epoch });
+      this.certifier.enter(subjectToCertify(member, epoch));
+    }
+    const running = this.run().catch((thrown: unknown) => this.failures.onMemberFailed(member, thrown));
+    if (!holdsMechanism(this.lifecycle)) await running;
+  }
+
+  #onPeer(peer: PeerState): void {
+    const isFounding = standingOf(this.lifecycle) === 'founding';
+    this.#events.emit({ type: 'peer', node: this.#deps.self, peer, isFounding });
+    this.health.progress.peerChanged(peer.id, peer.connected);
+    this.#runner.dispatch({ kind: 'link-changed', link: peer });
+    if (peer.connected) this.certifier.sendSignature(peer.id);
+    this.#events.notifier.notify();
+  }
+
+  /** While this node waits for a checkpoint, its peers must not count on it. */
+  #onLoading(isLoading: boolean): void {
+    this.#events.emit({ type: 'state-transfer', node: this.#deps.self, isFinished: !isLoading });
+    this.#runner.dispatch({ kind: 'mechanism-changed' });
+  }
+
+  #onSealed(member: EpochMember, end: Sealed): void {
+    this.#reports.sealed(end);
+    const deps = { node: this.#deps, preloader: this.#preloader, state: this.state, events: this.#events };
+    this.#offerEpoch(async () => (member === this.#member ? nextEpochEntry(member, end, deps) : null));
+  }
+
+  /**
+   * Drops the previous epoch once all members have entered this one. It waits out a grace period first, because removed
+   * members learn of their removal in the previous epoch.
+   */
+  #dropPreviousSoon(): void {
+    const current = this.#member;
+    const isDue = (): boolean => current === this.#member && this.lifecycle.phase.kind !== 'stopped';
+    if (this.behind.length === 0) setTimeout(() => isDue() && this.#dropPrevious(), GRACE_MS).unref();
+  }
+
+  #dropPrevious(): void {
+    const isConnected = this.#previous.member !== null;
+    if (this.#member !== null) this.#previous.drop(this.#member).catch(this.failures.report);
+    if (isConnected) this.#connections.update();
+  }
+
+  readonly #randomSeed = (): number => new DataView(this.#deps.random.bytes(4).buffer).getUint32(0);
+}

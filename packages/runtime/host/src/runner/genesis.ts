@@ -1,0 +1,81 @@
+/** @file Prepares a genesis for the lifecycle: the one that the node has loaded, and one that a peer has sent. */
+import { errorFrom, sha512Hex } from '@hypersync/base';
+import type { NodeId } from '@hypersync/interface';
+import type { EpochToCertify } from '../epoch/certifier.ts';
+import { decodeGenesis, encodeEpoch, encodeGenesis, type Genesis } from '../epoch/epoch.ts';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import { logEpochOf } from '../epoch/lineage.ts';
+import type { NodeEvent } from '../epoch/node-event.ts';
+import { threatOf } from '../epoch/threat.ts';
+import type { LoadedEpoch } from '../lifecycle/state.ts';
+import { configuredNewcomers } from './addresses.ts';
+import type { NodeDeps } from './deps.ts';
+import type { Preloader } from './preload.ts';
+
+/** Returns a member's epoch, and the encoded genesis that it serves to lagging peers. */
+export function describeEpoch(
+  { self, genesis, descriptor }: EpochMember,
+  deps: Pick<NodeDeps, 'configuredPeers'>,
+): { readonly epoch: LoadedEpoch; readonly bytes: Uint8Array } {
+  const bytes = encodeGenesis(genesis);
+  const epoch = {
+    record: genesis.epoch,
+    descriptor,
+    recordDigest: sha512Hex(encodeEpoch(genesis.epoch)),
+    digest: sha512Hex(bytes),
+    hasCheckpoint: genesis.transferred.kind === 'checkpoint',
+    logEpoch: logEpochOf(genesis, self),
+    newcomers: configuredNewcomers(genesis, deps),
+  };
+  return { epoch, bytes };
+}
+
+/** Returns what a member signs about the start of its epoch. */
+export function subjectToCertify(
+  { genesis, deps }: EpochMember,
+  { recordDigest, digest }: LoadedEpoch,
+): EpochToCertify {
+  const { number: epoch, mechanism, members } = genesis.epoch;
+  return {
+    epoch,
+    mechanism,
+    record: recordDigest,
+    beginning: digest,
+    threatLevel: threatOf(genesis).level,
+    members,
+    plugin: deps.plugin.module,
+    keys: deps.keys,
+  };
+}
+
+/**
+ * Decodes a downloaded genesis and checks that this node can run it. The check precedes storing it, because a stored
+ * epoch is resumed at every restart. On failure, emits an event and returns null.
+ */
+export async function validateGenesis(
+  from: NodeId,
+  bytes: Uint8Array,
+  { self, plugin, admit }: Pick<NodeDeps, 'self' | 'plugin' | 'admit'>,
+  preloader: Pick<Preloader, 'check'>,
+  emit: (event: NodeEvent) => void,
+): Promise<Genesis | null> {
+  let genesis: Genesis;
+  try {
+    genesis = decodeGenesis(bytes, `The data from node "${from}"`);
+  } catch {
+    const report = { culprit: from, kind: 'no-beginning', provable: false, proof: new Uint8Array() };
+    emit({ type: 'evidence', node: self, report });
+    return null;
+  }
+  const { epoch } = genesis;
+  // This node will not run an epoch of which it is not a member, so there is nothing to check.
+  if (!epoch.members.some(({ id }) => id === self)) return genesis;
+  try {
+    admit(epoch, null);
+    await preloader.check(plugin(epoch.mechanism), epoch);
+    return genesis;
+  } catch (thrown) {
+    emit({ type: 'node-failed', node: self, error: errorFrom(thrown) });
+    return null;
+  }
+}

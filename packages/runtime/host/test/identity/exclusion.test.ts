@@ -1,0 +1,51 @@
+import type { HyperSyncError } from '@hypersync/base';
+import { expect, it } from 'vitest';
+import { describeNonMember } from '../../../network/src/peer/non-member.ts';
+import { presumedRemovedError, removedError } from '../../src/lifecycle/errors.ts';
+import { alarmsOf } from '../../src/lifecycle/explain.ts';
+import { describeEvent } from '../../src/telemetry/event-texts.ts';
+import { CLUSTER_ID, epochOf, memberIn } from './machine.ts';
+
+const GONE = 'connect ECONNREFUSED';
+const refusal = (epoch?: number, clusterId?: string) => `HS-2205: ${describeNonMember('b', 'a', epoch, clusterId)}`;
+
+/** Returns a node of epoch 2 after its peers b, c and d have had these problems for ten seconds. */
+function refused(mechanism: string, problems: readonly (string | null)[]) {
+  const node = memberIn(epochOf(2, 'abcd', { mechanism }));
+  for (const [i, problem] of problems.entries()) node.link('bcd'[i]!, problem);
+  node.passes(10);
+  return node;
+}
+
+it.for([
+  ['raft', [refusal(), GONE, GONE], 'presumed'],
+  ['raft', [refusal(), null, GONE], undefined],
+  ['raft', [GONE, GONE, GONE], undefined],
+  ['pbft', [refusal(), GONE, GONE], undefined],
+  ['pbft', [refusal(), refusal(), GONE], 'presumed'],
+  ['raft', [refusal(3), null, null], 'refused'],
+  ['raft', [refusal(3, CLUSTER_ID), null, null], 'refused'],
+  ['pbft', [refusal(3, CLUSTER_ID), null, null], undefined],
+] as const)('a %s member whose peers have the problems %j is excluded as %s', ([mechanism, problems, cause]) => {
+  expect(refused(mechanism, problems).state.phase).toMatchObject(cause ? { cause } : { kind: 'voting' });
+});
+
+it('the refusal of another cluster raises an alarm, and never removes a member', () => {
+  const { state } = refused('raft', [refusal(3, 'f'.repeat(32)), GONE, GONE]);
+  expect([state.phase.kind, alarmsOf(state)]).toEqual(['voting', [{ kind: 'foreign-cluster', peer: 'b' }]]);
+});
+
+it('a node that was presumed removed serves again when a member connects', () => {
+  const node = refused('raft', [refusal(), GONE, GONE]);
+  node.link('c', null);
+  expect([node.state.phase.kind, node.state.memory.exclusion]).toEqual(['voting', null]);
+});
+
+it('a removal is an error if it is only presumed, or follows a conviction in the last epoch of the node', () => {
+  const levelOf = (error: HyperSyncError): string => describeEvent({ type: 'node-failed', node: 'e', error }).level;
+  const convictions = [{ member: 'e', offence: 'double-vote', publicKey: '', epoch: 2, index: 7 }];
+  const genesis = { epoch: epochOf(5, 'abcd'), transferred: { kind: 'nothing' }, convictions } as const;
+  expect(levelOf(presumedRemovedError('e'))).toBe('error');
+  expect(levelOf(removedError('e', 2, genesis))).toBe('error');
+  expect(levelOf(removedError('e', 4, genesis))).toBe('info');
+});
