@@ -87,6 +87,8 @@ job_lifecycle() {
     # shellcheck disable=SC2086
     npm run -s lifecycle -- $search --seed "$HYPERSYNC_FIRST_SEED" || status=$?
   done
+  npm run -s explore-lifecycle || status=$?
+  npm run -s explore-lifecycle -- --rules || status=$?
   return "$status"
 }
 

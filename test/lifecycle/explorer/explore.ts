@@ -1,0 +1,59 @@
+/** @file Visits every state that a scenario can reach, breadth first, so that a failure comes with a shortest story. */
+import type { Descriptor } from '@hypersync/interface';
+import { DESCRIPTOR as pbft } from '../../../packages/mechanisms/pbft/src/descriptor.ts';
+import { descriptor as raft } from '../../../packages/mechanisms/raft/src/descriptor.ts';
+import { Cluster, type Scenario, type State } from './cluster.ts';
+
+const DESCRIPTORS: Readonly<Record<string, Descriptor>> = { raft, pbft };
+
+export interface Exploration {
+  readonly states: number;
+  /** The broken promise and the steps that lead to it; null if there is none. */
+  readonly failure: string | null;
+}
+
+export function explore(scenario: Scenario): Exploration {
+  const cluster = new Cluster(scenario, (mechanism) => DESCRIPTORS[mechanism]!);
+  const numbers = new Map([[cluster.keyOf(cluster.initial), 0]]);
+  const queue: (State | null)[] = [cluster.initial];
+  const [parents, names] = [[0], ['']];
+  /** For each state, those from which a step without a disturbance leads to it. */
+  const sources: number[][] = [[]];
+  const recovering: number[] = [];
+  const failed = (problem: string, at: number, ...last: string[]): Exploration => {
+    const story = last;
+    for (let state = at; state > 0; state = parents[state]!) story.unshift(names[state]!);
+    return { states: queue.length, failure: `${problem}, after: ${story.join('; ')}` };
+  };
+
+  for (const [number, state] of queue.entries()) {
+    queue[number] = null;
+    const isBeyond = cluster.isBeyondBounds(state!);
+    if (isBeyond || cluster.isWell(state!)) recovering.push(number);
+    for (const { name, isDisturbance, take } of isBeyond ? [] : cluster.moves(state!)) {
+      try {
+        const next = take();
+        if (next === state) continue;
+        const key = cluster.keyOf(next);
+        if (!numbers.has(key)) {
+          cluster.check(next);
+          numbers.set(key, queue.push(next) - 1);
+          parents.push(number);
+          names.push(name);
+          sources.push([]);
+        }
+        if (!isDisturbance) sources[numbers.get(key)!]!.push(number);
+      } catch (thrown) {
+        return failed((thrown as Error).message, number, name);
+      }
+    }
+  }
+
+  const canRecover = new Uint8Array(queue.length);
+  for (const state of recovering) canRecover[state] = 1;
+  for (const state of recovering)
+    for (const source of sources[state]!)
+      if (canRecover[source] === 0) canRecover[recovering[recovering.push(source) - 1]!] = 1;
+  const stuck = canRecover.indexOf(0);
+  return stuck === -1 ? { states: queue.length, failure: null } : failed('the cluster never recovers', stuck);
+}

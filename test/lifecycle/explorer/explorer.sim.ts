@@ -1,0 +1,28 @@
+// @module-tag slow
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { explore } from './explore.ts';
+import { RULES } from './rules.ts';
+import { SHORT_SCENARIOS } from './scenarios.ts';
+
+const SOURCE = join(import.meta.dirname, '../../../packages/runtime/host/src/lifecycle');
+
+it.each(Object.entries(SHORT_SCENARIOS))('every interleaving of the scenario %s keeps the promises', (_, scenario) => {
+  const { states, failure } = explore(scenario);
+  expect(failure).toBeNull();
+  expect(states).toBeGreaterThan(1000);
+});
+
+it('the explorer notices a missing safety rule', () => {
+  const args = [join(import.meta.dirname, 'main.ts'), '--without', 'a founder asks its peers before it votes'];
+  expect(execFileSync(process.execPath, args, { encoding: 'utf8' })).toContain('c votes in epoch 1 as its former self');
+});
+
+it('the source still has the text of each safety rule', () => {
+  const missing = Object.values(RULES).filter(
+    ({ edit: [file, text] }) => !readFileSync(join(SOURCE, file), 'utf8').includes(text),
+  );
+  expect(missing).toEqual([]);
+});

@@ -1,0 +1,296 @@
+/**
+ * @file One host of the explorer: the product's state machine, with a model of its runner, disk and connections. A host
+ * is plain data, so that equal ones can be recognized.
+ */
+import { NO_CLUSTER_FILE, type RememberedCluster } from '../../../packages/runtime/host/src/datadir/cluster-file.ts';
+import type { Epoch, Genesis } from '../../../packages/runtime/host/src/epoch/epoch.ts';
+import { withIdentity } from '../../../packages/runtime/host/src/epoch/identity.ts';
+import type { Effect } from '../../../packages/runtime/host/src/lifecycle/effects.ts';
+import { followsClusterFile } from '../../../packages/runtime/host/src/lifecycle/knowledge.ts';
+import { callersOf, handshakeOf } from '../../../packages/runtime/host/src/lifecycle/meeting.ts';
+import {
+  initialState,
+  votes,
+  type Lifecycle,
+  type Link,
+  type Memory,
+  type Setup,
+} from '../../../packages/runtime/host/src/lifecycle/state.ts';
+import { step, type LifecycleEvent, type LifecycleMessage } from '../../../packages/runtime/host/src/lifecycle/step.ts';
+import { mayBootstrap } from '../../../packages/runtime/host/src/lifecycle/switching.ts';
+
+interface Disk extends Pick<Memory, 'identity' | 'exclusion'>, Pick<Lifecycle, 'seen'> {
+  readonly latest: Epoch | null;
+}
+
+/** The work that the runner has queued. Each task is one write, or one result. */
+type Task = 'save' | { readonly store: Epoch } | { readonly event: LifecycleEvent };
+
+export interface Host {
+  readonly name: string;
+  /** How many processes and random IDs it has had. */
+  readonly ids: number;
+  readonly disk: Disk;
+  readonly file: RememberedCluster | null;
+  readonly node: Lifecycle;
+  readonly links: readonly Link[];
+  readonly tasks: readonly Task[];
+  /** The latest message of each type that it has sent on each connection, in the order in which they arrive. */
+  readonly sent: Readonly<Record<string, Partial<Record<LifecycleMessage['t'], LifecycleMessage>>>>;
+  readonly isRetired: boolean;
+  /** The epoch that it asks its peers to decide. */
+  readonly proposal: Epoch | null;
+  /** What only the oracle knows: the last epoch in which it has voted, and the last of which it has lost votes. */
+  readonly votedIn: number;
+  readonly forgotten: number;
+}
+
+type Draft = { -readonly [Field in keyof Host]: Host[Field] };
+
+/** What all hosts of a cluster have in common. */
+export type Configuration = Pick<Setup, 'configured' | 'descriptorOf'>;
+
+/** A tick lets so much time pass that everything which waits is due. */
+const LONG_MS = 1e7;
+const MESSAGE_ORDER = ['life', 'identity', 'at', 'forgot'] as const;
+
+export const genesisOf = (epoch: Epoch): Genesis => ({ epoch, transferred: { kind: 'nothing' } });
+
+function newId(host: Draft): Uint8Array {
+  return Uint8Array.from(
+    { length: 16 },
+    (_, i) => [host.name.codePointAt(0)!, i === 1 ? ++host.ids : 0][Math.min(i, 1)]!,
+  );
+}
+
+function blankDisk(host: Draft): Disk {
+  const incarnation = Buffer.from(newId(host)).toString('hex');
+  const identity = { incarnation, clusterId: null, foundingVote: null, lostIn: 0, renewedIn: null };
+  return { identity, exclusion: null, seen: { epoch: 0, incarnations: {} }, latest: null };
+}
+
+export function firstStart(name: string, configuration: Configuration): Host {
+  const host = { name, ids: 0, file: null, votedIn: 0, forgotten: 0 } as Draft;
+  host.disk = blankDisk(host);
+  return start(host, configuration);
+}
+
+export type Fault = 'crash' | 'lose-disk' | 'lose-host' | { readonly oldDisk: Disk };
+
+/** Crashes a host and starts it again. It is down for as long as the explorer gives it no step. */
+export function restart(before: Host, fault: Fault): Host {
+  const host: Draft = { ...before };
+  if (fault !== 'crash') {
+    host.disk = typeof fault === 'string' ? blankDisk(host) : fault.oldDisk;
+    host.forgotten = host.votedIn;
+  }
+  if (fault === 'lose-host') host.file = null;
+  return start(host, before.node.setup);
+}
+
+function start(host: Draft, { configured, descriptorOf }: Configuration): Host {
+  const { name: self, disk, file } = host;
+  const clusterFile = { ...NO_CLUSTER_FILE, found: file, isWritable: true };
+  const identity = { clusterFile, rejoins: true, refounds: false, listensFirst: false };
+  const process = Buffer.from(newId(host)).toString('hex');
+  const setup = { self, process, configured, configuredPeers: [], joins: false, identity, descriptorOf };
+  const node = initialState(setup, { identity: disk.identity, cluster: file, exclusion: null }, disk.seen);
+  Object.assign(host, { node, links: [], tasks: [], sent: {}, isRetired: false, proposal: null });
+  dispatch(host, { kind: 'opened', stored: disk.latest && genesisOf(disk.latest), exclusion: disk.exclusion });
+  const epoch = disk.latest ?? (mayBootstrap(host.node) ? configured : null);
+  host.disk = { ...disk, latest: epoch };
+  if (epoch !== null) dispatch(host, { kind: 'loaded', epoch });
+  while (host.tasks.length > 0) runTask(host);
+  dispatch(host, epoch === null ? { kind: 'started-without-epoch' } : entered(host, epoch));
+  return host;
+}
+
+function entered({ node }: Host, record: Epoch): LifecycleEvent {
+  const digest = JSON.stringify(record);
+  const descriptor = node.setup.descriptorOf(record.mechanism);
+  const loaded = { record, descriptor, recordDigest: digest, digest, logEpoch: record.number };
+  return { kind: 'entered', epoch: { ...loaded, hasCheckpoint: false, newcomers: [] } };
+}
+
+/** Returns the host after some events. Its queued work is left to `work`. */
+export function apply(before: Host, ...events: readonly LifecycleEvent[]): Host {
+  const host: Draft = { ...before };
+  for (const event of events) dispatch(host, event);
+  return host;
+}
+
+export function work(before: Host): Host {
+  const host: Draft = { ...before };
+  runTask(host);
+  return host;
+}
+
+/** Connects the host to a peer that it lists, or disconnects it with a problem. */
+export function setLink(before: Host, id: string, problem: string | null): Host {
+  const link = { id, connected: problem === null, problem };
+  if (!before.links.some((one) => one.id === id && one.problem !== problem)) return before;
+  const { [id]: _lost, ...sent } = before.sent;
+  const links = before.links.map((one) => (one.id === id ? link : one));
+  return apply({ ...before, links, sent }, { kind: 'link-changed', link });
+}
+
+export function messagesFor({ sent }: Host, to: string): readonly LifecycleMessage[] {
+  return MESSAGE_ORDER.flatMap((type) => sent[to]?.[type] ?? []);
+}
+
+export const isVoting = (host: Host): boolean => votes(host.node) && !host.isRetired;
+
+function runTask(host: Draft): void {
+  const [task, ...rest] = host.tasks;
+  host.tasks = rest;
+  if (task === 'save') {
+    const { memory } = host.node;
+    host.disk = { ...host.disk, identity: memory.identity, exclusion: memory.exclusion };
+    host.file = memory.cluster;
+    dispatch(host, { kind: 'saved', memory, hasFailed: false });
+  } else if ('store' in task!) {
+    host.disk = { ...host.disk, latest: task.store };
+    dispatch(host, { kind: 'stored' });
+    dispatch(host, { kind: 'loaded', epoch: task.store });
+    host.tasks = ['save', { event: entered(host, task.store) }, ...host.tasks];
+  } else dispatch(host, task!.event);
+}
+
+function dispatch(host: Draft, event: LifecycleEvent): void {
+  if (event.kind === 'entered') Object.assign(host, { isRetired: false, proposal: null });
+  const now = event.kind === 'tick' ? LONG_MS : 0;
+  const facts = { ...host.node.facts, now, links: host.links, isRunning: !host.isRetired, isUnused: false };
+  const { next, effects } = step(host.node, event, facts, () => newId(host));
+  host.node = withoutTime(next, now);
+  const followUps = effects.flatMap((effect) => carryOut(host, effect) ?? []);
+  for (const followUp of followUps) dispatch(host, followUp);
+  if (event.kind === 'entered') dispatch(host, { kind: 'mechanism-changed' });
+  if (!isVoting(host)) return;
+  const { number } = host.node.epoch!.record;
+  if (number <= host.forgotten) throw new Error(`${host.name} votes in epoch ${number} as its former self`);
+  host.votedIn = Math.max(host.votedIn, number);
+}
+
+function carryOut(host: Draft, effect: Effect): LifecycleEvent | undefined {
+  const enqueue = (task: Task): undefined => void (host.tasks = [...host.tasks, task]);
+  switch (effect.kind) {
+    case 'send':
+      return send(host, effect.to, effect.message as LifecycleMessage);
+    case 'connect':
+      return connect(host);
+    case 'set-seen':
+      return void (host.disk = { ...host.disk, seen: effect.seen });
+    case 'save':
+      return enqueue('save');
+    case 'enter':
+      return enqueue({ store: effect.entry.genesis.epoch });
+    case 'sign':
+      return { kind: 'signed', incarnation: effect.incarnation, signature: '' };
+    case 'inspect-log':
+      return enqueue({ event: { kind: 'inspected', result: 'dispensable' } });
+    case 'download':
+      return enqueue({ event: { kind: 'downloaded', genesis: genesisOf(JSON.parse(effect.digest) as Epoch) } });
+    case 'retire':
+      host.isRetired = true;
+      return { kind: 'mechanism-changed' };
+    case 'readmit': {
+      const { clusterId, incarnations } = effect.readmission;
+      const { record } = host.node.epoch!;
+      host.proposal = withIdentity({ ...record, number: record.number + 1 }, { ...record, clusterId }, incarnations);
+      return undefined;
+    }
+    case 'bootstrap':
+    case 'correct':
+    case 'verify':
+      throw new Error(`The explorer has no model of the effect ${effect.kind}.`);
+    case 'greet':
+    case 'set-identity':
+    case 'cancel-download':
+    case 'deliver-early':
+    case 'report':
+    case 'log':
+      return undefined;
+  }
+}
+
+function send(host: Draft, to: string, message: LifecycleMessage): undefined {
+  if (host.links.some(({ id, connected }) => id === to && connected))
+    host.sent = { ...host.sent, [to]: { ...host.sent[to], life: handshakeOf(host.node), [message.t]: message } };
+  return undefined;
+}
+
+function connect(host: Draft): LifecycleEvent {
+  const { node, name } = host;
+  const { members } = node.epoch?.record ?? node.setup.configured;
+  const wanted = [...callersOf(node), ...members, ...(followsClusterFile(node) ? node.memory.cluster!.members : [])];
+  const peers = [...new Set(wanted.map(({ id }) => id))].filter((id) => id !== name).sort();
+  const unconnected = { connected: false, problem: 'not connected' };
+  host.links = peers.map((id) => host.links.find((link) => link.id === id) ?? { id, ...unconnected });
+  host.sent = Object.fromEntries(Object.entries(host.sent).filter(([id]) => peers.includes(id)));
+  return { kind: 'linked', peers };
+}
+
+/** Moves the clock back to 0, makes all that is past equally old, and drops what only limits a rate. */
+function withoutTime(node: Lifecycle, now: number): Lifecycle {
+  const shift = <T extends number | null>(time: T): T =>
+    (time === null ? time : time < now ? -LONG_MS : time - now) as T;
+  const peers = [...node.peers].sort(([a], [b]) => (a < b ? -1 : 1));
+  const { founding, download } = node;
+  return {
+    ...node,
+    facts: { ...node.facts, now: 0, links: [], isRunning: false },
+    peers: new Map(
+      peers.map(([id, peer]) => [
+        id,
+        {
+          ...peer,
+          aheadSince: shift(peer.aheadSince),
+          refusalDueAt: shift(peer.refusalDueAt),
+          duplicateUntil: shift(peer.duplicateUntil),
+          request: peer.request && {
+            ...peer.request,
+            since: peer.request.state === 'settling' ? shift(peer.request.since) : -LONG_MS,
+          },
+          budget: { fullAt: -LONG_MS, incarnation: '' },
+          earlyHandshakes: peer.earlyHandshakes.filter(
+            ({ epoch }) => epoch > (votes(node) ? node.epoch!.record.number : 0),
+          ),
+          sentReport: null,
+          announcedAt: -LONG_MS,
+        },
+      ]),
+    ),
+    founding: founding.isDone
+      ? { ...founding, beganAt: 0, votedAt: 0 }
+      : { ...founding, beganAt: shift(founding.beganAt), votedAt: shift(founding.votedAt) },
+    download: download && { ...download, retryAt: shift(download.retryAt), attempts: 0 },
+    connectedAt: 0,
+    alarmsSeenAt: new Map(),
+    waiting: { message: null, dueAt: 0 },
+  };
+}
+
+/** Returns a text that is the same for two hosts exactly if they behave the same from now on. */
+export function keyOf({ node, ...host }: Host): string {
+  const { setup, epoch, memory, saved, peers, ...rest } = node;
+  const unsaved = [
+    memory.identity !== saved.identity,
+    memory.cluster !== saved.cluster,
+    memory.exclusion !== saved.exclusion,
+  ];
+  const sent = Object.keys(host.sent)
+    .sort()
+    .map((to) => [to, messagesFor({ node, ...host }, to)]);
+  const parts = [
+    { ...host, sent },
+    rest,
+    setup.process,
+    setup.identity,
+    epoch?.digest,
+    memory,
+    saved,
+    unsaved,
+    [...peers],
+  ];
+  return JSON.stringify(parts, (key, value: unknown) => (key === 'error' || key === 'descriptor' ? undefined : value));
+}

@@ -1,0 +1,24 @@
+import type { Scenario } from './cluster.ts';
+
+const THREE = { mechanism: 'raft', size: 3, victims: 'c' } as const;
+const FOUR = { mechanism: 'pbft', size: 4, victims: 'd' } as const;
+const FAST = { hasFastLinks: true } as const;
+
+/** The scenarios of `npm test`. Each takes seconds. */
+export const SHORT_SCENARIOS = {
+  founding: { ...THREE, ...FAST, disturbances: [], foundingRounds: 1 },
+  'lost-disk': { ...THREE, disturbances: ['lose-disk'] },
+  'lost-host': { ...THREE, ...FAST, disturbances: ['lose-host'] },
+  'old-disk': { ...THREE, ...FAST, disturbances: ['configure', 'old-disk'] },
+  removal: { ...THREE, disturbances: ['remove', 'crash'] },
+  'removal-of-four': { ...FOUR, disturbances: ['remove'] },
+} as const satisfies Record<string, Scenario>;
+
+export const SCENARIOS = {
+  ...SHORT_SCENARIOS,
+  'founding-with-crash': { ...THREE, ...FAST, victims: 'a', disturbances: ['crash'], foundingRounds: 1 },
+  'lost-disk-and-crash': { ...THREE, ...FAST, disturbances: ['lose-disk', 'crash'] },
+  'lost-disk-and-change': { ...THREE, ...FAST, disturbances: ['lose-disk', 'configure'] },
+  'two-losses': { ...THREE, ...FAST, disturbances: ['lose-disk', 'lose-host'] },
+  'lost-disk-of-four': { ...FOUR, ...FAST, disturbances: ['lose-disk'] },
+} as const satisfies Record<string, Scenario>;
