@@ -81,9 +81,9 @@ export class Membership {
     const isKept = (id: string): boolean => id !== victim && (this.isIntact(id) || !this.members.includes(id));
     const kept = epoch.members.map(({ id }) => id).filter(isKept);
     if (needsAllToSeal(descriptor)) return kept.some((id) => this.members.includes(id));
-    // Proof-of-stake caps the weights, so the quorum must hold with equal ones too.
-    const equal = { ...epoch, members: epoch.members.map((member) => ({ ...member, weight: 1 })) };
-    return [epoch, equal].every((one) => quorumOf(descriptor, one).isMetBy(kept));
+    // Proof-of-stake counts the requests to end an epoch by uncapped stake, so the quorum must hold with that too.
+    const uncapped = { ...epoch, config: { ...epoch.config, weighting: 'stake' } };
+    return [epoch, uncapped].every((one) => quorumOf(descriptor, one).isMetBy(kept));
   }
 
   /** Whether the fault model allows a member to lose its data now. */

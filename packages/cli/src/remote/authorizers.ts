@@ -3,6 +3,7 @@
  * relayed request, so one member's API is not enough.
  */
 import { codes, errorFrom, type HyperSyncError } from '@hypersync/base';
+import { quorumOf, type Epoch } from '@hypersync/host';
 import { activeCatalog } from '../catalog.ts';
 import { usageError, type Context } from '../context.ts';
 import { namedApis, remotesOf, type NodeFlags } from './endpoints.ts';
@@ -23,11 +24,13 @@ export interface EpochChange {
   /** The members that it removes, which are asked only as a last resort. */
   readonly removes?: readonly string[];
   readonly addsMembers?: boolean;
+  /** Whether the runtime counts the requests, instead of the mechanism that is asked to end its epoch. */
+  readonly isCountedByHosts?: boolean;
 }
 
 interface MechanismInUse {
   readonly mechanism: string;
-  readonly config: Readonly<Record<string, unknown>>;
+  readonly config: Epoch['config'];
 }
 
 /**
@@ -45,7 +48,7 @@ export async function authorizersOf(
   const named = await Promise.all(remotes.map(contactOf));
   const { remote, members, unreachable, addresses } = named[0]!;
   const inUse = await remote.request<MechanismInUse>('GET', '/v1/cluster/mechanism');
-  const suffice = authorizationRule(context, inUse, members);
+  const suffice = authorizationRule(context, inUse, members, change);
   const asked = new Map(named.map((contact) => [contact.id, contact.remote]));
   const isEnough = (): boolean => suffice(members.filter(({ id }) => asked.has(id)));
   const drawback = ({ id }: Member): number =>
@@ -87,14 +90,24 @@ function authorizationRule(
   context: Context,
   { mechanism, config }: MechanismInUse,
   members: readonly Member[],
+  { isCountedByHosts = false }: EpochChange,
 ): (asked: readonly Member[]) => boolean {
   // The cluster may still run a mechanism that this host's release has dropped.
   const { mechanisms, installed } = activeCatalog(context);
-  const faults = [...mechanisms, ...(installed?.unplaced ?? [])].find(({ id }) => id === mechanism)?.capabilities
-    .faults;
-  if (faults === 'byzantine') return (asked) => 3 * weightOf(asked) > weightOf(members);
+  const { capabilities } = [...mechanisms, ...(installed?.unplaced ?? [])].find(({ id }) => id === mechanism) ?? {};
+  if (capabilities?.faults === 'byzantine') {
+    const traits = { capabilities, faults: { liveness: { numerator: 1, denominator: 3 } } };
+    const { voters } = quorumOf(traits, { members, config });
+    // A mechanism counts stakes without their cap. Hosts count the votes, or up to release 0.4.0 the recorded weights.
+    const counts = isCountedByHosts ? [voters, members] : [capabilities.weights ? members : voters];
+    return (asked) => counts.every((all) => hasOneThird(all, asked));
+  }
   const faultyStores = Number(config['faultyStores'] ?? 0);
   return (asked) => faultyStores === 0 || asked.length > faultyStores;
+}
+
+function hasOneThird(all: readonly Member[], asked: readonly Member[]): boolean {
+  return 3 * weightOf(all.filter(({ id }) => asked.some((one) => one.id === id))) > weightOf(all);
 }
 
 const weightOf = (members: readonly Member[]): number => members.reduce((sum, { weight }) => sum + weight, 0);

@@ -20,6 +20,7 @@ export async function startNodes(options: {
   readonly host: Host;
   readonly mechanism: string;
   readonly nodes: number;
+  readonly weights?: Readonly<Record<string, number>>;
   readonly each?: (id: string) => Partial<CreateNodeOptions>;
 }): Promise<RunningNodes> {
   const { host, mechanism, each } = options;
@@ -29,13 +30,18 @@ export async function startNodes(options: {
       const { privateKey } = generateKeyPairSync('ed25519');
       const signingKey = privateKey.export({ type: 'pkcs8', format: 'pem' }) as string;
       const address = `127.0.0.1:${await freePort()}`;
-      return { peer: { id: `n${i + 1}`, address, publicKey: publicKeyOf(privateKey) }, signingKey };
+      const id = `n${i + 1}`;
+      return {
+        peer: { id, address, weight: options.weights?.[id] ?? 1, publicKey: publicKeyOf(privateKey) },
+        signingKey,
+      };
     }),
   );
   const start = ({ peer, signingKey }: (typeof members)[number]): Promise<Node> =>
     createNode({
       host,
       nodeId: peer.id,
+      weight: peer.weight,
       bindAddress: peer.address,
       peers: members.map((member) => member.peer),
       mechanism,

@@ -22,8 +22,6 @@ export function loneQuorumWarning(context: Context, configuration: NodeConfigura
   const { capabilities, defaults } = activeCatalog(context).mechanisms.find(({ id }) => id === protocol.type) ?? {};
   if (capabilities?.weights !== true || peers.length === 0 || features?.governance !== undefined) return null;
   const config = { ...defaults, ...protocol.config } as Epoch['config'];
-  // Proof of stake caps the weights itself.
-  if (config['weighting'] === 'capped') return null;
   const isByzantine = capabilities.faults === 'byzantine';
   const liveness = { numerator: 1, denominator: isByzantine ? 3 : 2 };
   const members = [{ id: nodeId, weight }, ...peers];

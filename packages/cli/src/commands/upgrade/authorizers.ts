@@ -12,7 +12,9 @@ export async function upgradeAuthorizers(
   { remote, status }: Sighting,
   command: EpochChange,
 ): Promise<readonly Remote[]> {
-  return status.requests === undefined ? [remote] : authorizersOf(context, flags, command);
+  return status.requests === undefined
+    ? [remote]
+    : authorizersOf(context, flags, { ...command, isCountedByHosts: true });
 }
 
 /** @throws HS-2800 if one of several members would start an upgrade of its own instead of waiting for the others. */

@@ -1,11 +1,46 @@
+import { capStakes } from '@hypersync/governance';
 import type { Descriptor, FaultBounds, Member, NodeId } from '@hypersync/interface';
 import type { PlainConfig } from '../plugins/config.ts';
+import type { Epoch } from './epoch.ts';
+import { mechanismConfigOf } from './features.ts';
+
+/** What the voting weights of an epoch follow from: its record and its mechanism's descriptor. */
+export interface Electorate<M extends Member = Member> extends Pick<Epoch, 'governance'> {
+  /** The members with their recorded weights. Count votes with {@link votingMembers} instead. */
+  readonly members: readonly M[];
+  readonly config: PlainConfig;
+  /** Without this, the mechanism is taken to apply weights. */
+  readonly capabilities?: Pick<Descriptor['capabilities'], 'weights'>;
+}
 
 /** The members of an epoch, and the faults that its mechanism and configuration tolerate. */
-export interface FaultModel {
-  readonly members: readonly Member[];
+export interface FaultModel extends Electorate {
   readonly faults: FaultBounds;
-  readonly config: PlainConfig;
+}
+
+export function faultModelOf({ faults, capabilities }: Descriptor, epoch: Epoch): FaultModel & Epoch {
+  return { ...epoch, faults, capabilities };
+}
+
+/** Whether the mechanism takes the recorded weights as stakes, which it caps. */
+export const capsStakes = (epoch: Electorate): boolean => mechanismConfigOf(epoch)['weighting'] === 'capped';
+
+/** The capped stakes of each list of members. Capping is costly, and some callers count once for every member. */
+const capped = new WeakMap<readonly Member[], ReadonlyMap<NodeId, number>>();
+
+/**
+ * Returns the members with the weights that their votes have when the epoch begins. Every count of votes starts here.
+ * It needs no running mechanism, so a node without data and a third party get the same result as a member. It returns
+ * `members` itself if the recorded weights apply.
+ */
+export function votingMembers<M extends Member>(electorate: Electorate<M>): readonly M[] {
+  const { members, capabilities } = electorate;
+  const allWeigh = (value?: number): boolean => members.every(({ weight }) => weight === value);
+  if (capabilities?.weights === false) return allWeigh(1) ? members : members.map((one) => ({ ...one, weight: 1 }));
+  if (!capsStakes(electorate) || allWeigh(members[0]?.weight)) return members;
+  const weights = capped.get(members) ?? capStakes(members);
+  capped.set(members, weights);
+  return members.map((member) => ({ ...member, weight: weights.get(member.id) ?? 0 }));
 }
 
 /** Returns how many Byzantine members a crash-tolerant mechanism is configured to tolerate. */
@@ -15,22 +50,24 @@ export function faultyStores(config: PlainConfig): number {
 }
 
 /** Whether more members satisfy the predicate than may be Byzantine, so that at least one of them is honest. */
-export function includesHonestMember(
-  { members, faults, config }: FaultModel,
-  predicate: (member: Member) => boolean,
-): boolean {
-  const matching = members.filter(predicate);
-  if (faults.model === 'crash') return matching.length > faultyStores(config);
-  return weigh(matching) * faults.safety.denominator >= faults.safety.numerator * weigh(members);
+export function includesHonestMember(model: FaultModel, predicate: (member: Member) => boolean): boolean {
+  const { members, faults, config } = model;
+  if (faults.model === 'crash') return members.filter(predicate).length > faultyStores(config);
+  const voters = votingMembers(model);
+  const matching = voters.filter((_, i) => predicate(members[i]!));
+  return weigh(matching) * faults.safety.denominator >= faults.safety.numerator * weigh(voters);
 }
 
 /** How long a member's word counts that it has received a request from its operator. */
 export const AUTHORIZATION_MS = 30_000;
 
-/** Whether the others act on a request that these members have each received, by the same rule as for a migration. */
-export function canAuthorize({ members, faults, config }: FaultModel, ids: readonly NodeId[]): boolean {
-  const askers = members.filter(({ id }) => ids.includes(id));
-  return faults.model === 'crash' ? askers.length > faultyStores(config) : 3 * weigh(askers) > weigh(members);
+/** Whether the others act on a request that these members have each received. */
+export function canAuthorize(model: FaultModel, ids: readonly NodeId[]): boolean {
+  const voters = votingMembers(model);
+  const askers = voters.filter(({ id }) => ids.includes(id));
+  return model.faults.model === 'crash'
+    ? askers.length > faultyStores(model.config)
+    : 3 * weigh(askers) > weigh(voters);
 }
 
 const weigh = (some: readonly Member[]): number => some.reduce((sum, { weight }) => sum + weight, 0);

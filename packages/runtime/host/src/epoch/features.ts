@@ -125,6 +125,6 @@ export function storeSettingsOf(epoch: Epoch): StoreSettings {
  * Returns the configuration that the mechanism runs with. Under governance, proof of stake takes the members' weights
  * as they are, so that the formula is not applied twice.
  */
-export function mechanismConfigOf({ config, governance }: Epoch): Epoch['config'] {
+export function mechanismConfigOf({ config, governance }: Pick<Epoch, 'config' | 'governance'>): Epoch['config'] {
   return governance !== undefined && config['weighting'] === 'capped' ? { ...config, weighting: 'stake' } : config;
 }

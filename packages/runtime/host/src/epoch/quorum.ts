@@ -1,6 +1,7 @@
 import type { Descriptor, Member, NodeId, Status } from '@hypersync/interface';
 import type { PlainConfig } from '../plugins/config.ts';
-import { faultyStores } from './fault-model.ts';
+import type { Epoch } from './epoch.ts';
+import { faultyStores, votingMembers } from './fault-model.ts';
 
 /** The parts of a descriptor that determine a mechanism's quorum. */
 interface QuorumTraits {
@@ -17,22 +18,23 @@ export interface Quorum {
 }
 
 /**
- * Returns a mechanism's quorum. The descriptor and the configuration give the static rule. A running mechanism refines
- * it through the `weights` and `tolerates` entries of its status (see `Status.detail`).
+ * Returns a mechanism's quorum. The descriptor and the epoch's record give the rule with which the epoch begins. A
+ * running mechanism updates it through the `weights` and `tolerates` entries of its status (see `Status.detail`).
  *
  * @param leader The established leader. While it is available, Flexible Paxos needs no quorum for an election.
  */
 export function quorumOf(
   descriptor: QuorumTraits,
-  { members, config }: { readonly members: readonly Member[]; readonly config: PlainConfig },
+  epoch: Pick<Epoch, 'governance'> & { readonly members: readonly Member[]; readonly config: PlainConfig },
   detail: Status['detail'] = {},
   leader: NodeId | null = null,
 ): Quorum {
   const inForce = parseWeights(detail['weights']);
-  const voters = members.map(({ id, weight }) => {
-    if (inForce !== null) return { id, weight: inForce.get(id) ?? 0 };
-    return { id, weight: descriptor.capabilities.weights ? weight : 1 };
-  });
+  const { config } = epoch;
+  const voters = votingMembers({ ...epoch, capabilities: descriptor.capabilities }).map(({ id, weight }) => ({
+    id,
+    weight: inForce === null ? weight : (inForce.get(id) ?? 0),
+  }));
   const { tolerates } = detail;
   const isMetBy = (ids: readonly NodeId[]): boolean => {
     const available = voters.filter(({ id }) => ids.includes(id));

@@ -1,13 +1,13 @@
-import { WeightedVotingSystem } from '@hypersync/governance';
+import { apportionStakes } from '@hypersync/governance';
 import type { Descriptor, Member, NodeId } from '@hypersync/interface';
 import type { EpochRules } from '@hypersync/state';
 import type { Epoch } from './epoch.ts';
-import { featureVersionOf, mechanismConfigOf, storeSettingsOf } from './features.ts';
-import { quorumOf } from './quorum.ts';
+import { capsStakes, faultModelOf, votingMembers } from './fault-model.ts';
+import { featureVersionOf, storeSettingsOf } from './features.ts';
 
 /** Under the Byzantine fault model, a lease expires only on the word of more than a third of the voting weight. */
 export function storeRulesOf(epoch: Epoch, descriptor: Descriptor): EpochRules {
-  const voters = votersOf(epoch, descriptor);
+  const voters = expiryVoters(epoch, descriptor);
   const total = voters.reduce((sum, { weight }) => sum + weight, 0);
   const weights = new Map(voters.map(({ id, weight }) => [id, weight]));
   const mayExpire = (ids: readonly NodeId[]): boolean =>
@@ -17,10 +17,11 @@ export function storeRulesOf(epoch: Epoch, descriptor: Descriptor): EpochRules {
   return { ...storeSettingsOf(epoch), featureVersion: featureVersionOf(epoch), isMember, mayExpire };
 }
 
-/** The weights must follow from the epoch record alone, so capped stakes count without reputation and uptime. */
-function votersOf(epoch: Epoch, descriptor: Descriptor): readonly Member[] {
-  if (mechanismConfigOf(epoch)['weighting'] !== 'capped') return quorumOf(descriptor, epoch).voters;
-  const voting = new WeightedVotingSystem({ minimumStake: 1n });
-  for (const { id, weight } of epoch.members) voting.registerNode(id, BigInt(weight));
-  return voting.calculateWeights().map(({ nodeId, weight }) => ({ id: nodeId, weight }));
+/**
+ * Returns the voting members, but leaves the rounding remainders in capped stakes. Members of every release must expire
+ * a lease at the same log entry, and one millionth can decide whether exactly a third of them suffices.
+ */
+function expiryVoters(epoch: Epoch, descriptor: Descriptor): readonly Member[] {
+  if (!capsStakes(epoch)) return votingMembers(faultModelOf(descriptor, epoch));
+  return apportionStakes(epoch.members).map(({ nodeId, weight }) => ({ id: nodeId, weight }));
 }

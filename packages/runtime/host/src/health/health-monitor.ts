@@ -4,7 +4,7 @@ import type { PeerState } from '@hypersync/network';
 import type { NodeStorage } from '../datadir/node-storage.ts';
 import { FEATURE_VERSION, type Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { includesHonestMember } from '../epoch/fault-model.ts';
+import { faultModelOf, includesHonestMember } from '../epoch/fault-model.ts';
 import type { Stall } from '../epoch/messages/vitals.ts';
 import type { FeatureSupport, Progress } from '../epoch/peer-messages.ts';
 import { pluginFeatureVersion, type AdmittedPlugin } from '../plugins/admission.ts';
@@ -191,9 +191,9 @@ export class HealthMonitor {
   }
 
   /** Whether enough members report a later epoch that one of them must be honest. */
-  #hasMissedEpoch({ descriptor: { faults }, genesis: { epoch } }: EpochMember): boolean {
+  #hasMissedEpoch({ descriptor, genesis: { epoch } }: EpochMember): boolean {
     return includesHonestMember(
-      { ...epoch, faults },
+      faultModelOf(descriptor, epoch),
       ({ id }) => (this.progress.lastReportOf(id)?.epoch ?? 0) > epoch.number,
     );
   }

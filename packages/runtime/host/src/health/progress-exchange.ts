@@ -2,7 +2,7 @@ import type { Lane, NodeId } from '@hypersync/interface';
 import type { StorageIds } from '../datadir/storage-ids.ts';
 import type { WriterMarks } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { includesHonestMember, needsAllToSeal, type FaultModel } from '../epoch/fault-model.ts';
+import { faultModelOf, includesHonestMember, needsAllToSeal, type FaultModel } from '../epoch/fault-model.ts';
 import { logEpochOf } from '../epoch/lineage.ts';
 import type { FeatureSupport, PeerMessage, Progress, ProgressMessage, StartHistory } from '../epoch/peer-messages.ts';
 import { Frontiers } from './frontiers.ts';
@@ -129,7 +129,7 @@ export class ProgressExchange {
     const frontiers = needsAllToSeal(descriptor)
       ? new Frontiers(member, marks, () => this.#deps.onOutdated(number))
       : null;
-    const model = { ...genesis.epoch, faults: descriptor.faults };
+    const model = faultModelOf(descriptor, genesis.epoch);
     this.#epoch = { number, model, marks, frontiers, history: new HeadHistory(), accusers: new Set() };
     for (const peers of Object.values(this.#introduced)) peers.clear();
     for (const [peer, { progress }] of this.#reports) this.#checkLog(peer, progress);

@@ -1,10 +1,10 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { AbiReader, AbiWriter, type NodeId } from '@hypersync/interface';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { majorityClaim } from '../epoch/fault-model.ts';
+import { faultModelOf, majorityClaim } from '../epoch/fault-model.ts';
 import { FINDING_KINDS, type Finding } from '../epoch/finding.ts';
 import type { Comparison } from './comparison.ts';
-import { currentMember, faultModelOf, pause, type IntegrityContext } from './context.ts';
+import { currentMember, pause, type IntegrityContext } from './context.ts';
 import type { Round } from './digest-exchange.ts';
 import { totalOf } from './findings.ts';
 import { hasReplicaDigest, ReplicaComparison } from './replica-comparison.ts';
@@ -180,7 +180,7 @@ function stateOf(id: NodeId, member: EpochMember, round: Pick<Round, 'digests'> 
   if (round === null) return 'not-compared';
   const own = round.digests.get(id);
   if (own === undefined) return 'unknown';
-  const majority = majorityClaim(faultModelOf(member), round.digests);
+  const majority = majorityClaim(faultModelOf(member.descriptor, member.genesis.epoch), round.digests);
   if (majority !== null) return own === majority ? 'agrees' : 'differs';
   if (new Set(round.digests.values()).size > 1) return 'disputed';
   return round.digests.size > 1 ? 'agrees' : 'unknown';

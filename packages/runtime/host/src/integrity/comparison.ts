@@ -3,9 +3,9 @@ import type { NodeId } from '@hypersync/interface';
 import type { LogPosition } from '@hypersync/kv-model';
 import { Store, type Checkpoint } from '@hypersync/state';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { includesHonestMember, majorityClaim } from '../epoch/fault-model.ts';
+import { faultModelOf, includesHonestMember, majorityClaim } from '../epoch/fault-model.ts';
 import type { Checkpointed } from '../runner/node-state.ts';
-import { currentCheckpoints, currentMember, faultModelOf, isStateLoaded, pause, peersOf } from './context.ts';
+import { currentCheckpoints, currentMember, isStateLoaded, pause, peersOf } from './context.ts';
 import type { IntegrityContext } from './context.ts';
 import type { DigestExchange, Round } from './digest-exchange.ts';
 import { UnconfirmedCheckpoints } from './unconfirmed-checkpoints.ts';
@@ -105,7 +105,10 @@ export class Comparison {
       const theirs = listed.find(({ epoch, index }) => epoch === checkpoint.epoch && index === checkpoint.index);
       if (theirs !== undefined) heads.set(id, theirs.head.hash);
     }
-    const isConfirmed = includesHonestMember(faultModelOf(member), ({ id }) => heads.get(id) === hash);
+    const isConfirmed = includesHonestMember(
+      faultModelOf(member.descriptor, member.genesis.epoch),
+      ({ id }) => heads.get(id) === hash,
+    );
     const verdict = this.#judge(member, checkpoint, heads.set(member.self, hash));
     if (verdict === 'agrees' || (verdict === 'undecided' && isConfirmed)) this.#unconfirmed.releaseUpTo(checkpoint);
     if (verdict !== 'agrees') return verdict;
@@ -118,7 +121,7 @@ export class Comparison {
 
   #judge(member: EpochMember, position: LogPosition, claims: ReadonlyMap<NodeId, string>): Verdict {
     const { self, findings, epochs } = this.#context;
-    const majority = majorityClaim(faultModelOf(member), claims);
+    const majority = majorityClaim(faultModelOf(member.descriptor, member.genesis.epoch), claims);
     if (majority === null || !claims.has(self)) return 'undecided';
     if (majority === claims.get(self)) {
       this.agreedAt = Date.now();

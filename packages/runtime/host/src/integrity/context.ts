@@ -1,7 +1,6 @@
 import type { NodeId } from '@hypersync/interface';
 import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import type { FaultModel } from '../epoch/fault-model.ts';
 import type { EpochManager } from '../runner/epoch-manager.ts';
 import type { Checkpointed } from '../runner/node-state.ts';
 import type { PeerCalls } from '../requests/peer-calls.ts';
@@ -33,10 +32,6 @@ export function currentCheckpoints(context: IntegrityContext): Checkpointed | nu
 export function isStateLoaded(context: IntegrityContext): boolean {
   const { state } = context.epochs();
   return currentMember(context)?.state.isLoading === false && !state.needsReload && !state.isEntering;
-}
-
-export function faultModelOf({ genesis, descriptor }: EpochMember): FaultModel {
-  return { ...genesis.epoch, faults: descriptor.faults };
 }
 
 export function peersOf({ self, genesis }: EpochMember): NodeId[] {

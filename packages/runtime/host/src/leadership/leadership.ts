@@ -2,7 +2,7 @@ import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import * as shape from '@hypersync/base/shape';
 import type { NodeId, Status } from '@hypersync/interface';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { AUTHORIZATION_MS, type FaultModel } from '../epoch/fault-model.ts';
+import { AUTHORIZATION_MS, faultModelOf, type FaultModel } from '../epoch/fault-model.ts';
 import type { Health } from '../health/health.ts';
 import type { PeerCalls } from '../requests/peer-calls.ts';
 import { canMoveLeader, leaderModeOf, lineOfSuccession, requireMovable, type LeaderMode } from './succession.ts';
@@ -123,7 +123,7 @@ export class Leadership {
 
   get #model(): FaultModel {
     const { genesis, descriptor } = this.#node.member;
-    return { ...genesis.epoch, faults: descriptor.faults };
+    return faultModelOf(descriptor, genesis.epoch);
   }
 
   get #canName(): boolean {

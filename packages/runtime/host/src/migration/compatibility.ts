@@ -36,14 +36,16 @@ const LOST: Readonly<Record<Exclude<Guarantee, 'approximate'>, string>> = {
  * Returns the minimum number of members that the operator must ask to end an epoch. Byzantine members do not trust
  * relayed migration requests, so the request must go directly to members with more than a third of the voting weight,
  * or to more members than `faultyStores`.
+ *
+ * The mechanism counts these requests in its log, and one that caps stakes counts them uncapped.
  */
 export function requiredAuthorizers(
-  { faults }: Pick<Descriptor, 'faults'>,
+  { faults, capabilities }: Pick<Descriptor, 'faults' | 'capabilities'>,
   members: readonly Member[],
   config: PlainConfig = {},
 ): number {
   if (faults.model === 'crash') return faultyStores(config) + 1;
-  const weights = members.map(({ weight }) => weight).sort((a, b) => b - a);
+  const weights = members.map(({ weight }) => (capabilities.weights ? weight : 1)).sort((a, b) => b - a);
   const total = weights.reduce((sum, weight) => sum + weight, 0);
   let count = 0;
   for (let asked = 0; 3 * asked <= total; asked += weights[count++]!);

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { bytesEqual, codes, errorFrom, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
 import { multiSignatureDriver, type MultiSignatureDriver } from '../driver/multi-signatures.ts';
 import type { Genesis } from '../epoch/epoch.ts';
+import { faultModelOf, votingMembers } from '../epoch/fault-model.ts';
 import { threatOf } from '../epoch/threat.ts';
 import type { Node } from '../node/node.ts';
 import { describeEpoch } from '../runner/genesis.ts';
@@ -13,7 +14,13 @@ import { fileNameOf, saveCertificate } from './certificate-files.ts';
 import { Collector, type Issued } from './collector.ts';
 import { membersFileProblem, mismatchProblem, tooFewProblem } from './problems.ts';
 
-const TOPIC = 'multi-signatures';
+/**
+ * A signature covers the members' weights, so each set of weights has its own topic. Releases up to 0.4.0 sign only
+ * with the recorded weights.
+ */
+const TOPICS = { voting: 'multi-signatures with voting weights', recorded: 'multi-signatures' } as const;
+type Weights = keyof typeof TOPICS;
+
 const TICK_MS = 250;
 /** Own signatures kept for members that ask late. The cache also bounds the signing that a member can cause. */
 const SIGNATURES_KEPT = 32;
@@ -27,6 +34,8 @@ interface OwnSignature {
 
 interface Collection {
   readonly collector: Collector;
+  /** Collects with the recorded weights, if those differ from the voting weights and a member refuses these. */
+  readonly fallback: Collector | null;
   readonly startedAt: number;
 }
 
@@ -57,7 +66,7 @@ export class MultiSigner {
   readonly #collections = new Map<string, Collection>();
   readonly #status: { stopped: MultiSignatureProblem | null; readonly surplusKeys: readonly string[] };
   readonly #stallMs: number;
-  readonly #stopServing: () => void;
+  readonly #stopServing: readonly (() => void)[];
   readonly #timer: NodeJS.Timeout;
   #epoch: { readonly genesis: Genesis; readonly certified: Certified } | null = null;
   #tick: Promise<void> | null = null;
@@ -70,7 +79,9 @@ export class MultiSigner {
     this.#options = options;
     this.#stallMs = options.stallMs ?? STALL_MS;
     this.#driver = multiSignatureDriver(options.privateKey);
-    this.#stopServing = node.peerCalls.serve(TOPIC, (statement) => this.#sign(statement));
+    this.#stopServing = (['voting', 'recorded'] as const).map((weights) =>
+      node.peerCalls.serve(TOPICS[weights], (statement) => this.#sign(statement, weights)),
+    );
     const findSurplusKeys = (): readonly string[] => this.#findSurplusKeys();
     this.#status = {
       stopped: null,
@@ -93,7 +104,7 @@ export class MultiSigner {
   async close(): Promise<void> {
     clearInterval(this.#timer);
     if (this.#node.multiSignatures === this.#status) {
-      this.#stopServing();
+      for (const stop of this.#stopServing) stop();
       this.#node.multiSignatures = null;
     }
     await this.#tick;
@@ -112,7 +123,18 @@ export class MultiSigner {
     }
   }
 
-  /** Returns what this member can attest now: its epoch, and then its recent checkpoints of that epoch. */
+  /** Replaces the recorded weights in a statement of the current epoch. Returns null if that changes nothing. */
+  #withVotingWeights(certified: Certified): Certified | null {
+    const { descriptor, genesis } = this.#node.member;
+    const voters = votingMembers(faultModelOf(descriptor, genesis.epoch));
+    if (voters === genesis.epoch.members) return null;
+    return { ...certified, members: voters.map(({ id, weight }) => ({ id, weight })) };
+  }
+
+  /**
+   * Returns what this member can attest now, with the recorded weights: its epoch, and then its recent checkpoints of
+   * that epoch.
+   */
   #statements(): readonly Certified[] {
     const { member, checkpoints } = this.#node;
     const { genesis } = member;
@@ -130,17 +152,23 @@ export class MultiSigner {
     return [certified, ...statements.map((statement) => ({ ...certified, statement }))];
   }
 
-  async #sign(request: Uint8Array): Promise<Uint8Array> {
+  #findStatement(text: string, weights: Weights): Certified | undefined {
+    const found = this.#statements().find((one) => statementText(one) === text);
+    return found === undefined || weights === 'recorded' ? found : (this.#withVotingWeights(found) ?? found);
+  }
+
+  async #sign(request: Uint8Array, weights: Weights): Promise<Uint8Array> {
     const text = Buffer.from(request).toString();
-    const known = this.#signatures.get(text);
-    const certified = known?.certified ?? this.#statements().find((one) => statementText(one) === text);
+    const key = `${weights} ${text}`;
+    const known = this.#signatures.get(key);
+    const certified = known?.certified ?? this.#findStatement(text, weights);
     if (certified === undefined)
       throw new HyperSyncError(codes.invalidMultiSignature, 'The statement does not match the state of this member.');
     // The message covers the members' keys, so a corrected members file needs a new signature.
     const message = managerFor(certified.members, this.#options.keys()).bytesToSign(digestOf(certified));
     if (known !== undefined && bytesEqual(known.message, message)) return known.signature;
     const signature = Promise.resolve(this.#driver.sign(message));
-    this.#signatures.set(text, { certified, message, signature });
+    this.#signatures.set(key, { certified, message, signature });
     if (this.#signatures.size > SIGNATURES_KEPT) this.#signatures.delete(this.#signatures.keys().next().value!);
     return signature;
   }
@@ -150,14 +178,19 @@ export class MultiSigner {
     const { directory, onIssued } = this.#options;
     const statements = new Map(this.#statements().map((one) => [fileNameOf(one.statement), one]));
     for (const name of this.#collections.keys()) if (!statements.has(name)) this.#collections.delete(name);
+    const { member } = this.#node;
     for (const [name, certified] of statements) {
+      // The epoch can end while a certificate is being stored.
+      if (!this.#node.isMember || this.#node.member !== member) return;
       if (existsSync(join(directory, name))) continue;
-      const collector = this.#collectorFor(name, certified);
-      if (collector === null) return;
-      const issued = collector.finish();
+      const collection = this.#collectionFor(name, certified);
+      if (collection === null) return;
+      const { collector, fallback } = collection;
+      const issued = collector.finish() ?? fallback?.finish() ?? null;
       if (collector.rejected.length > 0)
         this.#log(codes.invalidMemberKeys, mismatchProblem(collector.rejected).message);
       if (issued === null) {
+        if (collector.refusals.size > 0) void fallback?.request();
         void collector.request();
         continue;
       }
@@ -170,27 +203,37 @@ export class MultiSigner {
     this.#judge(this.#collections.get(names[0]!) ?? this.#collections.get(names.at(-1)!));
   }
 
-  /** Returns the collector of a statement, or null if the members file does not allow one. */
-  #collectorFor(name: string, certified: Certified): Collector | null {
+  /** Returns the collection for a statement, or null if the members file does not allow one. */
+  #collectionFor(name: string, certified: Certified): Collection | null {
     const running = this.#collections.get(name);
     const now = performance.now();
     // A collector does not ask again for a signature that it has rejected, but the keys may have been corrected.
     if (running !== undefined && (running.collector.rejected.length === 0 || now - running.startedAt < this.#stallMs))
-      return running.collector;
-    const { id, peerCalls, record } = this.#node;
+      return running;
     try {
-      const collector = new Collector(certified, this.#options.keys(), {
-        ask: (member, statement) => (member === id ? this.#sign(statement) : peerCalls.call(member, TOPIC, statement)),
-        stats: record.multiSignatures,
-        now: () => performance.now(),
-      });
-      this.#collections.set(name, { collector, startedAt: now });
-      return collector;
+      const recorded = this.#createCollector(certified, 'recorded');
+      const reweighed = this.#withVotingWeights(certified);
+      const collection =
+        reweighed === null
+          ? { collector: recorded, fallback: null, startedAt: now }
+          : { collector: this.#createCollector(reweighed, 'voting'), fallback: recorded, startedAt: now };
+      this.#collections.set(name, collection);
+      return collection;
     } catch (thrown) {
       if (!isHyperSyncError(thrown)) throw thrown;
       this.#stop(thrown.code, membersFileProblem(thrown));
       return null;
     }
+  }
+
+  #createCollector(certified: Certified, weights: Weights): Collector {
+    const { id, peerCalls, record } = this.#node;
+    return new Collector(certified, this.#options.keys(), {
+      ask: (member, statement) =>
+        member === id ? this.#sign(statement, weights) : peerCalls.call(member, TOPICS[weights], statement),
+      stats: record.multiSignatures,
+      now: () => performance.now(),
+    });
   }
 
   /** Reports a stop if a certificate is outstanding, and none has been completed for a while. */

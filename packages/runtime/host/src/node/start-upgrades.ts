@@ -5,7 +5,7 @@ import { shape } from '@hypersync/base/updater';
 import type { NodeId } from '@hypersync/interface';
 import { writeDurably } from '@hypersync/storage';
 import { readExpendable } from '../datadir/guarded-file.ts';
-import { canAuthorize } from '../epoch/fault-model.ts';
+import { canAuthorize, faultModelOf } from '../epoch/fault-model.ts';
 import { featureVersionOf } from '../epoch/features.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import type { Host } from '../plugins/host.ts';
@@ -55,7 +55,7 @@ function viewOf(node: Node): ClusterView | null {
   const { epoch, descriptor, health, fault, leader } = node;
   const members = epoch.members.map(({ id }) => id);
   const { phase, isRenewing } = node.migration;
-  const model = { ...epoch, faults: descriptor.faults };
+  const model = faultModelOf(descriptor, epoch);
   const trustsEach = members.every((id) => canAuthorize(model, [id]));
   return {
     fingerprint: sha256Hex(shape.encode([epoch.mechanism, featureVersionOf(epoch), members.toSorted()])),

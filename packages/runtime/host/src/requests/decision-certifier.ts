@@ -6,6 +6,7 @@ import { withDeadline } from '@hypersync/network';
 import { isCommand, Store, unpackWrites, wasDecided, type OperationId } from '@hypersync/state';
 import { outcomeOf } from '../driver/outcome-listener.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
+import { canAuthorize, faultModelOf } from '../epoch/fault-model.ts';
 import type { PeerCalls } from './peer-calls.ts';
 
 const TOPIC = 'attesting decisions';
@@ -86,7 +87,7 @@ export class DecisionCertifier {
     const position = await this.#confirm(member, write);
     if (position === null) return null;
     const own = member.certificateOf(position.index);
-    const certificate = own.length > 0 ? own : await withDeadline(this.#collect(member, write), STEP_MS, () => null);
+    const certificate = own.length > 0 ? own : await this.#collect(member, write);
     return certificate === null ? null : { member, position, certificate };
   }
 
@@ -102,22 +103,33 @@ export class DecisionCertifier {
     return (await this.#node.until(() => state.logIndex >= position.index, STEP_MS)) ? position : null;
   }
 
-  /** Resolves as soon as enough members have signed, and to null if all have answered without that. */
-  #collect({ self, genesis: { epoch }, deps: { keys } }: EpochMember, write: DecidedWrite): Promise<Uint8Array | null> {
+  /**
+   * Returns the signatures of members with more than a third of the voting weight, or null if too few sign in time.
+   * While more can arrive, it also waits for a third of the recorded weight, which older verifiers demand.
+   */
+  async #collect(member: EpochMember, write: DecidedWrite): Promise<Uint8Array | null> {
+    const {
+      self,
+      descriptor,
+      genesis: { epoch },
+      deps: { keys },
+    } = member;
     const members = new WeightTable(epoch.members);
     const statement = attestedStatement(epoch.number, members, write.value);
     const request = encodeRequest(epoch.number, write);
     const signatures = new Map<NodeId, Uint8Array>();
-    const { promise, resolve } = Promise.withResolvers<Uint8Array | null>();
+    const isEnough = (): boolean => canAuthorize(faultModelOf(descriptor, epoch), [...signatures.keys()]);
+    const { promise: collected, resolve: finish } = Promise.withResolvers<void>();
     const ask = async (id: NodeId): Promise<void> => {
       const signature = await (id === self
         ? keys.sign(self, statement)
         : this.#node.peerCalls.call(id, TOPIC, request));
       if (await keys.verify(id, statement, signature)) signatures.set(id, signature);
-      if (members.hasOneThird(signatures.keys())) resolve(encodeAttestations(signatures));
+      if (isEnough() && members.hasOneThird(signatures.keys())) finish();
     };
-    void Promise.allSettled(members.ids.map(ask)).then(() => resolve(null));
-    return promise;
+    void Promise.allSettled(members.ids.map(ask)).then(() => finish());
+    await withDeadline(collected, STEP_MS, () => undefined);
+    return isEnough() ? encodeAttestations(signatures) : null;
   }
 
   async #attest(request: Uint8Array): Promise<Uint8Array> {

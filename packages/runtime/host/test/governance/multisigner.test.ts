@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { multiSignatureDriver } from '../../src/driver/multi-signatures.ts';
 import { multisigMetrics } from '../../src/metrics/multisig-metrics.ts';
+import { verifyCertificate, type MultiSignatureCertificate } from '../../src/multisig/certificate.ts';
 import { MultiSigner } from '../../src/multisig/multisigner.ts';
 import type { Node } from '../../src/node/node.ts';
 import { fixtureHost } from '../fixture-host.ts';
@@ -61,4 +62,44 @@ it('reports why certificates have stopped, and resumes when the cause is gone', 
   await Promise.all([first.close(), second.close()]);
   expect(one.multiSignatures).toBeNull();
   await expect(two.peerCalls.call('n1', 'multi-signatures', new Uint8Array())).rejects.toThrow(/not configured/);
+});
+
+it.each([
+  {
+    title: 'counts the votes that the mechanism counts',
+    signers: ['n1', 'n2', 'n3'],
+    older: [],
+    weights: [1, 1, 1, 1],
+  },
+  {
+    title: 'names the recorded weights while it needs members of an older release',
+    signers: ['n1', 'n2', 'n3', 'n4'],
+    older: ['n3', 'n4'],
+    weights: [1, 1, 1, 100],
+  },
+])('a certificate $title', { timeout: 180_000 }, async ({ signers, older, weights }) => {
+  const host = await fixtureHost([await realMechanism('raft')]);
+  await using running = await startNodes({ host, mechanism: 'raft', nodes: 4, weights: { n4: 100 } });
+  const folder = mkdtempSync(join(tmpdir(), 'hypersync-multisigner-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const privateKeys = new Map(running.nodes.map(({ id }) => [id, newKey()]));
+  const keys = new Map([...privateKeys].map(([id, key]) => [id, multiSignatureDriver(key).publicKey]));
+  const issued = Promise.withResolvers<MultiSignatureCertificate>();
+  const start = (node: Node): MultiSigner => {
+    const signer = new MultiSigner(node, {
+      directory: join(folder, node.id),
+      privateKey: privateKeys.get(node.id)!,
+      keys: () => keys,
+      onIssued: ({ certificate }) => node.id === 'n1' && issued.resolve(certificate),
+      onError: issued.reject,
+    });
+    const stopServing = (topic: string): void => node.peerCalls.serve(topic, async (bytes) => bytes)();
+    if (older.some((id) => id === node.id)) stopServing('multi-signatures with voting weights');
+    return signer;
+  };
+  const started = running.nodes.filter(({ id }) => signers.includes(id)).map(start);
+  const certificate = await issued.promise.finally(() => Promise.all(started.map((signer) => signer.close())));
+
+  expect(certificate.members.map(({ weight }) => weight)).toEqual(weights);
+  expect((await verifyCertificate(certificate, keys)).signers.length).toBeGreaterThanOrEqual(3);
 });

@@ -86,6 +86,58 @@ it('a write is certified although its voters hold less than two thirds of the re
   });
 });
 
+const withLargeHolder = (weighting: string): WorldOptions => ({
+  ...optionsFor('proof-of-stake'),
+  member: (id) => ({ weight: id === 'a' ? 100 : 1 }),
+  config: { weighting },
+});
+
+/** Returns the payment as attested by these members. */
+async function attestedBy(world: World, paid: Committed, signers: readonly string[]): Promise<Committed> {
+  const statement = attestedStatement(1, new WeightTable(world.node('d').epoch.members), decided('5'));
+  const sign = async (id: string) => [id, await world.node(id).member.deps.keys.sign(id, statement)] as const;
+  return { ...paid, certificate: encodeAttestations(new Map(await Promise.all(signers.map(sign)))) };
+}
+
+it('a write is certified without the member that holds nearly all of the capped stake', async () => {
+  await inWorld(withLargeHolder('capped'), async (world) => {
+    await world.node('d').readBarrier(PATIENTLY);
+    world.kill('a');
+    const paid = await pay(world, 'd');
+    expect(await proves(world, paid)).toBe(true);
+    expect(await proves(world, paid, '6')).toBe(false);
+  });
+});
+
+it.each([
+  ['capped', [true, true, false]],
+  ['stake', [true, false, false]],
+])('with the weighting %s, an attestation needs a third of the votes or of the stake', async (weighting, expected) => {
+  await inWorld(withLargeHolder(weighting), async (world) => {
+    const paid = await pay(world, 'd');
+    const isProof = async (signers: string[]) => proves(world, await attestedBy(world, paid, signers));
+    expect(await Promise.all([['a'], ['b', 'c'], ['b']].map(isProof))).toEqual(expected);
+  });
+});
+
+it('an attestation includes the large holder if it answers, so that a verifier needs no settings', async () => {
+  await inWorld(withLargeHolder('capped'), async (world) => {
+    await payBehindTheBackOfD(world);
+    const { epoch, member } = world.node('a');
+    const signature = await member.deps.keys.sign(
+      'a',
+      attestedStatement(1, new WeightTable(epoch.members), decided('5')),
+    );
+    world.node('a').peerCalls.serve(TOPIC, () => new Promise((resolve) => setTimeout(() => resolve(signature), 1000)));
+    const { certificate } = await pay(world, 'd');
+    const verify: DecisionClaim['verify'] = (...signed) => member.deps.keys.verify(...signed);
+    expect(certificate[0]).toBe(0);
+    expect(await proofOfStake({ epoch: 1, members: epoch.members, value: decided('5'), certificate, verify })).toBe(
+      true,
+    );
+  });
+});
+
 it('a write waits for valid signatures, and is certified by the next epoch if that comes first', async () => {
   await inWorld(optionsFor('pbft'), async (world) => {
     await payBehindTheBackOfD(world);

@@ -29,7 +29,7 @@ export function encodeAttestations(signatures: ReadonlyMap<NodeId, Uint8Array>):
     .finish();
 }
 
-/** Returns the signatures to verify; null if the certificate is of another kind, malformed or has too few signers. */
+/** Returns the signatures to verify; null if the certificate is of another kind, malformed or names a non-member. */
 export function readAttestations(
   certificate: Uint8Array,
   members: WeightTable,
@@ -39,7 +39,5 @@ export function readAttestations(
   const signatures = new Map(
     reader.list(members.size, (r) => [r.string(MAX_ID_BYTES), r.bytes(MAX_SIGNATURE_BYTES)] as const),
   );
-  const signers = [...signatures.keys()];
-  const isValid = reader.done() && signers.every((id) => members.ids.includes(id)) && members.hasOneThird(signers);
-  return isValid ? signatures : null;
+  return reader.done() && [...signatures.keys()].every((id) => members.has(id)) ? signatures : null;
 }
