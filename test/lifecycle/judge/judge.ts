@@ -1,6 +1,9 @@
+import { hasFeature } from '@hypersync/kv-model';
+import { DEFAULT_KEY } from '@hypersync/state';
 import type { Epoch } from '../../../packages/runtime/host/src/epoch/epoch.ts';
 import { needsAllToSeal } from '../../../packages/runtime/host/src/epoch/fault-model.ts';
 import type { NodeEvent } from '../../../packages/runtime/host/src/epoch/node-event.ts';
+import { takesKeyForEvents } from '../../../packages/runtime/host/src/migration/data/losses.ts';
 import { describeEvent } from '../../../packages/runtime/host/src/telemetry/event-texts.ts';
 import type { Site } from '../site.ts';
 import { Decisions } from './decisions.ts';
@@ -114,6 +117,10 @@ export class Judge {
     // The plan of such a change says that it drops the history of events.
     if (from.id !== to.id || previous.featureVersion !== next.featureVersion)
       ledger.excuse(BY_PLAN, ({ isEvent }) => isEvent);
+    // The plan also lists the inherited events that a seal leaves behind, and a key that becomes an event.
+    if (!hasFeature(previous.featureVersion, 'absentMembers'))
+      ledger.excuse(BY_PLAN, ({ isEvent, position }) => isEvent && (position?.epoch ?? 0) < previous.number);
+    if (takesKeyForEvents({ from, to })) ledger.excuse(BY_PLAN, ({ key }) => key === DEFAULT_KEY);
     if (to.guarantee === 'approximate') {
       ledger.droppedThrough = next.number - 1;
       ledger.excuse(BY_PLAN);

@@ -67,7 +67,10 @@ function addMembers(add: Add): void {
   ];
   for (const command of changes)
     asChange(
-      command.option('--allow-weaker', 'go on without permanently lost members, losing any writes that only they had'),
+      command.option(
+        '--allow-weaker',
+        'accept a loss of data, such as the writes that only permanently lost members had',
+      ),
     );
 }
 
@@ -132,10 +135,9 @@ function addFeatureVersion(add: Add): void {
     examples('hypersync feature-version show'),
   );
   asChange(
-    action('raise', 'raise the feature version after upgrading every member').option(
-      '--yes',
-      'confirm the raise, which cannot be undone',
-    ),
+    action('raise', 'raise the feature version after upgrading every member')
+      .option('--yes', 'confirm the raise, which cannot be undone')
+      .option('--allow-weaker', 'accept that gossip drops the events that a read no longer returns'),
   ).addHelpText('after', examples('hypersync feature-version raise --yes'));
 }
 

@@ -9,6 +9,7 @@ import { plain } from '../report.ts';
 
 export interface FeatureVersionFlags extends AuthorizerFlags {
   readonly yes?: boolean;
+  readonly allowWeaker?: boolean;
 }
 
 interface InUse {
@@ -68,8 +69,10 @@ export async function featureVersion(
       `Every member is ready for feature version ${FEATURE_VERSION}. ${CONSEQUENCE} Nothing has changed yet.`,
       { hint: 'Save a backup with hypersync snapshot save FILE, then repeat this command with --yes.' },
     );
-  const change = { words: ['feature-version', 'raise'], flags: { yes: true } };
-  await changeEpoch(context, flags, change, { mechanism, fromEpoch: epoch, featureVersion: FEATURE_VERSION });
+  const { allowWeaker } = flags;
+  const change = { words: ['feature-version', 'raise'], flags: { yes: true, allowWeaker } };
+  const target = { mechanism, fromEpoch: epoch, featureVersion: FEATURE_VERSION };
+  await changeEpoch(context, flags, change, allowWeaker === true ? { ...target, allowWeaker } : target);
   return print(FEATURE_VERSION, READY, `The cluster is now at feature version ${FEATURE_VERSION}.`);
 }
 

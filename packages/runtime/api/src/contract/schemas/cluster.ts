@@ -319,18 +319,23 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
     },
     ['data', 'stoppedOperations'],
   ),
-  DataLoss: object('The data of one kind that a migration drops or changes.', {
-    kind: choice(LOSS_KINDS, 'Concurrent values, typed values, retained events or whole keys.'),
-    count: count('How many there are.'),
-    examples: list(
-      object('A key with the start of its last few values.', {
-        key: text('The key.'),
-        before: list(text('A value, after its type if it has one.'), 'What the key holds now.'),
-        after: list(text('A value.'), 'What it holds after the migration.'),
-      }),
-      'Up to three keys that the caller may read.',
-    ),
-  }),
+  DataLoss: object(
+    'The data of one kind that a migration drops or changes.',
+    {
+      kind: choice(LOSS_KINDS, 'Concurrent values, typed values, retained events or whole keys.'),
+      count: count('How many there are.'),
+      examples: list(
+        object('A key with the start of its last few values.', {
+          key: text('The key.'),
+          before: list(text('A value, after its type if it has one.'), 'What the key holds now.'),
+          after: list(text('A value.'), 'What it holds after the migration.'),
+        }),
+        'Up to three keys that the caller may read.',
+      ),
+      reason: text('Why it is lost, if that does not follow from the kind.'),
+    },
+    ['reason'],
+  ),
   Migrated: object(
     'The epoch in which the cluster now runs.',
     {

@@ -1,16 +1,30 @@
 /** @file Reads a member's state for a migration. */
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { KeyedValues, ScanRequest, StateEntry, StateResult } from '@hypersync/interface';
+import type { KeyedValues, ScanRequest, StateEntry, StateResult, TypedValue } from '@hypersync/interface';
 import { hasFeature, type KeyEntry } from '@hypersync/kv-model';
-import { bytesOfKey, SnapshotWriter, Store, type SnapshotHead } from '@hypersync/state';
+import { bytesOfKey, DEFAULT_KEY, SnapshotWriter, Store, type SnapshotHead } from '@hypersync/state';
 import { outcomeOf } from '../../driver/outcome-listener.ts';
 import type { Epoch } from '../../epoch/epoch.ts';
 import type { EpochMember } from '../../epoch/epoch-member.ts';
+import { isContinuable } from '../../epoch/lineage.ts';
 import { savedValuesOf } from '../../mechanism-state/backup.ts';
 import { exportsState, isKeyed } from '../../plugins/requests.ts';
-import { countLosses, hasEvents, isAffected, MAX_EXAMPLES, mayLoseData, type DataLoss, type Move } from './losses.ts';
+import {
+  countLosses,
+  hasEvents,
+  isAffected,
+  lossOfDefaultKey,
+  lossOfOldEvents,
+  MAX_EXAMPLES,
+  mayLoseData,
+  takesKeyForEvents,
+  type DataLoss,
+  type Move,
+} from './losses.ts';
 
 const PAGE = { limit: 4096, maxBytes: 4 * 1024 * 1024 } as const;
+const ALL_KEYS = { from: '', to: null } as const;
+const ONLY_DEFAULT_KEY = { from: DEFAULT_KEY, to: `${DEFAULT_KEY}\0` } as const;
 
 /** Whether the next mechanism gets the values as an application reads them, not as the sealed state exports them. */
 export function transfersReadableValues(member: EpochMember, next: Epoch): boolean {
@@ -72,9 +86,47 @@ export async function* readPages(
 async function readPage({ driver, self }: EpochMember, request: ScanRequest): Promise<StateResult<'scan'>> {
   const outcome = await outcomeOf((listener) => driver.request(listener, { request, session: 0, sequence: 0 }));
   if (outcome.kind === 'result' && outcome.result.type === 'scan') return outcome.result;
-  throw new HyperSyncError(codes.nodeNotRunning, `Node "${self}" cannot read its state for the migration now.`, {
+  throw cannotRead(self);
+}
+
+function cannotRead(self: string): HyperSyncError {
+  return new HyperSyncError(codes.nodeNotRunning, `Node "${self}" cannot read its state for the migration now.`, {
     hint: 'Wait until hypersync status shows the node as ready.',
   });
+}
+
+/** Returns the values of the default key, which are the retained events of a mechanism that has events. */
+async function readDefaultKey(member: EpochMember): Promise<readonly TypedValue[]> {
+  const { descriptor, deps, state } = member;
+  if (state.machine instanceof Store) return state.machine.read(DEFAULT_KEY).map((value) => ({ value }));
+  const scan = { type: 'scan', ...ONLY_DEFAULT_KEY, ...PAGE, form: 'values', level: descriptor.reads[0]! } as const;
+  const canScan = descriptor.guarantee !== 'total-order' && exportsState(deps.plugin);
+  const entries = canScan ? (await readPage(member, scan)).entries : await readEntries(member);
+  return entries.find(({ key }) => key === DEFAULT_KEY)?.values ?? [];
+}
+
+/** Returns how many retained events a sealed state would lack. It has those that a read returns. */
+async function countOldEvents(member: EpochMember): Promise<number> {
+  const { driver, descriptor, self } = member;
+  // In this order, an event that arrives in between does not count as lost.
+  const retained = await readDefaultKey(member);
+  const recent = await outcomeOf((listener) => driver.read(listener, descriptor.reads[0]!, DEFAULT_KEY));
+  if (recent.kind !== 'values') throw cannotRead(self);
+  return Math.max(0, retained.length - recent.values.length);
+}
+
+/**
+ * Returns what the move loses under the default key, beyond what `countLosses` finds; null if that is nothing. Older
+ * releases do not know these losses, so they need consent and are saved, but never undo a migration.
+ */
+async function lossUnderDefaultKey(member: EpochMember, move: Move, isShown = false): Promise<DataLoss | null> {
+  if (takesKeyForEvents(move)) {
+    const values = await readDefaultKey(member);
+    return values.length === 0 ? null : lossOfDefaultKey(values, isShown);
+  }
+  const sealsEvents = move.from.id === move.to.id && hasEvents(move.from) && !isContinuable(member);
+  const count = sealsEvents && exportsState(member.deps.plugin) ? await countOldEvents(member) : 0;
+  return count === 0 ? null : lossOfOldEvents(count);
 }
 
 /** Returns what the move would do to the state that this member has now. */
@@ -83,12 +135,21 @@ export async function inspectData(
   move: Move,
   mayShow?: (key: string) => boolean,
 ): Promise<readonly DataLoss[]> {
-  if (!mayLoseData(move)) return [];
+  const counted = mayLoseData(move) ? await countLossesAt(member, move, mayShow) : [];
+  const further = await lossUnderDefaultKey(member, move, mayShow?.(DEFAULT_KEY));
+  return further === null ? counted : [...counted, further];
+}
+
+async function countLossesAt(
+  member: EpochMember,
+  move: Move,
+  mayShow?: (key: string) => boolean,
+): Promise<readonly DataLoss[]> {
   const { machine } = member.state;
   if (!(machine instanceof Store)) return countLosses(await readEntries(member), move, mayShow);
 
   // The store can lose only all of its keys, and may be too large to read.
-  const first = entriesIn(machine).take(MAX_EXAMPLES);
+  const first = entriesIn(machine, ALL_KEYS).take(MAX_EXAMPLES);
   const sample = first.map(({ key, value }) => ({ key: Buffer.from(key).toString(), values: [{ value }] })).toArray();
   return countLosses(sample, move, mayShow).map((loss) => ({ ...loss, count: machine.state.keyspace.usage.keys }));
 }
@@ -99,7 +160,8 @@ export async function backupOfLosses(
   move: Move,
   header: Pick<SnapshotHead, 'position' | 'security'>,
 ): Promise<Iterable<string> | null> {
-  if (!mayLoseData(move)) return null;
+  const losesDefaultKey = (await lossUnderDefaultKey(member, move)) !== null;
+  if (!mayLoseData(move) && !losesDefaultKey) return null;
   const { machine } = member.state;
   const writer = new SnapshotWriter();
   const head = { mechanism: move.from.id, ...header, at: new Date().toISOString() };
@@ -110,18 +172,23 @@ export async function backupOfLosses(
   }
 
   if (machine instanceof Store) {
-    const lines = entriesIn(machine).map((entry) => writer.storeEntry(entry));
-    return machine.state.keyspace.usage.keys === 0 ? null : framed(writer.header(head), lines);
+    if (machine.state.keyspace.usage.keys === 0) return null;
+    const lines = entriesIn(machine, losesDefaultKey ? ONLY_DEFAULT_KEY : ALL_KEYS).map((one) =>
+      writer.storeEntry(one),
+    );
+    return framed(writer.header(losesDefaultKey ? { ...head, partial: true } : head), lines);
   }
-  const affected = (await readEntries(member, 'saved')).filter((entry) => isAffected(entry, move));
+  const isLost = (entry: StateEntry): boolean =>
+    (losesDefaultKey && entry.key === DEFAULT_KEY) || (mayLoseData(move) && isAffected(entry, move));
+  const affected = (await readEntries(member, 'saved')).filter(isLost);
   const lines = affected.values().map((entry) => writer.entry(savedValuesOf(entry)));
   const typed = exportsState(member.deps.plugin) || undefined;
   return affected.length === 0 ? null : framed(writer.header({ ...head, typed, partial: true }), lines);
 }
 
 /** Yields the keys without their revisions and leases, which end with total order. */
-function* entriesIn({ state: { keyspace } }: Store): Generator<KeyEntry> {
-  for (const [key, { locator }] of keyspace.scan({ from: '', to: null }, keyspace.state.revision)) {
+function* entriesIn({ state: { keyspace } }: Store, range: Pick<ScanRequest, 'from' | 'to'>): Generator<KeyEntry> {
+  for (const [key, { locator }] of keyspace.scan(range, keyspace.state.revision)) {
     const value = new Uint8Array(keyspace.recordAt(locator)!.value);
     yield { key: bytesOfKey(key), value, createRevision: 0, modRevision: 0, version: 0, lease: 0 };
   }

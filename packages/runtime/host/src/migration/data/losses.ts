@@ -25,6 +25,8 @@ export interface DataLoss {
   readonly kind: LossKind;
   readonly count: number;
   readonly examples: readonly LossExample[];
+  /** Why it is lost, if that does not follow from the kind. */
+  readonly reason?: string;
 }
 
 /** The mechanisms of the current and the next epoch. */
@@ -41,7 +43,10 @@ const EXAMPLE_CHARACTERS = 40;
 
 export const hasEvents = ({ operations }: Descriptor): boolean => operations.includes('publish');
 
-/** Whether the move can lose data, so that the state must be inspected. */
+/**
+ * Whether {@link countLosses} can find anything. Members of all releases must agree on these two functions, because
+ * they decide with them whether a sealed epoch moves to the next mechanism.
+ */
 export function mayLoseData({ from, to, resets = false }: Move): boolean {
   if (from.id === to.id) return resets;
   return to.guarantee === 'approximate' || from.guarantee === 'causal' || from.guarantee === 'convergent';
@@ -71,9 +76,29 @@ export function countLosses(
   return losses.filter(({ count }) => count > 0);
 }
 
-/** Words a loss for a list. It names no key or value, because errors are logged. */
-export function describeLoss({ kind, count }: DataLoss): string {
-  const counted = (noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
+/** Whether the next mechanism takes the default key for its events, so that it cannot hold a key of that name. */
+export const takesKeyForEvents = ({ from, to }: Move): boolean => hasEvents(to) && !hasEvents(from);
+
+/** Returns the loss of the default key to a mechanism with events. */
+export function lossOfDefaultKey(values: readonly TypedValue[], isShown: boolean): DataLoss {
+  return {
+    kind: 'keys',
+    count: 1,
+    examples: isShown ? [{ key: DEFAULT_KEY, before: previews(values), after: [] }] : [],
+    reason: `the key "${DEFAULT_KEY}" becomes an event, which later events displace`,
+  };
+}
+
+/** Returns the loss of events that are still retained, but that a read no longer returns. */
+export function lossOfOldEvents(count: number): DataLoss {
+  const reason = 'below feature version 4, the next epoch gets only those that a read returns';
+  return { kind: 'events', count, examples: [], reason };
+}
+
+/** Words a loss for a list. It names no key or value of the application's choice, because errors are logged. */
+export function describeLoss({ kind, count, reason }: DataLoss): string {
+  const counted = (noun: string): string =>
+    `${count} ${noun}${count === 1 ? '' : 's'}${reason === undefined ? '' : ` (${reason})`}`;
   switch (kind) {
     case 'siblings':
       return `${counted('sibling')} (a key keeps only one of its concurrent values)`;
@@ -107,9 +132,14 @@ function exampleOf({ key, values }: StateEntry, { to, resets = false }: Move): L
   const shown = values.slice(-EXAMPLE_VALUES);
   return {
     key,
-    before: shown.map(({ type, value }) => (type === undefined ? preview(value) : `${type} ${preview(value)}`)),
+    before: previews(values),
     after: resets ? [] : keptOf(shown, to).map(({ value }) => preview(value)),
   };
+}
+
+function previews(values: readonly TypedValue[]): readonly string[] {
+  const shown = values.slice(-EXAMPLE_VALUES);
+  return shown.map(({ type, value }) => (type === undefined ? preview(value) : `${type} ${preview(value)}`));
 }
 
 function preview(value: Uint8Array): string {

@@ -122,3 +122,60 @@ it.for(['geometric-consensus', 'riemannian-barycenter'])(
     });
   },
 );
+
+/** Keys that a mechanism might mistake for a member, a property or a record of its own. */
+const ODD_KEYS = ['value', 'a', '__proto__', 'constructor', '0', 'meta', 'clock', 'a/b', ' ', 'ключ'];
+
+it.for([
+  ['raft', 'gossip'],
+  ['crdt', 'gossip'],
+  ['merkle-tree', 'gossip'],
+  ['vector-clock', 'gossip'],
+  ['raft', 'crdt'],
+  ['raft', 'merkle-tree'],
+  ['raft', 'vector-clock'],
+  ['raft', 'quorum'],
+  ['crdt', 'raft'],
+] as const)('from %s to %s, a key keeps its name, or the plan lists it and it is saved', ([from, mechanism]) =>
+  inCluster([from, mechanism], async (world) => {
+    const node = world.node('a');
+    for (const key of ODD_KEYS) await node.propose({ key, value: `of ${key}` });
+    await world.simulation.pass(100);
+    const { data = [] } = await node.migration.plan({ mechanism }, () => true);
+    const listed = data.filter(({ kind }) => kind === 'keys').flatMap(({ examples }) => examples.map(({ key }) => key));
+    expect(listed).toEqual(mechanism === 'gossip' ? ['value'] : []);
+    if (listed.length > 0) {
+      const refusal = { code: 'HS-2055', message: expect.stringContaining('the key "value" becomes an event') };
+      await expect(node.migration.start({ mechanism })).rejects.toMatchObject(refusal);
+    }
+
+    await world.migrate({ mechanism }, { allowWeaker: true });
+    if (mechanism === 'gossip') await world.node('b').propose('an event');
+    await world.simulation.pass(1000);
+    for (const key of ODD_KEYS) {
+      const found = listed.includes(key) ? savedAt(world, 'c')[key] : await read(world, 'c', key);
+      expect(found, key).toEqual([`of ${key}`]);
+    }
+  }),
+);
+
+it.for([1, 3])('at feature version %i, gossip drops displaced events only with consent, and saves them', (version) =>
+  inCluster(
+    ['gossip'],
+    async (world) => {
+      const { migration } = world.node('a');
+      const configure = (fanout: number) => ({ mechanism: 'gossip', config: { fanout } });
+      for (const event of ['first', 'second']) await world.node('a').propose(event);
+      await world.migrate(configure(4), {});
+      await world.migrate(configure(5), {});
+      await world.node('a').propose('third');
+
+      expect((await migration.plan(configure(6))).data).toMatchObject([{ kind: 'events', count: 1 }]);
+      await expect(migration.start(configure(6))).rejects.toMatchObject({ code: 'HS-2055' });
+      await world.migrate(configure(6), { allowWeaker: true });
+      expect(await read(world, 'a', 'value')).toEqual(['second', 'third']);
+      expect(savedAt(world, 'a', 3)).toEqual({ value: ['first', 'second', 'third'] });
+    },
+    version,
+  ),
+);
