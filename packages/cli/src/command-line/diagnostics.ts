@@ -41,8 +41,9 @@ export function addDiagnostics(add: Add): void {
     'restart a cluster from one member after its quorum is permanently lost',
     async (context, flags) => (await online()).recover(context, flags),
   )
-    .option('--config <file>', 'configuration file of the surviving node; its peers become the new members')
+    .option('--config <file>', 'configuration file of the surviving node')
     .option('--data-dir <dir>', 'data directory (default: that of the service, or else of the configuration)')
+    .option('--members <names>', 'members to keep, separated by commas (default: those of the last epoch)')
     .option('--force-new-cluster', 'confirm that the lost members will never return')
     .addHelpText('after', RECOVER);
   add<WipeFlags>('wipe', 'destroy the data and the data keys of a removed node', async (context, flags) =>
@@ -77,12 +78,13 @@ export function addDiagnostics(add: Add): void {
 }
 
 const RECOVER = `
-Stop the node first. Its copy of the log becomes the initial state of a later epoch, with the members that its
-configuration now lists. Decisions that only the lost members had are discarded. Then start the other members with
-empty data directories and --join true.
+Stop the node first. Its copy of the log becomes the initial state of a later epoch, with the members of its last
+epoch. If you have edited the peers in its configuration, those become the members instead. Decisions that only the
+lost members had are discarded. Then start the other members with empty data directories and --join true.
 
 Examples:
   hypersync recover --config node.yaml --force-new-cluster
+  hypersync recover --config node.yaml --force-new-cluster --members a         # the other hosts are gone
   hypersync recover --config /etc/hypersync/a/node.yaml --force-new-cluster    # a service
 `;
 

@@ -100,3 +100,32 @@ it('recover warns on a node that was removed from the cluster', async () => {
   expect(await recover('b')).toContain('it was removed from the cluster');
   expect(await recover('a')).not.toContain('removed');
 });
+
+it('recover keeps the members that joined later, and names those that it leaves out', async () => {
+  const host = hostWith('raft');
+  const out = join(folder, 'grown');
+  const certify = (node: string) =>
+    programWith({ clock: systemClock }, null, 'certs', '--nodes', node, '--mechanism', 'raft', '--out', out);
+  await certify(`a=127.0.0.1:${await freePort()}`);
+  const configOf = (id: string) => ['--config', join(out, id, 'node.yaml')];
+  const founded = readFileSync(configOf('a')[1]!, 'utf8');
+  const [add] = /members add \S+ --public-key \w+/.exec((await certify(`b=127.0.0.1:${await freePort()}`)).out)!;
+  writeFileSync(configOf('a')[1]!, founded);
+  const apis = { a: `127.0.0.1:${await freePort()}`, b: `127.0.0.1:${await freePort()}` };
+  const stop = new AbortController();
+  const serving = Object.entries(apis).map(([id, api]) =>
+    programWith({ interrupted: stop.signal }, host, 'serve', ...configOf(id), '--api-address', api),
+  );
+  try {
+    const added = async () => (await program(host, ...add.split(' '), '--api', apis.a)).out;
+    await expect.poll(added, { timeout: 30_000, interval: 500 }).toMatch(/^The members are changed: .*epoch 2/m);
+  } finally {
+    stop.abort();
+    await Promise.all(serving);
+  }
+  const recover = (...flags: string[]) => program(host, 'recover', ...configOf('a'), '--force-new-cluster', ...flags);
+
+  expect(await recover('--members', 'a,z')).toMatchObject({ err: expect.stringMatching(/HS-1007[^]*"z" is neither/) });
+  expect(JSON.parse((await recover('--output', 'json')).out)).toMatchObject({ members: ['a', 'b'], leftOut: [] });
+  expect((await recover('--members', 'a')).out).toMatch(/Its members are "a"\.\nIt leaves out .*: "b"\./);
+});

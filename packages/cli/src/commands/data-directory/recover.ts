@@ -13,10 +13,17 @@ import { actAsOwnerOf } from './owner.ts';
 
 export interface RecoverFlags extends ConfigurationFlags {
   readonly forceNewCluster?: boolean;
+  readonly members?: string;
 }
 
 const KEYS_ADVICE =
   'This member keeps its data keys of personal data, but may have missed the latest keys and erasures. Once all members run, check hypersync personal-data status, restore the newest key backup, and repeat recent erasures.';
+
+const QUORUM_ADVICE =
+  'The cluster serves once a quorum of them runs. To leave out hosts that are gone, run this command again with --members.';
+
+const leftOutAdvice = (ids: readonly string[]): string =>
+  `It leaves out these members of the last epoch: ${quotedList(ids)}. They return only through hypersync members add.`;
 
 const REMOVED_WARNING =
   'Warning: the audit log of this node says that it was removed from the cluster. It lacks every later write and erasure, so it would serve subjects of personal data that have been erased since. Prefer a node that was a member until the end, or a backup. Otherwise restore the newest key backup and repeat the later erasures before clients connect.';
@@ -44,7 +51,8 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
     acting.defer(actAsOwnerOf(dataDir));
     if (await wasRemoved(dataDir)) context.report.note(REMOVED_WARNING);
     context.report.note('Reading the state of this member. Its data directory is not changed until that succeeds.');
-    const { epoch, kept } = await recoverNode({ ...bootstrap, host, dataDir });
+    const members = memberChoice(context, flags);
+    const { epoch, kept, leftOut } = await recoverNode({ ...bootstrap, host, dataDir, members });
     const ids = epoch.members.map(({ id }) => id);
     const namesMechanism = configuration.protocol.type !== null && !configuration.derived?.includes('protocol.type');
     const body = {
@@ -55,9 +63,11 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
       mechanism: epoch.mechanism,
     } as const;
     context.report.result(
-      { ...body, members: ids, kept },
+      { ...body, members: ids, leftOut, kept },
       [
         `Epoch ${epoch.number} of ${epoch.mechanism} starts from the state of node "${self}". Its members are ${quotedList(ids)}.`,
+        ...(leftOut.length > 0 ? [leftOutAdvice(leftOut)] : []),
+        ...(ids.length > 1 ? [QUORUM_ADVICE] : []),
         `The old data is in ${kept}.`,
         ...(existsSync(configuration.dataKeyDir ?? `${dataDir}/personal-data`) ? [KEYS_ADVICE] : []),
         service !== null
@@ -67,6 +77,12 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
     );
     return 0;
   });
+}
+
+/** Peers from the environment are given to this command, so they are a choice even if they match the file. */
+function memberChoice({ environment: { env } }: Context, { members }: RecoverFlags): 'peers' | 'last-epoch' | string[] {
+  if (members !== undefined) return members.split(',').map((name) => name.trim());
+  return env['CONSENSUS_PEERS'] ? 'peers' : 'last-epoch';
 }
 
 /** Returns whether the audit log records the node's removal, and no later epoch. An unreadable log records nothing. */

@@ -1,20 +1,24 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { codes, HyperSyncError, type Random } from '@hypersync/base';
+import type { NodeId } from '@hypersync/interface';
 import { KeyValue, type StateMachine } from '@hypersync/state';
 import { nodeAuditPaths } from '../audit/files.ts';
 import { openAuditLog } from '../audit/open-audit-log.ts';
 import { keepEpochs, lockDataFolder, moveKeptEpochs } from '../datadir/durable-storage.ts';
 import type { Epoch } from '../epoch/epoch.ts';
-import { admission, membersOf, type BootstrapOptions } from '../node/bootstrap.ts';
+import { admission, type BootstrapOptions } from '../node/bootstrap.ts';
 import type { Host } from '../plugins/host.ts';
+import { recoveredMembers, type MemberChoice } from './recovered-members.ts';
 import { bootstrapRecovered, salvage } from './salvage.ts';
 
-/** Describes the surviving member. `peers` are the other members of the recovered cluster. */
+/** Describes the surviving member. By default, `peers` are the other members of the recovered cluster. */
 export interface RecoverOptions extends BootstrapOptions {
   readonly host: Host;
   readonly dataDir: string;
   readonly random?: Random;
+  /** @internal */
+  readonly members?: MemberChoice;
 }
 
 /**
@@ -22,7 +26,7 @@ export interface RecoverOptions extends BootstrapOptions {
  * computes it, starts a later epoch. The data directory is locked meanwhile, and the start and end of the recovery are
  * written to its audit log. If recovery is refused, the stored epochs are unchanged.
  *
- * @returns The new epoch, and the directory in which the earlier epochs are kept.
+ * @returns The new epoch, the directory in which the earlier epochs are kept, and the former members that it lacks.
  * @throws HS-2026 if the data directory is in use.
  * @throws HS-2013, HS-2014, HS-2016 or HS-2056 if these members may not form a cluster.
  * @throws HS-2050, HS-2051 or HS-2053 if the data cannot be salvaged.
@@ -30,22 +34,16 @@ export interface RecoverOptions extends BootstrapOptions {
 export async function recoverNode(
   options: RecoverOptions,
   machine: StateMachine = new KeyValue(),
-): Promise<{ readonly epoch: Epoch; readonly kept: string }> {
-  const { host, dataDir, nodeId: self, peers, random } = options;
+): Promise<{ readonly epoch: Epoch; readonly kept: string; readonly leftOut: readonly NodeId[] }> {
+  const { host, dataDir, nodeId: self, random } = options;
   // Check before locking, because taking the lock would create a misspelled directory.
   if (!existsSync(join(dataDir, 'epochs')))
     throw new HyperSyncError(codes.invalidEpoch, `The data directory ${dataDir} contains no epoch to recover.`);
   await using opened = new AsyncDisposableStack();
   opened.defer(await lockDataFolder(dataDir));
   const salvaged = await salvage(host, dataDir, self, machine);
-  // Put the addresses into the epoch record: old members that follow into this epoch have none configured for the new
-  // ones.
-  const addresses = new Map(peers.map(({ id, address }) => [id, address]));
-  const members = membersOf(options).map((member) => {
-    const moved = salvaged.epoch.members.find(({ id, hasMoved }) => id === member.id && hasMoved === true);
-    if (moved !== undefined) return { ...member, address: moved.address, hasMoved: true as const };
-    return { ...member, address: addresses.get(member.id) ?? '' };
-  });
+  const members = recoveredMembers(salvaged, options, options.members ?? 'peers');
+  const leftOut = salvaged.epoch.members.map(({ id }) => id).filter((id) => !members.some((one) => one.id === id));
   const bootstrap = { ...salvaged.epoch, members };
   admission(host)(bootstrap, members.length);
   const audit = await openAuditLog({ ...nodeAuditPaths(dataDir), node: self });
@@ -55,6 +53,10 @@ export async function recoverNode(
   const kept = await keepEpochs(dataDir);
   const epoch = await bootstrapRecovered(salvaged, { dataDir, bootstrap, self }, random);
   await moveKeptEpochs(dataDir, epoch.number);
-  await audit.record({ by: 'local', event: 'cluster.recovered', facts: { ...facts, epoch: epoch.number, kept } });
-  return { epoch, kept };
+  await audit.record({
+    by: 'local',
+    event: 'cluster.recovered',
+    facts: { ...facts, epoch: epoch.number, kept, leftOut },
+  });
+  return { epoch, kept, leftOut };
 }

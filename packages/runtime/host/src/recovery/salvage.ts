@@ -204,9 +204,10 @@ async function skipLostRevisions({ member: { state, snapshots } }: Node): Promis
   snapshots.invalidateLast();
 }
 
-function missingForQuorum(descriptor: Descriptor, { members, config }: Epoch, self: NodeId): readonly NodeId[] {
+function missingForQuorum(descriptor: Descriptor, epoch: Epoch, self: NodeId): readonly NodeId[] {
+  const { members } = epoch;
   const here = members.filter(({ id }) => id === self);
-  const { isMetBy } = quorumOf(descriptor, { members, config });
+  const { isMetBy } = quorumOf(descriptor, epoch);
   for (const other of members) if (other.id !== self && !isMetBy(here.map(({ id }) => id))) here.push(other);
   return here.slice(1).map(({ id }) => id);
 }

@@ -1,0 +1,59 @@
+/** @file Chooses the members of a recovered cluster. */
+import { codes, HyperSyncError } from '@hypersync/base';
+import type { NodeId } from '@hypersync/interface';
+import type { ClusterMember, Genesis } from '../epoch/epoch.ts';
+import { periodsSince } from '../epoch/epoch-history.ts';
+import { membersOf, type BootstrapOptions } from '../node/bootstrap.ts';
+
+/**
+ * The members besides the survivor:
+ *
+ * - `peers`: those of the configuration.
+ * - `last-epoch`: those of the survivor's last epoch. If the configuration no longer lists the members with which the
+ *   survivor began, the operator has chosen others, and it applies instead.
+ * - A list of names from either source.
+ */
+export type MemberChoice = 'peers' | 'last-epoch' | readonly NodeId[];
+
+type Past = Pick<Genesis, 'epoch' | 'history'>;
+
+/**
+ * Returns the members of the recovered epoch, sorted by ID. Each has its address, because old members that follow into
+ * that epoch have none configured for the new ones.
+ *
+ * @throws HS-1007 if a chosen name is unknown.
+ */
+export function recoveredMembers(
+  past: Past,
+  options: BootstrapOptions,
+  choice: MemberChoice,
+): readonly ClusterMember[] {
+  const { nodeId: self, peers } = options;
+  const [recorded, configured] = [past.epoch.members, membersOf(options)];
+  const usesPeers = choice === 'peers' || (choice === 'last-epoch' && isEdited(past, self, idsOf(configured)));
+  const candidates = usesPeers ? configured : [...recorded, ...configured];
+  const chosen = typeof choice === 'string' ? idsOf(usesPeers ? configured : recorded) : choice;
+  return [...new Set([self, ...chosen])].sort().map((id) => {
+    const member = candidates.find((one) => one.id === id);
+    if (member === undefined) throw unknownMember(id, recorded);
+    const { address = '', hasMoved } = recorded.find((one) => one.id === id) ?? {};
+    if (hasMoved === true) return { ...member, address, hasMoved };
+    return { ...member, address: peers.find((peer) => peer.id === id)?.address ?? address };
+  });
+}
+
+/** Whether a configuration lists other members than the first recorded epoch of its node. */
+function isEdited(past: Past, self: NodeId, configured: readonly NodeId[]): boolean {
+  const first = periodsSince(past, 1).find(({ members }) => idsOf(members).includes(self));
+  return new Set(idsOf(first?.members ?? [])).symmetricDifference(new Set(configured)).size > 0;
+}
+
+const idsOf = (members: readonly { readonly id: NodeId }[]): readonly NodeId[] => members.map(({ id }) => id);
+
+function unknownMember(id: NodeId, recorded: readonly ClusterMember[]): HyperSyncError {
+  return new HyperSyncError(
+    codes.invalidConfiguration,
+    `Node ${JSON.stringify(id)} is neither a member of the last epoch nor a configured peer. Nothing has changed.`,
+    { hint: `The last members were ${idsOf(recorded).join(', ')}. Add a new one to peers first.` },
+  );
+}
