@@ -61,3 +61,12 @@ it('raises a Byzantine cluster from one host', () =>
     expect(await a.cli('feature-version raise --yes')).toMatchObject({ featureVersion: 4, changed: true });
     expect(await a.cli('quota 1GiB')).toMatchObject({ bytes: 25, quotaBytes: 2 ** 30 });
   }));
+
+it('a raise that would drop displaced events under gossip needs --allow-weaker', () =>
+  inServedCluster({ mechanisms: ['gossip'], nodes: ['a', 'b'], featureVersion: 3 }, async ({ members: [a], world }) => {
+    await a.node.propose('inherited');
+    await world.migrate({ mechanism: 'gossip', config: { fanout: 4 } }, {});
+    await a.node.propose('newer');
+    expect((await a.run('feature-version raise --yes')).stderr).toMatch(/HS-2055[^]*history of 1 event/);
+    expect(await a.cli('feature-version raise --yes --allow-weaker')).toMatchObject({ changed: true });
+  }));

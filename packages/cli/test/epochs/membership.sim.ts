@@ -2,6 +2,7 @@ import { rmSync } from 'node:fs';
 import { expect, it, vi } from 'vitest';
 import { FOUR_NODES, inServedCluster } from '../../../../test/world/served-cluster.ts';
 import { ProgressExchange } from '../../../runtime/host/src/health/progress-exchange.ts';
+import { FakeUpgrades, statusAt } from '../../../runtime/host/test/fake-upgrades.ts';
 
 it.for(['raft', 'crdt', 'quorum', 'paxos', 'merkle-tree', 'vector-clock'])(
   'one %s node grows to three and shrinks again with its data',
@@ -58,6 +59,26 @@ it('a command that reaches too few Byzantine members gives the one to run on eac
     const answers = await Promise.all([a.run(command), b.run(`${command} --api ${b.api}`)]);
     for (const { stdout } of answers) expect(stdout).toContain('raft, epoch 2');
   }));
+
+it('a holder of most of the capped stake cannot abort an upgrade alone, so the command asks another member', () => {
+  const member = (id: string) => ({ weight: id === 'a' ? 100 : 1 });
+  const options = {
+    mechanisms: ['proof-of-stake'],
+    nodes: ['a', 'b', 'c', 'd'],
+    config: { weighting: 'capped' },
+    member,
+  };
+  return inServedCluster(options, async ({ members }) => {
+    const fakes = members.map(({ node }) => {
+      const fake = new FakeUpgrades();
+      fake.status = { ...statusAt({ state: 'restarting' }, 'upgraded'), requests: [] };
+      fake.afterRequest = [statusAt({ state: 'rolled-back' }, 'reverted')];
+      return (node.upgrades = fake);
+    });
+    await members[0].run('upgrade abort');
+    expect(fakes.map(({ requests }) => requests.length)).toEqual([1, 1, 0, 0]);
+  });
+});
 
 it('a Byzantine cluster says that a new node does not list one of the members that are asked', () =>
   inServedCluster({ mechanisms: ['pbft'], nodes: ['a', 'b', 'c', 'd'], joiners: ['e'] }, async (cluster) => {

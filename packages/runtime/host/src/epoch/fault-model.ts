@@ -4,25 +4,29 @@ import type { PlainConfig } from '../plugins/config.ts';
 import type { Epoch } from './epoch.ts';
 import { mechanismConfigOf } from './features.ts';
 
-/** What the voting weights of an epoch follow from: its record and its mechanism's descriptor. */
-export interface Electorate<M extends Member = Member> extends Pick<Epoch, 'governance'> {
-  /** The members with their recorded weights. Count votes with {@link votingMembers} instead. */
-  readonly members: readonly M[];
+/** The members of an epoch, and the faults that its mechanism and configuration tolerate. */
+export interface FaultModel {
+  /** The members with their recorded weights, which need not be their votes. */
+  readonly members: readonly Member[];
+  readonly faults: FaultBounds;
   readonly config: PlainConfig;
-  /** Without this, the mechanism is taken to apply weights. */
+  /** @internal Under governance, the recorded weights are already capped. */
+  readonly governance?: NonNullable<Epoch['governance']>;
+  /** @internal Without this, the mechanism is taken to apply weights. */
   readonly capabilities?: Pick<Descriptor['capabilities'], 'weights'>;
 }
 
-/** The members of an epoch, and the faults that its mechanism and configuration tolerate. */
-export interface FaultModel extends Electorate {
-  readonly faults: FaultBounds;
-}
+/** @internal What the voting weights of an epoch follow from. */
+export type Electorate<M extends Member = Member> = Omit<FaultModel, 'faults' | 'members'> & {
+  readonly members: readonly M[];
+};
 
+/** @internal Combines an epoch's record with what its mechanism declares. */
 export function faultModelOf({ faults, capabilities }: Descriptor, epoch: Epoch): FaultModel & Epoch {
   return { ...epoch, faults, capabilities };
 }
 
-/** Whether the mechanism takes the recorded weights as stakes, which it caps. */
+/** @internal Whether the mechanism takes the recorded weights as stakes, which it caps. */
 export const capsStakes = (epoch: Electorate): boolean => mechanismConfigOf(epoch)['weighting'] === 'capped';
 
 /** The capped stakes of each list of members. Capping is costly, and some callers count once for every member. */
@@ -32,6 +36,8 @@ const capped = new WeakMap<readonly Member[], ReadonlyMap<NodeId, number>>();
  * Returns the members with the weights that their votes have when the epoch begins. Every count of votes starts here.
  * It needs no running mechanism, so a node without data and a third party get the same result as a member. It returns
  * `members` itself if the recorded weights apply.
+ *
+ * @internal
  */
 export function votingMembers<M extends Member>(electorate: Electorate<M>): readonly M[] {
   const { members, capabilities } = electorate;

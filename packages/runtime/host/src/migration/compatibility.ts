@@ -40,12 +40,12 @@ const LOST: Readonly<Record<Exclude<Guarantee, 'approximate'>, string>> = {
  * The mechanism counts these requests in its log, and one that caps stakes counts them uncapped.
  */
 export function requiredAuthorizers(
-  { faults, capabilities }: Pick<Descriptor, 'faults' | 'capabilities'>,
+  { faults, capabilities }: Pick<Descriptor, 'faults'> & { readonly capabilities?: { readonly weights: boolean } },
   members: readonly Member[],
   config: PlainConfig = {},
 ): number {
   if (faults.model === 'crash') return faultyStores(config) + 1;
-  const weights = members.map(({ weight }) => (capabilities.weights ? weight : 1)).sort((a, b) => b - a);
+  const weights = members.map(({ weight }) => (capabilities?.weights === false ? 1 : weight)).sort((a, b) => b - a);
   const total = weights.reduce((sum, weight) => sum + weight, 0);
   let count = 0;
   for (let asked = 0; 3 * asked <= total; asked += weights[count++]!);

@@ -45,7 +45,8 @@ export function recoveredMembers(
 /** Whether a configuration lists other members than the first recorded epoch of its node. */
 function isEdited(past: Past, self: NodeId, configured: readonly NodeId[]): boolean {
   const first = periodsSince(past, 1).find(({ members }) => idsOf(members).includes(self));
-  return new Set(idsOf(first?.members ?? [])).symmetricDifference(new Set(configured)).size > 0;
+  const began = idsOf(first?.members ?? []);
+  return began.length !== configured.length || began.some((id) => !configured.includes(id));
 }
 
 const idsOf = (members: readonly { readonly id: NodeId }[]): readonly NodeId[] => members.map(({ id }) => id);

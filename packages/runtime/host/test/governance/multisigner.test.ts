@@ -98,7 +98,9 @@ it.each([
     return signer;
   };
   const started = running.nodes.filter(({ id }) => signers.includes(id)).map(start);
-  const certificate = await issued.promise.finally(() => Promise.all(started.map((signer) => signer.close())));
+  await using closing = new AsyncDisposableStack();
+  for (const signer of started) closing.defer(() => signer.close());
+  const certificate = await issued.promise;
 
   expect(certificate.members.map(({ weight }) => weight)).toEqual(weights);
   expect((await verifyCertificate(certificate, keys)).signers.length).toBeGreaterThanOrEqual(3);

@@ -76,10 +76,10 @@ export function countLosses(
   return losses.filter(({ count }) => count > 0);
 }
 
-/** Whether the next mechanism takes the default key for its events, so that it cannot hold a key of that name. */
+/** @internal Whether the next mechanism takes the default key for its events, and so cannot hold it as a key. */
 export const takesKeyForEvents = ({ from, to }: Move): boolean => hasEvents(to) && !hasEvents(from);
 
-/** Returns the loss of the default key to a mechanism with events. */
+/** @internal Returns the loss of the default key to a mechanism with events. */
 export function lossOfDefaultKey(values: readonly TypedValue[], isShown: boolean): DataLoss {
   return {
     kind: 'keys',
@@ -89,7 +89,7 @@ export function lossOfDefaultKey(values: readonly TypedValue[], isShown: boolean
   };
 }
 
-/** Returns the loss of events that are still retained, but that a read no longer returns. */
+/** @internal Returns the loss of events that are still retained, but that a read no longer returns. */
 export function lossOfOldEvents(count: number): DataLoss {
   const reason = 'below feature version 4, the next epoch gets only those that a read returns';
   return { kind: 'events', count, examples: [], reason };
