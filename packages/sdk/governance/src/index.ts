@@ -28,8 +28,7 @@ export { decodeProvenFaults, type ProvenFault } from './guard/evidence-register.
 export type { AuditEntry, AuditKind } from './guard/audit-trail.ts';
 export { NONCE_WINDOW } from './guard/replay-window.ts';
 export { WeightedVotingSystem, type VoteWeight } from './voting/weighted-voting-system.ts';
-/** @internal */
-export { apportionStakes, capStakes } from './voting/capped-stakes.ts';
+export { capStakes } from './voting/capped-stakes.ts';
 export { DEFAULT_WEIGHTS, WHOLE, type WeightConfig } from './voting/weight-config.ts';
 export type { Vote, VoteResult } from './voting/vote-result.ts';
 export type { Distribution, Metric, MetricType, Stopwatch } from './metrics.ts';

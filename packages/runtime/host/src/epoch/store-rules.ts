@@ -1,4 +1,4 @@
-import { apportionStakes } from '@hypersync/governance';
+import { WeightedVotingSystem } from '@hypersync/governance';
 import type { Descriptor, Member, NodeId } from '@hypersync/interface';
 import type { EpochRules } from '@hypersync/state';
 import type { Epoch } from './epoch.ts';
@@ -23,5 +23,7 @@ export function storeRulesOf(epoch: Epoch, descriptor: Descriptor): EpochRules {
  */
 function expiryVoters(epoch: Epoch, descriptor: Descriptor): readonly Member[] {
   if (!capsStakes(epoch)) return votingMembers(faultModelOf(descriptor, epoch));
-  return apportionStakes(epoch.members).map(({ nodeId, weight }) => ({ id: nodeId, weight }));
+  const voting = new WeightedVotingSystem({ minimumStake: 1n });
+  for (const { id, weight } of epoch.members) voting.registerNode(id, BigInt(weight));
+  return voting.calculateWeights().map(({ nodeId, weight }) => ({ id: nodeId, weight }));
 }

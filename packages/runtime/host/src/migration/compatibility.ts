@@ -40,7 +40,7 @@ const LOST: Readonly<Record<Exclude<Guarantee, 'approximate'>, string>> = {
  * The mechanism counts these requests in its log, and one that caps stakes counts them uncapped.
  */
 export function requiredAuthorizers(
-  { faults, capabilities }: Pick<Descriptor, 'faults'> & { readonly capabilities?: { readonly weights: boolean } },
+  { faults, capabilities }: Pick<Descriptor, 'faults'> & Partial<Pick<Descriptor, 'capabilities'>>,
   members: readonly Member[],
   config: PlainConfig = {},
 ): number {
