@@ -21,7 +21,6 @@ interface Signature {
 const OWN_STATE = ['crdt', 'merkle-tree', 'vector-clock', 'gossip'];
 
 export const KNOWN_FAULTS: Readonly<Record<string, readonly Signature[]>> = {
-  'key-named-value-lost-under-gossip': [{ promise: 'durability', message: /lacks key "value"/, under: ['gossip'] }],
   'one-bad-bit-drops-offline-writes': [
     { promise: 'durability', message: /lacks/, after: ['damage-log'], under: OWN_STATE },
   ],
@@ -30,32 +29,6 @@ export const KNOWN_FAULTS: Readonly<Record<string, readonly Signature[]>> = {
   ],
   'quorum-reads-differ-after-member-change': [
     { promise: 'guarantee', message: /earlier linearizable read/, under: ['quorum'] },
-  ],
-  'stake-with-one-member-down': [{ promise: 'true-status', message: /ready all along/, under: ['proof-of-stake'] }],
-  'stake-advice-counts-uncapped-weights': [
-    {
-      promise: 'recovery',
-      message: /The other members are a quorum/,
-      after: ['lose-all-but'],
-      under: ['proof-of-stake'],
-    },
-  ],
-  'rebuilt-founder-votes-under-stake': [
-    {
-      promise: 'invariant',
-      message: /votes in epoch 1 as its former self/,
-      after: ['rebuild-host'],
-      under: ['proof-of-stake'],
-    },
-  ],
-  'gossip-drops-inherited-events': [
-    {
-      promise: 'durability',
-      message: /every member lacks the event/,
-      after: ['configure', 'migrate'],
-      under: ['gossip'],
-      belowFeatureVersion: 4,
-    },
   ],
   'rejoined-member-is-ready-without-data': [{ promise: 'true-status', message: /is ready without/, under: OWN_STATE }],
 };

@@ -93,7 +93,16 @@ function start(host: Draft, { configured, descriptorOf }: Configuration): Host {
   const clusterFile = { ...NO_CLUSTER_FILE, found: file, isWritable: true };
   const identity = { clusterFile, rejoins: true, refounds: false, listensFirst: false };
   const process = Buffer.from(newId(host)).toString('hex');
-  const setup = { self, process, configured, configuredPeers: [], joins: false, identity, descriptorOf };
+  const setup = {
+    self,
+    process,
+    configured,
+    configuredPeers: [],
+    joins: false,
+    identity,
+    descriptorOf,
+    defaultsOf: () => ({}),
+  };
   const node = initialState(setup, { identity: disk.identity, cluster: file, exclusion: null }, disk.seen);
   Object.assign(host, { node, links: [], tasks: [], sent: {}, isRetired: false, proposal: null });
   dispatch(host, { kind: 'opened', stored: disk.latest && genesisOf(disk.latest), exclusion: disk.exclusion });

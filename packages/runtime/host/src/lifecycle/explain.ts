@@ -150,7 +150,7 @@ function lastResort(node: Lifecycle): string {
   const { descriptor } = knownClusterOf(node);
   if (needsAllToSeal(descriptor)) return `${removeAndAdd(node)}. If there is no such member, ${REBUILD}`;
   if (descriptor.guarantee !== 'total-order' || descriptor.faults.model !== 'crash') return REBUILD;
-  return `stop a member that has its data, check that its peers setting lists all members, run hypersync recover --force-new-cluster there, and start it. This node then joins by itself. If there is no such member, ${REBUILD}`;
+  return `stop a member that has its data, run hypersync recover --force-new-cluster there, and start it. This node then joins by itself. If there is no such member, ${REBUILD}`;
 }
 
 /** Members that are no majority can start an epoch only without all the others, and so without this node too. */

@@ -1,7 +1,13 @@
 /** @file What a node can conclude about itself and its peers. Nothing here changes the state. */
 import type { Descriptor, NodeId } from '@hypersync/interface';
 import type { ClusterMember, Epoch } from '../epoch/epoch.ts';
-import { faultyStores, includesHonestMember, needsAllToSeal, type FaultModel } from '../epoch/fault-model.ts';
+import {
+  faultModelOf,
+  faultyStores,
+  includesHonestMember,
+  needsAllToSeal,
+  type FaultModel,
+} from '../epoch/fault-model.ts';
 import { foundingEpochOf, hasIdentity, incarnationIn, type IdentityReport, type Standing } from '../epoch/identity.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import { peerOf } from './peer.ts';
@@ -60,10 +66,15 @@ export function followsClusterFile(node: Lifecycle): boolean {
 
 export function knownClusterOf(node: Lifecycle): KnownCluster {
   const { epoch, setup, memory } = node;
-  const record = epoch?.record ?? setup.configured;
-  const { members, mechanism } = followsClusterFile(node) ? memory.cluster! : record;
-  const descriptor = mechanism === epoch?.record.mechanism ? epoch.descriptor : setup.descriptorOf(mechanism);
-  return { members, config: record.config, descriptor, faults: descriptor.faults };
+  let record = epoch?.record ?? setup.configured;
+  if (followsClusterFile(node)) {
+    // The file has no settings, and those of another mechanism do not apply.
+    const { members, mechanism } = memory.cluster!;
+    const config = mechanism === record.mechanism ? record.config : setup.defaultsOf(mechanism);
+    record = { ...record, members, mechanism, config };
+  }
+  const descriptor = record === epoch?.record ? epoch.descriptor : setup.descriptorOf(record.mechanism);
+  return { ...faultModelOf(descriptor, record), members: record.members, descriptor };
 }
 
 /** Returns the other members of the known cluster. */

@@ -85,6 +85,7 @@ export interface Setup {
   /** Null for a node that ends with its process. It cannot lose its data, so it neither founds nor rejoins. */
   readonly identity: IdentitySettings | null;
   readonly descriptorOf: (mechanism: string) => Descriptor;
+  readonly defaultsOf: (mechanism: string) => Epoch['config'];
 }
 
 /** The epoch whose mechanism the node has loaded. */

@@ -2,8 +2,9 @@
 import { errorFrom, sha512Hex } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { EpochToCertify } from '../epoch/certifier.ts';
-import { decodeGenesis, encodeEpoch, encodeGenesis, type Genesis } from '../epoch/epoch.ts';
+import { decodeGenesis, encodeEpoch, encodeGenesis, type ClusterMember, type Genesis } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
+import { faultModelOf, votingMembers } from '../epoch/fault-model.ts';
 import { logEpochOf } from '../epoch/lineage.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import { threatOf } from '../epoch/threat.ts';
@@ -32,17 +33,17 @@ export function describeEpoch(
 
 /** Returns what a member signs about the start of its epoch. */
 export function subjectToCertify(
-  { genesis, deps }: EpochMember,
+  { genesis, descriptor, deps }: EpochMember,
   { recordDigest, digest }: LoadedEpoch,
 ): EpochToCertify {
-  const { number: epoch, mechanism, members } = genesis.epoch;
+  const { number: epoch, mechanism } = genesis.epoch;
   return {
     epoch,
     mechanism,
     record: recordDigest,
     beginning: digest,
     threatLevel: threatOf(genesis).level,
-    members,
+    members: votingMembers<ClusterMember>(faultModelOf(descriptor, genesis.epoch)),
     plugin: deps.plugin.module,
     keys: deps.keys,
   };

@@ -11,6 +11,7 @@ import { rejoinStatement } from '../lifecycle/readmitting.ts';
 import { initialState, type Facts, type Lifecycle } from '../lifecycle/state.ts';
 import { step, type LifecycleEvent } from '../lifecycle/step.ts';
 import { TICK_MS } from '../lifecycle/timeouts.ts';
+import { plainConfig, type PlainConfig } from '../plugins/config.ts';
 import type { EpochManagerEvents, NodeDeps } from './deps.ts';
 
 /** The effects that concern the node's members and connections. */
@@ -52,8 +53,9 @@ export class LifecycleRunner {
     this.#node = node;
     const process = identity === null ? '' : toHex(random.bytes(16));
     const descriptorOf = (mechanism: string): EpochMember['descriptor'] => plugin(mechanism).descriptor;
+    const defaultsOf = (mechanism: string): PlainConfig => plainConfig(plugin(mechanism).entry.config);
     this.#state = initialState(
-      { self, process, configured: bootstrap.epoch, configuredPeers, joins, identity, descriptorOf },
+      { self, process, configured: bootstrap.epoch, configuredPeers, joins, identity, descriptorOf, defaultsOf },
       { identity: storage.storageIds.identity, cluster: identity?.clusterFile.found ?? null, exclusion: null },
       storage.storageIds.seen,
     );

@@ -18,6 +18,7 @@ import {
 import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
 import type { Epoch, Genesis, TransferredState } from '../epoch/epoch.ts';
 import type { EpochMember, MemberDeps } from '../epoch/epoch-member.ts';
+import { faultModelOf } from '../epoch/fault-model.ts';
 import { featureVersionOf, hasCheckpoints, hasPackedEntries } from '../epoch/features.ts';
 import { InlineSnapshots } from '../epoch/inline-snapshots.ts';
 import { storeRulesOf } from '../epoch/store-rules.ts';
@@ -157,7 +158,7 @@ export class NodeState {
         throw unrepairableError(log.damaged.size > 0 ? [...log.damaged] : log.lackingOf(checkpoint));
     };
     const fetch = (wanted: Checkpoint, signal: AbortSignal): Promise<Checkpoint> =>
-      transfer.fetch(wanted, { ...epoch, faults: descriptor.faults, onUnavailable }, signal);
+      transfer.fetch(wanted, { ...faultModelOf(descriptor, epoch), onUnavailable }, signal);
     const taken = async (checkpoint: Checkpoint): Promise<void> => observer?.onCheckpoint(checkpoint);
     const deps = { log, machine: persistence, fetch, loading, applied, taken };
     return { state, snapshots: (member) => new CheckpointSnapshots(member, deps, start) };

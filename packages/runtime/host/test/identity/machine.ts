@@ -35,7 +35,16 @@ export function memberIn(epoch: Epoch, { newcomers = [], clusterFile }: Options 
   const stored = { incarnation: OWN, clusterId: CLUSTER_ID, foundingVote: null, lostIn: 0, renewedIn: null };
   const node = {
     state: initialState(
-      { self: 'a', process: OWN, configured: epoch, configuredPeers, joins: false, identity, descriptorOf },
+      {
+        self: 'a',
+        process: OWN,
+        configured: epoch,
+        configuredPeers,
+        joins: false,
+        identity,
+        descriptorOf,
+        defaultsOf: () => ({}),
+      },
       { identity: stored, cluster: clusterFile ?? null, exclusion: null },
       { epoch: 0, incarnations: {} },
     ),

@@ -168,3 +168,11 @@ it('one member can neither certify a value alone nor have an unknown write attes
     await expect(peerCalls.call('b', TOPIC, request(8))).rejects.toThrow(/does not know that decision/);
   });
 });
+
+it('an epoch is certified without the member that holds nearly all of the capped stake', async () => {
+  const member = (id: string) => ({ publicKey: id, weight: id === 'a' ? 100 : 1 });
+  await inWorld({ ...withLargeHolder('capped'), member, late: ['a'] }, async (world) => {
+    await world.waitFor(() => world.node('d').certificate !== null, 10_000, 'The epoch has no certificate.');
+    expect(world.node('d').certificate?.signatures.map((one) => one.member)).toEqual(['b', 'c', 'd']);
+  });
+});
