@@ -5,6 +5,7 @@
  */
 import { codes, type Random } from '@hypersync/base';
 import { SUSPECT_PHI, type Lane, type NodeId } from '@hypersync/interface';
+import { NOT_CONNECTED_YET } from '@hypersync/network';
 import type { HandshakeMessage, PeerAddress, PeerState, Transport, TransportHandlers } from '@hypersync/network';
 import { describeNonMember } from '../../packages/runtime/network/src/peer/non-member.ts';
 import { retryDelay } from '../../packages/runtime/network/src/primitives/backoff.ts';
@@ -327,7 +328,7 @@ export class SimulatedNetwork {
 const dials = ({ end, peer }: Link): boolean => end.self < peer.id;
 
 function newLink(end: End, peer: PeerAddress): Link {
-  const connection = { movedTo: null, outgoing: null, incoming: null, connectedAt: 0, problem: 'not connected yet' };
+  const connection = { movedTo: null, outgoing: null, incoming: null, connectedAt: 0, problem: NOT_CONNECTED_YET };
   return { end, peer, ...connection, isHeard: false, isSuspected: false, dropped: 0, attempts: 0, plans: 0 };
 }
 

@@ -8,6 +8,8 @@ export type {
   UnexpectedCall,
 } from './peer/transport.ts';
 export { refusingCluster, refusingEpoch } from './peer/non-member.ts';
+/** @internal */
+export { NOT_CONNECTED_YET } from './peer/transport.ts';
 export { MemoryNetwork } from './peer/memory-network.ts';
 export { openTransport, type GrpcTransport, type TransportOptions } from './peer/open-transport.ts';
 export { freePort } from './primitives/free-port.ts';

@@ -1,7 +1,7 @@
 /** @file The one judgement of health behind `hypersync status`, the probes, upgrades and all client protocols. */
 import { codes, type HyperSyncError } from '@hypersync/base';
 import type { Descriptor, NodeId, Status } from '@hypersync/interface';
-import type { PeerState } from '@hypersync/network';
+import { NOT_CONNECTED_YET, type PeerState } from '@hypersync/network';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { Stall } from '../epoch/messages/vitals.ts';
 import { quorumOf, remainingTolerance } from '../epoch/quorum.ts';
@@ -110,7 +110,7 @@ function conditionOf(
     if (failure !== null) return { state: 'failed', problem: `it has stopped with ${failure.code}` };
     if (stall !== null) return { state: 'failed', problem: STALL_PROBLEMS[stall] };
     if (absence !== null) return { state: 'behind', problem: absence };
-  } else if (peer?.connected !== true) return { state: 'unreachable', problem: peer?.problem ?? 'not connected yet' };
+  } else if (peer?.connected !== true) return { state: 'unreachable', problem: peer?.problem ?? NOT_CONNECTED_YET };
   else if (peer.suspected) return { state: 'unreachable', problem: 'it has stopped sending heartbeats' };
   else if (stall !== null) return { state: 'failed', problem: STALL_PROBLEMS[stall] };
   else if (absence !== null) return { state: 'failed', problem: absence };

@@ -7,7 +7,7 @@ import { FLAGS } from './frame.ts';
 import { LaneLink, TIMED_OUT, type LaneContext, type LaneOwner } from './lane-link.ts';
 import { PhiAccrual } from './phi-accrual.ts';
 import { StallDetector, type CongestionEvidence } from './stall-detector.ts';
-import type { PeerAddress, PeerState, TransportHandlers } from './transport.ts';
+import { NOT_CONNECTED_YET, type PeerAddress, type PeerState, type TransportHandlers } from './transport.ts';
 
 export interface PeerContext extends LaneContext {
   readonly handlers: TransportHandlers;
@@ -70,7 +70,7 @@ export class PeerLink {
   #controlWasUp = false;
   /** Whether the control lane has closed since the last heartbeat. The peer is suspected until the next one. */
   #isLost = false;
-  #problem: string | null = 'not connected yet';
+  #problem: string | null = NOT_CONNECTED_YET;
   readonly #stalls = { control: new StallDetector(), bulk: new StallDetector() };
   /**
    * What is known of the path. Unless it is `sound`, new connections must pass a probe.

@@ -93,6 +93,9 @@ export interface PeerState extends PeerAddress {
   readonly problem: string | null;
 }
 
+/** @internal The `problem` of a peer until the first attempt to connect has succeeded or failed. */
+export const NOT_CONNECTED_YET = 'not connected yet';
+
 /**
  * Authenticated messaging between cluster members. A message arrives intact, from its stated sender, at most once, and
  * in order per peer, channel and lane. `control` never waits behind `bulk`.
