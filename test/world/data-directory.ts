@@ -42,6 +42,8 @@ export class SimulatedDataDirectory {
   readonly #logs = new Map<number, Disk>();
   /** The logs that fail their checksums when they are next opened. */
   readonly #damaged = new WeakSet<Disk>();
+  /** The logs whose member has yet to catch up, by epoch. */
+  readonly #catchingUp = new Set<number>();
   readonly #open = new Set<Disk>();
 
   constructor(simulation: Simulation, storageId: string) {
@@ -92,6 +94,11 @@ export class SimulatedDataDirectory {
         return change(`it keeps epoch ${number}`, `it kept epoch ${number}`, () => this.#entries.set(number, entry));
       },
       openDisk: (epoch) => this.#openDisk(incarnation, epoch, () => storageIds.flush()),
+      isCatchingUp: async (epoch) => this.#catchingUp.has(epoch),
+      markCatchingUp: (epoch, isSet) =>
+        isSet
+          ? change('it marks a new log', null, () => this.#catchingUp.add(epoch))
+          : change('it drops the mark of a new log', null, () => this.#catchingUp.delete(epoch)),
       readVote: async (epoch) => this.#votes.get(epoch) ?? null,
       writeVote: (epoch, vote) =>
         change('it stores its vote', 'it stored its vote', () => this.#votes.set(epoch, vote)),
@@ -103,7 +110,7 @@ export class SimulatedDataDirectory {
       },
       retire: (before, logEpoch) =>
         change('it drops the last epoch', 'it dropped the last epoch', () => {
-          for (const files of [this.#entries, this.#logs, this.#votes])
+          for (const files of [this.#entries, this.#logs, this.#votes, this.#catchingUp])
             for (const epoch of files.keys()) if (epoch < before && epoch !== logEpoch) files.delete(epoch);
         }),
     };
@@ -115,6 +122,7 @@ export class SimulatedDataDirectory {
     copy.exclusion = this.exclusion;
     for (const [epoch, entry] of this.#entries) copy.#entries.set(epoch, entry);
     for (const [epoch, vote] of this.#votes) copy.#votes.set(epoch, vote);
+    for (const epoch of this.#catchingUp) copy.#catchingUp.add(epoch);
     for (const [epoch, log] of this.#logs) {
       copy.#logs.set(epoch, copyOf(log));
       if (this.#damaged.has(log)) copy.#damaged.add(copy.#logs.get(epoch)!);

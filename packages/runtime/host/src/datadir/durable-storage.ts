@@ -51,6 +51,7 @@ interface StorageOptions {
  * epochs/<k>/used     marker: the epoch's write-ahead log has been created
  * epochs/<k>/length   a lower bound on the number of records in that log (see log-length.ts)
  * epochs/<k>/log/     the mechanism's write-ahead log and checkpoints (see storage/wal/log-format.ts)
+ * epochs/<k>/behind   marker: the member that uses this log has yet to catch up (see member-log.ts)
  * epochs/<k>/vote     the member's vote on how the epoch ends (see continuation/votes.ts)
  * epochs/<k>/record/  the mechanism's recorded inputs, for replay; kept until the next epoch has ended too
  * epochs/<k>/keep     marker: a recovery replaces this epoch, so it is moved instead of deleted
@@ -100,6 +101,8 @@ export async function durableStorage(
     readGenesis: (epoch) => storage.readGenesis(epoch),
     begin: (entry) => storage.begin(entry),
     openDisk: (epoch) => storage.openDisk(epoch),
+    isCatchingUp: (logEpoch) => storage.isCatchingUp(logEpoch),
+    markCatchingUp: (logEpoch, isSet) => storage.markCatchingUp(logEpoch, isSet),
     readVote: (epoch) => storage.readVote(epoch),
     writeVote: (epoch, vote) => storage.writeVote(epoch, vote),
     saveDropped: (epoch, lines) => saveDroppedData(directory, epoch, lines),
@@ -189,6 +192,14 @@ class DirectoryStorage implements Omit<NodeStorage, 'readExclusion' | 'writeExcl
       onRepair: (finding) => void repairs.push(finding),
     });
     return opening.catch(this.#explain);
+  }
+
+  async isCatchingUp(logEpoch: number): Promise<boolean> {
+    return this.#folderOf(logEpoch).isCatchingUp;
+  }
+
+  markCatchingUp(logEpoch: number, isCatchingUp: boolean): Promise<void> {
+    return this.#folderOf(logEpoch).markCatchingUp(isCatchingUp);
   }
 
   readVote(epoch: number): Promise<Uint8Array | null> {

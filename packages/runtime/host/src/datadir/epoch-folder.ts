@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
-import { readdir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { readdir, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { AbiReader, AbiWriter, encodeEntries, readEntries } from '@hypersync/interface';
@@ -11,6 +11,8 @@ import {
   parseFileName,
   readDurable,
   SECTOR,
+  storageError,
+  writeDurably,
   type Disk,
   type OnFinding,
   type Recovery,
@@ -34,6 +36,7 @@ interface LogHooks {
 export class EpochFolder {
   readonly #number: number;
   readonly #logFolder: string;
+  readonly #behind: string;
   readonly #begin: GuardedFile;
   readonly #used: GuardedFile;
   readonly #vote: GuardedFile;
@@ -43,6 +46,7 @@ export class EpochFolder {
   constructor(path: string, number: number) {
     this.#number = number;
     this.#logFolder = join(path, 'log');
+    this.#behind = join(path, 'behind');
     this.#begin = new GuardedFile(join(path, 'begin'));
     this.#used = new GuardedFile(join(path, 'used'));
     this.#vote = new GuardedFile(join(path, 'vote'));
@@ -76,6 +80,21 @@ export class EpochFolder {
   writeEntry(entry: EpochEntry): Promise<void> {
     const bytes = encodeEntry(entry);
     return this.#begin.write(bytes, encoderOf(entry, bytes));
+  }
+
+  get isCatchingUp(): boolean {
+    return existsSync(this.#behind);
+  }
+
+  /** @throws HS-2027 on an I/O error. */
+  async markCatchingUp(isCatchingUp: boolean): Promise<void> {
+    if (isCatchingUp) return writeDurably(this.#behind, MARKER);
+    try {
+      await rm(this.#behind, { force: true });
+      await nodeLogFiles.syncFolder(dirname(this.#behind));
+    } catch (thrown) {
+      throw storageError(thrown, `Cannot delete ${this.#behind}`);
+    }
   }
 
   /** @throws HS-2024 if it is corrupt. */

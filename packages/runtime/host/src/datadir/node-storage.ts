@@ -19,6 +19,9 @@ export interface NodeStorage {
   begin(entry: EpochEntry): Promise<void>;
   /** Opens an epoch's disk, with the contents that the last incarnation left. */
   openDisk(epoch: number): Promise<Disk>;
+  /** Whether the member that uses an epoch's log has yet to catch up with its peers for the first time. */
+  isCatchingUp(logEpoch: number): Promise<boolean>;
+  markCatchingUp(logEpoch: number, isCatchingUp: boolean): Promise<void>;
   /** Returns the member's vote on the end of an epoch, or null if it has cast none. */
   readVote(epoch: number): Promise<Uint8Array | null>;
   /** Durably replaces that vote. Calls must not overlap. */
@@ -47,6 +50,7 @@ export function memoryStorage(storageId?: string): NodeStorage {
   const disks = new Map<number, Disk>();
   const votes = new Map<number, Uint8Array>();
   const geneses = new Map<number, Genesis>();
+  const catchingUp = new Set<number>();
   let latest: EpochEntry | null = null;
   let exclusion: StoredExclusion | null = null;
   return {
@@ -63,6 +67,8 @@ export function memoryStorage(storageId?: string): NodeStorage {
       disks.set(epoch, disk);
       return disk;
     },
+    isCatchingUp: async (logEpoch) => catchingUp.has(logEpoch),
+    markCatchingUp: async (logEpoch, isSet) => void (isSet ? catchingUp.add(logEpoch) : catchingUp.delete(logEpoch)),
     readVote: async (epoch) => votes.get(epoch) ?? null,
     writeVote: async (epoch, vote) => void votes.set(epoch, vote),
     readExclusion: async () => exclusion,

@@ -109,6 +109,8 @@ export class EpochMember {
   readonly fence: WriteFence | null;
   /** While it is set, the mechanism neither sends nor receives messages, as in a partition. */
   isWithdrawn = false;
+  /** The peers whose writes a new member lacks. It serves no clients until there are none. */
+  awaitedPeers: readonly NodeId[] = [];
   #leaving: Disposable | undefined;
   #isReceiving = true;
   #driver: NodeDriver | null = null;
@@ -145,6 +147,15 @@ export class EpochMember {
   get driver(): NodeDriver {
     if (this.#driver === null) throw new HyperSyncError(codes.nodeNotRunning, `Node "${this.self}" has not started.`);
     return this.#driver;
+  }
+
+  /** The other members of the epoch. */
+  get peers(): readonly NodeId[] {
+    return this.genesis.epoch.members.map(({ id }) => id).filter((id) => id !== this.self);
+  }
+
+  get isCatchingUp(): boolean {
+    return this.awaitedPeers.length > 0;
   }
 
   /** Whether the epoch has ended on this node, so that nothing more is decided in it. */

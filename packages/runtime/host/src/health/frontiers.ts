@@ -3,23 +3,34 @@ import { writerId, type NodeId, type VersionVector } from '@hypersync/interface'
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { countIn, frontierOf, haveSameWrites, lineageOf, writerOf } from '../epoch/lineage.ts';
 import type { FrontierReport } from '../epoch/peer-messages.ts';
+import { Arrival, type Reach } from './arrival.ts';
 import type { LogMarks } from './log-marks.ts';
 
 const onReadFailed = bestEffortErrorHandler('Reading the frontier of the mechanism');
+
+export interface FrontierDeps {
+  readonly reachOf: (peer: NodeId) => Reach;
+  /** Called if a peer has writes of this member that the member itself lacks. */
+  readonly onOutdated: () => void;
+  /** Called when a new member has caught up. */
+  readonly onCaughtUp: () => void;
+}
 
 /** Tracks which writes each member of an epoch has, under causal or eventual consistency. */
 export class Frontiers {
   readonly #member: EpochMember;
   readonly #marks: LogMarks;
-  readonly #onOutdated: () => void;
+  readonly #deps: FrontierDeps;
   readonly #reports = new Map<NodeId, FrontierReport>();
+  /** Null unless the member is new, and may lack writes that its peers had when it was admitted. */
+  #arrival: Arrival | null;
   #isVerifying = false;
 
-  /** @param onOutdated Called if a peer has writes of this member that the member itself lacks. */
-  constructor(member: EpochMember, marks: LogMarks, onOutdated: () => void) {
+  constructor(member: EpochMember, marks: LogMarks, deps: FrontierDeps) {
     this.#member = member;
     this.#marks = marks;
-    this.#onOutdated = onOutdated;
+    this.#deps = deps;
+    this.#arrival = member.isCatchingUp ? new Arrival(member.peers) : null;
   }
 
   /** Asks the mechanism for this member's frontier. Resolves to null if it has none or is not running. */
@@ -34,6 +45,7 @@ export class Frontiers {
     const root = position?.class === 'convergent' && driver.lastStatus.ready ? position.root : '';
     const report = { t: 'frontier', epoch: genesis.epoch.number, frontier, root } as const;
     this.#reports.set(self, report);
+    this.reviewArrival();
     return report;
   }
 
@@ -42,7 +54,20 @@ export class Frontiers {
     if (report.epoch !== number || !members.some(({ id }) => id === from) || this.#marks.isOutdated(from)) return;
     this.#reports.set(from, report);
     this.#marks.noteWrites(from, sumOf(Object.values(report.frontier)));
+    this.#arrival?.noteFrontier(from, report.frontier);
+    this.reviewArrival();
     if (!this.#isVerifying) this.#verifyOwnWrites(report.frontier).catch(onReadFailed);
+  }
+
+  /** Updates the peers for whose writes a new member waits. */
+  reviewArrival(): void {
+    if (this.#arrival === null) return;
+    const member = this.#member;
+    const { isCatchingUp: wasCatchingUp, driver, self } = member;
+    const own = driver.lastStatus?.ready === true ? this.#reports.get(self)?.frontier : undefined;
+    member.awaitedPeers = this.#arrival.advance(own ?? null, this.#deps.reachOf);
+    if (this.#arrival.isComplete) this.#arrival = null;
+    if (wasCatchingUp && !member.isCatchingUp) this.#deps.onCaughtUp();
   }
 
   /** Returns how many of the known writes each member lacked at its last report. */
@@ -81,7 +106,7 @@ export class Frontiers {
 
     this.#isVerifying = true;
     const own = await this.#member.readFrontier().finally(() => (this.#isVerifying = false));
-    if (own !== null && lacksAny(own)) this.#onOutdated();
+    if (own !== null && lacksAny(own)) this.#deps.onOutdated();
   }
 }
 

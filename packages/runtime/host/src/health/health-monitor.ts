@@ -1,6 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import type { PeerState } from '@hypersync/network';
+import { NOT_CONNECTED_YET, type PeerState } from '@hypersync/network';
 import type { NodeStorage } from '../datadir/node-storage.ts';
 import { FEATURE_VERSION, type Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
@@ -8,6 +8,7 @@ import { faultModelOf, includesHonestMember } from '../epoch/fault-model.ts';
 import type { Stall } from '../epoch/messages/vitals.ts';
 import type { FeatureSupport, Progress } from '../epoch/peer-messages.ts';
 import { pluginFeatureVersion, type AdmittedPlugin } from '../plugins/admission.ts';
+import type { Reach } from './arrival.ts';
 import { judgeHealth, type Health, type MemberFacts, type Unreadiness } from './health.ts';
 import { PeerBuilds } from './peer-builds.ts';
 import { ProgressExchange, type ProgressDeps } from './progress-exchange.ts';
@@ -28,10 +29,10 @@ export interface MonitoredNode {
 
 export interface MonitorDeps
   extends
-    Omit<ProgressDeps, 'own' | 'support' | 'run' | 'applied' | 'connectedPeers' | 'storageIds'>,
+    Omit<ProgressDeps, 'own' | 'support' | 'run' | 'applied' | 'connectedPeers' | 'reachOf' | 'isReporting'>,
     Pick<SelfCheckDeps, 'emit' | 'isCongested' | 'onAbsenceChanged'> {
   readonly node: MonitoredNode;
-  readonly storage: Pick<NodeStorage, 'storageIds' | 'volume'>;
+  readonly storage: ProgressDeps['storage'] & Pick<NodeStorage, 'volume'>;
   /** Without it, the node sends no progress reports. */
   readonly reporting?: Reporting;
   readonly plugin: (mechanism: string) => AdmittedPlugin;
@@ -71,12 +72,13 @@ export class HealthMonitor {
     const connectedPeers = (): NodeId[] => node.peers.filter(({ connected }) => connected).map(({ id }) => id);
     this.progress = new ProgressExchange({
       ...deps,
-      storageIds: deps.storage.storageIds,
+      isReporting: reporting !== undefined,
       run: this.#run,
       own: () => this.#ownProgress(),
       support: () => this.#ownSupport(),
       applied: () => node.member.state.applied,
       connectedPeers,
+      reachOf: (peer) => this.#reachOf(peer),
     });
     this.selfCheck = new SelfCheck({ ...deps, volume: deps.storage.volume, judge: (ignored) => this.judge(ignored) });
   }
@@ -99,7 +101,7 @@ export class HealthMonitor {
   judge(ignored?: Stall): Health {
     const { stalls } = this.selfCheck;
     const { self, node, reporting } = this.#deps;
-    const { descriptor, genesis, driver, state, isLeaving } = node.member;
+    const { descriptor, genesis, driver, isLeaving } = node.member;
     const { lastStatus: status } = driver;
     const peers = new Map(node.peers.map((peer) => [peer.id, peer]));
     const { behind } = node;
@@ -117,7 +119,7 @@ export class HealthMonitor {
           hasMoved === true ? address : peer?.address || address || (id === self ? (reporting?.address ?? '') : ''),
         versions: this.#versionsOf(id),
         peer,
-        absence: id === self && state.isLoading ? 'it is fetching the state from its peers' : this.absenceOf(id),
+        absence: (id === self ? fetchingProblem(node.member) : null) ?? this.absenceOf(id),
         stall: stall === ignored ? null : stall,
         missesEpoch: id === self ? this.#hasMissedEpoch(node.member) : isInEarlierEpoch(id),
         lag: lags?.get(id),
@@ -198,6 +200,13 @@ export class HealthMonitor {
     );
   }
 
+  /** A suspected peer still counts as available, because a pause of a few seconds says nothing about its writes. */
+  #reachOf(id: NodeId): Reach {
+    const peer = this.#deps.node.peers.find((each) => each.id === id);
+    if (peer?.connected !== true) return peer?.problem === NOT_CONNECTED_YET ? 'available' : 'unreachable';
+    return this.absenceOf(id) === null && this.selfCheck.stalls.stallOf(id) === null ? 'available' : 'inactive';
+  }
+
   #versionsOf(id: NodeId): MemberFacts['versions'] {
     const { self, node, reporting } = this.#deps;
     if (id === self && reporting !== undefined)
@@ -231,6 +240,11 @@ export class HealthMonitor {
       prepared: this.#candidate?.isReady === true ? nameOf(this.#candidate.epoch) : '',
     };
   }
+}
+
+function fetchingProblem({ state, isCatchingUp, awaitedPeers }: EpochMember): string | null {
+  if (state.isLoading) return 'it is fetching the state from its peers';
+  return isCatchingUp ? `it is fetching the state from ${awaitedPeers.map((id) => `"${id}"`).join(', ')}` : null;
 }
 
 const nameOf = ({ number, mechanism }: Epoch): string => `${number} ${mechanism}`;

@@ -1,10 +1,12 @@
+import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import type { Lane, NodeId } from '@hypersync/interface';
-import type { StorageIds } from '../datadir/storage-ids.ts';
+import type { NodeStorage } from '../datadir/node-storage.ts';
 import type { WriterMarks } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { faultModelOf, includesHonestMember, needsAllToSeal, type FaultModel } from '../epoch/fault-model.ts';
 import { logEpochOf } from '../epoch/lineage.ts';
 import type { FeatureSupport, PeerMessage, Progress, ProgressMessage, StartHistory } from '../epoch/peer-messages.ts';
+import type { Reach } from './arrival.ts';
 import { Frontiers } from './frontiers.ts';
 import { HeadHistory, MAX_LAG_MS } from './head-history.ts';
 import { LogMarks } from './log-marks.ts';
@@ -16,6 +18,8 @@ const REPEAT_MS = 1000;
 const SAVE_MS = 60_000;
 /** Without a quorum, a single unnoticed old copy reuses the IDs of acknowledged writes, which is worth the delay. */
 const SAVE_WITHOUT_QUORUM_MS = 400;
+
+const onMarkFailed = bestEffortErrorHandler('Storing that the member has caught up');
 
 export interface ProgressDeps {
   readonly self: NodeId;
@@ -31,7 +35,10 @@ export interface ProgressDeps {
   readonly support: () => FeatureSupport;
   readonly connectedPeers: () => readonly NodeId[];
   readonly send: (to: NodeId, message: PeerMessage, lane: Lane) => boolean;
-  readonly storageIds: StorageIds;
+  readonly reachOf: (peer: NodeId) => Reach;
+  /** False in an in-process cluster, whose nodes send no reports. */
+  readonly isReporting: boolean;
+  readonly storage: Pick<NodeStorage, 'storageIds' | 'isCatchingUp' | 'markCatchingUp'>;
   /** Called when a member turns out to run on an old copy of its data directory. */
   readonly onPeerOutdated: (peer: NodeId) => void;
   /** Called when enough members report the same of this node. */
@@ -102,13 +109,20 @@ export class ProgressExchange {
     this.#epoch = null;
   }
 
-  /** Stores that this process has opened the member's log, if the member can write without its peers. */
-  async recordStart({ genesis, descriptor, recordsAtStart: records }: EpochMember): Promise<void> {
-    const { self, run, storageIds } = this.#deps;
-    if (!needsAllToSeal(descriptor)) return;
-    const history = storageIds.addStart(logEpochOf(genesis, self), { run, records });
-    await storageIds.flush();
+  /**
+   * Stores that this process has opened the member's log, if the member can write without its peers. A member that has
+   * never caught up then waits for all of them, until their reports or their absence release it.
+   */
+  async recordStart(member: EpochMember): Promise<void> {
+    const { self, run, storage, isReporting } = this.#deps;
+    if (!needsAllToSeal(member.descriptor)) return;
+    const log = logEpochOf(member.genesis, self);
+    const history = storage.storageIds.addStart(log, { run, records: member.recordsAtStart });
+    await storage.storageIds.flush();
     this.#starts.set(self, history);
+    if (!isReporting || !(await storage.isCatchingUp(log))) return;
+    member.awaitedPeers = member.peers;
+    if (!member.isCatchingUp) await storage.markCatchingUp(log, false);
   }
 
   /** What this node knows about the logs of the other members. */
@@ -125,10 +139,8 @@ export class ProgressExchange {
     const { genesis, descriptor } = member;
     const { number } = genesis.epoch;
     if (genesis.transferred.kind === 'continued') this.#epoch?.marks.save();
-    const marks = new LogMarks(genesis, this.#deps.storageIds);
-    const frontiers = needsAllToSeal(descriptor)
-      ? new Frontiers(member, marks, () => this.#deps.onOutdated(number))
-      : null;
+    const marks = new LogMarks(genesis, this.#deps.storage.storageIds);
+    const frontiers = needsAllToSeal(descriptor) ? this.#trackFrontiers(member, marks) : null;
     const model = faultModelOf(descriptor, genesis.epoch);
     this.#epoch = { number, model, marks, frontiers, history: new HeadHistory(), accusers: new Set() };
     for (const peers of Object.values(this.#introduced)) peers.clear();
@@ -140,6 +152,7 @@ export class ProgressExchange {
     for (const peers of Object.values(this.#introduced)) peers.delete(peer);
     if (isConnected) this.introduce(peer, 'control');
     else this.#epoch?.marks.save();
+    this.frontiers?.reviewArrival();
   }
 
   /**
@@ -158,6 +171,10 @@ export class ProgressExchange {
     if (message.t === 'starts') return void this.#starts.set(from, message);
     if (message.t === 'frontier') return this.frontiers?.receive(from, message);
     const received = { at: this.#deps.now(), progress: message, head: 0 };
+    const last = this.lastReportOf(from);
+    // A peer that has just entered the epoch or restarted may be waiting for this node's frontier.
+    if (this.frontiers !== null && (last?.epoch !== message.epoch || last.run !== message.run))
+      void this.#sendFrontier(this.frontiers);
     this.#reports.set(from, received);
     this.#checkLog(from, message);
     received.head = this.#recordHead();
@@ -200,6 +217,16 @@ export class ProgressExchange {
       return { decisions, isBehind: isJudged && count < Math.min(head, required) };
     };
     return new Map([...applied].map(([id, count]) => [id, lagOf(id, count)]));
+  }
+
+  #trackFrontiers(member: EpochMember, marks: LogMarks): Frontiers {
+    const { self, storage, reachOf, onOutdated } = this.#deps;
+    const { genesis } = member;
+    return new Frontiers(member, marks, {
+      reachOf,
+      onOutdated: () => onOutdated(genesis.epoch.number),
+      onCaughtUp: () => void storage.markCatchingUp(logEpochOf(genesis, self), false).catch(onMarkFailed),
+    });
   }
 
   #appliedByMember({ number, model }: Tracked): ReadonlyMap<NodeId, number> {

@@ -25,6 +25,15 @@ const RETRY_MS = 25;
 /** Allowance for a retry's transit time from the client, which is added to its reported age. */
 const TRANSIT_MS = 1000;
 
+/** The outcome while a new member lacks writes that its peers have. */
+const CATCHING_UP: Outcome = {
+  kind: 'rejected',
+  reason: 'no-quorum',
+  retryable: true,
+  hint: null,
+  detail: 'This member is still fetching the state from the others. Try again, or use another member.',
+};
+
 /** A successful outcome. */
 export type Success = Extract<Outcome, { kind: 'committed' | 'values' | 'result' }>;
 
@@ -170,7 +179,8 @@ class RetryLoop {
       if (member !== this.#admittedBy) request.readmit?.(member);
       this.#admittedBy = member;
       attempt = new Attempt(this, member, began, isRepeatable ? Math.min(this.#target.attemptMs, left) : left);
-      request.submit(member, attempt);
+      if (member.isCatchingUp) attempt.resolve(CATCHING_UP);
+      else request.submit(member, attempt);
       if (request.isCostlyToRepeat === true) attempt.term = member.driver.lastStatus?.term;
       return true;
     } catch (thrown) {
