@@ -2,6 +2,7 @@ import type { HyperSyncError } from '@hypersync/base';
 import type { Sealed } from '@hypersync/interface';
 import type { Transport } from '@hypersync/network';
 import { KeyValue, ReplicatedState } from '@hypersync/state';
+import { openMemberLog } from '../datadir/member-log.ts';
 import type { Genesis } from '../epoch/epoch.ts';
 import { EpochMember, type MemberEvents } from '../epoch/epoch-member.ts';
 import { formerSignersOf, logEpochOf } from '../epoch/lineage.ts';
@@ -52,7 +53,8 @@ export async function loadMember(genesis: Genesis, node: MemberSurroundings): Pr
     dedupSince: node.current()?.dedupSince,
     openRealm: (wanted, stateBytes) => node.preloader.openRealm(wanted, stateBytes),
     ...(record === undefined ? {} : { record }),
-    openDisk: (number) => node.preloader.openDisk(number, logEpochOf(genesis, self)),
+    openDisk: (number) =>
+      openMemberLog(genesis, node.deps, () => node.preloader.openDisk(number, logEpochOf(genesis, self))),
     send: (to, bytes, lane) => {
       const send = (): void => sendToMembers(sender, epoch, to, bytes, lane);
       if (gatesRepairs && lane === 'bulk' && to !== 'all') node.links.repairs.offer(to, bytes, send);
