@@ -201,6 +201,7 @@ export class Continuation {
       await this.#update(epoch, (vote) => (vote.isLeaving ? vote : { ...vote, isLeaving: true }));
       await member.fence?.idle();
     }
+    if (!leaves && member.isCatchingUp) return 'joining';
     return (await member.readFrontier()) ?? 'joining';
   }
 
