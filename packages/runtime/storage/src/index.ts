@@ -11,3 +11,5 @@ export { corruptionError, storageError } from './storage-error.ts';
 export { parseFileName } from './wal/log-format.ts';
 export { openDisk, type DiskOptions } from './wal/open-disk.ts';
 export type { Recovery } from './wal/recover.ts';
+/** @internal */
+export { readIntactPrefix } from './wal/recover.ts';

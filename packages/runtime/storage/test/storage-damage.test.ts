@@ -3,6 +3,7 @@ import type { HyperSyncError } from '@hypersync/base';
 import { AbiWriter } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
 import { frame } from '../src/record.ts';
+import { readIntactPrefix } from '../src/wal/recover.ts';
 import { FakeFiles } from './storage-fake.ts';
 import { BATCHES, batchesIn, DIRECTORY, runWorkload, open, withLastWriteUnderWay } from './storage-workload.ts';
 
@@ -25,6 +26,43 @@ const opened = (files: FakeFiles): Promise<number | string> =>
     (disk) => batchesIn(disk.image()),
     ({ code, details }: HyperSyncError) => `${code} in ${String(details['file'])}`,
   );
+
+describe('the intact prefix of a log', () => {
+  const intactBatches = async (files: FakeFiles) => batchesIn(await readIntactPrefix(DIRECTORY, files));
+
+  it('is the whole log if nothing is damaged', async () => {
+    expect(await intactBatches(await afterWorkload())).toBe(BATCHES.length);
+  });
+
+  it('ends before the damaged or missing record', async () => {
+    const files = await afterWorkload(3);
+    const [path] = (await pathsOf(files)) as [string];
+    // The first record holds two batches.
+    for (const [record, batches] of [0, 2].entries()) {
+      const at = 512 * (1 + record);
+      const [flipped, zeroed, cut] = [files.afterExit(), files.afterExit(), files.afterExit()];
+      flipped.damage(path, (bytes) => void (bytes[at + 30]! ^= 1));
+      zeroed.damage(path, (bytes) => bytes.fill(0, at, at + 512));
+      cut.damage(path, (bytes) => bytes.subarray(0, at + 100));
+      for (const next of [flipped, zeroed, cut]) expect(await intactBatches(next)).toBe(batches);
+    }
+  });
+
+  it('is always a state that the disk once had, and is empty if the checkpoint is damaged', async () => {
+    for (let batches = 2; batches <= BATCHES.length; batches++) {
+      const files = await afterWorkload(batches);
+      for (const path of await pathsOf(files)) {
+        for (let at = 30; at < lengthOf(files, path); at += 512) {
+          const next = files.afterExit();
+          next.damage(path, (bytes) => void (bytes[at]! ^= 1));
+          const where = `${batches} batches, ${path}, byte ${at}`;
+          if (path.endsWith('.image')) expect(await intactBatches(next), where).toBe(0);
+          else expect(await intactBatches(next), where).toBeGreaterThanOrEqual(0);
+        }
+      }
+    }
+  });
+});
 
 describe('a corrupted disk', () => {
   it('detects a flipped bit in written data, and ignores one in unused space or an unused segment', async () => {

@@ -1,11 +1,12 @@
 import { join } from 'node:path';
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import { AbiReader } from '@hypersync/interface';
+import { AbiReader, type DurableImage } from '@hypersync/interface';
 import type { LogFiles } from '../log-files.ts';
+import { nodeLogFiles } from '../node-log-files.ts';
 import { hasHeader, readRecord, SECTOR } from '../record.ts';
-import { corruptionError } from '../storage-error.ts';
+import { corruptionError, storageError } from '../storage-error.ts';
 import { fileName, parseFileName, readHead, type FileKind } from './log-format.ts';
-import type { Memtable } from './memtable.ts';
+import { Memtable } from './memtable.ts';
 import type { Image } from './scan-log.ts';
 import { readGroup } from './write-group.ts';
 
@@ -58,6 +59,8 @@ export interface Recovered {
 interface OpenFile extends Segment {
   readonly path: string;
   readonly prepared: number;
+  /** The size of the file, without the padding of `bytes`. */
+  readonly size: number;
   readonly bytes: Buffer;
 }
 
@@ -77,24 +80,19 @@ interface End {
  */
 export async function recover(files: LogFiles, directory: string, memtable: Memtable): Promise<Recovered> {
   const names = (await files.list(directory)).toSorted();
-  const numbers = (kind: FileKind): number[] =>
-    names.flatMap((name) => {
-      const file = parseFileName(name);
-      return file?.kind === kind ? [file.number] : [];
-    });
-  const open = (kind: FileKind, number: number): Promise<OpenFile> => openFile(files, directory, kind, number);
+  const open = async (kind: FileKind, number: number): Promise<OpenFile> =>
+    requireWhole(await openFile(files, directory, kind, number));
 
-  const newest = numbers('image').at(-1);
+  const newest = lastNumberOf('image', names);
   const base = newest ?? 1;
   const start = newest === undefined ? null : readCheckpoint(await open('image', newest), memtable);
   const replay = new Replay(memtable, start?.image.after ?? 0);
-  const last = numbers('log').at(-1) ?? (newest === undefined ? 0 : base);
+  const last = lastNumberOf('log', names) ?? (newest === undefined ? 0 : base);
   const leftovers = names.filter((name) => name.endsWith('.new') || (parseFileName(name)?.number ?? base) < base);
   let discarded: Pick<Recovery, 'discarded'> = {};
   for (let number = base; number <= last; number++) {
     const file = await open('log', number).catch((thrown: unknown) => {
-      const isCorrupt = isHyperSyncError(thrown) && thrown.code === codes.storageCorrupt;
-      if (isCorrupt && replay.hasEnded && number === last) return null;
+      if (isCorruption(thrown) && replay.hasEnded && number === last) return null;
       throw thrown;
     });
     if (file !== null) replay.read(file);
@@ -105,6 +103,32 @@ export async function recover(files: LogFiles, directory: string, memtable: Memt
   }
   const { report, ...result } = replay.result(directory, start?.covers ?? 0);
   return { ...result, image: start?.image ?? null, leftovers, report: { ...report, ...discarded } };
+}
+
+/**
+ * @internal Returns the contents that a damaged log had before its first damaged or missing record, and changes no file.
+ * Later records are left out even if they are intact, because each is a change to the contents before it. The result is
+ * empty if the damage is in the checkpoint, or in a record whose effects that may partly include.
+ *
+ * @throws HS-2025 if a file has a newer format.
+ * @throws HS-2027 on an I/O error.
+ */
+export async function readIntactPrefix(directory: string, files: LogFiles = nodeLogFiles): Promise<DurableImage> {
+  const memtable = new Memtable();
+  let replay: Replay | undefined;
+  let start: ReturnType<typeof readCheckpoint> | undefined;
+  try {
+    const names = (await files.list(directory)).toSorted();
+    const newest = lastNumberOf('image', names);
+    if (newest !== undefined) start = readCheckpoint(await openFile(files, directory, 'image', newest), memtable);
+    replay = new Replay(memtable, start?.image.after ?? 0);
+    const last = lastNumberOf('log', names) ?? 0;
+    for (let number = newest ?? 1; number <= last; number++)
+      replay.read(await openFile(files, directory, 'log', number));
+  } catch (thrown) {
+    if (!isCorruption(thrown)) throw storageError(thrown, `Cannot read ${directory}`);
+  }
+  return replay !== undefined && replay.sequence >= (start?.covers ?? 0) ? memtable.sorted() : new Map();
 }
 
 /**
@@ -124,6 +148,11 @@ class Replay {
     this.#memtable = memtable;
     this.#after = after;
     this.#sequence = after;
+  }
+
+  /** The sequence number of the last record that was applied. */
+  get sequence(): number {
+    return this.#sequence;
   }
 
   /** Whether the last segment has room left, so that a later one cannot have been used. */
@@ -246,6 +275,16 @@ async function openFile(files: LogFiles, directory: string, kind: FileKind, numb
   }
   if (head === null || head.kind !== kind || head.number !== number)
     throw corruptionError(path, 0, 'the file header is invalid');
-  if (read.length < head.prepared) throw corruptionError(path, read.length, 'the file is truncated');
-  return { path, number, salt: head.salt, prepared: head.prepared, capacity: bytes.length, bytes };
+  return { path, number, salt: head.salt, prepared: head.prepared, size: read.length, capacity: bytes.length, bytes };
 }
+
+function requireWhole(file: OpenFile): OpenFile {
+  if (file.size < file.prepared) throw corruptionError(file.path, file.size, 'the file is truncated');
+  return file;
+}
+
+function lastNumberOf(kind: FileKind, sortedNames: readonly string[]): number | undefined {
+  return sortedNames.map(parseFileName).findLast((file) => file?.kind === kind)?.number;
+}
+
+const isCorruption = (thrown: unknown): boolean => isHyperSyncError(thrown) && thrown.code === codes.storageCorrupt;
