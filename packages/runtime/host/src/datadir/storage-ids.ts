@@ -109,8 +109,8 @@ export async function durableStorageIds(
 
 const encodeIds = (ids: StoredIds): Uint8Array => canonicalJsonBytes({ ...ids });
 
-/** Returns the content of a file, or what is wrong with it. */
-async function readIds(path: string): Promise<StoredIds | string> {
+/** @internal Returns the content of a file, or what is wrong with it. */
+export async function readIds(path: string): Promise<StoredIds | string> {
   const bytes = await readExpendable(path, MAX_BYTES);
   if (typeof bytes === 'string') return bytes;
   return parseJson(bytes, { maxBytes: MAX_BYTES, maxDepth: 3, source: path }) as unknown as StoredIds;
