@@ -110,9 +110,11 @@ export class RumourStore {
     return this.#kept[origin]!.get(counter) ?? null;
   }
 
-  /** Local rumours that have no signature yet. */
+  /** Local rumours that have no signature yet. They may be those of this node's previous writer. */
   get unsigned(): readonly Rumour[] {
-    return [...this.after(this.#self, 0)].filter(({ signature }) => signature === undefined);
+    return this.#kept
+      .flatMap((_, origin) => [...this.after(origin, 0)])
+      .filter(({ signature }) => signature === undefined);
   }
 
   /** Replaces a stored rumour with its signed version. Returns false if it has been pruned. */
@@ -122,7 +124,7 @@ export class RumourStore {
     if (isKept) kept.set(rumour.counter, rumour);
     if (!rumour.isPinned) return isKept;
     const index = this.#pinned.findLastIndex(
-      ({ origin, counter }) => origin === this.#self && counter === rumour.counter,
+      ({ origin, counter }) => origin === rumour.origin && counter === rumour.counter,
     );
     this.#pinned[index] = rumour;
     return true;
