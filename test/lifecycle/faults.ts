@@ -82,7 +82,7 @@ export class DataFaults {
 
   /** Flips a bit in the last but one record of a log, or in a segment of a checkpoint. */
   async damage(name: string, part: 'log' | 'state'): Promise<Outcome> {
-    const { membership, ledger } = this.#judge;
+    const { membership } = this.#judge;
     if (!membership.mayLose(name) || !membership.isIntact(name)) return BEYOND_MODEL;
     const { directory } = this.#site.world.host(name);
     const blobs = await directory.blobs.list();
@@ -96,12 +96,7 @@ export class DataFaults {
       await directory.blobs.write(blob, bytes);
     } else {
       directory.damageLogs();
-      if (!membership.needsNoQuorum) return 'done';
-      const last = ledger.writes.filter(({ host }) => host === name).slice(-2);
-      ledger.excuse(
-        'they were at the end of a damaged log',
-        (write) => last.includes(write) || write.hasDelete === true,
-      );
+      await this.#judge.damagesLog(name);
     }
     return 'done';
   }

@@ -1,9 +1,11 @@
 import { HyperSyncError } from '@hypersync/base';
+import type { DurableImage, Persist } from '@hypersync/interface';
 import { memoryBlobs, type BlobStore } from '@hypersync/state';
 import { MemoryDisk, type Disk } from '@hypersync/storage';
 import type { StoredExclusion } from '../../packages/runtime/host/src/datadir/exclusion-file.ts';
-import type { NodeStorage } from '../../packages/runtime/host/src/datadir/node-storage.ts';
+import type { NodeStorage, SetAsideLog } from '../../packages/runtime/host/src/datadir/node-storage.ts';
 import { withRecoverySteps } from '../../packages/runtime/host/src/datadir/recovery-steps.ts';
+import { originOf } from '../../packages/runtime/host/src/datadir/set-aside.ts';
 import { StorageIdTable, type StoredIds } from '../../packages/runtime/host/src/datadir/storage-ids.ts';
 import { encodeGenesis, type EpochEntry } from '../../packages/runtime/host/src/epoch/epoch.ts';
 import type { Node } from '../../packages/runtime/host/src/node/node.ts';
@@ -19,7 +21,50 @@ export interface Incarnation {
   readonly step: (what: string, about?: string) => void;
 }
 
-const copyOf = (disk: Disk): Disk => new MemoryDisk(disk.image(), disk.records);
+/** A log that remembers its records, so that it can tell what it held before any of them. */
+class Log extends MemoryDisk {
+  /** The batches of each record. */
+  readonly #records: (readonly Persist[])[];
+  #pending: Persist[] = [];
+
+  constructor(image?: DurableImage, records: readonly (readonly Persist[])[] = []) {
+    super(image, records.length);
+    this.#records = [...records];
+  }
+
+  override write(batch: Persist): void {
+    super.write(batch);
+    this.#pending.push(batch);
+  }
+
+  override async flush(): Promise<readonly number[]> {
+    const tokens = await super.flush();
+    const flushed = this.#pending.findLastIndex(({ token }) => token <= this.durable) + 1;
+    if (tokens.length > 0) this.#records.push(this.#pending.splice(0, flushed));
+    return tokens;
+  }
+
+  override close(): Promise<void> {
+    this.#pending = [];
+    return super.close();
+  }
+
+  copy(): Log {
+    return new Log(this.image(), this.#records);
+  }
+
+  /** Returns the contents after the first `count` records. */
+  imageAfter(count: number): DurableImage {
+    const image = new Map<string, Uint8Array>();
+    const batches = this.#records.slice(0, count).flat();
+    for (const write of batches.flatMap(({ writes }) => writes)) {
+      if (write.op === 'put') image.set(write.key, write.value);
+      else if (write.op === 'delete') image.delete(write.key);
+      else for (const key of image.keys()) if (key >= write.from && key < write.to) image.delete(key);
+    }
+    return image;
+  }
+}
 
 /**
  * A simulated data directory, shared by a node's incarnations. Every operation takes time, and unflushed writes are
@@ -39,9 +84,11 @@ export class SimulatedDataDirectory {
   #ids: StoredIds;
   readonly #entries = new Map<number, EpochEntry>();
   readonly #votes = new Map<number, Uint8Array>();
-  readonly #logs = new Map<number, Disk>();
-  /** The logs that fail their checksums when they are next opened. */
-  readonly #damaged = new WeakSet<Disk>();
+  readonly #logs = new Map<number, Log>();
+  /** The logs that fail their checksums when they are next opened, with the number of records before the damage. */
+  readonly #damaged = new WeakMap<Log, number>();
+  /** The logs that were last set aside, by epoch. */
+  readonly #setAside = new Map<number, SetAsideLog>();
   /** The logs whose member has yet to catch up, by epoch. */
   readonly #catchingUp = new Set<number>();
   readonly #open = new Set<Disk>();
@@ -94,6 +141,7 @@ export class SimulatedDataDirectory {
         return change(`it keeps epoch ${number}`, `it kept epoch ${number}`, () => this.#entries.set(number, entry));
       },
       openDisk: (epoch) => this.#openDisk(incarnation, epoch, () => storageIds.flush()),
+      readSetAside: async (epoch) => this.#setAside.get(epoch) ?? null,
       isCatchingUp: async (epoch) => this.#catchingUp.has(epoch),
       markCatchingUp: (epoch, isSet) =>
         isSet
@@ -124,15 +172,17 @@ export class SimulatedDataDirectory {
     for (const [epoch, vote] of this.#votes) copy.#votes.set(epoch, vote);
     for (const epoch of this.#catchingUp) copy.#catchingUp.add(epoch);
     for (const [epoch, log] of this.#logs) {
-      copy.#logs.set(epoch, copyOf(log));
-      if (this.#damaged.has(log)) copy.#damaged.add(copy.#logs.get(epoch)!);
+      copy.#logs.set(epoch, log.copy());
+      const intact = this.#damaged.get(log);
+      if (intact !== undefined) copy.#damaged.set(copy.#logs.get(epoch)!, intact);
     }
+    for (const [epoch, log] of this.#setAside) copy.#setAside.set(epoch, log);
     return copy;
   }
 
   /** Copies an epoch's log. After a call of the returned function, the next incarnation finds the copy. */
   copyLog(epoch: number): () => void {
-    const copy = copyOf(this.#logs.get(epoch)!);
+    const copy = this.#logs.get(epoch)!.copy();
     return () => void this.#logs.set(epoch, copy);
   }
 
@@ -142,24 +192,32 @@ export class SimulatedDataDirectory {
     this.volume.release();
   }
 
-  /** Flips a bit near the end of each log. The node notices that when it next opens the log. */
-  damageLogs(): void {
-    for (const log of this.#logs.values()) this.#damaged.add(log);
+  /** Flips a bit in a record of each log, counted from its end. The node notices that when it next opens the log. */
+  damageLogs(fromEnd = 2): void {
+    for (const log of this.#logs.values()) this.#damaged.set(log, Math.max(0, log.records - fromEnd));
   }
 
-  /** Returns the directory as `setAside` leaves it: with the checkpoints, a new storage ID and no epoch. */
-  withEpochsSetAside(storageId: string): Promise<SimulatedDataDirectory> {
-    const forgotten = this.latest?.genesis.epoch.number ?? 1;
-    return this.#withCheckpoints({ own: storageId, epoch: 0, others: {}, forgotten });
+  /** Returns the directory as `setAside` leaves it: with the checkpoints, a new storage ID, and its logs aside. */
+  async withEpochsSetAside(storageId: string): Promise<SimulatedDataDirectory> {
+    const epoch = this.latest?.genesis.epoch ?? null;
+    const next = await this.#withCheckpoints({ own: storageId, epoch: 0, others: {}, forgotten: epoch?.number ?? 1 });
+    for (const [number, log] of this.#logs)
+      next.#setAside.set(number, { image: this.#intactPartOf(log), ...originOf(number, this.#ids, epoch) });
+    return next;
   }
 
-  /** Returns the bytes of the latest genesis, the logs and the checkpoints, to search for a value in them. */
+  /** Returns the bytes of the latest genesis, the intact records and the checkpoints, to search for a value in them. */
   async contents(): Promise<Buffer> {
     const { latest } = this;
-    const logs = [...this.#logs.values()].flatMap((log) => [...log.image().values()]);
+    const logs = [...this.#logs.values()].flatMap((log) => [...this.#intactPartOf(log).values()]);
     const offered = latest?.offer?.flatMap(({ values }) => values) ?? [];
     const blobs = (await this.blobs.list()).map((name) => this.#readBlob(name));
     return Buffer.concat([...(latest === null ? [] : [encodeGenesis(latest.genesis)]), ...offered, ...logs, ...blobs]);
+  }
+
+  #intactPartOf(log: Log): DurableImage {
+    const intact = this.#damaged.get(log);
+    return intact === undefined ? log.image() : log.imageAfter(intact);
   }
 
   #readBlob(name: string): Buffer {
@@ -186,7 +244,7 @@ export class SimulatedDataDirectory {
 
   async #openDisk(incarnation: Incarnation, epoch: number, beforeWrite: () => Promise<void>): Promise<Disk> {
     await this.#reach(incarnation, 'before it opens a log', `epoch ${epoch}`);
-    const disk = this.#logs.get(epoch) ?? new MemoryDisk();
+    const disk = this.#logs.get(epoch) ?? new Log();
     this.#logs.set(epoch, disk);
     if (this.#damaged.has(disk)) {
       const damage = new HyperSyncError('HS-2024', `A record in the log of epoch ${epoch} fails its checksum.`);

@@ -80,6 +80,23 @@ it('a Byzantine member with a damaged log keeps its files aside and rejoins, unl
   expect((await damaged.cli('status')).running.identity.clusterId).toBe(await clusterIdOf(first));
 });
 
+it('a member without a quorum passes on the writes that precede the damage in its log', async () => {
+  const [other, damaged] = await startInProcess(2, 'crdt');
+  for (const member of [other, damaged])
+    await eventually(async () => expect(await clusterIdOf(member)).toBeTypeOf('string'));
+  await other.stop();
+  for (const value of ['blue', 'green']) await put(damaged, value);
+  await damaged.stop();
+  const log = damaged.pathOf('data/epochs/1/log/0000000001.log');
+  const bytes = readFileSync(log);
+  bytes[bytes.indexOf('green')]! ^= 1;
+  writeFileSync(log, bytes);
+
+  await Promise.all([other.start(), damaged.start()]);
+  for (const member of [other, damaged]) await expectValue(member, 'blue');
+  await eventually(async () => expect(existsSync(damaged.pathOf('data/epochs/2/behind'))).toBe(false));
+});
+
 it('a blank node without a cluster file is found by members that its configuration lacks', async () => {
   const [founder, other] = await startInProcess(3, 'raft');
   await put(other, 'blue');

@@ -60,16 +60,29 @@ export class Judge {
 
   /** Call just before a member's data directory is replaced. Without a quorum, the writes that only it has go too. */
   async losesData(name: string): Promise<void> {
+    this.membership.lostData(name);
+    const others = await this.#noteLoss(name);
+    if (others !== null) await this.ledger.excuseUnlessAt('only a lost disk had them', others);
+  }
+
+  /** Call when a member's log has been damaged. The writes in the records before the damage must survive. */
+  async damagesLog(name: string): Promise<void> {
+    const others = await this.#noteLoss(name);
+    if (others === null) return;
+    await this.ledger.excuseUnlessAt('they were at the end of a damaged log', [name, ...others]);
+  }
+
+  /** Notes what a member must have again before it is ready. Returns the other members, or null under a quorum. */
+  async #noteLoss(name: string): Promise<readonly string[] | null> {
     const { membership, ledger } = this;
-    membership.lostData(name);
     this.#losses.delete(name);
-    if (!membership.needsNoQuorum) return;
+    if (!membership.needsNoQuorum) return null;
     const others = membership.members.filter((other) => other !== name && !membership.isStray(other));
     const [hadIt, ...haveIt] = await Promise.all([name, ...others].map((one) => ledger.searcherOf([one])));
     const had = ledger.writes.filter(hadIt!);
     const shared = new Map(others.map((other, i) => [other, had.filter(haveIt[i]!)]));
     this.#losses.set(name, { at: this.#site.now, shared });
-    await ledger.excuseUnlessAt('only a lost disk had them', others);
+    return others;
   }
 
   /** Call when the cluster's history starts again from a survivor or a backup. */

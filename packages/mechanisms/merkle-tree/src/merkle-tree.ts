@@ -133,7 +133,9 @@ export class MerkleTree implements ConsensusMechanism<G> {
     else this.#settle(now);
     const written = replica.flush();
     if (this.#config.signs) for (const row of written) this.#repair.sign(row);
-    for (const rows of batches(written, this.#config.maxPartBytes)) this.#send('all', { type: 'write', rows });
+    // A row of this node's previous writer that was signed just now reaches the peers through repair.
+    const own = written.filter(({ author }) => author === this.#writers.ids[this.#self]);
+    for (const rows of batches(own, this.#config.maxPartBytes)) this.#send('all', { type: 'write', rows });
     // A digest that overtook the writes that it counts would start a needless repair.
     this.#runAntiEntropy(now);
     return replica.output.take(replica.position);

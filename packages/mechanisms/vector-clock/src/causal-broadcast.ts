@@ -95,10 +95,10 @@ export class CausalBroadcast {
     return this.#after(vector, Number.POSITIVE_INFINITY, false).events;
   }
 
-  /** Local events that have no signature yet. */
+  /** Local events that have no signature yet. They may be those of this node's previous writer. */
   get unsigned(): readonly CausalEvent[] {
     if (!this.#limits.signs) return [];
-    return this.#unstable[this.#self]!.filter(({ signature }) => signature.length === 0);
+    return this.#unstable.flat().filter(({ signature }) => signature.length === 0);
   }
 
   /** Replaces a retained event with its signed version. Returns false if it has been pruned. */
@@ -272,8 +272,10 @@ export class CausalBroadcast {
   /** Lowers `floor` below the local events that still need a signature, which a restart must request again. */
   #keepingUnsigned(floor: Vector): Vector {
     if (!this.#limits.signs) return floor;
-    const signed = this.#unstable[this.#self]!.findLastIndex(({ signature }) => signature.length > 0) + 1;
-    return floor.with(this.#self, Math.min(floor[this.#self]!, this.#stable[this.#self]! + signed));
+    return floor.map((counter, author) => {
+      const signed = this.#unstable[author]!.findLastIndex(({ signature }) => signature.length > 0) + 1;
+      return Math.min(counter, this.#stable[author]! + signed);
+    });
   }
 
   #discard(after: Vector): Pruned {

@@ -8,7 +8,7 @@ import { auditScrub } from './audit/scrub-audit.ts';
 import { openClusterFile } from './datadir/cluster-file.ts';
 import { claimForMachine, durableStorage, lockDataFolder } from './datadir/durable-storage.ts';
 import { isLogLost } from './datadir/recovery-steps.ts';
-import { canRejoin, isBeingSetAside, setAside } from './datadir/set-aside.ts';
+import { canRejoin, isBeingSetAside, readSetAside, setAside } from './datadir/set-aside.ts';
 import { keyRingFrom } from './driver/key-ring.ts';
 import type { Epoch, Genesis } from './epoch/epoch.ts';
 import { nextFeatures } from './epoch/features.ts';
@@ -175,7 +175,7 @@ interface StartHooks {
   readonly onTransport: (transport: GrpcTransport) => void;
 }
 
-/** Starts the node. If its log is damaged and other members can readmit it, it starts without that log. */
+/** Starts the node. If its log is damaged and other members can readmit it, it sets that log aside. */
 async function startOrRejoin(options: CreateNodeOptions, machine: StateMachine, hooks: StartHooks): Promise<Node> {
   const { dataDir, nodeId: self, peers, rejoins = true } = options;
   if (isBeingSetAside(dataDir)) await setAside(dataDir, self);
@@ -233,7 +233,7 @@ async function start(
       openRealm: (plugin, stateBytes) =>
         realms.open(isRunning(node, plugin) ? { ...plugin, assertLoadable: async () => {} } : plugin, stateBytes),
       ...(options.record === true ? { record: recorderIn(options.dataDir) } : {}),
-      storage,
+      storage: { ...storage, readSetAside: (logEpoch) => readSetAside(options.dataDir, self, logEpoch) },
       release: (reason) => realms.end(reason).finally(release),
       addressOf: (id) => addresses.get(id) ?? null,
       configuredPeers: [...addresses.keys()],

@@ -19,7 +19,9 @@ export interface Writer {
  * - count a peer's acknowledgement only if it was made in the current epoch, because a peer in an earlier one may
  *   still have received writes from a writer that is now retired;
  * - if it finds its storage empty, fetch the whole state from a member that has it. Until then it is not `ready` and
- *   rejects reads and writes as `no-quorum`, also after a restart.
+ *   rejects reads and writes as `no-quorum`, also after a restart;
+ * - accept the storage of its node's previous writer, and pass on that writer's writes. A member that is readmitted
+ *   after damage to its log starts with the contents that the log had before the damage.
  *
  * Messages pass only between members that are in the same epoch.
  */

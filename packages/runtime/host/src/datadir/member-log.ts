@@ -1,27 +1,60 @@
-/** @file Opens a member's write-ahead log, and prepares it if the member is new in a lineage. */
-import type { NodeId } from '@hypersync/interface';
+/** @file Opens a member's write-ahead log, and prepares it if the member is a new writer in a lineage. */
+import { writerId, type DurableImage, type NodeId, type Writer } from '@hypersync/interface';
 import type { Disk } from '@hypersync/storage';
 import type { Genesis } from '../epoch/epoch.ts';
-import { logEpochOf } from '../epoch/lineage.ts';
+import { periodsSince } from '../epoch/epoch-history.ts';
+import { hasForked, lineageOf, logEpochOf } from '../epoch/lineage.ts';
+import { writeImage } from '../epoch/state-import.ts';
 import type { NodeStorage } from './node-storage.ts';
 
+interface LogOwner {
+  readonly self: NodeId;
+  readonly storage: NodeStorage;
+}
+
 /**
- * Opens the log that a member uses in an epoch. If that continues an earlier epoch and the log is empty, the member is
- * first marked as catching up, so that it still knows after a restart with part of the state.
+ * Opens the log that a member uses in an epoch. If that continues an earlier epoch and the log is empty:
+ *
+ * 1. The member is marked as catching up, so that it still knows after a restart with part of the state.
+ * 2. If it was readmitted because its former log was damaged, the new log starts with what was intact of that one.
+ *
+ * The intact records are a state that the member once had, so the mechanism merges it like that of a member that has
+ * been away. The lost records do no harm, because their writer is retired and its counters are never used again.
  *
  * @param open Opens the log as it is.
  */
-export async function openMemberLog(
-  genesis: Genesis,
-  { self, storage }: { readonly self: NodeId; readonly storage: NodeStorage },
-  open: () => Promise<Disk>,
-): Promise<Disk> {
+export async function openMemberLog(genesis: Genesis, owner: LogOwner, open: () => Promise<Disk>): Promise<Disk> {
   const disk = await open();
   if (genesis.transferred.kind !== 'continued' || disk.records !== 0) return disk;
   try {
-    await storage.markCatchingUp(logEpochOf(genesis, self), true);
+    await owner.storage.markCatchingUp(logEpochOf(genesis, owner.self), true);
+    const image = await readFormerLog(genesis, owner);
+    if (image !== null && image.size > 0) await writeImage(disk, image);
   } finally {
     await disk.close();
   }
   return open();
+}
+
+/** Returns the intact part of the log that the member has set aside, or null if that must not or cannot be used. */
+async function readFormerLog(genesis: Genesis, { self, storage }: LogOwner): Promise<DurableImage | null> {
+  const { epoch, transferred } = genesis;
+  const writer = replacedWriterOf(genesis, self);
+  if (writer === undefined || transferred.kind !== 'continued') return null;
+  const log = await storage.readSetAside?.(writer.since);
+  if (log == null || (log.clusterId ?? epoch.clusterId) !== epoch.clusterId) return null;
+  // An old copy of the directory may have given other writes the counters that the peers know.
+  const mark = transferred.marks[writerId(transferred.lineage, writer)];
+  return mark !== undefined && log.history !== null && hasForked(mark, log.history) ? null : log.image;
+}
+
+/**
+ * Returns the writer that a readmission has replaced with the member's current one. A member that was removed and added
+ * again has none, because the others may have concluded in between that no more of its writes can arrive.
+ */
+function replacedWriterOf(genesis: Genesis, self: NodeId): Writer | undefined {
+  const before = logEpochOf(genesis, self) - 1;
+  const [period] = periodsSince(genesis, before);
+  if (period === undefined || period.firstEpoch > before || !period.members.some(({ id }) => id === self)) return;
+  return lineageOf(genesis).writers.findLast(({ node, isRetired }) => node === self && isRetired);
 }

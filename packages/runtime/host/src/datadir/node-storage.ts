@@ -1,9 +1,20 @@
+import type { DurableImage } from '@hypersync/interface';
 import { memoryBlobs, type BlobStore } from '@hypersync/state';
 import { MemoryDisk, type Disk, type OnFinding } from '@hypersync/storage';
 import type { EpochEntry, Genesis } from '../epoch/epoch.ts';
+import type { StartHistory } from '../epoch/peer-messages.ts';
 import type { StoredExclusion } from './exclusion-file.ts';
 import { memoryStorageIds, type StorageIds } from './storage-ids.ts';
 import type { Volume } from './volume.ts';
+
+/** What remains of a log that was set aside. */
+export interface SetAsideLog {
+  /** The mechanism's storage as it was before the first damaged record. */
+  readonly image: DurableImage;
+  /** The cluster to which the log belongs, and the processes that have opened it. Each is null if it is unknown. */
+  readonly clusterId: string | null;
+  readonly history: StartHistory | null;
+}
 
 /** A node's persistent state: the genesis and the disk of each epoch, and the checkpoints of the application. */
 export interface NodeStorage {
@@ -19,6 +30,8 @@ export interface NodeStorage {
   begin(entry: EpochEntry): Promise<void>;
   /** Opens an epoch's disk, with the contents that the last incarnation left. */
   openDisk(epoch: number): Promise<Disk>;
+  /** Returns the log of an epoch among the files that were last set aside, or null. It is absent without files. */
+  readSetAside?(logEpoch: number): Promise<SetAsideLog | null>;
   /** Whether the member that uses an epoch's log has yet to catch up with its peers for the first time. */
   isCatchingUp(logEpoch: number): Promise<boolean>;
   markCatchingUp(logEpoch: number, isCatchingUp: boolean): Promise<void>;

@@ -1,16 +1,21 @@
-/** @file Moves a damaged consensus log out of the way, so that its member can rejoin with a new incarnation. */
+/**
+ * @file Moves a damaged consensus log out of the way, so that its member can rejoin with a new incarnation, and reads
+ * what is intact of it afterwards.
+ */
 import { existsSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { NodeId } from '@hypersync/interface';
-import { nodeLogFiles, storageError } from '@hypersync/storage';
+import { nodeLogFiles, readIntactPrefix, storageError } from '@hypersync/storage';
 import type { Epoch } from '../epoch/epoch.ts';
 import { hasIdentity } from '../epoch/identity.ts';
 import type { RememberedCluster } from './cluster-file.ts';
 import { durableStorage, numbersIn, readStoredEpoch } from './durable-storage.ts';
 import { readExclusion } from './exclusion-file.ts';
 import { keepState } from './keep-state.ts';
+import type { SetAsideLog } from './node-storage.ts';
 import { OwnerFile } from './owner-file.ts';
+import { readIds, type StoredIds } from './storage-ids.ts';
 
 const ARCHIVE = 'set-aside';
 /** The files are gathered under this name, so that a node that crashes meanwhile finishes the move. */
@@ -70,6 +75,33 @@ export async function setAside(dataDir: string, self: NodeId): Promise<string> {
   } catch (thrown) {
     throw storageError(thrown, `Cannot move the damaged files to ${archive}`);
   }
+}
+
+/**
+ * Reads the log of an epoch among the files that were last set aside, without changing them. Returns null if they have
+ * no such log.
+ *
+ * @throws HS-2027 on an I/O error.
+ */
+export async function readSetAside(dataDir: string, self: NodeId, logEpoch: number): Promise<SetAsideLog | null> {
+  const archive = join(dataDir, ARCHIVE);
+  if (!existsSync(archive)) return null;
+  const kept = join(archive, String((await numbersIn(archive)).at(-1)));
+  const directory = join(kept, 'epochs', String(logEpoch), 'log');
+  if (!existsSync(directory)) return null;
+
+  const copies = [await readIds(join(kept, 'lives')), await readIds(join(kept, 'lives.copy'))];
+  const ids = copies.find((copy) => typeof copy !== 'string');
+  // The damage may be in the genesis.
+  const [stored] = await Promise.allSettled([readStoredEpoch(kept, self)]);
+  const epoch = stored.status === 'fulfilled' ? stored.value : null;
+  return { image: await readIntactPrefix(directory), ...originOf(logEpoch, ids, epoch) };
+}
+
+/** Returns what the storage IDs and the latest epoch of a directory tell about one of its logs. */
+export function originOf(log: number, ids: StoredIds | undefined, epoch: Epoch | null): Omit<SetAsideLog, 'image'> {
+  const { startsLog, firstStart: first = 1, starts = [], clusterId = null } = ids ?? {};
+  return { clusterId: epoch?.clusterId ?? clusterId, history: startsLog === log ? { log, first, starts } : null };
 }
 
 /** A folder without a genesis may belong to an epoch that was only prepared. */

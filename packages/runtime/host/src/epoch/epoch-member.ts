@@ -34,7 +34,7 @@ import type { NodePort } from '../driver/node-port.ts';
 import { outcomeOf } from '../driver/outcome-listener.ts';
 import { WriteFence } from '../driver/write-fence.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
-import { importState, memberCapacity } from './state-import.ts';
+import { importState, memberCapacity, writeImage } from './state-import.ts';
 import { imageBytes, storesOwnState } from '../plugins/state-capacity.ts';
 import type { Time } from '../primitives/time.ts';
 import type { Genesis } from './epoch.ts';
@@ -355,9 +355,7 @@ export class EpochMember {
       );
     }
     const disk = this.#disk!;
-    disk.write({ token: 1, sync: true, writes: [...image].map(([key, value]) => ({ op: 'put', key, value })) });
-    await disk.flush();
-    // Reopen the disk, because the write above used token 1 and the mechanism also counts from 1.
+    await writeImage(disk, image);
     await disk.close();
     this.#disk = await this.deps.openDisk(number);
   }

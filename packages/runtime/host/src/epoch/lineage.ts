@@ -9,8 +9,9 @@ import {
   type Writer,
 } from '@hypersync/interface';
 import { hasFeature } from '@hypersync/kv-model';
-import type { ClusterMember, Epoch, Genesis } from './epoch.ts';
+import type { ClusterMember, Epoch, Genesis, LogMark } from './epoch.ts';
 import { periodsSince } from './epoch-history.ts';
+import type { StartHistory } from './peer-messages.ts';
 
 interface RunningEpoch {
   readonly genesis: Genesis;
@@ -44,6 +45,13 @@ export function writerOf({ writers }: Lineage, member: NodeId): Writer | undefin
 /** Returns the epoch whose write-ahead log a member uses. A log belongs to a writer, and lasts as long as that. */
 export function logEpochOf(genesis: Genesis, member: NodeId): number {
   return writerOf(lineageOf(genesis), member)?.since ?? genesis.epoch.number;
+}
+
+/** Whether a log's starts show that it is a copy, which lacks the run of a peer's mark or was restarted before it. */
+export function hasForked(mark: LogMark, history: StartHistory): boolean {
+  if (mark.start === undefined || mark.start < history.first) return false;
+  const [seen, next] = history.starts.slice(mark.start - history.first);
+  return seen?.run !== mark.run || (next !== undefined && next.records < mark.records);
 }
 
 /** Returns the members of earlier epochs of the lineage whose keys are not current. Their writes may still arrive. */

@@ -9,6 +9,7 @@ import {
   type MechanismInit,
 } from '@hypersync/interface';
 import type { Realm } from '@hypersync/sandbox';
+import type { Disk } from '@hypersync/storage';
 import { stateCapacity } from '../plugins/state-capacity.ts';
 import type { Genesis, TransferredState } from './epoch.ts';
 
@@ -49,4 +50,10 @@ export function inheritedBytes(transferred: TransferredState): number {
   let bytes = 0;
   for (const { key, values } of transferred.entries) for (const value of values) bytes += key.length + value.length;
   return bytes;
+}
+
+/** Writes an image to an empty disk, atomically. Reopen the disk afterwards, because a mechanism's tokens start at 1. */
+export async function writeImage(disk: Disk, image: DurableImage): Promise<void> {
+  disk.write({ token: 1, sync: true, writes: [...image].map(([key, value]) => ({ op: 'put', key, value })) });
+  await disk.flush();
 }

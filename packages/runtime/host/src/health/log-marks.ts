@@ -1,7 +1,7 @@
 import { writerId, type Lineage, type NodeId } from '@hypersync/interface';
 import type { StorageIds } from '../datadir/storage-ids.ts';
 import type { Genesis, LogMark, WriterMarks } from '../epoch/epoch.ts';
-import { lineageOf, writerOf } from '../epoch/lineage.ts';
+import { hasForked, lineageOf, writerOf } from '../epoch/lineage.ts';
 import type { Progress, StartHistory } from '../epoch/peer-messages.ts';
 
 type Report = Pick<Progress, 'run' | 'recordsAtStart' | 'records'>;
@@ -89,8 +89,5 @@ export class LogMarks {
 
 function hasForgotten(mark: LogMark, { run, recordsAtStart }: Report, history: StartHistory | undefined): boolean {
   if (mark.run === run) return false;
-  if (recordsAtStart < mark.records) return true;
-  if (history === undefined || mark.start === undefined || mark.start < history.first) return false;
-  const [seen, next] = history.starts.slice(mark.start - history.first);
-  return seen?.run !== mark.run || next === undefined || next.records < mark.records;
+  return recordsAtStart < mark.records || (history !== undefined && hasForked(mark, history));
 }
