@@ -1,6 +1,6 @@
 import { codes, HyperSyncError, isHyperSyncError, type Random } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
-import type { NodeId } from '@hypersync/interface';
+import type { NodeId, VersionVector } from '@hypersync/interface';
 import type { NodeStorage } from '../datadir/node-storage.ts';
 import type { Epoch, Genesis, WriterMarks } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
@@ -119,8 +119,13 @@ export class Continuation {
 
   /** Whether these members are in the epoch and have fetched its state. */
   async haveState(ids: readonly NodeId[], epoch: number): Promise<boolean> {
-    const replies = await Promise.all(ids.map((id) => this.#askFrontier(id, { epoch, leaves: false })));
-    return replies.every((reply) => reply !== null && reply !== 'joining');
+    return (await Promise.all(ids.map((id) => this.frontierOf(id, epoch)))).every((frontier) => frontier !== null);
+  }
+
+  /** Resolves to the writes that a member has, or to null unless it is in the epoch and has fetched its state. */
+  async frontierOf(id: NodeId, epoch: number): Promise<VersionVector | null> {
+    const reply = await this.#askFrontier(id, { epoch, leaves: false });
+    return reply === 'joining' ? null : reply;
   }
 
   async #propose(member: EpochMember, ending: Ending, { lost, until }: EndRequest): Promise<EndResult> {
