@@ -1,4 +1,4 @@
-import { errorFrom } from '@hypersync/base';
+import { codes, errorFrom } from '@hypersync/base';
 import { mayHaveTakenEffect } from '@hypersync/client';
 import type { Prng } from '@hypersync/consensus-kit';
 import { extended, NEW_SESSION } from '@hypersync/interface';
@@ -90,7 +90,10 @@ export class Clients {
     const [calledAt, wasCovered, { position: written }] = [this.#site.now, this.#judge.covers(name), write];
     const session = written?.class === 'causal' ? { after: extended(NEW_SESSION, written) } : {};
     const result = await this.#call('read', name, () => node.read(write.key, session));
-    if (result.kind !== 'ok' || !wasCovered || !this.#judge.covers(name)) return;
+    if (!wasCovered || !this.#judge.covers(name)) return;
+    if (result.kind === 'refused' && result.code === codes.sessionLost && write.expected === 'present')
+      this.#site.fail('durability', `${name} calls the session of key "${write.key}" lost`);
+    if (result.kind !== 'ok') return;
     const [{ position }, values] = [result.value, textsOf(result.value.values)];
     const followsWrite = 'after' in session && position.class === 'causal' && write.expected === 'present';
     // A node may still be in a linearizable epoch when another has acknowledged a write in the next one.

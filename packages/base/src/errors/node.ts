@@ -99,6 +99,14 @@ export const NODE_ERRORS = {
     exit: 65,
     http: 400,
   },
+  'HS-2063': {
+    title: 'Session names a lost write',
+    cause:
+      'The causal session has seen a write that no member has. The only disk with that write was lost or damaged, its member was removed, or the cluster was rebuilt. The request had no effect.',
+    hint: 'Send the request again without the session, and continue with the session of its response. The client library does that by itself. Read your recent writes, and repeat those that are missing.',
+    exit: 65,
+    http: 410,
+  },
   'HS-2090': {
     title: 'Member cannot lead',
     cause: 'The node that should become the leader is not a member, or is unreachable, behind or failed.',
@@ -138,6 +146,7 @@ export const NODE_CODES = {
   stateFull: 'HS-2060',
   watchInterrupted: 'HS-2061',
   invalidProof: 'HS-2062',
+  sessionLost: 'HS-2063',
   unfitLeader: 'HS-2090',
   leaderNotMoved: 'HS-2091',
   tooFewAuthorizers: 'HS-2092',

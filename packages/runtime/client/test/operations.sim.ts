@@ -32,6 +32,16 @@ it('client.siblings offers every operation of vector-clock', () =>
     expect(await siblings.delete('cart', both.context)).toBe(true);
   }));
 
+it('a client whose session names a lost write warns once, and goes on in a new session', async () => {
+  await using cluster = await simulateCluster('vector-clock', 2);
+  using warnings = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  const client = cluster.client({ session: { epoch: 1, seen: { n2: 500 } } });
+  await Promise.all([client.kv.put('color', 'blue'), client.read('size'), client.siblings.get('shape')]);
+  expect(warnings.mock.calls).toEqual([[expect.stringContaining('HS-2063'), 'HyperSyncWarning']]);
+  expect(Object.values(client.session.seen)).toEqual([1]);
+  expect((await client.read('color')).values).toHaveLength(1);
+});
+
 it('client.tree offers every operation of merkle-tree', () =>
   coverOperations('merkle-tree', async ({ kv, tree }) => {
     await kv.put('apple', BINARY);

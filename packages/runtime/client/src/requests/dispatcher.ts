@@ -1,5 +1,5 @@
-import { codes, HyperSyncError, LIMITS, type Random } from '@hypersync/base';
-import { extended, type Position, type ReadLevel, type SessionToken } from '@hypersync/interface';
+import { codes, HyperSyncError, isHyperSyncError, LIMITS, type Random } from '@hypersync/base';
+import { extended, NEW_SESSION, type Position, type ReadLevel, type SessionToken } from '@hypersync/interface';
 import {
   checkStoreRequest,
   isStoreQuery,
@@ -15,6 +15,7 @@ import {
   type ProposeRequest,
   type StoreConnection,
 } from '@hypersync/network';
+import { warn } from '../arguments/complaints.ts';
 import { checkShape } from '../arguments/request-shape.ts';
 import { checkTextKey } from '../keys.ts';
 import type { Retrier } from '../retry.ts';
@@ -26,6 +27,8 @@ export class Dispatcher {
   readonly #retrier: Retrier;
   readonly #sessions: SessionPool;
   #session: SessionToken;
+  /** How many sessions have ended because they named a lost write. */
+  #lostSessions = 0;
 
   constructor(connection: StoreConnection, retrier: Retrier, random: Random, session: SessionToken) {
     this.#connection = connection;
@@ -41,7 +44,7 @@ export class Dispatcher {
   async read(key: string, options: RequestOptions): ReturnType<StoreConnection['read']> {
     checkTextKey(key, Number.MAX_SAFE_INTEGER);
     const answer = await this.#retrier.query(options, () =>
-      this.#connection.read({ key, ...this.#readOptions(options.level) }),
+      this.#inSession(() => this.#connection.read({ key, ...this.#readOptions(options.level) })),
     );
     this.#follow(answer.position);
     return answer;
@@ -56,7 +59,7 @@ export class Dispatcher {
     const send = (envelope: ExecuteOptions): Promise<StoreResponse<Request>> =>
       this.#connection.execute(request, envelope) as Promise<StoreResponse<Request>>;
     const response = isStoreQuery(request)
-      ? await this.#retrier.query(options, () => send(this.#readOptions(options.level)))
+      ? await this.#retrier.query(options, () => this.#inSession(() => send(this.#readOptions(options.level))))
       : await this.#once(options, send);
     if (response.position !== undefined) this.#follow(response.position);
     return response;
@@ -89,8 +92,24 @@ export class Dispatcher {
       return send(isPlain ? { session } : { session, ...(repeats > 0 && { repeats }), ...this.#after });
     };
     return this.#sessions.use((id, sequence) =>
-      this.#retrier.write(options, (repeats) => attempt({ id, sequence }, repeats)),
+      this.#retrier.write(options, (repeats) => this.#inSession(() => attempt({ id, sequence }, repeats))),
     );
+  }
+
+  /** Sends a request. If the session names a lost write, the request has had no effect and is sent in a new session. */
+  #inSession<T>(send: () => Promise<T>): Promise<T> {
+    if (this.#session.epoch === 0) return send();
+    const lostBefore = this.#lostSessions;
+    return send().catch((thrown: unknown) => {
+      if (!isHyperSyncError(thrown) || thrown.code !== codes.sessionLost) throw thrown;
+      // Concurrent calls all fail, and only the first of them ends the session.
+      if (this.#lostSessions === lostBefore) {
+        this.#lostSessions++;
+        this.#session = NEW_SESSION;
+        warn(`${thrown.code}: ${thrown.message} They are lost, and the client goes on in a new session.`);
+      }
+      return send();
+    });
   }
 
   /** An eventual read does not wait for the node to catch up with the session. */

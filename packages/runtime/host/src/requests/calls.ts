@@ -150,13 +150,13 @@ export class ProposeCall implements RetryableRequest {
   session: OperationId;
   readonly bytes: number;
   readonly repeats: number | undefined;
+  readonly after: SessionToken | undefined;
   readonly timeoutMs: number;
   readonly until: number;
   readonly isExtensible: boolean;
   readonly #context: CallContext;
   readonly #caller: Caller<Committed>;
   readonly #proposal: Proposal;
-  readonly #after: SessionToken | undefined;
   readonly #readmit: CallOptions['readmit'];
   readonly #began: number;
   readonly #operation: OperationId;
@@ -183,7 +183,7 @@ export class ProposeCall implements RetryableRequest {
     this.#context = context;
     this.#caller = caller;
     this.#proposal = proposal;
-    this.#after = options.after;
+    this.after = options.after;
     this.#readmit = options.readmit;
     this.#began = context.record.clock();
   }
@@ -204,7 +204,7 @@ export class ProposeCall implements RetryableRequest {
   }
 
   submit(member: EpochMember, listener: OutcomeListener): void {
-    const after = causalDependencies(member, this.#after);
+    const after = causalDependencies(member, this.after);
     if (after === null) return listener.resolve(BEHIND);
     if (!admitGrowth(member, isDelete(this.#proposal) ? null : this.bytes)) return listener.resolve(UNMEASURED);
     const request = asDeleteRequest(member, this.#proposal);
@@ -269,6 +269,7 @@ export class ProposeCall implements RetryableRequest {
 
 export class ReadCall implements RetryableRequest {
   readonly what = 'read';
+  readonly after: SessionToken | undefined;
   readonly timeoutMs: number;
   readonly until: number;
   readonly isExtensible: boolean;
@@ -279,6 +280,7 @@ export class ReadCall implements RetryableRequest {
   readonly #began: number;
 
   constructor(context: CallContext, caller: Caller<ReadAnswer>, key: string, options: ReadOptions) {
+    this.after = options.after;
     this.timeoutMs = options.timeoutMs ?? context.timeoutMs;
     this.until = performance.now() + this.timeoutMs;
     this.isExtensible = options.timeoutMs === undefined;
@@ -294,7 +296,7 @@ export class ReadCall implements RetryableRequest {
   }
 
   submit(member: EpochMember, listener: OutcomeListener): void {
-    const after = causalDependencies(member, this.#options.after);
+    const after = causalDependencies(member, this.after);
     if (after === null) return listener.resolve(BEHIND);
     const level = toLevel(member.descriptor, this.#options.level);
     // A key that cannot be encoded goes alone, and is rejected.

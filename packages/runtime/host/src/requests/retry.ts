@@ -1,10 +1,11 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
-import type { Outcome } from '@hypersync/interface';
+import type { Outcome, SessionToken } from '@hypersync/interface';
 import { Deadline, type Waiter } from '@hypersync/network';
 import type { OutcomeListener } from '../driver/outcome-listener.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import type { Congestion } from '../primitives/congestion.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
+import type { LostWrites } from './lost-writes.ts';
 import type { ProposalWindow } from './proposal-window.ts';
 import { detailOf, rejectionError, type Rejection } from './rejection.ts';
 
@@ -47,6 +48,8 @@ export interface RetryableRequest {
   readonly repeats?: number | undefined;
   /** The session and sequence number of a proposal. */
   readonly session?: { readonly id: number; readonly sequence: number } | undefined;
+  /** What the client's causal session has seen. */
+  readonly after?: SessionToken | undefined;
   /** The size of a write that counts against the node's window. */
   readonly bytes?: number | undefined;
   /** The deadline for all attempts, in `performance.now()` time. */
@@ -80,6 +83,7 @@ export interface RequestTarget {
   /** Throws if the node takes no new write. */
   readonly admitWrite?: () => void;
   readonly window?: ProposalWindow;
+  readonly lostWrites?: LostWrites;
   readonly notifier: ChangeNotifier;
   readonly congestion?: () => Congestion;
 }
@@ -90,6 +94,7 @@ export interface RequestTarget {
  * - HS-2018 after a final rejection;
  * - HS-2017 on timeout;
  * - HS-2058 if a retry could write twice;
+ * - HS-2063 if its causal session names a lost write;
  * - any error that the request throws;
  * - any error that `target.member` throws, or HS-2059 instead if an earlier attempt may have taken effect.
  */
@@ -178,6 +183,8 @@ class RetryLoop {
       if (since !== null && !(isRepeatable && canDeduplicate(member, since, request))) throw outcomeUnknown(member);
       if (member !== this.#admittedBy) request.readmit?.(member);
       this.#admittedBy = member;
+      const after = this.#causalSessionIn(member);
+      if (after !== undefined) this.#target.lostWrites?.checkKnown(member, after);
       attempt = new Attempt(this, member, began, isRepeatable ? Math.min(this.#target.attemptMs, left) : left);
       if (member.isCatchingUp) attempt.resolve(CATCHING_UP);
       else request.submit(member, attempt);
@@ -204,12 +211,26 @@ class RetryLoop {
         this.#since ??= began;
         if (this.#mayBeInTransit(attempt)) return this.#awaitTransit(attempt);
       }
-      if (outcome === null) return this.attempt();
-      // Start waiting after the current step, so that the step's own notification does not trigger the retry.
-      queueMicrotask(() => this.#attemptAfterChange(Math.min(RETRY_MS, this.#until - performance.now())));
+      const after = mayAwaitSession(outcome) ? this.#causalSessionIn(member) : undefined;
+      const check = after === undefined ? undefined : this.#target.lostWrites?.check(member, after);
+      if (check === undefined) return this.#retryAfter(outcome);
+      check.then(
+        () => this.#retryAfter(outcome),
+        (thrown: unknown) => this.#isSettled || this.#fail(thrown),
+      );
     } catch (thrown) {
       this.#fail(thrown);
     }
+  }
+
+  #retryAfter(outcome: Outcome | null): void {
+    if (outcome === null) return this.attempt();
+    // Start waiting after the current step, so that the step's own notification does not trigger the retry.
+    queueMicrotask(() => this.#attemptAfterChange(Math.min(RETRY_MS, this.#until - performance.now())));
+  }
+
+  #causalSessionIn({ descriptor }: EpochMember): SessionToken | undefined {
+    return descriptor.guarantee === 'causal' ? this.#request.after : undefined;
   }
 
   /**
@@ -350,6 +371,11 @@ class Attempt implements OutcomeListener, Waiter {
 
 function isSuccess(outcome: Outcome): outcome is Success {
   return outcome.kind !== 'rejected' && outcome.kind !== 'unknown';
+}
+
+/** Whether an attempt may have ended like this because the member lacks a write or an epoch that its session names. */
+function mayAwaitSession(outcome: Outcome | null): boolean {
+  return outcome === null || (outcome.kind === 'rejected' && ['overloaded', 'superseded'].includes(outcome.reason));
 }
 
 function canDeduplicate({ dedupSince, state }: EpochMember, since: number, { session }: RetryableRequest): boolean {

@@ -1,5 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { Position, StateRequest, StateResult } from '@hypersync/interface';
+import type { Position, SessionToken, StateRequest, StateResult } from '@hypersync/interface';
 import type { OperationId } from '@hypersync/state';
 import type { OutcomeListener } from '../driver/outcome-listener.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
@@ -35,6 +35,7 @@ export class StateCall implements RetryableRequest {
   readonly what: 'propose' | 'read';
   readonly bytes: number | undefined;
   readonly repeats: number | undefined;
+  readonly after: SessionToken | undefined;
   readonly timeoutMs: number;
   readonly until: number;
   readonly isExtensible: boolean;
@@ -56,6 +57,7 @@ export class StateCall implements RetryableRequest {
     this.what = operation === null ? 'read' : 'propose';
     this.bytes = operation === null ? undefined : sizeOfStateRequest(request);
     this.repeats = options.repeats;
+    this.after = options.after;
     this.timeoutMs = (options.timeoutMs ?? context.timeoutMs) + (options.waitMs ?? 0);
     this.until = performance.now() + this.timeoutMs;
     this.isExtensible = options.timeoutMs === undefined;
@@ -73,7 +75,7 @@ export class StateCall implements RetryableRequest {
 
   submit(member: EpochMember, listener: OutcomeListener): void {
     if (member.descriptor.id !== this.#options.mechanism) throw migrated(member);
-    const after = causalDependencies(member, this.#options.after);
+    const after = causalDependencies(member, this.after);
     if (after === null) return listener.resolve(BEHIND);
     if (this.bytes !== undefined && !admitGrowth(member, this.#request.type === 'delete' ? null : this.bytes))
       return listener.resolve(UNMEASURED);

@@ -14,6 +14,7 @@ export const CALL_ERRORS = [
   codes.clusterStopped,
   codes.nodeNotInCluster,
   codes.nodeNotReady,
+  codes.sessionLost,
 ] as const;
 
 export const READ_ERRORS = [
@@ -85,7 +86,8 @@ export const QUERY: Parameters = {
 export const SESSION: Parameters = {
   session: {
     in: 'query',
-    description: 'Under causal consistency, the `session` of the previous response. The node catches up to it first.',
+    description:
+      'Under causal consistency, the `session` of the previous response. The node catches up to it first, or answers HS-2063 if it names a lost write.',
     schema: { type: 'string' },
   },
 };

@@ -1,0 +1,123 @@
+/** @file Finds out whether a causal session names a write that can never arrive. */
+import { codes, HyperSyncError } from '@hypersync/base';
+import { writerId, type NodeId, type SessionToken, type VersionVector, type Writer } from '@hypersync/interface';
+import { withDeadline } from '@hypersync/network';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import { countIn, lineageOf } from '../epoch/lineage.ts';
+
+/** The longest that a request waits for the members' frontiers before it is tried again. */
+const SURVEY_MS = 1000;
+
+/** Resolves to the writes that a member has, or to null unless it answers from this epoch and has the state. */
+export type AskFrontier = (member: NodeId, epoch: number) => Promise<VersionVector | null>;
+
+/** The writers of an epoch by their IDs, and the first epoch of its lineage. */
+interface EpochWriters {
+  readonly epoch: number;
+  readonly since: number;
+  readonly writers: ReadonlyMap<string, Writer>;
+}
+
+/** The frontiers of all members of an epoch. */
+interface Survey {
+  readonly epoch: number;
+  readonly own: VersionVector;
+  readonly all: readonly VersionVector[];
+}
+
+/**
+ * A session's write is lost if every member lacks it when asked after the request has arrived. Frontiers only grow, and
+ * a member that has lost its data or is catching up gives no answer. While any member is silent, nothing is concluded,
+ * because it may have the write.
+ */
+export class LostWrites {
+  readonly #ask: AskFrontier;
+  #writers: EpochWriters | null = null;
+  #latest: Survey | null = null;
+  #running: Promise<unknown> = Promise.resolve();
+  /** The survey that starts when the running one has ended. All requests that wait meanwhile share it. */
+  #queued: Promise<Survey | null> | null = null;
+
+  constructor(ask: AskFrontier) {
+    this.#ask = ask;
+  }
+
+  /**
+   * Judges a session by the last survey. That holds for the rest of its epoch only for writers that cannot write again.
+   *
+   * @throws HS-2063 if the session names a lost write.
+   */
+  checkKnown(member: EpochMember, after: SessionToken): void {
+    const { epoch: number, since, writers } = this.#writersOf(member);
+    if (after.epoch < since || after.epoch > number) return;
+    const named = Object.keys(after.seen).filter((id) => countIn(after.seen, id) > 0);
+    if (named.some((id) => !writers.has(id))) throw sessionLost(member);
+    if (this.#latest?.epoch !== number) return;
+    const retired = named.filter((id) => writers.get(id)!.isRetired);
+    if (isLost(after.seen, retired, this.#latest)) throw sessionLost(member);
+  }
+
+  /**
+   * Asks the members about a session that has had to wait.
+   *
+   * @throws HS-2063 if it names a lost write, or an epoch that this cluster has not had.
+   */
+  async check(member: EpochMember, after: SessionToken): Promise<void> {
+    const { number } = member.genesis.epoch;
+    if (after.epoch < this.#writersOf(member).since) return;
+    const survey = await withDeadline(this.#nextSurvey(member), SURVEY_MS, () => null);
+    if (survey?.epoch !== number) return;
+    if (after.epoch > number || isLost(after.seen, Object.keys(after.seen), survey)) throw sessionLost(member);
+  }
+
+  #writersOf({ genesis }: EpochMember): EpochWriters {
+    if (this.#writers?.epoch === genesis.epoch.number) return this.#writers;
+    const lineage = lineageOf(genesis);
+    const writers = new Map(lineage.writers.map((writer) => [writerId(lineage, writer), writer]));
+    this.#writers = { epoch: genesis.epoch.number, since: lineage.since, writers };
+    return this.#writers;
+  }
+
+  #nextSurvey(member: EpochMember): Promise<Survey | null> {
+    this.#queued ??= this.#running.then(() => {
+      this.#queued = null;
+      const survey = this.#survey(member);
+      this.#running = Promise.allSettled([survey]);
+      return survey;
+    });
+    return this.#queued;
+  }
+
+  async #survey({ self, peers, genesis }: EpochMember): Promise<Survey | null> {
+    const { number: epoch } = genesis.epoch;
+    const answers = [self, ...peers].map((id) => this.#ask(id, epoch));
+    const all = await allOrNull(answers);
+    if (all === null) return null;
+    this.#latest = { epoch, own: all[0]!, all };
+    return this.#latest;
+  }
+}
+
+/**
+ * Whether the members lack a write of these writers. It is false until this member has the session's other writes, so
+ * that a client which starts a new session here loses no more than it must.
+ */
+function isLost(seen: VersionVector, writers: readonly string[], { own, all }: Survey): boolean {
+  const surviving = (id: string): number =>
+    Math.min(countIn(seen, id), Math.max(...all.map((one) => countIn(one, id))));
+  const hasSurvivors = Object.keys(seen).every((id) => countIn(own, id) >= surviving(id));
+  return hasSurvivors && writers.some((id) => surviving(id) < countIn(seen, id));
+}
+
+/** Resolves to all results, or to null as soon as one of them is null. */
+function allOrNull<T>(results: readonly Promise<T | null>[]): Promise<readonly T[] | null> {
+  return new Promise((resolve, reject) => {
+    for (const result of results) result.then((value) => value === null && resolve(null), reject);
+    Promise.all(results).then((values) => resolve(values as T[]), reject);
+  });
+}
+
+function sessionLost({ self }: EpochMember): HyperSyncError {
+  const message = `The session has seen writes that no member of the cluster of node "${self}" has.`;
+  return new HyperSyncError(codes.sessionLost, message, { details: { node: self } });
+}
