@@ -43,6 +43,7 @@ import {
 } from '../requests/calls.ts';
 import { ProposalWindow } from '../requests/proposal-window.ts';
 import { DecisionCertifier } from '../requests/decision-certifier.ts';
+import { LostWrites } from '../requests/lost-writes.ts';
 import { peerCallsOf, type PeerCalls } from '../requests/peer-calls.ts';
 import { DEFAULT_RETRY_POLICY, submitWithRetries } from '../requests/retry.ts';
 import type { NodeSecurity } from '../security/api.ts';
@@ -120,6 +121,7 @@ export class Node {
       window: new ProposalWindow(),
       record: this.record,
       certifier: new DecisionCertifier(this),
+      lostWrites: new LostWrites((id, epoch) => this.#continuation.frontierOf(id, epoch)),
       member: () => this.#runningMember(),
       admitWrite: () => this.#epochs.health.requireWorkingDisk(),
       congestion: () => this.#epochs.links.congestion,
