@@ -174,8 +174,7 @@ export class Node {
         await this.#epochs.preflight(epoch);
       },
     });
-    this.migration = migration;
-    this.#continuation = continuation;
+    [this.migration, this.#continuation] = [migration, continuation];
   }
 
   /** Loads the mechanism and connects to peers. The node can receive messages from then on. */
