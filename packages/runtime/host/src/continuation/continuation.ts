@@ -122,7 +122,10 @@ export class Continuation {
     return (await Promise.all(ids.map((id) => this.frontierOf(id, epoch)))).every((frontier) => frontier !== null);
   }
 
-  /** Resolves to the writes that a member has, or to null unless it is in the epoch and has fetched its state. */
+  /**
+   * Resolves to the writes that a member has, or to null unless it is in the epoch and has fetched its state.
+   * @internal
+   */
   async frontierOf(id: NodeId, epoch: number): Promise<VersionVector | null> {
     const reply = await this.#askFrontier(id, { epoch, leaves: false });
     return reply === 'joining' ? null : reply;

@@ -82,11 +82,12 @@ export class EpochFolder {
     return this.#begin.write(bytes, encoderOf(entry, bytes));
   }
 
+  /** @internal */
   get isCatchingUp(): boolean {
     return existsSync(this.#behind);
   }
 
-  /** @throws HS-2027 on an I/O error. */
+  /** @internal @throws HS-2027 on an I/O error. */
   async markCatchingUp(isCatchingUp: boolean): Promise<void> {
     if (isCatchingUp) return writeDurably(this.#behind, MARKER);
     try {

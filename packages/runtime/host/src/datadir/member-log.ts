@@ -27,7 +27,7 @@ export async function openMemberLog(genesis: Genesis, owner: LogOwner, open: () 
   const disk = await open();
   if (genesis.transferred.kind !== 'continued' || disk.records !== 0) return disk;
   try {
-    await owner.storage.markCatchingUp(logEpochOf(genesis, owner.self), true);
+    await owner.storage.markCatchingUp?.(logEpochOf(genesis, owner.self), true);
     const image = await readFormerLog(genesis, owner);
     if (image !== null && image.size > 0) await writeImage(disk, image);
   } finally {

@@ -7,7 +7,7 @@ import type { StoredExclusion } from './exclusion-file.ts';
 import { memoryStorageIds, type StorageIds } from './storage-ids.ts';
 import type { Volume } from './volume.ts';
 
-/** What remains of a log that was set aside. */
+/** @internal What remains of a log that was set aside. */
 export interface SetAsideLog {
   /** The mechanism's storage as it was before the first damaged record. */
   readonly image: DurableImage;
@@ -30,11 +30,15 @@ export interface NodeStorage {
   begin(entry: EpochEntry): Promise<void>;
   /** Opens an epoch's disk, with the contents that the last incarnation left. */
   openDisk(epoch: number): Promise<Disk>;
-  /** Returns the log of an epoch among the files that were last set aside, or null. It is absent without files. */
+  /**
+   * Returns the log of an epoch among the files that were last set aside, or null. It is absent without files.
+   * @internal
+   */
   readSetAside?(logEpoch: number): Promise<SetAsideLog | null>;
-  /** Whether the member that uses an epoch's log has yet to catch up with its peers for the first time. */
-  isCatchingUp(logEpoch: number): Promise<boolean>;
-  markCatchingUp(logEpoch: number, isCatchingUp: boolean): Promise<void>;
+  /** @internal Whether the member that uses an epoch's log has yet to catch up with its peers for the first time. */
+  isCatchingUp?(logEpoch: number): Promise<boolean>;
+  /** @internal Durably stores that. Both are absent without files. */
+  markCatchingUp?(logEpoch: number, isCatchingUp: boolean): Promise<void>;
   /** Returns the member's vote on the end of an epoch, or null if it has cast none. */
   readVote(epoch: number): Promise<Uint8Array | null>;
   /** Durably replaces that vote. Calls must not overlap. */
@@ -63,7 +67,6 @@ export function memoryStorage(storageId?: string): NodeStorage {
   const disks = new Map<number, Disk>();
   const votes = new Map<number, Uint8Array>();
   const geneses = new Map<number, Genesis>();
-  const catchingUp = new Set<number>();
   let latest: EpochEntry | null = null;
   let exclusion: StoredExclusion | null = null;
   return {
@@ -80,8 +83,6 @@ export function memoryStorage(storageId?: string): NodeStorage {
       disks.set(epoch, disk);
       return disk;
     },
-    isCatchingUp: async (logEpoch) => catchingUp.has(logEpoch),
-    markCatchingUp: async (logEpoch, isSet) => void (isSet ? catchingUp.add(logEpoch) : catchingUp.delete(logEpoch)),
     readVote: async (epoch) => votes.get(epoch) ?? null,
     writeVote: async (epoch, vote) => void votes.set(epoch, vote),
     readExclusion: async () => exclusion,

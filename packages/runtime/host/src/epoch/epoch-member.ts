@@ -109,7 +109,7 @@ export class EpochMember {
   readonly fence: WriteFence | null;
   /** While it is set, the mechanism neither sends nor receives messages, as in a partition. */
   isWithdrawn = false;
-  /** The peers whose writes a new member lacks. It serves no clients until there are none. */
+  /** @internal The peers whose writes a new member lacks. It serves no clients until there are none. */
   awaitedPeers: readonly NodeId[] = [];
   #leaving: Disposable | undefined;
   #isReceiving = true;
@@ -149,11 +149,12 @@ export class EpochMember {
     return this.#driver;
   }
 
-  /** The other members of the epoch. */
+  /** @internal The other members of the epoch. */
   get peers(): readonly NodeId[] {
     return this.genesis.epoch.members.map(({ id }) => id).filter((id) => id !== this.self);
   }
 
+  /** @internal */
   get isCatchingUp(): boolean {
     return this.awaitedPeers.length > 0;
   }

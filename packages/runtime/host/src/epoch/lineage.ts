@@ -47,7 +47,10 @@ export function logEpochOf(genesis: Genesis, member: NodeId): number {
   return writerOf(lineageOf(genesis), member)?.since ?? genesis.epoch.number;
 }
 
-/** Whether a log's starts show that it is a copy, which lacks the run of a peer's mark or was restarted before it. */
+/**
+ * Whether a log's starts show that it is a copy, which lacks the run of a peer's mark or was restarted before it.
+ * @internal
+ */
 export function hasForked(mark: LogMark, history: StartHistory): boolean {
   if (mark.start === undefined || mark.start < history.first) return false;
   const [seen, next] = history.starts.slice(mark.start - history.first);

@@ -8,10 +8,9 @@ import type { LogMarks } from './log-marks.ts';
 
 const onReadFailed = bestEffortErrorHandler('Reading the frontier of the mechanism');
 
-export interface FrontierDeps {
+/** @internal */
+export interface ArrivalDeps {
   readonly reachOf: (peer: NodeId) => Reach;
-  /** Called if a peer has writes of this member that the member itself lacks. */
-  readonly onOutdated: () => void;
   /** Called when a new member has caught up. */
   readonly onCaughtUp: () => void;
 }
@@ -20,17 +19,22 @@ export interface FrontierDeps {
 export class Frontiers {
   readonly #member: EpochMember;
   readonly #marks: LogMarks;
-  readonly #deps: FrontierDeps;
+  readonly #onOutdated: () => void;
   readonly #reports = new Map<NodeId, FrontierReport>();
   /** Null unless the member is new, and may lack writes that its peers had when it was admitted. */
-  #arrival: Arrival | null;
+  #arrival: (ArrivalDeps & { readonly rule: Arrival }) | null = null;
   #isVerifying = false;
 
-  constructor(member: EpochMember, marks: LogMarks, deps: FrontierDeps) {
+  /** @param onOutdated Called if a peer has writes of this member that the member itself lacks. */
+  constructor(member: EpochMember, marks: LogMarks, onOutdated: () => void) {
     this.#member = member;
     this.#marks = marks;
-    this.#deps = deps;
-    this.#arrival = member.isCatchingUp ? new Arrival(member.peers) : null;
+    this.#onOutdated = onOutdated;
+  }
+
+  /** @internal Keeps the `awaitedPeers` of a new member up to date from now on. */
+  awaitArrival(deps: ArrivalDeps): void {
+    this.#arrival = { ...deps, rule: new Arrival(this.#member.peers) };
   }
 
   /** Asks the mechanism for this member's frontier. Resolves to null if it has none or is not running. */
@@ -54,20 +58,21 @@ export class Frontiers {
     if (report.epoch !== number || !members.some(({ id }) => id === from) || this.#marks.isOutdated(from)) return;
     this.#reports.set(from, report);
     this.#marks.noteWrites(from, sumOf(Object.values(report.frontier)));
-    this.#arrival?.noteFrontier(from, report.frontier);
+    this.#arrival?.rule.noteFrontier(from, report.frontier);
     this.reviewArrival();
     if (!this.#isVerifying) this.#verifyOwnWrites(report.frontier).catch(onReadFailed);
   }
 
-  /** Updates the peers for whose writes a new member waits. */
+  /** @internal Updates the peers for whose writes a new member waits. */
   reviewArrival(): void {
     if (this.#arrival === null) return;
+    const { rule, reachOf, onCaughtUp } = this.#arrival;
     const member = this.#member;
     const { isCatchingUp: wasCatchingUp, driver, self } = member;
     const own = driver.lastStatus?.ready === true ? this.#reports.get(self)?.frontier : undefined;
-    member.awaitedPeers = this.#arrival.advance(own ?? null, this.#deps.reachOf);
-    if (this.#arrival.isComplete) this.#arrival = null;
-    if (wasCatchingUp && !member.isCatchingUp) this.#deps.onCaughtUp();
+    member.awaitedPeers = rule.advance(own ?? null, reachOf);
+    if (rule.isComplete) this.#arrival = null;
+    if (wasCatchingUp && !member.isCatchingUp) onCaughtUp();
   }
 
   /** Returns how many of the known writes each member lacked at its last report. */
@@ -106,7 +111,7 @@ export class Frontiers {
 
     this.#isVerifying = true;
     const own = await this.#member.readFrontier().finally(() => (this.#isVerifying = false));
-    if (own !== null && lacksAny(own)) this.#deps.onOutdated();
+    if (own !== null && lacksAny(own)) this.#onOutdated();
   }
 }
 

@@ -29,10 +29,13 @@ export interface MonitoredNode {
 
 export interface MonitorDeps
   extends
-    Omit<ProgressDeps, 'own' | 'support' | 'run' | 'applied' | 'connectedPeers' | 'reachOf' | 'isReporting'>,
+    Omit<
+      ProgressDeps,
+      'own' | 'support' | 'run' | 'applied' | 'connectedPeers' | 'storageIds' | 'reachOf' | 'catchUpMarks'
+    >,
     Pick<SelfCheckDeps, 'emit' | 'isCongested' | 'onAbsenceChanged'> {
   readonly node: MonitoredNode;
-  readonly storage: ProgressDeps['storage'] & Pick<NodeStorage, 'volume'>;
+  readonly storage: NodeStorage;
   /** Without it, the node sends no progress reports. */
   readonly reporting?: Reporting;
   readonly plugin: (mechanism: string) => AdmittedPlugin;
@@ -72,7 +75,8 @@ export class HealthMonitor {
     const connectedPeers = (): NodeId[] => node.peers.filter(({ connected }) => connected).map(({ id }) => id);
     this.progress = new ProgressExchange({
       ...deps,
-      isReporting: reporting !== undefined,
+      storageIds: deps.storage.storageIds,
+      catchUpMarks: reporting === undefined ? null : deps.storage,
       run: this.#run,
       own: () => this.#ownProgress(),
       support: () => this.#ownSupport(),

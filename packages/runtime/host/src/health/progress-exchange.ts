@@ -1,6 +1,7 @@
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import type { Lane, NodeId } from '@hypersync/interface';
 import type { NodeStorage } from '../datadir/node-storage.ts';
+import type { StorageIds } from '../datadir/storage-ids.ts';
 import type { WriterMarks } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { faultModelOf, includesHonestMember, needsAllToSeal, type FaultModel } from '../epoch/fault-model.ts';
@@ -35,10 +36,11 @@ export interface ProgressDeps {
   readonly support: () => FeatureSupport;
   readonly connectedPeers: () => readonly NodeId[];
   readonly send: (to: NodeId, message: PeerMessage, lane: Lane) => boolean;
+  /** @internal */
   readonly reachOf: (peer: NodeId) => Reach;
-  /** False in an in-process cluster, whose nodes send no reports. */
-  readonly isReporting: boolean;
-  readonly storage: Pick<NodeStorage, 'storageIds' | 'isCatchingUp' | 'markCatchingUp'>;
+  readonly storageIds: StorageIds;
+  /** @internal Null if the node sends no reports, so that it could never find that it has caught up. */
+  readonly catchUpMarks: Pick<NodeStorage, 'isCatchingUp' | 'markCatchingUp'> | null;
   /** Called when a member turns out to run on an old copy of its data directory. */
   readonly onPeerOutdated: (peer: NodeId) => void;
   /** Called when enough members report the same of this node. */
@@ -114,15 +116,15 @@ export class ProgressExchange {
    * never caught up then waits for all of them, until their reports or their absence release it.
    */
   async recordStart(member: EpochMember): Promise<void> {
-    const { self, run, storage, isReporting } = this.#deps;
+    const { self, run, storageIds, catchUpMarks } = this.#deps;
     if (!needsAllToSeal(member.descriptor)) return;
     const log = logEpochOf(member.genesis, self);
-    const history = storage.storageIds.addStart(log, { run, records: member.recordsAtStart });
-    await storage.storageIds.flush();
+    const history = storageIds.addStart(log, { run, records: member.recordsAtStart });
+    await storageIds.flush();
     this.#starts.set(self, history);
-    if (!isReporting || !(await storage.isCatchingUp(log))) return;
+    if ((await catchUpMarks?.isCatchingUp?.(log)) !== true) return;
     member.awaitedPeers = member.peers;
-    if (!member.isCatchingUp) await storage.markCatchingUp(log, false);
+    if (!member.isCatchingUp) await catchUpMarks?.markCatchingUp?.(log, false);
   }
 
   /** What this node knows about the logs of the other members. */
@@ -139,7 +141,7 @@ export class ProgressExchange {
     const { genesis, descriptor } = member;
     const { number } = genesis.epoch;
     if (genesis.transferred.kind === 'continued') this.#epoch?.marks.save();
-    const marks = new LogMarks(genesis, this.#deps.storage.storageIds);
+    const marks = new LogMarks(genesis, this.#deps.storageIds);
     const frontiers = needsAllToSeal(descriptor) ? this.#trackFrontiers(member, marks) : null;
     const model = faultModelOf(descriptor, genesis.epoch);
     this.#epoch = { number, model, marks, frontiers, history: new HeadHistory(), accusers: new Set() };
@@ -220,13 +222,15 @@ export class ProgressExchange {
   }
 
   #trackFrontiers(member: EpochMember, marks: LogMarks): Frontiers {
-    const { self, storage, reachOf, onOutdated } = this.#deps;
+    const { self, catchUpMarks, reachOf, onOutdated } = this.#deps;
     const { genesis } = member;
-    return new Frontiers(member, marks, {
-      reachOf,
-      onOutdated: () => onOutdated(genesis.epoch.number),
-      onCaughtUp: () => void storage.markCatchingUp(logEpochOf(genesis, self), false).catch(onMarkFailed),
-    });
+    const frontiers = new Frontiers(member, marks, () => onOutdated(genesis.epoch.number));
+    if (member.isCatchingUp)
+      frontiers.awaitArrival({
+        reachOf,
+        onCaughtUp: () => void catchUpMarks?.markCatchingUp?.(logEpochOf(genesis, self), false).catch(onMarkFailed),
+      });
+    return frontiers;
   }
 
   #appliedByMember({ number, model }: Tracked): ReadonlyMap<NodeId, number> {

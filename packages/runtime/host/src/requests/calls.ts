@@ -150,6 +150,7 @@ export class ProposeCall implements RetryableRequest {
   session: OperationId;
   readonly bytes: number;
   readonly repeats: number | undefined;
+  /** @internal */
   readonly after: SessionToken | undefined;
   readonly timeoutMs: number;
   readonly until: number;
@@ -269,6 +270,7 @@ export class ProposeCall implements RetryableRequest {
 
 export class ReadCall implements RetryableRequest {
   readonly what = 'read';
+  /** @internal */
   readonly after: SessionToken | undefined;
   readonly timeoutMs: number;
   readonly until: number;

@@ -48,7 +48,7 @@ export interface RetryableRequest {
   readonly repeats?: number | undefined;
   /** The session and sequence number of a proposal. */
   readonly session?: { readonly id: number; readonly sequence: number } | undefined;
-  /** What the client's causal session has seen. */
+  /** @internal What the client's causal session has seen. */
   readonly after?: SessionToken | undefined;
   /** The size of a write that counts against the node's window. */
   readonly bytes?: number | undefined;
@@ -83,6 +83,7 @@ export interface RequestTarget {
   /** Throws if the node takes no new write. */
   readonly admitWrite?: () => void;
   readonly window?: ProposalWindow;
+  /** @internal */
   readonly lostWrites?: LostWrites;
   readonly notifier: ChangeNotifier;
   readonly congestion?: () => Congestion;

@@ -35,6 +35,7 @@ export class StateCall implements RetryableRequest {
   readonly what: 'propose' | 'read';
   readonly bytes: number | undefined;
   readonly repeats: number | undefined;
+  /** @internal */
   readonly after: SessionToken | undefined;
   readonly timeoutMs: number;
   readonly until: number;

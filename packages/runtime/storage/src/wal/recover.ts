@@ -106,7 +106,7 @@ export async function recover(files: LogFiles, directory: string, memtable: Memt
 }
 
 /**
- * @internal Returns the contents that a damaged log had before its first damaged or missing record, and changes no file.
+ * @internal Returns the contents that a damaged log had before its first damaged or missing record. It only reads.
  * Later records are left out even if they are intact, because each is a change to the contents before it. The result is
  * empty if the damage is in the checkpoint, or in a record whose effects that may partly include.
  *
