@@ -94,10 +94,12 @@ export class LostWrites {
 
   async #survey({ self, peers, genesis }: EpochMember): Promise<Survey | null> {
     const { number: epoch } = genesis.epoch;
-    const answers = [self, ...peers].map((id) => this.#ask(id, epoch));
-    const all = await allOrNull(answers);
-    if (all === null) return null;
-    this.#latest = { epoch, own: all[0]!, all };
+    const theirs = await Promise.all(peers.map((id) => this.#ask(id, epoch)));
+    if (!theirs.every((frontier) => frontier !== null)) return null;
+    // This member comes last, because its step wakes the waiting requests, which would ask again without a pause.
+    const own = await this.#ask(self, epoch);
+    if (own === null) return null;
+    this.#latest = { epoch, own, all: [own, ...theirs] };
     return this.#latest;
   }
 }
@@ -111,14 +113,6 @@ function isLost(seen: VersionVector, writers: readonly string[], { own, all }: S
     Math.min(countIn(seen, id), Math.max(...all.map((one) => countIn(one, id))));
   const hasSurvivors = Object.keys(seen).every((id) => countIn(own, id) >= surviving(id));
   return hasSurvivors && writers.some((id) => surviving(id) < countIn(seen, id));
-}
-
-/** Resolves to all results, or to null as soon as one of them is null. */
-function allOrNull<T>(results: readonly Promise<T | null>[]): Promise<readonly T[] | null> {
-  return new Promise((resolve, reject) => {
-    for (const result of results) result.then((value) => value === null && resolve(null), reject);
-    Promise.all(results).then((values) => resolve(values as T[]), reject);
-  });
 }
 
 function sessionLost({ self }: EpochMember): HyperSyncError {

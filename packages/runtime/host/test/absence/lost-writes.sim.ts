@@ -69,6 +69,14 @@ it.for([
   }),
 );
 
+it('lets a session of a later epoch wait while no peer answers', () =>
+  inCluster(async ({ world }) => {
+    for (const id of 'bc') world.kill(id);
+    await world.simulation.pass(100);
+    const read = world.node('a').read('color', { after: { epoch: 7, seen: {} }, timeoutMs: 1000 });
+    await expect(read).rejects.toMatchObject(TIMED_OUT);
+  }));
+
 it('does not judge a later write of an active writer by an earlier answer', () =>
   inCluster(async (fleet) => {
     const { world } = fleet;
