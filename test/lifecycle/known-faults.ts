@@ -18,19 +18,13 @@ interface Signature {
   readonly belowFeatureVersion?: number;
 }
 
-const OWN_STATE = ['crdt', 'merkle-tree', 'vector-clock', 'gossip'];
-
 export const KNOWN_FAULTS: Readonly<Record<string, readonly Signature[]>> = {
-  'one-bad-bit-drops-offline-writes': [
-    { promise: 'durability', message: /lacks/, after: ['damage-log'], under: OWN_STATE },
-  ],
   'quorum-two-changes-fork-the-cluster': [
     { promise: 'one-record', message: /two different stop signs|another record/, under: ['quorum'] },
   ],
   'quorum-reads-differ-after-member-change': [
     { promise: 'guarantee', message: /earlier linearizable read/, under: ['quorum'] },
   ],
-  'rejoined-member-is-ready-without-data': [{ promise: 'true-status', message: /is ready without/, under: OWN_STATE }],
 };
 
 /** Returns the name of the known fault in which a life has ended; null if it has passed or found another. */

@@ -60,10 +60,13 @@ export function isSettling(node: Lifecycle): boolean {
   return isQuorum(node, [node.setup.self, ...connected]) && (!votes(node) || connected.some(isJoining));
 }
 
-/** Whether any peer says that the cluster has been founded. That is reason enough not to found another. */
+/**
+ * Whether any peer says that the cluster has been founded. That is reason enough not to found another. A node that
+ * votes in the first epoch expects peers to have lost data of that epoch.
+ */
 export function hasSignsOfCluster(node: Lifecycle): boolean {
   const knowing = reportersOf(node, (report) => {
-    const hasHistory = report.epoch > (isWithoutData(report.standing) ? 0 : 1);
+    const hasHistory = report.epoch > (isWithoutData(report.standing) && !votes(node) ? 0 : 1);
     return hasHistory || report.clusterId !== null || isObjection(node, report);
   });
   return knowing.length > 0 || node.facts.links.some((link) => (refusingEpoch(link) ?? 0) > 1);
@@ -148,14 +151,13 @@ function isBallotDue(node: Draft): boolean {
 }
 
 function followFounded(node: Lifecycle): Outcome {
-  const isFounded = (id: NodeId, clusterId: string | null): boolean => {
-    const { report } = peerOf(node, id);
-    return report?.standing === 'member' && report.clusterId === clusterId && !isMisconfigured(node, id);
-  };
   for (const clusterId of new Set(node.peers.values().map(({ report }) => report?.clusterId ?? null))) {
-    const founded = reportersOf(node, (_, id) => isFounded(id, clusterId));
-    if (clusterId === null || !isCredible(node, founded)) continue;
-    if (acceptedId(foundingVoteOf(node)) === clusterId) return { clusterId };
+    if (clusterId === null) continue;
+    // A peer that has lost its data may be the only other founder that knows the outcome.
+    const knowing = reportersOf(node, (report, id) => report.clusterId === clusterId && !isMisconfigured(node, id));
+    if (acceptedId(foundingVoteOf(node)) === clusterId && isCredible(node, knowing)) return { clusterId };
+    const founded = knowing.filter((id) => peerOf(node, id).report!.standing === 'member');
+    if (!isCredible(node, founded)) continue;
     // Those that knew an earlier incarnation may be gone. A node that has written by itself follows like any member.
     const movedOn = founded.filter((id) => peerOf(node, id).report!.epoch > 1);
     if (isCredible(node, movedOn) && !votes(node)) return 'too-late';

@@ -4,7 +4,7 @@
  */
 import type { NodeId } from '@hypersync/interface';
 import type { UnexpectedCall } from '@hypersync/network';
-import { includesHonestMember } from '../epoch/fault-model.ts';
+import { includesHonestMember, needsAllToSeal } from '../epoch/fault-model.ts';
 import { incarnationIn, type IdentityReport } from '../epoch/identity.ts';
 import type { PeerMessage } from '../epoch/peer-messages.ts';
 import {
@@ -138,11 +138,17 @@ export function onLossReported(node: Draft, from: NodeId, epoch: number): void {
   if (includesHonestMember(knownClusterOf(node), ({ id }) => peerOf(node, id).reportsOurLoss)) withdraw(node);
 }
 
+/** Whether the remembered cluster may have taken writes before it had an ID. Its members then count as founders. */
+function mayBeUnfounded(node: Lifecycle): boolean {
+  const { cluster } = node.memory;
+  return cluster?.epoch === 1 && cluster.clusterId === null && needsAllToSeal(knownClusterOf(node).descriptor);
+}
+
 export function recordReport(node: Draft, from: NodeId, report: IdentityReport): void {
   const { processes, wasBlank } = peerOf(node, from);
   const { cluster } = node.memory;
   const hasOldData = cluster?.clusterId == null ? report.epoch > 1 : report.clusterId === cluster.clusterId;
-  const isBlank = report.standing === 'blank' || report.standing === 'founding';
+  const isBlank = report.standing === 'blank' || (report.standing === 'founding' && !mayBeUnfounded(node));
   const staysBlank = wasBlank && report.standing !== 'lost' && !hasOldData;
   updatePeer(node, from, { report, hasReportedSinceCall: true, wasBlank: isBlank || staysBlank });
   if (processes.at(-1) === report.process) return;
