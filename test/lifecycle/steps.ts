@@ -25,6 +25,7 @@ const STEPS = [
   'after it kept epoch N',
   'before it drops the last epoch',
   'after it dropped the last epoch',
+  'before it stores the state for its vote',
   'before it stores its vote',
   'after it stored its vote',
   'before a blob is written',

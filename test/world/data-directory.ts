@@ -84,6 +84,7 @@ export class SimulatedDataDirectory {
   #ids: StoredIds;
   readonly #entries = new Map<number, EpochEntry>();
   readonly #votes = new Map<number, Uint8Array>();
+  readonly #finalStates = new Map<number, ReadonlyMap<string, Uint8Array>>();
   readonly #logs = new Map<number, Log>();
   /** The logs that fail their checksums when they are next opened, with the number of records before the damage. */
   readonly #damaged = new WeakMap<Log, number>();
@@ -150,6 +151,11 @@ export class SimulatedDataDirectory {
       readVote: async (epoch) => this.#votes.get(epoch) ?? null,
       writeVote: (epoch, vote) =>
         change('it stores its vote', 'it stored its vote', () => this.#votes.set(epoch, vote)),
+      readFinalState: async (epoch, digest) => this.#finalStates.get(epoch)?.get(digest) ?? null,
+      writeFinalState: (epoch, digest, state) =>
+        change('it stores the state for its vote', null, () =>
+          this.#finalStates.set(epoch, new Map(this.#finalStates.get(epoch)).set(digest, state)),
+        ),
       readExclusion: async () => this.exclusion,
       writeExclusion: (exclusion) => change('it stores its exclusion', null, () => (this.exclusion = exclusion)),
       saveDropped: async (epoch, lines) => {
@@ -158,7 +164,7 @@ export class SimulatedDataDirectory {
       },
       retire: (before, logEpoch) =>
         change('it drops the last epoch', 'it dropped the last epoch', () => {
-          for (const files of [this.#entries, this.#logs, this.#votes, this.#catchingUp])
+          for (const files of [this.#entries, this.#logs, this.#votes, this.#finalStates, this.#catchingUp])
             for (const epoch of files.keys()) if (epoch < before && epoch !== logEpoch) files.delete(epoch);
         }),
     };
@@ -170,6 +176,7 @@ export class SimulatedDataDirectory {
     copy.exclusion = this.exclusion;
     for (const [epoch, entry] of this.#entries) copy.#entries.set(epoch, entry);
     for (const [epoch, vote] of this.#votes) copy.#votes.set(epoch, vote);
+    for (const [epoch, states] of this.#finalStates) copy.#finalStates.set(epoch, states);
     for (const epoch of this.#catchingUp) copy.#catchingUp.add(epoch);
     for (const [epoch, log] of this.#logs) {
       copy.#logs.set(epoch, log.copy());

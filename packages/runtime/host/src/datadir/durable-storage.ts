@@ -105,6 +105,8 @@ export async function durableStorage(
     markCatchingUp: (logEpoch, isSet) => storage.markCatchingUp(logEpoch, isSet),
     readVote: (epoch) => storage.readVote(epoch),
     writeVote: (epoch, vote) => storage.writeVote(epoch, vote),
+    readFinalState: (epoch, digest) => storage.readFinalState(epoch, digest),
+    writeFinalState: (epoch, digest, state) => storage.writeFinalState(epoch, digest, state),
     saveDropped: (epoch, lines) => saveDroppedData(directory, epoch, lines),
     keep: async () => void (await keepEpochs(directory)),
     readExclusion: () => readExclusion(directory),
@@ -208,6 +210,14 @@ class DirectoryStorage implements Omit<NodeStorage, 'readExclusion' | 'writeExcl
 
   writeVote(epoch: number, vote: Uint8Array): Promise<void> {
     return this.#folderOf(epoch).writeVote(vote);
+  }
+
+  readFinalState(epoch: number, digest: string): Promise<Uint8Array | null> {
+    return this.#folderOf(epoch).readFinalState(digest);
+  }
+
+  writeFinalState(epoch: number, digest: string, state: Uint8Array): Promise<void> {
+    return this.#folderOf(epoch).writeFinalState(digest, state);
   }
 
   async retire(before: number, logEpoch?: number): Promise<void> {

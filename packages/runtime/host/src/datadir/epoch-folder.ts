@@ -35,6 +35,7 @@ interface LogHooks {
 /** The files of one epoch: its genesis, its write-ahead log, and what shows that the log is complete. */
 export class EpochFolder {
   readonly #number: number;
+  readonly #path: string;
   readonly #logFolder: string;
   readonly #behind: string;
   readonly #begin: GuardedFile;
@@ -45,6 +46,7 @@ export class EpochFolder {
 
   constructor(path: string, number: number) {
     this.#number = number;
+    this.#path = path;
     this.#logFolder = join(path, 'log');
     this.#behind = join(path, 'behind');
     this.#begin = new GuardedFile(join(path, 'begin'));
@@ -107,6 +109,16 @@ export class EpochFolder {
 
   writeVote(vote: Uint8Array): Promise<void> {
     return this.#vote.write(vote);
+  }
+
+  /** Returns null if it is missing or damaged. Another member that has voted for it has a copy. */
+  async readFinalState(digest: string): Promise<Uint8Array | null> {
+    const state = await readExpendable(join(this.#path, `final-${digest}`), LIMITS.beginningBytes);
+    return typeof state === 'string' ? null : state;
+  }
+
+  writeFinalState(digest: string, state: Uint8Array): Promise<void> {
+    return writeDurably(join(this.#path, `final-${digest}`), state);
   }
 
   /**

@@ -43,6 +43,16 @@ export interface NodeStorage {
   readVote(epoch: number): Promise<Uint8Array | null>;
   /** Durably replaces that vote. Calls must not overlap. */
   writeVote(epoch: number, vote: Uint8Array): Promise<void>;
+  /**
+   * Returns a final state of an epoch by its digest, or null if it is missing or damaged.
+   * @internal
+   */
+  readFinalState(epoch: number, digest: string): Promise<Uint8Array | null>;
+  /**
+   * Durably stores a final state that the member's vote names. It is discarded with the epoch.
+   * @internal
+   */
+  writeFinalState(epoch: number, digest: string, state: Uint8Array): Promise<void>;
   /** Stores the backup of what the end of an epoch drops, and returns its path. It is absent without files. */
   saveDropped?(epoch: number, lines: Iterable<string>): Promise<string>;
   /** Keeps the present epochs and checkpoints aside when they are retired. It is absent without files. */
@@ -66,6 +76,7 @@ export interface NodeStorage {
 export function memoryStorage(storageId?: string): NodeStorage {
   const disks = new Map<number, Disk>();
   const votes = new Map<number, Uint8Array>();
+  const finalStates = new Map<number, ReadonlyMap<string, Uint8Array>>();
   const geneses = new Map<number, Genesis>();
   let latest: EpochEntry | null = null;
   let exclusion: StoredExclusion | null = null;
@@ -85,12 +96,15 @@ export function memoryStorage(storageId?: string): NodeStorage {
     },
     readVote: async (epoch) => votes.get(epoch) ?? null,
     writeVote: async (epoch, vote) => void votes.set(epoch, vote),
+    readFinalState: async (epoch, digest) => finalStates.get(epoch)?.get(digest) ?? null,
+    writeFinalState: async (epoch, digest, state) =>
+      void finalStates.set(epoch, new Map(finalStates.get(epoch)).set(digest, state)),
     readExclusion: async () => exclusion,
     writeExclusion: async (stored) => void (exclusion = stored),
     async retire(before, logEpoch) {
       for (const epoch of disks.keys()) if (epoch < before && epoch !== logEpoch) disks.delete(epoch);
-      for (const epoch of geneses.keys()) if (epoch < before) geneses.delete(epoch);
-      for (const epoch of votes.keys()) if (epoch < before) votes.delete(epoch);
+      for (const files of [geneses, votes, finalStates])
+        for (const epoch of files.keys()) if (epoch < before) files.delete(epoch);
     },
     async *scrub() {},
   };
