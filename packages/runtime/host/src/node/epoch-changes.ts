@@ -1,6 +1,7 @@
 import type { NodeId } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
 import { Continuation } from '../continuation/continuation.ts';
+import { SealAgreement } from '../continuation/seal-agreement.ts';
 import { identifyEpoch } from '../lifecycle/admission.ts';
 import { isWithoutData, standingOf } from '../lifecycle/knowledge.ts';
 import { peerOf as knownPeer } from '../lifecycle/peer.ts';
@@ -13,11 +14,16 @@ import { offerState, servePrefetch, type JoiningParts } from './joining.ts';
 
 type NodeParts = JoiningParts & Pick<MigrationDeps, 'notifier' | 'assess' | 'preflight'>;
 
+/** The parts of a node that end epochs. */
+export interface EpochChanges {
+  readonly migration: Migration;
+  readonly continuation: Continuation;
+  readonly seals: SealAgreement;
+  readonly readmitter: Readmitter;
+}
+
 /** Connects the parts that end epochs to a node. */
-export function createEpochChanges(
-  deps: NodeDeps,
-  parts: NodeParts,
-): { readonly migration: Migration; readonly continuation: Continuation; readonly readmitter: Readmitter } {
+export function createEpochChanges(deps: NodeDeps, parts: NodeParts): EpochChanges {
   const { epochs } = parts;
   const peerOf = (member: NodeId): PeerState | undefined => epochs.peers.find(({ id }) => id === member);
   const common = { ...parts, self: deps.self, isInactive: (peer: NodeId) => epochs.health.absenceOf(peer) !== null };
@@ -28,6 +34,19 @@ export function createEpochChanges(
     member: () => (epochs.isMember && epochs.ended === null ? epochs.member : null),
     marks: () => epochs.health.progress.marks,
     enter: (genesis) => epochs.enter(genesis),
+  });
+  const seals = new SealAgreement({
+    ...common,
+    storage: deps.storage,
+    current: () => (epochs.isMember ? epochs.member : null),
+    isOut: () => epochs.ended !== null,
+    isConnected: (peer) => peerOf(peer)?.connected === true,
+    // Every release with calls sends a report before it announces its epoch.
+    ignoresCalls: (peer) =>
+      deps.reporting !== undefined &&
+      epochs.health.supportOf(peer) === null &&
+      !epochs.peerEpochs.behind.includes(peer),
+    report: (thrown) => epochs.failures.report(thrown),
   });
   servePrefetch(parts);
   const migration = new Migration({
@@ -59,7 +78,7 @@ export function createEpochChanges(
     isCoordinating: () => migration.isCoordinating,
     preload: (member, next) => epochs.preload(member, next),
   });
-  return { migration, continuation, readmitter };
+  return { migration, continuation, seals, readmitter };
 }
 
 /** A disconnected peer counts as unreachable only once the failure detector suspects it. */

@@ -11,6 +11,8 @@ const TIMEOUT_MS = 5000;
 /** Calls of one member that are handled at the same time. */
 const MAX_ACTIVE = 1024;
 const MAX_PROBLEM_LENGTH = 300;
+/** Every release that answers calls uses these words. */
+const UNKNOWN_TOPIC = 'It is starting, or is not configured for';
 const EMPTY = new Uint8Array();
 
 export type PeerCallHandler = (request: Uint8Array, from: NodeId) => Promise<Uint8Array>;
@@ -88,7 +90,7 @@ export class PeerCalls {
   async #handle(from: NodeId, topic: string, bytes: Uint8Array): Promise<Uint8Array> {
     const { handler, prospective = false } = this.#handlers.get(topic) ?? {};
     if (!prospective && !this.#deps.isMember(from)) throw failure('It does not count this node as a member.');
-    if (handler === undefined) throw failure(`It is starting, or is not configured for ${topic}.`);
+    if (handler === undefined) throw failure(`${UNKNOWN_TOPIC} ${topic}.`);
     const active = this.#active.get(from) ?? 0;
     if (active >= MAX_ACTIVE) throw failure('It is handling too many calls of this node.');
     this.#active.set(from, active + 1);
@@ -112,5 +114,11 @@ export function peerCallsOf(
     congestion: () => links().congestion,
   });
 }
+
+/**
+ * Whether a call has failed because the peer does not serve its topic.
+ * @internal
+ */
+export const isUnknownTopic = (thrown: unknown): boolean => errorFrom(thrown).message.startsWith(UNKNOWN_TOPIC);
 
 const failure = (message: string): HyperSyncError => new HyperSyncError(codes.connectionLost, message);

@@ -1,0 +1,256 @@
+import { isHyperSyncError, sha512Hex } from '@hypersync/base';
+import { count, decode, encode, nullable, record } from '@hypersync/base/shape';
+import type { NodeId, Sealed } from '@hypersync/interface';
+import { decodeEpoch } from '../epoch/epoch.ts';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import { faultyStores, includesHonestMember } from '../epoch/fault-model.ts';
+import { quorumOf } from '../epoch/quorum.ts';
+import { ChangeNotifier } from '../primitives/notifier.ts';
+import { isUnknownTopic, type PeerCalls } from '../requests/peer-calls.ts';
+import { CopyDownload } from '../transfer/copy-download.ts';
+import type { SealRecords } from './seal-records.ts';
+import {
+  advance,
+  digestOf,
+  firstVote,
+  isSealVote,
+  isUnderWay,
+  metadataOf,
+  outcomesIn,
+  toOutcome,
+  type Electorate,
+  type Outcome,
+  type Poll,
+  type SealVote,
+} from './seal-votes.ts';
+
+/** The request and the reply are both a {@link VoteMessage}. */
+export const SEAL_VOTE_TOPIC = 'seal-vote';
+/** The request is a `PartRequest`, whose target is the epoch, a space and the digest. */
+export const FINAL_STATE_TOPIC = 'final-state';
+
+/** The sender's vote on the end of an epoch; null if it has not sealed that epoch. */
+export interface VoteMessage {
+  readonly epoch: number;
+  readonly vote: SealVote | null;
+}
+
+export const isVoteMessage = record<VoteMessage>({ epoch: count, vote: nullable(isSealVote) });
+
+const POLL_MS = 100;
+const DISK_RETRY_MS = 1_000;
+
+export interface VoterDeps {
+  readonly calls: Pick<PeerCalls, 'call'>;
+  readonly isConnected: (peer: NodeId) => boolean;
+  /** Whether a reachable peer does not take part. It may have forgotten its vote and its writes. */
+  readonly isInactive: (peer: NodeId) => boolean;
+  /** Whether a peer runs a release that ignores calls. */
+  readonly ignoresCalls: (peer: NodeId) => boolean;
+  /** Returns the node's member in the current epoch, if it has one. */
+  readonly current: () => EpochMember | null;
+  /** Whether the node is stopped or out of its cluster. */
+  readonly isOut: () => boolean;
+  /** Receives the failures of the disk. The operation is tried again. */
+  readonly report: (thrown: unknown) => void;
+}
+
+/** Takes part in the vote on one sealed epoch, for as long as the run of the mechanism that has sealed it. */
+export class SealVoter {
+  readonly epoch: number;
+  /** This member's durable vote; null until it has one. */
+  vote: SealVote | null = null;
+  readonly #member: EpochMember;
+  readonly #driver: EpochMember['driver'];
+  readonly #end: Sealed;
+  readonly #records: SealRecords;
+  readonly #deps: VoterDeps;
+  readonly #others: readonly NodeId[];
+  readonly #electorate: Electorate;
+  readonly #changes = new ChangeNotifier();
+  readonly #votes = new Map<NodeId, SealVote>();
+  /** The vote in the last unanswered call to each peer. */
+  readonly #asking = new Map<NodeId, SealVote>();
+  /** The peers that have answered that they do not know this vote. */
+  readonly #unaware = new Set<NodeId>();
+  /** The final states that are on this member's disk, by digest. */
+  readonly #states = new Map<string, Uint8Array>();
+  #polled: { readonly vote: SealVote; readonly at: number } | null = null;
+  #underWay: { readonly round: number; readonly since: number } | null = null;
+
+  constructor(member: EpochMember, end: Sealed, records: SealRecords, deps: VoterDeps) {
+    const { number, members } = member.genesis.epoch;
+    this.epoch = number;
+    this.#member = member;
+    this.#driver = member.driver;
+    this.#end = end;
+    this.#records = records;
+    this.#deps = deps;
+    this.#others = members.map(({ id }) => id).filter((id) => id !== member.self);
+    this.#electorate = electorateOf(member);
+  }
+
+  /** Resolves to the agreed end, or to null if the mechanism has stopped or the node has left the epoch before that. */
+  async run(): Promise<Sealed | null> {
+    while (this.#isWanted()) {
+      try {
+        const before = this.vote;
+        const end = this.#deps.isOut() || this.#member.isWithdrawn ? null : await this.#step();
+        if (end !== null) return end;
+        if (this.vote === before) await this.#changes.next(POLL_MS);
+      } catch (thrown) {
+        if (this.#isWanted()) this.#deps.report(thrown);
+        await this.#changes.until(() => !this.#isWanted(), DISK_RETRY_MS);
+      }
+    }
+    return null;
+  }
+
+  /** Records a peer's vote. With null, it has none or has stopped answering. */
+  hear(peer: NodeId, vote: SealVote | null): void {
+    if (!this.#others.includes(peer)) return;
+    if (vote === null) this.#votes.delete(peer);
+    else this.#votes.set(peer, vote);
+    this.wake();
+  }
+
+  wake(): void {
+    this.#changes.notify();
+  }
+
+  readonly #isWanted = (): boolean => this.#driver.ended === null && this.#deps.current() === this.#member;
+
+  /** Resolves to the end of the epoch once this member may act on it, and to null until then. */
+  async #step(): Promise<Sealed | null> {
+    this.vote ??= await this.#records.readVote(this.epoch);
+    if (this.vote === null) await this.#castFirstVote();
+    else await this.#cast(this.#nextVote(this.vote));
+    if (this.vote === null || !this.#isWanted()) return null;
+    this.#askPeers(this.vote);
+
+    const { decided } = this.vote;
+    if (decided === null) return this.#needsOlderMembers() ? this.#end : null;
+    if (!this.#mayActOn(decided) || !(await this.#hold(decided))) return null;
+    const sign = { nextEpoch: this.epoch + 1, metadata: metadataOf(decided) };
+    return { ...this.#end, sign, state: this.#states.get(digestOf(decided)) ?? this.#end.state };
+  }
+
+  /** The results of an approximate agreement may differ, so only registers need one state. */
+  async #castFirstVote(): Promise<void> {
+    const { sign, state } = this.#end;
+    const digest = this.#member.descriptor.guarantee === 'register' ? sha512Hex(state) : '';
+    if (digest !== '') await this.#store(digest, state);
+    await this.#cast(this.#nextVote(firstVote(toOutcome(sign.metadata, digest))));
+  }
+
+  #nextVote(vote: SealVote): SealVote {
+    const poll = this.#poll();
+    const now = performance.now();
+    if (!isUnderWay(vote, poll)) this.#underWay = null;
+    else if (this.#underWay?.round !== vote.round) this.#underWay = { round: vote.round, since: now };
+    return advance(vote, poll, now - (this.#underWay?.since ?? now));
+  }
+
+  #poll(): Poll {
+    const peers = new Map([...this.#votes].filter(([id]) => !this.#deps.isInactive(id)));
+    const pending = this.#others.filter((id) => !peers.has(id) && this.#canVote(id));
+    return { ...this.#electorate, self: this.#member.self, peers, pending };
+  }
+
+  /** A member stores a state before it backs it, so that a decided state outlives any member that may fail. */
+  async #cast(vote: SealVote): Promise<void> {
+    if (vote === this.vote) return;
+    const backed = this.vote === null ? [] : outcomesIn(this.vote);
+    for (const outcome of outcomesIn(vote)) if (!backed.includes(outcome) && !(await this.#hold(outcome))) return;
+    if (!this.#isWanted()) return;
+    await this.#records.writeVote(this.epoch, vote);
+    this.vote = vote;
+  }
+
+  /** Resolves to whether this member has the state of an outcome, after fetching it if necessary. */
+  async #hold(outcome: Outcome): Promise<boolean> {
+    const digest = digestOf(outcome);
+    if (digest === '' || this.#states.has(digest)) return true;
+    const stored = await this.#records.readState(this.epoch, digest);
+    if (stored !== null) this.#states.set(digest, stored);
+    const holders = [...this.#votes].flatMap(([peer, vote]) => (outcomesIn(vote).includes(outcome) ? peer : []));
+    for (const peer of holders) {
+      if (this.#states.has(digest)) break;
+      const fetched = await this.#fetch(peer, digest);
+      if (fetched !== null) await this.#store(digest, fetched);
+    }
+    return this.#states.has(digest);
+  }
+
+  async #store(digest: string, state: Uint8Array): Promise<void> {
+    if (this.#states.has(digest) || !this.#isWanted()) return;
+    await this.#records.writeState(this.epoch, digest, state);
+    this.#states.set(digest, state);
+  }
+
+  async #fetch(peer: NodeId, digest: string): Promise<Uint8Array | null> {
+    const download = new CopyDownload(`${this.epoch} ${digest}`, null, (request) =>
+      this.#deps.calls.call(peer, FINAL_STATE_TOPIC, request, 'control'),
+    );
+    try {
+      const state = await download.run(this.#isWanted);
+      if (state !== null && sha512Hex(state) === digest) return state;
+    } catch (thrown) {
+      if (!isHyperSyncError(thrown) && !(thrown instanceof RangeError)) throw thrown;
+    }
+    this.#votes.delete(peer);
+    return null;
+  }
+
+  /** Sends a new vote at once, and repeats it at intervals. */
+  #askPeers(vote: SealVote): void {
+    if (this.#polled?.vote === vote && performance.now() - this.#polled.at < POLL_MS) return;
+    this.#polled = { vote, at: performance.now() };
+    for (const peer of this.#others) if (this.#asking.get(peer) !== vote) void this.#ask(peer, vote);
+  }
+
+  async #ask(peer: NodeId, vote: SealVote): Promise<void> {
+    this.#asking.set(peer, vote);
+    try {
+      const reply = await this.#deps.calls.call(peer, SEAL_VOTE_TOPIC, encode({ epoch: this.epoch, vote }), 'control');
+      this.#unaware.delete(peer);
+      this.hear(peer, decode(reply, isVoteMessage)?.vote ?? null);
+    } catch (thrown) {
+      if (isUnknownTopic(thrown)) this.#unaware.add(peer);
+      this.hear(peer, null);
+    } finally {
+      if (this.#asking.get(peer) === vote) this.#asking.delete(peer);
+    }
+  }
+
+  #isOlder(peer: NodeId): boolean {
+    return !this.#votes.has(peer) && (this.#unaware.has(peer) || this.#deps.ignoresCalls(peer));
+  }
+
+  #canVote(peer: NodeId): boolean {
+    return this.#deps.isConnected(peer) && !this.#deps.isInactive(peer) && !this.#isOlder(peer);
+  }
+
+  /** Members of earlier releases act on their own seal. If there is no quorum without them, so must this one. */
+  #needsOlderMembers(): boolean {
+    const voters = [this.#member.self, ...this.#others.filter((id) => this.#canVote(id))];
+    return this.#others.some((id) => this.#isOlder(id)) && !this.#electorate.isQuorum(voters);
+  }
+
+  /** A member that is removed may be switched off at once, so it waits until those that stay no longer need it. */
+  #mayActOn(decided: Outcome): boolean {
+    const next = decodeEpoch(metadataOf(decided), "The migration's stop sign").members.map(({ id }) => id);
+    if (next.includes(this.#member.self)) return true;
+    const staying = this.#others.filter((id) => next.includes(id));
+    const informed = staying.filter((id) => this.#isOlder(id) || this.#votes.get(id)?.decided === decided);
+    return informed.length === staying.length || this.#electorate.isCredible(informed);
+  }
+}
+
+/** Read and write shares are left out. A majority is enough here, and is never more than the larger of them. */
+function electorateOf({ descriptor, genesis: { epoch } }: EpochMember): Electorate {
+  const config = { faultyStores: faultyStores(epoch.config) };
+  const { voters, isMetBy } = quorumOf(descriptor, { members: epoch.members, config });
+  const model = { members: voters, faults: descriptor.faults, config };
+  return { isQuorum: isMetBy, isCredible: (ids) => includesHonestMember(model, ({ id }) => ids.includes(id)) };
+}
