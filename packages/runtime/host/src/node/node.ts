@@ -4,7 +4,6 @@ import type { Descriptor, NodeId, Status } from '@hypersync/interface';
 import type { OperationAnswer } from '@hypersync/kv-model';
 import { SessionPool, type PeerState } from '@hypersync/network';
 import { isUnrepairable, type Checkpoint, type Proposal, type SavedState } from '@hypersync/state';
-import type { Continuation } from '../continuation/continuation.ts';
 import type { EpochCertificate } from '../epoch/certifier.ts';
 import type { Convicted } from '../epoch/convictions.ts';
 import type { Epoch, TransferredState } from '../epoch/epoch.ts';
@@ -52,7 +51,7 @@ import { NodeStats } from '../telemetry/node-stats.ts';
 import type { Traces } from '../telemetry/traces.ts';
 import type { Upgrades } from '../upgrade/api.ts';
 import { drain } from './drain.ts';
-import { createEpochChanges } from './epoch-changes.ts';
+import { createEpochChanges, type EpochChanges } from './epoch-changes.ts';
 import { Governor } from './governor.ts';
 import { identityStatusOf, type IdentityStatus } from './identity-status.ts';
 import { instrument } from './instrument.ts';
@@ -70,7 +69,7 @@ export class Node {
   readonly #autoRestart: boolean;
   readonly #context: CallContext;
   readonly #epochs: EpochManager;
-  readonly #continuation: Continuation;
+  readonly #changes: EpochChanges;
   readonly #events: EventStream<NodeEvent>;
   readonly #notifier: ChangeNotifier;
   readonly #sessions: SessionPool;
@@ -159,10 +158,11 @@ export class Node {
       storeChanged: this.#housekeeping.wake,
       servedSecurity: () => this.security?.settings,
       peerMessage: (from, message) => this.migration.receive(from, message),
-      readmit: (member, readmission) => readmitter.request(member, readmission),
+      settleSeal: (member, end, conclude) => this.#changes.seals.settle(member, end, conclude),
+      readmit: (member, readmission) => this.#changes.readmitter.request(member, readmission),
       peerCall: (from, message) => this.peerCalls.receive(from, message),
     });
-    const { migration, continuation, readmitter } = createEpochChanges(deps, {
+    this.#changes = createEpochChanges(deps, {
       epochs: this.#epochs,
       calls: this.peerCalls,
       propose: (command, options) => this.propose(command, options),
@@ -174,13 +174,13 @@ export class Node {
         await this.#epochs.preflight(epoch);
       },
     });
-    [this.migration, this.#continuation] = [migration, continuation];
+    this.migration = this.#changes.migration;
   }
 
   /** Loads the mechanism and connects to peers. The node can receive messages from then on. */
   async load(): Promise<void> {
     await this.#epochs.start();
-    await this.#continuation.start();
+    await this.#changes.continuation.start();
   }
 
   /**
@@ -473,7 +473,7 @@ export class Node {
     await this.integrity.stop();
     const reason = new HyperSyncError(codes.clusterStopped, `Node "${this.id}" has been stopped.`);
     await this.#epochs.end(reason, drainMs);
-    await this.#continuation.stop();
+    await Promise.all([this.#changes.continuation.stop(), this.#changes.seals.stop()]);
     this.#notifier.notify();
     this.store.recheckWatches();
     this.mechanism.watches.failAll(reason);

@@ -1,5 +1,5 @@
 import type { HyperSyncError, Random } from '@hypersync/base';
-import type { NodeId } from '@hypersync/interface';
+import type { NodeId, Sealed } from '@hypersync/interface';
 import type { Transport, TransportHandlers } from '@hypersync/network';
 import type { Realm } from '@hypersync/sandbox';
 import type { Checkpoint, Damage, Geometry, StateMachine } from '@hypersync/state';
@@ -101,6 +101,11 @@ export interface EpochManagerEvents {
   readonly servedSecurity?: () => SecuritySettings | undefined;
   /** Receives peers' migration messages. */
   readonly peerMessage: (from: NodeId, message: MigrationMessage) => void;
+  /**
+   * Has the members agree on the end of an epoch that a mechanism has sealed. Then it calls `conclude`.
+   * @internal
+   */
+  readonly settleSeal: (member: EpochMember, end: Sealed, conclude: (agreed: Sealed) => void) => void;
   readonly readmit?: (member: EpochMember, readmission: Readmission) => void;
   readonly peerCall?: (from: NodeId, message: CallMessage) => void;
 }

@@ -375,7 +375,7 @@ export class EpochManager {
       seed: this.#randomSeed,
       current: () => this.#member,
       onLoaded: (member) => this.health.progress.recordStart(member),
-      onSealed: (member, end) => this.#onSealed(member, end),
+      onSealed: (member, end) => this.#events.settleSeal(member, end, (agreed) => this.#onSealed(member, agreed)),
       onFailure: (member, error) => this.failures.onMemberFailed(member, error),
     };
   }
