@@ -328,7 +328,7 @@ async function verifyMigration({ report }: Context, remote: Remote): Promise<num
   const [other, silent] = [reporting(false), reporting(null)];
   const summary =
     other.length > 0
-      ? `These members started with a different state: ${quotedList(other)}. That is expected only between two epochs of the quorum mechanism.`
+      ? `These members started with a different state: ${quotedList(other)}. That is expected only under quorum, with faultyStores or with members of a release before 0.5.0.`
       : silent.length > 0
         ? `No member reported a different state, but these have not reported yet: ${quotedList(silent)}.`
         : 'Every member started with the same state.';

@@ -11,6 +11,8 @@ export interface Migrated {
   readonly savedTo?: string;
   /** The members of the new epoch that did not answer the check. Nodes of earlier releases do not report them. */
   readonly unchecked?: readonly string[];
+  /** The new members that do not serve yet. Nodes of earlier releases do not report them. */
+  readonly unready?: readonly string[];
 }
 
 /** Starts a migration while the cluster keeps serving. Resolves when the contacted nodes are in the next epoch. */
@@ -33,6 +35,12 @@ export async function changeEpoch<Result extends Migrated = Migrated>(
       context.report.note(
         plain(
           `Warning: Node "${id}" is unreachable, so it was not checked. It enters epoch ${result.epoch} when it returns, provided that it can run ${result.mechanism}. Until then, the cluster tolerates fewer failures; see hypersync status.`,
+        ),
+      );
+    for (const id of result.unready ?? [])
+      context.report.note(
+        plain(
+          `Warning: Node "${id}" is a member, but does not serve yet. Run hypersync status on its host to see why.`,
         ),
       );
     return result;

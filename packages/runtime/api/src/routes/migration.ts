@@ -106,6 +106,7 @@ export const startMigration: Handler = async ({ body, caller }, context) => {
     mechanism: plan.to.mechanism,
     effect: 'migrated',
     savedTo: plan.savedTo,
+    unready: plan.unready,
     ...(unchecked.length > 0 && { unchecked }),
   };
 };

@@ -75,6 +75,11 @@ export type EndResult = 'continued' | 'seal' | 'not-handed-over' | 'no-majority'
  * that leave.
  */
 export class Continuation {
+  /**
+   * The last epoch that this node has learned from a vote, even if that epoch leaves it out.
+   * @internal
+   */
+  chosen: Genesis | null = null;
   readonly #deps: ContinuationDeps;
   #acceptor: Acceptor | null = null;
   #takeOver: NodeJS.Timeout | undefined;
@@ -199,7 +204,10 @@ export class Continuation {
     const vote = await this.#update(epoch, (old) =>
       resumes && old.isLeaving ? { ...old, isLeaving: false } : castVote(old, request),
     );
-    if (step === 'learn' && next !== null) this.#deps.enter(next);
+    if (step === 'learn' && next !== null) {
+      this.chosen = next;
+      this.#deps.enter(next);
+    }
     return vote;
   }
 

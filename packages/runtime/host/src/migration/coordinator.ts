@@ -8,13 +8,15 @@ import { hasIdentity } from '../epoch/identity.ts';
 import { isContinuable } from '../epoch/lineage.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import type { MigrationMessage } from '../epoch/peer-messages.ts';
+import { unchangedEpoch } from '../governance/requests.ts';
 import { checkAddresses } from './addresses.ts';
 import { requiredAuthorizers, type MigrationAssessment } from './compatibility.ts';
 import { checksConsent, stopSignFor } from './data/consent.ts';
 import { inspectData, resetsData } from './data/inspect.ts';
 import { describeLoss, type Move } from './data/losses.ts';
-import { decideEnding, endsLineage, MAY_STILL_FINISH } from './ending.ts';
+import { decideEnding, endsLineage, MAY_STILL_FINISH, requireOwnDeparture } from './ending.ts';
 import { Joiners, type JoinerDeps, type JoinProgress } from './joiners.ts';
+import type { Newcomers } from './newcomers.ts';
 import {
   buildPlan,
   requestEpoch,
@@ -58,7 +60,14 @@ export interface MigrationDeps extends PreflightDeps, Mechanisms, JoinerDeps {
   readonly member: () => EpochMember;
   /** Returns the address at which this node knows a member. */
   readonly addressOf: (member: NodeId) => string | undefined;
-  readonly continuation: Pick<Continuation, 'decide' | 'haveState'>;
+  readonly continuation: Pick<Continuation, 'decide'>;
+  /**
+   * Returns the last epoch that this node has learned from a majority, even if that epoch leaves it out.
+   * @internal
+   */
+  readonly continuedWith: () => EpochStart | null;
+  /** @internal */
+  readonly newcomers: Pick<Newcomers, 'awaitReady'>;
   /** Whether a reachable peer does not take part in the epoch. */
   readonly isInactive: (peer: NodeId) => boolean;
   /** Whether a member has lost its data, and waits to rejoin. */
@@ -79,11 +88,11 @@ interface Deadline {
 
 const TIMEOUT_MS = 30_000;
 const RETRY_MS = 100;
-/** How long to wait for a scheduled epoch that has begun elsewhere to begin on this node. */
+/** How long to wait for an epoch that has begun elsewhere to begin on this node. */
 const RENEWAL_MS = 5_000;
 /** How long a plan waits for members that answer but have not entered the current epoch yet. */
 const ENTERING_MS = 5_000;
-/** How long the coordinator waits for new members to fetch the state, so that they serve when it reports success. */
+/** How long the coordinator waits for new members to serve, before it reports that they do not yet. */
 const NEWCOMER_MS = 10_000;
 
 /**
@@ -181,8 +190,8 @@ export class Migration {
 
   /**
    * Plans the migration, seals the epoch and waits until this node has entered the next one, or has been removed if the
-   * target excludes it. Under the Byzantine fault model, other members must receive the same request meanwhile (see
-   * {@link MigrationPlan.askers}).
+   * target excludes it. It then waits for the new members to serve (see {@link MigrationPlan.unready}). Under the
+   * Byzantine fault model, other members must receive the same request meanwhile (see {@link MigrationPlan.askers}).
    *
    * @throws HS-2053 if the plan has a problem.
    * @throws HS-2055 if the plan has losses that were not accepted.
@@ -196,26 +205,13 @@ export class Migration {
     this.#requireIdle();
     const until = performance.now() + (options.timeoutMs ?? TIMEOUT_MS);
     const deadline = { at: until, isFixed: options.timeoutMs !== undefined };
-    const { fromEpoch = this.#epoch.number } = options;
-    // The string "false" from a caller without types is not consent.
-    const allowWeaker = options.allowWeaker === true;
-    this.#phase = 'preparing';
-    this.#isCancelled = false;
-    try {
-      await this.#awaitInitialState(until, 'The migration did not start, and nothing has changed.');
-      if (fromEpoch > this.#epoch.number && this.#epoch.governance !== undefined)
-        await this.#until(() => this.#epoch.number >= fromEpoch, Math.min(RENEWAL_MS, until - performance.now()));
-      const base = fromEpoch > this.#epoch.number ? undefined : this.#recent.at(fromEpoch);
-      if (base === undefined) throw staleEpochError(this.#epoch, fromEpoch);
-      const plan =
-        this.#checkLateRequest(target, base, fromEpoch) ?? (await this.#migrate(target, base, allowWeaker, deadline));
-      await this.#awaitInitialState(deadline.at, 'The migration may still finish.');
-      return this.#saved?.epoch === plan.from.epoch ? { ...plan, savedTo: this.#saved.file } : plan;
-    } finally {
-      this.#exchange.end();
-      this.#phase = 'idle';
-      this.#deps.notifier.notify();
-    }
+    const { plan, base } = await this.#coordinate(target, options, deadline);
+    const added = plan.to.members.map(({ id }) => id).filter((id) => !base.members.some((old) => old.id === id));
+    // A node that has been removed cannot reach the new members.
+    if (added.length === 0 || this.#epoch.number < plan.to.number) return plan;
+    const waitMs = Math.min(NEWCOMER_MS, deadline.at - performance.now());
+    const unready = await this.#deps.newcomers.awaitReady(added, plan.to.number, waitMs);
+    return unready.length === 0 ? plan : { ...plan, unready };
   }
 
   /** @private Follows the node from epoch to epoch. */
@@ -248,6 +244,36 @@ export class Migration {
   #requireIdle(): void {
     if (this.#phase !== 'idle')
       throw new HyperSyncError(codes.migrationSuperseded, 'This node is already coordinating a migration.');
+  }
+
+  /** Carries out a request. Resolves to its plan, and to the epoch on which the caller has based it. */
+  async #coordinate(
+    target: MigrationTarget,
+    options: MigrationOptions,
+    deadline: Deadline,
+  ): Promise<{ readonly plan: MigrationPlan; readonly base: Epoch }> {
+    const { fromEpoch = this.#epoch.number } = options;
+    // The string "false" from a caller without types is not consent.
+    const allowWeaker = options.allowWeaker === true;
+    this.#phase = 'preparing';
+    this.#isCancelled = false;
+    try {
+      await this.#awaitInitialState(deadline.at, 'The migration did not start, and nothing has changed.');
+      const waitMs = Math.min(RENEWAL_MS, deadline.at - performance.now());
+      if (fromEpoch > this.#epoch.number && this.#epoch.governance !== undefined)
+        await this.#until(() => this.#epoch.number >= fromEpoch, waitMs);
+      const base = fromEpoch > this.#epoch.number ? undefined : this.#recent.at(fromEpoch);
+      if (base === undefined) throw staleEpochError(this.#epoch, fromEpoch);
+      const plan =
+        this.#checkLateRequest(target, base, fromEpoch) ?? (await this.#migrate(target, base, allowWeaker, deadline));
+      await this.#awaitInitialState(deadline.at, 'The migration may still finish.');
+      const saved = this.#saved?.epoch === plan.from.epoch && { savedTo: this.#saved.file };
+      return { plan: { ...plan, ...saved }, base: base.epoch };
+    } finally {
+      this.#exchange.end();
+      this.#phase = 'idle';
+      this.#deps.notifier.notify();
+    }
   }
 
   /** Returns the record to request after `genesis`, for a target that the caller based on `base`. */
@@ -354,8 +380,9 @@ export class Migration {
         if (!isInterruption || !(isOvertaken || (await this.#hasEnded(member)))) throw thrown;
       }
       const { genesis } = this.#deps.member();
-      // This node is still in the old epoch only if the request has removed it.
-      if (genesis.epoch.number < plan.to.number || isFulfilled(plan.to, member.genesis, genesis)) return plan;
+      // This node is still in the old epoch only if it has been removed.
+      if (genesis.epoch.number < plan.to.number) return this.#confirmDeparture(plan, genesis);
+      if (isFulfilled(plan.to, member.genesis, genesis)) return plan;
       requireNoSlashUndone(target, base, genesis);
       await this.#requireNoFurtherLoss(plan);
       if (!isOnlyRenewed(base, genesis) || this.#recent.wasOverruled(plan.to))
@@ -364,6 +391,15 @@ export class Migration {
           `The cluster is in epoch ${genesis.epoch.number} with mechanism "${genesis.epoch.mechanism}", which is not the epoch requested. Another migration came before or after this one, or the state grew too large for the target mechanism.`,
         );
     }
+  }
+
+  /** Returns the plan if that is what has removed this node, and throws otherwise. */
+  #confirmDeparture(plan: MigrationPlan, last: EpochStart): MigrationPlan {
+    const { self, continuedWith } = this.#deps;
+    const chosen = continuedWith();
+    const records = [this.#recent.decided, chosen && unchangedEpoch(chosen, chosen.epoch.number)];
+    requireOwnDeparture(self, plan.to, last, records.find((record) => record?.number === plan.to.number) ?? null);
+    return plan;
   }
 
   /** Waits until the new members lack little of the state. Resolves to whether they had anything to fetch. */
@@ -400,10 +436,10 @@ export class Migration {
       throw new HyperSyncError(codes.migrationCancelled, 'The migration was cancelled before the epoch ended.');
   }
 
-  /** Under governance, whether this node has left the member's epoch. If that is sealed, it waits for the next one. */
+  /** Whether this node has left the member's epoch. If that is sealed, it waits for the next one. */
   async #hasEnded({ genesis: { epoch }, sealed }: EpochMember): Promise<boolean> {
     const hasLeft = (): boolean => this.#epoch.number > epoch.number;
-    return epoch.governance !== undefined && (sealed ? this.#until(hasLeft, RENEWAL_MS) : hasLeft());
+    return sealed ? this.#until(hasLeft, RENEWAL_MS) : hasLeft();
   }
 
   /**
@@ -448,15 +484,6 @@ export class Migration {
       const message = `Epoch ${to.number - 1} did not end in time${others}. The migration may still finish.`;
       throw new HyperSyncError(codes.requestTimeout, message, { hint: MAY_STILL_FINISH });
     }
-    if (how === 'continued' && stays) await this.#awaitNewcomers(ending.genesis.epoch, until);
-  }
-
-  async #awaitNewcomers(before: Epoch, until: number): Promise<void> {
-    const { number, members } = this.#epoch;
-    const added = members.map(({ id }) => id).filter((id) => !before.members.some((known) => known.id === id));
-    const deadline = Math.min(until, performance.now() + NEWCOMER_MS);
-    while (performance.now() < deadline && !(await this.#deps.continuation.haveState(added, number)))
-      if (await this.#until(() => this.#epoch.number > number, RETRY_MS)) return;
   }
 
   /** Proposes the stop sign until the node has `arrived` or the time is up. */

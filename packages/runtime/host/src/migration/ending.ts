@@ -1,9 +1,14 @@
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import type { NodeId } from '@hypersync/interface';
 import type { Continuation } from '../continuation/continuation.ts';
+import { encodeEpoch, type Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
+import { withoutIdentity } from '../epoch/identity.ts';
 import { canContinueWith, isContinuable } from '../epoch/lineage.ts';
+import { unchangedEpoch } from '../governance/requests.ts';
 import { hasEvents } from './data/losses.ts';
 import { retiredWriters, type MigrationPlan } from './plan.ts';
+import type { EpochStart } from './renewals.ts';
 
 export const MAY_STILL_FINISH =
   'Run hypersync migrate status to see the outcome, and hypersync status to see which members are missing. It is safe to repeat the request.';
@@ -59,4 +64,31 @@ export async function decideEnding(
         { hint: MAY_STILL_FINISH },
       );
   }
+}
+
+/**
+ * Checks that a coordinator has been removed by its own request, and not by a rival one.
+ *
+ * @param decided The request that has ended the coordinator's last epoch, or null if it has missed that.
+ * @throws HS-2054 if it was another request.
+ * @throws HS-2017 if it cannot tell, and has asked for more than its removal.
+ */
+export function requireOwnDeparture(self: NodeId, requested: Epoch, last: EpochStart, decided: Epoch | null): void {
+  const { number } = requested;
+  const unchanged = unchangedEpoch(last, number);
+  const known = decided ?? { ...unchanged, members: unchanged.members.filter(({ id }) => id !== self) };
+  if (Buffer.compare(encodeEpoch(withoutIdentity(known)), encodeEpoch(withoutIdentity(requested))) === 0) return;
+
+  const hint = 'Run hypersync status on a remaining member, and repeat there what is left of the request.';
+  if (decided !== null)
+    throw new HyperSyncError(
+      codes.migrationSuperseded,
+      `Another change came first and has removed node "${self}", so epoch ${number} is not the one requested.`,
+      { hint },
+    );
+  throw new HyperSyncError(
+    codes.requestTimeout,
+    `Node "${self}" has been removed, but has missed whether the rest of the request was carried out.`,
+    { hint },
+  );
 }

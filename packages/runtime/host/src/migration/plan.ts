@@ -58,6 +58,8 @@ export interface MigrationPlan {
   readonly stoppedOperations?: readonly string[];
   /** After a migration, the file on this node that holds the data which it dropped or changed, if there was any. */
   readonly savedTo?: string;
+  /** After a migration, the new members that did not serve yet when this node stopped waiting, if there were any. */
+  readonly unready?: readonly NodeId[];
   /** The minimum number of members that must each receive the request from the operator. */
   readonly askers: number;
   /** Each member's preflight result: empty if it is ready, otherwise the reason, worded to follow the member's name. */

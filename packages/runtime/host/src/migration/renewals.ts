@@ -5,7 +5,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId, StopSign } from '@hypersync/interface';
 import { describeConviction, type Convicted } from '../epoch/convictions.ts';
-import { encodeEpoch, type Epoch, type Genesis } from '../epoch/epoch.ts';
+import { decodeEpoch, encodeEpoch, type Epoch, type Genesis } from '../epoch/epoch.ts';
 import { replacedBetween, withoutIdentity } from '../epoch/identity.ts';
 import { accountsOf } from '../governance/ledger.ts';
 import { unchangedEpoch, withConfiguredWeights } from '../governance/requests.ts';
@@ -24,13 +24,20 @@ const SWITCH_MS = 15_000;
 /** The last epochs that this process has entered. */
 export class RecentEpochs {
   #starts: readonly EpochStart[] = [];
-  /** The record in the last stop sign that this node saw decided. */
   #decided: Uint8Array | null = null;
   #renewingUntil = 0;
 
   /** Whether a scheduled epoch is about to begin or has just begun. */
   get isRenewing(): boolean {
     return performance.now() < this.#renewingUntil;
+  }
+
+  /**
+   * The record in the last stop sign that this node saw decided.
+   * @internal
+   */
+  get decided(): Epoch | null {
+    return this.#decided && decodeEpoch(this.#decided, "The migration's stop sign");
   }
 
   enter({ epoch, ledger, convictions }: EpochStart): void {

@@ -2,12 +2,14 @@ import type { NodeId } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
 import { Continuation } from '../continuation/continuation.ts';
 import { SealAgreement } from '../continuation/seal-agreement.ts';
+import { isContinuable } from '../epoch/lineage.ts';
 import { identifyEpoch } from '../lifecycle/admission.ts';
 import { isWithoutData, standingOf } from '../lifecycle/knowledge.ts';
 import { peerOf as knownPeer } from '../lifecycle/peer.ts';
 import { FOUNDING_MS } from '../lifecycle/timeouts.ts';
 import type { NodeDeps } from '../runner/deps.ts';
 import { Migration, type MigrationDeps, type Presence } from '../migration/coordinator.ts';
+import { Newcomers } from '../migration/newcomers.ts';
 import { plainConfig } from '../plugins/config.ts';
 import { Readmitter } from '../runner/readmitter.ts';
 import { offerState, servePrefetch, type JoiningParts } from './joining.ts';
@@ -26,7 +28,16 @@ export interface EpochChanges {
 export function createEpochChanges(deps: NodeDeps, parts: NodeParts): EpochChanges {
   const { epochs } = parts;
   const peerOf = (member: NodeId): PeerState | undefined => epochs.peers.find(({ id }) => id === member);
-  const common = { ...parts, self: deps.self, isInactive: (peer: NodeId) => epochs.health.absenceOf(peer) !== null };
+  const isBehind = (member: NodeId): boolean => epochs.behind.includes(member);
+  const common = {
+    ...parts,
+    self: deps.self,
+    isInactive: (peer: NodeId) => epochs.health.absenceOf(peer) !== null,
+    isOut: () => epochs.ended !== null,
+    // Every release with calls sends a report before it announces its epoch.
+    ignoresCalls: (peer: NodeId) =>
+      deps.reporting !== undefined && epochs.health.supportOf(peer) === null && !isBehind(peer),
+  };
   const continuation = new Continuation({
     ...common,
     storage: deps.storage,
@@ -39,20 +50,24 @@ export function createEpochChanges(deps: NodeDeps, parts: NodeParts): EpochChang
     ...common,
     storage: deps.storage,
     current: () => (epochs.isMember ? epochs.member : null),
-    isOut: () => epochs.ended !== null,
     isConnected: (peer) => peerOf(peer)?.connected === true,
-    // Every release with calls sends a report before it announces its epoch.
-    ignoresCalls: (peer) =>
-      deps.reporting !== undefined &&
-      epochs.health.supportOf(peer) === null &&
-      !epochs.peerEpochs.behind.includes(peer),
     report: (thrown) => epochs.failures.report(thrown),
+  });
+  const newcomers = new Newcomers({
+    ...common,
+    readyIn: () => (epochs.health.unreadiness === null ? epochs.member.genesis.epoch.number : 0),
+    hasStarted: async (member, epoch) =>
+      isContinuable(epochs.member)
+        ? continuation.haveState([member], epoch)
+        : !isBehind(member) && !common.isInactive(member),
   });
   servePrefetch(parts);
   const migration = new Migration({
     ...common,
     ...offerState(deps, parts),
     continuation,
+    continuedWith: () => continuation.chosen,
+    newcomers,
     preflight: async (epoch, coordinator) => {
       // The next epoch must name the ID of a cluster that is being founded.
       await parts.notifier.until(() => standingOf(epochs.lifecycle) !== 'founding', FOUNDING_MS);

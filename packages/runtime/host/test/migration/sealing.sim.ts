@@ -42,9 +42,11 @@ async function readAt(world: World, id: NodeId, level: 'linearizable' | 'eventua
 
 it.each([1, 4])('quorum: of two changes while a member is down, one fails (feature version %i)', (featureVersion) =>
   inWorld({ mechanisms: ['quorum'], nodes: ['a', 'b', 'c'], featureVersion, realDurations: true }, async (world) => {
-    // Each member ends its epoch before it hears of the other's stop sign.
+    await world.node('c').propose({ key: 'door', value: 'shut' });
+    await world.simulation.pass(3_000);
     world.kill('c');
     await world.simulation.pass(10_000);
+    // The second request arrives while the members wait for the registers of the third.
     const first = ask(world, 'b', 'maxHints', 1002);
     await world.simulation.pass(700);
     const results = await Promise.all([first, ask(world, 'a', 'maxHints', 1001)]);
@@ -68,7 +70,7 @@ it.each([
       world.network.impair('b', 'c', { delayMs: 30 });
       world.network.impair('c', 'a', { delayMs: 30 });
       world.network.impair('d', 'a', { delayMs: 30 });
-      const results = await Promise.all(FOUR.map((via, i) => ask(world, via, setting, i < 2 ? 21 : 22)));
+      const results = await Promise.all(FOUR.map((via, i) => ask(world, via, setting, i < 2 ? 61 : 62)));
 
       await expectOneGenesis(world, FOUR, 2);
       const winner = world.node('a').epoch.config[setting];

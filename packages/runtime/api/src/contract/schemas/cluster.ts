@@ -347,8 +347,9 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
         text('Member ID.'),
         'The members that were unreachable, and so were not checked, if there were any.',
       ),
+      unready: list(text('Member ID.'), 'The new members that do not serve clients yet, if there are any.'),
     },
-    ['savedTo', 'unchecked'],
+    ['savedTo', 'unchecked', 'unready'],
   ),
   Event: object('An event on this node.', {
     number: count('Sequence number, starting at 1 each time the node starts.'),
