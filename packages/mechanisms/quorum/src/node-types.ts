@@ -48,7 +48,7 @@ export interface Hint {
  * Progress of sealing the epoch. Registers have no total order that could define a last write. Instead, a member
  * freezes durably, collects the frozen registers of a set that intersects every quorum, and merges them. The result
  * contains every acknowledged write. Unless all members reply, results can differ in unacknowledged writes, so the
- * driver's control log must choose the one that starts the next epoch.
+ * hosts must choose the one that starts the next epoch.
  */
 export interface Sealing {
   resendAt: Micros;

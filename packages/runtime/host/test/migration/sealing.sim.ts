@@ -19,10 +19,10 @@ async function expectOneGenesis(world: World, ids: readonly NodeId[], epoch: num
 }
 
 /** Resolves to the value that was asked for, or to the error's code. */
-function ask(world: World, id: NodeId, setting: string, value: number): Promise<number | string> {
+function ask(world: World, id: NodeId, setting: string, value: number): Promise<string> {
   const { migration, epoch } = world.node(id);
   return migration.start({ mechanism: epoch.mechanism, config: { [setting]: value } }).then(
-    () => value,
+    () => String(value),
     (error: { code: string }) => error.code,
   );
 }
@@ -40,22 +40,28 @@ async function readAt(world: World, id: NodeId, level: 'linearizable' | 'eventua
   return fromUtf8((await world.node(id).read('door', { level })).values[0]!).trim();
 }
 
-it.each([1, 4])('quorum: of two changes while a member is down, one fails (feature version %i)', (featureVersion) =>
-  inWorld({ mechanisms: ['quorum'], nodes: ['a', 'b', 'c'], featureVersion, realDurations: true }, async (world) => {
-    await world.node('c').propose({ key: 'door', value: 'shut' });
-    await world.simulation.pass(3_000);
-    world.kill('c');
-    await world.simulation.pass(10_000);
-    // The second request arrives while the members wait for the registers of the third.
-    const first = ask(world, 'b', 'maxHints', 1002);
-    await world.simulation.pass(700);
-    const results = await Promise.all([first, ask(world, 'a', 'maxHints', 1001)]);
+it.each([1, 4])(
+  'quorum: of two changes while a member is down, one fails (feature version %i)',
+  async (featureVersion) => {
+    await inWorld(
+      { mechanisms: ['quorum'], nodes: ['a', 'b', 'c'], featureVersion, realDurations: true },
+      async (world) => {
+        await world.node('c').propose({ key: 'door', value: 'shut' });
+        await world.simulation.pass(3_000);
+        world.kill('c');
+        await world.simulation.pass(10_000);
+        // The second request arrives while the members wait for the registers of the third.
+        const first = ask(world, 'b', 'maxHints', 1002);
+        await world.simulation.pass(700);
+        const results = await Promise.all([first, ask(world, 'a', 'maxHints', 1001)]);
 
-    await world.restart('c');
-    await expectOneGenesis(world, ['a', 'b', 'c'], 2);
-    expect(results.toSorted()).toEqual([world.node('a').epoch.config['maxHints'], 'HS-2054']);
-    await world.node('c').propose({ key: 'door', value: 'open' });
-  }),
+        await world.restart('c');
+        await expectOneGenesis(world, ['a', 'b', 'c'], 2);
+        expect(results.toSorted()).toEqual([String(world.node('a').epoch.config['maxHints']), 'HS-2054']);
+        await world.node('c').propose({ key: 'door', value: 'open' });
+      },
+    );
+  },
 );
 
 it.each([
@@ -73,7 +79,7 @@ it.each([
       const results = await Promise.all(FOUR.map((via, i) => ask(world, via, setting, i < 2 ? 61 : 62)));
 
       await expectOneGenesis(world, FOUR, 2);
-      const winner = world.node('a').epoch.config[setting];
+      const winner = String(world.node('a').epoch.config[setting]);
       expect(results.toSorted()).toEqual([winner, winner, 'HS-2054', 'HS-2054']);
     });
 });
@@ -82,23 +88,26 @@ it.each([
   [1, {}],
   [4, {}],
   [4, { faultyStores: 1 }],
-])('quorum: a failed write reaches all members or none in the next epoch (version %i, %o)', (featureVersion, config) =>
-  inWorld({ mechanisms: ['quorum'], nodes: [...FOUR, 'e'], featureVersion, config }, async (world) => {
-    await world.node('a').propose({ key: 'door', value: 'old' });
-    await writeOnlyAt(world, 'c', 'new');
-    expect([await readAt(world, 'a', 'eventual'), await readAt(world, 'c', 'eventual')]).toEqual(['old', 'new']);
+])(
+  'quorum: a failed write reaches all members or none in the next epoch (version %i, %o)',
+  async (featureVersion, config) => {
+    await inWorld({ mechanisms: ['quorum'], nodes: [...FOUR, 'e'], featureVersion, config }, async (world) => {
+      await world.node('a').propose({ key: 'door', value: 'old' });
+      await writeOnlyAt(world, 'c', 'new');
+      expect([await readAt(world, 'a', 'eventual'), await readAt(world, 'c', 'eventual')]).toEqual(['old', 'new']);
 
-    world.loses = ({ from, to, channel }) => channel === 1 && from === 'c' && to === 'a';
-    await world.migrate({ ...QUORUM, members: FOUR.map((id) => world.member(id)) }, {});
-    await expectOneGenesis(world, FOUR, 2);
-    const values = new Set<string>();
-    for (const id of FOUR) values.add(await readAt(world, id, 'linearizable'));
-    expect(values.size).toBe(1);
-  }),
+      world.loses = ({ from, to, channel }) => channel === 1 && from === 'c' && to === 'a';
+      await world.migrate({ ...QUORUM, members: FOUR.map((id) => world.member(id)) }, {});
+      await expectOneGenesis(world, FOUR, 2);
+      const values = new Set<string>();
+      for (const id of FOUR) values.add(await readAt(world, id, 'linearizable'));
+      expect(values.size).toBe(1);
+    });
+  },
 );
 
-it.each([1, 2, 3])('quorum: the members agree after all of them crash at the stored vote %i', (votes) =>
-  inWorld({ mechanisms: ['quorum'], nodes: ['a', 'b', 'c'] }, async (world) => {
+it.each([1, 2, 3])('quorum: the members agree after all of them crash at the stored vote %i', async (votes) => {
+  await inWorld({ mechanisms: ['quorum'], nodes: ['a', 'b', 'c'] }, async (world) => {
     await world.node('a').propose({ key: 'door', value: 'old' });
     await writeOnlyAt(world, 'c', 'new');
     world.loses = ({ from, to, channel }) => channel === 1 && from === 'c' && to === 'a';
@@ -114,8 +123,8 @@ it.each([1, 2, 3])('quorum: the members agree after all of them crash at the sto
     await expectOneGenesis(world, ['a', 'b'], 2);
     await world.restart('c');
     await expectOneGenesis(world, ['a', 'b', 'c'], 2);
-  }),
-);
+  });
+});
 
 it('quorum: a member that is a quorum by its weight can be switched off as soon as it has removed itself', () => {
   const member = (id: NodeId) => ({ weight: id === 'a' ? 100 : 1 });

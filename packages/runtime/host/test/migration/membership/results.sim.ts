@@ -8,14 +8,17 @@ const FOUR = ['a', 'b', 'c', 'd'];
 const awaitReady = (world: World, ids: readonly NodeId[]): Promise<void> =>
   world.waitFor(() => ids.every((id) => world.node(id).isReady), 10_000, 'the members are not ready');
 
-it.each(['raft', 'pbft', 'quorum', 'crdt'])('%s: a new member serves when its addition is reported', (mechanism) =>
-  inWorld({ ...NETWORKED, mechanisms: [mechanism], nodes: FOUR, joiners: ['e'] }, async (world) => {
-    await awaitReady(world, FOUR);
-    await world.join('e');
-    for (const id of FOUR) world.network.impair(id, 'e', { delayMs: 40 });
-    await world.migrate({ mechanism, members: [...FOUR, 'e'].map((id) => world.member(id)) }, {});
-    expect(world.node('e').unreadiness).toBeNull();
-  }),
+it.each(['raft', 'pbft', 'quorum', 'crdt'])(
+  '%s: a new member serves when its addition is reported',
+  async (mechanism) => {
+    await inWorld({ ...NETWORKED, mechanisms: [mechanism], nodes: FOUR, joiners: ['e'] }, async (world) => {
+      await awaitReady(world, FOUR);
+      await world.join('e');
+      for (const id of FOUR) world.network.impair(id, 'e', { delayMs: 40 });
+      await world.migrate({ mechanism, members: [...FOUR, 'e'].map((id) => world.member(id)) }, {});
+      expect(world.node('e').unreadiness).toBeNull();
+    });
+  },
 );
 
 it('the result names a new member that has failed before it served', () =>
@@ -28,17 +31,20 @@ it('the result names a new member that has failed before it served', () =>
     expect(world.node('a').epoch.members).toEqual(members);
   }));
 
-it.each(['raft', 'quorum', 'crdt'])('%s: a member that a rival change has removed reports no success', (mechanism) =>
-  inWorld({ ...NETWORKED, mechanisms: [mechanism], nodes: [...FOUR, 'e'] }, async (world) => {
-    await awaitReady(world, [...FOUR, 'e']);
-    const { members } = world.node('a').epoch;
-    const targets = ['c', 'd'].map((kept) => members.filter(({ id }) => id === kept || id === 'e'));
-    const results = await Promise.allSettled(
-      ['a', 'b'].map((via, i) => world.node(via).migration.start({ mechanism, members: targets[i]! })),
-    );
+it.each(['raft', 'quorum', 'crdt'])(
+  '%s: a member that a rival change has removed reports no success',
+  async (mechanism) => {
+    await inWorld({ ...NETWORKED, mechanisms: [mechanism], nodes: [...FOUR, 'e'] }, async (world) => {
+      await awaitReady(world, [...FOUR, 'e']);
+      const { members } = world.node('a').epoch;
+      const targets = ['c', 'd'].map((kept) => members.filter(({ id }) => id === kept || id === 'e'));
+      const results = await Promise.allSettled(
+        ['a', 'b'].map((via, i) => world.node(via).migration.start({ mechanism, members: targets[i]! })),
+      );
 
-    await world.waitFor(() => world.node('e').epoch.number === 2, 5_000, 'no change has happened');
-    const succeeded = targets.filter((_, i) => results[i]!.status === 'fulfilled');
-    expect(succeeded).toEqual([world.node('e').epoch.members]);
-  }),
+      await world.waitFor(() => world.node('e').epoch.number === 2, 5_000, 'no change has happened');
+      const succeeded = targets.filter((_, i) => results[i]!.status === 'fulfilled');
+      expect(succeeded).toEqual([world.node('e').epoch.members]);
+    });
+  },
 );
