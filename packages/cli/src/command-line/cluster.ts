@@ -1,7 +1,8 @@
 import { examples } from '@hypersync/base/command-line';
 import type { Command } from 'commander';
 import type { CheckFlags } from '../commands/check.ts';
-import type { MembersAction, MembersFlags, MigrateAction, MigrateFlags } from '../commands/cluster.ts';
+import type { MigrateAction, MigrateFlags } from '../commands/cluster.ts';
+import type { MembersAction, MembersFlags } from '../commands/members.ts';
 import type { FeatureVersionFlags } from '../commands/feature-version.ts';
 import type { QuotaFlags } from '../commands/quota.ts';
 import type { SelectFlags } from '../commands/select.ts';
@@ -17,7 +18,7 @@ export const PARTIAL = 'in a Byzantine cluster, ask only this node; run the same
 /** Registers the commands that talk to a running cluster. */
 export function addCluster(add: Add, addGroup: AddGroup): void {
   addStatus(add);
-  addMembers(addGroup('members', 'list, add, move and remove members'));
+  addMembers(addGroup('members', 'list, add, move, replace and remove members'));
   addSelect(add);
   addMigrate(addGroup('migrate', 'migrate a running cluster to another mechanism'));
   addLeader(addGroup('leader', 'show or move the leader'));
@@ -63,6 +64,16 @@ function addMembers(add: Add): void {
       'after',
       examples('hypersync members update c=10.0.1.3:7000'),
     ),
+    action('replace', '<name> [name=host:port]', 'replace a member with a node that was started with --join true')
+      .option('--public-key <hex>', 'public key of the new node; required if the members have keys')
+      .option('--weight <votes>', 'voting weight of the new node')
+      .addHelpText(
+        'after',
+        examples(
+          'hypersync members replace c --public-key "$KEY"',
+          'hypersync members replace c d=10.0.0.4:7000 --public-key "$KEY"',
+        ),
+      ),
     action('remove', '<name...>', 'remove members').addHelpText('after', examples('hypersync members remove c')),
   ];
   for (const command of changes)

@@ -1,6 +1,7 @@
 /** @file Commands that work with a node or its data directory, bundled as one chunk. */
 export { check } from './check.ts';
-export { members, migrate } from './cluster.ts';
+export { migrate } from './cluster.ts';
+export { members } from './members.ts';
 export { featureVersion } from './feature-version.ts';
 export { leader } from './leader/index.ts';
 export { setQuota, showQuota } from './quota.ts';

@@ -1,5 +1,6 @@
 // @module-tag slow
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { hostWith } from '../../../runtime/api/test/running.ts';
 import { Workspace } from '../served-nodes.ts';
@@ -28,6 +29,35 @@ it('one node grows to three with the commands that certs prints, and shrinks aga
   await space.succeed(space.on('c'), 'members remove b');
   await space.succeed(space.on('c'), 'propose size one');
   expect((await space.succeed(space.on('c'), 'read color')).out).toMatch(/^blue/);
+});
+
+it('replaces members of the smallest Byzantine cluster, under the same name and address or another', async () => {
+  const { space, nodes } = await startedCluster(['a', 'b', 'c', 'd'], 'pbft');
+  const keyIn = (printed: string): string => /--public-key \w+/.exec(printed)![0];
+  await space.succeed(space.on('a'), 'propose color blue');
+
+  const path = space.on('d')['CONSENSUS_CONFIG']!;
+  const address = /bind_address: "?([^\s"]+)/.exec(readFileSync(path, 'utf8'))![1]!;
+  await nodes[3]!.stop();
+  rmSync(dirname(path), { recursive: true });
+  const printed = await space.certify(['d'], 'pbft');
+  const drawn = /bind_address: "?([^\s"]+)/.exec(readFileSync(path, 'utf8'))![1]!;
+  writeFileSync(path, readFileSync(path, 'utf8').replaceAll(drawn, address));
+  const successor = space.serve(space.on('d'));
+  await expect.poll(successor.log, { timeout: 30_000 }).toContain('node.waiting');
+  expect((await space.run(space.on('a'), addCommandsIn(printed)[0]!)).err).toContain('members replace d');
+  expect((await space.run(space.on('a'), 'members replace d')).err).toContain('needs --public-key');
+  expect((await space.succeed(space.on('a'), `members replace d ${keyIn(printed)}`)).out).toContain('epoch 2');
+
+  // The other members are a quorum only if they accept the signatures of the new node.
+  await nodes[2]!.stop();
+  rmSync(dirname(space.on('c')['CONSENSUS_CONFIG']!), { recursive: true });
+  await space.succeed(space.on('d'), 'propose shape round');
+  const [add] = addCommandsIn(await space.certify(['e'], 'pbft'));
+  await space.serve(space.on('e')).started;
+  expect((await space.succeed(space.on('d'), add!.replace(' add ', ' replace c '))).out).toContain('epoch 3');
+  expect((await space.succeed(space.on('e'), 'read color')).out).toMatch(/^blue/);
+  expect((await space.succeed(space.on('e'), 'members')).out.match(/^\w(?= )/gm)).toEqual(['a', 'b', 'd', 'e']);
 });
 
 it('rejects a malformed weight or key, and logs a migration that fails', async () => {

@@ -43,7 +43,7 @@ function requireResources({ host, nodeOrNull }: ApiContext, id: string, nodes: n
         hint:
           node.descriptor.capabilities.stop === 'none'
             ? 'The running mechanism cannot end an epoch, so its members cannot change. Ask your vendor for a build that can.'
-            : 'Add the replacement first with hypersync members add, even if the member that it replaces is down. Then remove that member.',
+            : 'Add the replacement first with hypersync members add, or do both in one step with hypersync members replace.',
         details: { nodes, minNodes, maxNodes: entry.profile.maxNodes },
       },
     );

@@ -4,7 +4,7 @@ import { confirm } from '../../confirm.ts';
 import { usageError, type Context } from '../../context.ts';
 import { serviceNames } from '../../host-nodes.ts';
 import { plain } from '../../report.ts';
-import { members } from '../cluster.ts';
+import { members } from '../members.ts';
 import { runningOf } from '../status/running.ts';
 import { withdraw } from './enroll.ts';
 import { hasIssuer, HOST_ISSUER, removeIssuer } from './host-issuer.ts';

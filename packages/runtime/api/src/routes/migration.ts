@@ -16,6 +16,7 @@ interface TargetBody {
   readonly mechanism: string;
   readonly config?: Epoch['config'];
   readonly members?: readonly { id: string; address: string; weight?: number; publicKey?: string }[];
+  readonly replaces?: MigrationTarget['replaces'];
   readonly addresses?: MigrationTarget['addresses'];
   readonly featureVersion?: number;
   readonly store?: Epoch['store'];
@@ -112,7 +113,7 @@ export const startMigration: Handler = async ({ body, caller }, context) => {
 };
 
 function targetOf(node: Node, body: TargetBody): MigrationTarget {
-  const { mechanism, config, members, addresses, featureVersion, store } = body;
+  const { mechanism, config, members, replaces, addresses, featureVersion, store } = body;
   const known = new Map(node.epoch.members.map((member) => [member.id, member]));
   const next = members?.map(({ id, address, weight, publicKey }) => ({
     ...known.get(id),
@@ -125,14 +126,16 @@ function targetOf(node: Node, body: TargetBody): MigrationTarget {
     mechanism,
     ...(config === undefined ? {} : { config: canonicalSettings(config) }),
     ...(featureVersion === undefined ? {} : { featureVersion }),
+    ...(replaces === undefined ? {} : { replaces }),
     ...(addresses === undefined ? {} : { addresses }),
     ...(store === undefined ? {} : { store }),
     ...(next === undefined ? {} : { members: next.sort((a, b) => (a.id < b.id ? -1 : 1)) }),
   };
 }
 
-/** Whether the current epoch already matches the target. */
+/** Whether the current epoch already matches the target. It cannot show that for a replacement that keeps the key. */
 function matchesTarget({ epoch }: Node, target: MigrationTarget): boolean {
+  if ((target.replaces ?? []).length > 0) return false;
   const { mechanism, config = {}, members, featureVersion = featureVersionOf(epoch), store } = target;
   const sameMembers = members === undefined || isDeepStrictEqual(members, epoch.members);
   const sameAddresses = Object.entries(target.addresses ?? {}).every(([id, address]) =>

@@ -3,31 +3,21 @@ import type { NodeId } from '@hypersync/interface';
 import type { Continuation } from '../continuation/continuation.ts';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { needsAllToSeal } from '../epoch/fault-model.ts';
-import { hasIdentity } from '../epoch/identity.ts';
 import { isContinuable } from '../epoch/lineage.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import type { MigrationMessage } from '../epoch/peer-messages.ts';
 import { unchangedEpoch } from '../governance/requests.ts';
 import { checkAddresses } from './addresses.ts';
 import { requiredAuthorizers, type MigrationAssessment } from './compatibility.ts';
-import { checksConsent, stopSignFor } from './data/consent.ts';
-import { inspectData, resetsData } from './data/inspect.ts';
-import { describeLoss, type Move } from './data/losses.ts';
-import { decideEnding, endsLineage, MAY_STILL_FINISH, requireOwnDeparture } from './ending.ts';
+import { stopSignFor } from './data/consent.ts';
+import { decideEnding, MAY_STILL_FINISH, requireOwnDeparture } from './ending.ts';
 import { Joiners, type JoinerDeps, type JoinProgress } from './joiners.ts';
 import type { Newcomers } from './newcomers.ts';
-import {
-  buildPlan,
-  requestEpoch,
-  withAssessment,
-  withDataLosses,
-  type Mechanisms,
-  type MigrationPlan,
-  type MigrationTarget,
-} from './plan.ts';
+import { requestEpoch, type Mechanisms, type MigrationPlan, type MigrationTarget } from './plan.ts';
+import { Planner } from './planner.ts';
 import { PreflightExchange, type PreflightDeps } from './preflight-exchange.ts';
 import { isFulfilled, isOnlyRenewed, RecentEpochs, requireNoSlashUndone, type EpochStart } from './renewals.ts';
+import { areReplaced, checkReplacement, withoutReplaced } from './replacement.ts';
 
 export type { MigrationPlan, MigrationTarget } from './plan.ts';
 export type { Presence } from './preflight-exchange.ts';
@@ -90,8 +80,6 @@ const TIMEOUT_MS = 30_000;
 const RETRY_MS = 100;
 /** How long to wait for an epoch that has begun elsewhere to begin on this node. */
 const RENEWAL_MS = 5_000;
-/** How long a plan waits for members that answer but have not entered the current epoch yet. */
-const ENTERING_MS = 5_000;
 /** How long the coordinator waits for new members to serve, before it reports that they do not yet. */
 const NEWCOMER_MS = 10_000;
 
@@ -105,6 +93,7 @@ const NEWCOMER_MS = 10_000;
 export class Migration {
   readonly #deps: MigrationDeps;
   readonly #exchange: PreflightExchange;
+  readonly #planner: Planner;
   readonly #joiners: Joiners;
   readonly #recent = new RecentEpochs();
   #phase: 'idle' | 'preparing' | 'sealing' = 'idle';
@@ -114,11 +103,9 @@ export class Migration {
   constructor(deps: MigrationDeps) {
     this.#deps = deps;
     this.#joiners = new Joiners(deps);
-    this.#exchange = new PreflightExchange({
-      ...deps,
-      epochNumber: () => this.#epoch.number,
-      waitUntil: (condition, timeoutMs) => this.#until(condition, timeoutMs),
-    });
+    const waitUntil = (condition: () => boolean, ms: number): Promise<boolean> => this.#until(condition, ms);
+    this.#exchange = new PreflightExchange({ ...deps, waitUntil, epochNumber: () => this.#epoch.number });
+    this.#planner = new Planner({ ...deps, waitUntil, exchange: this.#exchange });
   }
 
   /** The current phase as this node sees it, also when another node coordinates. */
@@ -178,8 +165,7 @@ export class Migration {
     try {
       for (;;) {
         const member = this.#deps.member();
-        const to = this.#request(member.genesis, target, base);
-        const plan = await this.#plan(member, to, Number.POSITIVE_INFINITY, mayShow);
+        const plan = await this.#plan(member, target, base, Number.POSITIVE_INFINITY, mayShow);
         const isOutdated = plan.problem !== null && (await this.#hasEnded(member));
         if (!isOutdated || !isOnlyRenewed(base, this.#deps.member().genesis)) return plan;
       }
@@ -206,7 +192,8 @@ export class Migration {
     const until = performance.now() + (options.timeoutMs ?? TIMEOUT_MS);
     const deadline = { at: until, isFixed: options.timeoutMs !== undefined };
     const { plan, base } = await this.#coordinate(target, options, deadline);
-    const added = plan.to.members.map(({ id }) => id).filter((id) => !base.members.some((old) => old.id === id));
+    const kept = withoutReplaced(base, target.replaces).members;
+    const added = plan.to.members.map(({ id }) => id).filter((id) => !kept.some((old) => old.id === id));
     // A node that has been removed cannot reach the new members.
     if (added.length === 0 || this.#epoch.number < plan.to.number) return plan;
     const waitMs = Math.min(NEWCOMER_MS, deadline.at - performance.now());
@@ -279,51 +266,20 @@ export class Migration {
   /** Returns the record to request after `genesis`, for a target that the caller based on `base`. */
   #request(genesis: EpochStart, target: MigrationTarget, base: EpochStart): Epoch {
     checkAddresses(target.addresses ?? {}, genesis.epoch, this.#deps.addressOf);
-    return requestEpoch(genesis, this.#recent.rebase(target, base, genesis), this.#deps);
+    const next = requestEpoch(genesis, this.#recent.rebase(target, base, genesis), this.#deps);
+    checkReplacement(target.replaces ?? [], this.#deps.self, genesis.epoch, next);
+    return next;
   }
 
-  async #plan(
+  #plan(
     member: EpochMember,
-    requested: Epoch,
+    target: MigrationTarget,
+    base: EpochStart,
     until: number,
     mayShow?: (key: string) => boolean,
   ): Promise<MigrationPlan> {
-    const current = member.genesis.epoch;
-    const results = new Map(await this.#exchange.askAll(requested, current, until));
-    // A member that is still entering this epoch has stopped its previous mechanism, but has lost no writes.
-    const isEntering = (id: NodeId): boolean => results.get(id)?.kind === 'ready' && !this.#deps.isWithoutData(id);
-    if (needsAllToSeal(member.descriptor))
-      await this.#until(() => !this.behind.some(isEntering), Math.min(ENTERING_MS, (until - performance.now()) / 2));
-    const to = this.#deps.identify(current, requested);
-    for (const { id } of current.members) {
-      // A member whose mechanism is stopped or ignored cannot contribute its writes, even if its host answers.
-      const lacksWrites = needsAllToSeal(member.descriptor) && this.#deps.isInactive(id);
-      const cannotVote = hasIdentity(current) && this.#deps.isWithoutData(id);
-      if (lacksWrites || cannotVote) results.set(id, { kind: 'unreachable' });
-    }
-    const plan = buildPlan(member, to, this.#deps.descriptorOf(to.mechanism), results, this.#deps.connectionProblem);
-    if (plan.problem !== null) return plan;
-    const move = { ...this.#moveOf(plan), resets: resetsData(member, to, endsLineage(member, plan)) };
-    const data = await inspectData(member, move, mayShow);
-    return withAssessment(withDataLosses(plan, data), await this.#deps.assess(plan));
-  }
-
-  #moveOf({ from, to }: MigrationPlan): Move {
-    return { from: this.#deps.descriptorOf(from.mechanism), to: this.#deps.descriptorOf(to.mechanism) };
-  }
-
-  /** @throws HS-2055 if the cluster has kept its mechanism, and now has data whose loss the plan did not list. */
-  async #requireNoFurtherLoss(plan: MigrationPlan): Promise<void> {
-    const move = this.#moveOf(plan);
-    if (this.#epoch.mechanism !== move.from.id || !checksConsent(move, plan.to)) return;
-    const found = await inspectData(this.#deps.member(), move);
-    const losses = found.filter(({ kind }) => !plan.data?.some((listed) => listed.kind === kind)).map(describeLoss);
-    if (losses.length === 0) return;
-    throw new HyperSyncError(
-      codes.migrationNeedsConsent,
-      `The cluster keeps "${move.from.id}" and all its data, because after the latest writes the migration would also lose: ${losses.join('; ')}.`,
-      { details: { losses } },
-    );
+    const requested = this.#request(member.genesis, target, base);
+    return this.#planner.plan(member, { requested, replaces: target.replaces ?? [] }, until, mayShow);
   }
 
   /**
@@ -337,7 +293,7 @@ export class Migration {
     const now = genesis.epoch;
     if (fromEpoch === now.number) return null;
     const to = this.#request(base, target, base);
-    if (isFulfilled(to, base, genesis))
+    if (isFulfilled(to, base, genesis) && areReplaced(base.epoch, now, target.replaces))
       return {
         from: { epoch: fromEpoch, mechanism: base.epoch.mechanism },
         to: { ...to, number: now.number },
@@ -361,7 +317,7 @@ export class Migration {
     for (let hasFetched = false; ;) {
       this.#phase = 'preparing';
       const member = this.#deps.member();
-      const plan = await this.#plan(member, this.#request(member.genesis, target, base), deadline.at);
+      const plan = await this.#plan(member, target, base, deadline.at);
       try {
         this.#requireApproval(plan, allowWeaker);
         if (!hasFetched && (await this.#awaitJoiners(plan, base, deadline))) {
@@ -382,9 +338,10 @@ export class Migration {
       const { genesis } = this.#deps.member();
       // This node is still in the old epoch only if it has been removed.
       if (genesis.epoch.number < plan.to.number) return this.#confirmDeparture(plan, genesis);
-      if (isFulfilled(plan.to, member.genesis, genesis)) return plan;
+      if (isFulfilled(plan.to, member.genesis, genesis) && areReplaced(base.epoch, genesis.epoch, target.replaces))
+        return plan;
       requireNoSlashUndone(target, base, genesis);
-      await this.#requireNoFurtherLoss(plan);
+      await this.#planner.requireNoFurtherLoss(plan);
       if (!isOnlyRenewed(base, genesis) || this.#recent.wasOverruled(plan.to))
         throw new HyperSyncError(
           codes.migrationSuperseded,
@@ -489,7 +446,7 @@ export class Migration {
   /** Proposes the stop sign until the node has `arrived` or the time is up. */
   async #seal(plan: MigrationPlan, arrived: () => boolean, until: number): Promise<void> {
     const { member } = this.#deps;
-    const sign = stopSignFor(this.#moveOf(plan), plan.to, plan.data ?? []);
+    const sign = stopSignFor(this.#planner.moveOf(plan), plan.to, plan.data ?? []);
     while (!arrived() && performance.now() < until) {
       const inTime = this.#until(arrived, until - performance.now()).then(() => null);
       const outcome = await Promise.race([member().driver.seal(sign, plan.lost), inTime]);

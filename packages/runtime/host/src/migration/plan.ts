@@ -30,6 +30,11 @@ export interface MigrationTarget {
   readonly config?: Epoch['config'];
   /** The members of the next epoch. The default is the current members. */
   readonly members?: Epoch['members'];
+  /**
+   * The members whose place goes to a new node of the same name, which must be running with an empty data directory.
+   * `members` gives its key. This requires feature version 4.
+   */
+  readonly replaces?: readonly NodeId[];
   /** New `host:port` addresses of members, which precede the configured ones. They require feature version 4. */
   readonly addresses?: Readonly<Record<NodeId, string>>;
   /** Raises the cluster feature version, which cannot be undone. Every member must be ready for it. */
@@ -48,7 +53,7 @@ export interface MigrationTarget {
 export interface MigrationPlan {
   readonly from: { readonly epoch: number; readonly mechanism: string };
   readonly to: Epoch;
-  /** Members that are unreachable and not part of the next epoch. The current epoch ends without them. */
+  /** Members that are replaced, or are unreachable and not part of the next epoch. The epoch ends without them. */
   readonly lost: readonly NodeId[];
   /** Whether the migration is possible in principle, and what it loses. */
   readonly move: MigrationAssessment;
@@ -98,6 +103,7 @@ export function requestEpoch(
  * @param next The descriptor of the requested mechanism.
  * @param results Each member's preflight result.
  * @param connectionProblem Returns why this node is not connected to a member, if it knows.
+ * @param replaces The members whose results come from their successors.
  */
 export function buildPlan(
   member: EpochMember,
@@ -105,11 +111,13 @@ export function buildPlan(
   next: Descriptor,
   results: ReadonlyMap<NodeId, Readiness>,
   connectionProblem: ConnectionProblem = () => null,
+  replaces: readonly NodeId[] = [],
 ): MigrationPlan {
   const { genesis, descriptor, state } = member;
   const current = genesis.epoch;
   const nextIds = new Set(to.members.map(({ id }) => id));
-  const lost = [...results.keys()].filter((id) => results.get(id)?.kind === 'unreachable' && !nextIds.has(id));
+  const isGone = (id: NodeId): boolean => results.get(id)?.kind === 'unreachable' && !nextIds.has(id);
+  const lost = [...results.keys()].filter((id) => isGone(id) || replaces.includes(id));
   const returning = readmitted(genesis.convictions ?? [], current.members, to.members);
   const move = withLosses(assessMigration(descriptor, next), [
     ...lostOperations(state.machine, next),
@@ -160,7 +168,8 @@ function findObstacle(
   if (notReady.some(([, { kind }]) => kind !== 'unreachable')) return reasons;
   if (featureVersionOf(to) > featureVersionOf(current) && notReady.length > 0)
     return `${reasons}. Every member must confirm that it supports feature version ${featureVersionOf(to)}`;
-  const unknown = notReady.filter(([id]) => !current.members.some((member) => member.id === id));
+  const isNew = (id: NodeId): boolean => lost.includes(id) || !current.members.some((member) => member.id === id);
+  const unknown = notReady.filter(([id]) => isNew(id));
   if (unknown.length > 0)
     return explainAbsentNewcomers(
       unknown.map(([id]) => id),
@@ -172,15 +181,16 @@ function findObstacle(
   const remedy = remedyForMoved(current, to, absent);
   if (absence !== null) return `${reasons}. ${remedy ?? absence}`;
   const unavailable = new Set([...lost, ...absent]);
-  const available = ({ members }: Epoch): NodeId[] => members.map(({ id }) => id).filter((id) => !unavailable.has(id));
+  const ending = current.members.map(({ id }) => id).filter((id) => !unavailable.has(id));
+  const starting = [...nextIds].filter((id) => !absent.includes(id));
   const stays = ({ id }: Member): boolean => !unavailable.has(id) && nextIds.has(id);
-  const hasNewcomers = to.members.some(({ id }) => !current.members.some((member) => member.id === id));
+  const hasNewcomers = to.members.some(({ id }) => isNew(id));
   if (hasNewcomers && !includesHonestMember({ ...current, faults: descriptor.faults }, stays))
     return 'Too few current members remain to transfer the state to the new ones. Add the new members first, then remove the old ones';
   const enough =
-    quorumOf(descriptor, current, driver.lastStatus?.detail).isMetBy(available(current)) &&
-    quorumOf(next, to).isMetBy(available(to));
-  return enough ? null : `${reasons}. ${remedy ?? 'The remaining members do not form a quorum'}`;
+    quorumOf(descriptor, current, driver.lastStatus?.detail).isMetBy(ending) && quorumOf(next, to).isMetBy(starting);
+  if (enough) return null;
+  return `${reasons === '' ? '' : `${reasons}. `}${remedy ?? 'The remaining members do not form a quorum'}`;
 }
 
 /** Says how to reach a quorum if members are absent whose address is being changed; otherwise null. */

@@ -7,6 +7,8 @@ export type Readiness =
   | { readonly kind: 'unreachable' }
   /** The member's runtime does not support the epoch's feature version. */
   | { readonly kind: 'unsupported'; readonly featureVersion: number }
+  /** The member is to be replaced, but the node that answers under its name has data. */
+  | { readonly kind: 'in-use' }
   /** This node has too many unanswered requests of the coordinator. */
   | { readonly kind: 'busy' }
   /** This node cannot decode the epoch record, or one of its checks has failed. */
@@ -23,6 +25,8 @@ export function describeReadiness(readiness: Readiness): string {
       return 'is unreachable';
     case 'unsupported':
       return `runs a release that does not support feature version ${readiness.featureVersion}`;
+    case 'in-use':
+      return 'still has its data. Stop it, and start its replacement with an empty data directory';
     case 'busy':
       return 'has too many pending migration requests';
     case 'unreadable':

@@ -259,6 +259,10 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
       mechanism: text('Mechanism ID. Give the current one to change only the members or the configuration.'),
       config: CONFIG,
       members: list(NEW_MEMBER, 'All members of the next epoch. Defaults to the current members.'),
+      replaces: list(
+        text('Member ID.'),
+        'Members whose place goes to a running node of the same name with an empty data directory. `members` gives its key. This needs feature version 4.',
+      ),
       addresses: table(
         { ...text('The `host:port` at which the other members reach it.'), maxLength: 260 },
         'New addresses by node ID, which precede those in the configuration files. They need feature version 4.',
@@ -291,7 +295,7 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
         'Accept a migration that weakens guarantees or loses data, as listed in the `losses` of the plan.',
       ),
     },
-    ['config', 'members', 'addresses', 'featureVersion', 'store', 'fromEpoch', 'allowWeaker'],
+    ['config', 'members', 'replaces', 'addresses', 'featureVersion', 'store', 'fromEpoch', 'allowWeaker'],
   ),
   MigrationPlan: object(
     'What a migration would do. Planning changes nothing.',

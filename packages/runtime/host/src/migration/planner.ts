@@ -1,0 +1,91 @@
+import { codes, HyperSyncError } from '@hypersync/base';
+import type { NodeId } from '@hypersync/interface';
+import type { Epoch } from '../epoch/epoch.ts';
+import type { EpochMember } from '../epoch/epoch-member.ts';
+import { needsAllToSeal } from '../epoch/fault-model.ts';
+import { hasIdentity } from '../epoch/identity.ts';
+import type { MigrationAssessment } from './compatibility.ts';
+import { checksConsent } from './data/consent.ts';
+import { inspectData, resetsData } from './data/inspect.ts';
+import { describeLoss, type Move } from './data/losses.ts';
+import { endsLineage } from './ending.ts';
+import { buildPlan, withAssessment, withDataLosses, type Mechanisms, type MigrationPlan } from './plan.ts';
+import type { PreflightDeps, PreflightExchange } from './preflight-exchange.ts';
+import { withoutReplaced } from './replacement.ts';
+
+/** How long a plan waits for members that answer but have not entered the current epoch yet. */
+const ENTERING_MS = 5_000;
+
+/** `MigrationDeps` describes these. */
+interface PlannerDeps extends Pick<Mechanisms, 'descriptorOf'>, Pick<PreflightDeps, 'connectionProblem'> {
+  readonly exchange: Pick<PreflightExchange, 'askAll'>;
+  readonly member: () => EpochMember;
+  readonly behind: () => readonly NodeId[];
+  readonly isInactive: (peer: NodeId) => boolean;
+  readonly isWithoutData: (member: NodeId) => boolean;
+  readonly identify: (current: Epoch, next: Epoch) => Epoch;
+  readonly assess: (plan: MigrationPlan) => Promise<MigrationAssessment>;
+  readonly waitUntil: (condition: () => boolean, timeoutMs: number) => Promise<boolean>;
+}
+
+/** Finds out whether the cluster can move to an epoch, and what it would lose. It changes nothing. */
+export class Planner {
+  readonly #deps: PlannerDeps;
+
+  constructor(deps: PlannerDeps) {
+    this.#deps = deps;
+  }
+
+  /** Runs the preflight checks for the requested epoch, and inspects this node's data. */
+  async plan(
+    member: EpochMember,
+    { requested, replaces }: { readonly requested: Epoch; readonly replaces: readonly NodeId[] },
+    until: number,
+    mayShow?: (key: string) => boolean,
+  ): Promise<MigrationPlan> {
+    const current = member.genesis.epoch;
+    const kept = withoutReplaced(current, replaces);
+    const results = new Map(await this.#deps.exchange.askAll(requested, kept, until));
+    // A member that is still entering this epoch has stopped its previous mechanism, but has lost no writes.
+    const isEntering = (id: NodeId): boolean => results.get(id)?.kind === 'ready' && !this.#deps.isWithoutData(id);
+    // A replacement may take itself for a late founder, until it hears that the members know its predecessor.
+    const isUndecided = (id: NodeId): boolean => isEntering(id) && this.#deps.isInactive(id);
+    const isSettled = (): boolean =>
+      !replaces.some(isUndecided) && !(needsAllToSeal(member.descriptor) && this.#deps.behind().some(isEntering));
+    if (!isSettled()) await this.#deps.waitUntil(isSettled, Math.min(ENTERING_MS, (until - performance.now()) / 2));
+    const to = this.#deps.identify(kept, requested);
+    for (const id of replaces)
+      if (results.get(id)?.kind !== 'unreachable' && !this.#deps.isWithoutData(id)) results.set(id, { kind: 'in-use' });
+    for (const { id } of kept.members) {
+      // A member whose mechanism is stopped or ignored cannot contribute its writes, even if its host answers.
+      const lacksWrites = needsAllToSeal(member.descriptor) && this.#deps.isInactive(id);
+      const cannotVote = hasIdentity(current) && this.#deps.isWithoutData(id);
+      if (lacksWrites || cannotVote) results.set(id, { kind: 'unreachable' });
+    }
+    const { descriptorOf, connectionProblem } = this.#deps;
+    const plan = buildPlan(member, to, descriptorOf(to.mechanism), results, connectionProblem, replaces);
+    if (plan.problem !== null) return plan;
+    const move = { ...this.moveOf(plan), resets: resetsData(member, to, endsLineage(member, plan)) };
+    const data = await inspectData(member, move, mayShow);
+    return withAssessment(withDataLosses(plan, data), await this.#deps.assess(plan));
+  }
+
+  moveOf({ from, to }: MigrationPlan): Move {
+    return { from: this.#deps.descriptorOf(from.mechanism), to: this.#deps.descriptorOf(to.mechanism) };
+  }
+
+  /** @throws HS-2055 if the cluster has kept its mechanism, and now has data whose loss the plan did not list. */
+  async requireNoFurtherLoss(plan: MigrationPlan): Promise<void> {
+    const move = this.moveOf(plan);
+    const member = this.#deps.member();
+    if (member.genesis.epoch.mechanism !== move.from.id || !checksConsent(move, plan.to)) return;
+    const found = await inspectData(member, move);
+    const losses = found.filter(({ kind }) => !plan.data?.some((listed) => listed.kind === kind)).map(describeLoss);
+    if (losses.length === 0) return;
+    throw new HyperSyncError(
+      codes.migrationNeedsConsent,
+      `The cluster keeps "${move.from.id}" and all its data, because after the latest writes the migration would also lose: ${losses.join('; ')}.`,
+      { details: { losses } },
+    );
+  }
+}

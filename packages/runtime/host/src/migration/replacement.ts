@@ -1,0 +1,40 @@
+/** @file Gives a member's place to a node of the same name that has an empty data directory. */
+import { codes, HyperSyncError } from '@hypersync/base';
+import type { NodeId } from '@hypersync/interface';
+import type { Epoch } from '../epoch/epoch.ts';
+import { hasIdentity, replacedBetween } from '../epoch/identity.ts';
+
+/**
+ * @throws HS-1007 unless each name is that of another member of both epochs.
+ * @throws HS-2053 if the feature version is too low.
+ */
+export function checkReplacement(replaces: readonly NodeId[], self: NodeId, current: Epoch, next: Epoch): void {
+  if (replaces.length > 0 && !hasIdentity(current))
+    throw new HyperSyncError(
+      codes.migrationNotPossible,
+      'The feature version is too low to replace a member under its own name.',
+      { hint: 'Give the new node another name. Raising the feature version needs every member.' },
+    );
+
+  for (const name of replaces) {
+    if (name === self) throw invalid(`Node "${self}" cannot replace itself.`);
+    if (![current, next].every(({ members }) => members.some(({ id }) => id === name)))
+      throw invalid(`Node ${JSON.stringify(name)} is not a member that stays, so it cannot be replaced by name.`);
+  }
+}
+
+/** Returns an epoch without the members that are being replaced, whose successors then count as new members. */
+export function withoutReplaced(epoch: Epoch, replaces: readonly NodeId[] = []): Epoch {
+  return { ...epoch, members: epoch.members.filter(({ id }) => !replaces.includes(id)) };
+}
+
+/** Whether each of these members has a new incarnation in the later epoch. */
+export function areReplaced(before: Epoch, after: Epoch, replaces: readonly NodeId[] = []): boolean {
+  return replaces.every((name) => replacedBetween(before, after).includes(name));
+}
+
+function invalid(message: string): HyperSyncError {
+  return new HyperSyncError(codes.invalidConfiguration, message, {
+    hint: 'Start the new node, and send the request to a member that keeps its data. Nothing has changed.',
+  });
+}
