@@ -1,7 +1,8 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, vi } from 'vitest';
+import { SealAgreement } from '../../packages/runtime/host/src/continuation/seal-agreement.ts';
 import { command } from './command.ts';
 import { parseScript } from './script.ts';
 
@@ -140,10 +141,11 @@ it('an event without an effect gives a warning with the reason', async () => {
 });
 
 it('the story of a fork has its time, both records and their holders', async () => {
-  const { code, stdout } = await run(join(KEPT, 'quorum-two-changes-fork-the-cluster.life'), '--story');
-  expect(code).toBe(0);
+  using _ = vi.spyOn(SealAgreement.prototype, 'settle').mockImplementation((_member, end, conclude) => conclude(end));
+  const { code, stdout } = await run(join(KEPT, 'quorum-two-changes-fork-the-cluster.life'), '--story', '--no-shrink');
+  expect(code).toBe(1);
   expect(stdout).toMatch(/\d\.\d{3} s {2}the promise "one-record" is broken\n/);
   expect(stdout).toMatch(/the stop sign of epoch 1 at [a-d ]+: .*members \["a","b","c","d","e"\]/);
   expect(stdout).toMatch(/the stop sign of epoch 1 at [a-d ]+: .*members \["a","b","c","d"\]/);
-  expect(stdout).toMatch(/0 passed, 1 ended in a known fault, 0 failed\n$/);
+  expect(stdout).toMatch(/0 passed, 0 ended in a known fault, 1 failed\n$/);
 });
