@@ -58,3 +58,35 @@ it.for(['gossip', 'vector-clock', 'crdt', 'merkle-tree', 'quorum'])(
     await writeEverywhere('raised');
   },
 );
+
+it.for([RELEASES[0]!, RELEASES.at(-1)!])(
+  'quorum changes its epoch beside members of release $version, which do not vote on that',
+  async (release) => {
+    const released = await releasedDeployment(release);
+    await using cluster = await Cluster.configure(released.root, 'quorum', 3);
+    const change = (maxHints: number): Promise<unknown> => {
+      const target = ['--to', 'quorum', '--protocol-config', JSON.stringify({ maxHints })];
+      return outputInProcess(host, 'migrate', 'start', ...target, ...cluster.configFlags('n1'));
+    };
+    const expectValue = async (): Promise<void> => {
+      for (const id of cluster.ids) {
+        const client = await cluster.client([id]);
+        await eventually(async () => expect((await client.read('color')).values[0]?.text()).toBe('blue'));
+      }
+    };
+    await cluster.start(cluster.ids, released.root);
+    await (await cluster.client(['n3'])).propose('color', 'blue');
+
+    // The upgraded members are first a minority, and then a quorum.
+    for (const [i, id] of ['n1', 'n2'].entries()) {
+      await cluster.stop([id]);
+      await startInProcess(host, cluster, [id]);
+      expect(await change(1000 + i)).toMatchObject({ epoch: 2 + i });
+      await expectValue();
+    }
+
+    await cluster.stop(['n1', 'n2']);
+    await cluster.start(['n1', 'n2'], released.root);
+    await expectValue();
+  },
+);
