@@ -18,14 +18,7 @@ interface Signature {
   readonly belowFeatureVersion?: number;
 }
 
-export const KNOWN_FAULTS: Readonly<Record<string, readonly Signature[]>> = {
-  'quorum-two-changes-fork-the-cluster': [
-    { promise: 'one-record', message: /two different stop signs|another record/, under: ['quorum'] },
-  ],
-  'quorum-reads-differ-after-member-change': [
-    { promise: 'guarantee', message: /earlier linearizable read/, under: ['quorum'] },
-  ],
-};
+export const KNOWN_FAULTS: Readonly<Record<string, readonly Signature[]>> = {};
 
 /** Returns the name of the known fault in which a life has ended; null if it has passed or found another. */
 export function knownFaultOf({ violation, script, outcomes, mechanisms }: Life): string | null {

@@ -62,6 +62,11 @@ export interface MigrationDeps extends PreflightDeps, Mechanisms, JoinerDeps {
   readonly isInactive: (peer: NodeId) => boolean;
   /** Whether a member has lost its data, and waits to rejoin. */
   readonly isWithoutData: (member: NodeId) => boolean;
+  /**
+   * Whether a member announces that it is switching epochs, or runs a release that announces no phase.
+   * @internal
+   */
+  readonly maySwitch: (member: NodeId) => boolean;
   /** Adds the cluster's ID and the new members' incarnations, which are known once they have answered. */
   readonly identify: (current: Epoch, next: Epoch) => Epoch;
   /** Why this node no longer participates; otherwise null. */

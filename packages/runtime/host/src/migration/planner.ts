@@ -23,6 +23,7 @@ interface PlannerDeps extends Pick<Mechanisms, 'descriptorOf'>, Pick<PreflightDe
   readonly behind: () => readonly NodeId[];
   readonly isInactive: (peer: NodeId) => boolean;
   readonly isWithoutData: (member: NodeId) => boolean;
+  readonly maySwitch: (member: NodeId) => boolean;
   readonly identify: (current: Epoch, next: Epoch) => Epoch;
   readonly assess: (plan: MigrationPlan) => Promise<MigrationAssessment>;
   readonly waitUntil: (condition: () => boolean, timeoutMs: number) => Promise<boolean>;
@@ -46,10 +47,11 @@ export class Planner {
     const current = member.genesis.epoch;
     const kept = withoutReplaced(current, replaces);
     const results = new Map(await this.#deps.exchange.askAll(requested, kept, until));
+    const hasData = (id: NodeId): boolean => results.get(id)?.kind === 'ready' && !this.#deps.isWithoutData(id);
     // A member that is still entering this epoch has stopped its previous mechanism, but has lost no writes.
-    const isEntering = (id: NodeId): boolean => results.get(id)?.kind === 'ready' && !this.#deps.isWithoutData(id);
+    const isEntering = (id: NodeId): boolean => hasData(id) && this.#deps.maySwitch(id);
     // A replacement may take itself for a late founder, until it hears that the members know its predecessor.
-    const isUndecided = (id: NodeId): boolean => isEntering(id) && this.#deps.isInactive(id);
+    const isUndecided = (id: NodeId): boolean => hasData(id) && this.#deps.isInactive(id);
     const isSettled = (): boolean =>
       !replaces.some(isUndecided) && !(needsAllToSeal(member.descriptor) && this.#deps.behind().some(isEntering));
     if (!isSettled()) await this.#deps.waitUntil(isSettled, Math.min(ENTERING_MS, (until - performance.now()) / 2));

@@ -74,6 +74,7 @@ export function createEpochChanges(deps: NodeDeps, parts: NodeParts): EpochChang
       await parts.preflight(epoch, coordinator);
     },
     isWithoutData: (member) => isWithoutData(knownPeer(epochs.lifecycle, member).report?.standing),
+    maySwitch: (member) => (knownPeer(epochs.lifecycle, member).report?.phase ?? 'switching') === 'switching',
     identify: (current, next) => identifyEpoch(epochs.lifecycle, current, next),
     member: () => epochs.member,
     addressOf: (member) => (member === deps.self ? deps.reporting?.address : peerOf(member)?.address),

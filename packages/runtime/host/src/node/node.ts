@@ -120,7 +120,7 @@ export class Node {
       window: new ProposalWindow(),
       record: this.record,
       certifier: new DecisionCertifier(this),
-      lostWrites: new LostWrites((id, epoch) => this.#continuation.frontierOf(id, epoch)),
+      lostWrites: new LostWrites((id, epoch) => this.#changes.continuation.frontierOf(id, epoch)),
       member: () => this.#runningMember(),
       admitWrite: () => this.#epochs.health.requireWorkingDisk(),
       congestion: () => this.#epochs.links.congestion,
