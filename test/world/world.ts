@@ -12,7 +12,7 @@ import type { NodeEvent } from '../../packages/runtime/host/src/epoch/node-event
 import { decodePeerMessage, PEER_CHANNEL } from '../../packages/runtime/host/src/epoch/peer-messages.ts';
 import { governEpoch } from '../../packages/runtime/host/src/governance/ledger.ts';
 import { withGovernance } from '../../packages/runtime/host/src/governance/requests.ts';
-import type { IdentitySettings } from '../../packages/runtime/host/src/lifecycle/state.ts';
+import type { IdentitySettings } from '../../packages/runtime/host/src/lifecycle/settings.ts';
 import { requiredAuthorizers } from '../../packages/runtime/host/src/migration/compatibility.ts';
 import type { Migration, MigrationTarget } from '../../packages/runtime/host/src/migration/coordinator.ts';
 import { Node } from '../../packages/runtime/host/src/node/node.ts';

@@ -272,8 +272,7 @@ export class Cluster {
     let result = known.results.get(input);
     if (result === undefined) {
       let host = change(known.host);
-      const isSlow = this.#scenario.victims.includes(host.name);
-      while (!isSlow && host.tasks.length > 0) host = work(host);
+      if (!this.#scenario.victims.includes(host.name)) while (host.tasks.length > 0) host = work(host);
       known.results.set(input, (result = this.#intern(host)));
     }
     return result;

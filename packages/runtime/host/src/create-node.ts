@@ -16,7 +16,7 @@ import type { GovernanceSettings } from './epoch/governance-record.ts';
 import type { NodeEvent } from './epoch/node-event.ts';
 import { governEpoch } from './governance/ledger.ts';
 import { withGovernance } from './governance/requests.ts';
-import type { IdentitySettings } from './lifecycle/state.ts';
+import type { IdentitySettings } from './lifecycle/settings.ts';
 import type { NodeDeps } from './runner/deps.ts';
 import { admission, membersOf, signingKeyOf, type BootstrapOptions } from './node/bootstrap.ts';
 import { Node } from './node/node.ts';

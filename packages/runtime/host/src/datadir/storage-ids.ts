@@ -5,7 +5,7 @@ import type { WriterMarks } from '../epoch/epoch.ts';
 import type { StartHistory } from '../epoch/peer-messages.ts';
 import { CORRUPT, readExpendable, type GuardedFile } from './guarded-file.ts';
 
-/** What a data directory records about itself. */
+/** @internal What a data directory records about itself. */
 export interface StoredIdentity {
   /** Its storage ID. */
   readonly incarnation: string;
@@ -22,7 +22,7 @@ export interface StoredIdentity {
   readonly renewedIn: number | null;
 }
 
-/** The first storage ID that each member has presented. */
+/** @internal The first storage ID that each member has presented. */
 export interface SeenIncarnations {
   /** The latest epoch in which this node has seen another member; 0 if none. */
   readonly epoch: number;
@@ -36,9 +36,13 @@ export interface SeenIncarnations {
  * old copy of a directory, whose storage ID is unchanged.
  */
 export interface StorageIds {
+  /** @internal */
   readonly identity: StoredIdentity;
+  /** @internal */
   setIdentity(identity: StoredIdentity): void;
+  /** @internal */
   readonly seen: SeenIncarnations;
+  /** @internal */
   setSeen(seen: SeenIncarnations): void;
   /** Returns how long the other members' logs of an epoch were when this node last stored that. */
   marksIn(epoch: number): WriterMarks;

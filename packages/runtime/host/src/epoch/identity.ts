@@ -83,13 +83,19 @@ export function replacedBetween(before: IdentifiedEpoch, after: IdentifiedEpoch)
  */
 export type Standing = 'founding' | 'member' | 'blank' | 'lost';
 
+/** The new incarnations of members that have lost their data. */
+export interface Readmission {
+  readonly clusterId: string;
+  readonly incarnations: ReadonlyMap<NodeId, string>;
+}
+
 /** Why a member does not support a request to rejoin. */
 export type RejoinRefusal = 'wrong-key' | 'duplicate' | 'too-often';
 
 export interface IdentityReport {
   readonly t: 'identity';
   readonly standing: Standing;
-  /** The phase of the sender's lifecycle. Release 0.4.0 omits it. */
+  /** @internal The phase of the sender's lifecycle. Release 0.4.0 omits it. */
   readonly phase?: string;
   /** The ID that the sender has or remembers. */
   readonly clusterId: string | null;

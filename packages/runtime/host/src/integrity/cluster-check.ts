@@ -56,7 +56,7 @@ export interface ClusterCheck {
 
 type Verification = Pick<MemberCheck, 'damage' | 'repaired' | 'problem'>;
 
-/** Has every member verify its files, and then compares their states. */
+/** @internal Has every member verify its files, and then compares their states. */
 export class ClusterChecker {
   readonly #context: IntegrityContext;
   readonly #scrubber: Scrubber;

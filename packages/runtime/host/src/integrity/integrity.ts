@@ -29,6 +29,7 @@ export interface IntegrityReport {
   readonly scrubbedBytes: number;
 }
 
+/** @internal */
 export interface IntegrityDeps extends Pick<IntegrityContext, 'epochs' | 'calls'> {
   readonly node: Pick<NodeDeps, 'self' | 'storage' | 'reporting'>;
   readonly emit: (event: NodeEvent) => void;
@@ -48,7 +49,7 @@ export class Integrity {
   /** @private */
   readonly observer: StateObserver;
 
-  /** @private */
+  /** @internal */
   constructor({ node, epochs, calls, emit }: IntegrityDeps) {
     const { self } = node;
     const context = { self, epochs, calls, findings: new Findings(self, emit), signal: this.#stopping.signal };

@@ -3,14 +3,8 @@ import type { HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { SeenIncarnations, StoredIdentity } from '../datadir/storage-ids.ts';
 import type { ClusterMember, EpochEntry, Genesis } from '../epoch/epoch.ts';
-import type { IdentityChange } from '../epoch/identity.ts';
+import type { IdentityChange, Readmission } from '../epoch/identity.ts';
 import type { PeerMessage } from '../epoch/peer-messages.ts';
-
-/** The new incarnations of members that have lost their data. */
-export interface Readmission {
-  readonly clusterId: string;
-  readonly incarnations: ReadonlyMap<NodeId, string>;
-}
 
 export type Effect =
   | { readonly kind: 'send'; readonly to: NodeId; readonly message: PeerMessage }

@@ -28,7 +28,7 @@ import { ASK_MS, BALLOT_MS, BRIEF_LISTEN_MS, FOUNDING_MS, LISTEN_MS } from './ti
 /** With `too-late`, the cluster exists, and must admit this node before it votes. */
 type Outcome = 'pending' | 'too-late' | { readonly clusterId: string };
 
-/** Takes the next steps that the peers' reports allow. A mechanism without a quorum goes on with this while it votes. */
+/** Takes the next steps that the peers' reports allow. A node that needs no quorum does so while it votes. */
 export function advanceFounding(node: Draft): void {
   const outcome = findCluster(node);
   if (outcome === 'too-late') return withdraw(node);

@@ -2,12 +2,13 @@
 import { invariant, type HyperSyncError } from '@hypersync/base';
 import type { Descriptor, NodeId, Status } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
-import type { ClusterFile, RememberedCluster } from '../datadir/cluster-file.ts';
+import type { RememberedCluster } from '../datadir/cluster-file.ts';
 import type { StoredExclusion } from '../datadir/exclusion-file.ts';
 import type { SeenIncarnations, StoredIdentity } from '../datadir/storage-ids.ts';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { Effect } from './effects.ts';
 import type { Peer } from './peer.ts';
+import type { IdentitySettings } from './settings.ts';
 
 /** What a node is doing. A phase with `from` has interrupted another, which still decides whether the node votes. */
 export type Phase =
@@ -60,17 +61,6 @@ export const TRANSITIONS: Readonly<Record<Phase['kind'], readonly Phase['kind'][
   failed: [],
   stopped: [],
 };
-
-/** How a node behaves when it has no data. Each member decides this for itself. */
-export interface IdentitySettings {
-  readonly clusterFile: ClusterFile;
-  /** Whether the node asks to be readmitted after it has lost its data. */
-  readonly rejoins: boolean;
-  /** Whether it may found a new cluster once all members of the remembered one are blank. */
-  readonly refounds: boolean;
-  /** Whether it waits to be called by members that its configuration lacks, before it founds a cluster. */
-  readonly listensFirst: boolean;
-}
 
 /** What stays the same while the node's process runs. */
 export interface Setup {

@@ -145,15 +145,7 @@ export class Node {
     });
     this.#epochs = new EpochManager(instrument(deps, this.record), {
       observer: this.integrity.observer,
-      emit: (event) => {
-        if (event.type === 'epoch') this.record.entered(this.epoch);
-        this.migration.onEvent(event);
-        this.emit(event);
-        if (event.type !== 'decision') for (const listener of this.#listeners) listener(event);
-        this.#governor.onEvent(event);
-        if (event.type === 'epoch' || event.type === 'node-failed') this.store.recheckWatches();
-        if (event.type === 'epoch' && this.store.isAvailable) this.#housekeeping.wake();
-      },
+      emit: (event) => this.#onEpochEvent(event),
       notifier: this.#notifier,
       storeChanged: this.#housekeeping.wake,
       servedSecurity: () => this.security?.settings,
@@ -488,6 +480,16 @@ export class Node {
     this.mechanism.watches.onEvent(event);
     this.#onEvent(event);
     this.#events.push(event);
+  }
+
+  #onEpochEvent(event: NodeEvent): void {
+    if (event.type === 'epoch') this.record.entered(this.epoch);
+    this.migration.onEvent(event);
+    this.emit(event);
+    if (event.type !== 'decision') for (const listener of this.#listeners) listener(event);
+    this.#governor.onEvent(event);
+    if (event.type === 'epoch' || event.type === 'node-failed') this.store.recheckWatches();
+    if (event.type === 'epoch' && this.store.isAvailable) this.#housekeeping.wake();
   }
 
   #traced<T extends Committed | ReadAnswer>(

@@ -3,10 +3,9 @@ import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import type { Continuation } from '../continuation/continuation.ts';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { withIdentity } from '../epoch/identity.ts';
+import { withIdentity, type Readmission } from '../epoch/identity.ts';
 import { isContinuable } from '../epoch/lineage.ts';
 import { unchangedEpoch } from '../governance/requests.ts';
-import type { Readmission } from '../lifecycle/effects.ts';
 import { stopSignFor } from '../migration/data/consent.ts';
 import { retiredWriters } from '../migration/plan.ts';
 
