@@ -21,9 +21,11 @@ export interface MonitoredNode {
   readonly ended: HyperSyncError | null;
   readonly fault: HyperSyncError | null;
   readonly peers: readonly PeerState[];
-  /** The members that have not announced this epoch or a later one. */
+  /** @internal The members that have not announced this epoch or a later one. */
   readonly behind: readonly NodeId[];
+  /** @internal */
   readonly waitingError: HyperSyncError;
+  /** @internal */
   absenceOf(peer: NodeId): string | null;
 }
 

@@ -29,7 +29,7 @@ import { STEADY_MS } from './timeouts.ts';
 
 const REFUSALS: Readonly<Record<RejoinRefusal, string>> = {
   'wrong-key':
-    'The members know it by another signing key. Put its key back, or add a node with a new name and remove this one.',
+    'The members know it by another signing key. Put its key back, or run hypersync members replace with its name and its new public key on a member.',
   duplicate: 'Another process runs under its name, so the members do not readmit it. Stop one of the two.',
   'too-often': 'It has lost its data several times in a row, so the members readmit it once a minute. Check its disk.',
 };

@@ -16,6 +16,7 @@ export interface IdentityStatus {
   readonly alarms: readonly (IdentityAlarm & { readonly message: string })[];
 }
 
+/** @internal */
 export function identityStatusOf(node: Lifecycle): IdentityStatus {
   const alarms = alarmsOf(node).map((alarm) => ({ ...alarm, message: describeAlarm(alarm) }));
   const blank = connectedOf(node).filter((id) => isWithoutData(peerOf(node, id).report?.standing));
