@@ -121,9 +121,10 @@ function isProof(node: Lifecycle, announcers: readonly NodeId[]): boolean {
   return isCredible(node, related, cluster) || areNamedByOperator(node, related);
 }
 
+/** Returns the configured peers that have never been members, as far as the node knows. */
 function newcomersOf(node: Lifecycle): readonly NodeId[] {
   const cluster = knownClusterOf(node);
-  return (node.epoch?.newcomers ?? node.setup.configuredPeers).filter((id) => !isMemberOf(cluster, id));
+  return node.setup.configuredPeers.filter((id) => !isMemberOf(cluster, id) && node.epoch?.hasBeenMember(id) !== true);
 }
 
 /**

@@ -48,7 +48,9 @@ export function onCall(node: Draft, { id, address, listedIn, clusterId = null, i
   const isAhead = listedIn > Math.max(1, announcedEpochOf(node));
   const hasOtherId = listedIn > 0 && clusterId !== null && clusterId !== clusterIdOf(node);
   if (!isAhead && !(hasOtherId && standingOf(node) === 'member')) return;
-  if (callersOf(node).length >= MAX_CALLERS) return;
+  // The key of a removed member may be valid for years, and may be in other hands.
+  const isRemoved = !awaitsAdmission(node) && node.epoch!.hasBeenMember(id);
+  if (isRemoved || callersOf(node).length >= MAX_CALLERS) return;
   updatePeer(node, id, { callerAddress: address });
   node.effects.push({ kind: 'connect' });
 }

@@ -89,8 +89,8 @@ export interface LoadedEpoch {
   readonly hasCheckpoint: boolean;
   /** The epoch in which the node's write-ahead log began. */
   readonly logEpoch: number;
-  /** The configured peers that have never been members, as far as the genesis tells. */
-  readonly newcomers: readonly NodeId[];
+  /** Whether a node is a member or has been one, as far as the genesis tells. */
+  readonly hasBeenMember: (id: NodeId) => boolean;
 }
 
 /** What the node keeps across restarts, apart from its epochs. */

@@ -139,7 +139,7 @@ export class MultiSigner {
     const { member, checkpoints } = this.#node;
     const { genesis } = member;
     if (this.#epoch?.genesis !== genesis) {
-      const { recordDigest: record, digest: beginning } = describeEpoch(member, {}).epoch;
+      const { recordDigest: record, digest: beginning } = describeEpoch(member).epoch;
       const members = genesis.epoch.members.map(({ id, weight }) => ({ id, weight }));
       const statement = { type: 'epoch', epoch: genesis.epoch.number, record, beginning } as const;
       this.#epoch = { genesis, certified: { statement, threatLevel: threatOf(genesis).level, members } };

@@ -38,10 +38,14 @@ function locate({ id, address, hasMoved }: Located, configured: string | null): 
  * Returns the configured peers that have never been members, as far as this node knows. A majority may have replaced
  * all that it knows while it was away, and it can then learn the current epoch only from these.
  */
-export function configuredNewcomers(genesis: Genesis, deps: Pick<NodeDeps, 'configuredPeers'>): readonly NodeId[] {
-  const newcomers = new Set(deps.configuredPeers);
-  for (const { members } of periodsSince(genesis, 1)) for (const { id } of members) newcomers.delete(id);
-  return [...newcomers];
+function configuredNewcomers(genesis: Genesis, deps: Pick<NodeDeps, 'configuredPeers'>): readonly NodeId[] {
+  const known = membersEver(genesis);
+  return (deps.configuredPeers ?? []).filter((id) => !known.has(id));
+}
+
+/** Returns the members of an epoch and of all earlier ones that its genesis records. */
+export function membersEver(genesis: Genesis): ReadonlySet<NodeId> {
+  return new Set(periodsSince(genesis, 1).flatMap(({ members }) => members.map(({ id }) => id)));
 }
 
 /** Sends a mechanism message to one member of an epoch, or to all others if `to` is `all`. */

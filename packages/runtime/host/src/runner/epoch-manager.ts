@@ -458,7 +458,7 @@ export class EpochManager {
   }
 
   #switchTo(member: EpochMember): void {
-    const { epoch, bytes } = describeEpoch(member, this.#deps);
+    const { epoch, bytes } = describeEpoch(member);
     this.#reports.begin();
     this.#member = member;
     this.#genesis = bytes;
@@ -489,7 +489,7 @@ export class EpochManager {
     if (member === null) return;
     this.#member = member;
     if (member.genesis !== old.genesis) {
-      const { epoch, bytes } = describeEpoch(member, this.#deps);
+      const { epoch, bytes } = describeEpoch(member);
       this.#genesis = bytes;
       this.#runner.dispatch({ kind: 'corrected', epoch });
       this.certifier.enter(subjectToCertify(member, epoch));

@@ -9,15 +9,17 @@ import { logEpochOf } from '../epoch/lineage.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import { threatOf } from '../epoch/threat.ts';
 import type { LoadedEpoch } from '../lifecycle/state.ts';
-import { configuredNewcomers } from './addresses.ts';
+import { membersEver } from './addresses.ts';
 import type { NodeDeps } from './deps.ts';
 import type { Preloader } from './preload.ts';
 
 /** Returns a member's epoch, and the encoded genesis that it serves to lagging peers. */
-export function describeEpoch(
-  { self, genesis, descriptor }: EpochMember,
-  deps: Pick<NodeDeps, 'configuredPeers'>,
-): { readonly epoch: LoadedEpoch; readonly bytes: Uint8Array } {
+export function describeEpoch({ self, genesis, descriptor }: EpochMember): {
+  readonly epoch: LoadedEpoch;
+  readonly bytes: Uint8Array;
+} {
+  // The history can be long, and is rarely needed.
+  let allMembers: ReadonlySet<NodeId> | undefined;
   const bytes = encodeGenesis(genesis);
   const epoch = {
     record: genesis.epoch,
@@ -26,7 +28,7 @@ export function describeEpoch(
     digest: sha512Hex(bytes),
     hasCheckpoint: genesis.transferred.kind === 'checkpoint',
     logEpoch: logEpochOf(genesis, self),
-    newcomers: configuredNewcomers(genesis, deps),
+    hasBeenMember: (id: NodeId) => (allMembers ??= membersEver(genesis)).has(id),
   };
   return { epoch, bytes };
 }

@@ -87,6 +87,11 @@ describe('a caller that is no member', () => {
     ]);
   });
 
+  it('is refused whatever it claims if it has been removed', () => {
+    const node = memberIn(epochOf(4, 'abc', RAFT));
+    expect([node.isCalledBy('removed', 9), node.isCalledBy('removed', 9, 'f'.repeat(32))]).toEqual([false, false]);
+  });
+
   it('can neither fetch data, ask for a change nor vote', () => {
     const node = memberIn(epochOf(2, 'abc', RAFT));
     node.isCalledBy('x', 9);

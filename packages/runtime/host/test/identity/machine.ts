@@ -63,7 +63,7 @@ export function memberIn(epoch: Epoch, { newcomers = [], clusterFile }: Options 
         record,
         descriptor: descriptorOf(record.mechanism),
         logEpoch: record.number,
-        newcomers,
+        hasBeenMember: (id) => id === 'removed' || others.includes(id),
         ...digests,
       };
       if (node.state.phase.kind !== 'starting') {
