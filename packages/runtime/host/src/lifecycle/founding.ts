@@ -100,9 +100,10 @@ function findCluster(node: Draft): Outcome {
 function ask(node: Draft): void {
   const { now, links } = node.facts;
   const beganAt = node.founding.beganAt ?? now;
-  const isSilent = links.some(
-    ({ id, problem }) => peerOf(node, id).report === null && problem?.includes('ECONNREFUSED') !== true,
-  );
+  // The transport has no links yet when the node enters its epoch.
+  const isOff = (id: NodeId): boolean => links.some((link) => link.id === id && link.problem?.includes('ECONNREFUSED'));
+  const asked = [...othersOf(node), ...links.map(({ id }) => id)];
+  const isSilent = asked.some((id) => peerOf(node, id).report === null && !isOff(id));
   const hasAsked = now - beganAt >= Math.max(listenMs(node), isSilent ? ASK_MS : 0);
   updateFounding(node, { beganAt, votedAt: now, hasAsked });
 }

@@ -20,6 +20,16 @@ it.for(['raft', 'pbft', 'crdt'])(
     }),
 );
 
+it('crdt: a founder gives silent peers three seconds to answer before it serves', () =>
+  inCluster('crdt', 'abc', { late: ['a', 'b', 'c'] }, async (world) => {
+    for (const id of 'bc') world.network.cutPower(id);
+    const started = world.join('a');
+    await world.simulation.pass(2900);
+    expect(world.node('a').isReady).toBe(false);
+    await started;
+    await ready(world, 'a', 1000);
+  }));
+
 it('founders that crash and lose links while they vote choose one ID', async () => {
   for (let seed = SEED; seed < SEED + 8; seed++)
     await inCluster('raft', 'abcde', { seed }, async (world) => {
