@@ -7,7 +7,9 @@ export type {
   TransportHandlers,
   UnexpectedCall,
 } from './peer/transport.ts';
-export { refusingCluster, refusingEpoch } from './peer/non-member.ts';
+export { refusingEpoch } from './peer/non-member.ts';
+/** @internal */
+export { parseNonMember } from './peer/non-member.ts';
 /** @internal */
 export { NOT_CONNECTED_YET } from './peer/transport.ts';
 export { MemoryNetwork } from './peer/memory-network.ts';

@@ -1,7 +1,7 @@
 /** @file The ways in which a node ends up out of its cluster. It then serves no clients, but stays connected. */
 import { codes, type HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import { refusingCluster, refusingEpoch } from '@hypersync/network';
+import { parseNonMember } from '@hypersync/network';
 import type { Genesis } from '../epoch/epoch.ts';
 import { includesHonestMember, needsAllToSeal } from '../epoch/fault-model.ts';
 import { exclusionError, presumedRemovedError, removedError } from './errors.ts';
@@ -50,7 +50,7 @@ export function isRefusal(node: Lifecycle, link: Link): boolean {
 }
 
 export function isForeignRefusal(node: Lifecycle, link: Link): boolean {
-  const [own, named] = [clusterIdOf(node), refusingCluster(link)];
+  const [own, named] = [clusterIdOf(node), parseNonMember(link).clusterId];
   return own !== null && named !== null && named !== own;
 }
 
@@ -82,7 +82,7 @@ export function judgeRefusals(node: Draft): void {
 
 /** Nodes that were removed together stay connected to each other, so one connection does not disprove a removal. */
 function isRefusedByLaterEpoch(node: Lifecycle, links: readonly Link[]): boolean {
-  const later = links.filter((link) => (refusingEpoch(link) ?? 0) > node.epoch!.record.number);
+  const later = links.filter((link) => (parseNonMember(link).epoch ?? 0) > node.epoch!.record.number);
   return isRefusedBy(node, later);
 }
 

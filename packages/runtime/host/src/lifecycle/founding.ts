@@ -4,7 +4,7 @@
  */
 import { toHex } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import { refusingEpoch } from '@hypersync/network';
+import { parseNonMember } from '@hypersync/network';
 import { encodeVote, NO_VOTE, type Vote } from '../continuation/votes.ts';
 import { needsAllToSeal } from '../epoch/fault-model.ts';
 import { remember } from './admission.ts';
@@ -69,7 +69,7 @@ export function hasSignsOfCluster(node: Lifecycle): boolean {
     const hasHistory = report.epoch > (isWithoutData(report.standing) && !votes(node) ? 0 : 1);
     return hasHistory || report.clusterId !== null || isObjection(node, report);
   });
-  return knowing.length > 0 || node.facts.links.some((link) => (refusingEpoch(link) ?? 0) > 1);
+  return knowing.length > 0 || node.facts.links.some((link) => (parseNonMember(link).epoch ?? 0) > 1);
 }
 
 /** Returns the node's durable vote on the cluster's ID. Only that may reach the other founders. */

@@ -9,20 +9,19 @@ export function describeNonMember(refuser: NodeId, refused: NodeId, epoch?: numb
 }
 
 /** Returns the epoch in which a peer does not list this node; null unless it has refused this node and named one. */
-export function refusingEpoch(peer: Pick<PeerState, 'connected' | 'problem'>): number | null {
-  const epoch = fromRefusal(peer, / as a member of epoch (\d+)/);
-  return epoch === null ? null : Number(epoch);
+export function refusingEpoch(peer: PeerState): number | null {
+  return parseNonMember(peer).epoch;
 }
 
 /**
- * Returns the ID of the cluster in which a peer does not list this node; null unless its refusal names one.
+ * Returns the epoch and the cluster in which a peer does not list this node. Each is null unless a refusal names it.
  * @internal
  */
-export function refusingCluster(peer: Pick<PeerState, 'connected' | 'problem'>): string | null {
-  return fromRefusal(peer, / as a member(?: of epoch \d+)? in cluster ([0-9a-f]{32})/);
-}
-
-function fromRefusal({ connected, problem }: Pick<PeerState, 'connected' | 'problem'>, pattern: RegExp): string | null {
-  if (connected || problem?.startsWith(codes.peerNotAMember) !== true) return null;
-  return pattern.exec(problem)?.[1] ?? null;
+export function parseNonMember({ connected, problem }: Pick<PeerState, 'connected' | 'problem'>): {
+  readonly epoch: number | null;
+  readonly clusterId: string | null;
+} {
+  const refusal = !connected && problem?.startsWith(codes.peerNotAMember) === true ? problem : '';
+  const [, epoch, clusterId = null] = / as a member(?: of epoch (\d+))?(?: in cluster (\w{32}))?/.exec(refusal) ?? [];
+  return { epoch: epoch === undefined ? null : Number(epoch), clusterId };
 }
