@@ -159,6 +159,12 @@ async function writePastSnapshot(cluster: Cluster, prefix: string): Promise<Entr
   return entries;
 }
 
+async function absentAt(cluster: Cluster, id: string): Promise<readonly string[]> {
+  const response = await cluster.get(id, '/v1/cluster/members');
+  const { members } = (await response.json()) as { members: { id: string; peer: { connected: boolean } | null }[] };
+  return members.filter(({ peer }) => peer?.connected === false).map((member) => member.id);
+}
+
 /** Rolls one member of an upgraded cluster back and upgrades it again, and then raises the feature version. */
 async function rollBackAndRaise(cluster: Cluster, release: Release, written: Entries): Promise<void> {
   const released = await releasedDeployment(release);
@@ -177,6 +183,8 @@ async function rollBackAndRaise(cluster: Cluster, release: Release, written: Ent
 
   await cluster.stop([last]);
   await startInProcess(host, cluster, [last]);
+  // A member serves once it reaches a quorum, but the raise needs it to be connected to each member that is asked.
+  for (const id of cluster.ids) await expect.poll(() => absentAt(cluster, id), EVENTUALLY).toEqual([]);
   expect(await hypersync(cluster, 'feature-version', 'raise', '--yes')).toMatchObject({
     featureVersion: FEATURE_VERSION,
     changed: true,
