@@ -118,7 +118,7 @@ function entered({ node }: Host, record: Epoch): LifecycleEvent {
   const digest = JSON.stringify(record);
   const descriptor = node.setup.descriptorOf(record.mechanism);
   const loaded = { record, descriptor, recordDigest: digest, digest, logEpoch: record.number };
-  return { kind: 'entered', epoch: { ...loaded, hasCheckpoint: false, hasBeenMember: () => true } };
+  return { kind: 'entered', epoch: { ...loaded, hasCheckpoint: false, hasRecords: false, hasBeenMember: () => true } };
 }
 
 /** Returns the host after some events. Its queued work is left to `work`. */

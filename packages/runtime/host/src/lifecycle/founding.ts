@@ -159,12 +159,17 @@ function followFounded(node: Lifecycle): Outcome {
     if (acceptedId(foundingVoteOf(node)) === clusterId && isCredible(node, knowing)) return { clusterId };
     const founded = knowing.filter((id) => peerOf(node, id).report!.standing === 'member');
     if (!isCredible(node, founded)) continue;
-    // Those that knew an earlier incarnation may be gone. A node that has written by itself follows like any member.
+    // Those that knew an earlier incarnation may be gone. A node that has served follows like any member.
     const movedOn = founded.filter((id) => peerOf(node, id).report!.epoch > 1);
-    if (isCredible(node, movedOn) && !votes(node)) return 'too-late';
+    if (isCredible(node, movedOn) && !hasServedAlone(node)) return 'too-late';
     if (node.founding.hasAsked && isFirstStart(node, founded)) return { clusterId };
   }
   return 'pending';
+}
+
+/** Whether the node has taken part without knowing the ID, in this process or an earlier one. */
+function hasServedAlone(node: Lifecycle): boolean {
+  return votes(node) || (needsAllToSeal(node.epoch!.descriptor) && node.epoch!.hasRecords);
 }
 
 /**

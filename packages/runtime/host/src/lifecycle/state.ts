@@ -89,6 +89,8 @@ export interface LoadedEpoch {
   readonly hasCheckpoint: boolean;
   /** The epoch in which the node's write-ahead log began. */
   readonly logEpoch: number;
+  /** Whether that log had records when this process opened it. */
+  readonly hasRecords: boolean;
   /** Whether a node is a member or has been one, as far as the genesis tells. */
   readonly hasBeenMember: (id: NodeId) => boolean;
 }

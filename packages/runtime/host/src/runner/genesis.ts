@@ -14,7 +14,7 @@ import type { NodeDeps } from './deps.ts';
 import type { Preloader } from './preload.ts';
 
 /** Returns a member's epoch, and the encoded genesis that it serves to lagging peers. */
-export function describeEpoch({ self, genesis, descriptor }: EpochMember): {
+export function describeEpoch({ self, genesis, descriptor, recordsAtStart }: EpochMember): {
   readonly epoch: LoadedEpoch;
   readonly bytes: Uint8Array;
 } {
@@ -28,6 +28,7 @@ export function describeEpoch({ self, genesis, descriptor }: EpochMember): {
     digest: sha512Hex(bytes),
     hasCheckpoint: genesis.transferred.kind === 'checkpoint',
     logEpoch: logEpochOf(genesis, self),
+    hasRecords: recordsAtStart > 0,
     hasBeenMember: (id: NodeId) => (allMembers ??= membersEver(genesis)).has(id),
   };
   return { epoch, bytes };

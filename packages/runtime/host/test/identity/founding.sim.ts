@@ -30,6 +30,17 @@ it('crdt: a founder gives silent peers three seconds to answer before it serves'
     await ready(world, 'a', 1000);
   }));
 
+it('crdt: a founder that wrote before it learned the ID keeps its writes when it returns in a later epoch', () =>
+  inCluster('crdt', 'abc', { late: ['a', 'b'] }, async (world) => {
+    await put(world, 'c', 'blue');
+    world.kill('c');
+    await Promise.all([world.join('a'), world.join('b')]);
+    await setMembers(world, 'a', 'abc');
+    await world.restart('c');
+    await world.simulation.pass(10_000);
+    expect([world.node('c').epoch.number, await valuesAt(world, 'a')]).toEqual([2, ['blue']]);
+  }));
+
 it('founders that crash and lose links while they vote choose one ID', async () => {
   for (let seed = SEED; seed < SEED + 8; seed++)
     await inCluster('raft', 'abcde', { seed }, async (world) => {

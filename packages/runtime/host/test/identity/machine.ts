@@ -63,6 +63,7 @@ export function memberIn(epoch: Epoch, { newcomers = [], clusterFile }: Options 
         record,
         descriptor: descriptorOf(record.mechanism),
         logEpoch: record.number,
+        hasRecords: true,
         hasBeenMember: (id) => id === 'removed' || others.includes(id),
         ...digests,
       };
