@@ -169,7 +169,8 @@ function followFounded(node: Lifecycle): Outcome {
 
 /** Whether the node has taken part without knowing the ID, in this process or an earlier one. */
 function hasServedAlone(node: Lifecycle): boolean {
-  return votes(node) || (needsAllToSeal(node.epoch!.descriptor) && node.epoch!.hasRecords);
+  const { descriptor, hasRecords } = node.epoch!;
+  return votes(node) || (needsAllToSeal(descriptor) && (hasRecords || node.memory.cluster !== null));
 }
 
 /**
