@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { expect, it, vi } from 'vitest';
 import { FOUR_NODES, inServedCluster } from '../../../../test/world/served-cluster.ts';
-import { ProgressExchange } from '../../../runtime/host/src/health/progress-exchange.ts';
+import { MemberProgress } from '../../../runtime/host/src/health/member-progress.ts';
 import { FakeUpgrades, statusAt } from '../../../runtime/host/test/fake-upgrades.ts';
 
 it.for(['raft', 'crdt', 'quorum', 'paxos', 'merkle-tree', 'vector-clock'])(
@@ -22,11 +22,11 @@ it.for(['raft', 'crdt', 'quorum', 'paxos', 'merkle-tree', 'vector-clock'])(
 );
 
 it('a crdt member that is still switching epochs does not count as lost', async () => {
-  const { recordStart } = ProgressExchange.prototype;
+  const { recordStart } = MemberProgress.prototype;
   let wasSlow = false;
   // Between two epochs, b has stopped one mechanism and has not started the next.
-  using _ = vi.spyOn(ProgressExchange.prototype, 'recordStart').mockImplementation(async function (
-    this: ProgressExchange,
+  using _ = vi.spyOn(MemberProgress.prototype, 'recordStart').mockImplementation(async function (
+    this: MemberProgress,
     member,
   ) {
     if (member.self === 'b' && member.genesis.epoch.number === 2) {

@@ -141,4 +141,4 @@ export { LOSS_KINDS, type DataLoss } from './migration/data/losses.ts';
 export { wipeNode, type WipeOptions } from './recovery/wipe-node.ts';
 export { forgetCluster, openClusterFile } from './datadir/cluster-file.ts';
 export type { IdentityStatus } from './node/identity-status.ts';
-export type { TransferProgress } from './transfer/progress.ts';
+export type { TransferProgress } from './transfer/download.ts';

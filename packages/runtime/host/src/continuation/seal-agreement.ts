@@ -5,7 +5,7 @@ import type { EpochMember } from '../epoch/epoch-member.ts';
 import { sealsSameState } from '../epoch/fault-model.ts';
 import { decodePartRequest, encodePart, type Part, type PartRequest } from '../epoch/messages/state-copies.ts';
 import type { PeerCalls } from '../requests/peer-calls.ts';
-import { CHUNK_BYTES } from '../transfer/partial-blob.ts';
+import { CHUNK_BYTES } from '../transfer/download.ts';
 import { SealRecords, type SealStorage } from './seal-records.ts';
 import {
   FINAL_STATE_TOPIC,

@@ -7,7 +7,8 @@ import { faultyStores, includesHonestMember } from '../epoch/fault-model.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import { ChangeNotifier } from '../primitives/notifier.ts';
 import { isUnknownTopic, type PeerCalls } from '../requests/peer-calls.ts';
-import { CopyDownload } from '../transfer/copy-download.ts';
+import { Download } from '../transfer/download.ts';
+import { readerOfCalls, STATE_LIMITS, type PartCall } from '../transfer/part-calls.ts';
 import type { SealRecords } from './seal-records.ts';
 import {
   advance,
@@ -189,12 +190,12 @@ export class SealVoter {
   }
 
   async #fetch(peer: NodeId, digest: string): Promise<Uint8Array | null> {
-    const download = new CopyDownload(`${this.epoch} ${digest}`, null, (request) =>
-      this.#deps.calls.call(peer, FINAL_STATE_TOPIC, request, 'control'),
-    );
+    const call: PartCall = (request) => this.#deps.calls.call(peer, FINAL_STATE_TOPIC, request, 'control');
+    const read = readerOfCalls(call, { target: `${this.epoch} ${digest}`, base: '' }, this.#isWanted);
+    const download = new Download({ ...STATE_LIMITS, isIntact: (state) => sha512Hex(state) === digest });
     try {
-      const state = await download.run(this.#isWanted);
-      if (state !== null && sha512Hex(state) === digest) return state;
+      const transfer = await download.from(peer, read);
+      if (transfer.kind === 'done') return transfer.content;
     } catch (thrown) {
       if (!isHyperSyncError(thrown) && !(thrown instanceof RangeError)) throw thrown;
     }

@@ -29,10 +29,10 @@ export const PEER_CHANNEL = 0;
  * A node ignores message types that it does not know.
  */
 export type PeerMessage =
-  | ProgressMessage
+  | StatusMessage
+  | OutdatedNotice
   | Declaration
   | IdentityReport
-  | Vitals
   | TransferMessage
   | CallMessage
   | {
@@ -113,14 +113,19 @@ export interface FrontierReport {
   readonly root: string;
 }
 
-export type ProgressMessage =
-  | Progress
-  | FrontierReport
-  | ({ readonly t: 'starts' } & StartHistory)
-  | { readonly t: 'outdated'; readonly epoch: number; readonly run: number };
+/** @internal The parts of a member's status, each of which replaces the last of its type. */
+export type StatusMessage = Progress | FrontierReport | Vitals | ({ readonly t: 'starts' } & StartHistory);
 
-export function isProgressMessage(message: PeerMessage): message is ProgressMessage {
-  return message.t === 'progress' || message.t === 'frontier' || message.t === 'starts' || message.t === 'outdated';
+/** @internal */
+export function isStatusMessage(message: PeerMessage): message is StatusMessage {
+  return message.t === 'progress' || message.t === 'frontier' || message.t === 'starts' || message.t === 'vitals';
+}
+
+/** @internal */
+export interface OutdatedNotice {
+  readonly t: 'outdated';
+  readonly epoch: number;
+  readonly run: number;
 }
 
 export type MigrationMessage = Extract<PeerMessage, { t: 'prepare' | 'ready' | 'over' }>;
@@ -195,11 +200,9 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
     case 'progress':
     case 'frontier':
     case 'starts':
-    case 'outdated':
-      writeProgressMessage(writer, message);
-      break;
     case 'vitals':
-      writeVitals(writer, message);
+    case 'outdated':
+      writeStatus(writer, message);
       break;
     case 'supports':
       for (const count of [message.run, message.runtime, message.plugin]) writer.uint(count);
@@ -217,8 +220,10 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
   return writer.written().slice();
 }
 
-function writeProgressMessage(writer: AbiWriter, message: ProgressMessage): void {
+function writeStatus(writer: AbiWriter, message: StatusMessage | OutdatedNotice): void {
   switch (message.t) {
+    case 'vitals':
+      return writeVitals(writer, message);
     case 'progress':
       return writeProgress(writer, message);
     case 'outdated':

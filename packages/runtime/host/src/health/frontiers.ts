@@ -5,6 +5,7 @@ import { countIn, frontierOf, haveSameWrites, lineageOf, writerOf } from '../epo
 import type { FrontierReport } from '../epoch/peer-messages.ts';
 import { Arrival, type Reach } from './arrival.ts';
 import type { LogMarks } from './log-marks.ts';
+import type { StatusExchange } from './status-exchange.ts';
 
 const onReadFailed = bestEffortErrorHandler('Reading the frontier of the mechanism');
 
@@ -18,16 +19,18 @@ export interface ArrivalDeps {
 /** Tracks which writes each member of an epoch has, under causal or eventual consistency. */
 export class Frontiers {
   readonly #member: EpochMember;
+  readonly #exchange: Pick<StatusExchange, 'of'>;
   readonly #marks: LogMarks;
   readonly #onOutdated: () => void;
-  readonly #reports = new Map<NodeId, FrontierReport>();
+  #own: FrontierReport | undefined;
   /** Null unless the member is new, and may lack writes that its peers had when it was admitted. */
   #arrival: (ArrivalDeps & { readonly rule: Arrival }) | null = null;
   #isVerifying = false;
 
   /** @param onOutdated Called if a peer has writes of this member that the member itself lacks. */
-  constructor(member: EpochMember, marks: LogMarks, onOutdated: () => void) {
+  constructor(member: EpochMember, exchange: Pick<StatusExchange, 'of'>, marks: LogMarks, onOutdated: () => void) {
     this.#member = member;
+    this.#exchange = exchange;
     this.#marks = marks;
     this.#onOutdated = onOutdated;
   }
@@ -39,7 +42,7 @@ export class Frontiers {
 
   /** Asks the mechanism for this member's frontier. Resolves to null if it has none or is not running. */
   async refresh(): Promise<FrontierReport | null> {
-    const { driver, self, genesis } = this.#member;
+    const { driver, genesis } = this.#member;
     if (driver.ended !== null || driver.lastStatus === null) return null;
     const position = (await driver.status().catch(onReadFailed))?.position;
     const frontier = position == null ? null : frontierOf(position);
@@ -48,15 +51,15 @@ export class Frontiers {
     // A member that is still fetching the state may have the frontier of the others, but not their root.
     const root = position?.class === 'convergent' && driver.lastStatus.ready ? position.root : '';
     const report = { t: 'frontier', epoch: genesis.epoch.number, frontier, root } as const;
-    this.#reports.set(self, report);
+    this.#own = report;
     this.reviewArrival();
     return report;
   }
 
-  receive(from: NodeId, report: FrontierReport): void {
-    const { number, members } = this.#member.genesis.epoch;
-    if (report.epoch !== number || !members.some(({ id }) => id === from) || this.#marks.isOutdated(from)) return;
-    this.#reports.set(from, report);
+  /** Call when a peer has reported its frontier. */
+  onReport(from: NodeId): void {
+    const report = this.#member.peers.includes(from) ? this.#reportOf(from) : undefined;
+    if (report === undefined) return;
     this.#marks.noteWrites(from, sumOf(Object.values(report.frontier)));
     this.#arrival?.rule.noteFrontier(from, report.frontier);
     this.reviewArrival();
@@ -68,8 +71,8 @@ export class Frontiers {
     if (this.#arrival === null) return;
     const { rule, reachOf, onCaughtUp } = this.#arrival;
     const member = this.#member;
-    const { isCatchingUp: wasCatchingUp, driver, self } = member;
-    const own = driver.lastStatus?.ready === true ? this.#reports.get(self)?.frontier : undefined;
+    const { isCatchingUp: wasCatchingUp, driver } = member;
+    const own = driver.lastStatus?.ready === true ? this.#own?.frontier : undefined;
     member.awaitedPeers = rule.advance(own ?? null, reachOf);
     if (rule.isComplete) this.#arrival = null;
     if (wasCatchingUp && !member.isCatchingUp) onCaughtUp();
@@ -78,14 +81,15 @@ export class Frontiers {
   /** Returns how many of the known writes each member lacked at its last report. */
   lags(): ReadonlyMap<NodeId, number> {
     const known = new Map<string, number>();
-    for (const { frontier } of this.#reports.values())
-      for (const [writer, count] of Object.entries(frontier))
+    const { members } = this.#member.genesis.epoch;
+    for (const { id } of members)
+      for (const [writer, count] of Object.entries(this.#reportOf(id)?.frontier ?? {}))
         known.set(writer, Math.max(count, known.get(writer) ?? 0));
 
     const total = sumOf([...known.values()]);
     const lags = new Map<NodeId, number>();
-    for (const { id } of this.#member.genesis.epoch.members) {
-      const report = this.#reports.get(id);
+    for (const { id } of members) {
+      const report = this.#reportOf(id);
       const writes = report === undefined ? this.#marks.writesOf(id) : sumOf(Object.values(report.frontier));
       if (writes !== undefined) lags.set(id, Math.max(0, total - writes));
     }
@@ -94,10 +98,17 @@ export class Frontiers {
 
   /** Whether a peer claims the same writes as this member, but another state. */
   differsFrom(peer: NodeId): boolean {
-    const own = this.#reports.get(this.#member.self);
-    const theirs = this.#reports.get(peer);
+    const [own, theirs] = [this.#own, this.#reportOf(peer)];
     if (!own?.root || !theirs?.root) return false;
     return own.root !== theirs.root && haveSameWrites(own.frontier, theirs.frontier);
+  }
+
+  /** Returns a member's last report, if that is about this epoch and does not come from an old copy. */
+  #reportOf(id: NodeId): FrontierReport | undefined {
+    const { self, genesis } = this.#member;
+    if (id === self) return this.#own;
+    const { frontier } = this.#exchange.of(id);
+    return frontier?.epoch === genesis.epoch.number && !this.#marks.isOutdated(id) ? frontier : undefined;
   }
 
   /** A peer's frontier is durable, so it exposes an old copy even if the peer has lost its log marks in a crash. */
@@ -107,7 +118,7 @@ export class Frontiers {
     const lineage = lineageOf(genesis);
     const writer = writerId(lineage, writerOf(lineage, self)!);
     const lacksAny = (own: VersionVector): boolean => countIn(own, writer) < countIn(theirs, writer);
-    if (!lacksAny(this.#reports.get(self)?.frontier ?? {})) return;
+    if (!lacksAny(this.#own?.frontier ?? {})) return;
 
     this.#isVerifying = true;
     const own = await this.#member.readFrontier().finally(() => (this.#isVerifying = false));

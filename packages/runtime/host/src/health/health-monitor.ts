@@ -6,13 +6,16 @@ import { FEATURE_VERSION, type Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { faultModelOf, includesHonestMember } from '../epoch/fault-model.ts';
 import type { Stall } from '../epoch/messages/vitals.ts';
-import type { FeatureSupport, Progress } from '../epoch/peer-messages.ts';
+import { isStatusMessage, type FeatureSupport, type PeerMessage } from '../epoch/peer-messages.ts';
 import { pluginFeatureVersion, type AdmittedPlugin } from '../plugins/admission.ts';
 import type { Reach } from './arrival.ts';
 import { judgeHealth, type Health, type MemberFacts, type Unreadiness } from './health.ts';
-import { PeerBuilds } from './peer-builds.ts';
-import { ProgressExchange, type ProgressDeps } from './progress-exchange.ts';
+import { MemberProgress, type ProgressDeps } from './member-progress.ts';
+import { supportOf } from './peer-status.ts';
 import { SelfCheck, type SelfCheckDeps } from './self-check.ts';
+import { StatusExchange, type ExchangeDeps, type OwnStatus } from './status-exchange.ts';
+
+const TICK_MS = 200;
 
 /** The state of the node that a {@link HealthMonitor} observes. */
 export interface MonitoredNode {
@@ -31,10 +34,8 @@ export interface MonitoredNode {
 
 export interface MonitorDeps
   extends
-    Omit<
-      ProgressDeps,
-      'own' | 'support' | 'run' | 'applied' | 'connectedPeers' | 'storageIds' | 'reachOf' | 'catchUpMarks'
-    >,
+    Pick<ProgressDeps, 'self' | 'onPeerOutdated' | 'onOutdated'>,
+    Pick<ExchangeDeps, 'now' | 'send'>,
     Pick<SelfCheckDeps, 'emit' | 'isCongested' | 'onAbsenceChanged'> {
   readonly node: MonitoredNode;
   readonly storage: NodeStorage;
@@ -61,43 +62,73 @@ export interface MigrationReadiness {
 
 /** Gathers the facts about a node and its peers from which {@link judgeHealth} judges. */
 export class HealthMonitor {
-  readonly progress: ProgressExchange;
+  readonly exchange: StatusExchange;
+  readonly progress: MemberProgress;
   readonly selfCheck: SelfCheck;
-  readonly builds = new PeerBuilds();
   readonly #deps: MonitorDeps;
   /** Distinguishes this process from earlier ones on the same data directory. */
   readonly #run: number;
   /** The last epoch for which this node was asked to run its preflight checks. */
   #candidate: { readonly epoch: Epoch; isReady: boolean } | null = null;
+  #timer: NodeJS.Timeout | undefined;
 
   constructor(deps: MonitorDeps) {
     const { node, reporting, random } = deps;
     this.#deps = deps;
     this.#run = reporting === undefined ? 0 : random();
     const connectedPeers = (): NodeId[] => node.peers.filter(({ connected }) => connected).map(({ id }) => id);
-    this.progress = new ProgressExchange({
+    const exchange = new StatusExchange({ ...deps, own: () => this.#ownStatus(), connectedPeers });
+    this.exchange = exchange;
+    this.progress = new MemberProgress({
       ...deps,
+      exchange,
+      send: (to, notice) => deps.send(to, notice, 'control'),
       storageIds: deps.storage.storageIds,
       catchUpMarks: reporting === undefined ? null : deps.storage,
       run: this.#run,
-      own: () => this.#ownProgress(),
-      support: () => this.#ownSupport(),
       applied: () => node.member.state.applied,
-      connectedPeers,
       reachOf: (peer) => this.#reachOf(peer),
     });
-    this.selfCheck = new SelfCheck({ ...deps, volume: deps.storage.volume, judge: (ignored) => this.judge(ignored) });
+    const { volume } = deps.storage;
+    this.selfCheck = new SelfCheck({ ...deps, exchange, volume, judge: (ignored) => this.judge(ignored) });
   }
 
   start(): void {
     if (this.#deps.reporting === undefined) return;
-    this.progress.start();
+    this.#scheduleTick();
     this.selfCheck.start();
   }
 
+  /** Sends a last report. */
   stop(): void {
+    if (this.#timer !== undefined) this.#tick();
+    clearTimeout(this.#timer);
     this.progress.stop();
     void this.selfCheck.stop();
+  }
+
+  /** Call when this node has entered an epoch. */
+  enter(member: EpochMember): void {
+    this.exchange.introduceAgain();
+    this.progress.enter(member);
+  }
+
+  onPeerChanged({ id, connected }: PeerState): void {
+    this.exchange.introduceAgain(id);
+    if (connected) this.exchange.introduce(id, 'control');
+    this.progress.peerChanged(connected);
+  }
+
+  /**
+   * Call with every control message.
+   *
+   * @param isRecognized Whether the peer is who this node's epoch says. Otherwise its progress says nothing.
+   */
+  receive(from: NodeId, message: PeerMessage, isRecognized: boolean): void {
+    this.exchange.observe(from, message);
+    if (!isRecognized && message.t !== 'vitals') return;
+    if (isStatusMessage(message)) this.progress.receive(from, message);
+    else if (message.t === 'outdated') this.progress.onAccused(from, message);
   }
 
   /**
@@ -177,7 +208,12 @@ export class HealthMonitor {
   supportOf(id: NodeId): FeatureSupport | null {
     const { self, node, reporting } = this.#deps;
     if (id === self && reporting !== undefined) return this.#ownSupport();
-    return this.builds.supportOf(id, node.member.descriptor.id);
+    return supportOf(this.exchange.of(id), node.member.descriptor.id);
+  }
+
+  /** Returns the newest feature version that a peer's runtime declares, or null if it declares none. */
+  declaredVersionOf(peer: NodeId): number | null {
+    return this.exchange.of(peer).build?.declared?.runtime ?? null;
   }
 
   /** Records the outcome of this node's preflight checks for an epoch, which the other members then learn. */
@@ -196,6 +232,17 @@ export class HealthMonitor {
       id === this.#deps.self ? isReady : this.progress.lastReportOf(id)?.prepared === nameOf(epoch);
     const members = epoch.members.map(({ id }) => ({ id, ready: isPrepared(id) }));
     return { epoch: epoch.number, mechanism: epoch.mechanism, members };
+  }
+
+  #scheduleTick(): void {
+    this.#timer = setTimeout(() => {
+      this.#scheduleTick();
+      this.#tick();
+    }, TICK_MS).unref();
+  }
+
+  #tick(): void {
+    this.progress.tick(this.exchange.tick());
   }
 
   /** Whether enough members report a later epoch that one of them must be honest. */
@@ -229,11 +276,11 @@ export class HealthMonitor {
     return { runtime: FEATURE_VERSION, plugin: Math.min(FEATURE_VERSION, ofPlugin) };
   }
 
-  #ownProgress(): Progress | null {
+  #ownStatus(): OwnStatus | null {
     const { self, node, reporting } = this.#deps;
     if (reporting === undefined) return null;
     const member = node.isMember ? node.member : null;
-    return {
+    const progress = {
       t: 'progress',
       epoch: member?.genesis.epoch.number ?? 0,
       run: this.#run,
@@ -244,7 +291,9 @@ export class HealthMonitor {
       runtime: reporting.runtimeVersion,
       plugin: member?.descriptor.version ?? '',
       prepared: this.#candidate?.isReady === true ? nameOf(this.#candidate.epoch) : '',
-    };
+    } as const;
+    const declaration = { t: 'supports', run: this.#run, ...this.#ownSupport() } as const;
+    return { declaration, starts: this.progress.frontiers === null ? null : this.progress.starts, progress };
   }
 }
 

@@ -5,7 +5,7 @@ import { NOT_CONNECTED_YET, type PeerState } from '@hypersync/network';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { Stall } from '../epoch/messages/vitals.ts';
 import { quorumOf, remainingTolerance } from '../epoch/quorum.ts';
-import type { Lag } from './progress-exchange.ts';
+import type { Lag } from './member-progress.ts';
 
 /**
  * The condition of a member. Only a member that is `up` counts toward the quorum.

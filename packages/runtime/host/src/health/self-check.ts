@@ -2,13 +2,14 @@ import type { NodeId } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
 import type { Volume } from '../datadir/volume.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import type { Stall, Vitals } from '../epoch/messages/vitals.ts';
+import type { Stall } from '../epoch/messages/vitals.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import { DiskMonitor, type DiskReport } from './disk-monitor.ts';
 import type { Health, Unreadiness } from './health.ts';
 import { Outage, type Patience } from './outage.ts';
 import { RunningClock, TICK_MS } from './running-clock.ts';
 import { StallDetector } from './stall-detector.ts';
+import type { StatusExchange } from './status-exchange.ts';
 
 const JUDGE_MS = 1000;
 /** When an outage is logged. A failure of the mechanism and a removal have events of their own. */
@@ -22,7 +23,7 @@ export interface SelfCheckDeps {
   /** Returns monotonic time, in ms. */
   readonly now: () => number;
   readonly isCongested: () => boolean;
-  readonly send: (to: NodeId, vitals: Vitals, lane: 'control') => void;
+  readonly exchange: StatusExchange;
   readonly judge: (ignored?: Stall) => Health;
   readonly emit: (event: NodeEvent) => void;
   /** Called when `stalls.isAbsent` has changed. */
@@ -47,7 +48,8 @@ export class SelfCheck {
       now: () => this.#clock.now(),
       peers: () => deps.node.peers,
       isCongested: deps.isCongested,
-      send: (to, vitals) => deps.send(to, vitals, 'control'),
+      exchange: deps.exchange,
+      monotonic: deps.now,
       judge: () => deps.judge('commit'),
     });
   }

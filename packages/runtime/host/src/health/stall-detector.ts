@@ -6,6 +6,7 @@ import type { Stall, Vitals } from '../epoch/messages/vitals.ts';
 import { CommitProgress } from './commit-progress.ts';
 import { NOTABLE_SYNC_MS, type DiskMonitor } from './disk-monitor.ts';
 import type { Health } from './health.ts';
+import type { StatusExchange } from './status-exchange.ts';
 
 /** The bounds on the delay at which a sync counts as hung. The upper one is the default timeout of a request. */
 const MIN_HUNG_MS = 2500;
@@ -24,7 +25,9 @@ interface StallDeps {
   readonly peers: () => readonly PeerState[];
   /** Whether messages are moving over a slow link, between any members. */
   readonly isCongested: () => boolean;
-  readonly send: (to: NodeId, vitals: Vitals) => void;
+  readonly exchange: Pick<StatusExchange, 'all' | 'of' | 'broadcast'>;
+  /** Returns the time by which the exchange dates what it receives. */
+  readonly monotonic: () => number;
   /** Returns the judgement as it would be if no member had found that it cannot commit. */
   readonly judge: () => Health;
 }
@@ -37,7 +40,8 @@ interface StallDeps {
 export class StallDetector {
   readonly #deps: StallDeps;
   readonly #commits = new CommitProgress();
-  readonly #received = new Map<NodeId, Vitals & { readonly at: number }>();
+  /** Vitals that arrived before this time are forgotten. It stands still between two ticks. */
+  #freshSince = Number.NEGATIVE_INFINITY;
   #own: Stall | null = null;
   #withdrawn: EpochMember | null = null;
   #wasHeldUp = false;
@@ -56,21 +60,18 @@ export class StallDetector {
   }
 
   get isPeerSlow(): boolean {
-    return this.#received.values().some(({ syncMs }) => syncMs > 0 && syncMs < MAX_HUNG_MS);
+    return this.#vitals.some(({ syncMs }) => syncMs > 0 && syncMs < MAX_HUNG_MS);
   }
 
   stallOf(peer: NodeId): Stall | null {
-    return this.#received.get(peer)?.stall ?? null;
-  }
-
-  receive(from: NodeId, vitals: Vitals): void {
-    this.#received.set(from, { ...vitals, at: this.#deps.now() });
+    return this.#vitalsOf(peer)?.stall ?? null;
   }
 
   tick(member: EpochMember, disk: DiskDelays): void {
-    for (const [peer, { at }] of this.#received) if (this.#deps.now() - at > VITALS_MS) this.#received.delete(peer);
-    const peers = this.#deps.peers().filter(({ connected }) => connected);
-    const isSending = peers.some(({ queued, suspected }) => queued > 0 && !suspected);
+    this.#freshSince = this.#deps.monotonic() - VITALS_MS;
+    const isSending = this.#deps
+      .peers()
+      .some(({ connected, queued, suspected }) => connected && queued > 0 && !suspected);
     const delayMs = Math.round(Math.max(disk.pendingMs, disk.recentMs));
     const syncMs = delayMs >= NOTABLE_SYNC_MS ? delayMs : 0;
     this.#trackCommits(member, isSending || syncMs > 0 || this.#deps.isCongested());
@@ -79,8 +80,17 @@ export class StallDetector {
 
     const isHeldUp = this.#own !== null || syncMs > 0 || isSending;
     if (isHeldUp || this.#wasHeldUp)
-      for (const { id } of peers) this.#deps.send(id, { t: 'vitals', stall: this.#own, syncMs, isSending });
+      this.#deps.exchange.broadcast({ t: 'vitals', stall: this.#own, syncMs, isSending });
     this.#wasHeldUp = isHeldUp;
+  }
+
+  #vitalsOf(peer: NodeId): Vitals | undefined {
+    const { vitals } = this.#deps.exchange.of(peer);
+    return vitals !== undefined && vitals.at >= this.#freshSince ? vitals : undefined;
+  }
+
+  get #vitals(): readonly Vitals[] {
+    return [...this.#deps.exchange.all.keys()].flatMap((peer) => this.#vitalsOf(peer) ?? []);
   }
 
   #trackCommits(member: EpochMember, isBusy: boolean): void {
@@ -92,7 +102,7 @@ export class StallDetector {
       position: [genesis.epoch.number, state.applied, driver.outcomes.committed, trustedLeaderOf(member)].join(),
       hasRequests: needsQuorum && driver.pendingRequests > 0,
       abandoned: driver.outcomes.unknown,
-      isExplained: () => isBusy || this.#received.values().some(isPeerBusy) || !this.#deps.judge().ready,
+      isExplained: () => isBusy || this.#vitals.some(isPeerBusy) || !this.#deps.judge().ready,
     });
   }
 
@@ -101,14 +111,14 @@ export class StallDetector {
     if (this.#commits.isStalled) return 'commit';
     // A leader may have no client of its own.
     const isAnswerable = trustedLeaderOf(member) === member.self && this.#commits.isAtStandstill;
-    return isAnswerable && this.#received.values().some(({ stall }) => stall === 'commit') ? 'commit' : null;
+    return isAnswerable && this.#vitals.some(({ stall }) => stall === 'commit') ? 'commit' : null;
   }
 
   /** Giving up early helps only if faster members can take over. */
   #isHung(member: EpochMember, { pendingMs, recentMs }: DiskDelays): boolean {
     if (pendingMs >= MAX_HUNG_MS) return true;
     if (pendingMs < Math.max(MIN_HUNG_MS, OWN_FACTOR * recentMs)) return false;
-    return this.#areOthersQuorum(member, (id) => PEER_FACTOR * (this.#received.get(id)?.syncMs ?? 0) <= pendingMs);
+    return this.#areOthersQuorum(member, (id) => PEER_FACTOR * (this.#vitalsOf(id)?.syncMs ?? 0) <= pendingMs);
   }
 
   #shouldWithdraw(member: EpochMember): boolean {

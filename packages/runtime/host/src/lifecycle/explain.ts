@@ -4,7 +4,7 @@ import type { NodeId } from '@hypersync/interface';
 import { needsAllToSeal } from '../epoch/fault-model.ts';
 import type { IdentityAlarm, RejoinRefusal } from '../epoch/identity.ts';
 import { quorumOf } from '../epoch/quorum.ts';
-import type { TransferProgress } from '../transfer/progress.ts';
+import type { TransferProgress } from '../transfer/download.ts';
 import { isOwnCluster, laterGenesisOf } from './catching-up.ts';
 import { waitingError } from './errors.ts';
 import { isForeignRefusal } from './exclusion.ts';

@@ -85,7 +85,7 @@ export function createEpochChanges(deps: NodeDeps, parts: NodeParts): EpochChang
     descriptorOf: (mechanism) => deps.plugin(mechanism).descriptor,
     defaultsOf: (mechanism) => plainConfig(deps.plugin(mechanism).entry.config),
     presence: (member) => presenceOf(peerOf(member)),
-    declaredFeatureVersion: (member) => epochs.health.builds.declarationOf(member)?.runtime ?? null,
+    declaredFeatureVersion: (member) => epochs.health.declaredVersionOf(member),
     connectionProblem: (member) => peerOf(member)?.problem ?? null,
     invite: (members) => epochs.invite(members),
   });

@@ -47,7 +47,7 @@ export function offerState({ plugin }: NodeDeps, parts: JoiningParts): JoinerDep
     joinersOf(next: Epoch) {
       const isNew = (id: NodeId): boolean => !epochs.member.genesis.epoch.members.some((member) => member.id === id);
       const canPrefetch = (id: NodeId): boolean =>
-        hasFeature(epochs.health.builds.declarationOf(id)?.runtime ?? next.featureVersion, 'prefetch');
+        hasFeature(epochs.health.declaredVersionOf(id) ?? next.featureVersion, 'prefetch');
       return next.members.map(({ id }) => id).filter((id) => isNew(id) && canPrefetch(id));
     },
   };

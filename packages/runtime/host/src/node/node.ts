@@ -21,7 +21,7 @@ import { clusterIdOf } from '../lifecycle/knowledge.ts';
 import type { NodeDeps } from '../runner/deps.ts';
 import { EpochManager } from '../runner/epoch-manager.ts';
 import { stateUsageOf, type StateUsage } from '../runner/state-usage.ts';
-import type { TransferProgress } from '../transfer/progress.ts';
+import type { TransferProgress } from '../transfer/download.ts';
 import { MechanismState } from '../mechanism-state/mechanism-state.ts';
 import type { Migration } from '../migration/coordinator.ts';
 import { EpochChecks } from '../migration/epoch-checks.ts';

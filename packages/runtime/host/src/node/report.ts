@@ -8,7 +8,7 @@ import type { IntegrityReport } from '../integrity/integrity.ts';
 import { stateUsageOf, type StateUsage } from '../runner/state-usage.ts';
 import type { MigrationPhase } from '../migration/coordinator.ts';
 import type { IdentityStatus } from './identity-status.ts';
-import type { TransferProgress } from '../transfer/progress.ts';
+import type { TransferProgress } from '../transfer/download.ts';
 import type { Node } from './node.ts';
 
 /** One member, as the reporting node sees it. */

@@ -4,11 +4,10 @@ import { includesHonestMember, type FaultModel } from '../epoch/fault-model.ts';
 import type { TransferMessage } from '../epoch/transfer-messages.ts';
 import { ChangeNotifier } from '../primitives/notifier.ts';
 import { replicationLimits } from '../primitives/replication-limits.ts';
-import { BlobFetcher, type Attempt, type TransferPeers } from '../transfer/blob-fetcher.ts';
-import { CHUNK_BYTES } from '../transfer/partial-blob.ts';
-import type { TransferProgress } from '../transfer/progress.ts';
+import { BlobFetcher, type Attempt } from '../transfer/blob-fetcher.ts';
+import { CHUNK_BYTES, type TransferProgress } from '../transfer/download.ts';
+import { POLL_MS, type TransferPeers } from '../transfer/part-requests.ts';
 
-const POLL_MS = 250;
 const LIST_INTERVAL_MS = 25;
 
 /** The epoch for which a checkpoint is fetched. */

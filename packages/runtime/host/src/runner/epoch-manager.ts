@@ -18,7 +18,7 @@ import { GRACE_MS } from '../lifecycle/timeouts.ts';
 import { cleanUpOnError } from '../primitives/clean-up-on-error.ts';
 import { GenesisDownload } from '../transfer/genesis-download.ts';
 import { Links } from '../transfer/links.ts';
-import type { TransferProgress } from '../transfer/progress.ts';
+import type { TransferProgress } from '../transfer/download.ts';
 import { Connections } from './connections.ts';
 import type { EpochManagerEvents, NodeDeps } from './deps.ts';
 import { EpochReports } from './epoch-reports.ts';
@@ -93,8 +93,7 @@ export class EpochManager {
     });
     this.#runner = this.#createRunner();
     this.#download = new GenesisDownload({
-      send: (to, message) => this.send(to, message),
-      progress: (from) => this.links.progress(from),
+      peers: this.links,
       sourcesOf: (digest) => announcersOf(this.lifecycle, digest),
       copies: this.state.copies,
       onDone: (from, bytes) => void this.#onDownloaded(from, bytes),
@@ -368,7 +367,7 @@ export class EpochManager {
       reports: this.#reports,
       send: (to, channel, bytes, lane) => {
         if (!votes(this.lifecycle)) return false;
-        this.health.progress.introduce(to, lane);
+        this.health.exchange.introduce(to, lane);
         return this.#transport?.send(to, channel, bytes, lane) ?? false;
       },
       links: this.links,
@@ -386,7 +385,7 @@ export class EpochManager {
         return this.#connections.update();
       case 'download':
         if (effect.isCorrection) this.#events.observer?.onGenesisDiffers();
-        return this.#download.start(effect.digest);
+        return void this.#download.start(effect.digest).catch(this.failures.report);
       case 'cancel-download':
         return this.#download.cancel();
       case 'bootstrap':
@@ -464,7 +463,7 @@ export class EpochManager {
     this.#genesis = bytes;
     this.#connections.reset();
     this.#runner.dispatch({ kind: 'entered', epoch });
-    this.health.progress.enter(member);
+    this.health.enter(member);
     this.#dropPreviousSoon();
     this.#runner.dispatch({ kind: 'mechanism-changed' });
     this.#router.epochEntered();
@@ -501,7 +500,7 @@ export class EpochManager {
   #onPeer(peer: PeerState): void {
     const isFounding = standingOf(this.lifecycle) === 'founding';
     this.#events.emit({ type: 'peer', node: this.#deps.self, peer, isFounding });
-    this.health.progress.peerChanged(peer.id, peer.connected);
+    this.health.onPeerChanged(peer);
     this.#runner.dispatch({ kind: 'link-changed', link: peer });
     if (peer.connected) this.certifier.sendSignature(peer.id);
     this.#events.notifier.notify();

@@ -24,7 +24,7 @@ import { InlineSnapshots } from '../epoch/inline-snapshots.ts';
 import { storeRulesOf } from '../epoch/store-rules.ts';
 import type { TransferMessage } from '../epoch/transfer-messages.ts';
 import { cleanUpOnError } from '../primitives/clean-up-on-error.ts';
-import type { TransferPeers } from '../transfer/blob-fetcher.ts';
+import type { TransferPeers } from '../transfer/part-requests.ts';
 import { CopyFetcher } from '../transfer/copy-fetcher.ts';
 import { Prefetcher } from '../transfer/prefetcher.ts';
 import { CheckpointTransfer } from './checkpoint-transfer.ts';

@@ -2,13 +2,7 @@ import { SUSPECT_PHI, type Lane, type NodeId } from '@hypersync/interface';
 import { isCallMessage, type CallMessage } from '../epoch/messages/calls.ts';
 import type { EpochCertifier } from '../epoch/certifier.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import {
-  decodePeerMessage,
-  isProgressMessage,
-  PEER_CHANNEL,
-  type MigrationMessage,
-  type PeerMessage,
-} from '../epoch/peer-messages.ts';
+import { decodePeerMessage, PEER_CHANNEL, type MigrationMessage, type PeerMessage } from '../epoch/peer-messages.ts';
 import { isTransferMessage, type TransferMessage } from '../epoch/transfer-messages.ts';
 import type { HealthMonitor } from '../health/health-monitor.ts';
 import { isAnnouncementDue } from '../lifecycle/catching-up.ts';
@@ -31,12 +25,12 @@ export interface PeerRoutes {
   readonly runner: Pick<LifecycleRunner, 'state' | 'dispatch'>;
   /** Returns monotonic time, in ms. */
   readonly now: () => number;
-  readonly download: Pick<GenesisDownload, 'receive' | 'onAnnouncement'>;
+  readonly download: Pick<GenesisDownload, 'receive'>;
   /** Returns the encoded genesis of this node's epoch if it has this digest. */
   readonly genesisOf: (digest: string) => Uint8Array | null;
   readonly send: (to: NodeId, message: PeerMessage) => void;
   readonly certifier: Pick<EpochCertifier, 'receive'>;
-  readonly health: Pick<HealthMonitor, 'progress' | 'builds' | 'selfCheck'>;
+  readonly health: Pick<HealthMonitor, 'progress' | 'receive'>;
   readonly reports: Pick<EpochReports, 'peerIgnored'>;
   readonly migration: (from: NodeId, message: MigrationMessage) => void;
   readonly call?: ((from: NodeId, message: CallMessage) => void) | undefined;
@@ -120,8 +114,8 @@ export class PeerRouter {
     if (message.t === 'identity' || message.t === 'life' || message.t === 'at' || message.t === 'forgot')
       runner.dispatch({ kind: 'message', from, message });
     if (message.t === 'identity' || !acceptsMessage(runner.state, from, message.t)) return;
-    health.builds.observe(from, message);
     const { mismatch } = peerOf(runner.state, from);
+    health.receive(from, message, mismatch === null);
     if (message.t === 'life') return mismatch === null ? undefined : reports.peerIgnored(mismatch, from);
     if (message.t === 'at') return this.#onAnnouncement(from, message);
     if (message.t === 'want') return this.#serveGenesis(from, message.digest, message.offset);
@@ -129,13 +123,10 @@ export class PeerRouter {
     if (message.t === 'prepare' || message.t === 'ready' || message.t === 'over') return migration(from, message);
     if (isTransferMessage(message)) return this.#routes.transfer(from, message);
     if (isCallMessage(message)) return this.#routes.call?.(from, message);
-    if (message.t === 'vitals') return health.selfCheck.stalls.receive(from, message);
-    if (message.t === 'vouch') return certifier.receive(from, message);
-    if (isProgressMessage(message) && mismatch === null) health.progress.receive(from, message);
+    if (message.t === 'vouch') certifier.receive(from, message);
   }
 
-  #onAnnouncement(from: NodeId, { digest, runs }: Announcement): void {
-    this.#routes.download.onAnnouncement(from, digest);
+  #onAnnouncement(from: NodeId, { runs }: Announcement): void {
     this.#setRunning(from, runs);
     this.#routes.epochAnnounced();
   }

@@ -2,24 +2,14 @@ import type { NodeId } from '@hypersync/interface';
 import { refOf, type BlobRef, type CheckpointLog } from '@hypersync/state';
 import type { TransferMessage } from '../epoch/transfer-messages.ts';
 import { ChangeNotifier } from '../primitives/notifier.ts';
-import { CHUNK_BYTES, PartialBlob } from './partial-blob.ts';
-import { Silence } from './silence.ts';
+import { CHUNK_BYTES, Download, type PartReader } from './download.ts';
+import { PartRequests, POLL_MS, type TransferPeers } from './part-requests.ts';
+import { SavedChunks } from './saved-chunks.ts';
 
-const POLL_MS = 250;
-/** After this long without a byte, the request is repeated. After `GIVE_UP_MS`, another peer is asked. */
-const RESEND_MS = 2000;
-const GIVE_UP_MS = 15_000;
 /** A link that needs longer than this for a whole chunk carries less than 10 Mbit/s. */
 const SLOW_CHUNK_MS = 400;
 /** The time for a smaller chunk says more about the round trip than about the rate. */
 const MIN_SAMPLE_BYTES = CHUNK_BYTES / 4;
-
-export interface TransferPeers {
-  readonly send: (to: NodeId, message: TransferMessage) => boolean;
-  readonly connected: () => readonly NodeId[];
-  /** Returns a number that changes while a large message from the peer is arriving. */
-  readonly progress: (from: NodeId) => number;
-}
 
 /** One attempt to fetch the blobs of one checkpoint. */
 export interface Attempt {
@@ -37,9 +27,8 @@ export class BlobFetcher {
   readonly #log: CheckpointLog;
   readonly #peers: TransferPeers;
   readonly #notifier = new ChangeNotifier();
-  readonly #downloads = new Map<string, PartialBlob>();
-  /** The requested chunks by peer, blob and offset. The value is null until the chunk has arrived. */
-  readonly #requested = new Map<string, Uint8Array | null>();
+  readonly #requests: PartRequests;
+  readonly #downloads = new Map<string, Download>();
   /** The number of blobs being fetched from each peer. */
   readonly #busy = new Map<NodeId, number>();
   /** Whether the last chunk from each peer was slow. */
@@ -49,17 +38,18 @@ export class BlobFetcher {
   constructor(log: CheckpointLog, peers: TransferPeers) {
     this.#log = log;
     this.#peers = peers;
+    this.#requests = new PartRequests(peers);
   }
 
   /** Returns how much of a blob this node has. */
   bytesOf(ref: BlobRef): number {
-    return this.#log.has(ref) ? ref.size : (this.#downloads.get(ref.hash)?.length ?? 0);
+    return this.#log.has(ref) ? ref.size : (this.#downloads.get(ref.hash)?.progress.bytes ?? 0);
   }
 
   receive(from: NodeId, { blob, offset, bytes }: Extract<TransferMessage, { t: 'blob' }>): void {
-    const key = chunkKey(from, blob, offset);
-    if (this.#requested.has(key)) this.#requested.set(key, bytes);
-    this.#notifier.notify();
+    // An empty chunk says that the peer lacks the blob.
+    const total = bytes.length === 0 ? 0 : (this.#downloads.get(blob)?.progress.totalBytes ?? 0);
+    this.#requests.receive(from, blob, offset, { total, bytes });
   }
 
   /** Stores a blob unless it is stored already. Returns false if no peer provides it. */
@@ -72,17 +62,14 @@ export class BlobFetcher {
     }
     if (this.#log.has(ref)) return true;
 
-    const blob = new PartialBlob(this.#log, ref);
-    const wake = (): void => this.#notifier.notify();
-    this.#downloads.set(ref.hash, blob);
-    signal.addEventListener('abort', wake);
+    const isIntact = (content: Uint8Array): boolean => refOf(content).hash === ref.hash;
+    const download = new Download({ size: { exactly: ref.size }, minPartBytes: CHUNK_BYTES, isIntact });
+    this.#downloads.set(ref.hash, download);
     try {
-      await blob.load();
-      return await this.#fetchFromAny(blob, attempt);
+      return await this.#fetchFromAny(ref, download, attempt);
     } finally {
-      signal.removeEventListener('abort', wake);
       this.#downloads.delete(ref.hash);
-      wake();
+      this.#notifier.notify();
     }
   }
 
@@ -90,61 +77,34 @@ export class BlobFetcher {
     return !this.#downloads.has(hash) && (this.#isLinkFast || size < MIN_SAMPLE_BYTES || this.#downloads.size === 0);
   }
 
-  async #fetchFromAny(blob: PartialBlob, attempt: Attempt): Promise<boolean> {
+  async #fetchFromAny(ref: BlobRef, download: Download, attempt: Attempt): Promise<boolean> {
+    const chunks = new SavedChunks(this.#log, ref.hash);
+    for await (const chunk of chunks.load(ref.size)) download.resume(chunk);
     const load = (peer: NodeId): number => this.#busy.get(peer) ?? 0;
     const slowness = (peer: NodeId): number => Number(this.#isSlow.get(peer) ?? false);
-    for (const tried = new Set<NodeId>(); !this.#log.has(blob.ref);) {
+    for (const tried = new Set<NodeId>(); !this.#log.has(ref);) {
       attempt.signal.throwIfAborted();
       const candidates = this.#peers.connected().filter((peer) => !tried.has(peer) && !attempt.unreliable.has(peer));
       const [peer] = candidates.sort((a, b) => slowness(a) - slowness(b) || load(a) - load(b));
       if (peer === undefined) return false;
       tried.add(peer);
+
+      const read: PartReader = async (offset) => {
+        if (!this.#isLinkFast || offset === 0) await chunks.save(download.received);
+        const request = { t: 'want-blob', head: attempt.head, blob: ref.hash, offset } as const;
+        const began = performance.now();
+        const part = await this.#requests.request(peer, request, attempt.signal);
+        if (part !== null) this.#recordRate(peer, part.bytes.length, performance.now() - began);
+        return part;
+      };
       this.#busy.set(peer, load(peer) + 1);
-      await this.#fetchFrom(peer, blob, attempt).finally(() => this.#busy.set(peer, load(peer) - 1));
+      const transfer = await download.from(peer, read).finally(() => this.#busy.set(peer, load(peer) - 1));
+      if (transfer.kind === 'silent' || transfer.kind === 'faulty') attempt.unreliable.add(peer);
+      if (transfer.kind === 'done') await this.#log.add(ref, Buffer.from(transfer.content.buffer));
+      else if (!attempt.signal.aborted) await chunks.save(download.received);
     }
+    await chunks.clear();
     return true;
-  }
-
-  async #fetchFrom(peer: NodeId, blob: PartialBlob, attempt: Attempt): Promise<void> {
-    const isOnlySource = blob.length === 0;
-    while (blob.nextChunkBytes > 0) {
-      if (!this.#isLinkFast) await blob.save();
-      const chunk = await this.#request(peer, blob, attempt);
-      if (chunk?.length !== blob.nextChunkBytes) {
-        if (chunk?.length !== 0) attempt.unreliable.add(peer);
-        return attempt.signal.aborted ? undefined : blob.save();
-      }
-      blob.append(chunk);
-    }
-
-    const isIntact = refOf(blob.content).hash === blob.ref.hash;
-    if (isIntact) await this.#log.add(blob.ref, blob.content);
-    await blob.clear();
-    if (isIntact) return;
-    if (isOnlySource) attempt.unreliable.add(peer);
-    else await this.#fetchFrom(peer, blob, attempt);
-  }
-
-  /** Returns the next chunk of a blob, empty if the peer lacks it, or null if the peer does not answer. */
-  async #request(peer: NodeId, { ref, length: offset }: PartialBlob, attempt: Attempt): Promise<Uint8Array | null> {
-    const request = { t: 'want-blob', head: attempt.head, blob: ref.hash, offset } as const;
-    const key = chunkKey(peer, ref.hash, offset);
-    const isOver = (): boolean => this.#requested.get(key) !== null || attempt.signal.aborted;
-    const silence = new Silence(() => this.#peers.progress(peer));
-    const began = performance.now();
-    this.#requested.set(key, null);
-    this.#peers.send(peer, request);
-    while (!(await this.#notifier.until(isOver, POLL_MS))) {
-      silence.poll(POLL_MS);
-      if (silence.ms >= GIVE_UP_MS || !this.#peers.connected().includes(peer)) break;
-      // The transport may drop either message, for example while a lane reconnects.
-      if (silence.hasCompleted(RESEND_MS)) this.#peers.send(peer, request);
-    }
-
-    const chunk = this.#requested.get(key) ?? null;
-    this.#requested.delete(key);
-    if (chunk !== null) this.#recordRate(peer, chunk.length, performance.now() - began);
-    return chunk;
   }
 
   #recordRate(peer: NodeId, bytes: number, ms: number): void {
@@ -156,5 +116,3 @@ export class BlobFetcher {
     this.#notifier.notify();
   }
 }
-
-const chunkKey = (peer: NodeId, blob: string, offset: number): string => `${blob} ${offset} ${peer}`;

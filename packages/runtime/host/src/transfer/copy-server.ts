@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Part, PartRequest } from '../epoch/messages/state-copies.ts';
 import { encodeDelta } from './delta.ts';
-import { CHUNK_BYTES } from './partial-blob.ts';
+import { CHUNK_BYTES } from './download.ts';
 
 /** How long an unused copy is kept. The end of an epoch with a large state can take minutes. */
 export const COPY_EXPIRY_MS = 300_000;

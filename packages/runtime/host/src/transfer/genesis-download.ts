@@ -1,22 +1,17 @@
-import { concatBytes, LIMITS, sha512Hex } from '@hypersync/base';
+import { LIMITS, sha512Hex } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { PeerMessage } from '../epoch/peer-messages.ts';
+import { ChangeNotifier } from '../primitives/notifier.ts';
 import type { CopyFetcher } from './copy-fetcher.ts';
-import type { TransferProgress } from './progress.ts';
-import { Silence } from './silence.ts';
+import { Download, type TransferProgress } from './download.ts';
+import { PartRequests, POLL_MS, type TransferPeers } from './part-requests.ts';
 
-type Part = Extract<PeerMessage, { t: 'part' }>;
+type GenesisPart = Extract<PeerMessage, { t: 'part' }>;
 
 const PART_BYTES = 256 * 1024;
-const POLL_MS = 1_000;
-/** After this long without a byte, the request is repeated. After `GIVE_UP_MS`, another peer is asked. */
-const RESEND_MS = 3_000;
-const GIVE_UP_MS = 10_000;
 
 export interface GenesisDownloadDeps {
-  readonly send: (to: NodeId, message: PeerMessage) => void;
-  /** Returns a number that changes while a large message from the peer is arriving. */
-  readonly progress: (from: NodeId) => number;
+  readonly peers: TransferPeers;
   /** Returns the peers that have announced a genesis. */
   readonly sourcesOf: (digest: string) => readonly NodeId[];
   /** The copies of the state that this node has fetched before it was added. */
@@ -25,139 +20,85 @@ export interface GenesisDownloadDeps {
   readonly onDone: (from: NodeId, genesis: Uint8Array) => void;
 }
 
-/** The transfer from one peer, which may continue that from another. */
-interface Fetch {
-  readonly digest: string;
-  /** Null while no peer is left to ask. */
-  readonly source: NodeId | null;
-  readonly parts: Uint8Array[];
-  length: number;
-  total: number;
-  /** The bytes that came from other peers, which may be to blame for a wrong digest. */
-  readonly inherited: number;
-  silence: Silence;
-}
-
 /** Returns the answer to a request for a genesis, or null if the offset is beyond its end. */
-export function genesisPart(genesis: Uint8Array, digest: string, offset: number): Part | null {
+export function genesisPart(genesis: Uint8Array, digest: string, offset: number): GenesisPart | null {
   const bytes = genesis.subarray(offset, offset + PART_BYTES);
   return bytes.length === 0 ? null : { t: 'part', digest, offset, total: genesis.length, bytes };
 }
 
-/** Downloads one genesis at a time. It changes its source after silence or bad data, and continues where it was. */
+/** Downloads one genesis at a time, from the peers that announce it, until it has arrived or is cancelled. */
 export class GenesisDownload {
   readonly #deps: GenesisDownloadDeps;
+  readonly #requests: PartRequests;
+  readonly #cancellations = new ChangeNotifier();
   /** Peers that sent data other than what they announced. They are not asked again before `cancel`. */
-  readonly #badSources = new Set<NodeId>();
-  /** Peers that did not answer. Others are asked first. */
-  readonly #unresponsive = new Set<NodeId>();
-  #fetch: Fetch | null = null;
+  readonly #faulty = new Set<NodeId>();
+  #current: { readonly download: Download; readonly controller: AbortController } | null = null;
 
   constructor(deps: GenesisDownloadDeps) {
     this.#deps = deps;
+    this.#requests = new PartRequests(deps.peers);
   }
 
   /** Null unless parts of a genesis are arriving. */
   get progress(): TransferProgress | null {
-    const { length = 0, total = 0 } = this.#fetch ?? {};
-    return total === 0 ? null : { bytes: length, totalBytes: total };
+    const progress = this.#current?.download.progress;
+    return progress === undefined || progress.totalBytes === 0 ? null : progress;
   }
 
   /** Replaces the download in progress. */
-  start(digest: string): void {
-    const announcers = this.#deps.sourcesOf(digest);
-    const copied = this.#deps.copies.sources.find((id) => announcers.includes(id));
-    if (copied === undefined) this.#startFetch(digest);
-    else void this.#fetchDelta(copied, digest);
+  async start(digest: string): Promise<void> {
+    const isIntact = (genesis: Uint8Array): boolean => sha512Hex(genesis) === digest;
+    const download = new Download({ size: { atMost: LIMITS.beginningBytes }, minPartBytes: PART_BYTES, isIntact });
+    const controller = new AbortController();
+    this.#stop();
+    this.#current = { download, controller };
+    const found = (await this.#fetchDelta(digest)) ?? (await this.#fetchWhole(digest, download, controller.signal));
+    if (found === null || controller.signal.aborted) return;
+    this.#current = null;
+    this.#deps.onDone(found.from, found.genesis);
   }
 
   cancel(): void {
-    this.#fetch = null;
-    this.#badSources.clear();
-    this.#unresponsive.clear();
+    this.#stop();
+    this.#faulty.clear();
   }
 
-  receive(from: NodeId, { digest, offset, total, bytes }: Part): void {
-    const fetch = this.#fetch;
-    if (fetch?.source !== from || fetch.digest !== digest || fetch.length !== offset) return;
-    // Require full-sized chunks. Otherwise a peer could stall the download indefinitely by sending single bytes.
-    const isWhole = bytes.length > 0 && bytes.length === Math.min(PART_BYTES, total - offset);
-    if (!isWhole || total > LIMITS.beginningBytes) return this.#rejectSource(from, digest);
-    fetch.parts.push(bytes);
-    fetch.length += bytes.length;
-    fetch.total = total;
-    fetch.silence = this.#silenceOf(from);
-    if (fetch.length < total) return this.#requestChunk(fetch);
-    const whole = concatBytes(fetch.parts);
-    if (sha512Hex(whole) !== digest)
-      return fetch.inherited > 0 ? this.#startFetch(digest, from) : this.#rejectSource(from, digest);
-    this.#fetch = null;
-    this.#deps.onDone(from, whole);
+  receive(from: NodeId, part: GenesisPart): void {
+    this.#requests.receive(from, part.digest, part.offset, part);
   }
 
-  /** A faulty peer may have sent more than the genesis holds. The next source then only announces itself. */
-  onAnnouncement(from: NodeId, digest: string): void {
-    const fetch = this.#fetch;
-    if (fetch?.source !== from || fetch.digest !== digest || fetch.silence.ms < RESEND_MS) return;
-    if (fetch.inherited > 0 && fetch.inherited === fetch.length) this.#startFetch(digest, from);
+  #stop(): void {
+    this.#current?.controller.abort();
+    this.#current = null;
+    this.#cancellations.notify();
   }
 
-  /** Fetches only what a genesis adds to this node's copy of a member's state. If that fails, it fetches everything. */
-  async #fetchDelta(source: NodeId, digest: string): Promise<void> {
-    const fetch = (this.#fetch = this.#createFetch(digest, null));
-    const genesis = await this.#deps.copies.fetchGenesis(source, digest);
-    if (this.#fetch !== fetch) return;
-    this.#fetch = null;
-    if (genesis === null) this.#startFetch(digest);
-    else this.#deps.onDone(source, genesis);
+  /** Fetches only what a genesis adds to this node's copy of a member's state, if it has one. */
+  async #fetchDelta(digest: string): Promise<Fetched | null> {
+    const { copies, sourcesOf } = this.#deps;
+    const from = copies.sources.find((id) => sourcesOf(digest).includes(id));
+    const genesis = from === undefined ? null : await copies.fetchGenesis(from, digest);
+    return from === undefined || genesis === null ? null : { from, genesis };
   }
 
-  #startFetch(digest: string, source = this.#chooseSource(digest), earlier?: Fetch): void {
-    const fetch = (this.#fetch = this.#createFetch(digest, source, earlier));
-    this.#requestChunk(fetch);
-    this.#pollLater(fetch);
-  }
-
-  #createFetch(digest: string, source: NodeId | null, earlier?: Fetch): Fetch {
-    const { parts = [], length = 0, total = 0 } = earlier ?? {};
-    return { digest, source, parts, length, total, inherited: length, silence: this.#silenceOf(source) };
-  }
-
-  #chooseSource(digest: string): NodeId | null {
-    const sources = this.#deps.sourcesOf(digest).filter((id) => !this.#badSources.has(id));
-    const answering = sources.find((id) => !this.#unresponsive.has(id));
-    if (answering === undefined) this.#unresponsive.clear();
-    return answering ?? sources[0] ?? null;
-  }
-
-  #silenceOf(source: NodeId | null): Silence {
-    return new Silence(() => (source === null ? 0 : this.#deps.progress(source)));
-  }
-
-  #requestChunk({ source, digest, length }: Fetch): void {
-    if (source !== null) this.#deps.send(source, { t: 'want', digest, offset: length });
-  }
-
-  #pollLater(fetch: Fetch): void {
-    setTimeout(() => this.#fetch === fetch && this.#poll(fetch), POLL_MS).unref();
-  }
-
-  #poll(fetch: Fetch): void {
-    if (fetch.source === null) return this.#startFetch(fetch.digest);
-    fetch.silence.poll(POLL_MS);
-    if (fetch.silence.ms >= GIVE_UP_MS) {
-      this.#unresponsive.add(fetch.source);
-      const source = this.#chooseSource(fetch.digest);
-      if (source !== fetch.source) return this.#startFetch(fetch.digest, source, source === null ? undefined : fetch);
-      fetch.silence.ms = 0;
-      this.#requestChunk(fetch);
+  async #fetchWhole(digest: string, download: Download, signal: AbortSignal): Promise<Fetched | null> {
+    while (!signal.aborted) {
+      for (const from of this.#deps.sourcesOf(digest)) {
+        if (this.#faulty.has(from) || !this.#deps.peers.connected().includes(from)) continue;
+        const transfer = await download.from(from, (offset) =>
+          this.#requests.request(from, { t: 'want', digest, offset }, signal),
+        );
+        if (transfer.kind === 'done') return { from, genesis: transfer.content };
+        if (transfer.kind !== 'silent') this.#faulty.add(from);
+      }
+      await this.#cancellations.until(() => signal.aborted, POLL_MS);
     }
-    if (fetch.silence.hasCompleted(RESEND_MS)) this.#requestChunk(fetch);
-    this.#pollLater(fetch);
+    return null;
   }
+}
 
-  #rejectSource(source: NodeId, digest: string): void {
-    this.#badSources.add(source);
-    this.#startFetch(digest);
-  }
+interface Fetched {
+  readonly from: NodeId;
+  readonly genesis: Uint8Array;
 }

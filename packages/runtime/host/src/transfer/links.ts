@@ -6,7 +6,7 @@ import type { Epoch } from '../epoch/epoch.ts';
 import { encodePeerMessage, PEER_CHANNEL, type PeerMessage } from '../epoch/peer-messages.ts';
 import { Congestion } from '../primitives/congestion.ts';
 import type { Time } from '../primitives/time.ts';
-import type { TransferPeers } from './blob-fetcher.ts';
+import type { TransferPeers } from './part-requests.ts';
 import { RepairGate } from './repair-gate.ts';
 
 /** A queue this short may hold only the small messages of the current step. */

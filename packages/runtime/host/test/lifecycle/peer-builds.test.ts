@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { PeerMessage } from '../../src/epoch/peer-messages.ts';
-import { PeerBuilds } from '../../src/health/peer-builds.ts';
+import { supportOf, withBuild } from '../../src/health/peer-status.ts';
 import { readinessOfPeer } from '../../src/migration/readiness.ts';
 
 function report(run: number, runtime: string, plugin = '1.0.2'): PeerMessage {
@@ -19,9 +19,11 @@ it.for([
   ['the calls of a renumbered 0.2.0', [report(1, '7.0.0'), call('personal data')], { runtime: 2, plugin: 3 }],
   ['the last process only', [report(1, '8.0.0'), call('upgrades'), report(2, '7.0.0')], { runtime: 2, plugin: 3 }],
 ] as const)("a peer's support follows from %s", ([, messages, expected]) => {
-  const builds = new PeerBuilds();
-  for (const message of messages) builds.observe('b', message);
-  expect([builds.supportOf('b', 'pbft'), builds.supportOf('c', 'pbft')]).toEqual([expected, null]);
+  expect(supportOf(messages.reduce(withBuild, {}), 'pbft')).toEqual(expected);
+});
+
+it('a peer that has announced nothing has no known support', () => {
+  expect(supportOf(withBuild({}, call('upgrades')), 'pbft')).toBeNull();
 });
 
 it("a peer's declaration decides whether its objection is to the feature version", () => {

@@ -9,56 +9,85 @@ const digest = sha512Hex(genesis);
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-function downloadFrom(sources: string[]) {
+async function downloadFrom(sources: string[]) {
   const asked: string[] = [];
   const done: Uint8Array[] = [];
   const download = new GenesisDownload({
-    send: (to, message) => void (message.t === 'want' && asked.push(`${to} ${message.offset}`)),
-    progress: () => 0,
+    peers: {
+      send: (to, message) => message.t === 'want' && asked.push(`${to} ${message.offset}`) > 0,
+      connected: () => sources,
+      progress: () => 0,
+    },
     sourcesOf: () => sources,
     copies: { sources: [], fetchGenesis: async () => null },
     onDone: (_from, bytes) => void done.push(bytes),
   });
-  download.start(digest);
+  void download.start(digest);
+  await vi.advanceTimersByTimeAsync(0);
   /** Delivers a chunk from a peer: the correct one, unless `bytes` is given. */
-  const gives = (from: string, offset: number, bytes = genesis.subarray(offset, offset + PART)): void =>
-    download.receive(from, { t: 'part', digest, offset, total: genesis.length, bytes });
-  return { asked, done, gives };
+  const gives = async (
+    from: string,
+    offset: number,
+    bytes = genesis.subarray(offset, offset + PART),
+    total?: number,
+  ) => {
+    download.receive(from, { t: 'part', digest, offset, total: total ?? genesis.length, bytes });
+    await vi.advanceTimersByTimeAsync(0);
+  };
+  return { download, asked, done, gives };
 }
 
-it('a download accepts chunks only from its source, and switches source after bad data, short chunks or silence', () => {
-  const { asked, done, gives } = downloadFrom(['b', 'c', 'd']);
-  gives('d', 0, new Uint8Array(PART));
-  gives('b', 0, Uint8Array.of(7));
+it('a download accepts chunks only from its source, and switches source after bad data, short chunks or silence', async () => {
+  const { asked, done, gives } = await downloadFrom(['b', 'c', 'd']);
+  await gives('d', 0, new Uint8Array(PART));
+  await gives('b', 0, Uint8Array.of(7));
   expect(asked).toEqual(['b 0', 'c 0']);
-  vi.advanceTimersByTime(10_000);
-  expect(asked.slice(2)).toEqual(['c 0', 'c 0', 'c 0', 'd 0']);
-  gives('d', 0);
-  gives('d', PART, new Uint8Array(genesis.length - PART));
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(asked.slice(2)).toEqual(['c 0', 'c 0', 'c 0', 'c 0', 'd 0']);
+  await gives('d', 0);
+  await gives('d', PART, new Uint8Array(genesis.length - PART));
+  await vi.advanceTimersByTimeAsync(250);
   // Only c is left. It may just have been busy.
-  expect(asked.slice(6)).toEqual([`d ${PART}`, 'c 0']);
-  gives('c', 0);
-  gives('c', PART);
-  expect(done).toEqual([genesis]);
+  expect(asked.slice(7)).toEqual([`d ${PART}`, 'c 0']);
+  await gives('c', 0);
+  await gives('c', PART);
+  expect(Buffer.compare(done[0]!, genesis)).toBe(0);
 });
 
-it('a slow download resumes where it stopped', () => {
-  const { asked, done, gives } = downloadFrom(['b']);
-  vi.advanceTimersByTime(2000);
-  gives('b', 0);
-  vi.advanceTimersByTime(25_000);
+it('a slow download resumes where it stopped', async () => {
+  const { asked, done, gives } = await downloadFrom(['b']);
+  await vi.advanceTimersByTimeAsync(1500);
+  await gives('b', 0);
+  await vi.advanceTimersByTimeAsync(25_000);
   expect(new Set(asked)).toEqual(new Set(['b 0', `b ${PART}`]));
   expect(asked.filter((one) => one === 'b 0')).toHaveLength(1);
-  gives('b', PART);
-  expect(done).toEqual([genesis]);
+  await gives('b', PART);
+  expect(Buffer.compare(done[0]!, genesis)).toBe(0);
 });
 
-it('a download whose sources have all sent bad data goes on when another peer announces the genesis', () => {
+it('a download whose sources have all sent bad data continues when another peer announces the genesis', async () => {
   const sources = ['b'];
-  const { asked, gives } = downloadFrom(sources);
-  gives('b', 0, Uint8Array.of(7));
-  vi.advanceTimersByTime(30_000);
+  const { asked, gives } = await downloadFrom(sources);
+  await gives('b', 0, Uint8Array.of(7));
+  await vi.advanceTimersByTimeAsync(30_000);
   sources.push('c');
-  vi.advanceTimersByTime(1000);
+  await vi.advanceTimersByTimeAsync(1000);
   expect(asked).toEqual(['b 0', 'c 0']);
+});
+
+it('a source that has sent more than the genesis holds does not block the next one', async () => {
+  const { done, gives } = await downloadFrom(['b', 'c']);
+  for (const offset of [0, PART]) await gives('b', offset, new Uint8Array(PART), 3 * PART);
+  await vi.advanceTimersByTimeAsync(10_000);
+  await gives('c', 0);
+  await gives('c', PART);
+  expect(Buffer.compare(done[0]!, genesis)).toBe(0);
+});
+
+it('a cancelled download asks for nothing more', async () => {
+  const { download, asked, done, gives } = await downloadFrom(['b']);
+  download.cancel();
+  await gives('b', 0);
+  await vi.advanceTimersByTimeAsync(30_000);
+  expect([asked, done, vi.getTimerCount()]).toEqual([['b 0'], [], 0]);
 });

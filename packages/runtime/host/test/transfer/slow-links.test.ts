@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { MechanismClock } from '../../src/driver/mechanism-clock.ts';
 import { systemTime } from '../../src/primitives/time.ts';
 import { BlobFetcher } from '../../src/transfer/blob-fetcher.ts';
-import { CHUNK_BYTES } from '../../src/transfer/partial-blob.ts';
+import { CHUNK_BYTES } from '../../src/transfer/download.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
