@@ -89,7 +89,7 @@ export { featureVersionOf, requireUpgradePolicySupport, storeSettingsOf, withSec
 export type { RecordView } from '@hypersync/state';
 export type { StoreSettings } from '@hypersync/state';
 export { KEY_OVERHEAD, maxKeysAt, requestLimitsOf, STORE_SETTING_RANGES } from '@hypersync/state';
-export type { StateUsage } from './runner/state-usage.ts';
+export type { StateUsage } from './epoch-kinds/epoch-kind.ts';
 export { callFor } from './service/call-for.ts';
 export { restoreFor } from './service/restore-for.ts';
 export { executeFor } from './service/execute-for.ts';

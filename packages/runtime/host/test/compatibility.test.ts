@@ -2,7 +2,7 @@
 import type { Member } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
 import { quorumOf } from '../src/epoch/quorum.ts';
-import { requiredAuthorizers } from '../src/migration/compatibility.ts';
+import { assessMigration, requiredAuthorizers } from '../src/migration/compatibility.ts';
 import { reportOf } from '../src/node/report.ts';
 import { fixtureHost } from './fixture-host.ts';
 import { realMechanism } from './real-mechanism.ts';
@@ -71,4 +71,11 @@ it.each([
   // A peer is connected before it has started its mechanism, and counts only from then on.
   const health = { members: [{ state: 'up' }, { state: 'up' }, { state: 'up' }] };
   await expect.poll(() => reportOf(node), { timeout: 20_000 }).toMatchObject({ health, mayStillFail: 0 });
+});
+
+it('refuses a migration between two register mechanisms, because the second cannot read the final registers', () => {
+  const registers = (id: string) =>
+    ({ ...CRASH, id, guarantee: 'register', operations: ['set'], capabilities: { stop: 'barrier' } }) as never;
+  expect(assessMigration(registers('quorum'), registers('quorum'))).toEqual({ kind: 'direct' });
+  expect(assessMigration(registers('quorum'), registers('other'))).toMatchObject({ kind: 'refused' });
 });

@@ -1,6 +1,6 @@
 import type { NodeStorage } from '../datadir/node-storage.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { decodeVote, encodeVote, NO_VOTE, type Vote } from './votes.ts';
+import { decodeVote, encodeVote, NO_VOTE, type Vote } from '../lifecycle/ballots.ts';
 
 type VoteStorage = Pick<NodeStorage, 'readVote' | 'writeVote'>;
 

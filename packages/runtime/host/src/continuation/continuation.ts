@@ -6,6 +6,7 @@ import type { Epoch, Genesis, WriterMarks } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { isContinuable } from '../epoch/lineage.ts';
 import { unchangedEpoch } from '../governance/requests.ts';
+import { LEARN_MS, OUTBID_MS, TAKE_OVER_MS } from '../lifecycle/timeouts.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
 import type { PeerCalls } from '../requests/peer-calls.ts';
 import { Acceptor } from './acceptor.ts';
@@ -31,15 +32,10 @@ import {
   type Ending,
   type Vote,
   type VoteRequest,
-} from './votes.ts';
+} from '../lifecycle/ballots.ts';
 
 const VOTE_TOPIC = 'end-epoch';
 const FRONTIER_TOPIC = 'frontier';
-const RETRY_MS = 50;
-/** How long a proposer waits for the others to hear the decision. Those that miss it fetch the genesis. */
-const LEARN_MS = 1_000;
-/** After this long without a word from a proposer, a member finishes what that has begun. */
-const TAKE_OVER_MS = 10_000;
 
 const onTakeOverFailed = bestEffortErrorHandler('Finishing a change of epoch');
 
@@ -173,7 +169,7 @@ export class Continuation {
   /** The pause is random, so that two proposers stop outbidding each other. Resolves to whether the epoch is over. */
   #pauseUnlessOver(member: EpochMember): Promise<boolean> {
     const { notifier, random } = this.#deps;
-    return notifier.until(() => this.#deps.member() !== member, RETRY_MS + random.bytes(1)[0]!);
+    return notifier.until(() => this.#deps.member() !== member, OUTBID_MS + random.bytes(1)[0]!);
   }
 
   readonly #askVote = (id: NodeId, request: VoteRequest): Promise<Vote | null> =>

@@ -6,7 +6,7 @@ import type { EpochMember } from '../epoch/epoch-member.ts';
 import { replacedBetween } from '../epoch/identity.ts';
 import { lineageOf } from '../epoch/lineage.ts';
 import { governEpoch } from '../governance/ledger.ts';
-import type { Ending } from './votes.ts';
+import type { Ending } from '../lifecycle/ballots.ts';
 
 /** Returns the ending that continues a member's epoch with `next`. It omits the history, which every member has. */
 export function endingFor({ genesis, descriptor }: EpochMember, next: Epoch, marks: WriterMarks): Ending {

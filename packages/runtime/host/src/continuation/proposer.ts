@@ -1,16 +1,13 @@
 import type { NodeId } from '@hypersync/interface';
 import type { Epoch } from '../epoch/epoch.ts';
-import { compareBallots, type Ballot, type Ending, type Vote, type VoteRequest } from './votes.ts';
-
-/**
- * Whether these members may decide how the epoch ends. They are a majority, or all that remain once the operator has
- * declared the others lost.
- */
-export function mayDecide({ members }: Epoch, voters: readonly NodeId[], lost: readonly NodeId[]): boolean {
-  const voting = members.filter(({ id }) => voters.includes(id));
-  const areAllLeft = members.every(({ id }) => voters.includes(id) || lost.includes(id));
-  return 2 * voting.length > members.length || (voting.length > 0 && areAllLeft);
-}
+import {
+  compareBallots,
+  mayDecide,
+  type Ballot,
+  type Ending,
+  type Vote,
+  type VoteRequest,
+} from '../lifecycle/ballots.ts';
 
 export interface Proposal {
   readonly epoch: Epoch;

@@ -2,8 +2,8 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { decode, encode } from '@hypersync/base/shape';
 import type { NodeId, Sealed } from '@hypersync/interface';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { sealsSameState } from '../epoch/fault-model.ts';
 import { decodePartRequest, encodePart, type Part, type PartRequest } from '../epoch/messages/state-copies.ts';
+import { FINAL_STATE_MS } from '../lifecycle/timeouts.ts';
 import type { PeerCalls } from '../requests/peer-calls.ts';
 import { CHUNK_BYTES } from '../transfer/download.ts';
 import { SealRecords, type SealStorage } from './seal-records.ts';
@@ -18,8 +18,6 @@ import {
 
 /** A caller may be a member only of the epoch that this node has just left. */
 const ANY_PEER = { prospective: true } as const;
-/** How long a final state stays in memory after a peer has fetched a part of it. */
-const SERVED_MS = 30_000;
 
 export interface SealAgreementDeps extends VoterDeps {
   readonly calls: Pick<PeerCalls, 'call' | 'serve'>;
@@ -29,7 +27,7 @@ export interface SealAgreementDeps extends VoterDeps {
 /**
  * Makes one stop sign end an epoch whose members each seal it by themselves. Under registers, it also chooses one of
  * their final states. Each of those has every acknowledged write, but they may differ in the writes that have failed.
- * The rules are in seal-votes.ts.
+ * The rules are in lifecycle/seal-votes.ts.
  */
 export class SealAgreement {
   readonly #deps: SealAgreementDeps;
@@ -48,7 +46,7 @@ export class SealAgreement {
 
   /** Call when a mechanism has sealed. Calls `conclude` with the agreed end, unless the member stops first. */
   settle(member: EpochMember, end: Sealed, conclude: (agreed: Sealed) => void): void {
-    if (sealsSameState(member.descriptor)) return conclude(end);
+    if (member.kind.votesOn === 'nothing') return conclude(end);
     if (member !== this.#deps.current()) return;
     const voter = new SealVoter(member, end, this.#records, this.#deps);
     this.#voter = voter;
@@ -81,7 +79,7 @@ export class SealAgreement {
     if (state === null) return { total: 0, bytes: new Uint8Array() };
     this.#served = { target, state };
     clearTimeout(this.#expiry);
-    this.#expiry = setTimeout(() => (this.#served = null), SERVED_MS).unref();
+    this.#expiry = setTimeout(() => (this.#served = null), FINAL_STATE_MS).unref();
     return { total: state.length, bytes: state.subarray(offset, offset + Math.min(length, CHUNK_BYTES)) };
   }
 
@@ -96,6 +94,6 @@ export class SealAgreement {
     const member = this.#deps.current();
     if (member === null) return false;
     const { number } = member.genesis.epoch;
-    return epoch === number - 1 || (epoch === number && !sealsSameState(member.descriptor));
+    return epoch === number - 1 || (epoch === number && member.kind.votesOn !== 'nothing');
   }
 }

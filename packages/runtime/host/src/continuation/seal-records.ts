@@ -1,7 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { decode, encode } from '@hypersync/base/shape';
 import type { NodeStorage } from '../datadir/node-storage.ts';
-import { isSealVote, type SealVote } from './seal-votes.ts';
+import { isSealVote, type SealVote } from '../lifecycle/seal-votes.ts';
 
 export type SealStorage = Pick<NodeStorage, 'readVote' | 'writeVote' | 'readFinalState' | 'writeFinalState'>;
 

@@ -5,6 +5,7 @@ import { decodeEpoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { faultyStores, includesHonestMember } from '../epoch/fault-model.ts';
 import { quorumOf } from '../epoch/quorum.ts';
+import { REPEAT_MS, SEAL_VOTE_MS } from '../lifecycle/timeouts.ts';
 import { ChangeNotifier } from '../primitives/notifier.ts';
 import { isUnknownTopic, type PeerCalls } from '../requests/peer-calls.ts';
 import { Download } from '../transfer/download.ts';
@@ -23,7 +24,7 @@ import {
   type Outcome,
   type Poll,
   type SealVote,
-} from './seal-votes.ts';
+} from '../lifecycle/seal-votes.ts';
 
 /** The request and the reply are both a {@link VoteMessage}. */
 export const SEAL_VOTE_TOPIC = 'seal-vote';
@@ -37,9 +38,6 @@ export interface VoteMessage {
 }
 
 export const isVoteMessage = record<VoteMessage>({ epoch: count, vote: nullable(isSealVote) });
-
-const POLL_MS = 100;
-const DISK_RETRY_MS = 1_000;
 
 export interface VoterDeps {
   readonly calls: Pick<PeerCalls, 'call'>;
@@ -98,10 +96,10 @@ export class SealVoter {
         const before = this.vote;
         const end = this.#deps.isOut() || this.#member.isWithdrawn ? null : await this.#step();
         if (end !== null) return end;
-        if (this.vote === before) await this.#changes.next(POLL_MS);
+        if (this.vote === before) await this.#changes.next(SEAL_VOTE_MS);
       } catch (thrown) {
         if (this.#isWanted()) this.#deps.report(thrown);
-        await this.#changes.until(() => !this.#isWanted(), DISK_RETRY_MS);
+        await this.#changes.until(() => !this.#isWanted(), REPEAT_MS);
       }
     }
     return null;
@@ -136,10 +134,9 @@ export class SealVoter {
     return { ...this.#end, sign, state: this.#states.get(digestOf(decided)) ?? this.#end.state };
   }
 
-  /** The results of an approximate agreement may differ, so only registers need one state. */
   async #castFirstVote(): Promise<void> {
     const { sign, state } = this.#end;
-    const digest = this.#member.descriptor.guarantee === 'register' ? sha512Hex(state) : '';
+    const digest = this.#member.kind.votesOn === 'stop-sign-and-state' ? sha512Hex(state) : '';
     if (digest !== '') await this.#store(digest, state);
     await this.#cast(this.#nextVote(firstVote(toOutcome(sign.metadata, digest))));
   }
@@ -205,7 +202,7 @@ export class SealVoter {
 
   /** Sends a new vote at once, and repeats it at intervals. */
   #askPeers(vote: SealVote): void {
-    if (this.#polled?.vote === vote && performance.now() - this.#polled.at < POLL_MS) return;
+    if (this.#polled?.vote === vote && performance.now() - this.#polled.at < SEAL_VOTE_MS) return;
     this.#polled = { vote, at: performance.now() };
     for (const peer of this.#others) if (this.#asking.get(peer) !== vote) void this.#ask(peer, vote);
   }

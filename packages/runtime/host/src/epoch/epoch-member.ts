@@ -34,14 +34,16 @@ import type { NodePort } from '../driver/node-port.ts';
 import { outcomeOf } from '../driver/outcome-listener.ts';
 import { WriteFence } from '../driver/write-fence.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
-import { importState, memberCapacity, writeImage } from './state-import.ts';
-import { imageBytes, storesOwnState } from '../plugins/state-capacity.ts';
+import type { EpochKind } from '../epoch-kinds/epoch-kind.ts';
+import { kindOf } from '../epoch-kinds/kind-of.ts';
+import { inheritedBytes, writeImage } from './state-import.ts';
+import { imageBytes } from '../plugins/state-capacity.ts';
 import type { Time } from '../primitives/time.ts';
 import type { Genesis } from './epoch.ts';
 import { featureVersionOf, mechanismConfigOf } from './features.ts';
 import { InlineSnapshots } from './inline-snapshots.ts';
 import { frontierOf } from './lineage.ts';
-import { limitLogRetention, retentionSetting } from '../plugins/log-retention.ts';
+import { limitLogRetention } from '../plugins/log-retention.ts';
 import type { Snapshots } from './snapshots.ts';
 
 export type RealmRecorder = (realm: Realm, plugin: AdmittedPlugin, epoch: number) => Promise<Realm>;
@@ -104,6 +106,8 @@ export class EpochMember {
    */
   readonly dedupSince: number;
   readonly deps: MemberDeps;
+  /** @internal */
+  readonly kind: EpochKind;
   readonly snapshots: Snapshots;
   /** Null unless the mechanism can continue an epoch. */
   readonly fence: WriteFence | null;
@@ -132,6 +136,7 @@ export class EpochMember {
     this.genesis = genesis;
     this.state = state;
     this.deps = deps;
+    this.kind = kindOf(deps.plugin.descriptor);
     const { kind } = genesis.transferred;
     const keepsDedupTable = genesis.epoch.number === 1 || kind === 'application' || kind === 'checkpoint';
     this.dedupSince = keepsDedupTable ? (deps.dedupSince ?? Number.NEGATIVE_INFINITY) : performance.now();
@@ -141,7 +146,19 @@ export class EpochMember {
 
   /** @deprecated Use `Node.entries()`. */
   holdings(): Promise<ExportedState> {
+    return this.exportState();
+  }
+
+  /** @internal */
+  exportState(): Promise<ExportedState> {
     return this.deps.exportState(this);
+  }
+
+  /** @internal Returns the sandbox's room for a state that is on the disk or, if that is empty, in the genesis. */
+  capacityFor(diskBytes: number): number {
+    const { epoch, transferred } = this.genesis;
+    const init = transferred.kind === 'continued' ? { ...epoch, lineage: transferred.lineage } : epoch;
+    return this.kind.capacity(this.descriptor, init, diskBytes || inheritedBytes(transferred));
   }
 
   get driver(): NodeDriver {
@@ -240,14 +257,15 @@ export class EpochMember {
     this.#disk = await openDisk(number);
     const image = this.#disk.image();
     const storedBytes = imageBytes(image);
-    this.#realm = await openRealm(plugin, memberCapacity(plugin.descriptor, this.genesis, storedBytes));
+    this.#realm = await openRealm(plugin, this.capacityFor(storedBytes));
     if (record !== undefined) this.#realm = await record(this.#realm, plugin, number);
-    const setting = retentionSetting(plugin.descriptor, !(this.snapshots instanceof InlineSnapshots));
+    // With checkpoints, a snapshot is a small descriptor, so `maxSnapshotBytes` limits nothing but the retained log.
+    const setting = this.snapshots instanceof InlineSnapshots ? this.kind.backlogSetting : 'maxSnapshotBytes';
     const init = await limitLogRetention(this.#init(), this.#realm, setting);
     this.#recordsAtStart ??= this.#disk.records ?? 0;
-    if (storedBytes === 0) await this.#importState(init);
+    if (storedBytes === 0) await this.#restore(init);
     const records = storedBytes === 0 ? this.#disk.image() : image;
-    const batchLimit = storesOwnState(plugin.descriptor) ? new BatchLimit(records) : null;
+    const batchLimit = this.kind.holdsKeys ? new BatchLimit(records) : null;
     this.#log = this.#disk;
     this.#driver = new NodeDriver({
       realm: this.#realm,
@@ -339,26 +357,13 @@ export class EpochMember {
     };
   }
 
-  /**
-   * Writes the transferred state to an empty disk, so that a mechanism that stores its own state finds it there as if
-   * it had written it.
-   */
-  async #importState(init: MechanismInit): Promise<void> {
-    const { transferred } = this.genesis;
-    if (!storesOwnState(this.descriptor) || (transferred.kind !== 'own' && transferred.kind !== 'keyed')) return;
-    const { number } = this.genesis.epoch;
-    const image = await importState(this.realm, transferred, init);
-    if (image === null) {
-      const { id } = this.deps.plugin;
-      throw new HyperSyncError(
-        codes.invalidEpoch,
-        `Mechanism "${id}" cannot start epoch ${number} with the state of the previous epoch.`,
-      );
-    }
+  async #restore(init: MechanismInit): Promise<void> {
+    const image = await this.kind.restore(this, init);
+    if (image === null) return;
     const disk = this.#disk!;
     await writeImage(disk, image);
     await disk.close();
-    this.#disk = await this.deps.openDisk(number);
+    this.#disk = await this.deps.openDisk(init.epoch);
   }
 
   #openPort(): NodePort {

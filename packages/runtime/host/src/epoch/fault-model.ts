@@ -95,11 +95,3 @@ export function majorityClaim(model: FaultModel, claims: ReadonlyMap<NodeId, str
 export function needsAllToSeal({ guarantee }: Descriptor): boolean {
   return guarantee === 'causal' || guarantee === 'convergent';
 }
-
-/**
- * Whether all members end an epoch with the same state. With registers, unacknowledged writes may have reached only
- * some members. With approximate agreement, outputs are close but not equal.
- */
-export function sealsSameState({ guarantee }: Descriptor): boolean {
-  return guarantee !== 'register' && guarantee !== 'approximate';
-}

@@ -92,9 +92,18 @@ export interface Readmission {
 /** Why a member does not support a request to rejoin. */
 export type RejoinRefusal = 'wrong-key' | 'duplicate' | 'too-often';
 
+/**
+ * Why a voting member cannot serve yet: it lacks `writes` that its peers had when it was admitted, or the connections
+ * to a `quorum` where every member needs one.
+ * @internal
+ */
+export type Lack = 'writes' | 'quorum';
+
 export interface IdentityReport {
   readonly t: 'identity';
   readonly standing: Standing;
+  /** @internal The sender's {@link Lack}, if it has one. A later release may know others. */
+  readonly lacks?: string;
   /** @internal The phase of the sender's lifecycle. Release 0.4.0 omits it. */
   readonly phase?: string;
   /** The ID that the sender has or remembers. */
@@ -121,6 +130,7 @@ export interface IdentityReport {
 export const isIdentityReport = record<IdentityReport>({
   t: oneOf('identity'),
   standing: oneOf('founding', 'member', 'blank', 'lost'),
+  lacks: optional(textUpTo(64)),
   phase: optional(textUpTo(64)),
   clusterId: nullable(isRandomId),
   incarnation: isRandomId,

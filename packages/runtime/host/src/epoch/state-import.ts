@@ -3,15 +3,13 @@ import {
   AbiWriter,
   decodeImageReply,
   encodeInherit,
-  type Descriptor,
   type DurableImage,
   type Inheritance,
   type MechanismInit,
 } from '@hypersync/interface';
 import type { Realm } from '@hypersync/sandbox';
 import type { Disk } from '@hypersync/storage';
-import { stateCapacity } from '../plugins/state-capacity.ts';
-import type { Genesis, TransferredState } from './epoch.ts';
+import type { TransferredState } from './epoch.ts';
 
 /**
  * Has the plugin convert transferred state into the disk contents with which a member starts an epoch. Returns null if
@@ -35,12 +33,6 @@ export function importError(mechanism: string): HyperSyncError {
       hint: 'The state is larger than the configuration of that mechanism allows, or contains a key that it does not support.',
     },
   );
-}
-
-/** Returns the capacity for a member that starts from its disk or, if that is empty, from the transferred state. */
-export function memberCapacity(descriptor: Descriptor, { epoch, transferred }: Genesis, diskBytes: number): number {
-  const init = transferred.kind === 'continued' ? { ...epoch, lineage: transferred.lineage } : epoch;
-  return stateCapacity(descriptor, init, diskBytes || inheritedBytes(transferred));
 }
 
 /** Returns the size of the state that a plugin is to import. */

@@ -12,8 +12,8 @@ const onReadFailed = bestEffortErrorHandler('Reading the frontier of the mechani
 /** @internal */
 export interface ArrivalDeps {
   readonly reachOf: (peer: NodeId) => Reach;
-  /** Called when a new member has caught up. */
-  readonly onCaughtUp: () => void;
+  /** Called when a new member has caught up, or must wait again. */
+  readonly onChange: () => void;
 }
 
 /** Tracks which writes each member of an epoch has, under causal or eventual consistency. */
@@ -69,13 +69,13 @@ export class Frontiers {
   /** @internal Updates the peers for whose writes a new member waits. */
   reviewArrival(): void {
     if (this.#arrival === null) return;
-    const { rule, reachOf, onCaughtUp } = this.#arrival;
+    const { rule, reachOf, onChange } = this.#arrival;
     const member = this.#member;
     const { isCatchingUp: wasCatchingUp, driver } = member;
     const own = driver.lastStatus?.ready === true ? this.#own?.frontier : undefined;
     member.awaitedPeers = rule.advance(own ?? null, reachOf);
     if (rule.isComplete) this.#arrival = null;
-    if (wasCatchingUp && !member.isCatchingUp) onCaughtUp();
+    if (wasCatchingUp !== member.isCatchingUp) onChange();
   }
 
   /** Returns how many of the known writes each member lacked at its last report. */

@@ -4,9 +4,10 @@ import { NOT_CONNECTED_YET, type PeerState } from '@hypersync/network';
 import type { NodeStorage } from '../datadir/node-storage.ts';
 import { FEATURE_VERSION, type Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { faultModelOf, includesHonestMember } from '../epoch/fault-model.ts';
+import type { Lack } from '../epoch/identity.ts';
 import type { Stall } from '../epoch/messages/vitals.ts';
 import { isStatusMessage, type FeatureSupport, type PeerMessage } from '../epoch/peer-messages.ts';
+import { quorumOf } from '../epoch/quorum.ts';
 import { pluginFeatureVersion, type AdmittedPlugin } from '../plugins/admission.ts';
 import type { Reach } from './arrival.ts';
 import { judgeHealth, type Health, type MemberFacts, type Unreadiness } from './health.ts';
@@ -29,12 +30,16 @@ export interface MonitoredNode {
   /** @internal */
   readonly waitingError: HyperSyncError;
   /** @internal */
+  readonly hasMissedEpoch: boolean;
+  /** @internal */
   absenceOf(peer: NodeId): string | null;
+  /** @internal */
+  lackOf(peer: NodeId): string | undefined;
 }
 
 export interface MonitorDeps
   extends
-    Pick<ProgressDeps, 'self' | 'onPeerOutdated' | 'onOutdated'>,
+    Pick<ProgressDeps, 'self' | 'onPeerOutdated' | 'onOutdated' | 'onArrivalChanged'>,
     Pick<ExchangeDeps, 'now' | 'send'>,
     Pick<SelfCheckDeps, 'emit' | 'isCongested' | 'onAbsenceChanged'> {
   readonly node: MonitoredNode;
@@ -138,15 +143,14 @@ export class HealthMonitor {
   judge(ignored?: Stall): Health {
     const { stalls } = this.selfCheck;
     const { self, node, reporting } = this.#deps;
-    const { descriptor, genesis, driver, isLeaving } = node.member;
+    const { descriptor, kind, genesis, driver, isLeaving } = node.member;
     const { lastStatus: status } = driver;
     const peers = new Map(node.peers.map((peer) => [peer.id, peer]));
     const { behind } = node;
     // A peer announces a new epoch before its next report, and one that has sent neither may be in any epoch.
     const isInEarlierEpoch = (id: NodeId): boolean =>
       behind.includes(id) && (this.progress.lastReportOf(id)?.epoch ?? Infinity) < genesis.epoch.number;
-    const lags =
-      descriptor.guarantee === 'total-order' || this.progress.frontiers !== null ? this.progress.lags() : null;
+    const lags = kind.hasLog || this.progress.frontiers !== null ? this.progress.lags() : null;
     const members = genesis.epoch.members.map(({ id, address, hasMoved }): MemberFacts => {
       const peer = peers.get(id);
       const stall = id === self ? stalls.own : stalls.stallOf(id);
@@ -158,7 +162,8 @@ export class HealthMonitor {
         peer,
         absence: (id === self ? fetchingProblem(node.member) : null) ?? this.absenceOf(id),
         stall: stall === ignored ? null : stall,
-        missesEpoch: id === self ? this.#hasMissedEpoch(node.member) : isInEarlierEpoch(id),
+        missesEpoch: id === self ? node.hasMissedEpoch : isInEarlierEpoch(id),
+        lacks: node.lackOf(id),
         lag: lags?.get(id),
       };
     });
@@ -195,6 +200,16 @@ export class HealthMonitor {
     const { node } = this.#deps;
     if (!node.isMember || this.selfCheck.stalls.isAbsent) return false;
     return node.member.driver.ended === null && !node.member.state.isLoading;
+  }
+
+  /** It depends only on this node's own connections, so that two members never wait for each other's report. */
+  get lacks(): Lack | null {
+    const { self, node } = this.#deps;
+    if (!node.isMember) return null;
+    const { isCatchingUp, kind, descriptor, genesis, driver } = node.member;
+    if (kind.waitsFor !== 'rounds') return isCatchingUp ? 'writes' : null;
+    const reached = node.peers.filter(({ connected, suspected }) => connected && !suspected).map(({ id }) => id);
+    return quorumOf(descriptor, genesis.epoch, driver.lastStatus?.detail).isMetBy([self, ...reached]) ? null : 'quorum';
   }
 
   /** Returns why a reachable member is not participating, or null if no reason is known. */
@@ -243,14 +258,6 @@ export class HealthMonitor {
 
   #tick(): void {
     this.progress.tick(this.exchange.tick());
-  }
-
-  /** Whether enough members report a later epoch that one of them must be honest. */
-  #hasMissedEpoch({ descriptor, genesis: { epoch } }: EpochMember): boolean {
-    return includesHonestMember(
-      faultModelOf(descriptor, epoch),
-      ({ id }) => (this.progress.lastReportOf(id)?.epoch ?? 0) > epoch.number,
-    );
   }
 
   /** A suspected peer still counts as available, because a pause of a few seconds says nothing about its writes. */

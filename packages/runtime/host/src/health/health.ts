@@ -57,6 +57,8 @@ export interface MemberFacts extends Pick<MemberHealth, 'id' | 'address' | 'vers
   readonly stall: Stall | null;
   /** Whether the cluster has moved on to an epoch that the member has not entered. */
   readonly missesEpoch: boolean;
+  /** @internal What a peer has announced that it lacks. */
+  readonly lacks?: string | undefined;
   readonly lag: Lag | undefined;
 }
 
@@ -102,7 +104,7 @@ export function judgeHealth(facts: HealthFacts): Health {
 }
 
 function conditionOf(
-  { id, peer, absence, stall, missesEpoch, lag }: MemberFacts,
+  { id, peer, absence, stall, missesEpoch, lacks, lag }: MemberFacts,
   { self, ended, fault }: HealthFacts,
 ): Pick<MemberHealth, 'state' | 'problem'> {
   if (id === self) {
@@ -114,6 +116,8 @@ function conditionOf(
   else if (peer.suspected) return { state: 'unreachable', problem: 'it has stopped sending heartbeats' };
   else if (stall !== null) return { state: 'failed', problem: STALL_PROBLEMS[stall] };
   else if (absence !== null) return { state: 'failed', problem: absence };
+  else if (lacks === 'quorum') return { state: 'failed', problem: 'it cannot reach a quorum' };
+  else if (lacks === 'writes') return { state: 'behind', problem: 'it is fetching the state from its peers' };
   if (missesEpoch) return { state: 'behind', problem: 'it has not entered the latest epoch' };
   if (lag?.isBehind === true) return { state: 'behind', problem: `it has yet to apply ${decisions(lag.decisions)}` };
   return { state: 'up', problem: null };

@@ -4,7 +4,7 @@ import type { NodeStorage } from '../datadir/node-storage.ts';
 import type { StorageIds } from '../datadir/storage-ids.ts';
 import type { WriterMarks } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { faultModelOf, includesHonestMember, needsAllToSeal, type FaultModel } from '../epoch/fault-model.ts';
+import { faultModelOf, includesHonestMember, type FaultModel } from '../epoch/fault-model.ts';
 import { logEpochOf } from '../epoch/lineage.ts';
 import type { OutdatedNotice, Progress, StatusMessage } from '../epoch/peer-messages.ts';
 import type { Reach } from './arrival.ts';
@@ -34,6 +34,8 @@ export interface ProgressDeps {
   readonly storageIds: StorageIds;
   /** Null if the node sends no reports, so that it could never find that it has caught up. */
   readonly catchUpMarks: Pick<NodeStorage, 'isCatchingUp' | 'markCatchingUp'> | null;
+  /** Called when this node's member begins or ceases to wait for the writes of its peers. */
+  readonly onArrivalChanged: () => void;
   /** Called when a member turns out to run on an old copy of its data directory. */
   readonly onPeerOutdated: (peer: NodeId) => void;
   /** Called when enough members report the same of this node. */
@@ -96,7 +98,7 @@ export class MemberProgress {
    */
   async recordStart(member: EpochMember): Promise<void> {
     const { self, run, storageIds, catchUpMarks } = this.#deps;
-    if (!needsAllToSeal(member.descriptor)) return;
+    if (member.kind.waitsFor !== 'nobody') return;
     const log = logEpochOf(member.genesis, self);
     const history = storageIds.addStart(log, { run, records: member.recordsAtStart });
     await storageIds.flush();
@@ -121,7 +123,7 @@ export class MemberProgress {
     const { number } = genesis.epoch;
     if (genesis.transferred.kind === 'continued') this.#epoch?.marks.save();
     const marks = new LogMarks(genesis, this.#deps.storageIds);
-    const frontiers = needsAllToSeal(descriptor) ? this.#trackFrontiers(member, marks) : null;
+    const frontiers = member.kind.waitsFor === 'nobody' ? this.#trackFrontiers(member, marks) : null;
     const model = faultModelOf(descriptor, genesis.epoch);
     const history = new HeadHistory();
     this.#epoch = { number, model, marks, frontiers, history, headAtReport: new Map(), accusers: new Set() };
@@ -194,14 +196,14 @@ export class MemberProgress {
   }
 
   #trackFrontiers(member: EpochMember, marks: LogMarks): Frontiers {
-    const { self, exchange, catchUpMarks, reachOf, onOutdated } = this.#deps;
+    const { self, exchange, catchUpMarks, reachOf, onOutdated, onArrivalChanged } = this.#deps;
     const { genesis } = member;
     const frontiers = new Frontiers(member, exchange, marks, () => onOutdated(genesis.epoch.number));
-    if (member.isCatchingUp)
-      frontiers.awaitArrival({
-        reachOf,
-        onCaughtUp: () => void catchUpMarks?.markCatchingUp?.(logEpochOf(genesis, self), false).catch(onMarkFailed),
-      });
+    const onChange = (): void => {
+      if (!member.isCatchingUp) catchUpMarks?.markCatchingUp?.(logEpochOf(genesis, self), false).catch(onMarkFailed);
+      onArrivalChanged();
+    };
+    if (member.isCatchingUp) frontiers.awaitArrival({ reachOf, onChange });
     return frontiers;
   }
 

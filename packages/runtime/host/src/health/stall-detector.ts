@@ -94,13 +94,11 @@ export class StallDetector {
   }
 
   #trackCommits(member: EpochMember, isBusy: boolean): void {
-    const { descriptor, genesis, state, driver } = member;
-    // Other mechanisms commit locally, or wait for the inputs of other clients.
-    const needsQuorum = descriptor.guarantee === 'total-order' || descriptor.guarantee === 'register';
+    const { kind, genesis, state, driver } = member;
     const isPeerBusy = ({ stall, syncMs, isSending }: Vitals): boolean => stall === null && (isSending || syncMs > 0);
     this.#commits.record(this.#deps.now(), {
       position: [genesis.epoch.number, state.applied, driver.outcomes.committed, trustedLeaderOf(member)].join(),
-      hasRequests: needsQuorum && driver.pendingRequests > 0,
+      hasRequests: kind.waitsFor === 'quorum' && driver.pendingRequests > 0,
       abandoned: driver.outcomes.unknown,
       isExplained: () => isBusy || this.#vitals.some(isPeerBusy) || !this.#deps.judge().ready,
     });

@@ -89,8 +89,7 @@ export class ClusterChecker {
     );
     const verifications = new Map(await Promise.all(asked));
     const { member } = epochs();
-    const ordered =
-      member.descriptor.guarantee === 'total-order' ? await this.#comparison.compareDigests(member) : null;
+    const ordered = member.kind.hasLog ? await this.#comparison.compareDigests(member) : null;
     const round = hasReplicaDigest(member) ? await this.#replicas.compare(member) : ordered;
     const members = member.genesis.epoch.members.map(({ id }): MemberCheck => {
       const verification = verifications.get(id) ?? { damage: [], repaired: 0, problem: 'It joined during the check.' };

@@ -66,7 +66,7 @@ export class StateDigests {
 
   get #member(): EpochMember | null {
     const member = currentMember(this.#context);
-    const hasState = member?.descriptor.guarantee === 'total-order' && member.state.complete;
+    const hasState = member?.kind.hasLog === true && member.state.complete;
     return hasState && member.driver.ended === null && isStateLoaded(this.#context) ? member : null;
   }
 }

@@ -1,7 +1,7 @@
 /** @file Tells the peers and the operator what has changed about a node. */
 import { toHex } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import { encodeVote } from '../continuation/votes.ts';
+import { encodeVote } from './ballots.ts';
 import type { IdentityReport } from '../epoch/identity.ts';
 import { alarmsOf, explainWaiting } from './explain.ts';
 import { foundingVoteOf } from './founding.ts';
@@ -36,7 +36,7 @@ export function announceChanges(node: Draft): void {
 }
 
 function reportFor(node: Lifecycle, peer: NodeId): IdentityReport {
-  const { setup, memory, proof, founding } = node;
+  const { setup, facts, memory, proof, founding } = node;
   const { incarnation } = memory.identity;
   const [standing, epoch] = [standingOf(node), lastEpochOf(node)];
   const mayAsk = awaitsAdmission(node) && setup.identity?.rejoins === true && proof?.incarnation === incarnation;
@@ -45,6 +45,7 @@ function reportFor(node: Lifecycle, peer: NodeId): IdentityReport {
     t: 'identity',
     standing,
     phase: node.phase.kind,
+    ...(facts.lacks !== null && { lacks: facts.lacks }),
     clusterId: clusterIdOf(node),
     incarnation,
     process: setup.process,

@@ -83,9 +83,14 @@ export function retryDownloadLater(node: Draft): void {
   node.download = { digest, retryAt: node.facts.now + delay, attempts: attempts + 1 };
 }
 
-/** Returns the digest of the latest epoch after this node's own that a reachable peer has, and the peers prove. */
-export function laterGenesisOf(node: Lifecycle): string | null {
-  const ahead = connectedOf(node).filter((id) => peerOf(node, id).aheadSince !== null && isOwnCluster(node, id));
+/** Whether the peers have proven a later epoch. That stays true when they become unreachable. */
+export function hasMissedEpoch(node: Lifecycle): boolean {
+  return laterGenesisOf(node, [...node.peers.keys()]) !== null;
+}
+
+/** Returns the digest of the latest epoch after this node's own that one of `sources` has, and the peers prove. */
+export function laterGenesisOf(node: Lifecycle, sources = connectedOf(node)): string | null {
+  const ahead = sources.filter((id) => peerOf(node, id).aheadSince !== null && isOwnCluster(node, id));
   const announced = ahead.map((id) => peerOf(node, id).announcement!);
   // Members of one epoch can have different initial states. A download in progress then goes on.
   const rank = ({ epoch, digest }: Announcement): number => 2 * epoch + Number(digest === node.download?.digest);

@@ -3,7 +3,8 @@ import { codes, type HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { parseNonMember } from '@hypersync/network';
 import type { Genesis } from '../epoch/epoch.ts';
-import { includesHonestMember, needsAllToSeal } from '../epoch/fault-model.ts';
+import { includesHonestMember } from '../epoch/fault-model.ts';
+import { commitsLocally, kindOf } from '../epoch-kinds/kind-of.ts';
 import { exclusionError, presumedRemovedError, removedError } from './errors.ts';
 import {
   clusterIdOf,
@@ -61,7 +62,7 @@ export function noteRefusal(node: Draft, link: Link): void {
   if (link.connected && phase.kind === 'excluded' && phase.cause === 'presumed') moveTo(node, phase.from);
   if (link.connected || epoch === null || !isRefusal(node, link)) return;
   // A node that needs no quorum would go on acknowledging writes that never reach the cluster.
-  const isUrgent = needsAllToSeal(epoch.descriptor) && !facts.isEnding && isRefusedByLaterEpoch(node, [link]);
+  const isUrgent = commitsLocally(epoch.descriptor) && !facts.isEnding && isRefusedByLaterEpoch(node, [link]);
   const dueAt = peerOf(node, link.id).refusalDueAt ?? facts.now + REFUSAL_MS;
   updatePeer(node, link.id, { refusalDueAt: isUrgent ? facts.now : dueAt });
 }
@@ -106,7 +107,7 @@ export function checkForOlderCluster(node: Draft): void {
   if (!objectors.some((id) => isForeign(node, id))) return withdraw(node);
 
   const isNew = node.founding.isDone && record.number === 1;
-  if (isNew && descriptor.guarantee === 'total-order' && node.facts.isUnused) {
+  if (isNew && kindOf(descriptor).hasLog && node.facts.isUnused) {
     updateIdentity(node, { clusterId: null });
     return withdraw(node);
   }

@@ -1,11 +1,11 @@
 /** @file Tells the operator and clients why a node or its peer does not take part, and what would change that. */
 import { codes, type HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import { needsAllToSeal } from '../epoch/fault-model.ts';
 import type { IdentityAlarm, RejoinRefusal } from '../epoch/identity.ts';
 import { quorumOf } from '../epoch/quorum.ts';
+import { commitsLocally, kindOf } from '../epoch-kinds/kind-of.ts';
 import type { TransferProgress } from '../transfer/download.ts';
-import { isOwnCluster, laterGenesisOf } from './catching-up.ts';
+import { hasMissedEpoch, isOwnCluster, laterGenesisOf } from './catching-up.ts';
 import { waitingError } from './errors.ts';
 import { isForeignRefusal } from './exclusion.ts';
 import { hasSignsOfCluster } from './founding.ts';
@@ -60,6 +60,12 @@ export function refusalOf(node: Lifecycle, transfer: TransferProgress | null, ph
   }
 }
 
+/** Returns why a node that votes holds its clients' requests back for now; null if it does not. */
+export function delayOf(node: Lifecycle): string | null {
+  if (hasMissedEpoch(node)) return 'This member has not entered the latest epoch yet.';
+  return node.facts.lacks === 'writes' ? 'This member is still fetching the state from the others.' : null;
+}
+
 /** Returns what clients get from a node that waits for an epoch. */
 export function waitingErrorOf(node: Lifecycle, transfer: TransferProgress | null): HyperSyncError {
   const { self } = node.setup;
@@ -88,7 +94,7 @@ function explainOldCopy(node: Lifecycle): string {
 
 function explainFounder(node: Lifecycle): string | null {
   const isMismatched = connectedOf(node).some((id) => isMisconfigured(node, id));
-  if (!hasSignsOfCluster(node) || needsAllToSeal(node.epoch!.descriptor) || isMismatched) return null;
+  if (!hasSignsOfCluster(node) || commitsLocally(node.epoch!.descriptor) || isMismatched) return null;
   return `Node "${node.setup.self}" has no data, but its cluster has been founded, and it may have voted before. ${nextStep(node)}`;
 }
 
@@ -111,7 +117,7 @@ function nextStep(node: Lifecycle): string {
 
 /** Without a quorum, raising the feature version needs the writes of every member, and so of this node too. */
 function stepWithoutIdentity(node: Lifecycle): string {
-  if (needsAllToSeal(knownClusterOf(node).descriptor))
+  if (commitsLocally(knownClusterOf(node).descriptor))
     return 'That needs feature version 4. Add a node with a new name, and remove this one with --allow-weaker.';
   return 'That needs feature version 4. Upgrade every member, and run hypersync feature-version raise on another one, which readmits it. Or add a node with a new name, and remove this one.';
 }
@@ -126,7 +132,7 @@ function hasQuorum(node: Lifecycle): boolean {
   const [cluster, others, intact] = [knownClusterOf(node), othersOf(node), intactPeers(node)];
   const unknown = intact.filter((id) => !others.includes(id)).map((id) => ({ id, weight: 1 }));
   const members = [...cluster.members, ...unknown];
-  if (!needsAllToSeal(cluster.descriptor)) return quorumOf(cluster.descriptor, { ...cluster, members }).isMetBy(intact);
+  if (!commitsLocally(cluster.descriptor)) return quorumOf(cluster.descriptor, { ...cluster, members }).isMetBy(intact);
   const connected = connectedOf(node);
   return 2 * intact.length > members.length || (intact.length > 0 && others.every((id) => connected.includes(id)));
 }
@@ -148,8 +154,8 @@ function quorumStep(node: Lifecycle): string {
 
 function lastResort(node: Lifecycle): string {
   const { descriptor } = knownClusterOf(node);
-  if (needsAllToSeal(descriptor)) return `${removeAndAdd(node)}. If there is no such member, ${REBUILD}`;
-  if (descriptor.guarantee !== 'total-order' || descriptor.faults.model !== 'crash') return REBUILD;
+  if (commitsLocally(descriptor)) return `${removeAndAdd(node)}. If there is no such member, ${REBUILD}`;
+  if (!kindOf(descriptor).hasLog || descriptor.faults.model !== 'crash') return REBUILD;
   return `stop a member that has its data, run hypersync recover --force-new-cluster there, and start it. This node then joins by itself. If there is no such member, ${REBUILD}`;
 }
 

@@ -4,7 +4,7 @@
  */
 import { toHex } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import { compareBallots, decodeVote, type Ballot, type Vote } from '../continuation/votes.ts';
+import { compareBallots, decodeVote, type Ballot, type Vote } from './ballots.ts';
 import { isRandomId } from '../epoch/identity.ts';
 
 export interface Votes {

@@ -5,8 +5,8 @@
 import { toHex } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { parseNonMember } from '@hypersync/network';
-import { encodeVote, NO_VOTE, type Vote } from '../continuation/votes.ts';
-import { needsAllToSeal } from '../epoch/fault-model.ts';
+import { encodeVote, NO_VOTE, type Vote } from './ballots.ts';
+import { commitsLocally } from '../epoch-kinds/kind-of.ts';
 import { remember } from './admission.ts';
 import { acceptedId, chosenId, newBallot, nextVote, parseVote, type Votes } from './founding-vote.ts';
 import {
@@ -36,7 +36,7 @@ export function advanceFounding(node: Draft): void {
     updateIdentity(node, outcome);
     updateFounding(node, { isDone: true });
     node.effects.push({ kind: 'log', change: { kind: 'founded', ...outcome } }, { kind: 'connect' });
-  } else if (votes(node) || !node.founding.hasAsked || !needsAllToSeal(node.epoch!.descriptor)) return;
+  } else if (votes(node) || !node.founding.hasAsked || !commitsLocally(node.epoch!.descriptor)) return;
   remember(node, node.epoch!.record);
   if (!votes(node)) moveTo(node, { kind: 'registering' });
 }
@@ -45,7 +45,7 @@ export function advanceFounding(node: Draft): void {
 export function holdsMechanism(node: Lifecycle): boolean {
   const { phase, epoch, setup } = node;
   if (phase.kind !== 'founding' && phase.kind !== 'registering') return false;
-  return needsAllToSeal(epoch!.descriptor) || isQuorum(node, [setup.self]);
+  return commitsLocally(epoch!.descriptor) || isQuorum(node, [setup.self]);
 }
 
 /** Whether this node or a peer has just connected as a founder, and is about to vote. */
@@ -170,7 +170,7 @@ function followFounded(node: Lifecycle): Outcome {
 /** Whether the node has taken part without knowing the ID, in this process or an earlier one. */
 function hasServedAlone(node: Lifecycle): boolean {
   const { descriptor, hasRecords } = node.epoch!;
-  return votes(node) || (needsAllToSeal(descriptor) && (hasRecords || node.memory.cluster !== null));
+  return votes(node) || (commitsLocally(descriptor) && (hasRecords || node.memory.cluster !== null));
 }
 
 /**
@@ -184,5 +184,5 @@ function isFirstStart(node: Lifecycle, founded: readonly NodeId[]): boolean {
   if (unsure.length === 0 || !isQuorum(node, [setup.self, ...unsure])) return true;
   if (denying.length < founded.length) return false;
   const witnesses = denying.filter((id) => peerOf(node, id).report!.isWitness);
-  return isCredible(node, witnesses) || setup.identity!.clusterFile.isWritable || needsAllToSeal(epoch!.descriptor);
+  return isCredible(node, witnesses) || setup.identity!.clusterFile.isWritable || commitsLocally(epoch!.descriptor);
 }

@@ -1,15 +1,10 @@
 /** @file What a node can conclude about itself and its peers. Nothing here changes the state. */
 import type { Descriptor, NodeId } from '@hypersync/interface';
 import type { ClusterMember, Epoch } from '../epoch/epoch.ts';
-import {
-  faultModelOf,
-  faultyStores,
-  includesHonestMember,
-  needsAllToSeal,
-  type FaultModel,
-} from '../epoch/fault-model.ts';
+import { faultModelOf, faultyStores, includesHonestMember, type FaultModel } from '../epoch/fault-model.ts';
 import { foundingEpochOf, hasIdentity, incarnationIn, type IdentityReport, type Standing } from '../epoch/identity.ts';
 import { quorumOf } from '../epoch/quorum.ts';
+import { commitsLocally } from '../epoch-kinds/kind-of.ts';
 import { peerOf } from './peer.ts';
 import { basePhase, type Lifecycle } from './state.ts';
 
@@ -93,7 +88,7 @@ export function connectedOf({ facts }: Lifecycle): readonly NodeId[] {
 /** Whether these nodes are a quorum of the known cluster. Under a mechanism that needs none, that is a majority. */
 export function isQuorum(node: Lifecycle, ids: readonly NodeId[]): boolean {
   const cluster = knownClusterOf(node);
-  if (needsAllToSeal(cluster.descriptor)) return 2 * ids.length > cluster.members.length;
+  if (commitsLocally(cluster.descriptor)) return 2 * ids.length > cluster.members.length;
   return quorumOf(cluster.descriptor, cluster).isMetBy(ids);
 }
 

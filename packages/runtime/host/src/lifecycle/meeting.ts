@@ -4,9 +4,10 @@
  */
 import type { NodeId } from '@hypersync/interface';
 import type { UnexpectedCall } from '@hypersync/network';
-import { includesHonestMember, needsAllToSeal } from '../epoch/fault-model.ts';
+import { includesHonestMember } from '../epoch/fault-model.ts';
 import { incarnationIn, type IdentityReport } from '../epoch/identity.ts';
 import type { PeerMessage } from '../epoch/peer-messages.ts';
+import { commitsLocally } from '../epoch-kinds/kind-of.ts';
 import {
   announcedEpochOf,
   awaitsAdmission,
@@ -143,7 +144,7 @@ export function onLossReported(node: Draft, from: NodeId, epoch: number): void {
 /** Whether the remembered cluster may have taken writes before it had an ID. Its members then count as founders. */
 function mayBeUnfounded(node: Lifecycle): boolean {
   const { cluster } = node.memory;
-  return cluster?.epoch === 1 && cluster.clusterId === null && needsAllToSeal(knownClusterOf(node).descriptor);
+  return cluster?.epoch === 1 && cluster.clusterId === null && commitsLocally(knownClusterOf(node).descriptor);
 }
 
 export function recordReport(node: Draft, from: NodeId, report: IdentityReport): void {

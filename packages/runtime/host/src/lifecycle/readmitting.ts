@@ -2,11 +2,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import { toUtf8 } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import { mayDecide } from '../continuation/proposer.ts';
+import { mayDecide } from './ballots.ts';
 import type { ClusterMember } from '../epoch/epoch.ts';
-import { needsAllToSeal } from '../epoch/fault-model.ts';
 import { foundingEpochOf, hasIdentity, incarnationIn, type IdentityReport } from '../epoch/identity.ts';
 import { quorumOf } from '../epoch/quorum.ts';
+import { commitsLocally } from '../epoch-kinds/kind-of.ts';
 import { clusterIdOf, connectedOf, expectedOf, isDuplicated, isForeign } from './knowledge.ts';
 import { peerOf, updatePeer, type RejoinRequest } from './peer.ts';
 import type { Draft, Lifecycle } from './state.ts';
@@ -92,7 +92,7 @@ function isApproved(node: Lifecycle, id: NodeId, incarnation: string): boolean {
   const others = connectedOf(node).filter((peer) => peer !== id && !isForeign(node, peer) && supports(peer));
   const supporters = [node.setup.self, ...others];
   const lost = supportedBy(node).map((one) => one.id);
-  if (needsAllToSeal(descriptor)) return mayDecide(record, supporters, lost);
+  if (commitsLocally(descriptor)) return mayDecide(record, supporters, lost);
   const { status } = node.facts;
   return quorumOf(descriptor, record, status?.detail, status?.leader).isMetBy(supporters);
 }

@@ -6,6 +6,7 @@ import type { RememberedCluster } from '../datadir/cluster-file.ts';
 import type { StoredExclusion } from '../datadir/exclusion-file.ts';
 import type { SeenIncarnations, StoredIdentity } from '../datadir/storage-ids.ts';
 import type { Epoch } from '../epoch/epoch.ts';
+import type { Lack } from '../epoch/identity.ts';
 import type { Effect } from './effects.ts';
 import type { Peer } from './peer.ts';
 import type { IdentitySettings } from './settings.ts';
@@ -116,6 +117,7 @@ export interface Facts {
   readonly copySources: readonly NodeId[];
   /** Whether the peers can count on the mechanism. */
   readonly isRunning: boolean;
+  readonly lacks: Lack | null;
   /** Whether the member takes no more writes in its epoch, because it has sealed it or handed its writes over. */
   readonly isEnding: boolean;
   /** Whether the member has applied no decision. */
@@ -174,7 +176,7 @@ export type Draft = { -readonly [Field in keyof Lifecycle]: Lifecycle[Field] } &
 };
 
 export function initialState(setup: Setup, memory: Memory, seen: SeenIncarnations): Lifecycle {
-  const mechanism = { isRunning: false, isEnding: false, isUnused: true, status: null };
+  const mechanism = { isRunning: false, lacks: null, isEnding: false, isUnused: true, status: null };
   return {
     setup,
     facts: { now: 0, links: [], prospective: [], copySources: [], ...mechanism },

@@ -31,6 +31,31 @@ export const MAX_RETRY_MS = 600_000;
 /** How long a refused member waits before it judges the refusals. A peer that is starting briefly refuses everyone. */
 export const REFUSAL_MS = 10_000;
 
+/** How long a change waits for a member that is switching epochs. */
+export const SWITCH_MS = 5_000;
+/** How long writes in flight may delay a continued epoch. Later ones fail with an unknown outcome. */
+export const DRAIN_MS = 5_000;
+/** How long a change waits for new members to serve, before it reports that they do not yet. */
+export const NEWCOMER_MS = 10_000;
+
+/** The least pause after a failed ballot on how an epoch continues. */
+export const OUTBID_MS = 50;
+/** How long a proposer waits for the others to hear the decision. Those that miss it fetch the genesis. */
+export const LEARN_MS = 1_000;
+/** After this long without a word from a proposer, a member finishes what that has begun. */
+export const TAKE_OVER_MS = 10_000;
+
+/** The interval at which a member repeats its vote on a sealed epoch. */
+export const SEAL_VOTE_MS = 100;
+/** How long the first round of that vote may take once a quorum is in it. Each later round gets this much more. */
+export const ROUND_MS = 2_000;
+/** How long a round lasts that cannot succeed, so that a faulty member cannot keep the others' disks busy. */
+export const FUTILE_ROUND_MS = 50;
+/** How long a final state stays in memory after a peer has fetched a part of it. */
+export const FINAL_STATE_MS = 30_000;
+
+/** A member repeats its request to readmit a peer, because a change of leader may have dropped it. */
+export const READMIT_MS = 2_000;
 /** How long a request to rejoin must stand. If the former incarnation is still running, it reconnects in that time. */
 export const SETTLE_MS = 1_500;
 /** A member may rejoin `REJOIN_BURST` times in a row, and then at this interval, so that it cannot force epochs. */
@@ -49,3 +74,6 @@ invariant(REPEAT_MS < Math.min(ASK_MS, SETTLE_MS), 'a dropped report is repeated
 invariant(BRIEF_LISTEN_MS < LISTEN_MS && LISTEN_MS < DUPLICATE_MS, 'a duplicate reconnects before it is forgotten');
 invariant(Math.max(ASK_MS, SETTLE_MS + GRACE_MS) < STEADY_MS, 'a normal founding or rejoin logs no problem');
 invariant(GRACE_MS + FIRST_RETRY_MS < REFUSAL_MS, 'a member can catch up before it judges a refusal');
+invariant(GRACE_MS < SWITCH_MS && SWITCH_MS < NEWCOMER_MS, 'a change outlasts the grace period of a slower member');
+invariant(LEARN_MS + DRAIN_MS < TAKE_OVER_MS, 'a member takes over only from a proposer that should have finished');
+invariant(Math.max(FUTILE_ROUND_MS, SEAL_VOTE_MS) < ROUND_MS, 'a dropped vote is repeated within its round');

@@ -1,5 +1,6 @@
 import type { Descriptor, Guarantee, Member } from '@hypersync/interface';
-import { faultyStores, sealsSameState } from '../epoch/fault-model.ts';
+import { faultyStores } from '../epoch/fault-model.ts';
+import { kindOf } from '../epoch-kinds/kind-of.ts';
 import type { PlainConfig } from '../plugins/config.ts';
 
 /**
@@ -59,8 +60,10 @@ export function requiredAuthorizers(
 export function assessMigration(from: Descriptor, to: Descriptor): MigrationAssessment {
   if (from.capabilities.stop === 'none')
     return { kind: 'refused', reason: `Mechanism "${from.id}" does not support ending an epoch` };
-  const cannotReconcile = !sealsSameState(from) && to.guarantee !== 'total-order' && to.guarantee !== from.guarantee;
-  if (cannotReconcile) {
+  const [old, next] = [kindOf(from), kindOf(to)];
+  // Only the same mechanism can read final registers, whereas any approximate one can start from a point.
+  const takesStateAsItIs = old.holdsKeys ? to.id === from.id : old === next;
+  if (old.votesOn !== 'nothing' && !next.hasLog && !takesStateAsItIs) {
     const reason = `Members running "${from.id}" may end with different values, which only a total-order mechanism can reconcile. Migrate to one of those first`;
     return { kind: 'refused', reason };
   }

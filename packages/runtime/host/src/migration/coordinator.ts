@@ -4,6 +4,7 @@ import type { Continuation } from '../continuation/continuation.ts';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
 import { isContinuable } from '../epoch/lineage.ts';
+import { NEWCOMER_MS, SWITCH_MS } from '../lifecycle/timeouts.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import type { MigrationMessage } from '../epoch/peer-messages.ts';
 import { unchangedEpoch } from '../governance/requests.ts';
@@ -83,10 +84,6 @@ interface Deadline {
 
 const TIMEOUT_MS = 30_000;
 const RETRY_MS = 100;
-/** How long to wait for an epoch that has begun elsewhere to begin on this node. */
-const RENEWAL_MS = 5_000;
-/** How long the coordinator waits for new members to serve, before it reports that they do not yet. */
-const NEWCOMER_MS = 10_000;
 
 /**
  * Migrates a running cluster to its next epoch; any member can coordinate. Until the stop sign is decided, nothing has
@@ -251,7 +248,7 @@ export class Migration {
     this.#isCancelled = false;
     try {
       await this.#awaitInitialState(deadline.at, 'The migration did not start, and nothing has changed.');
-      const waitMs = Math.min(RENEWAL_MS, deadline.at - performance.now());
+      const waitMs = Math.min(SWITCH_MS, deadline.at - performance.now());
       if (fromEpoch > this.#epoch.number && this.#epoch.governance !== undefined)
         await this.#until(() => this.#epoch.number >= fromEpoch, waitMs);
       const base = fromEpoch > this.#epoch.number ? undefined : this.#recent.at(fromEpoch);
@@ -401,7 +398,7 @@ export class Migration {
   /** Whether this node has left the member's epoch. If that is sealed, it waits for the next one. */
   async #hasEnded({ genesis: { epoch }, sealed }: EpochMember): Promise<boolean> {
     const hasLeft = (): boolean => this.#epoch.number > epoch.number;
-    return sealed ? this.#until(hasLeft, RENEWAL_MS) : hasLeft();
+    return sealed ? this.#until(hasLeft, SWITCH_MS) : hasLeft();
   }
 
   /**

@@ -4,7 +4,8 @@ import { applicationOperations, type Descriptor, type NodeId } from '@hypersync/
 import { hasFeature } from '@hypersync/kv-model';
 import { Store, type StateMachine } from '@hypersync/state';
 import type { Epoch } from '../epoch/epoch.ts';
-import { faultyStores, needsAllToSeal, sealsSameState } from '../epoch/fault-model.ts';
+import { faultyStores } from '../epoch/fault-model.ts';
+import { commitsLocally, kindOf } from '../epoch-kinds/kind-of.ts';
 import type { MigrationAssessment } from './compatibility.ts';
 import { describeLoss, type DataLoss } from './data/losses.ts';
 
@@ -15,7 +16,7 @@ export function withLosses(move: MigrationAssessment, more: readonly string[]): 
 
 /** Under causal or eventual consistency, writes that only the lost members had received are lost with them. */
 export function lostWithMembers(lost: readonly NodeId[], from: Descriptor): readonly string[] {
-  return lost.length === 0 || !needsAllToSeal(from)
+  return lost.length === 0 || !commitsLocally(from)
     ? []
     : [`writes known only to the removed members (${lost.join(', ')})`];
 }
@@ -25,13 +26,13 @@ export function lostWithMembers(lost: readonly NodeId[], from: Descriptor): read
  * single member.
  */
 export function lostInTransfer(from: Descriptor, config: Epoch['config'], to: Descriptor): readonly string[] {
-  const trustsOneOffer = faultyStores(config) > 0 && !sealsSameState(from) && to.guarantee === 'total-order';
+  const trustsOneOffer = faultyStores(config) > 0 && kindOf(from).votesOn !== 'nothing' && kindOf(to).hasLog;
   return trustsOneOffer ? ['protection against Byzantine stores during the state transfer'] : [];
 }
 
 /** The operations of the built-in store that need a total order. */
 export function lostOperations(machine: StateMachine, to: Descriptor): readonly string[] {
-  if (!(machine instanceof Store) || to.guarantee === 'total-order') return [];
+  if (!(machine instanceof Store) || kindOf(to).hasLog) return [];
   const leases = machine.isUsable ? machine.state.leases.size : 0;
   return [
     'transactions and range deletes',

@@ -2,16 +2,17 @@
 import { codes, LIMITS } from '@hypersync/base';
 import type { Descriptor, Member, NodeId } from '@hypersync/interface';
 import { canonicalSettings } from '@hypersync/settings';
-import { mayDecide } from '../continuation/proposer.ts';
+import { mayDecide } from '../lifecycle/ballots.ts';
 import { describeConviction, readmitted } from '../epoch/convictions.ts';
 import type { Epoch, Genesis } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { includesHonestMember, needsAllToSeal } from '../epoch/fault-model.ts';
+import { includesHonestMember } from '../epoch/fault-model.ts';
 import { featureVersionOf, nextFeatures, withSecurity, withUpgradePolicy } from '../epoch/features.ts';
 import { withIdentity } from '../epoch/identity.ts';
 import { canContinueWith, isContinuable, lineageOf } from '../epoch/lineage.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import type { SecuritySettings } from '../epoch/security-settings.ts';
+import { commitsLocally } from '../epoch-kinds/kind-of.ts';
 import { governEpoch } from '../governance/ledger.ts';
 import { withConfiguredWeights, withGovernance, type GovernanceChange } from '../governance/requests.ts';
 import { movedBetween, withAddresses } from './addresses.ts';
@@ -177,7 +178,7 @@ function findObstacle(
       connectionProblem,
     );
   const absent = notReady.map(([id]) => id);
-  const absence = needsAllToSeal(descriptor) && absent.length > 0 ? absenceProblem(running, to, absent, lost) : null;
+  const absence = commitsLocally(descriptor) && absent.length > 0 ? absenceProblem(running, to, absent, lost) : null;
   const remedy = remedyForMoved(current, to, absent);
   if (absence !== null) return `${reasons}. ${remedy ?? absence}`;
   const unavailable = new Set([...lost, ...absent]);

@@ -2,8 +2,9 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { needsAllToSeal } from '../epoch/fault-model.ts';
 import { hasIdentity } from '../epoch/identity.ts';
+import { commitsLocally } from '../epoch-kinds/kind-of.ts';
+import { SWITCH_MS } from '../lifecycle/timeouts.ts';
 import type { MigrationAssessment } from './compatibility.ts';
 import { checksConsent } from './data/consent.ts';
 import { inspectData, resetsData } from './data/inspect.ts';
@@ -12,9 +13,6 @@ import { endsLineage } from './ending.ts';
 import { buildPlan, withAssessment, withDataLosses, type Mechanisms, type MigrationPlan } from './plan.ts';
 import type { PreflightDeps, PreflightExchange } from './preflight-exchange.ts';
 import { withoutReplaced } from './replacement.ts';
-
-/** How long a plan waits for members that answer but have not entered the current epoch yet. */
-const ENTERING_MS = 5_000;
 
 /** `MigrationDeps` describes these. */
 interface PlannerDeps extends Pick<Mechanisms, 'descriptorOf'>, Pick<PreflightDeps, 'connectionProblem'> {
@@ -53,14 +51,14 @@ export class Planner {
     // A replacement may take itself for a late founder, until it hears that the members know its predecessor.
     const isUndecided = (id: NodeId): boolean => hasData(id) && this.#deps.isInactive(id);
     const isSettled = (): boolean =>
-      !replaces.some(isUndecided) && !(needsAllToSeal(member.descriptor) && this.#deps.behind().some(isEntering));
-    if (!isSettled()) await this.#deps.waitUntil(isSettled, Math.min(ENTERING_MS, (until - performance.now()) / 2));
+      !replaces.some(isUndecided) && !(commitsLocally(member.descriptor) && this.#deps.behind().some(isEntering));
+    if (!isSettled()) await this.#deps.waitUntil(isSettled, Math.min(SWITCH_MS, (until - performance.now()) / 2));
     const to = this.#deps.identify(kept, requested);
     for (const id of replaces)
       if (results.get(id)?.kind !== 'unreachable' && !this.#deps.isWithoutData(id)) results.set(id, { kind: 'in-use' });
     for (const { id } of kept.members) {
       // A member whose mechanism is stopped or ignored cannot contribute its writes, even if its host answers.
-      const lacksWrites = needsAllToSeal(member.descriptor) && this.#deps.isInactive(id);
+      const lacksWrites = commitsLocally(member.descriptor) && this.#deps.isInactive(id);
       const cannotVote = hasIdentity(current) && this.#deps.isWithoutData(id);
       if (lacksWrites || cannotVote) results.set(id, { kind: 'unreachable' });
     }

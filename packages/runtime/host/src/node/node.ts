@@ -20,7 +20,7 @@ import { isSettling } from '../lifecycle/founding.ts';
 import { clusterIdOf } from '../lifecycle/knowledge.ts';
 import type { NodeDeps } from '../runner/deps.ts';
 import { EpochManager } from '../runner/epoch-manager.ts';
-import { stateUsageOf, type StateUsage } from '../runner/state-usage.ts';
+import type { StateUsage } from '../epoch-kinds/epoch-kind.ts';
 import type { TransferProgress } from '../transfer/download.ts';
 import { MechanismState } from '../mechanism-state/mechanism-state.ts';
 import type { Migration } from '../migration/coordinator.ts';
@@ -122,6 +122,7 @@ export class Node {
       certifier: new DecisionCertifier(this),
       lostWrites: new LostWrites((id, epoch) => this.#changes.continuation.frontierOf(id, epoch)),
       member: () => this.#runningMember(),
+      delay: () => this.#epochs.delay,
       admitWrite: () => this.#epochs.health.requireWorkingDisk(),
       congestion: () => this.#epochs.links.congestion,
       hasEnded: () => this.ended !== null,
@@ -417,7 +418,7 @@ export class Node {
 
   /** Returns the size of the state on this node and its quota; null if the state has neither or is not available. */
   stateUsage(): Promise<StateUsage | null> {
-    return stateUsageOf(this.member);
+    return this.member.kind.usage(this.member);
   }
 
   /** Queries the mechanism's current status. If the mechanism has stopped, rejects with the reason. */

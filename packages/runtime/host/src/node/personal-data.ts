@@ -7,6 +7,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { Descriptor, NodeId } from '@hypersync/interface';
 import { PERSONAL_VALUES } from '@hypersync/kv-model';
 import type { Epoch } from '../epoch/epoch.ts';
+import { kindOf } from '../epoch-kinds/kind-of.ts';
 import type { MigrationAssessment } from '../migration/compatibility.ts';
 import type { PeerCalls } from '../requests/peer-calls.ts';
 import type { NodeStore } from './node-store.ts';
@@ -103,7 +104,7 @@ export class NodePersonalData {
   async assess(to: Epoch, next: Descriptor, lost: readonly NodeId[]): Promise<MigrationAssessment> {
     const current = this.#node.epoch.members.map(({ id }) => id);
     const staying = current.filter((id) => to.members.some((member) => member.id === id));
-    const losesStore = next.guarantee !== 'total-order' && this.#node.store.isAvailable;
+    const losesStore = !kindOf(next).hasLog && this.#node.store.isAvailable;
     if (!losesStore && staying.length === current.length) return { kind: 'direct' };
     const reachable = current.filter((id) => !lost.includes(id));
     const hasKeys = (await this.#answersOf(reachable, DIGESTS)).values().some((digests) => digests.some(Boolean));

@@ -8,7 +8,8 @@ import type { EpochMember } from '../epoch/epoch-member.ts';
 import { encodePrefetchRequest, PREFETCH_TOPIC } from '../epoch/messages/prefetch.ts';
 import { PREFETCH_COPY_TOPIC } from '../epoch/messages/state-copies.ts';
 import type { EpochManager } from '../runner/epoch-manager.ts';
-import { readPages, withoutTypes } from '../migration/data/inspect.ts';
+import { readPages, withoutTypes } from '../epoch-kinds/entries.ts';
+import { kindOf } from '../epoch-kinds/kind-of.ts';
 import type { PrefetchSource } from '../migration/joiners.ts';
 import { exportsState } from '../plugins/requests.ts';
 import { CommandOp, type ProposeOptions } from '../requests/calls.ts';
@@ -28,11 +29,12 @@ export interface SourceParts {
 /** Returns null if no quorum of the next mechanism waits for the state, or it gets the state in another form. */
 export function prefetchSourceFor(next: Descriptor, parts: SourceParts, copies: CopyServer): PrefetchSource | null {
   const { epochs } = parts;
-  const { descriptor, genesis, snapshots, state, deps } = epochs.member;
+  const { descriptor, kind, genesis, snapshots, state, deps } = epochs.member;
+  if (kind.waitsFor !== 'quorum') return null;
   const isRaised = hasFeature(genesis.epoch.featureVersion, 'prefetch');
-  if (descriptor.guarantee === 'register' && next.id === descriptor.id && isRaised && exportsState(deps.plugin))
+  if (kind.holdsKeys && next.id === descriptor.id && isRaised && exportsState(deps.plugin))
     return copiesOf(copies, () => encodeRegisters(epochs.member));
-  if (descriptor.guarantee !== 'total-order' || next.guarantee !== 'total-order') return null;
+  if (!kind.hasLog || !kindOf(next).hasLog) return null;
   if (!(snapshots instanceof CheckpointSnapshots))
     return isRaised ? copiesOf(copies, async () => epochs.member.state.snapshot()) : null;
   return state.machine instanceof Store ? storeCheckpoints(parts) : streamedCheckpoints(epochs);

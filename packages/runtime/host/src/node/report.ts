@@ -5,7 +5,7 @@ import { featureVersionOf } from '../epoch/features.ts';
 import type { Health, MemberHealth } from '../health/health.ts';
 import type { MigrationReadiness } from '../health/health-monitor.ts';
 import type { IntegrityReport } from '../integrity/integrity.ts';
-import { stateUsageOf, type StateUsage } from '../runner/state-usage.ts';
+import type { StateUsage } from '../epoch-kinds/epoch-kind.ts';
 import type { MigrationPhase } from '../migration/coordinator.ts';
 import type { IdentityStatus } from './identity-status.ts';
 import type { TransferProgress } from '../transfer/download.ts';
@@ -81,7 +81,7 @@ export async function reportOf(node: Node): Promise<Required<NodeReport>> {
   await awaitScheduledEpoch(node);
   // If the mechanism fails during this call, the report shows that as `fault`.
   const status = (node.ended ?? node.fault) === null ? await node.status().catch(() => null) : null;
-  const state = (node.ended ?? node.fault) === null ? await stateUsageOf(node.member) : null;
+  const state = (node.ended ?? node.fault) === null ? await node.stateUsage() : null;
   const { descriptor, epoch, member, leader, health } = node;
   const fault = node.fault?.code === codes.invariantBroken ? node.fault : (node.ended ?? node.fault);
   const peers = new Map(node.peers.map((peer) => [peer.id, peer]));
@@ -112,8 +112,8 @@ export async function reportOf(node: Node): Promise<Required<NodeReport>> {
 }
 
 /** A mechanism refuses the write that would exceed its limit, so the size alone may never reach it. */
-function isFull({ descriptor, record }: Node, { bytes, quotaBytes }: StateUsage): boolean {
-  if (descriptor.guarantee === 'total-order') return false;
+function isFull({ member, record }: Node, { bytes, quotaBytes }: StateUsage): boolean {
+  if (member.kind.hasLog) return false;
   return (
     bytes >= quotaBytes ||
     (record.wasLastWriteTooMuch && quotaBytes - bytes < Math.min(2 * LIMITS.proposalBytes, bytes))

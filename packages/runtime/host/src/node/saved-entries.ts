@@ -1,7 +1,6 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { SavedState } from '@hypersync/state';
-import { needsAllToSeal } from '../epoch/fault-model.ts';
-import { exportState, requireExportable } from '../runner/state-export.ts';
+import { requireExportable } from '../runner/state-export.ts';
 import { exportsState } from '../plugins/requests.ts';
 import type { CallOptions } from '../requests/calls.ts';
 import type { StoreHost } from './store-host.ts';
@@ -10,11 +9,11 @@ import type { StoreHost } from './store-host.ts';
 export async function savedEntriesOf(node: StoreHost, options: CallOptions): Promise<SavedState> {
   if (exportsState(node.member.deps.plugin)) return node.mechanism.save(options);
   const mechanism = node.member.descriptor.id;
-  requireExportable(node.member.descriptor);
-  if (needsAllToSeal(node.member.descriptor)) return { mechanism, ...(await exportState(node.member)) };
+  requireExportable(node.member);
+  if (node.member.kind.waitsFor === 'nobody') return { mechanism, ...(await node.member.exportState()) };
   await node.readBarrier(options);
-  const { descriptor, genesis, state } = node.member;
-  const entries = descriptor.guarantee === 'total-order' ? state.machine.entries?.() : undefined;
+  const { descriptor, kind, genesis, state } = node.member;
+  const entries = kind.hasLog ? state.machine.entries?.() : undefined;
   if (entries === undefined)
     throw new HyperSyncError(
       codes.unsupportedOperation,

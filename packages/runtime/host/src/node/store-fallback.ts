@@ -11,7 +11,6 @@ import {
 } from '@hypersync/kv-model';
 import { boundsOf, bytesOfKey, isWithin, keyOfText, KeyValue, ResponseBudget } from '@hypersync/state';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { exportState } from '../runner/state-export.ts';
 import { deleteKeys, readKeys, stampOf } from '../mechanism-state/keys.ts';
 import { isKeyed } from '../plugins/requests.ts';
 import type { CallOptions, ProposeOptions } from '../requests/calls.ts';
@@ -56,12 +55,13 @@ async function list(node: StoreHost, request: RangeRequest, options: CallOptions
 /** Without total order, these are the entries of this node's replica. */
 async function entriesOn(node: StoreHost, options: CallOptions): Promise<readonly KeyedValues[]> {
   const { member } = node;
-  const { id, guarantee, operations } = member.descriptor;
-  if (guarantee === 'approximate' || operations.every((kind) => kind === 'publish'))
+  const { id, operations } = member.descriptor;
+  const { hasLog, holdsKeys, waitsFor } = member.kind;
+  if (!(hasLog || holdsKeys) || operations.every((kind) => kind === 'publish'))
     throw new HyperSyncError(codes.unsupportedOperation, `Mechanism "${id}" has no keys to list.`, {
       hint: 'Migrate to a mechanism with keys, such as crdt or raft.',
     });
-  return (await (guarantee === 'register' ? exportState(member) : node.entries(options))).entries;
+  return (await (holdsKeys && waitsFor === 'quorum' ? member.exportState() : node.entries(options))).entries;
 }
 
 function textOf(key: Uint8Array): string {
@@ -70,22 +70,21 @@ function textOf(key: Uint8Array): string {
 }
 
 /** Returns the error that says why this member's epoch lacks the built-in store. */
-export function noStoreError({ descriptor, state }: EpochMember, what: string): HyperSyncError {
-  const [reason, hint] =
-    descriptor.guarantee !== 'total-order'
+export function noStoreError({ descriptor, kind, state }: EpochMember, what: string): HyperSyncError {
+  const [reason, hint] = !kind.hasLog
+    ? [
+        `a total order, which mechanism "${descriptor.id}" does not provide`,
+        'Migrate to a total-order mechanism, such as raft.',
+      ]
+    : state.machine instanceof KeyValue
       ? [
-          `a total order, which mechanism "${descriptor.id}" does not provide`,
-          'Migrate to a total-order mechanism, such as raft.',
+          'feature version 2, and this cluster is at 1',
+          'Upgrade every member, and then run hypersync feature-version raise.',
         ]
-      : state.machine instanceof KeyValue
-        ? [
-            'feature version 2, and this cluster is at 1',
-            'Upgrade every member, and then run hypersync feature-version raise.',
-          ]
-        : [
-            'the built-in store, and this cluster has its own state machine',
-            'Submit commands of that state machine instead.',
-          ];
+      : [
+          'the built-in store, and this cluster has its own state machine',
+          'Submit commands of that state machine instead.',
+        ];
   return new HyperSyncError(codes.unsupportedOperation, `${what} need ${reason}.`, {
     hint,
     details: { mechanism: descriptor.id },

@@ -1,4 +1,4 @@
-import type { Descriptor, MechanismInit } from '@hypersync/interface';
+import type { MechanismInit } from '@hypersync/interface';
 import type { Realm } from '@hypersync/sandbox';
 import { configProblems } from './config.ts';
 import { replicationLimits } from '../primitives/replication-limits.ts';
@@ -10,12 +10,6 @@ export const DEFAULT_SNAPSHOT_BYTES = 256 * 1024 * 1024;
 const DEFAULTS = { maxSnapshotBytes: DEFAULT_SNAPSHOT_BYTES, maxUnstableBytes: 32 * 1024 * 1024 } as const;
 
 type RetentionSetting = keyof typeof DEFAULTS;
-
-/** With checkpoints, a snapshot is a small descriptor, so `maxSnapshotBytes` limits nothing but that log. */
-export function retentionSetting({ guarantee }: Descriptor, hasCheckpoints: boolean): RetentionSetting | null {
-  if (guarantee === 'causal') return 'maxUnstableBytes';
-  return hasCheckpoints ? 'maxSnapshotBytes' : null;
-}
 
 /**
  * Lowers a setting to this member's memory budget, if the mechanism has it. A member that needs more of the log gets

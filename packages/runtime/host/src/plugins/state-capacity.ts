@@ -8,14 +8,6 @@ const MIN_STATES = 2;
 /** Keeps the limits of a large cluster low enough to stop a runaway plugin. */
 const MAX_STATES = 8;
 
-/**
- * Whether the mechanism stores the data itself. Under total order the application does, and approximate agreement has
- * only a point.
- */
-export function storesOwnState({ guarantee }: Descriptor): boolean {
-  return guarantee !== 'total-order' && guarantee !== 'approximate';
-}
-
 /** Returns the size at which a mechanism refuses to grow its own state, or null if that is unknown. */
 export function stateLimitOf({ limits }: Descriptor, config: MechanismInit['config']): number | null {
   const conventional = config['maxStateBytes'] ?? config['maxBytes'];
@@ -24,18 +16,17 @@ export function stateLimitOf({ limits }: Descriptor, config: MechanismInit['conf
 }
 
 /**
- * Returns the bytes of state for which a sandbox needs room. Where every side of a partition takes writes, each writer
- * can fill the limit alone before the states merge.
+ * Returns the bytes of state for which a sandbox needs room.
  *
+ * @param writers How many members can each fill the limit before their states merge.
  * @param storedBytes The encoded state with which the member starts. It can exceed a limit that was lowered.
  */
 export function stateCapacity(
   descriptor: Descriptor,
-  { config, members, lineage }: Pick<MechanismInit, 'config' | 'members' | 'lineage'>,
+  config: MechanismInit['config'],
+  writers: number,
   storedBytes = 0,
 ): number {
-  if (!storesOwnState(descriptor)) return 0;
-  const writers = descriptor.guarantee === 'register' ? 1 : (lineage?.writers ?? members).length;
   const states = Math.min(Math.max(writers, MIN_STATES), MAX_STATES);
   const limit = stateLimitOf(descriptor, config) ?? ASSUMED_LIMIT_BYTES;
   return Math.max(states * limit, MIN_STATES * storedBytes);

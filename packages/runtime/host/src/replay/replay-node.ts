@@ -5,7 +5,7 @@ import { decodeInit, type Descriptor } from '@hypersync/interface';
 import { limitsForState } from '@hypersync/sandbox';
 import type { RealmRecorder } from '../epoch/epoch-member.ts';
 import type { Host } from '../plugins/host.ts';
-import { stateCapacity } from '../plugins/state-capacity.ts';
+import { kindOf } from '../epoch-kinds/kind-of.ts';
 import { readRecord, type RecordedCall } from './read-record.ts';
 import { nodeRecordFiles, partsIn, type EpochRecord } from './record-files.ts';
 import type { RecordHead } from './record-format.ts';
@@ -71,7 +71,7 @@ export async function* replayNode(
 /** Returns the state for which the recorded sandbox had room. */
 async function recordedCapacity(descriptor: Descriptor, calls: AsyncIterable<RecordedCall>): Promise<number> {
   for await (const { call, request } of calls)
-    return call === 0 ? stateCapacity(descriptor, decodeInit(request).init, request.length) : 0;
+    return call === 0 ? kindOf(descriptor).capacity(descriptor, decodeInit(request).init, request.length) : 0;
   return 0;
 }
 

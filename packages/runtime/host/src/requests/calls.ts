@@ -302,7 +302,7 @@ export class ReadCall implements RetryableRequest {
     if (after === null) return listener.resolve(BEHIND);
     const level = toLevel(member.descriptor, this.#options.level);
     // A key that cannot be encoded goes alone, and is rejected.
-    const canShare = member.descriptor.guarantee === 'total-order' && this.#key.isWellFormed();
+    const canShare = member.kind.hasLog && this.#key.isWellFormed();
     if (canShare) member.driver.readPosition(listener, level);
     else member.driver.read(listener, level, this.#key, after);
   }
@@ -366,8 +366,12 @@ function asDeleteRequest({ descriptor, deps }: EpochMember, proposal: Proposal):
  * Whether a write may share a log entry with others. A Byzantine mechanism certifies each entry, so a write whose
  * result includes a certificate needs its own. The results of store commands have none.
  */
-function isPackable({ state, descriptor }: EpochMember, op: Op, { id, sequence }: ProposeCall['session']): boolean {
-  if (!state.isPacking || descriptor.guarantee !== 'total-order' || !isCount(id) || !isCount(sequence)) return false;
+function isPackable(
+  { state, descriptor, kind }: EpochMember,
+  op: Op,
+  { id, sequence }: ProposeCall['session'],
+): boolean {
+  if (!state.isPacking || !kind.hasLog || !isCount(id) || !isCount(sequence)) return false;
   return descriptor.faults.model === 'crash' || op instanceof CommandOp;
 }
 
@@ -398,7 +402,7 @@ export function causalDependencies(
   member: EpochMember,
   after: SessionToken | undefined,
 ): VersionVector | undefined | null {
-  if (after === undefined || member.descriptor.guarantee !== 'causal') return undefined;
+  if (after === undefined || !member.kind.hasSessions) return undefined;
   const { epoch, transferred } = member.genesis;
   // Only a seal ensures that every member has the writes of an earlier epoch.
   const isUnsealed = transferred.kind === 'continued' && after.epoch >= transferred.lineage.since;

@@ -26,15 +26,6 @@ const RETRY_MS = 25;
 /** Allowance for a retry's transit time from the client, which is added to its reported age. */
 const TRANSIT_MS = 1000;
 
-/** The outcome while a new member lacks writes that its peers have. */
-const CATCHING_UP: Outcome = {
-  kind: 'rejected',
-  reason: 'no-quorum',
-  retryable: true,
-  hint: null,
-  detail: 'This member is still fetching the state from the others. Try again, or use another member.',
-};
-
 /** A successful outcome. */
 export type Success = Extract<Outcome, { kind: 'committed' | 'values' | 'result' }>;
 
@@ -80,6 +71,8 @@ export interface RequestTarget {
   readonly member: () => EpochMember;
   /** Whether the node has been stopped or excluded. `member` then throws the reason. */
   readonly hasEnded: () => boolean;
+  /** @internal Returns why requests must wait, or null. */
+  readonly delay?: () => string | null;
   /** Throws if the node takes no new write. */
   readonly admitWrite?: () => void;
   readonly window?: ProposalWindow;
@@ -187,8 +180,9 @@ class RetryLoop {
       const after = this.#causalSessionIn(member);
       if (after !== undefined) this.#target.lostWrites?.checkKnown(member, after);
       attempt = new Attempt(this, member, began, isRepeatable ? Math.min(this.#target.attemptMs, left) : left);
-      if (member.isCatchingUp) attempt.resolve(CATCHING_UP);
-      else request.submit(member, attempt);
+      const delay = this.#target.delay?.() ?? null;
+      if (delay === null) request.submit(member, attempt);
+      else attempt.resolve(postponed(delay));
       if (request.isCostlyToRepeat === true) attempt.term = member.driver.lastStatus?.term;
       return true;
     } catch (thrown) {
@@ -230,8 +224,8 @@ class RetryLoop {
     queueMicrotask(() => this.#attemptAfterChange(Math.min(RETRY_MS, this.#until - performance.now())));
   }
 
-  #causalSessionIn({ descriptor }: EpochMember): SessionToken | undefined {
-    return descriptor.guarantee === 'causal' ? this.#request.after : undefined;
+  #causalSessionIn({ kind }: EpochMember): SessionToken | undefined {
+    return kind.hasSessions ? this.#request.after : undefined;
   }
 
   /**
@@ -299,8 +293,8 @@ class RetryLoop {
   }
 
   /** Reads can always be retried. Writes can be retried only under total order, which deduplicates them. */
-  #isRepeatable({ descriptor }: EpochMember): boolean {
-    return this.#request.what === 'read' || descriptor.guarantee === 'total-order';
+  #isRepeatable({ kind }: EpochMember): boolean {
+    return this.#request.what === 'read' || kind.hasLog;
   }
 
   #member(mayHaveEffect: boolean): EpochMember {
@@ -370,6 +364,11 @@ class Attempt implements OutcomeListener, Waiter {
   }
 }
 
+function postponed(reason: string): Outcome {
+  const detail = `${reason} Try again, or use another member.`;
+  return { kind: 'rejected', reason: 'no-quorum', retryable: true, hint: null, detail };
+}
+
 function isSuccess(outcome: Outcome): outcome is Success {
   return outcome.kind !== 'rejected' && outcome.kind !== 'unknown';
 }
@@ -403,11 +402,10 @@ function retryRejected(reason: string): HyperSyncError {
   return new HyperSyncError(codes.writeOutcomeUnknown, message, { details: { retryable: false } });
 }
 
-function outcomeUnknown({ self, descriptor }: EpochMember): HyperSyncError {
-  const reason =
-    descriptor.guarantee === 'total-order'
-      ? `node "${self}" might not recognize its first attempt, and could apply it twice`
-      : `mechanism "${descriptor.id}" could apply it twice`;
+function outcomeUnknown({ self, descriptor, kind }: EpochMember): HyperSyncError {
+  const reason = kind.hasLog
+    ? `node "${self}" might not recognize its first attempt, and could apply it twice`
+    : `mechanism "${descriptor.id}" could apply it twice`;
   const message = `The write may have taken effect, and it cannot be retried because ${reason}.`;
   return new HyperSyncError(codes.writeOutcomeUnknown, message, { details: { node: self, retryable: false } });
 }

@@ -3,7 +3,7 @@ import { codes, formatSize, HyperSyncError } from '@hypersync/base';
 import { memoryBudget } from '@hypersync/base/memory-budget';
 import type { Outcome } from '@hypersync/interface';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { stateLimitOf, storesOwnState } from '../plugins/state-capacity.ts';
+import { stateLimitOf } from '../plugins/state-capacity.ts';
 
 /** Other members' writes change the state too, so a measurement is repeated after this long. */
 const FRESH_MS = 250;
@@ -60,7 +60,7 @@ const byMember = new WeakMap<EpochMember, StateMemory | null>();
 
 /** See {@link StateMemory.admit}. */
 export function admitGrowth(member: EpochMember, bytes: number | null): boolean {
-  if (!storesOwnState(member.descriptor)) return true;
+  if (!member.kind.holdsKeys) return true;
   if (!byMember.has(member)) {
     const limit = memoryBudget().state;
     const isLower = limit < (stateLimitOf(member.descriptor, member.genesis.epoch.config) ?? 0);

@@ -8,10 +8,11 @@ import type { EpochMember } from '../epoch/epoch-member.ts';
 import { canContinueWith } from '../epoch/lineage.ts';
 import type { PeerMessage } from '../epoch/peer-messages.ts';
 import { HealthMonitor } from '../health/health-monitor.ts';
-import { announcersOf, genesisAgreement, membersBehind } from '../lifecycle/catching-up.ts';
+import { announcersOf, genesisAgreement, hasMissedEpoch, membersBehind } from '../lifecycle/catching-up.ts';
 import { absenceOf, refusalOf, waitingErrorOf } from '../lifecycle/explain.ts';
 import { holdsMechanism } from '../lifecycle/founding.ts';
 import { awaitsAdmission, standingOf } from '../lifecycle/knowledge.ts';
+import { peerOf } from '../lifecycle/peer.ts';
 import { hasEnded, hasServed, votes, type Facts, type Lifecycle } from '../lifecycle/state.ts';
 import { mayBootstrap } from '../lifecycle/switching.ts';
 import { GRACE_MS } from '../lifecycle/timeouts.ts';
@@ -32,7 +33,7 @@ import { preflight } from './preflight.ts';
 import { Preloader } from './preload.ts';
 import { PreviousEpoch, retireUnsealed } from './previous-epoch.ts';
 import { Reloader } from './reloader.ts';
-import { nextEpochEntry, proposeInitialState } from './state-transfer.ts';
+import { nextEpochEntry } from './state-transfer.ts';
 import { Supervisor } from './supervisor.ts';
 
 const onLastFlushFailed = bestEffortErrorHandler('Storing the log marks of peers');
@@ -161,7 +162,7 @@ export class EpochManager {
     const options = { session: this.#randomSeed() + 1, notifier, cancelled };
     // Offer our state even if the start fails: the mechanism will be restarted, and no other member may have a state to
     // offer.
-    await this.failures.run(member).finally(() => void proposeInitialState(member, this.#offer, options));
+    await this.failures.run(member).finally(() => void member.kind.offer(member, this.#offer, options));
   }
 
   /** The state that decides whether this node votes and serves. */
@@ -184,6 +185,20 @@ export class EpochManager {
   /** Why this node no longer participates, because it was stopped or excluded; otherwise null. */
   get ended(): HyperSyncError | null {
     return refusalOf(this.lifecycle, this.#download.progress, this.lifecycle.phase);
+  }
+
+  /** Why requests must wait, although the node has not ended; otherwise null. */
+  get delay(): string | null {
+    return this.#runner.delay;
+  }
+
+  get hasMissedEpoch(): boolean {
+    return hasMissedEpoch(this.lifecycle);
+  }
+
+  /** Returns what a peer has announced that it lacks. */
+  lackOf(peer: NodeId): string | undefined {
+    return peerOf(this.lifecycle, peer).report?.lacks;
   }
 
   /** What clients get from a node that waits for an epoch. */
@@ -305,6 +320,7 @@ export class EpochManager {
       emit: this.#events.emit,
       isCongested: () => this.links.congestion.isActive,
       onAbsenceChanged: () => this.#runner.dispatch({ kind: 'mechanism-changed' }),
+      onArrivalChanged: () => this.#runner.dispatch({ kind: 'tick' }),
       onPeerOutdated: (peer) => this.#reports.peerIgnored('forgetful', peer),
       onOutdated: () => this.#runner.dispatch({ kind: 'votes-lost' }),
     });
@@ -352,6 +368,7 @@ export class EpochManager {
       prospective: this.#connections.prospective,
       copySources: this.state.copies.sources,
       isRunning: this.health.isParticipating,
+      lacks: this.health.lacks,
       isEnding: member !== null && (member.isLeaving || member.sealed),
       isUnused: (member?.state.applied ?? 0) === 0,
       status: member?.driver.lastStatus ?? null,

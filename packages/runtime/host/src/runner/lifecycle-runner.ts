@@ -3,10 +3,10 @@ import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import { writerId, type NodeId } from '@hypersync/interface';
 import type { HandshakeMessage } from '@hypersync/network';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { needsAllToSeal } from '../epoch/fault-model.ts';
 import { countIn, lineageOf, writerOf } from '../epoch/lineage.ts';
 import { encodePeerMessage, PEER_CHANNEL, type PeerMessage } from '../epoch/peer-messages.ts';
 import type { Effect } from '../lifecycle/effects.ts';
+import { delayOf } from '../lifecycle/explain.ts';
 import { rejoinStatement } from '../lifecycle/readmitting.ts';
 import { initialState, type Facts, type Lifecycle } from '../lifecycle/state.ts';
 import { step, type LifecycleEvent } from '../lifecycle/step.ts';
@@ -42,6 +42,7 @@ export class LifecycleRunner {
   /** The event in progress, followed by those that its effects have caused. */
   readonly #pending: LifecycleEvent[] = [];
   #state: Lifecycle;
+  #delay: string | null = null;
   #handshake: HandshakeMessage | null = null;
   #timer: NodeJS.Timeout | undefined;
   #hasLoggedUnrecorded = false;
@@ -63,6 +64,11 @@ export class LifecycleRunner {
 
   get state(): Lifecycle {
     return this.#state;
+  }
+
+  /** The result of `delayOf`. It is kept because every request asks for it. */
+  get delay(): string | null {
+    return this.#delay;
   }
 
   /** The message that precedes all others on a connection. */
@@ -109,6 +115,7 @@ export class LifecycleRunner {
       const facts = { ...this.#node.facts(), now: time.monotonic() / 1000 };
       const { next, effects } = step(this.#state, event, facts, () => random.bytes(16));
       this.#state = next;
+      this.#delay = delayOf(next);
       for (const effect of effects) this.#carryOut(effect);
     } catch (thrown) {
       if (before.kind === 'starting') throw thrown;
@@ -191,7 +198,7 @@ export class LifecycleRunner {
 
 /** Only a mechanism without a quorum acknowledges writes that no other member has. */
 async function mayHaveOwnWrites(member: EpochMember): Promise<boolean> {
-  if (!needsAllToSeal(member.descriptor)) return false;
+  if (member.kind.waitsFor !== 'nobody') return false;
   if (member.driver.lastStatus === null) return member.recordsAtStart > 0;
   const [frontier] = await Promise.allSettled([member.readFrontier()]);
   if (frontier.status === 'rejected') return true;

@@ -23,6 +23,7 @@ import { featureVersionOf, hasCheckpoints, hasPackedEntries } from '../epoch/fea
 import { InlineSnapshots } from '../epoch/inline-snapshots.ts';
 import { storeRulesOf } from '../epoch/store-rules.ts';
 import type { TransferMessage } from '../epoch/transfer-messages.ts';
+import { kindOf } from '../epoch-kinds/kind-of.ts';
 import { cleanUpOnError } from '../primitives/clean-up-on-error.ts';
 import type { TransferPeers } from '../transfer/part-requests.ts';
 import { CopyFetcher } from '../transfer/copy-fetcher.ts';
@@ -193,11 +194,9 @@ export class NodeState {
     log.blobs.close();
   }
 
-  #usesCheckpoints(epoch: Epoch, { guarantee }: Descriptor): boolean {
+  #usesCheckpoints(epoch: Epoch, descriptor: Descriptor): boolean {
     const { machine } = this.#deps;
-    return (
-      hasCheckpoints(epoch) && guarantee === 'total-order' && (machine instanceof KeyValue || isStreaming(machine))
-    );
+    return hasCheckpoints(epoch) && kindOf(descriptor).hasLog && (machine instanceof KeyValue || isStreaming(machine));
   }
 
   #endPrefetch(): Promise<void> {

@@ -5,7 +5,7 @@ import type { Realm } from '@hypersync/sandbox';
 import type { Disk } from '@hypersync/storage';
 import type { Epoch } from '../epoch/epoch.ts';
 import { importError, importState, inheritedBytes } from '../epoch/state-import.ts';
-import { stateCapacity } from '../plugins/state-capacity.ts';
+import { kindOf } from '../epoch-kinds/kind-of.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
 import { checkConfig } from '../plugins/config.ts';
 
@@ -153,7 +153,7 @@ export class Preloader {
     clearTimeout(this.#expiry);
     this.#expiry = setTimeout(() => void this.drop(), EXPIRY_MS).unref();
     const last = this.#realm;
-    const stateBytes = stateCapacity(plugin.descriptor, epoch, storedBytes);
+    const stateBytes = kindOf(plugin.descriptor).capacity(plugin.descriptor, epoch, storedBytes);
     const isReusable = last?.plugin === plugin && last.stateBytes >= stateBytes;
     const preloaded = isReusable
       ? last

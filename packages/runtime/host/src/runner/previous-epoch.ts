@@ -3,12 +3,10 @@ import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import { withDeadline } from '@hypersync/network';
 import type { Genesis } from '../epoch/epoch.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
+import { DRAIN_MS } from '../lifecycle/timeouts.ts';
 import { faultyStores } from '../epoch/fault-model.ts';
 import { logEpochOf } from '../epoch/lineage.ts';
 import type { NodeDeps } from './deps.ts';
-
-/** How long writes in flight may delay a continued epoch. Later ones fail with an unknown outcome. */
-const DRAIN_MS = 5_000;
 
 const onResumeFailed = bestEffortErrorHandler('Resuming the previous epoch');
 

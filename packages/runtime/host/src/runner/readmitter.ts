@@ -6,11 +6,9 @@ import type { EpochMember } from '../epoch/epoch-member.ts';
 import { withIdentity, type Readmission } from '../epoch/identity.ts';
 import { isContinuable } from '../epoch/lineage.ts';
 import { unchangedEpoch } from '../governance/requests.ts';
+import { READMIT_MS } from '../lifecycle/timeouts.ts';
 import { stopSignFor } from '../migration/data/consent.ts';
 import { retiredWriters } from '../migration/plan.ts';
-
-/** How often a request is repeated, because a change of leader may have dropped it or another may have replaced it. */
-const REPEAT_MS = 2_000;
 
 const onRequestFailed = bestEffortErrorHandler('Readmitting a member');
 
@@ -36,7 +34,7 @@ export class Readmitter {
   /** Call it repeatedly until the epoch has ended. */
   request(member: EpochMember, readmission: Readmission): void {
     if (member.sealed || !member.state.complete || this.#deps.isCoordinating()) return;
-    if (this.#last?.member === member && performance.now() - this.#last.at < REPEAT_MS) return;
+    if (this.#last?.member === member && performance.now() - this.#last.at < READMIT_MS) return;
     this.#last = { member, at: performance.now() };
     this.#endEpoch(member, readmission).catch(onRequestFailed);
   }
@@ -50,7 +48,7 @@ export class Readmitter {
 
     if (isContinuable(member)) {
       const hasRoom = retiredWriters(genesis) < LIMITS.retiredWriters;
-      const request = { next: hasRoom ? next : null, lost, until: performance.now() + REPEAT_MS };
+      const request = { next: hasRoom ? next : null, lost, until: performance.now() + READMIT_MS };
       if ((await this.#deps.continuation.decide(member, request)) !== 'seal') return;
     }
     await member.driver.seal(stopSignFor({ from: descriptor, to: descriptor }, next, []), lost);

@@ -1,14 +1,13 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { Descriptor, DurableImage, Sealed } from '@hypersync/interface';
+import type { DurableImage, Sealed } from '@hypersync/interface';
 import { limitsForState } from '@hypersync/sandbox';
 import { KeyValue, ReplicatedState } from '@hypersync/state';
 import { MemoryDisk } from '@hypersync/storage';
 import { encodeEpoch, type Genesis } from '../epoch/epoch.ts';
 import { EpochMember, type ExportedState, type MemberDeps } from '../epoch/epoch-member.ts';
-import { needsAllToSeal } from '../epoch/fault-model.ts';
-import { memberCapacity } from '../epoch/state-import.ts';
+import { sealedEntries } from '../epoch-kinds/entries.ts';
+import { commitsLocally } from '../epoch-kinds/kind-of.ts';
 import { imageBytes } from '../plugins/state-capacity.ts';
-import { entriesOf } from './state-transfer.ts';
 
 const exportsInFlight = new WeakMap<EpochMember, Promise<ExportedState>>();
 
@@ -21,10 +20,10 @@ const exportsInFlight = new WeakMap<EpochMember, Promise<ExportedState>>();
  */
 export async function exportState(member: EpochMember): Promise<ExportedState> {
   const { self, genesis, disk, deps } = member;
-  requireExportable(member.descriptor);
+  requireExportable(member);
   const pending =
     exportsInFlight.get(member) ??
-    exportViaReplica(self, needsAllToSeal(member.descriptor) ? genesis : alone(self, genesis), disk.image(), deps);
+    exportViaReplica(self, commitsLocally(member.descriptor) ? genesis : alone(self, genesis), disk.image(), deps);
   exportsInFlight.set(member, pending);
   try {
     return await pending;
@@ -34,8 +33,8 @@ export async function exportState(member: EpochMember): Promise<ExportedState> {
 }
 
 /** @throws HS-2019 if the mechanism holds its own state and never reveals all of it. */
-export function requireExportable({ id, guarantee, capabilities }: Descriptor): void {
-  if (guarantee === 'total-order' || capabilities.stop !== 'none') return;
+export function requireExportable({ kind, descriptor: { id, capabilities } }: EpochMember): void {
+  if (kind.hasLog || capabilities.stop !== 'none') return;
   throw new HyperSyncError(
     codes.unsupportedOperation,
     `Mechanism "${id}" cannot list its keys, because it does not support ending an epoch.`,
@@ -81,7 +80,7 @@ async function exportViaReplica(
     events: { ...events, sealed: resolve, failed: reject },
   });
   const timeout = new HyperSyncError(codes.requestTimeout, `The state export on node "${self}" timed out.`);
-  const { loadTimeoutMs } = limitsForState(memberCapacity(plugin.descriptor, genesis, imageBytes(image)));
+  const { loadTimeoutMs } = limitsForState(replica.capacityFor(imageBytes(image)));
   const timer = setTimeout(() => reject(timeout), loadTimeoutMs);
   try {
     await replica.load();
@@ -91,7 +90,7 @@ async function exportViaReplica(
     const others = members.map(({ id }) => id).filter((id) => id !== self);
     void replica.driver.seal({ nextEpoch: next.number, metadata: encodeEpoch(next) }, others);
     const { position, state } = await ended;
-    return { position, entries: await entriesOf(replica, state) };
+    return { position, entries: await sealedEntries(replica, state) };
   } finally {
     clearTimeout(timer);
     await replica.end(new HyperSyncError(codes.clusterStopped, 'The state export has finished.'));

@@ -98,8 +98,8 @@ class BoundOperation extends ClientOperation {
   }
 
   idIn(member: EpochMember): OperationId {
-    const { descriptor, genesis, state } = member;
-    if (descriptor.guarantee !== 'total-order') return this.#bound;
+    const { kind, genesis, state } = member;
+    if (!kind.hasLog) return this.#bound;
     if (!hasFeature(genesis.epoch.featureVersion, 'boundSessions') && this.#staysUnbound(member))
       return wasDecided(state, this.#bound) ? this.#bound : this;
     // The earlier decision may be this client's or another's, so it is neither repeated nor revealed.

@@ -28,8 +28,8 @@ function openReader(node: Node, from: ResumePosition | null): WatchReader {
   return node.record.journal.read(from, presentOf(node), isOrdered(node));
 }
 
-function isOrdered({ descriptor }: Node): boolean {
-  return descriptor.guarantee === 'total-order';
+function isOrdered({ member }: Node): boolean {
+  return member.kind.hasLog;
 }
 
 /** Returns the position of the node's next decision. */

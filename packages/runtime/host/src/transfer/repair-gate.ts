@@ -1,4 +1,5 @@
 import type { Descriptor, Micros, NodeId } from '@hypersync/interface';
+import { commitsLocally, kindOf } from '../epoch-kinds/kind-of.ts';
 import type { Time } from '../primitives/time.ts';
 
 /** Smaller messages are cheap to repeat. */
@@ -32,9 +33,8 @@ interface Recipient {
 }
 
 /** Whether a mechanism broadcasts its writes, and any member can supply those that another one lacks. */
-export function repairsFromAnyMember({ guarantee, faults }: Descriptor): boolean {
-  if (guarantee === 'total-order') return faults.model !== 'crash';
-  return guarantee === 'convergent' || guarantee === 'causal';
+export function repairsFromAnyMember(descriptor: Descriptor): boolean {
+  return kindOf(descriptor).hasLog ? descriptor.faults.model !== 'crash' : commitsLocally(descriptor);
 }
 
 /**

@@ -35,6 +35,7 @@ describe.for(ALL)('a new member under %s', (mechanism) => {
       const { world } = fleet;
       await rejoinWithOlderState(fleet);
       await expect(fleet.write('b')).rejects.toThrow('still fetching the state');
+      expect(world.node('c').health.members[1]).toMatchObject({ id: 'b', state: 'behind' });
       await world.restart('b');
       for (let waitedMs = 0; waitedMs < 3000; waitedMs += 20) {
         expect(world.node('b').isReady).toBe(false);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { alarmsOf, explainWaiting } from '../../src/lifecycle/explain.ts';
+import { alarmsOf, delayOf, explainWaiting } from '../../src/lifecycle/explain.ts';
 import { acceptsMessage, acceptsVotesOf } from '../../src/lifecycle/meeting.ts';
 import { peerOf } from '../../src/lifecycle/peer.ts';
 import { votes } from '../../src/lifecycle/state.ts';
@@ -18,6 +18,21 @@ describe('a member that missed the end of an epoch', () => {
     node.isAhead('d');
     node.passes(60);
     expect(node.downloads()).toEqual(['later']);
+  });
+
+  it('serves no clients from the proof of a later epoch until it has entered one, also if its peers are gone', () => {
+    const node = memberIn(epochOf(2, 'abcd'));
+    node.isAhead('b');
+    expect(delayOf(node.state)).toBeNull();
+    node.isAhead('c');
+    for (const id of 'bcd') node.link(id, GONE);
+    node.passes(60);
+    expect([votes(node.state), delayOf(node.state)]).toEqual([
+      true,
+      'This member has not entered the latest epoch yet.',
+    ]);
+    node.enter(epochOf(9, 'abcd'));
+    expect(delayOf(node.state)).toBeNull();
   });
 
   it('retries a genesis that it cannot use with a growing delay, and follows another at once', () => {

@@ -1,7 +1,7 @@
 import { Prng } from '@hypersync/consensus-kit';
 import type { NodeId } from '@hypersync/interface';
 import { expect, it } from 'vitest';
-import { advance, firstVote, type Outcome, type SealVote } from '../../src/continuation/seal-votes.ts';
+import { advance, firstVote, type Outcome, type SealVote } from '../../src/lifecycle/seal-votes.ts';
 
 const [X, Y, FORGED] = ['X.', 'Y.', 'A.'];
 const withState = (outcome: Outcome, digit: string): Outcome => outcome + digit.repeat(128);

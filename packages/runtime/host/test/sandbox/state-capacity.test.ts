@@ -1,8 +1,10 @@
 import { startLineage, type Descriptor } from '@hypersync/interface';
 import { expect, it } from 'vitest';
 import type { ClusterMember } from '../../src/epoch/epoch.ts';
-import { memberCapacity } from '../../src/epoch/state-import.ts';
-import { stateCapacity, stateLimitOf } from '../../src/plugins/state-capacity.ts';
+import { EpochMember } from '../../src/epoch/epoch-member.ts';
+import type { EpochKind } from '../../src/epoch-kinds/epoch-kind.ts';
+import { kindOf } from '../../src/epoch-kinds/kind-of.ts';
+import { stateLimitOf } from '../../src/plugins/state-capacity.ts';
 
 const declaring = { guarantee: 'convergent', limits: { stateBytes: { setting: 'room', default: 100 } } } as Descriptor;
 const silent = { guarantee: 'convergent' } as Descriptor;
@@ -12,6 +14,9 @@ const epochOf = (size: number) => ({
   config: {},
   members: Array.from({ length: size }, (_, i) => ({ id: `n${i}` }) as ClusterMember),
 });
+
+const stateCapacity = (descriptor: Descriptor, init: Parameters<EpochKind['capacity']>[1], storedBytes?: number) =>
+  kindOf(descriptor).capacity(descriptor, init, storedBytes);
 
 it('the state limit comes from the declared setting, its default, or a conventional setting', () => {
   expect(stateLimitOf(declaring, { room: 700, maxBytes: 5 })).toBe(700);
@@ -27,8 +32,9 @@ it('a sandbox has room for the full state of each of two to eight writers, inclu
 
 it('a sandbox has room for a stored or inherited state that exceeds the limit', () => {
   const genesis = { epoch: epochOf(1), transferred: { kind: 'own', state: new Uint8Array(500) } } as const;
-  expect(memberCapacity(declaring, genesis, 0)).toBe(1000);
-  expect(memberCapacity(declaring, genesis, 900)).toBe(1800);
+  const plugin = { descriptor: { ...declaring, capabilities: {} } };
+  const member = new EpochMember('n0', genesis, null as never, { plugin, snapshots: () => ({}) } as never);
+  expect([member.capacityFor(0), member.capacityFor(900)]).toEqual([1000, 1800]);
 });
 
 it('a total-order mechanism gets no room for a state', () => {

@@ -4,7 +4,7 @@ import { expect, it, vi } from 'vitest';
 import { KeyValue, ReplicatedState } from '@hypersync/state';
 import { ChangeNotifier } from '../../src/primitives/notifier.ts';
 import type { OutcomeListener } from '../../src/driver/outcome-listener.ts';
-import { proposeInitialState } from '../../src/runner/state-transfer.ts';
+import { LOG } from '../../src/epoch-kinds/log.ts';
 import type { EpochMember } from '../../src/epoch/epoch-member.ts';
 
 it('offers a state in chunks that the next mechanism accepts', async () => {
@@ -24,14 +24,12 @@ it('offers a state in chunks that the next mechanism accepts', async () => {
     listener.resolve(committed);
   };
   const member = {
-    genesis: { transferred: { kind: 'awaited' } },
-    descriptor: { guarantee: 'total-order' },
     state,
     driver: { propose },
   };
   const offer = [{ key: 'text', values: [toUtf8('many words '.repeat(500))] }];
   const options = { session: 7, notifier: new ChangeNotifier(), cancelled: () => false };
-  await proposeInitialState(member as unknown as EpochMember, offer, options);
+  await LOG.offer(member as unknown as EpochMember, offer, options);
   expect(state.complete).toBe(true);
   expect(machine.read('text')).toEqual(offer[0]!.values);
 });
@@ -39,12 +37,10 @@ it('offers a state in chunks that the next mechanism accepts', async () => {
 it('offers nothing for a member that missed the end of the epoch, since an empty offer could win', async () => {
   const propose = vi.fn<(listener: OutcomeListener) => void>((listener) => listener.resolve({ kind: 'unknown' }));
   const member = {
-    genesis: { transferred: { kind: 'awaited' } },
-    descriptor: { guarantee: 'total-order' },
     state: { complete: false },
     driver: { propose },
   };
-  await proposeInitialState(member as unknown as EpochMember, null, {
+  await LOG.offer(member as unknown as EpochMember, null, {
     session: 7,
     notifier: new ChangeNotifier(),
     cancelled: () => false,

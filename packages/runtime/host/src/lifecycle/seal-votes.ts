@@ -12,6 +12,7 @@
  */
 import { count, list, nullable, record } from '@hypersync/base/shape';
 import type { NodeId } from '@hypersync/interface';
+import { FUTILE_ROUND_MS, ROUND_MS } from './timeouts.ts';
 
 /** A stop sign's metadata in base64, a period, and the digest of a final state unless each member keeps its own. */
 export type Outcome = string;
@@ -84,11 +85,6 @@ export interface Poll extends Electorate {
  * that do not trust each other propose the stop sign alone.
  */
 const ROUNDS_WITH_STATE = 4;
-
-/** How long the first round may take once a quorum is in it. Each later round gets this much more. */
-const ROUND_MS = 2_000;
-/** How long a round lasts that cannot succeed, so that a faulty member cannot keep the others' disks busy. */
-const FUTILE_ROUND_MS = 50;
 
 /**
  * Returns a member's vote after all the steps that it can take. It is the same object if there are none.

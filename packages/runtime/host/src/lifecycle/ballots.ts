@@ -1,5 +1,6 @@
-/** @file The state and the messages of the single-decree Paxos that decides how an epoch ends. */
+/** @file The state and the messages of the single-decree Paxos that founds a cluster, or continues an epoch. */
 import { AbiReader, AbiWriter, type NodeId } from '@hypersync/interface';
+import type { Epoch } from '../epoch/epoch.ts';
 
 /** Ballots are ordered by round, and then by proposer. */
 export interface Ballot {
@@ -43,6 +44,16 @@ export function compareBallots(a: Ballot, b: Ballot): number {
 export function castVote(vote: Vote, { step, ballot, ending }: VoteRequest): Vote {
   if (step === 'learn' || compareBallots(ballot, vote.promised) < 0) return vote;
   return { ...vote, promised: ballot, ...(step === 'accept' && { accepted: { ballot, ending } }) };
+}
+
+/**
+ * Whether these members may decide how the epoch ends. They are a majority, or all that remain once the operator has
+ * declared the others lost.
+ */
+export function mayDecide({ members }: Epoch, voters: readonly NodeId[], lost: readonly NodeId[]): boolean {
+  const voting = members.filter(({ id }) => voters.includes(id));
+  const areAllLeft = members.every(({ id }) => voters.includes(id) || lost.includes(id));
+  return 2 * voting.length > members.length || (voting.length > 0 && areAllLeft);
 }
 
 export function encodeVote({ promised, accepted, isLeaving }: Vote): Uint8Array {

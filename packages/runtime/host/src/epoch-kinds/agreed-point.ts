@@ -1,17 +1,53 @@
-/** @file Carries the result of approximate agreement from one epoch to the next. */
+/** @file The epochs of approximate agreement. Its own state is only a point, which each member carries into the next. */
 import type { Descriptor, KeyedValues } from '@hypersync/interface';
-import { DEFAULT_KEY } from '@hypersync/state';
+import { DEFAULT_KEY, Store, type StateMachine } from '@hypersync/state';
 import { outcomeOf } from '../driver/outcome-listener.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
-import { readEntries, withoutTypes } from '../migration/data/inspect.ts';
 import { exportsState } from '../plugins/requests.ts';
+import { asPlainEntries, scanEntries, withoutTypes } from './entries.ts';
+import type { EpochKind, Replica } from './epoch-kind.ts';
+import { offerTo, OWN_STATE } from './own-state.ts';
 
 /** In an offer to the same mechanism, holds the `saved` form of the result. */
 const SAVED_KEY = '\0saved';
 
+export const AGREED_POINT: EpochKind = {
+  hasLog: false,
+  waitsFor: 'rounds',
+  hasSessions: false,
+  votesOn: 'stop-sign',
+
+  holdsKeys: false,
+  backlogSetting: null,
+  capacity: () => 0,
+  usage: (member) => OWN_STATE.usage(member),
+  entries: async (member, form) =>
+    exportsState(member.deps.plugin) ? scanEntries(member, form) : asPlainEntries(member.lastOutput),
+
+  convicted: () => [],
+  entriesToImport: async () => null,
+  handOver: (member, _sealed, next) => offerTo(member, next, () => finalResult(member, next.descriptor)),
+
+  fitProblem: async () => null,
+  importProblem: () => null,
+  maxValueBytes: () => Number.POSITIVE_INFINITY,
+  takeFrom,
+  restore: async () => null,
+  offer(member, offer) {
+    const { transferred } = member.genesis;
+    return inheritResult(member, transferred.kind === 'keyed' ? transferred.entries : (offer ?? []));
+  },
+};
+
+/** The built-in store may be too large to read, and only one of its keys can hold a point. */
+function takeFrom(machine: StateMachine): readonly KeyedValues[] {
+  if (!(machine instanceof Store)) return machine.entries?.() ?? [];
+  const values = machine.read(DEFAULT_KEY);
+  return values.length === 0 ? [] : [{ key: DEFAULT_KEY, values }];
+}
+
 /** Returns a sealed member's last result, as its offer to the next epoch. */
-export async function finalResult(member: EpochMember, to: Descriptor): Promise<readonly KeyedValues[]> {
-  const entries = await readEntries(member, 'saved');
+async function finalResult(member: Replica, to: Descriptor): Promise<readonly KeyedValues[]> {
+  const entries = await member.kind.entries(member, 'saved');
   const saved = entries.find(({ key }) => key === DEFAULT_KEY)?.values.at(-1)?.saved;
   const offer = withoutTypes(entries);
   return saved === undefined || to.id !== member.descriptor.id
@@ -23,7 +59,7 @@ export async function finalResult(member: EpochMember, to: Descriptor): Promise<
  * Gives the mechanism the point that the previous epoch left under the default key, as a result and not as a reading.
  * A plugin without `exports` can take it only as an input. Either refuses a point outside its space.
  */
-export async function inheritResult(member: EpochMember, entries: readonly KeyedValues[]): Promise<void> {
+async function inheritResult(member: Replica, entries: readonly KeyedValues[]): Promise<void> {
   const valueOf = (wanted: string): Uint8Array | undefined => entries.find(({ key }) => key === wanted)?.values.at(-1);
   const value = valueOf(DEFAULT_KEY) ?? new Uint8Array();
   const point = readPoint(value);
