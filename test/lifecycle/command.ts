@@ -105,7 +105,7 @@ function searchFor(
   }
   if (isDirected(flags)) {
     if (between.some(({ length }) => length < 2)) throw new Error('This search needs two mechanisms in --between.');
-    const versions = isRaised ? { featureVersion: 1, raisesTo: 4 } : { featureVersion: 4 };
+    const versions = isRaised ? { featureVersion: 1, raisesTo: 5 } : { featureVersion: 5 };
     const variant: Variant = { seed, state: state ?? 'store', ...versions, onTrace };
     const [who = '', ...step] = flags.at?.split(',') ?? [];
     const at = flags.at === undefined ? null : { victim: oneOf('role', ROLES, who), step: step.join() };

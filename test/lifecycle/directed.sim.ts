@@ -8,7 +8,7 @@ import { expectPromisesKept } from './expect-life.ts';
 import { checkStep } from './steps.ts';
 
 const OLDEST = { seed: SEED, state: 'inline', featureVersion: 1 } as const;
-const NEWEST = { seed: SEED, state: 'store', featureVersion: 4 } as const;
+const NEWEST = { seed: SEED, state: 'store', featureVersion: 5 } as const;
 const RAISED = { ...NEWEST, featureVersion: 1, raisesTo: 2 } as const;
 const PAIRS = ORDERED.map((from, i) => [from, ORDERED[(i + 1) % ORDERED.length]!] as const);
 

@@ -154,8 +154,8 @@ export class Operator {
 
   /** Byzantine members do not trust a relayed request, so the command also goes to all others that it finds. */
   #askersBeside(node: Node): readonly Node[] {
-    const { members, config } = node.epoch;
-    if (requiredAuthorizers(node.descriptor, members, config) === 1 && node.descriptor.faults.model === 'crash')
+    const { members } = node.epoch;
+    if (requiredAuthorizers(node.descriptor, node.epoch) === 1 && node.descriptor.faults.model === 'crash')
       return [node];
     const others = members.filter(({ id }) => id !== node.id && !this.#judge.membership.isStray(id));
     return [node, ...others.flatMap(({ id }) => this.#site.nodeOf(id) ?? []).filter(({ isMember }) => isMember)];

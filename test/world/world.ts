@@ -313,7 +313,7 @@ export class World {
   async migrate(target: MigrationTarget, options: Parameters<Migration['start']>[1]): Promise<void> {
     const nodes = this.#options.nodes.map((id) => this.node(id));
     const [{ descriptor, epoch }] = nodes as [Node];
-    const asked = nodes.slice(0, requiredAuthorizers(descriptor, epoch.members, epoch.config));
+    const asked = nodes.slice(0, requiredAuthorizers(descriptor, epoch));
     await Promise.all(asked.map((node) => node.migration.start(target, options)));
   }
 

@@ -13,7 +13,7 @@ import { ACME, type ClientName } from './identities.ts';
 import { forAll } from './wait.ts';
 import { Workload } from './workload.ts';
 
-export const NEWEST_FEATURE_VERSION = 4;
+export const NEWEST_FEATURE_VERSION = 5;
 const POLICY_SETTING = '    access_policy_file: policy.yaml\n';
 
 /** A feature of the product, with an application that uses it and a model of what the cluster has promised. */

@@ -1,3 +1,4 @@
+import { hasFeature } from '@hypersync/kv-model';
 import { decodeEpoch, encodeEpoch, type Epoch } from '../../../packages/runtime/host/src/epoch/epoch.ts';
 import { needsAllToSeal } from '../../../packages/runtime/host/src/epoch/fault-model.ts';
 import { quorumOf } from '../../../packages/runtime/host/src/epoch/quorum.ts';
@@ -81,7 +82,8 @@ export class Membership {
     const isKept = (id: string): boolean => id !== victim && (this.isIntact(id) || !this.members.includes(id));
     const kept = epoch.members.map(({ id }) => id).filter(isKept);
     if (needsAllToSeal(descriptor)) return kept.some((id) => this.members.includes(id));
-    // Proof-of-stake counts the requests to end an epoch by uncapped stake, so the quorum must hold with that too.
+    if (hasFeature(epoch.featureVersion, 'cappedVotes')) return quorumOf(descriptor, epoch).isMetBy(kept);
+    // Proof-of-stake then counts the requests to end an epoch by uncapped stake, so the quorum must hold with that too.
     const uncapped = { ...epoch, config: { ...epoch.config, weighting: 'stake' } };
     return [epoch, uncapped].every((one) => quorumOf(descriptor, one).isMetBy(kept));
   }

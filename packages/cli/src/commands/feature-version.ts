@@ -29,7 +29,7 @@ interface Readiness {
 }
 
 const READY: Readiness = { problems: {}, reason: null };
-const CONSEQUENCE = 'This cannot be undone: afterwards, no member can be rolled back to a release before 0.3.0.';
+const CONSEQUENCE = 'This cannot be undone: afterwards, no member can be rolled back to a release before 0.5.0.';
 const NO_EPOCH_END_REMEDY =
   'A raise starts a new epoch. Ask your vendor for a build of the mechanism that can end one.';
 /** What each feature version adds, worded to follow its number. */
@@ -39,6 +39,8 @@ const ADDITIONS: ReadonlyMap<number, string> = new Map([
     3,
     'recognizes a retry whose result is gone, keeps the remaining time of leases, frees disk space when idle, and serves Byzantine reads without a log entry',
   ],
+  [4, 'adds cluster IDs, lets members rejoin after losing their data, and revokes certificates'],
+  [5, 'applies the cap of proof-of-stake to changes of the cluster, snapshots and certificates'],
 ]);
 
 /** Shows the cluster feature version and whether it can be raised. The action `raise` raises it to the newest. */

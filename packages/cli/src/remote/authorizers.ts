@@ -4,6 +4,7 @@
  */
 import { codes, errorFrom, type HyperSyncError } from '@hypersync/base';
 import { quorumOf, type Epoch } from '@hypersync/host';
+import { hasFeature } from '@hypersync/kv-model';
 import { activeCatalog } from '../catalog.ts';
 import { usageError, type Context } from '../context.ts';
 import { namedApis, remotesOf, type NodeFlags } from './endpoints.ts';
@@ -31,6 +32,8 @@ export interface EpochChange {
 interface MechanismInUse {
   readonly mechanism: string;
   readonly config: Epoch['config'];
+  /** Nodes of release 0.1.0 do not report it. */
+  readonly featureVersion?: number;
 }
 
 /**
@@ -47,7 +50,7 @@ export async function authorizersOf(
   if (flags.partial === true) return remotes;
   const named = await Promise.all(remotes.map(contactOf));
   const { remote, members, unreachable, addresses } = named[0]!;
-  const inUse = await remote.request<MechanismInUse>('GET', '/v1/cluster/mechanism');
+  const inUse = await mechanismInUse(remote);
   const suffice = authorizationRule(context, inUse, members, change);
   const asked = new Map(named.map((contact) => [contact.id, contact.remote]));
   const isEnough = (): boolean => suffice(members.filter(({ id }) => asked.has(id)));
@@ -85,10 +88,18 @@ export async function askAuthorizers<T>(remotes: readonly Remote[], ask: (remote
   throw errors.find((error) => errorFrom(error).code !== codes.tooFewAuthorizers) ?? errors[0];
 }
 
+/** Returns the mechanism with the settings that it runs with. Under governance, the weights are already capped. */
+async function mechanismInUse(remote: Remote): Promise<MechanismInUse> {
+  const inUse = await remote.request<MechanismInUse>('GET', '/v1/cluster/mechanism');
+  if (inUse.config['weighting'] !== 'capped' || !hasFeature(inUse.featureVersion, 'cappedVotes')) return inUse;
+  const { state } = await remote.request<{ readonly state: string }>('GET', '/v1/cluster/governance');
+  return state === 'off' ? inUse : { ...inUse, config: { ...inUse.config, weighting: 'stake' } };
+}
+
 /** Returns the test of whether some members include an honest one, which is when the others believe them. */
 function authorizationRule(
   context: Context,
-  { mechanism, config }: MechanismInUse,
+  { mechanism, config, featureVersion }: MechanismInUse,
   members: readonly Member[],
   { isCountedByHosts = false }: EpochChange,
 ): (asked: readonly Member[]) => boolean {
@@ -98,7 +109,8 @@ function authorizationRule(
   if (capabilities?.faults === 'byzantine') {
     const traits = { capabilities, faults: { liveness: { numerator: 1, denominator: 3 } } };
     const { voters } = quorumOf(traits, { members, config });
-    // A mechanism counts stakes without their cap. Hosts count the votes, or up to release 0.4.0 the recorded weights.
+    if (hasFeature(featureVersion, 'cappedVotes')) return (asked) => hasOneThird(voters, asked);
+    // The mechanism then counts uncapped stakes. Hosts count the votes, or up to release 0.4.0 the recorded weights.
     const counts = isCountedByHosts ? [voters, members] : [capabilities.weights ? members : voters];
     return (asked) => counts.every((all) => hasOneThird(all, asked));
   }

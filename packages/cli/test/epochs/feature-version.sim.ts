@@ -8,12 +8,12 @@ const ALONE = { mechanisms: ['raft'], nodes: ['n1'] };
 it('raises the feature version only when confirmed, and then changes the quota', () =>
   inServedCluster({ ...ALONE, featureVersion: 1 }, async ({ members: [a] }) => {
     await a.cli(`propose big ${'x'.repeat(70_000)}`);
-    expect((await a.run('status')).stdout).toMatch(/0% of its quota of 192 MiB[^]*Every member supports version 4/);
+    expect((await a.run('status')).stdout).toMatch(/0% of its quota of 192 MiB[^]*Every member supports version 5/);
     expect((await a.run('quota 1GiB')).stderr).toMatch(/HS-2019[^]*feature-version raise/);
     expect((await a.run('feature-version raise')).stderr).toMatch(/HS-1612[^]*cannot be undone[^]*--yes/);
     expect(await a.cli('feature-version')).toMatchObject({ featureVersion: 1, changed: false, reason: null });
-    expect(await a.cli('feature-version raise --yes')).toMatchObject({ featureVersion: 4, changed: true });
-    expect(await a.cli('feature-version raise --yes')).toMatchObject({ featureVersion: 4, changed: false });
+    expect(await a.cli('feature-version raise --yes')).toMatchObject({ featureVersion: 5, changed: true });
+    expect(await a.cli('feature-version raise --yes')).toMatchObject({ featureVersion: 5, changed: false });
 
     expect(await a.cli('quota')).toMatchObject({ bytes: 70_019, quotaBytes: 2 ** 31, historyRevisions: 100_000 });
     expect((await a.run('quota 64KiB')).stderr).toMatch(/HS-2053[^]*exceeds the new quota of 64 KiB/);
@@ -21,7 +21,7 @@ it('raises the feature version only when confirmed, and then changes the quota',
     expect(await a.cli('quota 80KiB')).toMatchObject({ quotaBytes: 81_920 });
     expect(await a.cli('quota --history 5')).toMatchObject({ quotaBytes: 81_920, historyRevisions: 5 });
     expect((await a.run('status --wait 30')).stdout).toContain('85% of its quota of 80 KiB. Delete keys');
-    expect(await a.cli('status')).toMatchObject({ running: { featureVersion: 4, state: { bytes: 70_019 } } });
+    expect(await a.cli('status')).toMatchObject({ running: { featureVersion: 5, state: { bytes: 70_019 } } });
   }));
 
 it('names what a backup has beyond the limits of feature version 2, and restores it after the raise', () =>
@@ -58,8 +58,17 @@ it('names what a backup has beyond the limits of feature version 2, and restores
 it('raises a Byzantine cluster from one host', () =>
   inServedCluster({ mechanisms: ['simple-bft'], nodes: FOUR_NODES, featureVersion: 2 }, async ({ members: [a] }) => {
     await a.cli('propose color blue');
-    expect(await a.cli('feature-version raise --yes')).toMatchObject({ featureVersion: 4, changed: true });
+    expect(await a.cli('feature-version raise --yes')).toMatchObject({ featureVersion: 5, changed: true });
     expect(await a.cli('quota 1GiB')).toMatchObject({ bytes: 25, quotaBytes: 2 ** 30 });
+  }));
+
+it('a raise from feature version 4 keeps every event under gossip', () =>
+  inServedCluster({ mechanisms: ['gossip'], nodes: ['a', 'b'], featureVersion: 4 }, async ({ members: [a, b] }) => {
+    for (let i = 0; i < 100; i++) await a.node.propose(`event ${i}`);
+    expect(await a.cli('feature-version raise --yes')).toMatchObject({ featureVersion: 5, changed: true });
+    await b.node.propose('later');
+    expect(b.node.epoch.featureVersion).toBe(5);
+    expect((await a.node.entries()).entries[0]!.values.length).toBeGreaterThanOrEqual(100);
   }));
 
 it('a raise that would drop displaced events under gossip needs --allow-weaker', () =>

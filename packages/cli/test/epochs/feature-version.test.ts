@@ -46,7 +46,7 @@ it.each([
   [{ CONSENSUS_FEATURE_VERSION: '2', CONSENSUS_STATE_TXN_OPERATIONS: '500' }, /need feature version 3/],
   [{ CONSENSUS_STATE_QUOTA: '9GiB' }, /CONSENSUS_STATE_QUOTA.*64 KiB to 8 GiB/],
   [{ CONSENSUS_STATE_QUOTA: '2 gigs' }, /CONSENSUS_STATE_QUOTA.*not a size/],
-  [{ CONSENSUS_FEATURE_VERSION: '5' }, /CONSENSUS_FEATURE_VERSION/],
+  [{ CONSENSUS_FEATURE_VERSION: '6' }, /CONSENSUS_FEATURE_VERSION/],
   [{ ...VERSION_1, CONSENSUS_STATE_HISTORY: '7' }, /need feature version 2/],
 ])('refuses the settings %j', async (settings, message) => {
   const space = new Workspace(hostWith('raft'));

@@ -80,6 +80,18 @@ it('a holder of most of the capped stake cannot abort an upgrade alone, so the c
   });
 });
 
+it('the others remove the holder of most of the capped stake while it is down', () => {
+  const member = (id: string) => ({ weight: id === 'e' ? 100 : 1 });
+  const nodes = ['a', 'b', 'c', 'd', 'e'];
+  const options = { mechanisms: ['proof-of-stake'], nodes, config: { weighting: 'capped' }, member };
+  return inServedCluster(options, async ({ members: [a], world }) => {
+    await a.cli('propose color blue');
+    world.kill('e');
+    await a.cli('members remove e');
+    expect(a.node.epoch.members.map(({ id }) => id)).toEqual(['a', 'b', 'c', 'd']);
+  });
+});
+
 it('a Byzantine cluster says that a new node does not list one of the members that are asked', () =>
   inServedCluster({ mechanisms: ['pbft'], nodes: ['a', 'b', 'c', 'd'], joiners: ['e'] }, async (cluster) => {
     const host = cluster.world.host('e');

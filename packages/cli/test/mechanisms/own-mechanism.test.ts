@@ -7,7 +7,7 @@ import { SEQUENCER_DESCRIPTOR, sequencerSource } from '../../../runtime/host/tes
 import { Workspace, type Variables } from '../served-nodes.ts';
 
 /** Returns a mechanism that is not in the compiled-in catalog, and cannot end an epoch. */
-function ownPlugin(id: string, maxFeatureVersion = 4): PluginFixture {
+function ownPlugin(id: string, maxFeatureVersion = 5): PluginFixture {
   const capabilities = { ...SEQUENCER_DESCRIPTOR.capabilities, stop: 'none', maxFeatureVersion };
   const descriptor = { ...SEQUENCER_DESCRIPTOR, id, capabilities };
   const declaration = `const descriptor = ${JSON.stringify(descriptor)};`;

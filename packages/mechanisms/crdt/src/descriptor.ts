@@ -34,7 +34,7 @@ export const DESCRIPTOR: Descriptor<'convergent'> = {
     membership: 'none',
     snapshot: 'state',
     stop: 'frontier',
-    maxFeatureVersion: 4,
+    maxFeatureVersion: 5,
     keyed: { watch: true },
     continues: { fixedSettings: [] },
   },

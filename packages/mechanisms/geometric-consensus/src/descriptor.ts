@@ -29,7 +29,7 @@ export const DESCRIPTOR: Descriptor<'approximate'> = {
     membership: 'none',
     snapshot: 'state',
     stop: 'frontier',
-    maxFeatureVersion: 4,
+    maxFeatureVersion: 5,
     exports: true,
   },
   api: seriesApi(),

@@ -26,6 +26,6 @@ export const DESCRIPTOR: Descriptor<'total-order'> = {
     membership: 'none',
     snapshot: 'log',
     stop: 'stop-sign',
-    maxFeatureVersion: 4,
+    maxFeatureVersion: 5,
   },
 };

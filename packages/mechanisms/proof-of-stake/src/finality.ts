@@ -4,7 +4,7 @@ import { encodeEvidence } from '@hypersync/governance';
 import { sameCheckpoint, type Attestation, type Checkpoint } from './chain/attestation.ts';
 import type { Block, SignedBlock } from './chain/block.ts';
 import { isSupermajority, type Verdict } from './chain/chain-state.ts';
-import { encodeFinalityProof } from './finality-proof.ts';
+import { encodeFinalityProof, type Link } from './finality-proof.ts';
 import type { State } from './state.ts';
 import type { TreeNode } from './tree.ts';
 import { mayFinalize, noteFinal } from './weak-subjectivity.ts';
@@ -17,11 +17,8 @@ export function advanceFinality(s: State): void {
   const votes = finalizingVotes(s, checkpoint);
   const path = s.tree.pathTo(node.key).flatMap(({ signed, state }) => (signed === null ? [] : [{ signed, state }]));
   const blocks = path.map(({ signed }) => signed.block);
-  // A third party knows only the initial stakes. Where those do not suffice, the hosts attest the decision.
-  const isProvable = s.setup.table.hasByzantineQuorum(votes.map(({ validator }) => validator));
   for (const [i, { signed, state }] of path.entries()) {
-    const proof = isProvable ? encodeFinalityProof({ checkpoint, votes }, blocks.slice(i), s.setup.table) : null;
-    deliver(s, signed.block, proof ?? new Uint8Array(0));
+    deliver(s, signed.block, proofOf(s, { checkpoint, votes }, blocks.slice(i)));
     appendToLog(s, signed);
     s.savepoints.reached(s.ledger, () => s.savepoint(state));
   }
@@ -30,6 +27,16 @@ export function advanceFinality(s: State): void {
   s.fx.persist(s.setup.journal.finalized(blocks, lost, { checkpoint, votes }), false);
   s.pool.prune(s.ledger);
   s.pruneRequests();
+}
+
+/**
+ * Returns the proof that the first block of `path` is final. A third party counts the initial stakes, with or without
+ * their cap. Unless the link suffices for both, the proof is empty, and the hosts attest the decision.
+ */
+export function proofOf({ setup }: State, link: Link, path: readonly Block[]): Uint8Array {
+  const voters = link.votes.map(({ validator }) => validator);
+  const isProvable = setup.table.hasByzantineQuorum(voters) && setup.votes.hasByzantineQuorum(voters);
+  return isProvable ? encodeFinalityProof(link, path, setup.table) : new Uint8Array(0);
 }
 
 /** Appends a delivered block to the log. */

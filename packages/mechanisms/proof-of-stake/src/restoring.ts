@@ -1,6 +1,5 @@
 import { restoreStable, startAt } from './compacting.ts';
-import { advanceFinality, deliver, appendToLog } from './finality.ts';
-import { encodeFinalityProof } from './finality-proof.ts';
+import { advanceFinality, deliver, appendToLog, proofOf } from './finality.ts';
 import type { SignedBlock } from './chain/block.ts';
 import type { Restored } from './journal.ts';
 import type { State } from './state.ts';
@@ -46,7 +45,7 @@ function replay(s: State, { finals, blocks }: Restored): void {
     const path = run.splice(0);
     for (const [i, one] of path.entries()) {
       const above = path.slice(i).map(({ block }) => block);
-      deliver(s, one.block, encodeFinalityProof(link, above, s.setup.table));
+      deliver(s, one.block, proofOf(s, link, above));
       appendToLog(s, one);
     }
   }

@@ -15,7 +15,15 @@ import {
   type LedgerOptions,
 } from '@hypersync/consensus-kit';
 import { ByzantineGuard } from '@hypersync/governance';
-import type { DurableImage, Epoch, MechanismInit, Micros, NodeId, Token } from '@hypersync/interface';
+import {
+  MECHANISM_FEATURES,
+  type DurableImage,
+  type Epoch,
+  type MechanismInit,
+  type Micros,
+  type NodeId,
+  type Token,
+} from '@hypersync/interface';
 import { AttestationPool } from './attestation-pool.ts';
 import { makeCheckpoint, type Attestation, type AttestationData } from './chain/attestation.ts';
 import { domainOf, genesisRoot, type Block, type Shape, type SignedBlock } from './chain/block.ts';
@@ -32,6 +40,7 @@ import { Slasher } from './slashing/slasher.ts';
 import { SlotClock } from './slot-clock.ts';
 import { BlockTree } from './tree.ts';
 import { trustedCheckpoint, type Anchoring, type TrustedCheckpoint } from './trusted-checkpoint.ts';
+import { cappedVotes } from './votes.ts';
 
 /** One of our own statements. It counts once `signature` is set and `token` is durable. */
 export type PendingStatement = { readonly token: Token; readonly signature: Uint8Array | null } & (
@@ -62,7 +71,10 @@ export interface Wanted {
 export interface Setup {
   readonly self: NodeId;
   readonly epoch: Epoch;
+  /** The members with their stakes. */
   readonly table: WeightTable;
+  /** The weights for the counts that must hold without the chain: stop signs, snapshots and proofs. */
+  readonly votes: WeightTable;
   readonly config: Config;
   readonly slotMicros: Micros;
   readonly rules: Rules;
@@ -136,7 +148,7 @@ export class State {
   malformed = 0;
 
   constructor(setup: Setup, now: Micros) {
-    const { self, epoch, table, config, shape, slotMicros, rules } = setup;
+    const { self, epoch, table, votes, config, shape, slotMicros, rules } = setup;
     this.setup = setup;
     this.now = now;
     this.heartbeatAt = now;
@@ -151,7 +163,7 @@ export class State {
     this.ledger = new Ledger(setup.ledger);
     this.floor = setup.applied;
     this.savepoints = new Savepoints(this.savepoint(genesis));
-    this.compaction = new Compaction({ self, table, ledger: setup.ledger, patience: 2 * slotMicros });
+    this.compaction = new Compaction({ self, table: votes, ledger: setup.ledger, patience: 2 * slotMicros });
     this.served = new ServingBudget(slotMicros, MAX_PEER_BYTES);
     this.authenticator = new Authenticator({
       self,
@@ -314,6 +326,8 @@ export function makeSetup(init: MechanismInit, image: DurableImage): Setup {
   const shape = { table, limits: { maxValueBytes: config.maxValueBytes, maxBundleBytes } };
   const journal = new Journal(shape);
   const { slotsPerEpoch, leakAfterEpochs, weighting, activationDelayEpochs, exitDelayEpochs } = config;
+  const isCapped = weighting === 'capped' && (init.featureVersion ?? 0) >= MECHANISM_FEATURES.cappedVotes;
+  const votes = isCapped ? cappedVotes(table) : table;
   const rules: Rules = {
     table,
     genesis: genesisRoot(init.epoch, table.members),
@@ -328,6 +342,7 @@ export function makeSetup(init: MechanismInit, image: DurableImage): Setup {
     self: init.self,
     epoch: init.epoch,
     table,
+    votes,
     config,
     slotMicros: config.slotMs * 1000,
     rules,
@@ -339,7 +354,7 @@ export function makeSetup(init: MechanismInit, image: DurableImage): Setup {
     image,
     ledger: {
       epoch: init.epoch,
-      mayStop: (origins) => table.hasOneThird(origins),
+      mayStop: (origins) => votes.hasOneThird(origins),
     },
   };
 }

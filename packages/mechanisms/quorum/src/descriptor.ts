@@ -28,7 +28,7 @@ export const descriptor: Descriptor<'register'> = {
     snapshot: 'state',
     stop: 'frontier',
     keyed: { watch: false },
-    maxFeatureVersion: 4,
+    maxFeatureVersion: 5,
   },
   limits: {
     stateBytes: { setting: 'maxBytes', default: DEFAULT_MAX_BYTES },

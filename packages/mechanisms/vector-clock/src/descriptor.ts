@@ -29,7 +29,7 @@ export const DESCRIPTOR: Descriptor<'causal'> = {
     membership: 'epoch',
     snapshot: 'state',
     stop: 'frontier',
-    maxFeatureVersion: 4,
+    maxFeatureVersion: 5,
     keyed: { watch: true },
     continues: { fixedSettings: ['authentication'] },
   },

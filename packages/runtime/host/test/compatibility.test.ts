@@ -26,11 +26,16 @@ const hasQuorum = (
 
 describe('ending an epoch', () => {
   it('needs one member to authorize it, or more members than may be Byzantine', () => {
-    expect(requiredAuthorizers({ faults: CRASH.faults }, FIVE, {})).toBe(1);
-    expect(requiredAuthorizers({ faults: CRASH.faults }, FIVE, { faultyStores: 0 })).toBe(1);
-    expect(requiredAuthorizers({ faults: CRASH.faults }, weighing(1, 1, 1, 1, 1, 1, 1), { faultyStores: 2 })).toBe(3);
-    expect(requiredAuthorizers({ faults: BYZANTINE.faults }, FIVE, {})).toBe(2);
-    expect(requiredAuthorizers({ faults: BYZANTINE.faults }, weighing(3, 1, 1, 1, 1), {})).toBe(1);
+    expect(requiredAuthorizers({ faults: CRASH.faults }, { members: FIVE, config: {} })).toBe(1);
+    expect(requiredAuthorizers({ faults: CRASH.faults }, { members: FIVE, config: { faultyStores: 0 } })).toBe(1);
+    expect(
+      requiredAuthorizers(
+        { faults: CRASH.faults },
+        { members: weighing(1, 1, 1, 1, 1, 1, 1), config: { faultyStores: 2 } },
+      ),
+    ).toBe(3);
+    expect(requiredAuthorizers({ faults: BYZANTINE.faults }, { members: FIVE, config: {} })).toBe(2);
+    expect(requiredAuthorizers({ faults: BYZANTINE.faults }, { members: weighing(3, 1, 1, 1, 1), config: {} })).toBe(1);
   });
 });
 

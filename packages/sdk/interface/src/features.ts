@@ -12,4 +12,6 @@ export const MECHANISM_FEATURES = {
   anyRotation: 4,
   /** At the end of an epoch, replicas of registers exchange only those that differ. */
   rangeDigests: 4,
+  /** Capped stakes also count for ending an epoch, for snapshots, for the expiry of leases and for certificates. */
+  cappedVotes: 5,
 } as const;

@@ -29,6 +29,6 @@ export const descriptor: Descriptor<'register'> = {
     snapshot: 'none',
     stop: 'none',
     // A cluster cannot raise its feature version above this while a member runs this build.
-    maxFeatureVersion: 4,
+    maxFeatureVersion: 5,
   },
 };

@@ -26,7 +26,7 @@ export function accuse(s: State, culprit: NodeId, pair: readonly [SignedStatemen
  */
 export function sendTestimony(s: State, to: NodeId, wantsAnswer: boolean): void {
   const culprits = s.guard.provenEvidence().map(({ culprit }) => culprit);
-  if (wantsAnswer && s.setup.table.hasOneThird(culprits)) return; // Over 1/3 is already proven faulty.
+  if (wantsAnswer && s.setup.votes.hasOneThird(culprits)) return; // Over 1/3 is already proven faulty.
   if (s.now - (s.testimonySentAt.get(to) ?? -Infinity) < PAUSE_SLOTS * s.setup.slotMicros) return;
   s.testimonySentAt.set(to, s.now);
   const attestations = s.slasher.newest(TESTIMONY_VOTES);

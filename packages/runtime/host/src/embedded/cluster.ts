@@ -135,10 +135,7 @@ export class Cluster {
   async migrate(target: MigrationTarget, options: { readonly allowWeaker?: boolean } = {}): Promise<MigrationPlan> {
     const first = this.#choose(undefined);
     const others = this.#all.filter((node) => node !== first && node.fault === null);
-    const asked = [first, ...others].slice(
-      0,
-      requiredAuthorizers(first.descriptor, first.epoch.members, first.epoch.config),
-    );
+    const asked = [first, ...others].slice(0, requiredAuthorizers(first.descriptor, first.epoch));
     // A scheduled epoch may have begun on only some of them.
     const fromEpoch = first.epoch.governance === undefined ? undefined : first.epoch.number;
     const [plan] = await Promise.all(asked.map((node) => node.migration.start(target, { ...options, fromEpoch })));

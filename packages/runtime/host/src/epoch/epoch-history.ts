@@ -11,7 +11,9 @@
  */
 import { canonicalJson, LIMITS } from '@hypersync/base';
 import { AbiReader, AbiWriter } from '@hypersync/interface';
+import { hasFeature } from '@hypersync/kv-model';
 import { hasHistory, type ClusterMember, type Epoch, type Genesis } from './epoch.ts';
+import { capsStakes } from './fault-model.ts';
 import { mechanismConfigOf } from './features.ts';
 
 /** Consecutive epochs that have the same mechanism, settings, members and voting weights. */
@@ -79,7 +81,9 @@ export function votersOf({ members }: Epoch): EpochPeriod['members'] {
 /** Adds an epoch to the last period, or starts a new one. It copies named fields only, as the record has secrets. */
 function withEpoch(periods: readonly EpochPeriod[], epoch: Epoch): readonly EpochPeriod[] {
   const { number, mechanism } = epoch;
-  const config = mechanismConfigOf(epoch);
+  // A verifier learns from the settings which votes count.
+  const isStrict = capsStakes(epoch) && hasFeature(epoch.featureVersion, 'cappedVotes');
+  const config = { ...mechanismConfigOf(epoch), ...(isStrict && { onlyCappedVotes: true }) };
   const own = { firstEpoch: number, lastEpoch: number, mechanism, config, members: votersOf(epoch) };
   const last = periods.at(-1);
   const continues =

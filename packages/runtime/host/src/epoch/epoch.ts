@@ -80,7 +80,7 @@ export interface Epoch extends EpochIdentity {
 }
 
 /** The newest feature version that this runtime supports. New clusters start with it. */
-export const FEATURE_VERSION = 4;
+export const FEATURE_VERSION = 5;
 
 /** The greatest length that a member has reported for its write-ahead log, and the run that reported it. */
 export type LogMark = Readonly<{

@@ -25,8 +25,8 @@ export function isContinuable({ genesis, descriptor }: RunningEpoch): boolean {
 
 /** Whether `next` can continue this epoch, because it changes nothing that the stored state depends on. */
 export function canContinueWith(running: RunningEpoch, next: Epoch): boolean {
-  const { mechanism, featureVersion, config } = running.genesis.epoch;
-  if (!isContinuable(running) || next.mechanism !== mechanism || next.featureVersion !== featureVersion) return false;
+  const { mechanism, config } = running.genesis.epoch;
+  if (!isContinuable(running) || next.mechanism !== mechanism) return false;
   const fixed = running.descriptor.capabilities.continues?.fixedSettings ?? [];
   return fixed.every((name) => next.config[name] === config[name]);
 }

@@ -1,5 +1,6 @@
 import { WeightedVotingSystem } from '@hypersync/governance';
 import type { Descriptor, Member, NodeId } from '@hypersync/interface';
+import { hasFeature } from '@hypersync/kv-model';
 import type { EpochRules } from '@hypersync/state';
 import type { Epoch } from './epoch.ts';
 import { capsStakes, faultModelOf, votingMembers } from './fault-model.ts';
@@ -18,11 +19,12 @@ export function storeRulesOf(epoch: Epoch, descriptor: Descriptor): EpochRules {
 }
 
 /**
- * Returns the voting members, but leaves the rounding remainders in capped stakes. Members of every release must expire
- * a lease at the same log entry, and one millionth can decide whether exactly a third of them suffices.
+ * Returns the voting members. Below feature version 5, it leaves the rounding remainders in capped stakes. Members of
+ * every release must expire a lease at the same log entry, and one millionth can decide whether a third suffices.
  */
 function expiryVoters(epoch: Epoch, descriptor: Descriptor): readonly Member[] {
-  if (!capsStakes(epoch)) return votingMembers(faultModelOf(descriptor, epoch));
+  if (!capsStakes(epoch) || hasFeature(epoch.featureVersion, 'cappedVotes'))
+    return votingMembers(faultModelOf(descriptor, epoch));
   const voting = new WeightedVotingSystem({ minimumStake: 1n });
   for (const { id, weight } of epoch.members) voting.registerNode(id, BigInt(weight));
   return voting.calculateWeights().map(({ nodeId, weight }) => ({ id: nodeId, weight }));

@@ -1,7 +1,8 @@
-import type { Descriptor, Guarantee, Member } from '@hypersync/interface';
-import { faultyStores } from '../epoch/fault-model.ts';
+import type { Descriptor, Guarantee } from '@hypersync/interface';
+import { hasFeature } from '@hypersync/kv-model';
+import type { Epoch } from '../epoch/epoch.ts';
+import { faultyStores, votingMembers, type Electorate } from '../epoch/fault-model.ts';
 import { kindOf } from '../epoch-kinds/kind-of.ts';
-import type { PlainConfig } from '../plugins/config.ts';
 
 /**
  * Whether a cluster can migrate from one mechanism to another.
@@ -38,15 +39,16 @@ const LOST: Readonly<Record<Exclude<Guarantee, 'approximate'>, string>> = {
  * relayed migration requests, so the request must go directly to members with more than a third of the voting weight,
  * or to more members than `faultyStores`.
  *
- * The mechanism counts these requests in its log, and one that caps stakes counts them uncapped.
+ * The mechanism counts these requests in its log, and below feature version 5 it does not cap their stakes.
  */
 export function requiredAuthorizers(
   { faults, capabilities }: Pick<Descriptor, 'faults'> & Partial<Pick<Descriptor, 'capabilities'>>,
-  members: readonly Member[],
-  config: PlainConfig = {},
+  epoch: Electorate & Pick<Epoch, 'featureVersion'>,
 ): number {
-  if (faults.model === 'crash') return faultyStores(config) + 1;
-  const weights = members.map(({ weight }) => (capabilities?.weights === false ? 1 : weight)).sort((a, b) => b - a);
+  if (faults.model === 'crash') return faultyStores(epoch.config) + 1;
+  const config = hasFeature(epoch.featureVersion, 'cappedVotes') ? epoch.config : {};
+  const voters = votingMembers({ ...epoch, config, ...(capabilities && { capabilities }) });
+  const weights = voters.map(({ weight }) => weight).sort((a, b) => b - a);
   const total = weights.reduce((sum, weight) => sum + weight, 0);
   let count = 0;
   for (let asked = 0; 3 * asked <= total; asked += weights[count++]!);

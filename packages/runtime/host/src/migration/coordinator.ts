@@ -301,7 +301,7 @@ export class Migration {
         to: { ...to, number: now.number },
         lost: [],
         move: { kind: 'direct' },
-        askers: requiredAuthorizers(descriptor, now.members, now.config),
+        askers: requiredAuthorizers(descriptor, now),
         members: {},
         problem: null,
       };

@@ -129,7 +129,7 @@ export function buildPlan(
   const expected = governEpoch(to, next, { ...genesis, convicted: [], uptimeReports: new Map() }).epoch;
   const problem =
     move.kind === 'refused' ? move.reason : findObstacle(member, expected, next, { results, lost, connectionProblem });
-  const askers = requiredAuthorizers(descriptor, current.members, current.config);
+  const askers = requiredAuthorizers(descriptor, current);
   const from = { epoch: current.number, mechanism: current.mechanism };
   const members = Object.fromEntries([...results].map(([id, result]) => [id, describeReadiness(result)]));
   return {

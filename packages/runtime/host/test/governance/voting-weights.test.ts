@@ -52,9 +52,15 @@ it.each([
   expect([isMetBy(['n4']), isMetBy(['n1', 'n2', 'n3'])]).toEqual([alone, quorum]);
 });
 
+it('from feature version 5 on, a request to end an epoch must reach a third of the capped votes', () => {
+  const epoch = epochOf([1, 1, 1, 100], { weighting: 'capped' });
+  const needed = (featureVersion: number) => requiredAuthorizers(PROOF_OF_STAKE, { ...epoch, featureVersion });
+  expect([needed(4), needed(5)]).toEqual([1, 2]);
+});
+
 it('a large weight earns no trust under a mechanism that ignores weights', () => {
   const epoch = epochOf([1, 1, 1, 100]);
   const model = faultModelOf(GEOMETRIC, epoch);
   expect([canAuthorize(model, ['n4']), includesHonestMember(model, ({ id }) => id === 'n4')]).toEqual([false, false]);
-  expect(requiredAuthorizers(GEOMETRIC, epoch.members)).toBe(2);
+  expect(requiredAuthorizers(GEOMETRIC, epoch)).toBe(2);
 });

@@ -47,7 +47,7 @@ it('quorum with Byzantine stores keeps serving after one request, and migrates i
     await node('a').migration.start({ mechanism: 'quorum', config: { faultyStores: 1 } });
     expect(await world.notifier.until(() => nodes.every((id) => node(id).epoch.number === 2), 10_000)).toBe(true);
     const { number, config, members } = node('a').epoch;
-    expect(requiredAuthorizers(node('a').descriptor, members, config)).toBe(2);
+    expect(requiredAuthorizers(node('a').descriptor, { members, config })).toBe(2);
 
     const next = { mechanism: 'quorum' };
     await expect(node('a').migration.start(next, { timeoutMs: 2_000 })).rejects.toMatchObject({ code: 'HS-2017' });

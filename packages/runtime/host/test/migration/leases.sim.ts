@@ -158,7 +158,7 @@ describe.each(FAULT_MODELS)('under %s, a lease that nobody renews', (mechanism) 
       await world.waitFor(() => joiners.every((id) => world.node(id).isMember), PATIENCE_MS, 'they do not join');
       for (const id of joiners) await execute(world, id, { type: 'leases' });
       const { descriptor, epoch } = world.node('e');
-      const asked = joiners.slice(0, requiredAuthorizers(descriptor, epoch.members, epoch.config));
+      const asked = joiners.slice(0, requiredAuthorizers(descriptor, epoch));
       await Promise.all(asked.map((id) => world.node(id).migration.start({ mechanism, members: added }, {})));
       const leftMs = start + 2 * TTL_MS - world.simulation.ms;
       expect(await remainingMs(world, 'h')).toBeLessThan(leftMs + SLACK_MS);

@@ -8,7 +8,8 @@ import { isDecided as pbft } from '../../../../mechanisms/pbft/src/decision.ts';
 import { isDecided as proofOfStake } from '../../../../mechanisms/proof-of-stake/src/decision.ts';
 import { isDecided as simpleBft } from '../../../../mechanisms/simple-bft/src/decision.ts';
 import { isDecided as tendermint } from '../../../../mechanisms/tendermint/src/decision.ts';
-import type { Epoch } from '../../src/epoch/epoch.ts';
+import { FEATURE_VERSION, type Epoch } from '../../src/epoch/epoch.ts';
+import { lastPeriods } from '../../src/epoch/epoch-history.ts';
 import type { Committed } from '../../src/requests/calls.ts';
 import { inWorld, type World, type WorldOptions } from '../../../../../test/world/world.ts';
 
@@ -28,7 +29,7 @@ const PATIENTLY = { timeoutMs: 60_000 };
 const optionsFor = (mechanism: string): WorldOptions => ({
   mechanisms: [mechanism],
   nodes: NODES,
-  featureVersion: 4,
+  featureVersion: FEATURE_VERSION,
   shortLogs: true,
   geometry: { bytes: 4096, records: 8 },
 });
@@ -42,7 +43,7 @@ function proves(world: World, { position, certificate }: Committed, value = '5')
   const { epoch, member } = world.node('d');
   const verify: DecisionClaim['verify'] = (...signed) => member.deps.keys.verify(...signed);
   const claim = { epoch: position.epoch, members: epoch.members, value: decided(value), certificate, verify };
-  return VERIFIERS[epoch.mechanism]!(claim, epoch.config);
+  return VERIFIERS[epoch.mechanism]!(claim, lastPeriods(member.genesis, 1)[0]!.config);
 }
 
 /** Decides the payment and enough further writes that "d" learns of it from a snapshot. */
@@ -110,13 +111,42 @@ it('a write is certified without the member that holds nearly all of the capped 
 });
 
 it.each([
-  ['capped', [true, true, false]],
-  ['stake', [true, false, false]],
-])('with the weighting %s, an attestation needs a third of the votes or of the stake', async (weighting, expected) => {
-  await inWorld(withLargeHolder(weighting), async (world) => {
-    const paid = await pay(world, 'd');
-    const isProof = async (signers: string[]) => proves(world, await attestedBy(world, paid, signers));
-    expect(await Promise.all([['a'], ['b', 'c'], ['b']].map(isProof))).toEqual(expected);
+  ['capped', 5, 'votes', [false, true, false]],
+  ['capped', 4, 'votes or of the stake', [true, true, false]],
+  ['stake', 5, 'stake', [true, false, false]],
+])(
+  'with the weighting %s at feature version %i, an attestation needs a third of the %s',
+  async (weighting, featureVersion, _, expected) => {
+    await inWorld({ ...withLargeHolder(weighting), featureVersion }, async (world) => {
+      const paid = await pay(world, 'd');
+      const isProof = async (signers: string[]) => proves(world, await attestedBy(world, paid, signers));
+      expect(await Promise.all([['a'], ['b', 'c'], ['b']].map(isProof))).toEqual(expected);
+    });
+  },
+);
+
+it('a finality proof that the holder of nearly all of the capped stake has made alone proves nothing', async () => {
+  await inWorld(withLargeHolder('stake'), async (world) => {
+    await world.node('a').readBarrier(PATIENTLY);
+    for (const id of ['b', 'c', 'd']) world.kill(id);
+    const { certificate } = await pay(world, 'a');
+    const { epoch, member } = world.node('a');
+    const verify: DecisionClaim['verify'] = (...signed) => member.deps.keys.verify(...signed);
+    const claim = { epoch: 1, members: epoch.members, value: decided('5'), certificate, verify };
+    const capped = { ...member.genesis, epoch: { ...epoch, config: { weighting: 'capped' } } };
+    expect(certificate[0]).not.toBe(0);
+    expect(await proofOfStake(claim, epoch.config)).toBe(true);
+    expect(await proofOfStake(claim, lastPeriods(capped, 1)[0]!.config)).toBe(false);
+  });
+});
+
+it('members catch up from a snapshot that the holder of nearly all of the capped stake has not signed', async () => {
+  const member = (id: string) => ({ weight: id === 'g' ? 100 : 1 });
+  const options = { ...withLargeHolder('capped'), nodes: [...NODES, 'e', 'f', 'g'], member, late: ['g'] };
+  await inWorld(options, async (world) => {
+    await payBehindTheBackOfD(world);
+    expect(world.node('a').member.driver.lastStatus?.detail['checkpointIndex']).toBeGreaterThan(0);
+    expect((await world.node('d').read('payment', PATIENTLY)).values).toEqual([toUtf8('later')]);
   });
 });
 

@@ -45,8 +45,8 @@ export interface ProofRules {
     proof: Uint8Array,
     members: WeightTable,
   ): { readonly bundleIds: readonly Uint8Array[]; readonly statements: readonly Signed[] } | null;
-  /** Returns the voting weights, for a mechanism that does not apply the members' weights as they are. */
-  votingWeights?(members: WeightTable): WeightTable;
+  /** Whether these signers include an honest member. By default, they need more than a third of the weight. */
+  attests?(signers: readonly NodeId[], members: WeightTable): boolean;
 }
 
 /** A claim that a cluster decided a value, with the data needed to check it. */
@@ -72,9 +72,8 @@ export async function isProven(rules: ProofRules, claim: DecisionClaim): Promise
   const members = new WeightTable(claim.members);
   const attestations = readAttestations(certificate, members);
   if (attestations !== null) {
-    // Certificates of release 0.4.0 have a third of the recorded weight, which need not be a third of the votes.
-    const counts = [members, rules.votingWeights?.(members) ?? members];
-    if (!counts.some((weights) => weights.hasOneThird(attestations.keys()))) return false;
+    const signers = [...attestations.keys()];
+    if (!(rules.attests?.(signers, members) ?? members.hasOneThird(signers))) return false;
     const statement = attestedStatement(epoch, members, value);
     for (const [signer, signature] of attestations) if (!(await verify(signer, statement, signature))) return false;
     return true;

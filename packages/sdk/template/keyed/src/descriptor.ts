@@ -34,7 +34,7 @@ export const descriptor: Descriptor<'convergent'> = {
     // A majority can change the members and settings while others are away.
     continues: { fixedSettings: [] },
     // A cluster cannot raise its feature version above this while a member runs this build.
-    maxFeatureVersion: 4,
+    maxFeatureVersion: 5,
   },
   // The CLI, REST, gRPC and the client library pass these operations through as JSON.
   api: {
