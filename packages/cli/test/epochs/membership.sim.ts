@@ -101,6 +101,19 @@ it('a Byzantine cluster says that a new node does not list one of the members th
     expect(stderr).toMatch(/"e" is running.*does not list node "d".*"peers"/);
   }));
 
+it('proof-of-stake answers writes with the default timeouts while its large holder is down', () => {
+  const member = (id: string) => ({ weight: id === 'd' ? 100 : 1 });
+  const options = { mechanisms: ['proof-of-stake'], nodes: ['a', 'b', 'c', 'd'], member, realDurations: true };
+  return inServedCluster(options, async ({ members: [a], world }) => {
+    await a.cli('put first 1');
+    world.kill('d');
+    for (const key of ['x', 'y', 'z']) {
+      expect(await a.run(`put ${key} 1`)).toMatchObject({ code: 0 });
+      expect((await a.node.propose({ key, value: '2' })).certificate).not.toHaveLength(0);
+    }
+  });
+});
+
 it('proof-of-stake answers a write and a read with the default timeouts', () =>
   inServedCluster({ mechanisms: ['proof-of-stake'], nodes: FOUR_NODES, realDurations: true }, async ({ members }) => {
     const [a, b] = members;

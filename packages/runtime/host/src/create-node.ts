@@ -93,7 +93,7 @@ export interface CreateNodeOptions extends BootstrapOptions {
   readonly suspectThreshold?: number;
   /** Records the mechanism's most recent inputs in the data directory, for `replayRecord`. @default false */
   readonly record?: boolean;
-  /** Retry policy for calls without their own timeout. The default is one attempt of 10,000 ms. */
+  /** Retry policy for calls without their own timeout. By default they wait 10 s, or 60 s under proof-of-stake. */
   readonly patience?: RetryPolicy;
   /** Overrides of the plugin's time and memory limits, which otherwise follow the mechanism's state limit. */
   readonly limits?: Partial<PluginLimits>;

@@ -9,7 +9,7 @@ import type { Node } from '../node/node.ts';
 import type { EventStream, Lagged } from '../primitives/event-stream.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
 import type { CallOptions, Committed, ReadAnswer } from '../requests/calls.ts';
-import { DEFAULT_TIMEOUT_MS } from '../requests/retry.ts';
+import { defaultTimeoutOf } from '../requests/retry.ts';
 
 export interface ClusterCallOptions extends CallOptions {
   /** The node to call. The default is the leader if there is one, otherwise the running nodes in turn. */
@@ -178,7 +178,8 @@ export class Cluster {
     options: ClusterCallOptions,
     call: (node: Node, timeoutMs: number) => Promise<T>,
   ): Promise<T> {
-    const deadline = performance.now() + (options.timeoutMs ?? DEFAULT_TIMEOUT_MS);
+    const { timeoutMs = defaultTimeoutOf(this.#all.find(({ isMember }) => isMember)?.descriptor ?? null) } = options;
+    const deadline = performance.now() + timeoutMs;
     for (;;) {
       const node = this.#choose(options.node);
       try {

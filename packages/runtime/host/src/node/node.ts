@@ -44,7 +44,7 @@ import { ProposalWindow } from '../requests/proposal-window.ts';
 import { DecisionCertifier } from '../requests/decision-certifier.ts';
 import { LostWrites } from '../requests/lost-writes.ts';
 import { peerCallsOf, type PeerCalls } from '../requests/peer-calls.ts';
-import { DEFAULT_RETRY_POLICY, submitWithRetries } from '../requests/retry.ts';
+import { DEFAULT_RETRY_POLICY, defaultTimeoutOf, submitWithRetries } from '../requests/retry.ts';
 import type { NodeSecurity } from '../security/api.ts';
 import type { MultiSignatureStatus } from '../telemetry/multisig-status.ts';
 import { NodeStats } from '../telemetry/node-stats.ts';
@@ -113,9 +113,12 @@ export class Node {
     this.#notifier = notifier;
     this.record = new NodeStats(deps.time);
     const { attemptMs, retries } = deps.retryPolicy ?? DEFAULT_RETRY_POLICY;
+    const byMechanism = (): number => defaultTimeoutOf(this.isMember ? this.descriptor : null);
     this.#context = {
       attemptMs,
-      timeoutMs: attemptMs * (1 + retries),
+      get timeoutMs(): number {
+        return deps.retryPolicy === undefined ? byMechanism() : attemptMs * (1 + retries);
+      },
       notifier,
       window: new ProposalWindow(),
       record: this.record,

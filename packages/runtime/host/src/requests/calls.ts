@@ -47,7 +47,8 @@ import { isDelete, sizeOfProposal } from './write-sizes.ts';
 export interface CallOptions {
   /**
    * Timeout for the call, including retries, in ms. The default follows from the node's retry policy, and is 10,000
-   * without one. The default does not count the time in which messages are crossing a slow link.
+   * without one, or 60,000 under proof-of-stake. The default does not count the time in which messages are crossing a
+   * slow link.
    */
   readonly timeoutMs?: number;
   /**

@@ -1,5 +1,5 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
-import type { Outcome, SessionToken } from '@hypersync/interface';
+import type { Descriptor, Outcome, SessionToken } from '@hypersync/interface';
 import { Deadline, type Waiter } from '@hypersync/network';
 import type { OutcomeListener } from '../driver/outcome-listener.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
@@ -9,7 +9,9 @@ import type { LostWrites } from './lost-writes.ts';
 import type { ProposalWindow } from './proposal-window.ts';
 import { detailOf, rejectionError, type Rejection } from './rejection.ts';
 
-export const DEFAULT_TIMEOUT_MS = 10_000;
+const DEFAULT_TIMEOUT_MS = 10_000;
+/** Finality in one-second slots takes about 9 s, and 14 s or more while one of four validators is down. */
+const SLOTTED_TIMEOUT_MS = 60_000;
 
 /**
  * The retry policy for calls without their own timeout. An attempt is repeated after `attemptMs` without an answer, at
@@ -21,6 +23,12 @@ export interface RetryPolicy {
 }
 
 export const DEFAULT_RETRY_POLICY: RetryPolicy = { attemptMs: DEFAULT_TIMEOUT_MS, retries: 0 };
+
+/** @internal Returns the timeout of a call for which neither its caller nor a retry policy gives one. */
+export function defaultTimeoutOf(mechanism: Pick<Descriptor, 'timing'> | null): number {
+  return mechanism?.timing === 'synchronous-slots' ? SLOTTED_TIMEOUT_MS : DEFAULT_TIMEOUT_MS;
+}
+
 /** Longest wait before retrying after a retryable rejection. A state change on the node triggers the retry sooner. */
 const RETRY_MS = 25;
 /** Allowance for a retry's transit time from the client, which is added to its reported age. */
