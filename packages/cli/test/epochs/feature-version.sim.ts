@@ -79,3 +79,22 @@ it('a raise that would drop displaced events under gossip needs --allow-weaker',
     expect((await a.run('feature-version raise --yes')).stderr).toMatch(/HS-2055[^]*history of 1 event/);
     expect(await a.cli('feature-version raise --yes --allow-weaker')).toMatchObject({ changed: true });
   }));
+
+it.for(['access adopt', 'upgrade auto enable --channel stable --window sun\t2:00\t3h'])(
+  '%j cannot consent to dropping events under gossip, and names a command after which it succeeds',
+  (line) =>
+    inServedCluster(
+      { mechanisms: ['gossip'], nodes: ['a', 'b'], featureVersion: 3 },
+      async ({ members: [a], world }) => {
+        await a.node.propose('inherited');
+        await world.migrate({ mechanism: 'gossip', config: { fanout: 4 } }, {});
+        await a.node.propose('newer');
+        const { stderr } = await a.run(line);
+        expect(stderr).toMatch(/HS-2055[^]*history of 1 event/);
+        await a.cli(/run hypersync ([^,]+),/.exec(stderr.replaceAll(/\s+/g, ' '))![1]!);
+        await a.node.propose('newest');
+        expect(await a.run(line)).toMatchObject({ code: 0 });
+        expect(a.node.epoch.number).toBe(4);
+      },
+    ),
+);

@@ -13,6 +13,7 @@ import { requiredAuthorizers, type MigrationAssessment } from './compatibility.t
 import { stopSignFor } from './data/consent.ts';
 import { decideEnding, MAY_STILL_FINISH, requireOwnDeparture } from './ending.ts';
 import { Joiners, type JoinerDeps, type JoinProgress } from './joiners.ts';
+import { hintForOldEvents } from './losses.ts';
 import type { Newcomers } from './newcomers.ts';
 import { requestEpoch, type Mechanisms, type MigrationPlan, type MigrationTarget } from './plan.ts';
 import { Planner } from './planner.ts';
@@ -385,7 +386,8 @@ export class Migration {
       throw new HyperSyncError(codes.migrationNotPossible, `${plan.problem}.`, { details: { plan } });
     if (plan.move.kind === 'consent' && !allowWeaker) {
       const what = `Migrating from "${plan.from.mechanism}" to "${plan.to.mechanism}" loses: ${plan.move.losses.join('; ')}.`;
-      throw new HyperSyncError(codes.migrationNeedsConsent, what, { details: { losses: plan.move.losses } });
+      const options = { details: { losses: plan.move.losses }, ...hintForOldEvents(plan) };
+      throw new HyperSyncError(codes.migrationNeedsConsent, what, options);
     }
     this.#requireNotCancelled();
   }
