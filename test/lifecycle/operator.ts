@@ -163,7 +163,9 @@ export class Operator {
 
   async #ask(nodes: readonly Node[], target: MigrationTarget) {
     const options = { allowWeaker: true, fromEpoch: nodes[0]!.epoch.number };
-    const results = await Promise.allSettled(nodes.map(({ migration }) => migration.start(target, options)));
+    const started = nodes.map(({ migration }) => migration.start(target, options));
+    for (const [i, { id }] of nodes.entries()) this.#judge.plans.asked(id, started[i]!, this.#judge.disturbedAt);
+    const results = await Promise.allSettled(started);
     return results.map((result) => (result.status === 'fulfilled' ? null : errorFrom(result.reason)));
   }
 }

@@ -1,5 +1,6 @@
 import { fileURLToPath } from 'node:url';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { Planner } from '../../packages/runtime/host/src/migration/planner.ts';
 import { runToCompletion } from '../harness/process.ts';
 import { SEED } from '../seed.ts';
 import { liveAtRandom } from './draw.ts';
@@ -8,6 +9,7 @@ import { live, replay } from './life.ts';
 import { formatScript, parseScript } from './script.ts';
 import { shrink } from './shrink.ts';
 
+const PLAN: Planner['plan'] = Reflect.get(Planner.prototype, 'plan');
 const MAIN = fileURLToPath(new URL('main.ts', import.meta.url));
 const scriptOf = (mechanism: string, size: number, ...events: string[]) =>
   parseScript([`mechanism ${mechanism}`, `size ${size}`, 'feature-version 4', ...events].join('\n'), 'test');
@@ -134,4 +136,20 @@ describe('the oracles', () => {
       );
     expect(await brokenBy('raft', refuse)).toBe('true-result');
   });
+});
+
+it.for([
+  ['the key "value"', 'paxos', 4, ['+0 write a 4', '+2000 migrate a gossip']],
+  ['inherited events', 'gossip', 3, ['+0 write a 4', '+2000 configure a', '+2000 write a 4', '+3000 configure a']],
+] as const)('the loss of %s is excused only if the plan has listed it', async ([, mechanism, version, events]) => {
+  const lines = [`mechanism ${mechanism}`, 'size 3', `feature-version ${version}`, '+0 await-ready a b c', ...events];
+  const script = parseScript(lines.join('\n'), 'test');
+  expect((await replay(script)).violation).toBeNull();
+
+  const plan = vi.spyOn(Planner.prototype, 'plan');
+  onTestFinished(() => plan.mockRestore());
+  plan.mockImplementation(async function (this: Planner, ...request) {
+    return { ...(await PLAN.apply(this, request)), data: [] };
+  });
+  expect((await replay(script)).violation).toMatchObject({ promise: 'durability' });
 });

@@ -1,14 +1,12 @@
-import { hasFeature } from '@hypersync/kv-model';
-import { DEFAULT_KEY } from '@hypersync/state';
 import type { Epoch } from '../../../packages/runtime/host/src/epoch/epoch.ts';
 import { needsAllToSeal } from '../../../packages/runtime/host/src/epoch/fault-model.ts';
 import type { NodeEvent } from '../../../packages/runtime/host/src/epoch/node-event.ts';
-import { takesKeyForEvents } from '../../../packages/runtime/host/src/migration/data/losses.ts';
 import { describeEvent } from '../../../packages/runtime/host/src/telemetry/event-texts.ts';
 import type { Site } from '../site.ts';
 import { Decisions } from './decisions.ts';
 import { BY_PLAN, Ledger, type Write } from './ledger.ts';
 import { Membership } from './membership.ts';
+import { Plans } from './plans.ts';
 import { Register } from './register.ts';
 
 /** The events of a node that appear in the story. */
@@ -21,6 +19,7 @@ export const textsOf = (values: readonly Uint8Array[]): readonly string[] =>
 export class Judge {
   readonly membership: Membership;
   readonly ledger: Ledger;
+  readonly plans: Plans;
   readonly register: Register;
   readonly decisions: Decisions;
   /** The last time at which a host was down or the network was impaired. */
@@ -36,6 +35,7 @@ export class Judge {
     this.#site = site;
     this.membership = new Membership(site, first);
     this.ledger = new Ledger(site);
+    this.plans = new Plans(site, this.ledger);
     this.register = new Register(site);
     this.decisions = new Decisions(site);
     this.membership.onEpoch = (next, previous) => this.#onEpoch(next, previous);
@@ -128,12 +128,8 @@ export class Judge {
     this.#site.tally.count('epoch', `${from.guarantee} to ${to.guarantee}`);
     if (to.guarantee !== 'total-order' && to.guarantee !== 'register') this.register.close();
     // The plan of such a change says that it drops the history of events.
-    if (from.id !== to.id || previous.featureVersion !== next.featureVersion)
-      ledger.excuse(BY_PLAN, ({ isEvent }) => isEvent);
-    // The plan also lists the inherited events that a seal leaves behind, and a key that becomes an event.
-    if (!hasFeature(previous.featureVersion, 'absentMembers'))
-      ledger.excuse(BY_PLAN, ({ isEvent, position }) => isEvent && (position?.epoch ?? 0) < previous.number);
-    if (takesKeyForEvents({ from, to })) ledger.excuse(BY_PLAN, ({ key }) => key === DEFAULT_KEY);
+    if (from.id !== to.id) ledger.excuse(BY_PLAN, ({ isEvent }) => isEvent);
+    this.plans.onEpoch(next, previous);
     if (to.guarantee === 'approximate') {
       ledger.droppedThrough = next.number - 1;
       ledger.excuse(BY_PLAN);

@@ -51,6 +51,8 @@ export class Ledger {
   /** The last epoch whose data a migration has dropped with consent. */
   droppedThrough = 0;
   readonly #site: Site;
+  /** The groups of writes whose excuse is still open. */
+  readonly #doubts = new Set<ReadonlySet<Write>>();
   readonly #oddKeys = [...ODD_KEYS];
 
   constructor(site: Site) {
@@ -91,6 +93,16 @@ export class Ledger {
 
   excuse(why: string, isAffected: (write: Write) => boolean = () => true): void {
     for (const write of this.writes) if (write.expected !== 'refused' && isAffected(write)) this.excuseOne(why, write);
+  }
+
+  /** Excuses these writes if the promise resolves to true. Until it resolves, a reader may lack them. */
+  excuseIf(why: string, writes: readonly Write[], isExcused: Promise<boolean>): void {
+    const doubted = new Set(writes);
+    this.#doubts.add(doubted);
+    void isExcused.then((isSo) => {
+      if (isSo) this.excuse(why, (write) => doubted.has(write));
+      this.#doubts.delete(doubted);
+    });
   }
 
   /** Excuses the writes that none of these hosts has on its disk, and the deletes that one of them lacks. */
@@ -138,7 +150,7 @@ export class Ledger {
     if (write.since > calledAt) return;
     if (write.expected === 'deleted' && isThere)
       this.#site.fail('durability', `${reader} has ${what}, which was deleted`);
-    if (write.expected !== 'present' || isThere) return;
+    if (write.expected !== 'present' || isThere || this.#doubts.values().some((doubted) => doubted.has(write))) return;
     if (write.position === undefined)
       this.#site.fail('guarantee', `${reader} lacks ${what}, which an earlier linearizable read has returned`);
     else
