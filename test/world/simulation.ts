@@ -56,6 +56,8 @@ export class Simulation {
   readonly #conditions: Conditions;
   readonly #delays: Prng;
   readonly #trace = createHash('sha256');
+  /** The end of the trace. Hashing it line by line would take longer. */
+  #unhashed = '';
   #failure: { readonly thrown: unknown } | null = null;
 
   private constructor(conditions: Conditions) {
@@ -80,7 +82,7 @@ export class Simulation {
     const restoreMore = conditions.realIo ? simulation.clock.installForServices() : seedIds(conditions.seed);
     try {
       const value = await simulation.#drive(scenario(simulation));
-      return { value, trace: simulation.#trace.digest('hex') };
+      return { value, trace: simulation.#trace.update(simulation.#unhashed).digest('hex') };
     } catch (cause) {
       const what = cause instanceof Error ? cause.message : String(cause);
       throw new Error(`seed ${conditions.seed}, after ${simulation.ms} simulated ms: ${what}`, { cause });
@@ -115,7 +117,11 @@ export class Simulation {
   /** Adds a line to the trace. `more` adds detail that is printed but not hashed. */
   note(what: string, bytes?: Uint8Array, more?: () => string): void {
     const line = `${this.ms.toFixed(3)} ${what}${bytes === undefined ? '' : ` #${crc32(bytes).toString(16)}`}`;
-    this.#trace.update(`${line}\n`);
+    this.#unhashed += `${line}\n`;
+    if (this.#unhashed.length > 16_384) {
+      this.#trace.update(this.#unhashed);
+      this.#unhashed = '';
+    }
     this.#conditions.story?.(more === undefined ? line : `${line} ${more()}`);
   }
 

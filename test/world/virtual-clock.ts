@@ -11,8 +11,14 @@ const ABORTED = { name: 'AbortError', code: 'ABORT_ERR' };
 /** An entry in the clock's queue. */
 interface Alarm {
   readonly at: number;
+  /** How many entries were added before it. */
+  readonly order: number;
   readonly ring: () => void;
+  /** Its index in the queue, while it is there. */
+  place: number;
 }
+
+const isBefore = (a: Alarm, b: Alarm): boolean => a.at < b.at || (a.at === b.at && a.order < b.order);
 
 /** The part of Node's timer API that the product and its libraries use. */
 class Timer {
@@ -60,9 +66,10 @@ function clear(timer: unknown): void {
  * set.
  */
 export class VirtualClock {
-  /** Sorted so that the next timer to fire is last. */
+  /** A binary heap, with the next timer to fire first. */
   readonly #timers: Alarm[] = [];
   #now = 0;
+  #added = 0;
 
   /** Microseconds since the clock was created. */
   get now(): number {
@@ -71,19 +78,20 @@ export class VirtualClock {
 
   /** When the next timer fires, in microseconds. It is infinite if there is none. */
   get next(): number {
-    return this.#timers.at(-1)?.at ?? Infinity;
+    return this.#timers[0]?.at ?? Infinity;
   }
 
   after(micros: number, ring: () => void): Alarm {
-    const timer = { at: this.#now + Math.ceil(micros), ring };
-    this.#timers.splice(this.#placeOf(timer.at), 0, timer);
+    const timer = { at: this.#now + Math.ceil(micros), order: this.#added++, ring, place: 0 };
+    this.#insert(timer, this.#timers.length);
     return timer;
   }
 
   /** Fires the next timer. Returns false if there is none. */
   tick(): boolean {
-    const timer = this.#timers.pop();
+    const timer = this.#timers[0];
     if (timer === undefined) return false;
+    this.cancel(timer);
     this.#now = timer.at;
     timer.ring();
     return true;
@@ -152,19 +160,27 @@ export class VirtualClock {
   }
 
   cancel(timer: Alarm): void {
-    const place = this.#timers.indexOf(timer, this.#placeOf(timer.at));
-    if (place >= 0) this.#timers.splice(place, 1);
+    if (this.#timers[timer.place] !== timer) return;
+    const last = this.#timers.pop()!;
+    if (last !== timer) this.#insert(last, timer.place);
   }
 
-  /** Returns the index of the first timer that is due at or before this time. */
-  #placeOf(at: number): number {
-    let [low, high] = [0, this.#timers.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (this.#timers[middle]!.at > at) low = middle + 1;
-      else high = middle;
+  /** Adds a timer to a heap that has a gap, by moving the gap to where the timer belongs. */
+  #insert(timer: Alarm, gap: number): void {
+    const timers = this.#timers;
+    for (;;) {
+      let other = (gap - 1) >> 1;
+      if (gap === 0 || !isBefore(timer, timers[other]!)) {
+        other = 2 * gap + 1;
+        if (other + 1 < timers.length && isBefore(timers[other + 1]!, timers[other]!)) other++;
+        if (other >= timers.length || isBefore(timer, timers[other]!)) break;
+      }
+      timers[gap] = timers[other]!;
+      timers[gap]!.place = gap;
+      gap = other;
     }
-    return low;
+    timers[gap] = timer;
+    timer.place = gap;
   }
 }
 

@@ -90,6 +90,21 @@ export async function inWorld<T>(options: WorldOptions, scenario: (world: World)
   });
 }
 
+/** Wakes the waiters of one node and those of the test. As in separate processes, no node wakes those of another. */
+class NodeNotifier extends ChangeNotifier {
+  readonly #test: ChangeNotifier;
+
+  constructor(test: ChangeNotifier) {
+    super();
+    this.#test = test;
+  }
+
+  override notify(): void {
+    super.notify();
+    this.#test.notify();
+  }
+}
+
 function timeAt(rate: number): Time {
   return {
     ...systemTime,
@@ -378,7 +393,7 @@ export class World {
         onEvent: (event) => void ((incarnation.isOver && event.type !== 'epoch') || this.#saw(event, name)),
       },
       new EventStream(1),
-      this.notifier,
+      new NodeNotifier(this.notifier),
     );
     await node.load().catch(async (thrown: unknown) => {
       await node.stop({ drainMs: 0 });

@@ -57,7 +57,7 @@ export function mayDecide({ members }: Epoch, voters: readonly NodeId[], lost: r
 }
 
 export function encodeVote({ promised, accepted, isLeaving }: Vote): Uint8Array {
-  const writer = new AbiWriter(Number.MAX_SAFE_INTEGER);
+  const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, 64);
   writeBallot(writer, promised);
   writer.flag(isLeaving);
   writer.flag(accepted !== null);
