@@ -1,6 +1,7 @@
 import { errorFrom, toUtf8 } from '@hypersync/base';
 import { encodeSavedEntry } from '@hypersync/kv-model';
 import type { SavedState } from '@hypersync/state';
+import type { Epoch } from '../../packages/runtime/host/src/epoch/epoch.ts';
 import { hasIdentity } from '../../packages/runtime/host/src/epoch/identity.ts';
 import { quorumOf } from '../../packages/runtime/host/src/epoch/quorum.ts';
 import type { Node } from '../../packages/runtime/host/src/node/node.ts';
@@ -73,7 +74,7 @@ export class DisasterRecovery {
     });
   }
 
-  /** Stops all hosts, and forces a new cluster on each survivor with the present members as its peers. */
+  /** Stops all hosts, and forces a new cluster on each survivor. */
   async recover(survivors: readonly string[]): Promise<Outcome> {
     const site = this.#site;
     const { membership, ledger } = this.#judge;
@@ -89,10 +90,7 @@ export class DisasterRecovery {
     this.#judge.historyBreaks();
     for (const name of survivors) await ledger.excuseUnlessAt('the survivor lacked them', [name]);
     for (const name of survivors) {
-      const host = site.world.host(name);
-      host.directory.mend();
-      host.file = { ...host.file, peers: membership.members };
-      const epoch = await site.world.recover(name);
+      const epoch = await this.#force(name);
       site.tell(`  ${name} has forced epoch ${epoch.number}`);
       if (epoch.number > membership.latest.number) membership.recovered(epoch, name);
     }
@@ -126,6 +124,20 @@ export class DisasterRecovery {
     this.#judge.historyBreaks();
     for (const name of wiped) site.start(name);
     return 'done';
+  }
+
+  /** A configuration that has been edited overrides the last epoch. If it is outdated, the operator corrects it. */
+  async #force(name: string): Promise<Epoch> {
+    const site = this.#site;
+    const [host, { members }] = [site.world.host(name), this.#judge.membership];
+    host.directory.mend();
+    const epoch = await site.world.recover(name);
+    const chosen = epoch.members.map(({ id }) => id).join(' ');
+    if (chosen === members.join(' ')) return epoch;
+    if (!host.file.joins) site.fail('true-result', `${name} has recovered with ${chosen}, not with its last members`);
+    site.tell(`  ${name} has recovered with its outdated peers ${chosen}, so the operator edits them and repeats that`);
+    host.file = { ...host.file, peers: members };
+    return site.world.recover(name, 'peers');
   }
 
   #keyedNode(name: string): Node | null {

@@ -67,6 +67,7 @@ const CHANGES = [
   'absence',
   'grow',
   'shrink',
+  'replace',
   'migrate',
   'configure',
   'rivals',
@@ -211,6 +212,17 @@ class Author implements Record<Episode, () => Events> {
 
   *shrink(): Events {
     yield* this.#remove(this.#member());
+  }
+
+  /** A member, which may still be running, gives way to a new one. Or its host is rebuilt under the same name. */
+  *replace(): Events {
+    const random = this.#random;
+    const old = this.#member();
+    const keepsName = random.chance(1, 2);
+    if (random.chance(3, 4)) yield this.#soon(keepsName ? 'rebuild-host' : 'power-cut', old);
+    if (keepsName) yield this.#soon('start', old);
+    yield* this.#command(this.#soon('replace', this.#via(), old, keepsName ? old : this.#newName()));
+    if (!keepsName) yield this.#soon(this.#members.includes(old) || random.chance(1, 2) ? 'start' : 'retire', old);
   }
 
   *migrate(): Events {

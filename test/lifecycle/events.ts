@@ -64,6 +64,7 @@ const ACTIONS: Readonly<Record<Verb, Action>> = {
   clone: ({ faults }, name, label) => faults.clone(name, label),
   add: ({ operator }, via, name) => operator.add(name, via),
   remove: ({ operator }, via, name) => operator.remove([name], via),
+  replace: ({ operator }, via, old, name) => operator.replace(old, name, via),
   retire: ({ operator }, name) => operator.retire(name),
   migrate: ({ operator }, via, mechanism, version?: string) =>
     operator.migrate(via, { mechanism, ...(version !== undefined && { featureVersion: Number(version) }) }),

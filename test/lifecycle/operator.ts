@@ -50,22 +50,19 @@ export class Operator {
     return 'done';
   }
 
-  /** Sets up a host that lists the present members, starts it and adds it. A retired name gets a new host. */
+  /** Sets up a host that lists the members, starts it and adds it. A retired name gets a new host. */
   add(name: string, via: string): Outcome {
-    const site = this.#site;
-    const { membership } = this.#judge;
-    if (membership.isStray(via)) return 'skipped: the node has strayed';
-    return this.#change(`add ${name}`, via, ({ mechanism, members }) => {
-      if (membership.members.includes(name) || members.some(({ id }) => id === name) || members.length >= MAX_MEMBERS)
-        return null;
-      if (!site.names.includes(name)) {
-        const peers = [...members.map(({ id }) => id), name].sort();
-        site.create(name, site.world.blankFiles({ id: name, peers, mechanism, joins: true }));
-        membership.joins(name);
-      }
-      if (membership.isStray(name)) return null;
-      site.start(name);
-      return { mechanism, members: [...members, site.world.member(name)].sort((a, b) => (a.id < b.id ? -1 : 1)) };
+    if (this.#judge.membership.isStray(via)) return 'skipped: the node has strayed';
+    return this.#change(`add ${name}`, via, ({ mechanism, members }) => this.#adding(name, mechanism, members));
+  }
+
+  /** Gives a member's place to a new host, or under its own name to the node that now runs on its host. */
+  replace(old: string, name: string, via: string): Outcome {
+    if (this.#judge.membership.isStray(via)) return 'skipped: the node has strayed';
+    return this.#change(`replace ${old} ${name}`, via, ({ mechanism, members }) => {
+      const staying = members.filter(({ id }) => id !== old);
+      if (staying.length === members.length) return null;
+      return name === old ? { mechanism, members, replaces: [old] } : this.#adding(name, mechanism, staying);
     });
   }
 
@@ -115,6 +112,21 @@ export class Operator {
     if (this.#refused.length > 0) this.#site.checked('true-result', 'no refused change of settings has taken effect');
   }
 
+  #adding(name: string, mechanism: string, members: Epoch['members']): MigrationTarget | null {
+    const site = this.#site;
+    const { membership } = this.#judge;
+    if (membership.members.includes(name) || members.some(({ id }) => id === name) || members.length >= MAX_MEMBERS)
+      return null;
+    if (!site.names.includes(name)) {
+      const peers = [...members.map(({ id }) => id), name].sort();
+      site.create(name, site.world.blankFiles({ id: name, peers, mechanism, joins: true }));
+      membership.joins(name);
+    }
+    if (membership.isStray(name)) return null;
+    site.start(name);
+    return { mechanism, members: [...members, site.world.member(name)].sort((a, b) => (a.id < b.id ? -1 : 1)) };
+  }
+
   #change(command: string, via: string, targetFor: (epoch: Epoch) => MigrationTarget | null): Outcome {
     const site = this.#site;
     const { membership } = this.#judge;
@@ -127,13 +139,14 @@ export class Operator {
     if (members.length < profile.minNodes) return 'skipped: too few members';
     const next = { number: node.epoch.number + 1, mechanism, members, config: config as Epoch['config'] };
     const isStray = membership.isStray(via);
-    const weakens = mechanism !== node.epoch.mechanism || members.length < node.epoch.members.length;
+    const removes = node.epoch.members.some((old) => !members.some(({ id }) => id === old.id));
+    const weakens = mechanism !== node.epoch.mechanism || removes;
     const blank = members.map(({ id }) => id).filter((id) => !membership.isIntact(id));
     if (weakens && !membership.survives(next))
       return `${BEYOND_MODEL}, because the operator must first wait for ${blank.join(' or ')} to be ready`;
     if (!isStray) membership.request(next);
     return this.run(`${command} at ${via}`, async () => {
-      const [from, rebuilds] = [node.epoch.number, membership.rebuilds];
+      const [from, rebuilds] = [node.epoch, membership.rebuilds];
       const errors = await this.#ask(isStray ? [node] : this.#askersBeside(node), target);
       const isRefused = errors.every((error) => error !== null && REFUSALS.includes(error.code));
       if (isRefused) membership.withdraw(next);
@@ -141,7 +154,7 @@ export class Operator {
       if (site.nodeOf(via) !== node) return 'crashed';
       if (isStray || membership.isStray(via) || rebuilds !== membership.rebuilds) return result;
 
-      const isDone = (epoch: Epoch): boolean => epoch.number > from && meets(epoch, target);
+      const isDone = (epoch: Epoch): boolean => epoch.number > from.number && meets(epoch, from, target);
       const said = `"${command}" at ${via} has ended with ${result}`;
       if (isRefused && target.config !== undefined) this.#refused.push({ command: said, isDone });
       // A member that has removed itself knows of the next epoch before another one has entered it.
@@ -170,12 +183,14 @@ export class Operator {
   }
 }
 
-function meets(epoch: Epoch, { mechanism, members, config = {}, featureVersion }: MigrationTarget): boolean {
+function meets(epoch: Epoch, from: Epoch, target: MigrationTarget): boolean {
+  const { mechanism, members, config = {}, featureVersion, replaces = [] } = target;
   const ids = (some: Epoch['members']): string => some.map(({ id }) => id).join();
   return (
     epoch.mechanism === mechanism &&
     (members === undefined || ids(members) === ids(epoch.members)) &&
     (featureVersion === undefined || featureVersion === epoch.featureVersion) &&
+    replaces.every((id) => epoch.incarnations?.[id] !== from.incarnations?.[id]) &&
     Object.entries(config).every(([key, value]) => epoch.config[key] === value)
   );
 }

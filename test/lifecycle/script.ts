@@ -49,6 +49,7 @@ const USAGES = {
   clone: 'HOST LABEL',
   add: 'VIA NAME',
   remove: 'VIA MEMBER',
+  replace: 'VIA MEMBER NAME',
   retire: 'HOST',
   migrate: 'VIA MECHANISM [VERSION]',
   configure: 'VIA',
@@ -204,7 +205,7 @@ function parseEvent(words: readonly string[], names: Names): LifeEvent {
     throw new Error(`The usage is "${`${verb} ${USAGES[verb]}`.trim()}".`);
   if (verb === 'copy') names.labels.add(args[0]!);
   for (const [i, text] of args.entries()) checkArgument(kindOf(verb, i)!, text, names);
-  if (verb === 'add') names.hosts.add(args[1]!);
+  if (verb === 'add' || verb === 'replace') names.hosts.add(args.at(-1)!);
   if (verb === 'clone')
     for (const host of args[0] === LEADER ? [...names.hosts] : [args[0]!]) names.hosts.add(cloneOf(host));
   // A printed step may replace a member with a host that has the next free name.

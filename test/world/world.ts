@@ -19,6 +19,7 @@ import { Node } from '../../packages/runtime/host/src/node/node.ts';
 import { EventStream } from '../../packages/runtime/host/src/primitives/event-stream.ts';
 import { ChangeNotifier } from '../../packages/runtime/host/src/primitives/notifier.ts';
 import { systemTime, type Time } from '../../packages/runtime/host/src/primitives/time.ts';
+import { recoveredMembers, type MemberChoice } from '../../packages/runtime/host/src/recovery/recovered-members.ts';
 import { beginRecovered, salvageEntry } from '../../packages/runtime/host/src/recovery/salvage.ts';
 import { describeEvent } from '../../packages/runtime/host/src/telemetry/event-texts.ts';
 import { SEED } from '../seed.ts';
@@ -278,7 +279,7 @@ export class World {
   }
 
   /** Does what `hypersync recover --force-new-cluster` does on a stopped node. */
-  async recover(id: NodeId): Promise<Epoch> {
+  async recover(id: NodeId, choice: MemberChoice = 'last-epoch'): Promise<Epoch> {
     const { directory, file } = this.host(id);
     const { host, plugins } = this.installed;
     const storage = await directory.open({ isOver: false, step: () => {} });
@@ -288,7 +289,13 @@ export class World {
     };
     const deps = { host, self: file.id, machine: this.#newMachine(), realms, random: this.#random };
     const salvaged = await salvageEntry(directory.latest!, storage, deps);
-    const bootstrap = { ...salvaged.epoch, members: file.peers.map((peer) => this.member(peer)) };
+    const own = this.member(file.id);
+    const peers = file.peers.filter((peer) => peer !== file.id).map((peer) => this.member(peer));
+    // A real node derives its public key from its signing key, which a simulated one lacks.
+    const members = recoveredMembers(salvaged, { nodeId: own.id, weight: own.weight, peers }, choice).map((member) =>
+      member.id === own.id ? { ...member, publicKey: own.publicKey } : member,
+    );
+    const bootstrap = { ...salvaged.epoch, members };
     return beginRecovered(salvaged, { storage, bootstrap, self: file.id }, this.#random);
   }
 
