@@ -24,7 +24,7 @@ export interface PlantedBug {
 export type Edit = Pick<PlantedBug, 'id' | 'file' | 'anchor' | 'replacement'>;
 
 /** Returns null if the anchor occurs exactly once in the file, and otherwise an error message. */
-export function anchorProblem(bug: PlantedBug): string | null {
+export function anchorProblem(bug: Edit): string | null {
   const path = join(ROOT, bug.file);
   if (!existsSync(path)) return `${bug.id}: there is no file ${bug.file}.`;
   const count = readFileSync(path, 'utf8').split(bug.anchor).length - 1;

@@ -2,16 +2,21 @@
 import { hash } from 'node:crypto';
 import { describeNonMember } from '../../../packages/runtime/network/src/peer/non-member.ts';
 import type { Epoch } from '../../../packages/runtime/host/src/epoch/epoch.ts';
+import type { IdentityReport } from '../../../packages/runtime/host/src/epoch/identity.ts';
 import { quorumOf } from '../../../packages/runtime/host/src/epoch/quorum.ts';
 import { identifyEpoch } from '../../../packages/runtime/host/src/lifecycle/admission.ts';
 import { foundingVoteOf } from '../../../packages/runtime/host/src/lifecycle/founding.ts';
 import { clusterIdOf, isMemberOf } from '../../../packages/runtime/host/src/lifecycle/knowledge.ts';
+import { updatePeer } from '../../../packages/runtime/host/src/lifecycle/peer.ts';
 import {
   apply,
   firstStart,
+  FOREIGN,
   genesisOf,
   isVoting,
   keyOf,
+  loseVotes,
+  meetForeigner,
   messagesFor,
   restart,
   setLink,
@@ -20,8 +25,15 @@ import {
   type Host,
 } from './host.ts';
 
-/** A `configure` keeps the members, and a `remove` drops the victim. An `old-disk` is a copy from the first epoch. */
-export type Disturbance = 'crash' | 'lose-disk' | 'lose-host' | 'old-disk' | 'configure' | 'remove';
+/**
+ * A `configure` keeps the members, a `remove` drops the victim, and an `add` admits a blank host with the next name. An
+ * `old-disk` is a copy from the first epoch. With `lose-votes`, the log marks find that the victim's log is too short.
+ * A `foreign-call` or `foreign-refusal` comes from another cluster in a later epoch.
+ */
+export type Disturbance = Restart | Change | 'lose-votes' | 'foreign-call' | 'foreign-refusal';
+
+type Restart = 'crash' | 'lose-disk' | 'lose-host' | 'old-disk';
+type Change = 'configure' | 'remove' | 'add';
 
 export interface Scenario {
   readonly mechanism: string;
@@ -40,9 +52,16 @@ export interface Scenario {
 interface Known {
   readonly id: number;
   readonly host: Host;
-  readonly results: Map<string, Known>;
+  readonly results: Map<string | number, Known>;
   /** For each peer, a number that stands for the messages on their way to it. */
-  readonly outgoing: Map<string, number>;
+  readonly outgoing: number[];
+  /** A bit for each peer that it lists, and for each to which it is connected. */
+  readonly listed: number;
+  readonly connected: number;
+  /** The epoch in which it votes; 0 if none. */
+  readonly votesIn: number;
+  readonly clusterId: string | null;
+  readonly round: number;
 }
 
 export interface State {
@@ -56,34 +75,47 @@ export interface State {
 export interface Move {
   readonly name: string;
   readonly isDisturbance: boolean;
-  readonly take: () => State;
+  readonly take: (state: State) => State | null;
 }
 
-const NAMES = 'abcd';
+const NAMES = 'abcdez';
 const GONE = 'connect ECONNREFUSED';
+
+const memberNamed = (id: string) => ({ id, address: '', weight: 1, publicKey: '' });
 
 export class Cluster {
   readonly initial: State;
+  /** All steps. `take` returns null if its step is not possible in a state, or changes nothing. */
+  readonly moves: readonly Move[];
   readonly #scenario: Scenario;
   readonly #configuration: Configuration;
+  /** The pairs of hosts between which messages arrive at once. */
+  readonly #fastLinks: readonly (readonly [number, number])[];
   readonly #known = new Map<string, Known>();
   readonly #numbers = new Map<string, number>();
   readonly #epochNumbers = new WeakMap<readonly Epoch[], number>();
+  readonly #calls = new Map<number, readonly [caller: Known, callee: Known]>();
 
   constructor(scenario: Scenario, descriptorOf: Configuration['descriptorOf']) {
-    const names = NAMES.slice(0, scenario.size).split('');
-    const members = names.map((id) => ({ id, address: '', weight: 1, publicKey: '' }));
+    const { size, disturbances, victims, hasFastLinks } = scenario;
+    const members = NAMES.slice(0, size).split('').map(memberNamed);
     const configured = { number: 1, mechanism: scenario.mechanism, config: {}, members, featureVersion: 4 };
     this.#scenario = scenario;
-    this.#configuration = { configured, descriptorOf };
-    const hosts = names.map((name) => this.#intern(firstStart(name, this.#configuration)));
+    this.#configuration = { configured, descriptorOf, joins: false };
+    const all = Array.from({ length: size + disturbances.filter((one) => one === 'add').length }, (_, i) => i);
+    const fast = all.filter((i) => hasFastLinks === true && !victims.includes(NAMES[i]!));
+    this.#fastLinks = fast.flatMap((i) => fast.filter((j) => j !== i).map((j) => [i, j] as const));
+    this.moves = [...all.flatMap((i) => this.#movesOf(i, all)), ...this.#disturbances()];
+    const hosts = members.map(({ id }) => this.#intern(firstStart(id, this.#configuration)));
     const blank = { hosts, epochs: [configured], used: 0 };
     this.initial = scenario.foundingRounds === undefined ? this.#settle(blank) : blank;
   }
 
   keyOf({ hosts, epochs, used }: State): string {
-    if (!this.#epochNumbers.has(epochs)) this.#epochNumbers.set(epochs, this.#numberOf(JSON.stringify(epochs)));
-    return [used, this.#epochNumbers.get(epochs), ...hosts.map(({ id }) => id)].join();
+    const number = this.#numberOfEpochs(epochs);
+    const codes = [used, number >>> 16, number];
+    for (const { id } of hosts) codes.push(id >>> 16, id);
+    return String.fromCharCode(...codes);
   }
 
   /** Whether all members of the latest epoch vote in it, and no other host serves. */
@@ -97,102 +129,128 @@ export class Cluster {
   }
 
   isBeyondBounds({ hosts }: State): boolean {
-    const { foundingRounds } = this.#scenario;
-    return (
-      foundingRounds !== undefined &&
-      hosts.some(({ host }) => foundingVoteOf(host.node).promised.round > foundingRounds)
-    );
+    const { foundingRounds = Number.POSITIVE_INFINITY } = this.#scenario;
+    return hosts.some(({ round }) => round > foundingRounds);
   }
 
   /** Throws if a state breaks a promise. A host checks by itself that it never votes as its former self. */
   check({ hosts, epochs }: State): void {
-    const ids = new Set(hosts.flatMap(({ host }) => (isVoting(host) ? clusterIdOf(host.node) : [])));
-    if (ids.size > 1) throw new Error('members vote with different cluster IDs');
-    for (const { host } of hosts)
+    const voter = hosts.find(({ votesIn }) => votesIn > 0);
+    for (const { host, votesIn, clusterId } of hosts) {
+      if (votesIn > 0 && clusterId !== voter!.clusterId) throw new Error('members vote with different cluster IDs');
       if (host.disk.exclusion !== null && isMemberOf(epochs.at(-1)!, host.name))
         throw new Error(`${host.name} is a member, but has stored that it is ${host.disk.exclusion.kind}`);
+      if (votesIn === 0 || host.node.phase.kind !== 'voting') continue;
+      if (host.file?.epoch !== votesIn) throw new Error(`${host.name} serves ahead of its cluster file`);
+      if (votesIn <= (host.disk.exclusion?.epoch ?? 0)) throw new Error(`${host.name} serves after its removal`);
+    }
   }
 
-  /** Returns the steps that are possible in a state. */
-  *moves(state: State): Generator<Move> {
-    const { hasFastLinks } = this.#scenario;
-    for (const move of this.#singleMoves(state))
-      yield hasFastLinks === true ? { ...move, take: () => this.#deliverFast(move.take()) } : move;
+  #move(name: string, isDisturbance: boolean, step: Move['take']): Move {
+    const take = (state: State): State | null => {
+      const next = step(state);
+      return next === null || next === state ? null : this.#deliverFast(next);
+    };
+    return { name, isDisturbance, take };
+  }
+
+  #movesOf(i: number, all: readonly number[]): readonly Move[] {
+    const name = NAMES[i]!;
+    const move = (what: string, step: (state: State, known: Known) => State | null): Move =>
+      this.#move(`${name} ${what}`, false, (state) => (i < state.hosts.length ? step(state, state.hosts[i]!) : null));
+    const withPeer = (j: number): readonly Move[] => [
+      move(`hears from ${NAMES[j]}`, (state) => this.#deliver(state, i, j)),
+      move(`calls ${NAMES[j]}`, (state, { listed }) =>
+        j < state.hosts.length && has(listed, j) && !isConnected(state, i, j) ? this.#call(state, i, j) : null,
+      ),
+    ];
+    return [
+      move('does its next task', (state, { host }) =>
+        host.tasks.length > 0 ? this.#local(state, i, 'work', work) : null,
+      ),
+      ...all.filter((j) => j !== i).flatMap(withPeer),
+      move('decides the next epoch', (state, { votesIn }) => {
+        const next = votesIn > 0 ? state.epochs[votesIn] : undefined;
+        if (next === undefined) return null;
+        const offer = { kind: 'offered', entry: { genesis: genesisOf(next), offer: null } } as const;
+        return this.#local(state, i, this.#numberOfEpochs(state.epochs), (host) => apply(host, offer));
+      }),
+      move('has its readmission accepted', (state, { host: { proposal } }) =>
+        proposal?.number === state.epochs.length + 1 && this.#hasQuorum(state)
+          ? { ...state, epochs: [...state.epochs, proposal] }
+          : null,
+      ),
+      move('waits', (state) => this.#local(state, i, 'tick', tick)),
+    ];
   }
 
   #deliverFast(before: State): State {
-    const others = before.hosts.flatMap(({ host }, i) => (this.#scenario.victims.includes(host.name) ? [] : i));
     let state = before;
-    for (const i of others)
-      for (const j of others) if (isConnected(state.hosts[i]!, state.hosts[j]!)) state = this.#deliver(state, i, j);
+    for (const [i, j] of this.#fastLinks) state = this.#deliver(state, i, j);
     return state === before ? state : this.#deliverFast(state);
   }
 
   #deliver(state: State, i: number, j: number): State {
-    const [known, peer] = [state.hosts[i]!, state.hosts[j]!];
-    const [to, from] = [known.host.name, peer.host.name];
-    const hear = (host: Host): Host =>
-      apply(host, ...messagesFor(peer.host, to).map((message) => ({ kind: 'message', from, message }) as const));
-    return this.#with(state, i, this.#change(known, `${from} ${this.#outgoing(peer, to)}`, hear));
+    if (!isConnected(state, i, j)) return state;
+    const [peer, to, from] = [state.hosts[j]!, NAMES[i]!, NAMES[j]!];
+    peer.outgoing[i] ??= this.#numberOf(JSON.stringify([from, messagesFor(peer.host, to)]));
+    return this.#local(state, i, peer.outgoing[i], (host) =>
+      apply(host, ...messagesFor(peer.host, to).map((message) => ({ kind: 'message', from, message }) as const)),
+    );
   }
 
-  *#singleMoves(state: State): Generator<Move> {
-    for (const [i, known] of state.hosts.entries()) {
-      const { name, tasks, node, proposal } = known.host;
-      const local = (what: string, input: string, change: (host: Host) => Host): Move => ({
-        name: `${name} ${what}`,
-        isDisturbance: false,
-        take: () => this.#with(state, i, this.#change(known, input, change)),
-      });
-      if (tasks.length > 0) yield local('does its next task', 'work', work);
-      for (const [j, peer] of state.hosts.entries()) {
-        if (i === j) continue;
-        const from = peer.host.name;
-        if (isConnected(known, peer))
-          yield { name: `${name} hears from ${from}`, isDisturbance: false, take: () => this.#deliver(state, i, j) };
-        else if (lists(known, peer))
-          yield { name: `${name} calls ${from}`, isDisturbance: false, take: () => this.#call(state, i, j) };
-      }
-      const next = isVoting(known.host) ? state.epochs[node.epoch!.record.number] : undefined;
-      if (next !== undefined)
-        yield local(`decides epoch ${next.number}`, JSON.stringify(next), (host) =>
-          apply(host, { kind: 'offered', entry: { genesis: genesisOf(next), offer: null } }),
-        );
-      if (proposal?.number === state.epochs.length + 1 && this.#hasQuorum(state))
-        yield {
-          name: `the members accept the readmission by ${name}`,
-          isDisturbance: false,
-          take: () => ({ ...state, epochs: [...state.epochs, proposal] }),
-        };
-      yield local('waits', 'tick', (host) => apply(host, { kind: 'tick' }));
-    }
-    for (const [bit, disturbance] of this.#scenario.disturbances.entries())
-      if ((state.used & (1 << bit)) === 0)
-        yield* this.#disturb({ ...state, used: state.used | (1 << bit) }, disturbance);
+  #disturbances(): readonly Move[] {
+    const { disturbances, victims } = this.#scenario;
+    return disturbances.flatMap((what, bit) =>
+      (what === 'add' || what === 'configure' ? [''] : victims.split('')).map((victim) =>
+        this.#move(`${what} ${victim}`.trim(), true, (state) =>
+          has(state.used, bit) ? null : this.#disturb({ ...state, used: state.used | (1 << bit) }, what, victim),
+        ),
+      ),
+    );
   }
 
-  *#disturb(state: State, what: Disturbance): Generator<Move> {
+  #disturb(state: State, what: Disturbance, victim: string): State | null {
     const latest = state.epochs.at(-1)!;
-    for (const [i, { host }] of state.hosts.entries()) {
-      if (!this.#scenario.victims.includes(host.name) || !isMemberOf(latest, host.name)) continue;
-      const move = (take: () => State): Move => ({ name: `${what} ${host.name}`, isDisturbance: true, take });
-      if (what === 'configure' || what === 'remove') {
-        const members = latest.members.filter(({ id }) => what === 'configure' || id !== host.name);
-        const asked = state.hosts.find(
-          (one) => isVoting(one.host) && one.host.node.epoch!.record.number === latest.number,
-        );
-        const next = { ...latest, number: latest.number + 1, members };
-        if (!this.#hasQuorum(state) || !this.#survives(state, next)) continue;
-        yield move(() => ({ ...state, epochs: [...state.epochs, identifyEpoch(asked!.host.node, latest, next)] }));
-      } else if (what === 'crash' || this.#survives(state, latest, host.name)) {
-        // A copy of the present epoch is for the log marks to detect, which are not part of the state machine.
-        if (what === 'old-disk' && (host.file?.epoch ?? 0) <= 1) continue;
-        yield move(() => this.#restart(state, i, what));
-      }
-    }
+    const i = NAMES.indexOf(victim);
+    if (what === 'crash') return i < state.hosts.length ? this.#restart(state, i, what) : null;
+    if (victim !== '' && !isMemberOf(latest, victim)) return null;
+    if (what === 'configure' || what === 'remove' || what === 'add') return this.#changeEpoch(state, what, victim);
+    if (what === 'foreign-call') return this.#local(state, i, what, meetForeigner);
+    if (what === 'foreign-refusal') return this.#refuseFromAbroad(state, i);
+    if (!this.#survives(state, latest, victim)) return null;
+    const { host, votesIn } = state.hosts[i]!;
+    if (what === 'lose-votes') return votesIn > 0 ? this.#local(state, i, what, loseVotes) : null;
+    return what === 'old-disk' && (host.file?.epoch ?? 0) <= 1 ? null : this.#restart(state, i, what);
   }
 
-  #restart(state: State, i: number, what: Exclude<Disturbance, 'configure' | 'remove'>): State {
+  #changeEpoch(state: State, what: Change, victim: string): State | null {
+    const latest = state.epochs.at(-1)!;
+    const staying = { ...latest, number: latest.number + 1, members: latest.members.filter(({ id }) => id !== victim) };
+    if (!this.#hasQuorum(state) || !this.#survives(state, staying)) return null;
+    const { node } = state.hosts.find(({ votesIn }) => votesIn === latest.number)!.host;
+    if (what !== 'add') return { ...state, epochs: [...state.epochs, identifyEpoch(node, latest, staying)] };
+
+    const name = NAMES[state.hosts.length]!;
+    const members = [...latest.members, memberNamed(name)];
+    const configured = { ...this.#configuration.configured, members };
+    const joiner = firstStart(name, { ...this.#configuration, configured, joins: true });
+    // The member that is asked has had the new host's report during the preflight.
+    const asked = { ...node };
+    updatePeer(asked, name, { report: { incarnation: joiner.disk.identity.incarnation } as IdentityReport });
+    const epochs = [...state.epochs, identifyEpoch(asked, latest, { ...staying, members })];
+    return { ...state, hosts: [...state.hosts, this.#intern(joiner)], epochs };
+  }
+
+  /** For one call, a host of another cluster has the address of the first member. */
+  #refuseFromAbroad(state: State, i: number): State {
+    const name = NAMES[i]!;
+    const refusal = `HS-2205: ${describeNonMember('a', name, FOREIGN.number, FOREIGN.clusterId)}`;
+    const cut = this.#local(state, 0, `lost ${name}`, (host) => setLink(host, name, GONE));
+    return this.#local(cut, i, refusal, (host) => setLink(host, 'a', refusal));
+  }
+
+  #restart(state: State, i: number, what: Restart): State {
     const fault = what === 'old-disk' ? { oldDisk: this.initial.hosts[i]!.host.disk } : what;
     const { name } = state.hosts[i]!.host;
     const hosts = state.hosts.map((known, j) =>
@@ -204,12 +262,18 @@ export class Cluster {
   }
 
   #call(state: State, i: number, j: number): State {
-    const caller = state.hosts[i]!;
-    const [from, to] = [caller.host.name, state.hosts[j]!.host.name];
+    const key = state.hosts[i]!.id * 2 ** 24 + state.hosts[j]!.id;
+    if (!this.#calls.has(key)) this.#calls.set(key, this.#answer(state.hosts[i]!, state.hosts[j]!));
+    const [caller, callee] = this.#calls.get(key)!;
+    return withHost(withHost(state, i, caller), j, callee);
+  }
+
+  #answer(caller: Known, called: Known): readonly [Known, Known] {
+    const [from, to] = [caller.host.name, called.host.name];
     const record = caller.host.node.epoch?.record;
     const listedIn = record !== undefined && isMemberOf(record, to) ? record.number : 0;
     const call = { id: from, address: '', listedIn, clusterId: clusterIdOf(caller.host.node), isConnected: false };
-    let callee = state.hosts[j]!;
+    let callee = called;
     if (!lists(callee, caller))
       callee = this.#change(callee, JSON.stringify(call), (host) => apply(host, { kind: 'called', call }));
     const { node } = callee.host;
@@ -222,17 +286,18 @@ export class Cluster {
         id,
         problem,
       );
-    const hosts = state.hosts.with(i, this.#change(caller, `link ${to} ${problem}`, relink(to)));
-    return {
-      ...state,
-      hosts: hosts.with(j, problem === null ? this.#change(callee, `link ${from} null`, relink(from)) : callee),
-    };
+    return [
+      this.#change(caller, `link ${to} ${problem}`, relink(to)),
+      problem === null ? this.#change(callee, `link ${from} null`, relink(from)) : callee,
+    ];
   }
 
   #hasQuorum({ hosts, epochs }: State): boolean {
     const latest = epochs.at(-1)!;
-    const voters = hosts.filter(({ host }) => isVoting(host) && host.node.epoch!.record.number === latest.number);
-    return this.#isQuorum(latest, voters);
+    return this.#isQuorum(
+      latest,
+      hosts.filter(({ votesIn }) => votesIn === latest.number),
+    );
   }
 
   /** Whether the members that keep their data are a quorum, as the fault model demands. */
@@ -250,25 +315,25 @@ export class Cluster {
 
   /** Founds the cluster in one fixed order of steps. Time passes only when nothing else can happen. */
   #settle(blank: State): State {
+    const moves = this.moves.filter(({ isDisturbance }) => !isDisturbance);
+    moves.sort((a, b) => Number(a.name.endsWith('waits')) - Number(b.name.endsWith('waits')));
     for (let state = blank; ;) {
       const key = this.keyOf(state);
-      const moves = [...this.moves(state)].filter(({ isDisturbance }) => !isDisturbance);
-      const inOrder = moves.sort((a, b) => Number(a.name.endsWith('waits')) - Number(b.name.endsWith('waits')));
-      const next = inOrder
+      const next = moves
         .values()
-        .map(({ take }) => take())
-        .find((one) => this.keyOf(one) !== key);
-      if (next === undefined) return state;
+        .map(({ take }) => take(state))
+        .find((one) => one !== null && this.keyOf(one) !== key);
+      if (next == null) return state;
       state = next;
     }
   }
 
-  #with(state: State, i: number, known: Known): State {
-    return state.hosts[i] === known ? state : { ...state, hosts: state.hosts.with(i, known) };
+  #local(state: State, i: number, input: string | number, change: (host: Host) => Host): State {
+    return withHost(state, i, this.#change(state.hosts[i]!, input, change));
   }
 
   /** Only a victim's disk is slow, because only a crash shows when a write was done. */
-  #change(known: Known, input: string, change: (host: Host) => Host): Known {
+  #change(known: Known, input: string | number, change: (host: Host) => Host): Known {
     let result = known.results.get(input);
     if (result === undefined) {
       let host = change(known.host);
@@ -281,13 +346,23 @@ export class Cluster {
   #intern(host: Host): Known {
     const key = hash('sha1', keyOf(host), 'base64');
     if (!this.#known.has(key))
-      this.#known.set(key, { id: this.#known.size, host, results: new Map(), outgoing: new Map() });
+      this.#known.set(key, {
+        id: this.#known.size,
+        host,
+        results: new Map(),
+        outgoing: [],
+        listed: bitsOf(host.links),
+        connected: bitsOf(host.links.filter(({ connected }) => connected)),
+        votesIn: isVoting(host) ? host.node.epoch!.record.number : 0,
+        clusterId: clusterIdOf(host.node),
+        round: foundingVoteOf(host.node).promised.round,
+      });
     return this.#known.get(key)!;
   }
 
-  #outgoing({ host, outgoing }: Known, to: string): number {
-    if (!outgoing.has(to)) outgoing.set(to, this.#numberOf(JSON.stringify(messagesFor(host, to))));
-    return outgoing.get(to)!;
+  #numberOfEpochs(epochs: readonly Epoch[]): number {
+    if (!this.#epochNumbers.has(epochs)) this.#epochNumbers.set(epochs, this.#numberOf(JSON.stringify(epochs)));
+    return this.#epochNumbers.get(epochs)!;
   }
 
   #numberOf(text: string): number {
@@ -296,10 +371,18 @@ export class Cluster {
   }
 }
 
-const lists = ({ host }: Known, peer: Known): boolean => host.links.some(({ id }) => id === peer.host.name);
+const tick = (host: Host): Host => apply(host, { kind: 'tick' });
+const has = (bits: number, i: number): boolean => (bits & (1 << i)) !== 0;
+const bitsOf = (links: Host['links']): number => links.reduce((bits, { id }) => bits | (1 << NAMES.indexOf(id)), 0);
+const lists = ({ listed }: Known, peer: Known): boolean => has(listed, NAMES.indexOf(peer.host.name));
 
-function isConnected(one: Known, other: Known): boolean {
-  const has = ({ host }: Known, peer: Known): boolean =>
-    host.links.some(({ id, connected }) => connected && id === peer.host.name);
-  return has(one, other) && has(other, one);
+function isConnected({ hosts }: State, i: number, j: number): boolean {
+  return Math.max(i, j) < hosts.length && has(hosts[i]!.connected, j) && has(hosts[j]!.connected, i);
+}
+
+function withHost(state: State, i: number, known: Known): State {
+  if (state.hosts[i] === known) return state;
+  const hosts = state.hosts.slice();
+  hosts[i] = known;
+  return { hosts, epochs: state.epochs, used: state.used };
 }

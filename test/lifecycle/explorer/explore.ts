@@ -12,13 +12,32 @@ export interface Exploration {
   readonly failure: string | null;
 }
 
+/** For each state, those from which a step without a disturbance leads to it. They are linked lists in one array. */
+class Sources {
+  readonly #heads: number[] = [];
+  #cells = new Int32Array(1024);
+  #length = 2;
+
+  add(state: number, source: number): void {
+    if (this.#length === this.#cells.length)
+      this.#cells = new Int32Array(this.#cells.buffer.transfer(8 * this.#length));
+    this.#cells[this.#length] = source;
+    this.#cells[this.#length + 1] = this.#heads[state] ?? 0;
+    this.#heads[state] = this.#length;
+    this.#length += 2;
+  }
+
+  *of(state: number): Generator<number> {
+    for (let cell = this.#heads[state] ?? 0; cell !== 0; cell = this.#cells[cell + 1]!) yield this.#cells[cell]!;
+  }
+}
+
 export function explore(scenario: Scenario): Exploration {
   const cluster = new Cluster(scenario, (mechanism) => DESCRIPTORS[mechanism]!);
   const numbers = new Map([[cluster.keyOf(cluster.initial), 0]]);
   const queue: (State | null)[] = [cluster.initial];
   const [parents, names] = [[0], ['']];
-  /** For each state, those from which a step without a disturbance leads to it. */
-  const sources: number[][] = [[]];
+  const sources = new Sources();
   const recovering: number[] = [];
   const failed = (problem: string, at: number, ...last: string[]): Exploration => {
     const story = last;
@@ -30,19 +49,19 @@ export function explore(scenario: Scenario): Exploration {
     queue[number] = null;
     const isBeyond = cluster.isBeyondBounds(state!);
     if (isBeyond || cluster.isWell(state!)) recovering.push(number);
-    for (const { name, isDisturbance, take } of isBeyond ? [] : cluster.moves(state!)) {
+    for (const { name, isDisturbance, take } of isBeyond ? [] : cluster.moves) {
       try {
-        const next = take();
-        if (next === state) continue;
+        const next = take(state!);
+        if (next === null) continue;
         const key = cluster.keyOf(next);
-        if (!numbers.has(key)) {
+        let target = numbers.get(key);
+        if (target === undefined) {
           cluster.check(next);
-          numbers.set(key, queue.push(next) - 1);
+          numbers.set(key, (target = queue.push(next) - 1));
           parents.push(number);
           names.push(name);
-          sources.push([]);
         }
-        if (!isDisturbance) sources[numbers.get(key)!]!.push(number);
+        if (!isDisturbance) sources.add(target, number);
       } catch (thrown) {
         return failed((thrown as Error).message, number, name);
       }
@@ -52,7 +71,7 @@ export function explore(scenario: Scenario): Exploration {
   const canRecover = new Uint8Array(queue.length);
   for (const state of recovering) canRecover[state] = 1;
   for (const state of recovering)
-    for (const source of sources[state]!)
+    for (const source of sources.of(state))
       if (canRecover[source] === 0) canRecover[recovering[recovering.push(source) - 1]!] = 1;
   const stuck = canRecover.indexOf(0);
   return stuck === -1 ? { states: queue.length, failure: null } : failed('the cluster never recovers', stuck);

@@ -1,13 +1,11 @@
 // @module-tag slow
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { anchorProblem } from '../../planted-bugs/plant.ts';
 import { explore } from './explore.ts';
-import { RULES } from './rules.ts';
+import { editOf, RULES } from './rules.ts';
 import { SHORT_SCENARIOS } from './scenarios.ts';
-
-const SOURCE = join(import.meta.dirname, '../../../packages/runtime/host/src/lifecycle');
 
 it.each(Object.entries(SHORT_SCENARIOS))('every interleaving of the scenario %s keeps the promises', (_, scenario) => {
   const { states, failure } = explore(scenario);
@@ -21,8 +19,5 @@ it('the explorer notices a missing safety rule', () => {
 });
 
 it('the source still has the text of each safety rule', () => {
-  const missing = Object.values(RULES).filter(
-    ({ edit: [file, text] }) => !readFileSync(join(SOURCE, file), 'utf8').includes(text),
-  );
-  expect(missing).toEqual([]);
+  expect(Object.values(RULES).flatMap((rule) => anchorProblem(editOf(rule)) ?? [])).toEqual([]);
 });

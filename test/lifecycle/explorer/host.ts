@@ -6,7 +6,7 @@ import { NO_CLUSTER_FILE, type RememberedCluster } from '../../../packages/runti
 import type { Epoch, Genesis } from '../../../packages/runtime/host/src/epoch/epoch.ts';
 import { withIdentity } from '../../../packages/runtime/host/src/epoch/identity.ts';
 import type { Effect } from '../../../packages/runtime/host/src/lifecycle/effects.ts';
-import { followsClusterFile } from '../../../packages/runtime/host/src/lifecycle/knowledge.ts';
+import { followsClusterFile, isMemberOf } from '../../../packages/runtime/host/src/lifecycle/knowledge.ts';
 import { callersOf, handshakeOf } from '../../../packages/runtime/host/src/lifecycle/meeting.ts';
 import {
   initialState,
@@ -47,12 +47,14 @@ export interface Host {
 
 type Draft = { -readonly [Field in keyof Host]: Host[Field] };
 
-/** What all hosts of a cluster have in common. */
-export type Configuration = Pick<Setup, 'configured' | 'descriptorOf'>;
+/** A host's configuration file. */
+export type Configuration = Pick<Setup, 'configured' | 'descriptorOf' | 'joins'>;
 
 /** A tick lets so much time pass that everything which waits is due. */
 const LONG_MS = 1e7;
 const MESSAGE_ORDER = ['life', 'identity', 'at', 'forgot'] as const;
+
+export const FOREIGN = { number: 9, clusterId: 'f'.repeat(32) };
 
 export const genesisOf = (epoch: Epoch): Genesis => ({ epoch, transferred: { kind: 'nothing' } });
 
@@ -88,7 +90,23 @@ export function restart(before: Host, fault: Fault): Host {
   return start(host, before.node.setup);
 }
 
-function start(host: Draft, { configured, descriptorOf }: Configuration): Host {
+export function loseVotes(host: Host): Host {
+  return apply({ ...host, forgotten: host.votedIn }, { kind: 'votes-lost' });
+}
+
+/** Lets a member of another cluster call, which has the same names and a later epoch. It stays connected. */
+export function meetForeigner(before: Host): Host {
+  const { setup } = before.node;
+  const foreigner = { name: 'z', ids: 0, file: null, votedIn: 0, forgotten: 0 } as Draft;
+  const members = [...setup.configured.members, { ...setup.configured.members[0]!, id: 'z' }];
+  foreigner.disk = { ...blankDisk(foreigner), latest: { ...setup.configured, ...FOREIGN, members } };
+  const messages = messagesFor(setLink(start(foreigner, setup), before.name, null), before.name);
+  const call = { id: 'z', address: '', listedIn: FOREIGN.number, clusterId: FOREIGN.clusterId, isConnected: false };
+  const host = setLink(apply(before, { kind: 'called', call }), 'z', null);
+  return apply(host, ...messages.map((message) => ({ kind: 'message', from: 'z', message }) as const));
+}
+
+function start(host: Draft, { configured, descriptorOf, joins }: Configuration): Host {
   const { name: self, disk, file } = host;
   const clusterFile = { ...NO_CLUSTER_FILE, found: file, isWritable: true };
   const identity = { clusterFile, rejoins: true, refounds: false, listensFirst: false };
@@ -98,7 +116,7 @@ function start(host: Draft, { configured, descriptorOf }: Configuration): Host {
     process,
     configured,
     configuredPeers: [],
-    joins: false,
+    joins,
     identity,
     descriptorOf,
     defaultsOf: () => ({}),
@@ -117,8 +135,9 @@ function start(host: Draft, { configured, descriptorOf }: Configuration): Host {
 function entered({ node }: Host, record: Epoch): LifecycleEvent {
   const digest = JSON.stringify(record);
   const descriptor = node.setup.descriptorOf(record.mechanism);
+  const hasBeenMember = (id: string): boolean => [node.setup.configured, record].some((one) => isMemberOf(one, id));
   const loaded = { record, descriptor, recordDigest: digest, digest, logEpoch: record.number };
-  return { kind: 'entered', epoch: { ...loaded, hasCheckpoint: false, hasRecords: false, hasBeenMember: () => true } };
+  return { kind: 'entered', epoch: { ...loaded, hasCheckpoint: false, hasRecords: false, hasBeenMember } };
 }
 
 /** Returns the host after some events. Its queued work is left to `work`. */
@@ -264,6 +283,8 @@ function withoutTime(node: Lifecycle, now: number): Lifecycle {
           earlyHandshakes: peer.earlyHandshakes.filter(
             ({ epoch }) => epoch > (votes(node) ? node.epoch!.record.number : 0),
           ),
+          // No host has a clone, so an earlier process never speaks again.
+          processes: peer.processes.slice(-1),
           sentReport: null,
           announcedAt: -LONG_MS,
         },
@@ -279,27 +300,35 @@ function withoutTime(node: Lifecycle, now: number): Lifecycle {
   };
 }
 
+const texts = new Map<string, number>();
+const numbers = new WeakMap<object, number>();
+
+/** Returns a number that is the same for equal values. Hosts share most of their parts, so it is rarely computed. */
+function numberOf(value: object | null): number {
+  if (value === null) return -1;
+  let number = numbers.get(value);
+  if (number === undefined) {
+    const text = JSON.stringify(value, (key, part: unknown) => (key === 'error' || key === 'descriptor' ? null : part));
+    number = texts.get(text) ?? texts.size;
+    texts.set(text, number);
+    numbers.set(value, number);
+  }
+  return number;
+}
+
 /** Returns a text that is the same for two hosts exactly if they behave the same from now on. */
-export function keyOf({ node, ...host }: Host): string {
-  const { setup, epoch, memory, saved, peers, ...rest } = node;
+export function keyOf(host: Host): string {
+  const { node, disk, file, links, tasks, sent, proposal, ...own } = host;
+  const { setup, facts: _, phase, epoch, memory, saved, seen, peers, ...rest } = node;
+  const parts = [disk, file, links, tasks, proposal, setup, phase, epoch?.record ?? null, memory, saved, seen];
   const unsaved = [
     memory.identity !== saved.identity,
     memory.cluster !== saved.cluster,
     memory.exclusion !== saved.exclusion,
   ];
-  const sent = Object.keys(host.sent)
+  const messages = Object.keys(sent)
     .sort()
-    .map((to) => [to, messagesFor({ node, ...host }, to)]);
-  const parts = [
-    { ...host, sent },
-    rest,
-    setup.process,
-    setup.identity,
-    epoch?.digest,
-    memory,
-    saved,
-    unsaved,
-    [...peers],
-  ];
-  return JSON.stringify(parts, (key, value: unknown) => (key === 'error' || key === 'descriptor' ? undefined : value));
+    .map((to) => [to, ...messagesFor(host, to).map((message) => Object.values(message))]);
+  const known = [...peers].map(([id, peer]) => [id, ...Object.values({ ...peer, report: numberOf(peer.report) })]);
+  return JSON.stringify([own, rest, parts.map(numberOf), unsaved, messages, known]);
 }

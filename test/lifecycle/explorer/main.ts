@@ -5,8 +5,10 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
+import { runDirectedTest } from '../../planted-bugs/directed-test.ts';
+import { plantOnLoad } from '../../planted-bugs/load-hook.ts';
 import type { Scenario } from './cluster.ts';
-import { removeRule, RULES } from './rules.ts';
+import { editOf, RULES } from './rules.ts';
 import { SCENARIOS } from './scenarios.ts';
 
 const options = { without: { type: 'string' }, rules: { type: 'boolean' } } as const;
@@ -42,8 +44,11 @@ if (values.rules === true) {
   }
 } else {
   const rule = lookUp(RULES, values.without);
-  removeRule(rule);
-  const failure = await check(rule.check);
+  plantOnLoad(editOf(rule));
+  const failure =
+    typeof rule.check === 'string'
+      ? await check(rule.check)
+      : (runDirectedTest(rule.check, editOf(rule)).caught?.message.split('\n', 2).join(': ') ?? null);
   const isCaught = failure !== null && rule.failure.test(failure);
   console.log(
     `Without "${values.without}", ${isCaught ? 'as expected' : 'UNEXPECTEDLY'}: ${failure ?? 'nothing fails'}`,

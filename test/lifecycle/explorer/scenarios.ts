@@ -12,10 +12,15 @@ export const SHORT_SCENARIOS = {
   'old-disk': { ...THREE, ...FAST, disturbances: ['configure', 'old-disk'] },
   removal: { ...THREE, disturbances: ['remove', 'crash'] },
   'removal-of-four': { ...FOUR, disturbances: ['remove'] },
+  addition: { ...THREE, ...FAST, size: 2, disturbances: ['add', 'crash'] },
+  'other-cluster': { ...THREE, ...FAST, disturbances: ['foreign-call', 'foreign-refusal', 'configure'] },
 } as const satisfies Record<string, Scenario>;
 
 export const SCENARIOS = {
   ...SHORT_SCENARIOS,
+  'addition-and-lost-votes': { ...THREE, ...FAST, size: 2, disturbances: ['add', 'lose-votes'] },
+  'addition-and-lost-host': { ...THREE, ...FAST, size: 2, victims: 'b', disturbances: ['add', 'lose-host'] },
+  'addition-of-fourth': { ...THREE, ...FAST, victims: 'd', disturbances: ['add'] },
   'founding-with-crash': { ...THREE, ...FAST, victims: 'a', disturbances: ['crash'], foundingRounds: 1 },
   'lost-disk-and-crash': { ...THREE, ...FAST, disturbances: ['lose-disk', 'crash'] },
   'lost-disk-and-change': { ...THREE, ...FAST, disturbances: ['lose-disk', 'configure'] },
