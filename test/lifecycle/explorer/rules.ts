@@ -106,8 +106,8 @@ export const RULES: Readonly<Record<string, Rule>> = {
   },
   'only a refusal from a later epoch proves a removal': {
     edit: ['exclusion.ts', '> node.epoch!.record.number', '> 0'],
-    check: 'addition',
-    failure: /has stored that it is refused/,
+    check: 'laggard-refuses-member-that-is-added-again.life',
+    failure: /has stopped as if it had been removed/,
   },
   'a node does not enter an epoch that lacks it': {
     edit: ['switching.ts', '!isMemberOf(epoch, setup.self)', 'false'],
