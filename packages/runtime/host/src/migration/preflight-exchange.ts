@@ -112,7 +112,8 @@ export class PreflightExchange {
     const known = new Set(current.members.map((member) => member.id));
     const newcomers = to.members.filter((member) => !known.has(member.id));
     const all = [...known, ...newcomers.map((member) => member.id)].sort();
-    const invited = [...newcomers, ...movedBetween(current, to)];
+    const moved = movedBetween(current, to);
+    const invited = [...newcomers, ...moved];
     if (invited.length > 0) this.#deps.invite(invited);
     const others = all.filter((member) => member !== self);
     // Always wait for a new member to connect. It may reuse the name of a removed member that still counts as
@@ -122,6 +123,8 @@ export class PreflightExchange {
       isNewLink(id) ? presence(id) !== 'connected' : presence(id) === 'pending';
     const awaited = (): NodeId[] => (this.#deps.epochNumber() === current.number ? others.filter(isAwaited) : []);
     await this.#waitFor(awaited, CONNECT_MS, until);
+    // The connection to a member that has moved may still lead to its former process. The new one is asked again.
+    const mayReconnect = moved.map((member) => member.id).filter((member) => presence(member) === 'connected');
     const id = ++this.#lastId;
     const epoch = encodeEpoch(to);
     this.#requests.set(id, { epoch, featureVersion: featureVersionOf(to), answers });
@@ -131,7 +134,8 @@ export class PreflightExchange {
     }
     if (all.includes(self)) answers.set(self, await this.#runPreflight(to, self));
     // Do not wait for members that have disconnected: they did not get the request or cannot answer it.
-    const isSilent = (other: NodeId): boolean => !answers.has(other) && presence(other) === 'connected';
+    const isSilent = (other: NodeId): boolean =>
+      !answers.has(other) && (presence(other) === 'connected' || mayReconnect.includes(other));
     const silent = (): NodeId[] => (this.#deps.epochNumber() === current.number ? others.filter(isSilent) : []);
     await this.#waitFor(silent, PREPARE_MS, until).finally(() => this.#requests.delete(id));
     return new Map(all.map((member) => [member, answers.get(member) ?? { kind: 'unreachable' }]));

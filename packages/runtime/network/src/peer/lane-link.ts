@@ -13,6 +13,8 @@ import type { HandshakeMessage } from './transport.ts';
 export interface LaneContext {
   readonly time: TransportTime;
   readonly random: Random;
+  /** The random ID of this transport, by which peers tell it from earlier processes of the node. */
+  readonly process: string;
   /** See `PeerAddress.isEager`. */
   readonly isEager?: () => boolean;
   readonly limits: { readonly queueBytes: number; readonly messageBytes: number };
@@ -26,6 +28,9 @@ export interface LaneOwner extends LaneListener {
   readonly chunks: LaneChunks;
 }
 
+/** The header of a call, and of its answer, that names the sender's process. Releases before 0.5.0 omit it. */
+export const PROCESS_HEADER = 'hypersync-process';
+
 export const TIMED_OUT = 'the connection timed out';
 
 /** Heartbeat intervals without an incoming frame after which a connection is replaced. */
@@ -35,6 +40,8 @@ interface Connection {
   readonly lane: LaneStream;
   /** Whether both sides have accepted the connection. */
   ready: boolean;
+  /** The process at the other end; null if it has not named itself. */
+  peerProcess: string | null;
   /** Age in heartbeat intervals. */
   age: number;
   /** The last handshake message sent on this connection. */
@@ -89,6 +96,15 @@ export class LaneLink {
     return this.#connection?.ready ?? false;
   }
 
+  /** Whether the lane is open to another process than this one, as far as both have named themselves. */
+  leadsElsewhere(process: string | null): boolean {
+    return process !== null && (this.peerProcess ?? process) !== process;
+  }
+
+  get peerProcess(): string | null {
+    return this.#connection?.peerProcess ?? null;
+  }
+
   /** The stream of the current connection, once that is ready. */
   get stream(): LaneStream | null {
     return this.#connection?.ready === true ? this.#connection.lane : null;
@@ -116,8 +132,10 @@ export class LaneLink {
     const connection = this.#begin(call, hangUp);
     call.once('end', () => call.end());
     call.once('close', () => this.#onClosed(connection, 'the peer closed the connection'));
-    call.sendMetadata(new Metadata());
-    this.#onAccepted(connection);
+    const answer = new Metadata();
+    answer.set(PROCESS_HEADER, this.#context.process);
+    call.sendMetadata(answer);
+    this.#onAccepted(connection, call.metadata);
   }
 
   /** Must be called once per heartbeat interval. */
@@ -151,7 +169,7 @@ export class LaneLink {
       const { address, stream, close } = dial();
       this.#address = address;
       const connection = this.#begin(stream, close);
-      stream.once('metadata', () => this.#onAccepted(connection));
+      stream.once('metadata', (answer: Metadata) => this.#onAccepted(connection, answer));
       stream.once('status', ({ code, details }: StatusObject) => {
         this.#onClosed(connection, code === status.OK ? 'the peer closed the connection' : plainReason(details));
         close();
@@ -180,11 +198,12 @@ export class LaneLink {
       },
     };
     const lane: LaneStream = new LaneStream(stream, time, limits, listener, this.#owner.chunks);
-    this.#connection = { lane, ready: false, age: 0, sentHandshake: null, hangUp };
+    this.#connection = { lane, ready: false, peerProcess: null, age: 0, sentHandshake: null, hangUp };
     return this.#connection;
   }
 
-  #onAccepted(connection: Connection): void {
+  #onAccepted(connection: Connection, headers: Metadata): void {
+    connection.peerProcess = processIn(headers);
     if (this.#owner.needsProbe()) connection.lane.sendProbe(() => this.#ready(connection));
     else this.#ready(connection);
   }
@@ -215,6 +234,10 @@ export class LaneLink {
     }
     this.#owner.changed(problem);
   }
+}
+
+export function processIn(headers: Metadata): string | null {
+  return headers.get(PROCESS_HEADER)[0]?.toString() ?? null;
 }
 
 /** Sends the handshake message unless this connection already has. Returns false if the queue has no space for it. */

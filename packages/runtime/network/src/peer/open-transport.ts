@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { TLSSocket, type SecureContextOptions } from 'node:tls';
 import { status } from '@grpc/grpc-js';
-import { codes, HyperSyncError, LIMITS, systemRandom, type ErrorCode, type Random } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, systemRandom, toHex, type ErrorCode, type Random } from '@hypersync/base';
 import { memoryBudget } from '@hypersync/base/memory-budget';
 import { SUSPECT_PHI, type Lane, type NodeId } from '@hypersync/interface';
 import { ChunkExchange } from '../chunks/chunk-exchange.ts';
@@ -13,6 +13,7 @@ import { dial, type Dialled } from '../grpc/dialer.ts';
 import { listen, type Call, type GrpcListener } from '../grpc/listener.ts';
 import { describeNode } from '../tls/identity.ts';
 import { FRAME_PAYLOAD } from '../grpc/frame-writer.ts';
+import { PROCESS_HEADER, processIn } from './lane-link.ts';
 import { PeerLink, type PeerContext, type Purpose } from './peer-link.ts';
 import { listenerOf } from '../primitives/address.ts';
 import { describeNonMember } from './non-member.ts';
@@ -148,6 +149,7 @@ class MemberTransport implements GrpcTransport {
     this.#context = {
       time,
       random,
+      process: toHex(random.bytes(8)),
       handlers,
       chunks: new ChunkExchange(time, () => handlers.mayOfferChunks?.() ?? false),
       interval,
@@ -263,6 +265,7 @@ class MemberTransport implements GrpcTransport {
         'hypersync-cluster': this.#cluster,
         'hypersync-lane': purpose,
         'hypersync-address': this.address,
+        [PROCESS_HEADER]: this.#context.process,
         'hypersync-epoch': String(peer.listedIn ?? 0),
         ...(this.#clusterId !== undefined && { 'hypersync-cluster-id': this.#clusterId }),
         ...(peer.announcesMove === true && { 'hypersync-moved': 'true' }),
@@ -327,7 +330,7 @@ class MemberTransport implements GrpcTransport {
     if (lane === 'knock' && from > this.self) {
       call.end();
       this.#discovery?.miss();
-      link.onDialBack(address, header('moved') === 'true');
+      link.onDialBack(address, header('moved') === 'true', processIn(call.metadata));
       return false;
     }
     if (from > this.self)

@@ -33,6 +33,7 @@ const STEPS = [1 / 8, 1 / 4, 1 / 2, 1, 2];
 /** Dial-back requests without a connection after which the other of a peer's two addresses is tried. */
 const REQUESTS_PER_ADDRESS = 2;
 
+const RESTARTED = 'the peer has restarted';
 const STALLED =
   'data stopped arriving although both nodes run; the likely cause is a wrong MTU or a firewall that drops large packets';
 /** Problems that say more about a peer than an earlier stall does. */
@@ -190,8 +191,13 @@ export class PeerLink {
     this.#lanes[lane].accept(call, hangUp);
   }
 
-  /** Handles a dial-back request by dialing both lanes immediately. `named` is where the peer says that it listens. */
-  onDialBack(named: string | null = null, hasMoved = false): void {
+  /**
+   * Handles a dial-back request by dialing both lanes immediately.
+   * @param named Where the peer says that it listens.
+   * @param process The process that asks. It replaces a connected one only if that is silent, since it may be a clone.
+   */
+  onDialBack(named: string | null = null, hasMoved = false, process: string | null = null): void {
+    if (this.state.suspected) this.#closeLanesExceptTo(process);
     const { address, fallbackAddress, mayMove = false } = this.peer;
     const isOnlyAddress = named === address && fallbackAddress === undefined;
     if ((mayMove || hasMoved) && !this.#connected) this.#chooseAddress(isOnlyAddress ? null : named);
@@ -265,6 +271,11 @@ export class PeerLink {
     return Object.values(this.#lanes).some(({ stream }) => stream?.backlog.isMoving(now));
   }
 
+  /** A connection can outlast the peer's process, and would swallow messages until it times out. */
+  #closeLanesExceptTo(process: string | null): void {
+    for (const lane of Object.values(this.#lanes)) if (lane.leadsElsewhere(process)) lane.hangUp(RESTARTED);
+  }
+
   #closeStalled(): void {
     this.#path = 'stalled';
     this.hangUp(STALLED);
@@ -320,7 +331,8 @@ export class PeerLink {
       needsProbe: () => this.#path !== 'sound',
       fault: (what) => this.#context.fault(this.peer, what),
       changed: (problem) => {
-        if (problem !== null) this.#onLaneLost(lane, problem);
+        if (problem === null) this.#closeLanesExceptTo(this.#lanes[lane].peerProcess);
+        else this.#onLaneLost(lane, problem);
         this.#changed(problem);
       },
     };
