@@ -219,7 +219,10 @@ async function start(
   const first = latest?.genesis ?? firstEpoch(options);
   const { epoch } = first;
   const identity = await identitySettingsOf(options, latest === null);
-  admit(epoch, latest === null && identity.clusterFile.found === null ? epoch.members.length : null);
+  // The peers of a node that joins may include the member that it replaces. The change that adds it is checked.
+  if (latest === null && options.joins === true)
+    admit({ ...epoch, members: epoch.members.filter(({ id }) => id === self) }, null);
+  else admit(epoch, latest === null && identity.clusterFile.found === null ? epoch.members.length : null);
   await claimForMachine(options.dataDir, machine, latest === null);
   const node: Node = new Node(
     {

@@ -18,7 +18,9 @@ export async function checkMechanism(
   const { entry, descriptor } = host.plugin(mechanism);
   // Once the cluster is bootstrapped, its stored membership overrides the configuration file.
   if (!hasEpochs(dataDir)) {
-    checkNodes(members, entry, host.limits);
+    // The peers of a node that joins may include the member that it replaces. The change that adds it is checked.
+    if (configuration.joins) checkNodes(1, entry, host.limits, 'present');
+    else checkNodes(members, entry, host.limits);
     requirePublicKeys(descriptor, keylessIn(configuration));
   }
   const [problem] = await validateMechanismConfig(host, mechanism, config, members);
