@@ -1,7 +1,7 @@
 import { HyperSyncError } from '@hypersync/base';
 import type { DurableImage, Persist } from '@hypersync/interface';
 import { memoryBlobs, type BlobStore } from '@hypersync/state';
-import { MemoryDisk, type Disk } from '@hypersync/storage';
+import { applyWrites, MemoryDisk, type Disk } from '@hypersync/storage';
 import type { StoredExclusion } from '../../packages/runtime/host/src/datadir/exclusion-file.ts';
 import type { NodeStorage, SetAsideLog } from '../../packages/runtime/host/src/datadir/node-storage.ts';
 import { withRecoverySteps } from '../../packages/runtime/host/src/datadir/recovery-steps.ts';
@@ -63,6 +63,13 @@ class Log extends MemoryDisk {
       else for (const key of image.keys()) if (key >= write.from && key < write.to) image.delete(key);
     }
     return image;
+  }
+
+  /** Returns the changes by the records after the first `count`. */
+  changesAfter(count: number): SetAsideLog['later'] {
+    const later = new Map<string, Uint8Array | null>();
+    for (const { writes } of this.#records.slice(count).flat()) applyWrites(later, writes);
+    return later;
   }
 }
 
@@ -143,6 +150,12 @@ export class SimulatedDataDirectory {
       },
       openDisk: (epoch) => this.#openDisk(incarnation, epoch, () => storageIds.flush()),
       readSetAside: async (epoch) => this.#setAside.get(epoch) ?? null,
+      setAsideIfDamaged: async (epoch) => {
+        const log = this.#logs.get(epoch);
+        if (log === undefined || !this.#damaged.has(log)) return false;
+        await change('it sets a log aside', null, () => this.#setAside.set(epoch, this.#remainsOf(epoch, log)));
+        return true;
+      },
       isCatchingUp: async (epoch) => this.#catchingUp.has(epoch),
       markCatchingUp: (epoch, isSet) =>
         isSet
@@ -208,8 +221,7 @@ export class SimulatedDataDirectory {
   async withEpochsSetAside(storageId: string): Promise<SimulatedDataDirectory> {
     const epoch = this.latest?.genesis.epoch ?? null;
     const next = await this.#withCheckpoints({ own: storageId, epoch: 0, others: {}, forgotten: epoch?.number ?? 1 });
-    for (const [number, log] of this.#logs)
-      next.#setAside.set(number, { image: this.#intactPartOf(log), ...originOf(number, this.#ids, epoch) });
+    for (const [number, log] of this.#logs) next.#setAside.set(number, this.#remainsOf(number, log));
     return next;
   }
 
@@ -220,6 +232,11 @@ export class SimulatedDataDirectory {
     const offered = latest?.offer?.flatMap(({ values }) => values) ?? [];
     const blobs = (await this.blobs.list()).map((name) => this.#readBlob(name));
     return Buffer.concat([...(latest === null ? [] : [encodeGenesis(latest.genesis)]), ...offered, ...logs, ...blobs]);
+  }
+
+  #remainsOf(epoch: number, log: Log): SetAsideLog {
+    const later = log.changesAfter((this.#damaged.get(log) ?? log.records) + 1);
+    return { image: this.#intactPartOf(log), later, ...originOf(epoch, this.#ids, this.latest?.genesis.epoch ?? null) };
   }
 
   #intactPartOf(log: Log): DurableImage {

@@ -80,20 +80,23 @@ it('a Byzantine member with a damaged log keeps its files aside and rejoins, unl
   expect((await damaged.cli('status')).running.identity.clusterId).toBe(await clusterIdOf(first));
 });
 
-it('a member without a quorum passes on the writes that precede the damage in its log', async () => {
+it('a member without a quorum passes on the writes before and after the damage in its log', async () => {
   const [other, damaged] = await startInProcess(2, 'crdt');
   for (const member of [other, damaged])
     await eventually(async () => expect(await clusterIdOf(member)).toBeTypeOf('string'));
   await other.stop();
   for (const value of ['blue', 'green']) await put(damaged, value);
+  await damaged.cli('propose', 'shape', 'round');
   await damaged.stop();
   const log = damaged.pathOf('data/epochs/1/log/0000000001.log');
   const bytes = readFileSync(log);
   bytes[bytes.indexOf('green')]! ^= 1;
+  bytes.fill(0, 0, 512);
   writeFileSync(log, bytes);
 
   await Promise.all([other.start(), damaged.start()]);
   for (const member of [other, damaged]) await expectValue(member, 'blue');
+  await eventually(async () => expect((await other.run('read', 'shape')).stdout).toMatch(/^round/));
   await eventually(async () => expect(existsSync(damaged.pathOf('data/epochs/2/behind'))).toBe(false));
 });
 

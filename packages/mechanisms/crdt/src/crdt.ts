@@ -1,4 +1,4 @@
-import { AntiEntropyTimer, EpochEnd, FrontierCut, Prng, StateWriter, Writers } from '@hypersync/consensus-kit';
+import { AntiEntropyTimer, EpochEnd, FrontierCut, Prng, Salvage, StateWriter, Writers } from '@hypersync/consensus-kit';
 import { covers, equalVectors, invariant, type Vector } from '@hypersync/consensus-kit';
 import type {
   ConsensusMechanism,
@@ -17,6 +17,7 @@ import { authorOf, batchesOf, decodeDelta, encodeDelta, type Delta } from './del
 import { DESCRIPTOR } from './descriptor.ts';
 import { EarlyDeltas } from './replication/early-deltas.ts';
 import { readImage } from './storage/image.ts';
+import { readSalvagedEdits, type SalvagedEdit } from './storage/salvage.ts';
 import { valuesOf } from './objects.ts';
 import { Replica } from './replica.ts';
 import { Peers } from './replication/peers.ts';
@@ -41,6 +42,7 @@ export class Crdt implements ConsensusMechanism<G> {
   readonly #writers: Writers;
   readonly #self: number;
   readonly #config: CrdtConfig;
+  readonly #salvage: Salvage<SalvagedEdit>;
   #prng: Prng;
   #replica: Replica;
   #peers: Peers;
@@ -56,9 +58,10 @@ export class Crdt implements ConsensusMechanism<G> {
   /** Status counters: malformed and forged messages received, and full states and parts sent. */
   #counts = { malformed: 0, forged: 0, wholes: 0, parts: 0 };
 
-  private constructor(init: MechanismInit) {
+  private constructor(init: MechanismInit, writers: Writers, salvage: Salvage<SalvagedEdit>) {
     this.#init = init;
-    this.#writers = new Writers(init);
+    this.#writers = writers;
+    this.#salvage = salvage;
     this.#self = this.#writers.self;
     this.#config = readConfig(init.config);
     this.#prng = new Prng(init.seed);
@@ -83,8 +86,12 @@ export class Crdt implements ConsensusMechanism<G> {
    * @throws RangeError if the state is corrupt or belongs to another lineage.
    */
   static create(init: MechanismInit, durable: DurableImage): Crdt {
-    const node = new Crdt(init);
-    const restored = readImage(durable, init.epoch, node.#writers);
+    const writers = new Writers(init);
+    const { image, salvage } = Salvage.open(durable, writers, (changes, former) =>
+      readSalvagedEdits(changes, former, writers.count),
+    );
+    const node = new Crdt(init, writers, salvage);
+    const restored = readImage(image, init.epoch, writers);
     if (restored === null) return node;
     node.#fresh = restored.epoch < init.epoch;
     node.#isFetching = restored.isFetching;
@@ -101,6 +108,8 @@ export class Crdt implements ConsensusMechanism<G> {
     if (this.#fresh && this.#isFetching) disk.fetching(true);
     this.#fresh = false;
     for (const input of inputs) this.#handle(now, input);
+    if (this.#availability === 'open')
+      for (const repeat of this.#salvage.take(output, this.#vector)) repeat(this.#replica);
     this.#requests.resume(now, this.#replica, this.#availability);
     this.#settle(now);
     if (this.#peers.fences !== fences) disk.fences(this.#writers, this.#peers.fences);
@@ -225,6 +234,7 @@ export class Crdt implements ConsensusMechanism<G> {
     const theirs = matrix[sender]!;
     const isPeerFetching = presence?.isFetching === true;
     this.#peers.noteReport(sender, theirs, presence?.fences);
+    this.#salvage.noteReport(sender, theirs);
     if (!isPeerFetching && covers(this.#vector, theirs)) this.#finishFetching(); // the state may be empty
     this.#answer(now, sender, theirs);
     // Reply even when up to date if the sender does not know that yet. This lets it prune its delta log.
@@ -262,7 +272,8 @@ export class Crdt implements ConsensusMechanism<G> {
 
   #digestMessage(answered: boolean): Message {
     const { fences } = this.#peers;
-    const digest: Digest = { type: 'digest', matrix: this.#peers.matrix(this.#vector), cut: this.#end.cut, answered };
+    const matrix = this.#salvage.asking(this.#peers.matrix(this.#vector));
+    const digest: Digest = { type: 'digest', matrix, cut: this.#end.cut, answered };
     return this.#isFetching || fences.size > 0
       ? { ...digest, presence: { isFetching: this.#isFetching, fences } }
       : digest;
@@ -311,7 +322,8 @@ export class Crdt implements ConsensusMechanism<G> {
   /** Sends a digest to a present peer, preferably a lagging one, and to an absent peer. */
   #sendDigests(now: Micros): void {
     const needsAll = this.#isFetching || (this.#end.frozen && !this.#end.sealed);
-    const lagging = needsAll ? this.#writers.peers : this.#peers.differingFrom(this.#vector);
+    const differing = [...new Set([...this.#peers.differingFrom(this.#vector), ...this.#salvage.awaited])];
+    const lagging = needsAll ? this.#writers.peers : differing;
     const isDue = this.#timer.digestDue(now, lagging.length > 0, this.#prng);
     if (!isDue || this.#transfers.isReceiving(now)) return;
 
@@ -357,6 +369,7 @@ export class Crdt implements ConsensusMechanism<G> {
       detail: {
         mutations: this.#vector.reduce((sum, counter) => sum + counter, 0),
         ...this.#replica.counters(),
+        ...this.#salvage.counters,
         early: this.#early.count,
         dropped: this.#early.dropped,
         ...this.#counts,
@@ -369,6 +382,7 @@ export class Crdt implements ConsensusMechanism<G> {
   fingerprint(): Uint8Array {
     const state = new StateWriter();
     this.#replica.writeTo(state);
+    this.#salvage.writeTo(state);
     for (const part of [this.#peers, this.#requests, this.#early, this.#transfers, this.#end, this.#timer]) {
       part.writeTo(state);
     }
@@ -376,7 +390,7 @@ export class Crdt implements ConsensusMechanism<G> {
   }
 
   clone(): Crdt {
-    const copy = new Crdt(this.#init);
+    const copy = new Crdt(this.#init, this.#writers, this.#salvage.clone());
     copy.#prng = this.#prng.clone();
     copy.#replica = this.#replica.clone();
     copy.#peers = this.#peers.clone();

@@ -36,7 +36,7 @@ export const DESCRIPTOR: Descriptor<'convergent'> = {
     stop: 'frontier',
     maxFeatureVersion: 5,
     keyed: { watch: true },
-    continues: { fixedSettings: [] },
+    continues: { fixedSettings: [], salvages: true },
   },
   api: API,
   limits: {

@@ -31,7 +31,7 @@ export const DESCRIPTOR: Descriptor<'convergent'> = {
     stop: 'frontier',
     maxFeatureVersion: 5,
     exports: true,
-    continues: { fixedSettings: ['authentication'] },
+    continues: { fixedSettings: ['authentication'], salvages: true },
   },
   api: API,
 };

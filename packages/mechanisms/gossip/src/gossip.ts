@@ -1,4 +1,13 @@
-import { Authorship, EpochEnd, Prng, StateWriter, type Authored, type StableOutput } from '@hypersync/consensus-kit';
+import {
+  Authorship,
+  EpochEnd,
+  Prng,
+  Salvage,
+  StateWriter,
+  Writers,
+  type Authored,
+  type StableOutput,
+} from '@hypersync/consensus-kit';
 import type {
   ConsensusMechanism,
   DurableImage,
@@ -28,6 +37,7 @@ import { encodeSealedState } from './state-transfer.ts';
 import type { ImageWriter } from './store/image-writer.ts';
 import { readImage } from './store/image.ts';
 import type { RumourStore } from './store/rumour-store.ts';
+import { readSalvagedRumours } from './store/salvage.ts';
 import { decodeMessage, encodeMessage, isAllowed, type Outgoing, type Body } from './wire.ts';
 
 type G = 'convergent';
@@ -54,6 +64,7 @@ export class Gossip implements ConsensusMechanism<G> {
   readonly #disk: ImageWriter;
   readonly #store: RumourStore;
   readonly #end: EpochEnd<G>;
+  readonly #salvage: Salvage<Rumour>;
   #prng: Prng;
   #overlay: Overlay;
   #membership: Membership;
@@ -67,7 +78,7 @@ export class Gossip implements ConsensusMechanism<G> {
   #phase: 'entering' | 'restarting' | 'running' = 'entering';
   #malformed = 0;
 
-  private constructor(init: MechanismInit, replica: Replica, end: EpochEnd<G>) {
+  private constructor(init: MechanismInit, replica: Replica, end: EpochEnd<G>, salvage: Salvage<Rumour>) {
     const { nodes, self, peers, count, retired, since } = replica.writers;
     this.#init = init;
     this.#members = nodes;
@@ -79,6 +90,7 @@ export class Gossip implements ConsensusMechanism<G> {
     this.#disk = replica.disk;
     this.#store = replica.store;
     this.#end = end;
+    this.#salvage = salvage;
     this.#prng = new Prng(init.seed);
     const signers = { self: init.self, members: [...new Set(nodes)], epoch: since };
     this.#authorship = new Authorship({ ...signers, signs: this.#config.signs, domain: 'hypersync gossip' });
@@ -94,10 +106,14 @@ export class Gossip implements ConsensusMechanism<G> {
    * @throws RangeError if the state is corrupt or belongs to another lineage.
    */
   static create(init: MechanismInit, durable: DurableImage): Gossip {
-    const restored = readImage(durable, init);
+    const writers = new Writers(init);
+    const { image, salvage } = Salvage.open(durable, writers, (changes, former) =>
+      readSalvagedRumours(changes, former, writers.count),
+    );
+    const restored = readImage(image, init);
     const replica = new Replica(init, restored);
-    const { nodes, self, retired } = replica.writers;
-    const node = new Gossip(init, replica, new EpochEnd(init.epoch, nodes, self, restored.cut, retired));
+    const { nodes, self, retired } = writers;
+    const node = new Gossip(init, replica, new EpochEnd(init.epoch, nodes, self, restored.cut, retired), salvage);
     if (restored.isJoining) node.#join = new Join(init.now);
     if (restored.writtenIn === 'none') return node;
 
@@ -167,6 +183,21 @@ export class Gossip implements ConsensusMechanism<G> {
     const { view, isAlive } = this.#membership;
     const parts = { replica: this.#replica, subscribers: this.#subscribers, pacer };
     execute({ now, view, isAlive, isClosed: this.#isClosed, ...parts }, input);
+    this.#spreadOutgoing(now);
+  }
+
+  /** Publishes the salvaged rumours again that the frontier cannot reach. */
+  #republish(now: Micros): void {
+    if (this.#join !== null || this.#isClosed) return;
+    const { frontier } = this.#store;
+    for (const { origin, counter, value, isPinned } of this.#salvage.take(this.#output, frontier)) {
+      if (counter <= frontier[origin]!) continue;
+      this.#replica.publish({ session: 0, sequence: 0, value, ...(isPinned && { isPinned }) });
+    }
+    this.#spreadOutgoing(now);
+  }
+
+  #spreadOutgoing(now: Micros): void {
     for (const rumour of this.#replica.outgoing.splice(0)) {
       this.#spread(now, this.#authorship.make(this.#output, rumour, statementOf));
     }
@@ -199,6 +230,7 @@ export class Gossip implements ConsensusMechanism<G> {
     }
     if (this.#membership.merge(now, message.claims)) this.#disk.incarnation(this.#membership.view.ownIncarnation);
     const { body } = message;
+    this.#learnFrontier(sender, body);
     switch (body.type) {
       case 'gossip': {
         const statementsIn = ({ rumours }: Rumours) => signaturesToVerify(rumours, this.#store, this.#members);
@@ -221,6 +253,15 @@ export class Gossip implements ConsensusMechanism<G> {
       case 'want':
         this.#sendAll(this.#overlay.handle(now, sender, body, this.#store));
     }
+  }
+
+  /** Digests are rare in a large cluster, so a peer is asked for an empty chunk, which carries its frontier. */
+  #learnFrontier(sender: number, body: Body): void {
+    if (!this.#salvage.awaited.includes(sender)) return;
+    if (body.type === 'chunk') this.#salvage.noteReport(sender, body.frontier);
+    else if (body.type === 'digest') this.#salvage.noteReport(sender, body.matrix[sender]!);
+    else if (body.type !== 'fetch' && this.#join === null)
+      this.#send(sender, { type: 'fetch', offset: this.#replica.archive.inherited.length });
   }
 
   #transfer(now: Micros, sender: number, body: Extract<Body, { type: 'fetch' | 'chunk' }>): void {
@@ -310,6 +351,7 @@ export class Gossip implements ConsensusMechanism<G> {
       this.#join = null;
       this.#disk.endJoin();
     }
+    this.#republish(now);
     const surroundings = { now, replica: this.#replica, isAlive: this.#membership.isAlive };
     for (const input of this.#pacer.release(surroundings)) this.#request(now, input, null);
     this.#settleEnd();
@@ -367,6 +409,7 @@ export class Gossip implements ConsensusMechanism<G> {
       ready: this.#join === null && !this.#isClosed && !isFull,
       detail: {
         ...this.#store.counters,
+        ...this.#salvage.counters,
         ...this.#overlay.detail,
         ...this.#membership.detail(this.#members),
         malformed: this.#malformed,
@@ -379,13 +422,18 @@ export class Gossip implements ConsensusMechanism<G> {
   fingerprint(): Uint8Array {
     const state = new StateWriter();
     const parts = [this.#replica, this.#overlay, this.#membership, this.#end, this.#pushPull, this.#authorship];
-    for (const part of [...parts, this.#subscribers, this.#pacer, this.#join]) part?.writeTo(state);
+    for (const part of [...parts, this.#subscribers, this.#pacer, this.#join, this.#salvage]) part?.writeTo(state);
     state.data([this.#prng.state(), this.#nextRound, this.#phase, this.#malformed]);
     return state.digest();
   }
 
   clone(): Gossip {
-    const copy = new Gossip(this.#init, new Replica(this.#init, this.#replica), this.#end.clone());
+    const copy = new Gossip(
+      this.#init,
+      new Replica(this.#init, this.#replica),
+      this.#end.clone(),
+      this.#salvage.clone(),
+    );
     copy.#prng = this.#prng.clone();
     copy.#overlay = this.#overlay.clone();
     copy.#membership = this.#membership.clone(this.#config, this.#members.length);

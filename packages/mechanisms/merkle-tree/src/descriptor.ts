@@ -32,7 +32,7 @@ export const DESCRIPTOR: Descriptor<'convergent'> = {
     stop: 'frontier',
     maxFeatureVersion: 5,
     keyed: { watch: true },
-    continues: { fixedSettings: ['authentication'] },
+    continues: { fixedSettings: ['authentication'], salvages: true },
   },
   api: API,
   limits: { stateBytes: { setting: 'maxStateBytes', default: SETTINGS.maxStateBytes.default } },

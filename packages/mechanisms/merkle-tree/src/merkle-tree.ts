@@ -9,6 +9,7 @@ import {
   Pause,
   Prng,
   raised,
+  Salvage,
   sameBytes,
   StateWriter,
   zeroVector,
@@ -36,6 +37,7 @@ import { encodeHorizon, type KeyedSet } from './keyed-set.ts';
 import { Replica } from './replica.ts';
 import { serve } from './requests/serve.ts';
 import { MAX_COUNTER, RESERVED, type Row } from './row.ts';
+import { readSalvagedRows, repeatRow } from './salvage.ts';
 import { encodeSealedState } from './state-transfer.ts';
 import { rootHash, type Tree } from './search-tree.ts';
 import { rowsIn, equivocationsIn, withoutThirdPartyClaims, signaturesToVerify, type Delivery } from './signed-rows.ts';
@@ -62,6 +64,7 @@ export class MerkleTree implements ConsensusMechanism<G> {
   readonly #config: MerkleTreeConfig;
   readonly #set: KeyedSet;
   readonly #end: EpochEnd<G>;
+  readonly #salvage: Salvage<Row>;
   #prng: Prng;
   #early: EarlyRows;
   #collector: TombstoneCollector;
@@ -73,7 +76,7 @@ export class MerkleTree implements ConsensusMechanism<G> {
   #pause = new Pause<G>();
   #malformed = 0;
 
-  private constructor(init: MechanismInit, replica: Replica, end: EpochEnd<G>) {
+  private constructor(init: MechanismInit, replica: Replica, end: EpochEnd<G>, salvage: Salvage<Row>) {
     const { writers, config, set } = replica;
     this.#init = init;
     this.#replica = replica;
@@ -83,6 +86,7 @@ export class MerkleTree implements ConsensusMechanism<G> {
     this.#config = config;
     this.#set = set;
     this.#end = end;
+    this.#salvage = salvage;
     this.#prng = new Prng(init.seed);
     this.#early = new EarlyRows(config.maxEarlyRows);
     this.#repair = new TreeRepair({
@@ -103,9 +107,15 @@ export class MerkleTree implements ConsensusMechanism<G> {
    */
   static create(init: MechanismInit, durable: DurableImage): MerkleTree {
     const replica = new Replica(init);
-    const { nodes, self, count, retired } = replica.writers;
-    const cut = replica.restore(durable) ?? new FrontierCut(count);
-    return new MerkleTree(init, replica, new EpochEnd(init.epoch, nodes, self, cut, retired));
+    const { ids, nodes, self, count, retired } = replica.writers;
+    const { image, salvage } = Salvage.open(durable, replica.writers, (changes, former) =>
+      readSalvagedRows(
+        changes,
+        former.map((writer) => ids[writer]!),
+      ),
+    );
+    const cut = replica.restore(image) ?? new FrontierCut(count);
+    return new MerkleTree(init, replica, new EpochEnd(init.epoch, nodes, self, cut, retired), salvage);
   }
 
   get #rank(): number {
@@ -252,6 +262,7 @@ export class MerkleTree implements ConsensusMechanism<G> {
   #digest(now: Micros, sender: number, { matrix, root, cut, answered }: MessageOf<'digest'>): void {
     for (const [k, row] of matrix.entries()) this.#acknowledge(k, row);
     const theirs = matrix[sender]!;
+    this.#salvage.noteReport(sender, theirs);
     if (this.#replica.isJoining) return this.#catchUp(now, sender, root, theirs);
     if (this.#end.learn(sender, cut, this.#set.vector)) this.#freeze();
     if (!covers(this.#set.vector, theirs)) this.#catchUp(now, sender, root, theirs);
@@ -290,7 +301,13 @@ export class MerkleTree implements ConsensusMechanism<G> {
     if (this.#replica.isJoining) return this.#send(recipient, { type: 'join' });
     for (const peer of to === 'all' ? this.#peers : [to]) this.#repair.offer(peer, this.#set.tree);
     const root = rootHash(this.#set.tree);
-    const digest = { type: 'digest', matrix: this.#matrix, root, cut: this.#end.cut, answered } as const;
+    const digest = {
+      type: 'digest',
+      matrix: this.#salvage.asking(this.#matrix),
+      root,
+      cut: this.#end.cut,
+      answered,
+    } as const;
     this.#send(recipient, digest);
   }
 
@@ -316,6 +333,8 @@ export class MerkleTree implements ConsensusMechanism<G> {
   #settle(now: Micros): void {
     this.#takeNext(); // a repair may have unblocked buffered rows
     if (this.#early.count === 0) this.#timer.gapClosed();
+    if (!this.#replica.isJoining && !this.#isClosed)
+      for (const row of this.#salvage.take(this.#replica.output, this.#set.vector)) repeatRow(this.#replica, row);
     this.#collect(now);
     const final = () => ({ position: this.#replica.position, state: encodeSealedState(this.#set) });
     if (this.#end.frozen && this.#end.settle(this.#replica.output, this.#set.vector, final))
@@ -331,7 +350,9 @@ export class MerkleTree implements ConsensusMechanism<G> {
     const isUpToDate = (k: number): boolean => equalVectors(this.#acknowledged[k]!, this.#set.vector);
     const needsAll = this.#replica.isJoining || (this.#end.frozen && !this.#end.sealed);
     const lagging = needsAll ? this.#peers : this.#peers.filter((k) => !isUpToDate(k));
-    if (!this.#timer.digestDue(now, lagging.length > 0, this.#prng)) return;
+    const { awaited } = this.#salvage;
+    if (!this.#timer.digestDue(now, lagging.length + awaited.length > 0, this.#prng)) return;
+    for (const peer of awaited) this.#sendDigest(peer, false);
     for (const peer of this.#targets.takeRound(lagging, this.#prng)) this.#sendDigest(peer, false);
   }
 
@@ -378,7 +399,7 @@ export class MerkleTree implements ConsensusMechanism<G> {
       term: 0,
       position: this.#replica.output.position,
       ready: !this.#replica.isJoining && !this.#isClosed,
-      detail: { ...usage, ...this.#repair.counters, ...this.#early.counters, ...dropped },
+      detail: { ...usage, ...this.#repair.counters, ...this.#early.counters, ...this.#salvage.counters, ...dropped },
     };
   }
 
@@ -390,12 +411,12 @@ export class MerkleTree implements ConsensusMechanism<G> {
   fingerprint(): Uint8Array {
     const state = new StateWriter().data([this.#prng.state(), this.#acknowledged, this.#malformed]);
     const parts = [this.#replica, this.#early, this.#collector, this.#repair, this.#end, this.#timer, this.#targets];
-    for (const part of [...parts, this.#pause]) part.writeTo(state);
+    for (const part of [...parts, this.#pause, this.#salvage]) part.writeTo(state);
     return state.digest();
   }
 
   clone(): MerkleTree {
-    const copy = new MerkleTree(this.#init, this.#replica.clone(), this.#end.clone());
+    const copy = new MerkleTree(this.#init, this.#replica.clone(), this.#end.clone(), this.#salvage.clone());
     copy.#prng = this.#prng.clone();
     copy.#early = this.#early.clone();
     copy.#collector = this.#collector.clone();

@@ -98,7 +98,11 @@ export class Replica {
   }
 
   write(key: string, kind: Row['kind'], value: Uint8Array, origin: Origin = NO_SESSION): void {
-    const row = this.set.next(this.writers.self, key, kind, value, this.wall);
+    this.issue(this.set.next(this.writers.self, key, kind, value, this.wall), origin);
+  }
+
+  /** @internal Applies and spreads this member's next row. */
+  issue(row: Row, origin: Origin = NO_SESSION): void {
     this.#record(this.set.apply(row), origin);
     this.spread(this.authorship.make(this.output, row, statementOf));
   }

@@ -31,7 +31,7 @@ export const DESCRIPTOR: Descriptor<'causal'> = {
     stop: 'frontier',
     maxFeatureVersion: 5,
     keyed: { watch: true },
-    continues: { fixedSettings: ['authentication'] },
+    continues: { fixedSettings: ['authentication'], salvages: true },
   },
   api: API,
   limits: { stateBytes: MAX_STATE_BYTES },

@@ -7,11 +7,13 @@ import {
   FrontierCut,
   Pause,
   Prng,
+  Salvage,
   StateWriter,
   type Vector,
   type Writers,
 } from '@hypersync/consensus-kit';
 import {
+  CONTEXT_IS_AHEAD,
   noEffects,
   type ConsensusMechanism,
   type DurableImage,
@@ -23,13 +25,14 @@ import {
   type NodeId,
   type Status,
 } from '@hypersync/interface';
-import { admit, isWrite, type ClientInput } from './admission.ts';
+import { admit, isWrite, type Admitted, type ClientInput } from './admission.ts';
 import type { CausalBroadcast } from './causal-broadcast.ts';
 import { BACKLOG_FULL, execute, recall } from './commands.ts';
 import { DESCRIPTOR } from './descriptor.ts';
 import { MAX_STATE_BYTES } from './dotted-store.ts';
 import { batchesOf, VALUE_BYTES } from './event.ts';
 import { Replica } from './replica.ts';
+import { readSalvagedWrites, repeatWrite, type SalvagedWrite } from './salvage.ts';
 import { equivocation, withoutThirdPartyClaims, signaturesToVerify } from './signed-events.ts';
 import { Download } from './snapshots/download.ts';
 import { SnapshotServer } from './snapshots/server.ts';
@@ -50,6 +53,7 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
   readonly #writers: Writers;
   readonly #broadcast: CausalBroadcast;
   readonly #end: EpochEnd<'causal'>;
+  readonly #salvage: Salvage<SalvagedWrite>;
   #prng: Prng;
   #waiting = new WaitingRequests();
   #timer: AntiEntropyTimer;
@@ -59,12 +63,13 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
   #pause = new Pause<'causal'>();
   #malformed = 0;
 
-  private constructor(init: MechanismInit, replica: Replica, end: EpochEnd<'causal'>) {
+  private constructor(init: MechanismInit, replica: Replica, end: EpochEnd<'causal'>, salvage: Salvage<SalvagedWrite>) {
     this.#init = init;
     this.#replica = replica;
     this.#writers = replica.writers;
     this.#broadcast = replica.broadcast;
     this.#end = end;
+    this.#salvage = salvage;
     this.#prng = new Prng(init.seed);
     this.#timer = new AntiEntropyTimer(init.now, replica.config);
     this.#targets = new DigestTargets(replica.writers.peers);
@@ -77,8 +82,11 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
   static create(init: MechanismInit, durable: DurableImage): VectorClock {
     const replica = new Replica(init);
     const { nodes, self, count, retired } = replica.writers;
-    const cut = replica.restore(durable) ?? new FrontierCut(count);
-    return new VectorClock(init, replica, new EpochEnd(init.epoch, nodes, self, cut, retired));
+    const { image, salvage } = Salvage.open(durable, replica.writers, (changes, former) =>
+      readSalvagedWrites(changes, former, replica.writers),
+    );
+    const cut = replica.restore(image) ?? new FrontierCut(count);
+    return new VectorClock(init, replica, new EpochEnd(init.epoch, nodes, self, cut, retired), salvage);
   }
 
   step(now: Micros, inputs: readonly Input<'causal'>[]): Effects<'causal'> {
@@ -142,7 +150,14 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
     const { needs } = request;
     if (needs === null || covers(this.#broadcast.delivered, needs)) return execute(this.#replica, request);
     const deadline = now + config.contextWaitMs * MICROS_PER_MS;
-    if (!this.#waiting.add({ request, needs, deadline })) output.reject(input.ticket, 'overloaded');
+    if (!this.#waiting.add({ request, needs, deadline })) this.#rejectEarly(request);
+  }
+
+  /** Rejects a request that depends on events which this member has not delivered. */
+  #rejectEarly({ input, command }: Admitted): void {
+    const context = command.type === 'write' ? command.seen?.vector : undefined;
+    const isAhead = context !== undefined && !covers(this.#broadcast.delivered, context);
+    this.#replica.output.reject(input.ticket, 'overloaded', isAhead ? CONTEXT_IS_AHEAD : undefined);
   }
 
   // Messages
@@ -157,6 +172,7 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
       return;
     }
     this.#targets.heard(sender);
+    if (message.type === 'digest') this.#salvage.noteReport(sender, message.matrix[sender]!);
     if (isJoining && message.type !== 'offer' && message.type !== 'chunk') return;
     switch (message.type) {
       case 'digest':
@@ -226,7 +242,13 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
 
   #sendDigest(to: number | 'all', answered: boolean): void {
     if (this.#replica.isJoining) this.#send(to, { type: 'join' });
-    else this.#send(to, { type: 'digest', matrix: this.#broadcast.matrix, cut: this.#end.cut, answered });
+    else
+      this.#send(to, {
+        type: 'digest',
+        matrix: this.#salvage.asking(this.#broadcast.matrix),
+        cut: this.#end.cut,
+        answered,
+      });
   }
 
   // Snapshots
@@ -286,6 +308,8 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
   #settle(now: Micros): void {
     const { output, store, disk } = this.#replica;
     const { ids, peers } = this.#writers;
+    if (!this.#replica.isJoining && !this.#end.frozen)
+      for (const write of this.#salvage.take(output, this.#broadcast.delivered)) repeatWrite(this.#replica, write);
     this.#resume(now);
     const final = (cut: Vector) => finalState(this.#init.epoch, ids, cut, store);
     if (this.#end.frozen && this.#end.settle(output, this.#broadcast.delivered, final)) disk.cut(this.#end.cut);
@@ -295,7 +319,9 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
     const asked = this.#timer.gapDue(now, this.#prng.pick(peers), this.#prng);
     if (asked !== null) this.#sendDigest(asked, true);
     const lagging = this.#laggards();
-    if (!this.#timer.digestDue(now, lagging.length > 0, this.#prng)) return;
+    const { awaited } = this.#salvage;
+    if (!this.#timer.digestDue(now, lagging.length + awaited.length > 0, this.#prng)) return;
+    for (const peer of awaited) this.#sendDigest(peer, false);
     for (const peer of this.#targets.takeRound(lagging, this.#prng)) this.#sendDigest(peer, false);
   }
 
@@ -308,9 +334,7 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
       if (ready.length === 0) break;
       for (const { request } of ready) execute(this.#replica, request);
     }
-    for (const { request } of this.#waiting.takeExpired(now)) {
-      this.#replica.output.reject(request.input.ticket, 'overloaded');
-    }
+    for (const { request } of this.#waiting.takeExpired(now)) this.#rejectEarly(request);
   }
 
   /** Returns the peers not known to be up to date, or all peers while this member joins or the epoch is ending. */
@@ -340,6 +364,7 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
       ready: !isJoining && !this.#end.frozen && !isFull,
       detail: {
         ...this.#broadcast.counters,
+        ...this.#salvage.counters,
         handed: applied.reduce((sum, counter) => sum + counter, 0),
         waiting: this.#waiting.count,
         keys: store.size,
@@ -360,12 +385,12 @@ export class VectorClock implements ConsensusMechanism<'causal'> {
   fingerprint(): Uint8Array {
     const state = new StateWriter();
     const parts = [this.#replica, this.#end, this.#timer, this.#waiting, this.#targets, this.#server, this.#download];
-    for (const part of [...parts, this.#pause]) part?.writeTo(state);
+    for (const part of [...parts, this.#pause, this.#salvage]) part?.writeTo(state);
     return state.data([this.#prng.state(), this.#malformed]).digest();
   }
 
   clone(): VectorClock {
-    const copy = new VectorClock(this.#init, this.#replica.clone(), this.#end.clone());
+    const copy = new VectorClock(this.#init, this.#replica.clone(), this.#end.clone(), this.#salvage.clone());
     copy.#prng = this.#prng.clone();
     copy.#waiting = this.#waiting.clone();
     copy.#timer = this.#timer.clone();

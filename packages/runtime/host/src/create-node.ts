@@ -8,7 +8,7 @@ import { auditScrub } from './audit/scrub-audit.ts';
 import { openClusterFile } from './datadir/cluster-file.ts';
 import { claimForMachine, durableStorage, lockDataFolder } from './datadir/durable-storage.ts';
 import { isLogLost } from './datadir/recovery-steps.ts';
-import { canRejoin, isBeingSetAside, readSetAside, setAside } from './datadir/set-aside.ts';
+import { canRejoin, isBeingSetAside, setAside, withSetAside } from './datadir/set-aside.ts';
 import { keyRingFrom } from './driver/key-ring.ts';
 import type { Epoch, Genesis } from './epoch/epoch.ts';
 import { nextFeatures } from './epoch/features.ts';
@@ -236,7 +236,9 @@ async function start(
       openRealm: (plugin, stateBytes) =>
         realms.open(isRunning(node, plugin) ? { ...plugin, assertLoadable: async () => {} } : plugin, stateBytes),
       ...(options.record === true ? { record: recorderIn(options.dataDir) } : {}),
-      storage: { ...storage, readSetAside: (logEpoch) => readSetAside(options.dataDir, self, logEpoch) },
+      storage: withSetAside(storage, { dataDir: options.dataDir, self }, (problem, directory) =>
+        node.emit({ type: 'identity', node: self, identity: { kind: 'set-aside', problem, directory } }),
+      ),
       release: (reason) => realms.end(reason).finally(release),
       addressOf: (id) => addresses.get(id) ?? null,
       configuredPeers: [...addresses.keys()],

@@ -12,4 +12,4 @@ export { parseFileName } from './wal/log-format.ts';
 export { openDisk, type DiskOptions } from './wal/open-disk.ts';
 export type { Recovery } from './wal/recover.ts';
 /** @internal */
-export { readIntactPrefix } from './wal/recover.ts';
+export { applyWrites, readIntactRecords, type IntactRecords } from './wal/intact-records.ts';

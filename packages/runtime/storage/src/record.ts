@@ -20,6 +20,7 @@ import { crc32 } from 'node:zlib';
  */
 export const SECTOR = 512;
 const MARK = 0xa5;
+const CRC_POLYNOMIAL = 0xedb8_8320;
 export const HEADER = 20;
 /** Usable bytes per sector, without the marker. */
 const SECTOR_PAYLOAD = SECTOR - 1;
@@ -79,6 +80,19 @@ export function hasHeader(bytes: Buffer, at: number, salt: number): boolean {
     bytes.readUInt32LE(at + 8) + bytes.readUInt32LE(at) > 0 &&
     crc32(bytes.subarray(at + 4, at + HEADER), salt) === bytes.readUInt32LE(at)
   );
+}
+
+/**
+ * Returns the salt with which the header at `at` is valid, by running its CRC backwards. Any bytes have such a salt.
+ * @internal
+ */
+export function saltOf(bytes: Buffer, at: number): number {
+  let crc = ~bytes.readUInt32LE(at);
+  for (let byte = at + HEADER - 1; byte >= at + 4; byte--) {
+    for (let bit = 0; bit < 8; bit++) crc = crc < 0 ? ((crc ^ CRC_POLYNOMIAL) << 1) | 1 : crc << 1;
+    crc ^= bytes[byte]!;
+  }
+  return ~crc >>> 0;
 }
 
 export interface RecordHeader {

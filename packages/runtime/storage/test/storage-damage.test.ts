@@ -3,7 +3,7 @@ import type { HyperSyncError } from '@hypersync/base';
 import { AbiWriter } from '@hypersync/interface';
 import { describe, expect, it } from 'vitest';
 import { frame } from '../src/record.ts';
-import { readIntactPrefix } from '../src/wal/recover.ts';
+import { readIntactRecords } from '../src/wal/intact-records.ts';
 import { FakeFiles } from './storage-fake.ts';
 import { BATCHES, batchesIn, DIRECTORY, runWorkload, open, withLastWriteUnderWay } from './storage-workload.ts';
 
@@ -28,7 +28,7 @@ const opened = (files: FakeFiles): Promise<number | string> =>
   );
 
 describe('the intact prefix of a log', () => {
-  const intactBatches = async (files: FakeFiles) => batchesIn(await readIntactPrefix(DIRECTORY, files));
+  const intactBatches = async (files: FakeFiles) => batchesIn((await readIntactRecords(DIRECTORY, files)).image);
 
   it('is the whole log if nothing is damaged', async () => {
     expect(await intactBatches(await afterWorkload())).toBe(BATCHES.length);
@@ -52,7 +52,7 @@ describe('the intact prefix of a log', () => {
     for (let batches = 2; batches <= BATCHES.length; batches++) {
       const files = await afterWorkload(batches);
       for (const path of await pathsOf(files)) {
-        for (let at = 30; at < lengthOf(files, path); at += 512) {
+        for (let at = 512 + 30; at < lengthOf(files, path); at += 512) {
           const next = files.afterExit();
           next.damage(path, (bytes) => void (bytes[at]! ^= 1));
           const where = `${batches} batches, ${path}, byte ${at}`;
@@ -61,6 +61,40 @@ describe('the intact prefix of a log', () => {
         }
       }
     }
+  });
+});
+
+describe('the intact records after the damage', () => {
+  async function readDamaged(files: FakeFiles, path: string, change: (bytes: Uint8Array) => unknown) {
+    const next = files.afterExit();
+    next.damage(path, (bytes) => void change(bytes));
+    return readIntactRecords(DIRECTORY, next);
+  }
+
+  it('lose nothing if only the header of a file is damaged', async () => {
+    const files = await afterWorkload();
+    for (const path of await pathsOf(files)) {
+      const { image, later } = await readDamaged(files, path, (bytes) => bytes.fill(0, 0, 512));
+      expect([batchesIn(image), later.size], path).toEqual([BATCHES.length, 0]);
+    }
+  });
+
+  it.for([512, 0])('are listed if the bytes from %i to the end of the first record are zeroed', async (from) => {
+    const files = await afterWorkload(3);
+    const { image, later } = await readDamaged(files, (await pathsOf(files))[0]!, (bytes) => bytes.fill(0, from, 1024));
+    expect([image.size, [...later.keys()]]).toEqual([0, ['log/0002', 'last']]);
+  });
+
+  it('include the rest of a damaged checkpoint, and the log after it', async () => {
+    const files = await afterWorkload();
+    const whole = (await readIntactRecords(DIRECTORY, files)).image;
+    const checkpoint = (await pathsOf(files)).find((path) => path.endsWith('.image'))!;
+    const flip = (at: number) => readDamaged(files, checkpoint, (bytes) => void (bytes[at]! ^= 1));
+    expect(await flip(lengthOf(files, checkpoint) - 100)).toEqual({ image: new Map(), later: whole });
+
+    const { image, later } = await flip(512 + 30);
+    expect([image.size, later.get('last')]).toEqual([0, whole.get('last')]);
+    for (const [key, value] of later) expect(value, key).toEqual(whole.get(key));
   });
 });
 

@@ -75,7 +75,11 @@ export interface Capabilities {
    * The mechanism accepts `MechanismInit.lineage` and the `digest` request. A change to one of the `fixedSettings`
    * still seals the epoch, which needs every member.
    */
-  readonly continues?: { readonly fixedSettings: readonly string[] };
+  readonly continues?: {
+    readonly fixedSettings: readonly string[];
+    /** @internal The mechanism accepts the keys of `SALVAGE_KEYS` in its storage. */
+    readonly salvages?: true;
+  };
 }
 
 /** One of a mechanism's own operations, which the CLI, REST, gRPC and the client library pass through as JSON. */

@@ -24,8 +24,8 @@ interface Pending extends Placement {
   children: readonly Pending[];
 }
 
-/** Returns the suffix of a record that `vector` does not cover, or null if it covers all of it. */
-function unseen(record: RunRecord, vector: Vector): RunRecord | null {
+/** @internal Returns the suffix of a record that `vector` does not cover, or null if it covers all of it. */
+export function unseen(record: RunRecord, vector: Vector): RunRecord | null {
   const { author, start, length, content } = record;
   const skip = vector[author]! + 1 - start;
   if (skip <= 0) return record;

@@ -148,7 +148,8 @@ function readMeta(image: DurableImage, current: Epoch, writers: Writers): { epoc
   );
 }
 
-function readOneRun(reader: ByteReader, members: number): SequencePart {
+/** @internal */
+export function readOneRun(reader: ByteReader, members: number): SequencePart {
   const address = readAddress(reader);
   if (!isSequence(address.type)) reader.fail();
   return { address, runs: readRuns(reader, members, address.type === TEXT) };

@@ -29,7 +29,7 @@ export async function keepState(dataDir: string, folder: string): Promise<void> 
 }
 
 /** Some file systems have no hard links, and `state/` may be a volume of its own. */
-async function linkOrCopy(from: string, to: string): Promise<void> {
+export async function linkOrCopy(from: string, to: string): Promise<void> {
   try {
     await link(from, to);
   } catch {

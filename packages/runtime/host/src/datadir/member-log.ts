@@ -1,6 +1,13 @@
 /** @file Opens a member's write-ahead log, and prepares it if the member is a new writer in a lineage. */
-import { writerId, type DurableImage, type NodeId, type Writer } from '@hypersync/interface';
-import type { Disk } from '@hypersync/storage';
+import {
+  SALVAGE_KEYS,
+  writerId,
+  type Descriptor,
+  type DurableImage,
+  type NodeId,
+  type Writer,
+} from '@hypersync/interface';
+import type { Disk, IntactRecords } from '@hypersync/storage';
 import type { Genesis } from '../epoch/epoch.ts';
 import { periodsSince } from '../epoch/epoch-history.ts';
 import { hasForked, lineageOf, logEpochOf } from '../epoch/lineage.ts';
@@ -10,6 +17,7 @@ import type { NodeStorage } from './node-storage.ts';
 interface LogOwner {
   readonly self: NodeId;
   readonly storage: NodeStorage;
+  readonly plugin: (mechanism: string) => { readonly descriptor: Descriptor };
 }
 
 /**
@@ -18,8 +26,10 @@ interface LogOwner {
  * 1. The member is marked as catching up, so that it still knows after a restart with part of the state.
  * 2. If it was readmitted because its former log was damaged, the new log starts with what was intact of that one.
  *
- * The intact records are a state that the member once had, so the mechanism merges it like that of a member that has
- * been away. The lost records do no harm, because their writer is retired and its counters are never used again.
+ * The records before the damage are a state that the member once had, so the mechanism merges it like that of a member
+ * that has been away. The lost records do no harm, because their writer is retired and its counters are never used
+ * again. The intact records after the damage are no such state. The mechanism gets their changes as a list, and repeats
+ * the writes that nobody has (see `Salvage` in the consensus kit).
  *
  * @param open Opens the log as it is.
  */
@@ -28,7 +38,8 @@ export async function openMemberLog(genesis: Genesis, owner: LogOwner, open: () 
   if (genesis.transferred.kind !== 'continued' || disk.records !== 0) return disk;
   try {
     await owner.storage.markCatchingUp?.(logEpochOf(genesis, owner.self), true);
-    const image = await readFormerLog(genesis, owner);
+    const former = await readFormerLog(genesis, owner);
+    const image = former && imageOf(former, owner.plugin(genesis.epoch.mechanism).descriptor);
     if (image !== null && image.size > 0) await writeImage(disk, image);
   } finally {
     await disk.close();
@@ -36,8 +47,18 @@ export async function openMemberLog(genesis: Genesis, owner: LogOwner, open: () 
   return open();
 }
 
+/** The former log's own list is dropped, because the damage may hide that its writes have been repeated. */
+function imageOf({ image, later }: IntactRecords, { capabilities }: Descriptor): DurableImage {
+  const { from, put, deleted } = SALVAGE_KEYS;
+  const records = new Map(image.entries().filter(([key]) => !key.startsWith(from)));
+  if (capabilities.continues?.salvages !== true) return records;
+  for (const [key, value] of later)
+    if (!key.startsWith(from)) records.set((value === null ? deleted : put) + key, value ?? new Uint8Array());
+  return records;
+}
+
 /** Returns the intact part of the log that the member has set aside, or null if that must not or cannot be used. */
-async function readFormerLog(genesis: Genesis, { self, storage }: LogOwner): Promise<DurableImage | null> {
+async function readFormerLog(genesis: Genesis, { self, storage }: LogOwner): Promise<IntactRecords | null> {
   const { epoch, transferred } = genesis;
   const writer = replacedWriterOf(genesis, self);
   if (writer === undefined || transferred.kind !== 'continued') return null;
@@ -45,7 +66,7 @@ async function readFormerLog(genesis: Genesis, { self, storage }: LogOwner): Pro
   if (log == null || (log.clusterId ?? epoch.clusterId) !== epoch.clusterId) return null;
   // An old copy of the directory may have given other writes the counters that the peers know.
   const mark = transferred.marks[writerId(transferred.lineage, writer)];
-  return mark !== undefined && log.history !== null && hasForked(mark, log.history) ? null : log.image;
+  return mark !== undefined && log.history !== null && hasForked(mark, log.history) ? null : log;
 }
 
 /**

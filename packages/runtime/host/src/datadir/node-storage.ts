@@ -1,6 +1,5 @@
-import type { DurableImage } from '@hypersync/interface';
 import { memoryBlobs, type BlobStore } from '@hypersync/state';
-import { MemoryDisk, type Disk, type OnFinding } from '@hypersync/storage';
+import { MemoryDisk, type Disk, type IntactRecords, type OnFinding } from '@hypersync/storage';
 import type { EpochEntry, Genesis } from '../epoch/epoch.ts';
 import type { StartHistory } from '../epoch/peer-messages.ts';
 import type { StoredExclusion } from './exclusion-file.ts';
@@ -8,9 +7,7 @@ import { memoryStorageIds, type StorageIds } from './storage-ids.ts';
 import type { Volume } from './volume.ts';
 
 /** @internal What remains of a log that was set aside. */
-export interface SetAsideLog {
-  /** The mechanism's storage as it was before the first damaged record. */
-  readonly image: DurableImage;
+export interface SetAsideLog extends IntactRecords {
   /** The cluster to which the log belongs, and the processes that have opened it. Each is null if it is unknown. */
   readonly clusterId: string | null;
   readonly history: StartHistory | null;
@@ -35,6 +32,12 @@ export interface NodeStorage {
    * @internal
    */
   readSetAside?(logEpoch: number): Promise<SetAsideLog | null>;
+  /**
+   * Sets an epoch's log aside if it was damaged when it was last opened, and returns whether it was. It is absent
+   * without files.
+   * @internal
+   */
+  setAsideIfDamaged?(logEpoch: number): Promise<boolean>;
   /** @internal Whether the member that uses an epoch's log has yet to catch up with its peers for the first time. */
   isCatchingUp?(logEpoch: number): Promise<boolean>;
   /** @internal Durably stores that. Both are absent without files. */

@@ -3,23 +3,26 @@
  * what is intact of it afterwards.
  */
 import { existsSync } from 'node:fs';
-import { rename } from 'node:fs/promises';
+import { readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { NodeId } from '@hypersync/interface';
-import { nodeLogFiles, readIntactPrefix, storageError } from '@hypersync/storage';
+import { nodeLogFiles, readIntactRecords, storageError } from '@hypersync/storage';
 import type { Epoch } from '../epoch/epoch.ts';
 import { hasIdentity } from '../epoch/identity.ts';
 import type { RememberedCluster } from './cluster-file.ts';
 import { durableStorage, numbersIn, readStoredEpoch } from './durable-storage.ts';
 import { readExclusion } from './exclusion-file.ts';
-import { keepState } from './keep-state.ts';
-import type { SetAsideLog } from './node-storage.ts';
+import { keepState, linkOrCopy } from './keep-state.ts';
+import type { NodeStorage, SetAsideLog } from './node-storage.ts';
 import { OwnerFile } from './owner-file.ts';
+import { isLogLost } from './recovery-steps.ts';
 import { readIds, type StoredIds } from './storage-ids.ts';
 
 const ARCHIVE = 'set-aside';
 /** The files are gathered under this name, so that a node that crashes meanwhile finishes the move. */
 const UNFINISHED = 'unfinished';
+/** A running node gathers its copies under this name. If it crashes meanwhile, it still has the originals. */
+const COPYING = 'copying';
 /** The checkpoints stay, because they hold no votes and shorten the transfer. */
 const MOVED = ['epochs', 'checkpointed', 'lives', 'lives.copy'];
 
@@ -68,13 +71,74 @@ export async function setAside(dataDir: string, self: NodeId): Promise<string> {
     storageIds.setIdentity({ ...storageIds.identity, lostIn: await lastEpochIn(join(unfinished, 'epochs')) });
     await storageIds.flush();
 
-    const kept = join(archive, String(((await numbersIn(archive)).at(-1) ?? 0) + 1));
-    await rename(unfinished, kept);
-    await nodeLogFiles.syncFolder(archive);
-    return kept;
+    return await giveNextNumber(archive, unfinished);
   } catch (thrown) {
     throw storageError(thrown, `Cannot move the damaged files to ${archive}`);
   }
+}
+
+/**
+ * Adds the methods for logs that are set aside to a node's storage.
+ *
+ * @param onSetAside Called with the damage that the running node has found, and the directory that keeps the log.
+ */
+export function withSetAside(
+  storage: NodeStorage,
+  { dataDir, self }: { readonly dataDir: string; readonly self: NodeId },
+  onSetAside: (problem: string, directory: string) => void,
+): NodeStorage {
+  const damage = new Map<number, string>();
+  return {
+    ...storage,
+    openDisk(epoch) {
+      damage.delete(epoch);
+      return storage.openDisk(epoch).catch((thrown: unknown) => {
+        if (isLogLost(thrown)) damage.set(epoch, thrown.message);
+        throw thrown;
+      });
+    },
+    readSetAside: (logEpoch) => readSetAside(dataDir, self, logEpoch),
+    async setAsideIfDamaged(logEpoch) {
+      const problem = damage.get(logEpoch);
+      if (problem === undefined) return false;
+      await storage.storageIds.flush();
+      onSetAside(problem, await copyAside(dataDir));
+      return true;
+    },
+  };
+}
+
+/**
+ * Keeps the files that {@link setAside} moves, while the node goes on using its directory. The originals are deleted
+ * with their epoch. A node that restarts before that finds the damage again.
+ */
+async function copyAside(dataDir: string): Promise<string> {
+  const archive = join(dataDir, ARCHIVE);
+  const copying = join(archive, COPYING);
+  try {
+    await rm(copying, { recursive: true, force: true });
+    await linkTree(dataDir, copying, MOVED);
+    await keepState(dataDir, copying);
+    return await giveNextNumber(archive, copying);
+  } catch (thrown) {
+    throw storageError(thrown, `Cannot copy the damaged files to ${archive}`);
+  }
+}
+
+async function linkTree(from: string, to: string, only?: readonly string[]): Promise<void> {
+  await nodeLogFiles.makeFolder(to);
+  for (const entry of await readdir(from, { withFileTypes: true })) {
+    if (only?.includes(entry.name) === false) continue;
+    await (entry.isDirectory() ? linkTree : linkOrCopy)(join(from, entry.name), join(to, entry.name));
+  }
+  await nodeLogFiles.syncFolder(to);
+}
+
+async function giveNextNumber(archive: string, folder: string): Promise<string> {
+  const kept = join(archive, String(((await numbersIn(archive)).at(-1) ?? 0) + 1));
+  await rename(folder, kept);
+  await nodeLogFiles.syncFolder(archive);
+  return kept;
 }
 
 /**
@@ -83,7 +147,7 @@ export async function setAside(dataDir: string, self: NodeId): Promise<string> {
  *
  * @throws HS-2027 on an I/O error.
  */
-export async function readSetAside(dataDir: string, self: NodeId, logEpoch: number): Promise<SetAsideLog | null> {
+async function readSetAside(dataDir: string, self: NodeId, logEpoch: number): Promise<SetAsideLog | null> {
   const archive = join(dataDir, ARCHIVE);
   if (!existsSync(archive)) return null;
   const kept = join(archive, String((await numbersIn(archive)).at(-1)));
@@ -95,11 +159,15 @@ export async function readSetAside(dataDir: string, self: NodeId, logEpoch: numb
   // The damage may be in the genesis.
   const [stored] = await Promise.allSettled([readStoredEpoch(kept, self)]);
   const epoch = stored.status === 'fulfilled' ? stored.value : null;
-  return { image: await readIntactPrefix(directory), ...originOf(logEpoch, ids, epoch) };
+  return { ...(await readIntactRecords(directory)), ...originOf(logEpoch, ids, epoch) };
 }
 
 /** Returns what the storage IDs and the latest epoch of a directory tell about one of its logs. */
-export function originOf(log: number, ids: StoredIds | undefined, epoch: Epoch | null): Omit<SetAsideLog, 'image'> {
+export function originOf(
+  log: number,
+  ids: StoredIds | undefined,
+  epoch: Epoch | null,
+): Omit<SetAsideLog, 'image' | 'later'> {
   const { startsLog, firstStart: first = 1, starts = [], clusterId = null } = ids ?? {};
   return { clusterId: epoch?.clusterId ?? clusterId, history: startsLog === log ? { log, first, starts } : null };
 }

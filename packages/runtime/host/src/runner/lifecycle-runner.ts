@@ -3,7 +3,7 @@ import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import { writerId, type NodeId } from '@hypersync/interface';
 import type { HandshakeMessage } from '@hypersync/network';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { countIn, lineageOf, writerOf } from '../epoch/lineage.ts';
+import { countIn, lineageOf, logEpochOf, writerOf } from '../epoch/lineage.ts';
 import { encodePeerMessage, PEER_CHANNEL, type PeerMessage } from '../epoch/peer-messages.ts';
 import type { Effect } from '../lifecycle/effects.ts';
 import { delayOf } from '../lifecycle/explain.ts';
@@ -180,8 +180,10 @@ export class LifecycleRunner {
 
   async #inspectLog(member: EpochMember): Promise<void> {
     try {
-      const hasOwnWrites = await mayHaveOwnWrites(member);
-      if (!hasOwnWrites && member.recordsAtStart > 0) await this.#deps.storage.keep?.();
+      // The member's next log starts with what is intact of one that is set aside.
+      const isSetAside = await this.#deps.storage.setAsideIfDamaged?.(logEpochOf(member.genesis, member.self));
+      const hasOwnWrites = isSetAside !== true && (await mayHaveOwnWrites(member));
+      if (isSetAside !== true && !hasOwnWrites && member.recordsAtStart > 0) await this.#deps.storage.keep?.();
       this.dispatch({ kind: 'inspected', result: hasOwnWrites ? 'has-own-writes' : 'dispensable' });
     } catch (thrown) {
       onStorageFailed(thrown);

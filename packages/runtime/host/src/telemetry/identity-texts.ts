@@ -33,7 +33,7 @@ export function describeIdentityChange(change: IdentityChange): EventDescription
       return { id: 'cluster.unrecorded', level: 'warn', text, facts };
     }
     case 'set-aside': {
-      const text = `${change.problem} The node has moved its files to ${change.directory}, and asks to rejoin. Under a mechanism without a quorum, writes from the damaged record on are lost unless another member has them. Check its disk`;
+      const text = `${change.problem} The node keeps its files in ${change.directory}, and asks to rejoin. Under a mechanism without a quorum, the writes in the damaged records are lost unless another member has them. Check its disk`;
       return { id: 'log.set-aside', level: 'error', text, facts };
     }
     case 'waiting':

@@ -1,4 +1,5 @@
 // @module-tag slow
+import { HyperSyncError } from '@hypersync/base';
 import { describe, expect, it, vi } from 'vitest';
 import { NETWORKED, ready } from '../identity/cluster.ts';
 import { ALL, inFleet, KEYED, type Fleet } from './fleet.ts';
@@ -25,6 +26,27 @@ async function rejoinWithDamage({ world }: Fleet, fromEnd: number) {
   await ready(world, 'abc');
 }
 
+/** Lets c take a write that need not survive, and returns the number of its record. */
+async function writeRecord(fleet: Fleet) {
+  await fleet.world.simulation.pass(100);
+  const record = fleet.world.node('c').member.records + 1;
+  await fleet.write('c');
+  await fleet.world.simulation.pass(100);
+  return { record, value: fleet.acknowledged.pop()! };
+}
+
+/** Restarts c with damage to one record, and waits until these members are ready. */
+async function damage({ world }: Fleet, record: number, ids = 'abc') {
+  await world.simulation.pass(100);
+  const { records } = world.node('c').member;
+  world.kill('c');
+  world.oracle.allowDamage();
+  world.host('c').directory.damageLogs(records - record + 1);
+  world.heal();
+  await world.restart('c');
+  await ready(world, ids);
+}
+
 describe.for(ALL)('a member with a damaged log under %s', (mechanism) => {
   const inCluster = (scenario: (fleet: Fleet) => Promise<void>, config = {}) =>
     inFleet(
@@ -47,6 +69,141 @@ describe.for(ALL)('a member with a damaged log under %s', (mechanism) => {
         await fleet.expectConverged('abc');
       }
     }));
+
+  it.for(['first', 'middle'])('repeats the writes after damage to its %s record, each once', (where) =>
+    inCluster(async (fleet) => {
+      const { world } = fleet;
+      await fleet.write('c', 3);
+      await world.simulation.pass(2000);
+      world.separate(['c']);
+      await fleet.write('c', 3);
+      const damaged = await writeRecord(fleet);
+      await fleet.write('c', 5);
+      await fleet.write('a', 2);
+      await damage(fleet, where === 'first' ? 1 : damaged.record);
+      await fleet.expectConverged('abc');
+      await world.restart('c');
+      await fleet.expectConverged('abc');
+      const lost = where === 'first' ? [] : [damaged.value];
+      const all = [...fleet.acknowledged, damaged.value].filter((value) => !lost.includes(value));
+      expect((await fleet.valuesAt('a')).sort()).toEqual(all.sort());
+    }),
+  );
+
+  it('repeats more writes than one step takes', () =>
+    inCluster(async (fleet) => {
+      fleet.world.separate(['c']);
+      const { record } = await writeRecord(fleet);
+      for (let round = 0; round < 11; round++) await Promise.all(Array.from({ length: 100 }, () => fleet.write('c')));
+      await damage(fleet, record);
+      await fleet.world.simulation.pass(6000);
+      const { detail } = await fleet.world.node('c').status();
+      expect(detail).not.toHaveProperty('salvaged');
+      if (mechanism === 'gossip') expect((await fleet.world.node('a').status()).detail['rumours']).toBe(1100);
+      else expect((await fleet.valuesAt('a')).sort()).toEqual(fleet.acknowledged.toSorted());
+    }));
+
+  it('takes the same path if a restart of the mechanism finds the damage', () =>
+    inCluster(async (fleet) => {
+      const { world } = fleet;
+      world.separate(['c']);
+      await fleet.write('c', 3);
+      const { record } = await writeRecord(fleet);
+      await fleet.write('c', 3);
+      await world.simulation.pass(100);
+      const { member } = world.node('c');
+      world.oracle.allowDamage();
+      world.host('c').directory.damageLogs(member.records - record + 1);
+      member.driver.fail(new HyperSyncError('HS-2027', 'A write has failed.'));
+      await world.simulation.pass(2000);
+      world.heal();
+      await ready(world, 'abc');
+      await fleet.write('c');
+      await fleet.expectConverged('abc');
+      expect(world.node('c').epoch.number).toBe(2);
+    }));
+
+  if (KEYED.includes(mechanism)) {
+    it('repeats an overwrite and a delete, and replaces no newer value', () =>
+      inCluster(async (fleet) => {
+        const { world } = fleet;
+        const put = (id: string, key: string, value: string | null) => world.node(id).propose({ key, value });
+        for (const key of ['changed', 'deleted', 'raced']) await put('a', key, 'old');
+        await world.simulation.pass(2000);
+        world.separate(['c']);
+        const { record } = await writeRecord(fleet);
+        for (const value of ['interim', 'final']) await put('c', 'changed', value);
+        await put('c', 'deleted', null);
+        await put('c', 'brief', 'interim');
+        await put('c', 'brief', null);
+        await put('c', 'raced', 'earlier');
+        await world.simulation.pass(1000);
+        await put('a', 'raced', 'later');
+        await damage(fleet, record);
+        await fleet.expectConverged('abc');
+        const siblings = mechanism === 'vector-clock' ? ['earlier'] : [];
+        expect((await fleet.valuesAt('b')).sort()).toEqual([...siblings, 'final', 'later']);
+      }));
+
+    it('waits for an absent member, which may have received a write and deleted it', () =>
+      inFleet(
+        mechanism,
+        async (fleet) => {
+          const { world } = fleet;
+          await ready(world, 'abcde');
+          for (const one of 'ade') for (const other of 'bc') world.cut(one, other);
+          const { record } = await writeRecord(fleet);
+          await world.node('c').propose({ key: 'gone', value: 'deleted' });
+          await world.simulation.pass(2000);
+          world.separate(['c']);
+          await world.node('b').propose({ key: 'gone', value: null });
+          await fleet.write('c');
+          world.kill('b');
+          await damage(fleet, record, 'acde');
+          await world.simulation.pass(20_000);
+          expect(await fleet.valuesAt('a')).toEqual([]);
+          expect((await world.node('c').status()).detail).toHaveProperty('salvaged');
+
+          await world.restart('b');
+          await fleet.expectConverged('abcde');
+          expect(await fleet.valuesAt('a')).not.toContain('deleted');
+        },
+        { ...NETWORKED, nodes: ['a', 'b', 'c', 'd', 'e'], joiners: [] },
+      ));
+  }
+
+  if (mechanism === 'crdt')
+    it('repeats the edits of counters, sets and texts', () =>
+      inCluster(async (fleet) => {
+        const { world } = fleet;
+        const call = async (id: string, name: string, input: object) =>
+          (await world.node(id).call(name, input)).output as { value: unknown; context: string };
+        const edit = async (name: string, input: object) => {
+          const { context } = await call('c', 'object.get', { key: 'text' });
+          await call('c', name, { key: 'text', context, ...input });
+        };
+        await call('c', 'counter.add', { key: 'count', amount: 1 });
+        await call('c', 'set.add', { key: 'set', element: 'x' });
+        await call('a', 'text.insert', { key: 'text', text: 'one three' });
+        await world.simulation.pass(2000);
+        world.separate(['c']);
+        await call('c', 'counter.add', { key: 'count', amount: 10 });
+        const { record } = await writeRecord(fleet);
+        for (const key of ['count', 'count', 'fresh']) await call('c', 'counter.add', { key, amount: 100 });
+        await call('a', 'counter.add', { key: 'count', amount: 1000 });
+        await call('c', 'set.add', { key: 'set', element: 'y' });
+        await call('c', 'set.remove', { key: 'set', element: 'x' });
+        await edit('text.insert', { index: 4, text: 'twx ' });
+        await edit('text.delete', { index: 6, length: 1 });
+        await edit('text.insert', { index: 6, text: 'o' });
+        await edit('text.delete', { index: 0, length: 1 });
+        await edit('text.insert', { index: 0, text: 'O' });
+        await damage(fleet, record);
+        await fleet.expectConverged('abc');
+
+        const objects = ['count', 'fresh', 'set', 'text'].map((key) => call('b', 'object.get', { key }));
+        expect((await Promise.all(objects)).map(({ value }) => value)).toEqual([1211, 100, ['y'], 'One two three']);
+      }));
 
   it('gets back the writes after the damage that its peers have', () =>
     inCluster(async (fleet) => {

@@ -1,12 +1,11 @@
 import { join } from 'node:path';
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import { AbiReader, type DurableImage } from '@hypersync/interface';
+import { AbiReader } from '@hypersync/interface';
 import type { LogFiles } from '../log-files.ts';
-import { nodeLogFiles } from '../node-log-files.ts';
 import { hasHeader, readRecord, SECTOR } from '../record.ts';
-import { corruptionError, storageError } from '../storage-error.ts';
-import { fileName, parseFileName, readHead, type FileKind } from './log-format.ts';
-import { Memtable } from './memtable.ts';
+import { corruptionError } from '../storage-error.ts';
+import { fileName, parseFileName, readHead, type FileHead, type FileKind } from './log-format.ts';
+import type { Memtable } from './memtable.ts';
 import type { Image } from './scan-log.ts';
 import { readGroup } from './write-group.ts';
 
@@ -106,32 +105,6 @@ export async function recover(files: LogFiles, directory: string, memtable: Memt
 }
 
 /**
- * @internal Returns the contents that a damaged log had before its first damaged or missing record. It only reads.
- * Later records are left out even if they are intact, because each is a change to the contents before it. The result is
- * empty if the damage is in the checkpoint, or in a record whose effects that may partly include.
- *
- * @throws HS-2025 if a file has a newer format.
- * @throws HS-2027 on an I/O error.
- */
-export async function readIntactPrefix(directory: string, files: LogFiles = nodeLogFiles): Promise<DurableImage> {
-  const memtable = new Memtable();
-  let replay: Replay | undefined;
-  let start: ReturnType<typeof readCheckpoint> | undefined;
-  try {
-    const names = (await files.list(directory)).toSorted();
-    const newest = lastNumberOf('image', names);
-    if (newest !== undefined) start = readCheckpoint(await openFile(files, directory, 'image', newest), memtable);
-    replay = new Replay(memtable, start?.image.after ?? 0);
-    const last = lastNumberOf('log', names) ?? 0;
-    for (let number = newest ?? 1; number <= last; number++)
-      replay.read(await openFile(files, directory, 'log', number));
-  } catch (thrown) {
-    if (!isCorruption(thrown)) throw storageError(thrown, `Cannot read ${directory}`);
-  }
-  return replay !== undefined && replay.sequence >= (start?.covers ?? 0) ? memtable.sorted() : new Map();
-}
-
-/**
  * Replays the records of consecutive segments. Each record was written only after the previous one was durable. The
  * first position without a complete record is therefore the end of the log, and any record after it means corruption.
  */
@@ -148,11 +121,6 @@ class Replay {
     this.#memtable = memtable;
     this.#after = after;
     this.#sequence = after;
-  }
-
-  /** The sequence number of the last record that was applied. */
-  get sequence(): number {
-    return this.#sequence;
   }
 
   /** Whether the last segment has room left, so that a later one cannot have been used. */
@@ -246,15 +214,26 @@ function readCheckpoint({ path, number, bytes, salt }: OpenFile, memtable: Memta
   }
 }
 
-/** Decodes the last record of a checkpoint. Returns null for a group of puts, which has more than two numbers. */
-function readTrailer(content: Uint8Array): { after: number; covers: number } | null {
+/**
+ * Decodes the last record of a checkpoint. Returns null for a group of puts, which has more than two numbers.
+ * @internal
+ */
+export function readTrailer(content: Uint8Array): { after: number; covers: number } | null {
   const reader = new AbiReader(content, false);
   const trailer = { after: reader.uint(), covers: reader.uint() };
   return reader.atEnd ? trailer : null;
 }
 
-async function openFile(files: LogFiles, directory: string, kind: FileKind, number: number): Promise<OpenFile> {
-  const path = join(directory, fileName({ kind, number }));
+/**
+ * Reads a file as whole sectors. Its `head` is null if that is damaged.
+ *
+ * @throws HS-2024 if it is missing, or HS-2025 if it has a newer format.
+ * @internal
+ */
+export async function readSectors(
+  files: LogFiles,
+  path: string,
+): Promise<{ readonly bytes: Buffer; readonly size: number; readonly head: FileHead | null }> {
   const read = await files.read(path, MAX_FILE_BYTES).catch((thrown: unknown) => {
     if ((thrown as { code?: unknown }).code === 'ENOENT') throw corruptionError(path, 0, 'the file is missing');
     throw thrown;
@@ -273,9 +252,15 @@ async function openFile(files: LogFiles, directory: string, kind: FileKind, numb
       },
     );
   }
+  return { bytes, size: read.length, head };
+}
+
+async function openFile(files: LogFiles, directory: string, kind: FileKind, number: number): Promise<OpenFile> {
+  const path = join(directory, fileName({ kind, number }));
+  const { bytes, size, head } = await readSectors(files, path);
   if (head === null || head.kind !== kind || head.number !== number)
     throw corruptionError(path, 0, 'the file header is invalid');
-  return { path, number, salt: head.salt, prepared: head.prepared, size: read.length, capacity: bytes.length, bytes };
+  return { path, number, salt: head.salt, prepared: head.prepared, size, capacity: bytes.length, bytes };
 }
 
 function requireWhole(file: OpenFile): OpenFile {

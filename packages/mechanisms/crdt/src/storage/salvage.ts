@@ -1,0 +1,114 @@
+/** @file Repeats the edits after the damage in a former log. See `Salvage`. */
+import { ByteReader, type LaterChanges } from '@hypersync/consensus-kit';
+import type { Address } from '../address.ts';
+import { rangeOfDot } from '../delta.ts';
+import { compareDots, includesDot, type Dot } from '../dots.ts';
+import { removalOf } from '../edit.ts';
+import { isImportRecord, isReset, readEntry, type Entry } from '../entry.ts';
+import { readStoredReceipt, type StoredReceipt } from '../receipts.ts';
+import type { Replica } from '../replica.ts';
+import { isWritableShare, planCounter, readShare } from '../types/counter.ts';
+import { entryKey, readOneRun } from './image.ts';
+import { repeatRuns } from './salvaged-runs.ts';
+
+/** Makes an edit again, unless the replica has it. */
+export type SalvagedEdit = (replica: Replica) => void;
+
+/** Returns the additions of the former writers, followed by the removals. No key is therefore empty in between. */
+export function readSalvagedEdits(changes: LaterChanges, former: readonly number[], writers: number): SalvagedEdit[] {
+  const isOwn = ({ author }: Pick<Dot, 'author'>): boolean => former.includes(author);
+  const entries = recordsOf(changes, 'd/', (reader) => readEntry(reader, writers))
+    .filter(isValue)
+    .sort(compareDots);
+  const own = entries.filter(isOwn);
+  // Further damage can hide that a share was replaced, so only its last version counts.
+  const shares = new Map(own.filter(isWritableShare).map((share) => [slotOf(share), share]));
+  const receipts = recordsOf(changes, 'q/', (reader) => readStoredReceipt(reader, writers));
+  const increments = Map.groupBy(receipts, ({ author, increment }) => `${author}/${increment?.origin}`);
+  const parts = recordsOf(changes, 'r/', (reader) => readOneRun(reader, writers));
+
+  const edits: SalvagedEdit[] = [];
+  for (const entry of own) if (!isWritableShare(entry)) edits.push((replica) => repeatEntry(replica, entry));
+  for (const share of shares.values()) {
+    const ofShare = increments.get(`${share.author}/${readShare(share).origin}`) ?? [];
+    edits.push((replica) => repeatIncrements(replica, share, ofShare));
+  }
+  for (const group of Map.groupBy(parts, ({ address }) => nameOf(address)).values()) {
+    const runs = group.flatMap((part) => part.runs);
+    edits.push((replica) => repeatRuns(replica, { address: group[0]!.address, runs }, former));
+  }
+  const unrepeated = Map.groupBy(
+    entries.filter((entry) => !isOwn(entry) || isWritableShare(entry)),
+    slotOf,
+  );
+  for (const [key, record] of changes) {
+    const [, author, counter] = key.split('/').map(Number) as [number, number, number];
+    if (record === null && key === entryKey({ author, counter }))
+      edits.push((replica) => repeatRemoval(replica, { author, counter }, unrepeated));
+  }
+  return edits;
+}
+
+/** The payload keeps its timestamp, so it wins and loses against the same writes as the original. */
+function repeatEntry(replica: Replica, entry: Entry): void {
+  if (!includesDot(replica.state.vector, entry)) replica.commit({ entries: [entry], insertions: [], remove: [] });
+}
+
+/** Adds what a former writer's share has gained since the version that the cluster has. */
+function repeatIncrements(replica: Replica, share: Entry, receipts: readonly StoredReceipt[]): void {
+  const { state } = replica;
+  const { author, name, path, type } = share;
+  if (includesDot(state.vector, share)) return;
+  const entries = state.node(name, path)?.entries(type) ?? [];
+  const known = entries.find((entry) => isWritableShare(entry) && slotOf(entry) === slotOf(share));
+  // The share has been removed since, and nothing tells how much of it the removal has observed.
+  if (known === undefined && includesDot(state.vector, { author, counter: readShare(share).origin })) return;
+
+  let amount = totalOf(share) - (known === undefined ? 0 : totalOf(known));
+  for (const receipt of receipts) {
+    const wasRetriedElsewhere = !includesDot(state.vector, receipt) && typeof replica.findWrite(receipt) !== 'string';
+    if (wasRetriedElsewhere) amount -= receipt.increment!.amount;
+  }
+  const plan = amount === 0 ? null : planCounter(entries, amount, replica.author);
+  if (plan?.add !== undefined)
+    replica.commit({ entries: [{ name, path, type, ...plan.add }], insertions: [], remove: plan.remove });
+}
+
+/**
+ * The records do not say who removed an entry, but it was removed. It stays only if that made room for an entry which
+ * is neither in the state nor repeated.
+ */
+function repeatRemoval(replica: Replica, dot: Dot, unrepeated: ReadonlyMap<string, readonly Entry[]>): void {
+  const { state } = replica;
+  const entry = state.get(dot);
+  if (entry === undefined || !isValue(entry)) return;
+  const lacksSuccessor = unrepeated.get(slotOf(entry))?.some((other) => !includesDot(state.vector, other)) === true;
+  if (!lacksSuccessor) replica.commit(removalOf([rangeOfDot(entry)]));
+}
+
+function recordsOf<T>(changes: LaterChanges, prefix: string, read: (reader: ByteReader) => T): T[] {
+  return [...changes].flatMap(([key, record]) => {
+    if (record === null || !key.startsWith(prefix)) return [];
+    const reader = new ByteReader(record);
+    const value = read(reader);
+    return reader.done() ? [value] : [];
+  });
+}
+
+function isValue(entry: Entry): boolean {
+  return !isReset(entry) && !isImportRecord(entry);
+}
+
+function totalOf(entry: Entry): number {
+  const { plus, minus } = readShare(entry);
+  return plus - minus;
+}
+
+function nameOf({ type, name, path }: Address): string {
+  return JSON.stringify([type, name, path]);
+}
+
+/** Entries replace each other only within one slot: a register, an element of a set, or a share of a counter. */
+function slotOf(entry: Entry): string {
+  return nameOf(entry) + (isWritableShare(entry) ? `${entry.author}/${readShare(entry).origin}` : entry.field);
+}

@@ -1,0 +1,68 @@
+/** @file Repeats the writes after the damage in a former log. See `Salvage`. */
+import { ByteReader, meetVectors, zeroVector, type LaterChanges, type Writers } from '@hypersync/consensus-kit';
+import { decodeSiblings } from './dotted-store.ts';
+import { DELETES, hasFlag, KEEPS_INHERITED, readEvent, type CausalEvent } from './event.ts';
+import { CLOCK, siblingsKey } from './image.ts';
+import type { Replica } from './replica.ts';
+
+export type SalvagedWrite = Pick<CausalEvent, 'author' | 'counter' | 'context' | 'key' | 'value' | 'flags'>;
+
+const NOTHING = new Uint8Array(0);
+const VECTORS_IN_CLOCK = 3;
+
+/**
+ * Returns the values that the former writers left, followed by their removals. A put that a later write has replaced
+ * counts only as a removal, because no context can name its repetition without covering this member's newer writes.
+ */
+export function readSalvagedWrites(
+  changes: LaterChanges,
+  former: readonly number[],
+  writers: Writers,
+): SalvagedWrite[] {
+  const events = new Map<string, SalvagedWrite>();
+  for (const event of eventsIn(changes).filter(({ author }) => former.includes(author)))
+    events.set(`${event.author}/${event.counter}`, { ...event, context: writers.padded(event.context) });
+
+  // The event of a value may have left the backlog. What that replaced is then unknown, and stays as a sibling.
+  const keepsAll = { context: zeroVector(writers.count), flags: KEEPS_INHERITED };
+  const puts: SalvagedWrite[] = [];
+  for (const [name, record] of changes) {
+    if (record === null || !name.startsWith(siblingsKey(''))) continue;
+    const key = name.slice(siblingsKey('').length);
+    for (const { author, counter, value } of decodeSiblings(record, writers.count) ?? []) {
+      if (!former.includes(author)) continue;
+      puts.push(events.get(`${author}/${counter}`) ?? { author, counter, key, value, ...keepsAll });
+      events.delete(`${author}/${counter}`);
+    }
+  }
+  puts.sort((a, b) => a.author - b.author || a.counter - b.counter);
+  // Without the record of its key, nothing shows that a put was replaced.
+  const rest = events.values().map((event) => (changes.has(siblingsKey(event.key)) ? asRemoval(event) : event));
+  return [...puts, ...rest];
+}
+
+export function repeatWrite(replica: Replica, write: SalvagedWrite): void {
+  const { store, broadcast } = replica;
+  const { author, counter, key, value, flags = 0 } = write;
+  if (counter <= broadcast.delivered[author]!) return;
+  const context = meetVectors([write.context, broadcast.delivered]);
+  if (hasFlag(write, DELETES) && store.survivors(key, { context, flags }).length === store.read(key).length) return;
+  replica.write({ context, session: 0, sequence: 0, key, value, flags });
+}
+
+function asRemoval(write: SalvagedWrite): SalvagedWrite {
+  return { ...write, value: NOTHING, flags: (write.flags ?? 0) | DELETES };
+}
+
+/** The vectors of the stored events are as wide as those of the clock that was stored with them. */
+function eventsIn(changes: LaterChanges): CausalEvent[] {
+  const clock = new ByteReader(changes.get(CLOCK) ?? NOTHING);
+  let counters = 0;
+  for (; clock.ok && clock.remaining > 0; counters++) clock.varint();
+  return [...changes].flatMap(([key, record]) => {
+    if (record === null || counters === 0 || !key.startsWith('e/')) return [];
+    const reader = new ByteReader(record);
+    const event = readEvent(reader, counters / VECTORS_IN_CLOCK);
+    return reader.done() ? event : [];
+  });
+}

@@ -1,0 +1,115 @@
+import { SALVAGE_KEYS, type DurableImage, type Guarantee } from '@hypersync/interface';
+import { ByteReader, ByteWriter } from '../codec.ts';
+import type { StateWriter } from '../state-writer.ts';
+import type { StableOutput } from './stable-output.ts';
+import { covers, zeroVector, type Vector } from './version-vector.ts';
+import type { Writers } from './writers.ts';
+
+/**
+ * The last value that the intact records after the damage gave each key of the storage, or null if they deleted it.
+ * @internal
+ */
+export type LaterChanges = ReadonlyMap<string, Uint8Array | null>;
+
+/** Returns the writes in the changes, always in the same order. `former` are the node's retired writers. */
+type Decode<Write> = (changes: LaterChanges, former: readonly number[]) => readonly Write[];
+
+/** The number of writes that have been taken. */
+const PROGRESS = `${SALVAGE_KEYS.from}progress`;
+const WRITES_PER_STEP = 1_024;
+
+/**
+ * The writes that a readmitted member has found after the damage in its former log.
+ *
+ * They cannot keep their counters, because a version vector cannot skip those of the damaged records. The member
+ * repeats them as its new writer instead. A write that has reached any member must not be repeated, because it may have
+ * been deleted since. So the member first waits until it has all that each peer has reported in this epoch. No further
+ * write of a retired writer can arrive after that, and its own vector tells which ones nobody has.
+ * @internal
+ */
+export class Salvage<Write> {
+  readonly #writers: Writers;
+  /** Null once the storage has no list. */
+  #writes: readonly Write[] | null;
+  #taken: number;
+  /** The first vector that each peer has reported. */
+  #reports: ReadonlyMap<number, Vector> = new Map();
+
+  private constructor(writers: Writers, writes: readonly Write[] | null, taken: number) {
+    this.#writers = writers;
+    this.#writes = writes;
+    this.#taken = taken;
+  }
+
+  /** Splits the storage into the mechanism's own records and the salvaged writes. */
+  static open<Write>(
+    durable: DurableImage,
+    writers: Writers,
+    decode: Decode<Write>,
+  ): { readonly image: DurableImage; readonly salvage: Salvage<Write> } {
+    const { from, put, deleted } = SALVAGE_KEYS;
+    const keys = [...durable.keys()].filter((key) => key.startsWith(from)).sort();
+    if (keys.length === 0) return { image: durable, salvage: new Salvage<Write>(writers, null, 0) };
+
+    const image = new Map(durable);
+    const changes = new Map<string, Uint8Array | null>();
+    for (const key of keys) {
+      image.delete(key);
+      if (key.startsWith(put)) changes.set(key.slice(put.length), durable.get(key)!);
+      else if (key.startsWith(deleted)) changes.set(key.slice(deleted.length), null);
+    }
+    const former = writers.retired.filter((writer) => writers.nodes[writer] === writers.nodes[writers.self]);
+    const taken = durable.has(PROGRESS) ? new ByteReader(durable.get(PROGRESS)!).varint() : 0;
+    return { image, salvage: new Salvage(writers, decode(changes, former), taken) };
+  }
+
+  /** The peers whose vector is still needed. */
+  get awaited(): readonly number[] {
+    return this.#writes === null ? [] : this.#writers.peers.filter((peer) => !this.#reports.has(peer));
+  }
+
+  /** Status counters; there are none unless writes are waiting. */
+  get counters(): Readonly<Record<string, number>> {
+    return this.#writes === null ? {} : { salvaged: this.#writes.length - this.#taken };
+  }
+
+  /** Returns the matrix for a digest, with zeros for the awaited peers. A peer answers if its row is out of date. */
+  asking(matrix: readonly Vector[]): readonly Vector[] {
+    const { awaited } = this;
+    return awaited.length === 0 ? matrix : matrix.map((row, k) => (awaited.includes(k) ? zeroVector(row.length) : row));
+  }
+
+  /** Call with the vector that a peer reports of itself. */
+  noteReport(peer: number, vector: Vector): void {
+    if (this.#writes !== null && !this.#reports.has(peer)) this.#reports = new Map(this.#reports).set(peer, vector);
+  }
+
+  /**
+   * Returns the next writes that are due, and stores that they are taken. In the same step, the caller must repeat
+   * those that `vector` does not cover. The step in which that becomes durable can take more.
+   */
+  take<G extends Guarantee>(output: StableOutput<G>, vector: Vector): readonly Write[] {
+    const writes = this.#writes;
+    if (writes === null || this.awaited.length > 0) return [];
+    if (!this.#reports.values().every((reported) => covers(vector, reported))) return [];
+
+    const due = writes.slice(this.#taken, this.#taken + WRITES_PER_STEP);
+    this.#taken += due.length;
+    if (this.#taken < writes.length) output.put(PROGRESS, new ByteWriter().varint(this.#taken).finish());
+    else {
+      output.deleteRange(SALVAGE_KEYS.from, SALVAGE_KEYS.to);
+      this.#writes = null;
+    }
+    return due;
+  }
+
+  clone(): Salvage<Write> {
+    const copy = new Salvage(this.#writers, this.#writes, this.#taken);
+    copy.#reports = this.#reports;
+    return copy;
+  }
+
+  writeTo(state: StateWriter): void {
+    if (this.#writes !== null) state.data([this.#taken, [...this.#reports]]);
+  }
+}
