@@ -102,8 +102,8 @@ export const NODE_ERRORS = {
   'HS-2063': {
     title: 'Session names a lost write',
     cause:
-      'The causal session has seen a write that no member has. The only disk with that write was lost or damaged, its member was removed, or the cluster was rebuilt. The request had no effect.',
-    hint: 'Send the request again without the session, and continue with the session of its response. The client library does that by itself. Read your recent writes, and repeat those that are missing.',
+      'The causal session, or the context of a read, has seen a write that no member has. The only disk with that write was lost or damaged, its member was removed, or the cluster was rebuilt. The request had no effect.',
+    hint: 'Send the request again without the session, and continue with the session of its response. The client library does that by itself. For a context, read the key again. Read your recent writes, and repeat those that are missing.',
     exit: 65,
     http: 410,
   },

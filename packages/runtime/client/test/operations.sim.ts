@@ -42,6 +42,24 @@ it('a client whose session names a lost write warns once, and goes on in a new s
   expect((await client.read('color')).values).toHaveLength(1);
 });
 
+it('a client whose context names a lost write gets the error, and keeps its session', async () => {
+  async function readInFormerCluster(): Promise<{ readonly context: string }> {
+    await using former = await simulateCluster('vector-clock', 2);
+    const { siblings } = former.client();
+    for (const value of ['blue', 'green']) await siblings.put('color', value);
+    return await siblings.get('color');
+  }
+  const { context } = await readInFormerCluster();
+
+  await using cluster = await simulateCluster('vector-clock', 2);
+  using warnings = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  const client = cluster.client();
+  await client.kv.put('size', 'small');
+  const { session } = client;
+  await expect(client.siblings.put('color', 'red', context)).rejects.toMatchObject({ code: 'HS-2063' });
+  expect([client.session, warnings.mock.calls]).toEqual([session, []]);
+});
+
 it('client.tree offers every operation of merkle-tree', () =>
   coverOperations('merkle-tree', async ({ kv, tree }) => {
     await kv.put('apple', BINARY);

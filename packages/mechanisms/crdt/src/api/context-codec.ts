@@ -11,6 +11,7 @@ import {
   toBase64,
   type Writers,
 } from '@hypersync/consensus-kit';
+import { CONTEXT_IS_AHEAD } from '@hypersync/interface';
 import { FIELD_BYTES, LIST, MAX_DEPTH, TEXT } from '../address.ts';
 import { includesDot, lastOf, normalised, readRange, readSparse, writeRange, writeSparse } from '../dots.ts';
 import { Refusal } from '../edit.ts';
@@ -50,12 +51,7 @@ export function decodeContext(text: string, key: string, writers: Writers): Cont
       `The context is from before a migration, or from another cluster. Read "${key}" again.`,
     );
   }
-  if (reader.varint() > writers.count) {
-    return new Refusal(
-      'no-quorum',
-      'The context has seen a member that this one does not know yet. Retry, or use another member.',
-    );
-  }
+  if (reader.varint() > writers.count) return new Refusal('no-quorum', CONTEXT_IS_AHEAD);
   return readContext(reader, writers.count) ?? damaged;
 }
 

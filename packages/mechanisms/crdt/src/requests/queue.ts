@@ -1,5 +1,5 @@
 import { covers, type StateWriter, type Vector } from '@hypersync/consensus-kit';
-import type { Micros } from '@hypersync/interface';
+import { CONTEXT_IS_AHEAD, type Micros } from '@hypersync/interface';
 import { Refusal } from '../edit.ts';
 import type { Replica } from '../replica.ts';
 import { serve, type ClientInput } from './serve.ts';
@@ -13,8 +13,6 @@ const MAX_WAITING = 1_024;
 const MAX_WAITING_CHARS = 8_388_608;
 
 const FETCHING = 'This member is new and has not received the state yet. Retry, or use another member.';
-const BEHIND =
-  'This member has not received all writes that the context has seen. Retry, use the member that returned the context, or read the key again.';
 
 interface Waiting {
   readonly input: ClientInput;
@@ -43,7 +41,7 @@ export class RequestQueue {
     const canWait =
       replica.writers.peers.length > 0 && this.#waiting.length < MAX_WAITING && total <= MAX_WAITING_CHARS;
     if (canWait) this.#waiting = [...this.#waiting, { input, needs, until: now + MAX_WAIT, chars }];
-    else replica.output.reject(input.ticket, 'no-quorum', BEHIND);
+    else replica.output.reject(input.ticket, 'no-quorum', CONTEXT_IS_AHEAD);
   }
 
   /** Answers the waiting requests that the state has reached, and rejects the overdue ones. */
@@ -52,7 +50,7 @@ export class RequestQueue {
     for (const waiting of this.#waiting) {
       if (availability === 'frozen' || covers(replica.state.vector, waiting.needs))
         answer(waiting.input, replica, availability, true);
-      else if (now >= waiting.until) replica.output.reject(waiting.input.ticket, 'no-quorum', BEHIND);
+      else if (now >= waiting.until) replica.output.reject(waiting.input.ticket, 'no-quorum', CONTEXT_IS_AHEAD);
       else rest.push(waiting);
     }
     this.#waiting = rest;

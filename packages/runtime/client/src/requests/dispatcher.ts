@@ -102,6 +102,8 @@ export class Dispatcher {
     const lostBefore = this.#lostSessions;
     return send().catch((thrown: unknown) => {
       if (!isHyperSyncError(thrown) || thrown.code !== codes.sessionLost) throw thrown;
+      // Only the caller can replace a context, by reading the key again.
+      if (thrown.details['reason'] === 'context') throw thrown;
       // Concurrent calls all fail, and only the first of them ends the session.
       if (this.#lostSessions === lostBefore) {
         this.#lostSessions++;

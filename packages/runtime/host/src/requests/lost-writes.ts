@@ -1,9 +1,9 @@
-/** @file Finds out whether a causal session names a write that can never arrive. */
+/** @file Finds out whether a causal session, or the context of a read, names a write that can never arrive. */
 import { codes, HyperSyncError } from '@hypersync/base';
 import { writerId, type NodeId, type SessionToken, type VersionVector, type Writer } from '@hypersync/interface';
 import { withDeadline } from '@hypersync/network';
 import type { EpochMember } from '../epoch/epoch-member.ts';
-import { countIn, lineageOf } from '../epoch/lineage.ts';
+import { countIn, includesWrites, lineageOf } from '../epoch/lineage.ts';
 
 /** The longest that a request waits for the members' frontiers before it is tried again. */
 const SURVEY_MS = 1000;
@@ -28,6 +28,14 @@ interface Survey {
   readonly all: readonly VersionVector[];
 }
 
+/** What is known of a request whose context is ahead of this member. */
+interface WaitingContext {
+  /** The first survey after the request arrived. */
+  readonly survey: Survey;
+  /** Whether this member has since been seen with every write of that survey. */
+  readonly isCaughtUp: boolean;
+}
+
 /**
  * A session's write is lost if every member lacks it when asked after the request has arrived. Frontiers only grow, and
  * a member that has lost its data or is catching up gives no answer. While any member is silent, nothing is concluded,
@@ -36,6 +44,7 @@ interface Survey {
  */
 export class LostWrites {
   readonly #ask: AskFrontier;
+  readonly #contexts = new WeakMap<object, WaitingContext>();
   #writers: EpochWriters | null = null;
   #latest: Survey | null = null;
   #running: Promise<unknown> = Promise.resolve();
@@ -72,6 +81,24 @@ export class LostWrites {
     const survey = await withDeadline(this.#nextSurvey(member), SURVEY_MS, () => null);
     if (survey?.epoch !== number) return;
     if (after.epoch > number || isLost(after.seen, Object.keys(after.seen), survey)) throw sessionLost(member);
+  }
+
+  /**
+   * Asks the members about a request that the mechanism has rejected because its context is ahead. Only the mechanism
+   * can read a context. But if it still rejects the request once this member has all that the members had after the
+   * request arrived, then nobody has the write. The request must not be attempted again before this resolves.
+   *
+   * @throws HS-2063 if the context names a lost write.
+   */
+  async checkContext(member: EpochMember, request: object): Promise<void> {
+    const { number } = member.genesis.epoch;
+    const known = this.#contexts.get(request);
+    const earlier = known?.survey.epoch === number ? known : undefined;
+    if (earlier?.isCaughtUp === true) throw contextLost(member);
+    const latest = await withDeadline(this.#nextSurvey(member), SURVEY_MS, () => null);
+    if (latest?.epoch !== number) return;
+    const survey = earlier?.survey ?? latest;
+    this.#contexts.set(request, { survey, isCaughtUp: survey.all.every((one) => includesWrites(latest.own, one)) });
   }
 
   #writersOf({ genesis }: EpochMember): EpochWriters {
@@ -118,4 +145,12 @@ function isLost(seen: VersionVector, writers: readonly string[], { own, all }: S
 function sessionLost({ self }: EpochMember): HyperSyncError {
   const message = `The session has seen writes that no member of the cluster of node "${self}" has.`;
   return new HyperSyncError(codes.sessionLost, message, { details: { node: self } });
+}
+
+function contextLost({ self }: EpochMember): HyperSyncError {
+  const message = `The context has seen writes that no member of the cluster of node "${self}" has.`;
+  return new HyperSyncError(codes.sessionLost, message, {
+    hint: 'Read the key again, and repeat the request with the context of that read.',
+    details: { node: self, reason: 'context' },
+  });
 }

@@ -1,5 +1,5 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
-import type { Descriptor, Outcome, SessionToken } from '@hypersync/interface';
+import { CONTEXT_IS_AHEAD, type Descriptor, type Outcome, type SessionToken } from '@hypersync/interface';
 import { Deadline, type Waiter } from '@hypersync/network';
 import type { OutcomeListener } from '../driver/outcome-listener.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';
@@ -96,7 +96,7 @@ export interface RequestTarget {
  * - HS-2018 after a final rejection;
  * - HS-2017 on timeout;
  * - HS-2058 if a retry could write twice;
- * - HS-2063 if its causal session names a lost write;
+ * - HS-2063 if its causal session or its context names a lost write;
  * - any error that the request throws;
  * - any error that `target.member` throws, or HS-2059 instead if an earlier attempt may have taken effect.
  */
@@ -214,8 +214,7 @@ class RetryLoop {
         this.#since ??= began;
         if (this.#mayBeInTransit(attempt)) return this.#awaitTransit(attempt);
       }
-      const after = mayAwaitSession(outcome) ? this.#causalSessionIn(member) : undefined;
-      const check = after === undefined ? undefined : this.#target.lostWrites?.check(member, after);
+      const check = this.#checkForLostWrites(member, outcome);
       if (check === undefined) return this.#retryAfter(outcome);
       check.then(
         () => this.#retryAfter(outcome),
@@ -224,6 +223,14 @@ class RetryLoop {
     } catch (thrown) {
       this.#fail(thrown);
     }
+  }
+
+  #checkForLostWrites(member: EpochMember, outcome: Outcome | null): Promise<void> | undefined {
+    const { lostWrites } = this.#target;
+    if (outcome?.kind === 'rejected' && outcome.detail === CONTEXT_IS_AHEAD)
+      return lostWrites?.checkContext(member, this.#request);
+    const after = mayAwaitSession(outcome) ? this.#causalSessionIn(member) : undefined;
+    return after === undefined ? undefined : lostWrites?.check(member, after);
   }
 
   #retryAfter(outcome: Outcome | null): void {

@@ -1,15 +1,15 @@
 // @module-tag slow
 import { extended, NEW_SESSION, type Position, type SessionToken } from '@hypersync/interface';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { NETWORKED, ready, startBlank } from '../identity/cluster.ts';
 import { inFleet, type Fleet } from './fleet.ts';
 
 const LOST = { code: 'HS-2063' };
 const TIMED_OUT = { code: 'HS-2017' };
 
-const inCluster = (scenario: (fleet: Fleet) => Promise<void>) =>
+const inCluster = (scenario: (fleet: Fleet) => Promise<void>, mechanism = 'vector-clock') =>
   inFleet(
-    'vector-clock',
+    mechanism,
     async (fleet) => {
       await ready(fleet.world, 'abc');
       await scenario(fleet);
@@ -84,3 +84,53 @@ it('does not judge a later write of an active writer by an earlier answer', () =
     const after = await sessionOfWrite(fleet, 'b');
     expect((await world.node('a').read('color', { after })).values).toHaveLength(1);
   }));
+
+describe.for([
+  { mechanism: 'vector-clock', read: 'siblings.get', write: 'siblings.put' },
+  { mechanism: 'crdt', read: 'object.get', write: 'register.set' },
+])('a context under $mechanism', ({ mechanism, read, write }) => {
+  async function contextAt({ world }: Fleet, id: string) {
+    const { output } = await world.node(id).call(read, { key: 'color' });
+    return (output as { context: string }).context;
+  }
+
+  const writeWith = ({ world }: Fleet, id: string, context: string) =>
+    world.node(id).call(write, { key: 'color', value: 'red', context });
+
+  it('is refused if it has seen a write that was only on a lost disk, also while others write', () =>
+    inCluster(async (fleet) => {
+      const { world } = fleet;
+      world.loses = ({ from }) => from === 'c';
+      await world.node('c').propose({ key: 'color', value: 'blue' });
+      const context = await contextAt(fleet, 'c');
+      await startBlank(world, 'c');
+      world.loses = () => false;
+      await ready(world, 'abc');
+
+      const load = { runs: true };
+      const writing = (async () => {
+        for (; load.runs; await world.simulation.pass(20)) await fleet.write('b');
+      })();
+      for (const id of 'ac') await expect(writeWith(fleet, id, context)).rejects.toMatchObject(LOST);
+      load.runs = false;
+      await writing;
+      expect(await fleet.valuesAt('a')).not.toContain('red');
+      await writeWith(fleet, 'a', await contextAt(fleet, 'a'));
+      expect(await fleet.valuesAt('a')).toContain('red');
+    }, mechanism));
+
+  it('waits for a write that another member has, whether that member answers or not', () =>
+    inCluster(async (fleet) => {
+      const { world } = fleet;
+      world.node('c').member.isWithdrawn = true;
+      await world.node('c').propose({ key: 'color', value: 'blue' });
+      const context = await contextAt(fleet, 'c');
+      await expect(writeWith(fleet, 'a', context)).rejects.toMatchObject(TIMED_OUT);
+      world.kill('c');
+      await expect(writeWith(fleet, 'a', context)).rejects.toMatchObject(TIMED_OUT);
+      await world.restart('c');
+      await writeWith(fleet, 'a', context);
+      // A write that has timed out may still take effect.
+      expect(new Set(await fleet.valuesAt('a'))).toEqual(new Set(['red']));
+    }, mechanism));
+});
