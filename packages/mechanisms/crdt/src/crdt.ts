@@ -1,4 +1,5 @@
-import { AntiEntropyTimer, EpochEnd, FrontierCut, Prng, Salvage, StateWriter, Writers } from '@hypersync/consensus-kit';
+import { AntiEntropyTimer, EpochEnd, FrontierCut, Prng, StateWriter, Writers } from '@hypersync/consensus-kit';
+import { Salvage } from '@hypersync/consensus-kit/salvage';
 import { covers, equalVectors, invariant, type Vector } from '@hypersync/consensus-kit';
 import type {
   ConsensusMechanism,

@@ -2,12 +2,12 @@ import {
   Authorship,
   EpochEnd,
   Prng,
-  Salvage,
   StateWriter,
   Writers,
   type Authored,
   type StableOutput,
 } from '@hypersync/consensus-kit';
+import { Salvage } from '@hypersync/consensus-kit/salvage';
 import type {
   ConsensusMechanism,
   DurableImage,

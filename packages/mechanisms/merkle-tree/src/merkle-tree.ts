@@ -9,13 +9,13 @@ import {
   Pause,
   Prng,
   raised,
-  Salvage,
   sameBytes,
   StateWriter,
   zeroVector,
   type Vector,
   type Writers,
 } from '@hypersync/consensus-kit';
+import { Salvage } from '@hypersync/consensus-kit/salvage';
 import {
   noEffects,
   type ConsensusMechanism,

@@ -1,5 +1,6 @@
 /** @file Repeats the writes after the damage in a former log. See `Salvage`. */
-import { ByteReader, type LaterChanges } from '@hypersync/consensus-kit';
+import { ByteReader } from '@hypersync/consensus-kit';
+import type { LaterChanges } from '@hypersync/consensus-kit/salvage';
 import { rowKey } from './image.ts';
 import type { Replica } from './replica.ts';
 import { compareVersions, readRow, type Row } from './row.ts';

@@ -1,5 +1,6 @@
 /** @file Repeats the writes after the damage in a former log. See `Salvage`. */
-import { ByteReader, meetVectors, zeroVector, type LaterChanges, type Writers } from '@hypersync/consensus-kit';
+import { ByteReader, meetVectors, zeroVector, type Writers } from '@hypersync/consensus-kit';
+import type { LaterChanges } from '@hypersync/consensus-kit/salvage';
 import { decodeSiblings } from './dotted-store.ts';
 import { DELETES, hasFlag, KEEPS_INHERITED, readEvent, type CausalEvent } from './event.ts';
 import { CLOCK, siblingsKey } from './image.ts';

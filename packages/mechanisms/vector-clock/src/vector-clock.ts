@@ -7,13 +7,12 @@ import {
   FrontierCut,
   Pause,
   Prng,
-  Salvage,
   StateWriter,
   type Vector,
   type Writers,
 } from '@hypersync/consensus-kit';
+import { Salvage } from '@hypersync/consensus-kit/salvage';
 import {
-  CONTEXT_IS_AHEAD,
   noEffects,
   type ConsensusMechanism,
   type DurableImage,
@@ -25,6 +24,7 @@ import {
   type NodeId,
   type Status,
 } from '@hypersync/interface';
+import { CONTEXT_IS_AHEAD } from '@hypersync/interface/lost-writes';
 import { admit, isWrite, type Admitted, type ClientInput } from './admission.ts';
 import type { CausalBroadcast } from './causal-broadcast.ts';
 import { BACKLOG_FULL, execute, recall } from './commands.ts';

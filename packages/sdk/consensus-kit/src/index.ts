@@ -185,6 +185,4 @@ export { Writers } from './convergence/writers.ts';
 export { BYTES_SCHEMA, bytesFromJson, bytesToJson, fromBase64, toBase64 } from './keyed/json-bytes.ts';
 export { scanKeys } from './keyed/scan.ts';
 export { compareKeys, SortedKeys } from './keyed/sorted-keys.ts';
-/** @internal */
-export { Salvage, type LaterChanges } from './convergence/salvage.ts';
 export { Checksum } from './convergence/checksum.ts';

@@ -91,8 +91,6 @@ export { readLineage, readVector, writeLineage, writeVector, type AbiValue } fro
 export { BorderReader, BorderWriter, type BorderValue } from './deprecated.ts';
 export { MECHANISM_FEATURES } from './features.ts';
 export { extendLineage, startLineage, writerId, type Lineage, type Writer } from './lineage.ts';
-/** @internal */
-export { CONTEXT_IS_AHEAD, SALVAGE_KEYS } from './lineage.ts';
 export type {
   CallRequest,
   DeleteRequest,

@@ -11,7 +11,7 @@ import {
   toBase64,
   type Writers,
 } from '@hypersync/consensus-kit';
-import { CONTEXT_IS_AHEAD } from '@hypersync/interface';
+import { CONTEXT_IS_AHEAD } from '@hypersync/interface/lost-writes';
 import { FIELD_BYTES, LIST, MAX_DEPTH, TEXT } from '../address.ts';
 import { includesDot, lastOf, normalised, readRange, readSparse, writeRange, writeSparse } from '../dots.ts';
 import { Refusal } from '../edit.ts';

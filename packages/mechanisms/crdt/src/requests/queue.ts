@@ -1,5 +1,6 @@
 import { covers, type StateWriter, type Vector } from '@hypersync/consensus-kit';
-import { CONTEXT_IS_AHEAD, type Micros } from '@hypersync/interface';
+import type { Micros } from '@hypersync/interface';
+import { CONTEXT_IS_AHEAD } from '@hypersync/interface/lost-writes';
 import { Refusal } from '../edit.ts';
 import type { Replica } from '../replica.ts';
 import { serve, type ClientInput } from './serve.ts';

@@ -1,5 +1,6 @@
 /** @file Repeats the edits after the damage in a former log. See `Salvage`. */
-import { ByteReader, type LaterChanges } from '@hypersync/consensus-kit';
+import { ByteReader } from '@hypersync/consensus-kit';
+import type { LaterChanges } from '@hypersync/consensus-kit/salvage';
 import type { Address } from '../address.ts';
 import { rangeOfDot } from '../delta.ts';
 import { compareDots, includesDot, type Dot } from '../dots.ts';

@@ -1,4 +1,5 @@
-import { ByteReader, type LaterChanges } from '@hypersync/consensus-kit';
+import { ByteReader } from '@hypersync/consensus-kit';
+import type { LaterChanges } from '@hypersync/consensus-kit/salvage';
 import { readRumour, type Rumour } from '../rumour.ts';
 
 /** Returns the rumours that the former writers published after the damage in a log, in order. See `Salvage`. */

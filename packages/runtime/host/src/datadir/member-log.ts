@@ -1,12 +1,6 @@
 /** @file Opens a member's write-ahead log, and prepares it if the member is a new writer in a lineage. */
-import {
-  SALVAGE_KEYS,
-  writerId,
-  type Descriptor,
-  type DurableImage,
-  type NodeId,
-  type Writer,
-} from '@hypersync/interface';
+import { writerId, type Descriptor, type DurableImage, type NodeId, type Writer } from '@hypersync/interface';
+import { SALVAGE_KEYS } from '@hypersync/interface/lost-writes';
 import type { Disk, IntactRecords } from '@hypersync/storage';
 import type { Genesis } from '../epoch/epoch.ts';
 import { periodsSince } from '../epoch/epoch-history.ts';

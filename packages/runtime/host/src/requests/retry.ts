@@ -1,5 +1,6 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
-import { CONTEXT_IS_AHEAD, type Descriptor, type Outcome, type SessionToken } from '@hypersync/interface';
+import type { Descriptor, Outcome, SessionToken } from '@hypersync/interface';
+import { CONTEXT_IS_AHEAD } from '@hypersync/interface/lost-writes';
 import { Deadline, type Waiter } from '@hypersync/network';
 import type { OutcomeListener } from '../driver/outcome-listener.ts';
 import type { EpochMember } from '../epoch/epoch-member.ts';

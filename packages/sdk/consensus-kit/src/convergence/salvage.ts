@@ -1,14 +1,12 @@
-import { SALVAGE_KEYS, type DurableImage, type Guarantee } from '@hypersync/interface';
+import type { DurableImage, Guarantee } from '@hypersync/interface';
+import { SALVAGE_KEYS } from '@hypersync/interface/lost-writes';
 import { ByteReader, ByteWriter } from '../codec.ts';
 import type { StateWriter } from '../state-writer.ts';
 import type { StableOutput } from './stable-output.ts';
 import { covers, zeroVector, type Vector } from './version-vector.ts';
 import type { Writers } from './writers.ts';
 
-/**
- * The last value that the intact records after the damage gave each key of the storage, or null if they deleted it.
- * @internal
- */
+/** The last value that the intact records after the damage gave each key, or null if they deleted it. */
 export type LaterChanges = ReadonlyMap<string, Uint8Array | null>;
 
 /** Returns the writes in the changes, always in the same order. `former` are the node's retired writers. */
@@ -25,7 +23,6 @@ const WRITES_PER_STEP = 1_024;
  * repeats them as its new writer instead. A write that has reached any member must not be repeated, because it may have
  * been deleted since. So the member first waits until it has all that each peer has reported in this epoch. No further
  * write of a retired writer can arrive after that, and its own vector tells which ones nobody has.
- * @internal
  */
 export class Salvage<Write> {
   readonly #writers: Writers;

@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import type { PeerState } from '../src/index.ts';
-import { allConnected, eventually, openMember, type Member } from './members.ts';
+import type { PeerState } from '../../src/index.ts';
+import { allConnected, eventually, openMember, type Member } from '../members.ts';
 
 async function member(self: string, heartbeatInterval: number, changes: PeerState[] = []): Promise<Member> {
   const received: Member['received'] = [];
