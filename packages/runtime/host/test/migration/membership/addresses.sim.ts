@@ -57,13 +57,13 @@ it.for(['raft', 'crdt'])('%s: a member that the quorum needs must be running', (
 it('a member that moves is asked again if its connection ends before it has answered', () =>
   inCluster('raft', 'ac', CONFIGURED, async (world) => {
     await ready(world, 'ac');
-    world.loses = ({ to }) => to === 'c';
+    world.network.impair('a', 'c', 'silent');
     const moving = world.node('a').migration.start({ mechanism: 'raft', addresses: { c: MOVED.address } });
     moving.catch(() => {});
     await world.simulation.pass(200);
     world.kill('c');
     await world.simulation.pass(200);
-    world.loses = () => false;
+    world.heal();
     await world.restart('c');
     await moving;
     expect(peerAt(world, 'a')).toMatchObject(MOVED);
