@@ -2,6 +2,7 @@ import { codes, errorFrom } from '@hypersync/base';
 import { mayHaveTakenEffect } from '@hypersync/client';
 import type { Prng } from '@hypersync/consensus-kit';
 import { extended, NEW_SESSION } from '@hypersync/interface';
+import { DEFAULT_KEY } from '@hypersync/state';
 import type { Node } from '../../packages/runtime/host/src/node/node.ts';
 import { READINGS } from './judge/decisions.ts';
 import { textsOf, type Judge } from './judge/judge.ts';
@@ -24,6 +25,10 @@ export class Clients {
   readonly #random: Prng;
   /** The data directory that each write went to. Only that one is sure to know the write, and so can delete it. */
   readonly #directories = new WeakMap<Write, unknown>();
+  /** The requests in flight that publish an event, with the epoch in which each began. */
+  readonly #publishing = new Map<Write, number>();
+  /** The write to the key that a proposal without a key overwrites, with the epoch in which it began. */
+  #defaultKey: { readonly write: Write; readonly epoch: number } | null = null;
   #pauseMs: number = PAUSES_MS[0];
   #inFlight = 0;
   #turn = 0;
@@ -70,7 +75,9 @@ export class Clients {
     this.#directories.set(write, this.#site.world.host(name).directory);
     const wasCovered = this.#judge.covers(name);
     const proposal = write.isEvent ? write.value : { key: write.key, value: write.value };
+    this.#noteDefaultKey(write, node.epoch.number);
     const result = await this.#call('write', name, () => node.propose(proposal, timeout));
+    this.#publishing.delete(write);
     // An event that is retried in the next epoch becomes a plain value there.
     const isAstray = result.kind === 'ok' && write.isEvent && node.descriptor.id !== 'gossip';
     write.isAcknowledged = result.kind === 'ok';
@@ -101,6 +108,15 @@ export class Clients {
     if (followsWrite || isCurrent) ledger.check(write, values, calledAt, `a read at ${name}`);
     const isOpen = write.expected === 'undecided' && write.hasDelete !== true;
     if (isCurrent && isOpen && values.includes(write.value)) ledger.expect(write, 'present');
+  }
+
+  /** An event of an earlier epoch can be retried in the next mechanism, where it is a write to the default key. */
+  #noteDefaultKey(write: Write, epoch: number): void {
+    if (write.isEvent) this.#publishing.set(write, epoch);
+    else if (write.key === DEFAULT_KEY) this.#defaultKey = { write, epoch };
+    const keyed = this.#defaultKey;
+    if (keyed !== null && this.#publishing.values().some((began) => began < keyed.epoch))
+      this.#judge.ledger.excuseOne('a concurrent proposal without a key may overwrite it', keyed.write);
   }
 
   async #request(): Promise<unknown> {

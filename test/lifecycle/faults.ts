@@ -1,5 +1,5 @@
 import { hasIdentity } from '../../packages/runtime/host/src/epoch/identity.ts';
-import { needsAllToSeal } from '../../packages/runtime/host/src/epoch/fault-model.ts';
+import { commitsLocally } from '../../packages/runtime/host/src/epoch-kinds/kind-of.ts';
 import { copyFiles, type HostFiles } from '../world/host.ts';
 import type { Judge } from './judge/judge.ts';
 import { cloneOf, MEETING_MS } from './judge/membership.ts';
@@ -50,7 +50,7 @@ export class DataFaults {
     const { file, clusterFile } = this.#site.world.host(name);
     if (file.joins || (clusterFile !== null && clusterFile.members.length > 1)) membership.joins(name);
     // The manual says that such a node founds a second cluster if it hears from no other member in time.
-    else if (clusterFile !== null || file.peers.length === 1 || needsAllToSeal(this.#site.descriptorOf(file.mechanism)))
+    else if (clusterFile !== null || file.peers.length === 1 || commitsLocally(this.#site.descriptorOf(file.mechanism)))
       membership.strays(name);
     // Below feature version 4 it votes at once, and only peers that know its former disk ignore that.
     else if (!this.#foundsWithId(name)) membership.strays(name);

@@ -150,6 +150,7 @@ export const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     'epoch/messages',
     'epoch',
     'epoch-kinds',
+    'member',
     'governance',
     'datadir',
     'health',

@@ -1,5 +1,5 @@
 import type { Epoch } from '../../../packages/runtime/host/src/epoch/epoch.ts';
-import { needsAllToSeal } from '../../../packages/runtime/host/src/epoch/fault-model.ts';
+import { commitsLocally } from '../../../packages/runtime/host/src/epoch-kinds/kind-of.ts';
 import type { NodeEvent } from '../../../packages/runtime/host/src/epoch/node-event.ts';
 import { describeEvent } from '../../../packages/runtime/host/src/telemetry/event-texts.ts';
 import type { Site } from '../site.ts';
@@ -136,7 +136,7 @@ export class Judge {
     }
     const removed = previous.members.map(({ id }) => id).filter((id) => !membership.members.includes(id));
     // The plan warns that a member which is out of reach takes its own writes with it.
-    if (!needsAllToSeal(from) || removed.length === 0 || this.#site.now - this.disturbedAt > REMOVAL_MS) return;
+    if (!commitsLocally(from) || removed.length === 0 || this.#site.now - this.disturbedAt > REMOVAL_MS) return;
     for (const name of removed) this.#abandoned.add(name);
     const staying = membership.members.filter((name) => !membership.isStray(name));
     this.#site.spawn(ledger.excuseUnlessAt('only a removed member had them', staying));

@@ -1,6 +1,6 @@
 import { hasFeature } from '@hypersync/kv-model';
 import { decodeEpoch, encodeEpoch, type Epoch } from '../../../packages/runtime/host/src/epoch/epoch.ts';
-import { needsAllToSeal } from '../../../packages/runtime/host/src/epoch/fault-model.ts';
+import { commitsLocally } from '../../../packages/runtime/host/src/epoch-kinds/kind-of.ts';
 import { quorumOf } from '../../../packages/runtime/host/src/epoch/quorum.ts';
 import type { Site } from '../site.ts';
 
@@ -54,7 +54,7 @@ export class Membership {
 
   /** Whether each member acknowledges writes by itself. */
   get needsNoQuorum(): boolean {
-    return needsAllToSeal(this.#site.descriptorOf(this.latest.mechanism));
+    return commitsLocally(this.#site.descriptorOf(this.latest.mechanism));
   }
 
   isStray(name: string): boolean {
@@ -81,7 +81,7 @@ export class Membership {
     const descriptor = this.#site.descriptorOf(epoch.mechanism);
     const isKept = (id: string): boolean => id !== victim && (this.isIntact(id) || !this.members.includes(id));
     const kept = epoch.members.map(({ id }) => id).filter(isKept);
-    if (needsAllToSeal(descriptor)) return kept.some((id) => this.members.includes(id));
+    if (commitsLocally(descriptor)) return kept.some((id) => this.members.includes(id));
     if (hasFeature(epoch.featureVersion, 'cappedVotes')) return quorumOf(descriptor, epoch).isMetBy(kept);
     // Proof-of-stake then counts the requests to end an epoch by uncapped stake, so the quorum must hold with that too.
     const uncapped = { ...epoch, config: { ...epoch.config, weighting: 'stake' } };

@@ -1,5 +1,5 @@
 import type { NodeStorage } from '../datadir/node-storage.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { decodeVote, encodeVote, NO_VOTE, type Vote } from '../lifecycle/ballots.ts';
 
 type VoteStorage = Pick<NodeStorage, 'readVote' | 'writeVote'>;

@@ -3,7 +3,7 @@ import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import type { NodeId, VersionVector } from '@hypersync/interface';
 import type { NodeStorage } from '../datadir/node-storage.ts';
 import type { Epoch, Genesis, WriterMarks } from '../epoch/epoch.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { isContinuable } from '../epoch/lineage.ts';
 import { unchangedEpoch } from '../governance/requests.ts';
 import { LEARN_MS, OUTBID_MS, TAKE_OVER_MS } from '../lifecycle/timeouts.ts';

@@ -2,7 +2,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { extendLineage } from '@hypersync/interface';
 import { decodeGenesis, encodeGenesis, type Epoch, type Genesis, type WriterMarks } from '../epoch/epoch.ts';
 import { extendHistory } from '../epoch/epoch-history.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { replacedBetween } from '../epoch/identity.ts';
 import { lineageOf } from '../epoch/lineage.ts';
 import { governEpoch } from '../governance/ledger.ts';

@@ -1,7 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { decode, encode } from '@hypersync/base/shape';
 import type { NodeId, Sealed } from '@hypersync/interface';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { decodePartRequest, encodePart, type Part, type PartRequest } from '../epoch/messages/state-copies.ts';
 import { FINAL_STATE_MS } from '../lifecycle/timeouts.ts';
 import type { PeerCalls } from '../requests/peer-calls.ts';

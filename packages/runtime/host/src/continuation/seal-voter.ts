@@ -2,7 +2,7 @@ import { isHyperSyncError, sha512Hex } from '@hypersync/base';
 import { count, decode, encode, nullable, record } from '@hypersync/base/shape';
 import type { NodeId, Sealed } from '@hypersync/interface';
 import { decodeEpoch } from '../epoch/epoch.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { faultyStores, includesHonestMember } from '../epoch/fault-model.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import { REPEAT_MS, SEAL_VOTE_MS } from '../lifecycle/timeouts.ts';

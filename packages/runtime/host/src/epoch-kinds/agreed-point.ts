@@ -1,4 +1,4 @@
-/** @file The epochs of approximate agreement. Its own state is only a point, which each member carries into the next. */
+/** @file The epochs of approximate agreement. Their state is a point, which each member carries into the next. */
 import type { Descriptor, KeyedValues } from '@hypersync/interface';
 import { DEFAULT_KEY, Store, type StateMachine } from '@hypersync/state';
 import { outcomeOf } from '../driver/outcome-listener.ts';

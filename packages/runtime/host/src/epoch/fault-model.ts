@@ -90,8 +90,3 @@ export function majorityClaim(model: FaultModel, claims: ReadonlyMap<NodeId, str
   }
   return null;
 }
-
-/** Whether an epoch ends only after every member has reported its final position or has been declared lost. */
-export function needsAllToSeal({ guarantee }: Descriptor): boolean {
-  return guarantee === 'causal' || guarantee === 'convergent';
-}

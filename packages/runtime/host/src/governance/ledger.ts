@@ -3,6 +3,7 @@ import type { Descriptor, NodeId } from '@hypersync/interface';
 import type { Convicted } from '../epoch/convictions.ts';
 import type { Epoch, Genesis } from '../epoch/epoch.ts';
 import { MAX_STAKE, type GovernanceLedger, type GovernanceRecord } from '../epoch/governance-record.ts';
+import { kindOf } from '../epoch-kinds/kind-of.ts';
 import { decideUptimes } from './uptime.ts';
 import { votingWeights } from './weights.ts';
 
@@ -21,8 +22,8 @@ export interface Accounts {
 }
 
 /** Whether governance determines the voting weights under a mechanism. */
-export const isGovernable = ({ guarantee, faults }: Descriptor): boolean =>
-  guarantee === 'total-order' && faults.model === 'byzantine';
+export const isGovernable = (descriptor: Descriptor): boolean =>
+  kindOf(descriptor).hasLog && descriptor.faults.model === 'byzantine';
 
 /** Loads the stakes and reputations of a ledger. Changing them does not affect the ledger. */
 export function accountsOf(ledger: GovernanceLedger | undefined, minimumStake: number): Accounts {

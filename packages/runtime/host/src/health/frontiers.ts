@@ -1,6 +1,6 @@
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import { writerId, type NodeId, type VersionVector } from '@hypersync/interface';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { countIn, frontierOf, haveSameWrites, lineageOf, writerOf } from '../epoch/lineage.ts';
 import type { FrontierReport } from '../epoch/peer-messages.ts';
 import { Arrival, type Reach } from './arrival.ts';

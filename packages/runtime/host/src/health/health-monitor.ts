@@ -3,14 +3,22 @@ import type { NodeId } from '@hypersync/interface';
 import { NOT_CONNECTED_YET, type PeerState } from '@hypersync/network';
 import type { NodeStorage } from '../datadir/node-storage.ts';
 import { FEATURE_VERSION, type Epoch } from '../epoch/epoch.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import type { Lack } from '../epoch/identity.ts';
 import type { Stall } from '../epoch/messages/vitals.ts';
 import { isStatusMessage, type FeatureSupport, type PeerMessage } from '../epoch/peer-messages.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import { pluginFeatureVersion, type AdmittedPlugin } from '../plugins/admission.ts';
 import type { Reach } from './arrival.ts';
-import { judgeHealth, type Health, type MemberFacts, type Unreadiness } from './health.ts';
+import {
+  judgeHealth,
+  type Condition,
+  type Health,
+  type MemberFacts,
+  type MigrationReadiness,
+  type Reporting,
+  type Unreadiness,
+} from './health.ts';
 import { MemberProgress, type ProgressDeps } from './member-progress.ts';
 import { supportOf } from './peer-status.ts';
 import { SelfCheck, type SelfCheckDeps } from './self-check.ts';
@@ -34,7 +42,7 @@ export interface MonitoredNode {
   /** @internal */
   absenceOf(peer: NodeId): string | null;
   /** @internal */
-  lackOf(peer: NodeId): string | undefined;
+  conditionOf(peer: NodeId): Condition | null;
 }
 
 export interface MonitorDeps
@@ -49,20 +57,6 @@ export interface MonitorDeps
   readonly plugin: (mechanism: string) => AdmittedPlugin;
   /** Returns 32 random bits. */
   readonly random: () => number;
-}
-
-/** What a networked node knows about itself beyond its epoch. */
-export interface Reporting {
-  readonly runtimeVersion: string;
-  /** The address at which peers reach the node. */
-  readonly address: string;
-}
-
-/** The epoch that a migration leads to, and which of its members have passed their preflight checks. */
-export interface MigrationReadiness {
-  readonly epoch: number;
-  readonly mechanism: string;
-  readonly members: readonly { readonly id: NodeId; readonly ready: boolean }[];
 }
 
 /** Gathers the facts about a node and its peers from which {@link judgeHealth} judges. */
@@ -163,7 +157,7 @@ export class HealthMonitor {
         absence: (id === self ? fetchingProblem(node.member) : null) ?? this.absenceOf(id),
         stall: stall === ignored ? null : stall,
         missesEpoch: id === self ? node.hasMissedEpoch : isInEarlierEpoch(id),
-        lacks: node.lackOf(id),
+        announced: node.conditionOf(id),
         lag: lags?.get(id),
       };
     });

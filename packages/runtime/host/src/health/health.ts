@@ -5,7 +5,6 @@ import { NOT_CONNECTED_YET, type PeerState } from '@hypersync/network';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { Stall } from '../epoch/messages/vitals.ts';
 import { quorumOf, remainingTolerance } from '../epoch/quorum.ts';
-import type { Lag } from './member-progress.ts';
 
 /**
  * The condition of a member. Only a member that is `up` counts toward the quorum.
@@ -31,6 +30,9 @@ export interface MemberHealth {
   readonly versions: { readonly runtime: string; readonly plugin: string } | null;
 }
 
+/** @internal */
+export type Condition = Pick<MemberHealth, 'state' | 'problem'>;
+
 /** Why a node cannot serve writes. */
 export interface Unreadiness {
   readonly kind: 'removed' | 'not-running' | 'stalled' | 'no-quorum' | 'behind' | 'waiting';
@@ -48,6 +50,28 @@ export interface Health {
   readonly members: readonly MemberHealth[];
 }
 
+/** What a networked node knows about itself beyond its epoch. */
+export interface Reporting {
+  readonly runtimeVersion: string;
+  /** The address at which peers reach the node. */
+  readonly address: string;
+}
+
+/** The epoch that a migration leads to, and which of its members have passed their preflight checks. */
+export interface MigrationReadiness {
+  readonly epoch: number;
+  readonly mechanism: string;
+  readonly members: readonly { readonly id: NodeId; readonly ready: boolean }[];
+}
+
+/** A member's position relative to the cluster. */
+export interface Lag {
+  /** The number of decisions that the cluster has applied and the member has not. */
+  readonly decisions: number;
+  /** Whether the member is too far behind to count as healthy. */
+  readonly isBehind: boolean;
+}
+
 /** What a node knows about one member. */
 export interface MemberFacts extends Pick<MemberHealth, 'id' | 'address' | 'versions'> {
   /** Undefined for the judging node. */
@@ -57,8 +81,8 @@ export interface MemberFacts extends Pick<MemberHealth, 'id' | 'address' | 'vers
   readonly stall: Stall | null;
   /** Whether the cluster has moved on to an epoch that the member has not entered. */
   readonly missesEpoch: boolean;
-  /** @internal What a peer has announced that it lacks. */
-  readonly lacks?: string | undefined;
+  /** @internal What follows from a peer's announcements; null if nothing does. */
+  readonly announced?: Condition | null;
   readonly lag: Lag | undefined;
 }
 
@@ -104,9 +128,9 @@ export function judgeHealth(facts: HealthFacts): Health {
 }
 
 function conditionOf(
-  { id, peer, absence, stall, missesEpoch, lacks, lag }: MemberFacts,
+  { id, peer, absence, stall, missesEpoch, announced = null, lag }: MemberFacts,
   { self, ended, fault }: HealthFacts,
-): Pick<MemberHealth, 'state' | 'problem'> {
+): Condition {
   if (id === self) {
     const failure = ended ?? fault;
     if (failure !== null) return { state: 'failed', problem: `it has stopped with ${failure.code}` };
@@ -116,8 +140,7 @@ function conditionOf(
   else if (peer.suspected) return { state: 'unreachable', problem: 'it has stopped sending heartbeats' };
   else if (stall !== null) return { state: 'failed', problem: STALL_PROBLEMS[stall] };
   else if (absence !== null) return { state: 'failed', problem: absence };
-  else if (lacks === 'quorum') return { state: 'failed', problem: 'it cannot reach a quorum' };
-  else if (lacks === 'writes') return { state: 'behind', problem: 'it is fetching the state from its peers' };
+  else if (announced !== null) return announced;
   if (missesEpoch) return { state: 'behind', problem: 'it has not entered the latest epoch' };
   if (lag?.isBehind === true) return { state: 'behind', problem: `it has yet to apply ${decisions(lag.decisions)}` };
   return { state: 'up', problem: null };

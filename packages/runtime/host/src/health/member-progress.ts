@@ -3,13 +3,14 @@ import type { NodeId } from '@hypersync/interface';
 import type { NodeStorage } from '../datadir/node-storage.ts';
 import type { StorageIds } from '../datadir/storage-ids.ts';
 import type { WriterMarks } from '../epoch/epoch.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { faultModelOf, includesHonestMember, type FaultModel } from '../epoch/fault-model.ts';
 import { logEpochOf } from '../epoch/lineage.ts';
 import type { OutdatedNotice, Progress, StatusMessage } from '../epoch/peer-messages.ts';
 import type { Reach } from './arrival.ts';
 import { Frontiers } from './frontiers.ts';
 import { HeadHistory, MAX_LAG_MS } from './head-history.ts';
+import type { Lag } from './health.ts';
 import { LogMarks } from './log-marks.ts';
 import { REPORT_MS, type OwnStatus, type StatusExchange } from './status-exchange.ts';
 
@@ -54,14 +55,6 @@ interface Tracked {
   readonly frontiers: Frontiers | null;
   /** The members that have found this node outdated. */
   readonly accusers: Set<NodeId>;
-}
-
-/** A member's position relative to the cluster. */
-export interface Lag {
-  /** The number of decisions that the cluster has applied and the member has not. */
-  readonly decisions: number;
-  /** Whether the member is too far behind to count as healthy. */
-  readonly isBehind: boolean;
 }
 
 /** Derives from the members' statuses how far each has come, and whether one runs on an old copy of its data. */

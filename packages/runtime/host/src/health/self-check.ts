@@ -1,7 +1,7 @@
 import type { NodeId } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
 import type { Volume } from '../datadir/volume.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import type { Stall } from '../epoch/messages/vitals.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import { DiskMonitor, type DiskReport } from './disk-monitor.ts';

@@ -1,6 +1,6 @@
 import type { NodeId } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import type { Stall, Vitals } from '../epoch/messages/vitals.ts';
 import { CommitProgress } from './commit-progress.ts';

@@ -1,6 +1,6 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { AbiReader, AbiWriter, type NodeId } from '@hypersync/interface';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { faultModelOf, majorityClaim } from '../epoch/fault-model.ts';
 import { FINDING_KINDS, type Finding } from '../epoch/finding.ts';
 import type { Comparison } from './comparison.ts';

@@ -2,7 +2,7 @@ import { backgroundErrorHandler } from '@hypersync/base/background-errors';
 import type { NodeId } from '@hypersync/interface';
 import type { LogPosition } from '@hypersync/kv-model';
 import { Store, type Checkpoint } from '@hypersync/state';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { faultModelOf, includesHonestMember, majorityClaim } from '../epoch/fault-model.ts';
 import type { Checkpointed } from '../runner/node-state.ts';
 import { currentCheckpoints, currentMember, isStateLoaded, pause, peersOf } from './context.ts';

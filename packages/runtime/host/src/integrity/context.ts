@@ -1,6 +1,6 @@
 import type { NodeId } from '@hypersync/interface';
-import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import { CheckpointSnapshots } from '../member/checkpoint-snapshots.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import type { EpochManager } from '../runner/epoch-manager.ts';
 import type { Checkpointed } from '../runner/node-state.ts';
 import type { PeerCalls } from '../requests/peer-calls.ts';

@@ -1,7 +1,7 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { AbiReader, AbiWriter, type NodeId } from '@hypersync/interface';
 import type { LogPosition } from '@hypersync/kv-model';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { pause, peersOf, type IntegrityContext } from './context.ts';
 import type { StateDigests } from './state-digests.ts';
 

@@ -1,7 +1,7 @@
 import { codes, errorFrom, HyperSyncError, sha256Hex, toUtf8 } from '@hypersync/base';
 import { AbiReader, AbiWriter, readVector, writeVector, type NodeId, type VersionVector } from '@hypersync/interface';
 import { outcomeOf } from '../driver/outcome-listener.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { frontierOf, includesWrites } from '../epoch/lineage.ts';
 import { acceptsRequests } from '../plugins/requests.ts';
 import { currentMember, pause, type IntegrityContext } from './context.ts';

@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto';
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { LogPosition } from '@hypersync/kv-model';
 import { isStreaming, Store } from '@hypersync/state';
-import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import { CheckpointSnapshots } from '../member/checkpoint-snapshots.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { currentMember, isStateLoaded, type IntegrityContext } from './context.ts';
 
 /** How long a request waits for its position. It is below the timeout of calls between members. */

@@ -1,7 +1,7 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import * as shape from '@hypersync/base/shape';
 import type { NodeId, Status } from '@hypersync/interface';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { AUTHORIZATION_MS, faultModelOf, type FaultModel } from '../epoch/fault-model.ts';
 import type { Health } from '../health/health.ts';
 import type { PeerCalls } from '../requests/peer-calls.ts';

@@ -1,10 +1,11 @@
 /** @file Tells the operator and clients why a node or its peer does not take part, and what would change that. */
 import { codes, type HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import type { IdentityAlarm, RejoinRefusal } from '../epoch/identity.ts';
+import { hasIdentity, type IdentityAlarm, type RejoinRefusal } from '../epoch/identity.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import { commitsLocally, kindOf } from '../epoch-kinds/kind-of.ts';
-import type { TransferProgress } from '../transfer/download.ts';
+import type { Condition } from '../health/health.ts';
+import type { TransferProgress } from '../transfer/progress.ts';
 import { hasMissedEpoch, isOwnCluster, laterGenesisOf } from './catching-up.ts';
 import { waitingError } from './errors.ts';
 import { isForeignRefusal } from './exclusion.ts';
@@ -181,6 +182,18 @@ export function absenceOf(node: Lifecycle, id: NodeId): string | null {
   if (mismatch === 'stranger') return 'it belongs to another cluster or is configured differently';
   if (mismatch === 'forgetful') return 'it rejoined with a different data directory';
   return announcement?.runs === false ? 'its mechanism is not running, or it is still fetching the state' : null;
+}
+
+/** Returns why a participating peer does not count toward this node's quorum, by what it has announced; or null. */
+export function conditionOf(node: Lifecycle, id: NodeId): Condition | null {
+  const { report, announcement } = peerOf(node, id);
+  if (report?.lacks === 'quorum') return { state: 'failed', problem: 'it cannot reach a quorum' };
+  if (report?.lacks === 'writes') return { state: 'behind', problem: 'it is fetching the state from its peers' };
+  // Without a cluster ID, a node that has lost its log votes until a peer objects. Reports precede announcements.
+  if (node.setup.identity === null || node.epoch === null || hasIdentity(node.epoch.record)) return null;
+  if (report?.epoch === node.epoch.record.number && isObjection(node, report))
+    return { state: 'failed', problem: 'it knows this node by another data directory' };
+  return announcement === null ? { state: 'behind', problem: 'it has not announced its epoch yet' } : null;
 }
 
 function identityProblem(node: Lifecycle, id: NodeId): string | null {

@@ -9,12 +9,16 @@ import { restartCatchingUp } from './catching-up.ts';
 import { stateLostError, waitingError } from './errors.ts';
 import { isForeign, standingOf } from './knowledge.ts';
 import { peerOf } from './peer.ts';
-import { moveTo, updateIdentity, updateMemory, type Draft, type Lifecycle } from './state.ts';
+import { moveTo, updateIdentity, updateMemory, votes, type Draft, type Lifecycle } from './state.ts';
 
 /** Call when the node turns out to lack votes. In other phases it casts none, or is leaving the epoch anyway. */
 export function withdraw(node: Draft): void {
-  const { kind } = node.phase;
-  if (kind === 'founding' || kind === 'registering' || kind === 'voting' || kind === 'old-copy')
+  const { phase } = node;
+  const { kind } = phase;
+  // An epoch that continues the log cannot be loaded if that is damaged, so the loss includes the stored epoch.
+  const isStuck = kind === 'switching' && phase.step === 'failed' && votes(node);
+  if (isStuck) updateIdentity(node, { lostIn: phase.to });
+  if (isStuck || kind === 'founding' || kind === 'registering' || kind === 'voting' || kind === 'old-copy')
     moveTo(node, { kind: 'withdrawing', isInspecting: false });
 }
 
@@ -27,7 +31,8 @@ export function inspectLog(node: Draft): void {
 
 export function finishWithdrawal(node: Draft, renews: boolean): void {
   const { record } = node.epoch!;
-  const lostIn = isOldCopy(node, record) ? node.memory.cluster!.epoch : record.number;
+  const last = isOldCopy(node, record) ? node.memory.cluster!.epoch : record.number;
+  const lostIn = Math.max(last, node.memory.identity.lostIn);
   if (renews) {
     updateIdentity(node, { lostIn, renewedIn: lostIn, incarnation: toHex(node.randomId()) });
     node.seen = { ...node.seen, incarnations: {} };

@@ -56,7 +56,7 @@ export const TRANSITIONS: Readonly<Record<Phase['kind'], readonly Phase['kind'][
   withdrawing: ['withdrawing', 'awaiting-admission', 'outdated'],
   'awaiting-admission': OUT,
   outdated: OUT,
-  switching: ['founding', 'registering', 'voting', 'awaiting-admission', 'outdated', ...OUT],
+  switching: ['founding', 'registering', 'voting', 'withdrawing', 'awaiting-admission', 'outdated', ...OUT],
   leaving: ['excluded'],
   excluded: ['founding', 'registering', 'voting', 'awaiting-admission', 'switching', 'leaving'],
   failed: [],

@@ -3,7 +3,7 @@ import { memoryBudget } from '@hypersync/base/memory-budget';
 import type { Decision, Descriptor, TypedValue } from '@hypersync/interface';
 import { checkKeyWatch, type KeyWatchRequest } from '@hypersync/kv-model';
 import { proposed } from '@hypersync/state';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { logEpochOf } from '../epoch/lineage.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import { KeyedWatch } from './keyed-watch.ts';

@@ -1,7 +1,7 @@
 import type { JsonObject } from '@hypersync/base';
 import type { OperationAnswer, OperationList, RestoreSummary } from '@hypersync/kv-model';
 import type { SavedState } from '@hypersync/state';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { featureVersionOf } from '../epoch/features.ts';
 import type { CallOptions, ProposeOptions } from '../requests/calls.ts';
 import { restoreState, saveState, type RestoreOptions } from './backup.ts';

@@ -2,7 +2,7 @@ import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { Continuation } from '../continuation/continuation.ts';
 import type { Epoch } from '../epoch/epoch.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { isContinuable } from '../epoch/lineage.ts';
 import { NEWCOMER_MS, SWITCH_MS } from '../lifecycle/timeouts.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';

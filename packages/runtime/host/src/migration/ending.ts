@@ -2,7 +2,7 @@ import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { Continuation } from '../continuation/continuation.ts';
 import { encodeEpoch, type Epoch } from '../epoch/epoch.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { withoutIdentity } from '../epoch/identity.ts';
 import { canContinueWith, isContinuable } from '../epoch/lineage.ts';
 import { unchangedEpoch } from '../governance/requests.ts';

@@ -5,7 +5,7 @@ import { canonicalSettings } from '@hypersync/settings';
 import { mayDecide } from '../lifecycle/ballots.ts';
 import { describeConviction, readmitted } from '../epoch/convictions.ts';
 import type { Epoch, Genesis } from '../epoch/epoch.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { includesHonestMember } from '../epoch/fault-model.ts';
 import { featureVersionOf, nextFeatures, withSecurity, withUpgradePolicy } from '../epoch/features.ts';
 import { withIdentity } from '../epoch/identity.ts';

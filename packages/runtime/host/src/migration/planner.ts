@@ -1,7 +1,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { Epoch } from '../epoch/epoch.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { hasIdentity } from '../epoch/identity.ts';
 import { commitsLocally } from '../epoch-kinds/kind-of.ts';
 import { SWITCH_MS } from '../lifecycle/timeouts.ts';

@@ -1,5 +1,5 @@
 import type { NodeId } from '@hypersync/interface';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 
 interface StoppingNode {
   readonly id: NodeId;

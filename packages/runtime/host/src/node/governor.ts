@@ -4,7 +4,7 @@ import type { NodeId } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
 import { Store } from '@hypersync/state';
 import { encodeEpoch } from '../epoch/epoch.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import { unchangedEpoch } from '../governance/requests.ts';
 import type { Migration } from '../migration/coordinator.ts';

@@ -2,13 +2,12 @@ import { codes, LIMITS, type HyperSyncError } from '@hypersync/base';
 import type { Descriptor, NodeId, Status } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
 import { featureVersionOf } from '../epoch/features.ts';
-import type { Health, MemberHealth } from '../health/health.ts';
-import type { MigrationReadiness } from '../health/health-monitor.ts';
+import type { Health, MemberHealth, MigrationReadiness } from '../health/health.ts';
 import type { IntegrityReport } from '../integrity/integrity.ts';
 import type { StateUsage } from '../epoch-kinds/epoch-kind.ts';
 import type { MigrationPhase } from '../migration/coordinator.ts';
 import type { IdentityStatus } from './identity-status.ts';
-import type { TransferProgress } from '../transfer/download.ts';
+import type { TransferProgress } from '../transfer/progress.ts';
 import type { Node } from './node.ts';
 
 /** One member, as the reporting node sees it. */

@@ -10,7 +10,7 @@ import {
   type StoreResponse,
 } from '@hypersync/kv-model';
 import { boundsOf, bytesOfKey, isWithin, keyOfText, KeyValue, ResponseBudget } from '@hypersync/state';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { deleteKeys, readKeys, stampOf } from '../mechanism-state/keys.ts';
 import { isKeyed } from '../plugins/requests.ts';
 import type { CallOptions, ProposeOptions } from '../requests/calls.ts';

@@ -1,7 +1,7 @@
 import type { HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { Proposal, SavedState } from '@hypersync/state';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import type { Health } from '../health/health.ts';
 import type { MechanismState } from '../mechanism-state/mechanism-state.ts';
 import type { CallOptions, Committed, ProposeOptions, ReadAnswer, ReadOptions } from '../requests/calls.ts';

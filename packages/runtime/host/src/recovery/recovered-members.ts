@@ -42,11 +42,16 @@ export function recoveredMembers(
   });
 }
 
-/** Whether a configuration lists other members than the first recorded epoch of its node. */
+/**
+ * Whether a configuration lists members that the cluster has never had together, up to the first epoch of its node. It
+ * may have been written some epochs before that one.
+ */
 function isEdited(past: Past, self: NodeId, configured: readonly NodeId[]): boolean {
-  const first = periodsSince(past, 1).find(({ members }) => idsOf(members).includes(self));
-  const began = idsOf(first?.members ?? []);
-  return began.length !== configured.length || began.some((id) => !configured.includes(id));
+  const periods = Array.from(periodsSince(past, 1), ({ members }) => idsOf(members));
+  const untilJoined = periods.slice(0, periods.findIndex((ids) => ids.includes(self)) + 1);
+  const isConfigured = (ids: readonly NodeId[]): boolean =>
+    ids.every((id) => configured.includes(id)) && configured.every((id) => id === self || ids.includes(id));
+  return !untilJoined.some(isConfigured);
 }
 
 const idsOf = (members: readonly { readonly id: NodeId }[]): readonly NodeId[] => members.map(({ id }) => id);

@@ -8,11 +8,12 @@ import { claimForMachine, durableStorage } from '../datadir/durable-storage.ts';
 import { memoryStorage, type NodeStorage } from '../datadir/node-storage.ts';
 import { createKeyRing } from '../driver/key-ring.ts';
 import type { NodeDriver } from '../driver/node-driver.ts';
-import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
+import { CheckpointSnapshots } from '../member/checkpoint-snapshots.ts';
 import type { Epoch, EpochEntry, Genesis, TransferredState } from '../epoch/epoch.ts';
 import { extendHistory } from '../epoch/epoch-history.ts';
 import { hasIdentity, withIdentity } from '../epoch/identity.ts';
 import { quorumOf } from '../epoch/quorum.ts';
+import { kindOf } from '../epoch-kinds/kind-of.ts';
 import { Node } from '../node/node.ts';
 import type { Host } from '../plugins/host.ts';
 import { realmSource, type RealmSource } from '../plugins/realms.ts';
@@ -114,7 +115,7 @@ export async function salvageEntry(entry: EpochEntry, storage: NodeStorage, deps
   const { host } = deps;
   const last = entry.genesis;
   const { descriptor } = host.plugin(last.epoch.mechanism);
-  if (descriptor.guarantee !== 'total-order') throw notTotalOrder(descriptor.id);
+  if (!kindOf(descriptor).hasLog) throw notTotalOrder(descriptor.id);
   if (descriptor.faults.model !== 'crash') {
     const what = `A cluster running "${descriptor.id}" cannot be recovered from one member, because that member may be Byzantine.`;
     throw new HyperSyncError(codes.migrationNotPossible, what, {

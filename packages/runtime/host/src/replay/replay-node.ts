@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { decodeInit, type Descriptor } from '@hypersync/interface';
 import { limitsForState } from '@hypersync/sandbox';
-import type { RealmRecorder } from '../epoch/epoch-member.ts';
+import type { RealmRecorder } from '../member/epoch-member.ts';
 import type { Host } from '../plugins/host.ts';
 import { kindOf } from '../epoch-kinds/kind-of.ts';
 import { readRecord, type RecordedCall } from './read-record.ts';

@@ -33,9 +33,9 @@ import {
   type Proposal,
 } from '@hypersync/state';
 import type { OutcomeListener } from '../driver/outcome-listener.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { inlineQuotaOf, storeSettingsOf } from '../epoch/features.ts';
-import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
+import { CheckpointSnapshots } from '../member/checkpoint-snapshots.ts';
 import { isKeyed } from '../plugins/requests.ts';
 import type { NodeStats } from '../telemetry/node-stats.ts';
 import { ClientOperation } from './client-operation.ts';

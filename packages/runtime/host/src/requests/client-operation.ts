@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import { hasFeature } from '@hypersync/kv-model';
 import { boundSequence, wasDecided, type OperationId } from '@hypersync/state';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 
 /**
  * An operation whose session a client has chosen. `id` and `sequence` are those under which release 0.2.0 proposes it,

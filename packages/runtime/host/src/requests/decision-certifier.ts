@@ -5,8 +5,9 @@ import { hasFeature } from '@hypersync/kv-model';
 import { withDeadline } from '@hypersync/network';
 import { isCommand, Store, unpackWrites, wasDecided, type OperationId } from '@hypersync/state';
 import { outcomeOf } from '../driver/outcome-listener.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { canAuthorize, faultModelOf } from '../epoch/fault-model.ts';
+import { kindOf } from '../epoch-kinds/kind-of.ts';
 import type { PeerCalls } from './peer-calls.ts';
 
 const TOPIC = 'attesting decisions';
@@ -37,9 +38,9 @@ export interface CertifyingNode {
 
 /** Whether `propose` returns certificates in a member's epoch. */
 export function promisesCertificates({ descriptor, genesis }: EpochMember): boolean {
-  const { guarantee, faults, authentication } = descriptor;
+  const { faults, authentication } = descriptor;
   const signs = authentication === 'signed' && genesis.epoch.config['authentication'] !== 'channel';
-  return signs && guarantee === 'total-order' && faults.model === 'byzantine';
+  return signs && kindOf(descriptor).hasLog && faults.model === 'byzantine';
 }
 
 /**

@@ -2,7 +2,7 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { writerId, type NodeId, type SessionToken, type VersionVector, type Writer } from '@hypersync/interface';
 import { withDeadline } from '@hypersync/network';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { countIn, includesWrites, lineageOf } from '../epoch/lineage.ts';
 
 /** The longest that a request waits for the members' frontiers before it is tried again. */

@@ -1,6 +1,6 @@
 import { MAX_TIMER_MS } from '@hypersync/base/duration';
 import { memoryBudget, type MemoryBudget } from '@hypersync/base/memory-budget';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { proposalLimit } from '../primitives/replication-limits.ts';
 
 /** What a pending write costs besides its value, in the host and in the mechanism. */

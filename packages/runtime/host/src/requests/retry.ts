@@ -3,7 +3,7 @@ import type { Descriptor, Outcome, SessionToken } from '@hypersync/interface';
 import { CONTEXT_IS_AHEAD } from '@hypersync/interface/lost-writes';
 import { Deadline, type Waiter } from '@hypersync/network';
 import type { OutcomeListener } from '../driver/outcome-listener.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import type { Congestion } from '../primitives/congestion.ts';
 import type { ChangeNotifier } from '../primitives/notifier.ts';
 import type { LostWrites } from './lost-writes.ts';

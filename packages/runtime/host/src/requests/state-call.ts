@@ -2,7 +2,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { Position, SessionToken, StateRequest, StateResult } from '@hypersync/interface';
 import type { OperationId } from '@hypersync/state';
 import type { OutcomeListener } from '../driver/outcome-listener.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import {
   BEHIND,
   causalDependencies,

@@ -2,7 +2,7 @@
 import { codes, formatSize, HyperSyncError } from '@hypersync/base';
 import { memoryBudget } from '@hypersync/base/memory-budget';
 import type { Outcome } from '@hypersync/interface';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { stateLimitOf } from '../plugins/state-capacity.ts';
 
 /** Other members' writes change the state too, so a measurement is repeated after this long. */

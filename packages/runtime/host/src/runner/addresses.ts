@@ -2,9 +2,8 @@ import { WHOLE, type Stability } from '@hypersync/governance';
 import type { Lane, NodeId } from '@hypersync/interface';
 import type { PeerAddress, PeerState, Transport } from '@hypersync/network';
 import type { ClusterMember, Epoch, Genesis } from '../epoch/epoch.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { periodsSince } from '../epoch/epoch-history.ts';
-import { needsAllToSeal } from '../epoch/fault-model.ts';
 import { isContinuable } from '../epoch/lineage.ts';
 import type { NodeDeps } from './deps.ts';
 
@@ -20,7 +19,7 @@ export function peerAddresses(
   current: EpochMember | null,
 ): readonly PeerAddress[] {
   const newcomers = current !== null && isContinuable(current) ? configuredNewcomers(current.genesis, deps) : [];
-  const roaming = current !== null && needsAllToSeal(current.descriptor) && { mayMove: true };
+  const roaming = current !== null && current.kind.waitsFor === 'nobody' && { mayMove: true };
   const peers = new Map<NodeId, PeerAddress>();
   for (const member of [...newcomers.map((name) => ({ id: name, address: '' })), ...members])
     peers.set(member.id, { ...locate(member, deps.addressOf(member.id)), ...roaming });

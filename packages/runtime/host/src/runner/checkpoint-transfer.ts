@@ -5,8 +5,10 @@ import type { TransferMessage } from '../epoch/transfer-messages.ts';
 import { ChangeNotifier } from '../primitives/notifier.ts';
 import { replicationLimits } from '../primitives/replication-limits.ts';
 import { BlobFetcher, type Attempt } from '../transfer/blob-fetcher.ts';
-import { CHUNK_BYTES, type TransferProgress } from '../transfer/download.ts';
-import { POLL_MS, type TransferPeers } from '../transfer/part-requests.ts';
+import { CHUNK_BYTES } from '../transfer/download.ts';
+import type { TransferProgress } from '../transfer/progress.ts';
+import type { TransferPeers } from '../transfer/links.ts';
+import { POLL_MS } from '../transfer/part-requests.ts';
 
 const LIST_INTERVAL_MS = 25;
 

@@ -2,7 +2,7 @@ import type { NodeId } from '@hypersync/interface';
 import type { Transport } from '@hypersync/network';
 import { periodsSince } from '../epoch/epoch-history.ts';
 import type { ClusterMember, Epoch } from '../epoch/epoch.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { clusterIdOf, followsClusterFile, isMemberOf } from '../lifecycle/knowledge.ts';
 import { callersOf } from '../lifecycle/meeting.ts';
 import { peerAddresses } from './addresses.ts';

@@ -4,22 +4,22 @@ import type { Lane, NodeId, Sealed } from '@hypersync/interface';
 import type { PeerState, Transport, TransportHandlers } from '@hypersync/network';
 import { EpochCertifier } from '../epoch/certifier.ts';
 import type { ClusterMember, Epoch, EpochEntry, Genesis } from '../epoch/epoch.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { canContinueWith } from '../epoch/lineage.ts';
 import type { PeerMessage } from '../epoch/peer-messages.ts';
+import type { Condition } from '../health/health.ts';
 import { HealthMonitor } from '../health/health-monitor.ts';
 import { announcersOf, genesisAgreement, hasMissedEpoch, membersBehind } from '../lifecycle/catching-up.ts';
-import { absenceOf, refusalOf, waitingErrorOf } from '../lifecycle/explain.ts';
+import { absenceOf, conditionOf, refusalOf, waitingErrorOf } from '../lifecycle/explain.ts';
 import { holdsMechanism } from '../lifecycle/founding.ts';
 import { awaitsAdmission, standingOf } from '../lifecycle/knowledge.ts';
-import { peerOf } from '../lifecycle/peer.ts';
 import { hasEnded, hasServed, votes, type Facts, type Lifecycle } from '../lifecycle/state.ts';
 import { mayBootstrap } from '../lifecycle/switching.ts';
 import { GRACE_MS } from '../lifecycle/timeouts.ts';
 import { cleanUpOnError } from '../primitives/clean-up-on-error.ts';
 import { GenesisDownload } from '../transfer/genesis-download.ts';
 import { Links } from '../transfer/links.ts';
-import type { TransferProgress } from '../transfer/download.ts';
+import type { TransferProgress } from '../transfer/progress.ts';
 import { Connections } from './connections.ts';
 import type { EpochManagerEvents, NodeDeps } from './deps.ts';
 import { EpochReports } from './epoch-reports.ts';
@@ -196,9 +196,8 @@ export class EpochManager {
     return hasMissedEpoch(this.lifecycle);
   }
 
-  /** Returns what a peer has announced that it lacks. */
-  lackOf(peer: NodeId): string | undefined {
-    return peerOf(this.lifecycle, peer).report?.lacks;
+  conditionOf(peer: NodeId): Condition | null {
+    return conditionOf(this.lifecycle, peer);
   }
 
   /** What clients get from a node that waits for an epoch. */
@@ -460,6 +459,7 @@ export class EpochManager {
       entered = await loadMember(genesis, this.#surroundings);
     } catch (thrown) {
       this.#runner.dispatch({ kind: 'switch-failed' });
+      if (this.failures.mustRejoinAfter(thrown, genesis.epoch)) this.#runner.dispatch({ kind: 'votes-lost' });
       return this.#offerAgain(async () => entry, thrown);
     }
     this.#runner.dispatch({ kind: 'loaded', epoch: genesis.epoch });

@@ -1,7 +1,8 @@
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { isLogLost } from '../datadir/recovery-steps.ts';
 import { canReadmit } from '../datadir/set-aside.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { Epoch } from '../epoch/epoch.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import type { EpochManagerEvents, NodeDeps } from './deps.ts';
 import type { LifecycleRunner } from './lifecycle-runner.ts';
 import type { Supervisor } from './supervisor.ts';
@@ -72,10 +73,13 @@ export class Failures {
     if (member !== this.#node.current()) return;
     this.#emit(error);
     this.#node.runner.dispatch({ kind: 'mechanism-changed' });
-    const { epoch } = member.genesis;
-    const rejoins = this.#deps.identity?.rejoins === true && canReadmit(epoch);
-    if (rejoins && isLogLost(error)) this.#node.runner.dispatch({ kind: 'votes-lost' });
+    if (this.mustRejoinAfter(error, member.genesis.epoch)) this.#node.runner.dispatch({ kind: 'votes-lost' });
     else if (this.#deps.autoRestart) this.#node.supervisor.scheduleRestart(member);
+  }
+
+  /** Whether an error shows that the log is lost, and the cluster can readmit the node without it. */
+  mustRejoinAfter(thrown: unknown, epoch: Epoch): boolean {
+    return this.#deps.identity?.rejoins === true && canReadmit(epoch) && isLogLost(thrown);
   }
 
   #stop(failed: EpochMember | null, cause: HyperSyncError, source = sourceOf(cause)): void {

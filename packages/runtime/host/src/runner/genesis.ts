@@ -3,7 +3,7 @@ import { errorFrom, sha512Hex } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { EpochToCertify } from '../epoch/certifier.ts';
 import { decodeGenesis, encodeEpoch, encodeGenesis, type ClusterMember, type Genesis } from '../epoch/epoch.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { faultModelOf, votingMembers } from '../epoch/fault-model.ts';
 import { logEpochOf } from '../epoch/lineage.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';

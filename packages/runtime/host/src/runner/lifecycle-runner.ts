@@ -2,7 +2,7 @@ import { errorFrom, InvariantError, toHex } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import { writerId, type NodeId } from '@hypersync/interface';
 import type { HandshakeMessage } from '@hypersync/network';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { countIn, lineageOf, logEpochOf, writerOf } from '../epoch/lineage.ts';
 import { encodePeerMessage, PEER_CHANNEL, type PeerMessage } from '../epoch/peer-messages.ts';
 import type { Effect } from '../lifecycle/effects.ts';

@@ -15,17 +15,17 @@ import {
   type Persistence,
   type StateMachine,
 } from '@hypersync/state';
-import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
+import { CheckpointSnapshots } from '../member/checkpoint-snapshots.ts';
 import type { Epoch, Genesis, TransferredState } from '../epoch/epoch.ts';
-import type { EpochMember, MemberDeps } from '../epoch/epoch-member.ts';
+import type { EpochMember, MemberDeps } from '../member/epoch-member.ts';
 import { faultModelOf } from '../epoch/fault-model.ts';
 import { featureVersionOf, hasCheckpoints, hasPackedEntries } from '../epoch/features.ts';
-import { InlineSnapshots } from '../epoch/inline-snapshots.ts';
+import { InlineSnapshots } from '../member/inline-snapshots.ts';
 import { storeRulesOf } from '../epoch/store-rules.ts';
 import type { TransferMessage } from '../epoch/transfer-messages.ts';
 import { kindOf } from '../epoch-kinds/kind-of.ts';
 import { cleanUpOnError } from '../primitives/clean-up-on-error.ts';
-import type { TransferPeers } from '../transfer/part-requests.ts';
+import type { TransferPeers } from '../transfer/links.ts';
 import { CopyFetcher } from '../transfer/copy-fetcher.ts';
 import { Prefetcher } from '../transfer/prefetcher.ts';
 import { CheckpointTransfer } from './checkpoint-transfer.ts';

@@ -1,7 +1,7 @@
 import { SUSPECT_PHI, type Lane, type NodeId } from '@hypersync/interface';
 import { isCallMessage, type CallMessage } from '../epoch/messages/calls.ts';
 import type { EpochCertifier } from '../epoch/certifier.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { decodePeerMessage, PEER_CHANNEL, type MigrationMessage, type PeerMessage } from '../epoch/peer-messages.ts';
 import { isTransferMessage, type TransferMessage } from '../epoch/transfer-messages.ts';
 import type { HealthMonitor } from '../health/health-monitor.ts';

@@ -2,7 +2,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { StateMachine } from '@hypersync/state';
 import { hasMatchingKey } from '../driver/key-ring.ts';
 import type { Epoch } from '../epoch/epoch.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { canContinueWith } from '../epoch/lineage.ts';
 import type { EpochKind } from '../epoch-kinds/epoch-kind.ts';
 import { successorOf } from '../epoch-kinds/kind-of.ts';

@@ -2,7 +2,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import { withDeadline } from '@hypersync/network';
 import type { Genesis } from '../epoch/epoch.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { DRAIN_MS } from '../lifecycle/timeouts.ts';
 import { faultyStores } from '../epoch/fault-model.ts';
 import { logEpochOf } from '../epoch/lineage.ts';

@@ -1,8 +1,8 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeStorage } from '../datadir/node-storage.ts';
-import { CheckpointSnapshots } from '../epoch/checkpoint-snapshots.ts';
+import { CheckpointSnapshots } from '../member/checkpoint-snapshots.ts';
 import { encodeGenesis, type Genesis } from '../epoch/epoch.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { cleanUpOnError } from '../primitives/clean-up-on-error.ts';
 import type { NodeState } from './node-state.ts';
 

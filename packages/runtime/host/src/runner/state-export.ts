@@ -4,7 +4,7 @@ import { limitsForState } from '@hypersync/sandbox';
 import { KeyValue, ReplicatedState } from '@hypersync/state';
 import { MemoryDisk } from '@hypersync/storage';
 import { encodeEpoch, type Genesis } from '../epoch/epoch.ts';
-import { EpochMember, type ExportedState, type MemberDeps } from '../epoch/epoch-member.ts';
+import { EpochMember, type ExportedState, type MemberDeps } from '../member/epoch-member.ts';
 import { sealedEntries } from '../epoch-kinds/entries.ts';
 import { commitsLocally } from '../epoch-kinds/kind-of.ts';
 import { imageBytes } from '../plugins/state-capacity.ts';

@@ -3,7 +3,7 @@ import { Store } from '@hypersync/state';
 import type { Convicted } from '../epoch/convictions.ts';
 import { decodeEpoch, type Epoch, type EpochEntry, type Genesis } from '../epoch/epoch.ts';
 import { extendHistory } from '../epoch/epoch-history.ts';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { isContinuable } from '../epoch/lineage.ts';
 import { securityForBackup } from '../epoch/security-settings.ts';
 import { finalEntries, valueProblem } from '../epoch-kinds/entries.ts';

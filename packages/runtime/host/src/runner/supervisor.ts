@@ -1,5 +1,5 @@
 import { errorFrom, type HyperSyncError } from '@hypersync/base';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import { RestartBackoff } from '../primitives/restart-backoff.ts';
 
 export interface SupervisorOptions {

@@ -17,7 +17,7 @@ import {
   wasDecided,
   type OperationId,
 } from '@hypersync/state';
-import type { EpochMember } from '../epoch/epoch-member.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import type { Node } from '../node/node.ts';
 import { ClientOperation, ownerNumberOf } from '../requests/client-operation.ts';
 import { requestChecksum } from './request-checksum.ts';

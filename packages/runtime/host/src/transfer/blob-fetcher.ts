@@ -3,7 +3,8 @@ import { refOf, type BlobRef, type CheckpointLog } from '@hypersync/state';
 import type { TransferMessage } from '../epoch/transfer-messages.ts';
 import { ChangeNotifier } from '../primitives/notifier.ts';
 import { CHUNK_BYTES, Download, type PartReader } from './download.ts';
-import { PartRequests, POLL_MS, type TransferPeers } from './part-requests.ts';
+import type { TransferPeers } from './links.ts';
+import { PartRequests, POLL_MS } from './part-requests.ts';
 import { SavedChunks } from './saved-chunks.ts';
 
 /** A link that needs longer than this for a whole chunk carries less than 10 Mbit/s. */

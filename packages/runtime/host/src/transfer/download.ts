@@ -1,15 +1,9 @@
 import type { NodeId } from '@hypersync/interface';
 import type { Part } from '../epoch/messages/state-copies.ts';
+import type { TransferProgress } from './progress.ts';
 
 /** The most that a peer sends in one part. */
 export const CHUNK_BYTES = 512 * 1024;
-
-/** How far a node has come in fetching the state from its peers. */
-export interface TransferProgress {
-  /** The bytes that it has, including those that it had before. */
-  readonly bytes: number;
-  readonly totalBytes: number;
-}
 
 /** Asks one peer for the part at an offset. Resolves to null if it does not answer, or the part is no longer wanted. */
 export type PartReader = (offset: number) => Promise<Part | null>;

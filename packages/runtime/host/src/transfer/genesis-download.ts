@@ -3,8 +3,10 @@ import type { NodeId } from '@hypersync/interface';
 import type { PeerMessage } from '../epoch/peer-messages.ts';
 import { ChangeNotifier } from '../primitives/notifier.ts';
 import type { CopyFetcher } from './copy-fetcher.ts';
-import { Download, type TransferProgress } from './download.ts';
-import { PartRequests, POLL_MS, type TransferPeers } from './part-requests.ts';
+import { Download } from './download.ts';
+import type { TransferProgress } from './progress.ts';
+import type { TransferPeers } from './links.ts';
+import { PartRequests, POLL_MS } from './part-requests.ts';
 
 type GenesisPart = Extract<PeerMessage, { t: 'part' }>;
 

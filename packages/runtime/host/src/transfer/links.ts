@@ -6,11 +6,17 @@ import type { Epoch } from '../epoch/epoch.ts';
 import { encodePeerMessage, PEER_CHANNEL, type PeerMessage } from '../epoch/peer-messages.ts';
 import { Congestion } from '../primitives/congestion.ts';
 import type { Time } from '../primitives/time.ts';
-import type { TransferPeers } from './part-requests.ts';
 import { RepairGate } from './repair-gate.ts';
 
 /** A queue this short may hold only the small messages of the current step. */
 const SMALL_MESSAGES_BYTES = 4096;
+
+export interface TransferPeers {
+  readonly send: (to: NodeId, message: PeerMessage) => boolean;
+  readonly connected: () => readonly NodeId[];
+  /** Returns a number that changes while a large message from the peer is arriving. */
+  readonly progress: (from: NodeId) => number;
+}
 
 /** Sends the host's own messages to peers, and tracks how large messages progress. */
 export class Links implements TransferPeers {

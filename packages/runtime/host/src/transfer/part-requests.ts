@@ -3,6 +3,7 @@ import type { NodeId } from '@hypersync/interface';
 import type { Part } from '../epoch/messages/state-copies.ts';
 import type { PeerMessage } from '../epoch/peer-messages.ts';
 import { ChangeNotifier } from '../primitives/notifier.ts';
+import type { TransferPeers } from './links.ts';
 
 export const POLL_MS = 250;
 /** After this long without a byte, a request is repeated. After `GIVE_UP_MS`, the peer counts as silent. */
@@ -10,13 +11,6 @@ const RESEND_MS = 2_000;
 const GIVE_UP_MS = 10_000;
 /** Arriving bytes excuse a missing part for this long. They may belong to other messages, or be a faulty trickle. */
 const MAX_PART_MS = 120_000;
-
-export interface TransferPeers {
-  readonly send: (to: NodeId, message: PeerMessage) => boolean;
-  readonly connected: () => readonly NodeId[];
-  /** Returns a number that changes while a large message from the peer is arriving. */
-  readonly progress: (from: NodeId) => number;
-}
 
 type Request = Extract<PeerMessage, { t: 'want' | 'want-blob' }>;
 

@@ -3,7 +3,7 @@ import type { NodeId } from '@hypersync/interface';
 import { isSameCheckpoint, type Checkpoint } from '@hypersync/state';
 import { includesHonestMember, type FaultModel } from '../epoch/fault-model.ts';
 import type { PrefetchStatus } from '../epoch/messages/prefetch.ts';
-import type { TransferProgress } from './download.ts';
+import type { TransferProgress } from './progress.ts';
 
 interface PrefetchDeps {
   /** Stores the blobs of a checkpoint, and returns their size. Returns null if no peer provides one of them. */

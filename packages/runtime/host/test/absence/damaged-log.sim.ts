@@ -123,6 +123,19 @@ describe.for(ALL)('a member with a damaged log under %s', (mechanism) => {
       expect(world.node('c').epoch.number).toBe(2);
     }));
 
+  it('rejoins if it finds the damage when the next epoch reopens its log', () =>
+    inCluster(async (fleet) => {
+      const { world } = fleet;
+      await fleet.write('c', 6);
+      await world.simulation.pass(500);
+      world.oracle.allowDamage();
+      world.host('c').directory.damageLogs(3);
+      await fleet.setMembers('a', 'ac');
+      await world.waitFor(() => world.node('c').epoch.number === 3 && world.node('c').isReady, 15_000, 'c is out');
+      await fleet.write('c');
+      await fleet.expectConverged('ac');
+    }));
+
   if (KEYED.includes(mechanism)) {
     it('repeats an overwrite and a delete, and replaces no newer value', () =>
       inCluster(async (fleet) => {

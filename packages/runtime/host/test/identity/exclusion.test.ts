@@ -1,10 +1,11 @@
 import type { HyperSyncError } from '@hypersync/base';
 import { expect, it } from 'vitest';
 import { describeNonMember } from '../../../network/src/peer/non-member.ts';
+import type { IdentityReport } from '../../src/epoch/identity.ts';
 import { presumedRemovedError, removedError } from '../../src/lifecycle/errors.ts';
-import { alarmsOf } from '../../src/lifecycle/explain.ts';
+import { alarmsOf, conditionOf } from '../../src/lifecycle/explain.ts';
 import { describeEvent } from '../../src/telemetry/event-texts.ts';
-import { CLUSTER_ID, epochOf, memberIn } from './machine.ts';
+import { CLUSTER_ID, epochOf, memberIn, OWN } from './machine.ts';
 
 const GONE = 'connect ECONNREFUSED';
 const refusal = (epoch?: number, clusterId?: string) => `HS-2205: ${describeNonMember('b', 'a', epoch, clusterId)}`;
@@ -39,6 +40,17 @@ it('a node that was presumed removed serves again when a member connects', () =>
   const node = refused('raft', [refusal(), GONE, GONE]);
   node.link('c', null);
   expect([node.state.phase.kind, node.state.memory.exclusion]).toEqual(['voting', null]);
+});
+
+it('below feature version 4, a peer counts toward the quorum only once it has shown that it accepts this node', () => {
+  const node = memberIn(epochOf(1, 'abc', { mechanism: 'raft', featureVersion: 2 }));
+  const report = node.effects.findLast((effect) => effect.kind === 'send' && effect.message.t === 'identity');
+  expect(conditionOf(node.state, 'b')).toMatchObject({ state: 'behind' });
+  for (const [id, expected] of Object.entries({ b: OWN, c: 'f'.repeat(32) })) {
+    node.hears(id, { ...(report as { message: IdentityReport }).message, expected });
+    node.hears(id, { t: 'at', epoch: 1, digest: 'd1', runs: true });
+  }
+  expect([conditionOf(node.state, 'b'), conditionOf(node.state, 'c')?.state]).toEqual([null, 'failed']);
 });
 
 it('a removal is an error if it is only presumed, or follows a conviction in the last epoch of the node', () => {

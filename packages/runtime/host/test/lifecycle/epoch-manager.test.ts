@@ -10,7 +10,7 @@ import { replace } from '../../../../../test/world/virtual-clock.ts';
 import type { Host } from '../../src/plugins/host.ts';
 import { createNode } from '../../src/create-node.ts';
 import { durableStorage } from '../../src/datadir/durable-storage.ts';
-import { EpochMember } from '../../src/epoch/epoch-member.ts';
+import { EpochMember } from '../../src/member/epoch-member.ts';
 import type { NodeDeps } from '../../src/runner/deps.ts';
 import { reportOf } from '../../src/node/report.ts';
 import { fixtureHost } from '../fixture-host.ts';

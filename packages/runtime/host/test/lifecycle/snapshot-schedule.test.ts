@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { SnapshotSchedule } from '../../src/epoch/snapshot-schedule.ts';
+import { SnapshotSchedule } from '../../src/member/snapshot-schedule.ts';
 
 /** Returns the indexes at which each member takes a snapshot during a run of decisions. */
 function taken(members: readonly SnapshotSchedule[], decisions: number, value: Uint8Array, snapshot: Uint8Array) {

@@ -23,6 +23,7 @@ const optionsOf = (peers: string) => ({
 it.each<[string, string[], string, MemberChoice, string]>([
   ['a founder keeps the members that joined later', ['a', 'ab', 'abc'], '', 'last-epoch', 'abc'],
   ['a later member keeps those that joined after it', ['b', 'ab', 'abc'], 'b', 'last-epoch', 'abc'],
+  ['peers that were written before others joined are not edited', ['b', 'bc', 'abc'], 'b', 'last-epoch', 'abc'],
   ['removed members do not come back from the configuration', ['abc', 'ade'], 'bc', 'last-epoch', 'ade'],
   ['peers from which the operator has deleted a host apply', ['abc', 'abcd'], 'b', 'last-epoch', 'ab'],
   ['peers to which the operator has added a host apply', ['abc'], 'bcz', 'last-epoch', 'abcz'],

@@ -5,7 +5,7 @@ import { KeyValue, ReplicatedState } from '@hypersync/state';
 import { submitWithRetries, type RetryableRequest } from '../../src/requests/retry.ts';
 import { ChangeNotifier } from '../../src/primitives/notifier.ts';
 import type { OutcomeListener } from '../../src/driver/outcome-listener.ts';
-import type { EpochMember } from '../../src/epoch/epoch-member.ts';
+import type { EpochMember } from '../../src/member/epoch-member.ts';
 
 const answer = { kind: 'committed', position: { class: 'register' } } as unknown as Outcome;
 

@@ -1,7 +1,7 @@
 import { startLineage, type Descriptor } from '@hypersync/interface';
 import { expect, it } from 'vitest';
 import type { ClusterMember } from '../../src/epoch/epoch.ts';
-import { EpochMember } from '../../src/epoch/epoch-member.ts';
+import { EpochMember } from '../../src/member/epoch-member.ts';
 import type { EpochKind } from '../../src/epoch-kinds/epoch-kind.ts';
 import { kindOf } from '../../src/epoch-kinds/kind-of.ts';
 import { stateLimitOf } from '../../src/plugins/state-capacity.ts';

@@ -5,7 +5,7 @@ import { KeyValue, ReplicatedState } from '@hypersync/state';
 import { ChangeNotifier } from '../../src/primitives/notifier.ts';
 import type { OutcomeListener } from '../../src/driver/outcome-listener.ts';
 import { LOG } from '../../src/epoch-kinds/log.ts';
-import type { EpochMember } from '../../src/epoch/epoch-member.ts';
+import type { EpochMember } from '../../src/member/epoch-member.ts';
 
 it('offers a state in chunks that the next mechanism accepts', async () => {
   const machine = new KeyValue();

@@ -1,14 +1,14 @@
 /** @file Reads a member's state for a migration. */
-import { codes, HyperSyncError } from '@hypersync/base';
-import type { KeyedValues, ScanRequest, StateEntry, StateResult, TypedValue } from '@hypersync/interface';
-import { hasFeature, type KeyEntry } from '@hypersync/kv-model';
+import type { ScanRequest, StateEntry, TypedValue } from '@hypersync/interface';
+import type { KeyEntry } from '@hypersync/kv-model';
 import { bytesOfKey, DEFAULT_KEY, SnapshotWriter, Store, type SnapshotHead } from '@hypersync/state';
 import { outcomeOf } from '../../driver/outcome-listener.ts';
 import type { Epoch } from '../../epoch/epoch.ts';
-import type { EpochMember } from '../../epoch/epoch-member.ts';
+import type { EpochMember } from '../../member/epoch-member.ts';
 import { isContinuable } from '../../epoch/lineage.ts';
+import { cannotRead, readPage, resetsState } from '../../epoch-kinds/entries.ts';
 import { savedValuesOf } from '../../mechanism-state/backup.ts';
-import { exportsState, isKeyed } from '../../plugins/requests.ts';
+import { exportsState } from '../../plugins/requests.ts';
 import {
   countLosses,
   hasEvents,
@@ -22,86 +22,22 @@ import {
   type Move,
 } from './losses.ts';
 
-const PAGE = { limit: 4096, maxBytes: 4 * 1024 * 1024 } as const;
 const ALL_KEYS = { from: '', to: null } as const;
 const ONLY_DEFAULT_KEY = { from: DEFAULT_KEY, to: `${DEFAULT_KEY}\0` } as const;
 
-/** Whether the next mechanism gets the values as an application reads them, not as the sealed state exports them. */
-export function transfersReadableValues(member: EpochMember, next: Epoch): boolean {
-  return isKeyed(member.deps.plugin) && hasFeature(next.featureVersion, 'checkedLosses');
-}
-
 /** Whether a mechanism that stays drops its events because its lineage ends, or its state for a changed setting. */
-export function resetsData(
-  { descriptor, genesis: { epoch } }: EpochMember,
-  next: Epoch,
-  endsLineage: boolean,
-): boolean {
-  if (next.mechanism !== epoch.mechanism) return false;
-  if (endsLineage && hasEvents(descriptor)) return true;
-  return descriptor.resettingSettings?.some((name) => next.config[name] !== epoch.config[name]) === true;
-}
-
-export function withoutTypes(entries: readonly StateEntry[]): readonly KeyedValues[] {
-  return entries.map(({ key, values }) => ({ key, values: values.map(({ value }) => value) }));
-}
-
-export function asPlainEntries(entries: readonly KeyedValues[]): readonly StateEntry[] {
-  return entries.map(({ key, values }) => ({ key, values: values.map((value) => ({ value })) }));
-}
-
-/**
- * Returns this member's copy of a state that is not in the built-in store. Writes go on between its pages.
- *
- * @throws HS-2020 if the mechanism is not running, or is still fetching the state.
- */
-export async function readEntries(
-  member: EpochMember,
-  form: ScanRequest['form'] = 'values',
-): Promise<readonly StateEntry[]> {
-  const { descriptor, deps, state } = member;
-  if (descriptor.guarantee === 'total-order') return asPlainEntries(state.machine.entries?.() ?? []);
-  if (descriptor.guarantee === 'approximate' && !exportsState(deps.plugin)) return asPlainEntries(member.lastOutput);
-  if (!exportsState(deps.plugin)) return asPlainEntries((await deps.exportState(member)).entries);
-
-  const entries: StateEntry[] = [];
-  for await (const page of readPages(member, form, descriptor.reads[0]!)) entries.push(...page);
-  return entries;
-}
-
-/** Yields the state of a plugin that exports it, in the order of its keys. */
-export async function* readPages(
-  member: EpochMember,
-  form: ScanRequest['form'],
-  level: ScanRequest['level'],
-): AsyncGenerator<readonly StateEntry[]> {
-  for (let from = ''; ;) {
-    const { entries, more } = await readPage(member, { type: 'scan', from, to: null, ...PAGE, form, level });
-    yield entries;
-    if (!more || entries.length === 0) return;
-    from = `${entries.at(-1)!.key}\0`;
-  }
-}
-
-async function readPage({ driver, self }: EpochMember, request: ScanRequest): Promise<StateResult<'scan'>> {
-  const outcome = await outcomeOf((listener) => driver.request(listener, { request, session: 0, sequence: 0 }));
-  if (outcome.kind === 'result' && outcome.result.type === 'scan') return outcome.result;
-  throw cannotRead(self);
-}
-
-function cannotRead(self: string): HyperSyncError {
-  return new HyperSyncError(codes.nodeNotRunning, `Node "${self}" cannot read its state for the migration now.`, {
-    hint: 'Wait until hypersync status shows the node as ready.',
-  });
+export function resetsData(member: EpochMember, next: Epoch, endsLineage: boolean): boolean {
+  const stays = next.mechanism === member.genesis.epoch.mechanism;
+  return (stays && endsLineage && hasEvents(member.descriptor)) || resetsState(member, next);
 }
 
 /** Returns the values of the default key, which are the retained events of a mechanism that has events. */
 async function readDefaultKey(member: EpochMember): Promise<readonly TypedValue[]> {
-  const { descriptor, deps, state } = member;
+  const { descriptor, kind, deps, state } = member;
   if (state.machine instanceof Store) return state.machine.read(DEFAULT_KEY).map((value) => ({ value }));
-  const scan = { type: 'scan', ...ONLY_DEFAULT_KEY, ...PAGE, form: 'values', level: descriptor.reads[0]! } as const;
-  const canScan = descriptor.guarantee !== 'total-order' && exportsState(deps.plugin);
-  const entries = canScan ? (await readPage(member, scan)).entries : await readEntries(member);
+  const scan = { ...ONLY_DEFAULT_KEY, form: 'values', level: descriptor.reads[0]! } as const;
+  const canScan = !kind.hasLog && exportsState(deps.plugin);
+  const entries = canScan ? (await readPage(member, scan)).entries : await member.kind.entries(member);
   return entries.find(({ key }) => key === DEFAULT_KEY)?.values ?? [];
 }
 
@@ -146,7 +82,7 @@ async function countLossesAt(
   mayShow?: (key: string) => boolean,
 ): Promise<readonly DataLoss[]> {
   const { machine } = member.state;
-  if (!(machine instanceof Store)) return countLosses(await readEntries(member), move, mayShow);
+  if (!(machine instanceof Store)) return countLosses(await member.kind.entries(member), move, mayShow);
 
   // The store can lose only all of its keys, and may be too large to read.
   const first = entriesIn(machine, ALL_KEYS).take(MAX_EXAMPLES);
@@ -180,7 +116,7 @@ export async function backupOfLosses(
   }
   const isLost = (entry: StateEntry): boolean =>
     (losesDefaultKey && entry.key === DEFAULT_KEY) || (mayLoseData(move) && isAffected(entry, move));
-  const affected = (await readEntries(member, 'saved')).filter(isLost);
+  const affected = (await member.kind.entries(member, 'saved')).filter(isLost);
   const lines = affected.values().map((entry) => writer.entry(savedValuesOf(entry)));
   const typed = exportsState(member.deps.plugin) || undefined;
   return affected.length === 0 ? null : framed(writer.header({ ...head, typed, partial: true }), lines);

@@ -2,6 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { Descriptor, StateEntry, TypedValue } from '@hypersync/interface';
 import { DEFAULT_KEY } from '@hypersync/state';
+import { commitsLocally } from '../../epoch-kinds/kind-of.ts';
 
 /**
  * - `siblings`: concurrent values of a key, of which only one is kept.
@@ -49,7 +50,7 @@ export const hasEvents = ({ operations }: Descriptor): boolean => operations.inc
  */
 export function mayLoseData({ from, to, resets = false }: Move): boolean {
   if (from.id === to.id) return resets;
-  return to.guarantee === 'approximate' || from.guarantee === 'causal' || from.guarantee === 'convergent';
+  return to.guarantee === 'approximate' || commitsLocally(from);
 }
 
 /** Whether a key does not arrive as it is. */

@@ -36,13 +36,13 @@ import { WriteFence } from '../driver/write-fence.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
 import type { EpochKind } from '../epoch-kinds/epoch-kind.ts';
 import { kindOf } from '../epoch-kinds/kind-of.ts';
-import { inheritedBytes, writeImage } from './state-import.ts';
+import { inheritedBytes, writeImage } from '../epoch/state-import.ts';
 import { imageBytes } from '../plugins/state-capacity.ts';
 import type { Time } from '../primitives/time.ts';
-import type { Genesis } from './epoch.ts';
-import { featureVersionOf, mechanismConfigOf } from './features.ts';
+import type { Genesis } from '../epoch/epoch.ts';
+import { featureVersionOf, mechanismConfigOf } from '../epoch/features.ts';
 import { InlineSnapshots } from './inline-snapshots.ts';
-import { frontierOf } from './lineage.ts';
+import { frontierOf } from '../epoch/lineage.ts';
 import { limitLogRetention } from '../plugins/log-retention.ts';
 import type { Snapshots } from './snapshots.ts';
 

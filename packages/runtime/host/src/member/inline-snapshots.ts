@@ -2,7 +2,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { Descriptor, Install, NodeId } from '@hypersync/interface';
 import type { ReplicatedState } from '@hypersync/state';
 import type { NodeDriver } from '../driver/node-driver.ts';
-import type { Genesis } from './epoch.ts';
+import type { Genesis } from '../epoch/epoch.ts';
 import { SnapshotSchedule } from './snapshot-schedule.ts';
 import type { Snapshots } from './snapshots.ts';
 
