@@ -53,8 +53,10 @@ export class PartRequests {
       const progress = this.#peers.progress(peer);
       silentMs = progress !== seen && waitedMs < MAX_PART_MS ? 0 : silentMs + POLL_MS;
       seen = progress;
+      // A large part can delay the heartbeats, so a suspicion counts only while nothing arrives.
+      if (silentMs === 0) continue;
       if (silentMs >= GIVE_UP_MS || !this.#peers.connected().includes(peer)) return;
-      if (silentMs > 0 && silentMs % RESEND_MS === 0) this.#peers.send(peer, request);
+      if (silentMs % RESEND_MS === 0) this.#peers.send(peer, request);
     }
   }
 }

@@ -9,14 +9,14 @@ const digest = sha512Hex(genesis);
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-async function downloadFrom(sources: string[]) {
+async function downloadFrom(sources: string[], progress = () => 0) {
   const asked: string[] = [];
   const done: Uint8Array[] = [];
   const download = new GenesisDownload({
     peers: {
       send: (to, message) => message.t === 'want' && asked.push(`${to} ${message.offset}`) > 0,
       connected: () => sources,
-      progress: () => 0,
+      progress,
     },
     sourcesOf: () => sources,
     copies: { sources: [], fetchGenesis: async () => null },
@@ -82,6 +82,15 @@ it('a source that has sent more than the genesis holds does not block the next o
   await gives('c', 0);
   await gives('c', PART);
   expect(Buffer.compare(done[0]!, genesis)).toBe(0);
+});
+
+it('a part that is still arriving is accepted although its sender has come under suspicion', async () => {
+  const sources = ['b'];
+  const { download, gives } = await downloadFrom(sources, () => performance.now());
+  sources.pop();
+  await vi.advanceTimersByTimeAsync(20_000);
+  await gives('b', 0);
+  expect(download.progress?.bytes).toBe(PART);
 });
 
 it('a cancelled download asks for nothing more', async () => {
