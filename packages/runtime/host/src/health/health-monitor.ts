@@ -1,5 +1,5 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { NodeId } from '@hypersync/interface';
+import type { Lane, NodeId } from '@hypersync/interface';
 import { NOT_CONNECTED_YET, type PeerState } from '@hypersync/network';
 import type { NodeStorage } from '../datadir/node-storage.ts';
 import { FEATURE_VERSION, type Epoch } from '../epoch/epoch.ts';
@@ -123,10 +123,10 @@ export class HealthMonitor {
    *
    * @param isRecognized Whether the peer is who this node's epoch says. Otherwise its progress says nothing.
    */
-  receive(from: NodeId, message: PeerMessage, isRecognized: boolean): void {
+  receive(from: NodeId, message: PeerMessage, lane: Lane, isRecognized: boolean): void {
     this.exchange.observe(from, message);
     if (!isRecognized && message.t !== 'vitals') return;
-    if (isStatusMessage(message)) this.progress.receive(from, message);
+    if (isStatusMessage(message)) this.progress.receive(from, message, lane);
     else if (message.t === 'outdated') this.progress.onAccused(from, message);
   }
 

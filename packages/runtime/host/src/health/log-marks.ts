@@ -15,13 +15,16 @@ type Report = Pick<Progress, 'run' | 'recordsAtStart' | 'records'>;
  *
  * A member that writes without its peers can outgrow that length before they meet. It therefore also lists its recent
  * starts, among which a peer must find the one that it saw last.
+ *
+ * A virtual machine that is reverted with its memory does not start again. Its log becomes shorter within one run.
  */
 export class LogMarks {
   readonly #lineage: Lineage;
   readonly #storageIds: StorageIds;
   /** The marks by writer, because a log lasts as long as its writer. */
   readonly #marks: Map<string, LogMark>;
-  readonly #outdated = new Set<NodeId>();
+  /** The run of each outdated member. It stays outdated however long its log grows. */
+  readonly #outdated = new Map<NodeId, number>();
   #isSaved = true;
 
   constructor(genesis: Genesis, storageIds: StorageIds) {
@@ -40,13 +43,21 @@ export class LogMarks {
     return Object.fromEntries(this.#marks);
   }
 
-  /** Checks a member's report against its earlier ones. `history` is the last one that the member has sent. */
-  check(member: NodeId, report: Report, history?: StartHistory): void {
-    const { run, records } = report;
+  /**
+   * Checks a member's report against its earlier ones.
+   *
+   * @param history The last one that the member has sent.
+   * @param isInOrder Whether the report has come on the control lane. Any other may overtake those, or fall behind.
+   */
+  check(member: NodeId, report: Report, history: StartHistory | undefined, isInOrder: boolean): void {
+    const { run } = report;
+    const records = isInOrder ? report.records : report.recordsAtStart;
     const mark = this.#marks.get(this.#writerOf(member));
     const isCurrent = history?.log === writerOf(this.#lineage, member)?.since && history?.starts.at(-1)?.run === run;
     const starts = isCurrent ? history : undefined;
-    if (mark !== undefined && hasForgotten(mark, report, starts)) return void this.#outdated.add(member);
+    const isReverted = mark?.run === run && isInOrder && records < mark.records;
+    if (isReverted || (mark !== undefined && hasForgotten(mark, report, starts))) this.#outdated.set(member, run);
+    if (this.#outdated.get(member) === run) return;
 
     this.#outdated.delete(member);
     if (mark?.run === run && mark.records >= records) return;

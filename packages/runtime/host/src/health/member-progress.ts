@@ -1,5 +1,5 @@
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
-import type { NodeId } from '@hypersync/interface';
+import type { Lane, NodeId } from '@hypersync/interface';
 import type { NodeStorage } from '../datadir/node-storage.ts';
 import type { StorageIds } from '../datadir/storage-ids.ts';
 import type { WriterMarks } from '../epoch/epoch.ts';
@@ -120,7 +120,7 @@ export class MemberProgress {
     const model = faultModelOf(descriptor, genesis.epoch);
     const history = new HeadHistory();
     this.#epoch = { number, model, marks, frontiers, history, headAtReport: new Map(), accusers: new Set() };
-    for (const peer of member.peers) this.#checkLog(peer);
+    for (const peer of member.peers) this.#checkLog(peer, false);
   }
 
   /** Call when a peer has connected or disconnected. */
@@ -130,14 +130,14 @@ export class MemberProgress {
   }
 
   /** Records a part of a peer's status, and draws the conclusions. */
-  receive(from: NodeId, message: StatusMessage): void {
+  receive(from: NodeId, message: StatusMessage, lane: Lane): void {
     const last = this.lastReportOf(from);
     this.#deps.exchange.record(from, message);
     if (message.t === 'frontier') this.frontiers?.onReport(from);
     if (message.t !== 'progress') return;
     // A peer that has just entered the epoch or restarted may be waiting for this node's frontier.
     if (last?.epoch !== message.epoch || last.run !== message.run) void this.#sendFrontier();
-    this.#checkLog(from);
+    this.#checkLog(from, lane === 'control');
     this.#epoch?.headAtReport.set(from, this.#recordHead(this.#epoch));
   }
 
@@ -224,12 +224,12 @@ export class MemberProgress {
     if (report != null) this.#deps.exchange.broadcast(report);
   }
 
-  #checkLog(peer: NodeId): void {
+  #checkLog(peer: NodeId, isInOrder: boolean): void {
     const { progress, starts } = this.#deps.exchange.of(peer);
     if (progress === undefined || progress.epoch !== this.#epoch?.number) return;
     if (!this.#epoch.model.members.some(({ id }) => id === peer)) return;
     const wasOutdated = this.isOutdated(peer);
-    this.#epoch.marks.check(peer, progress, starts);
+    this.#epoch.marks.check(peer, progress, starts, isInOrder);
     if (!this.isOutdated(peer)) return;
     this.#deps.send(peer, { t: 'outdated', epoch: progress.epoch, run: progress.run });
     if (!wasOutdated) this.#deps.onPeerOutdated(peer);

@@ -18,7 +18,9 @@ export function withdraw(node: Draft): void {
   // An epoch that continues the log cannot be loaded if that is damaged, so the loss includes the stored epoch.
   const isStuck = kind === 'switching' && phase.step === 'failed' && votes(node);
   if (isStuck) updateIdentity(node, { lostIn: phase.to });
-  if (isStuck || kind === 'founding' || kind === 'registering' || kind === 'voting' || kind === 'old-copy')
+  // Such a node would vote again as soon as a peer accepts it.
+  const mayReturn = kind === 'excluded' && phase.cause === 'presumed' && votes(node);
+  if (isStuck || mayReturn || kind === 'founding' || kind === 'registering' || kind === 'voting' || kind === 'old-copy')
     moveTo(node, { kind: 'withdrawing', isInspecting: false });
 }
 

@@ -58,7 +58,7 @@ export const TRANSITIONS: Readonly<Record<Phase['kind'], readonly Phase['kind'][
   outdated: OUT,
   switching: ['founding', 'registering', 'voting', 'withdrawing', 'awaiting-admission', 'outdated', ...OUT],
   leaving: ['excluded'],
-  excluded: ['founding', 'registering', 'voting', 'awaiting-admission', 'switching', 'leaving'],
+  excluded: ['founding', 'registering', 'voting', 'withdrawing', 'awaiting-admission', 'switching', 'leaving'],
   failed: [],
   stopped: [],
 };

@@ -87,7 +87,7 @@ export class PeerRouter {
   }
 
   receive(from: NodeId, channel: number, bytes: Uint8Array, lane: Lane): void {
-    if (channel === PEER_CHANNEL) return this.#receiveControl(from, bytes);
+    if (channel === PEER_CHANNEL) return this.#receiveControl(from, bytes, lane);
     const { runner, health, now } = this.#routes;
     if (!acceptsVotesOf(runner.state, from) || health.progress.isOutdated(from)) return;
     const current = this.#routes.current();
@@ -107,7 +107,7 @@ export class PeerRouter {
       runner.dispatch({ kind: 'peer-confused', peer: from });
   }
 
-  #receiveControl(from: NodeId, bytes: Uint8Array): void {
+  #receiveControl(from: NodeId, bytes: Uint8Array, lane: Lane): void {
     const message = decodePeerMessage(bytes);
     if (message === null) return;
     const { runner, migration, certifier, health, reports, download } = this.#routes;
@@ -115,7 +115,7 @@ export class PeerRouter {
       runner.dispatch({ kind: 'message', from, message });
     if (message.t === 'identity' || !acceptsMessage(runner.state, from, message.t)) return;
     const { mismatch } = peerOf(runner.state, from);
-    health.receive(from, message, mismatch === null);
+    health.receive(from, message, lane, mismatch === null);
     if (message.t === 'life') return mismatch === null ? undefined : reports.peerIgnored(mismatch, from);
     if (message.t === 'at') return this.#onAnnouncement(from, message);
     if (message.t === 'want') return this.#serveGenesis(from, message.digest, message.offset);

@@ -42,6 +42,13 @@ it('a node that was presumed removed serves again when a member connects', () =>
   expect([node.state.phase.kind, node.state.memory.exclusion]).toEqual(['voting', null]);
 });
 
+it('a node that loses votes while it is presumed removed does not vote again when a member connects', () => {
+  const node = refused('raft', [refusal(), GONE, GONE]);
+  node.apply({ kind: 'votes-lost' });
+  node.link('c', null);
+  expect(node.state.phase.kind).toBe('withdrawing');
+});
+
 it('below feature version 4, a peer counts toward the quorum only once it has shown that it accepts this node', () => {
   const node = memberIn(epochOf(1, 'abc', { mechanism: 'raft', featureVersion: 2 }));
   const report = node.effects.findLast((effect) => effect.kind === 'send' && effect.message.t === 'identity');
