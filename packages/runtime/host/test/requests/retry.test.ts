@@ -2,6 +2,7 @@ import { HyperSyncError } from '@hypersync/base';
 import type { Guarantee, Outcome } from '@hypersync/interface';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { KeyValue, ReplicatedState } from '@hypersync/state';
+import { kindOf } from '../../src/epoch-kinds/kind-of.ts';
 import { submitWithRetries, type RetryableRequest } from '../../src/requests/retry.ts';
 import { ChangeNotifier } from '../../src/primitives/notifier.ts';
 import type { OutcomeListener } from '../../src/driver/outcome-listener.ts';
@@ -27,7 +28,7 @@ function attemptsFor(
   } = {},
 ): Promise<number> {
   const { dedupSince = Number.NEGATIVE_INFINITY, state = new ReplicatedState(new KeyValue()) } = options;
-  const member = { state, descriptor: { id: 'x', guarantee }, self: 'a', dedupSince };
+  const member = { state, descriptor: { id: 'x' }, kind: kindOf({ guarantee }), self: 'a', dedupSince };
   let asked = 0;
   const { timeoutMs = 10_000, notifier = new ChangeNotifier() } = options;
   const respondent = {
