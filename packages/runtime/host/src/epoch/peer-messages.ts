@@ -29,10 +29,10 @@ export const PEER_CHANNEL = 0;
  * A node ignores message types that it does not know.
  */
 export type PeerMessage =
-  | StatusMessage
-  | OutdatedNotice
+  | ProgressMessage
   | Declaration
   | IdentityReport
+  | Vitals
   | TransferMessage
   | CallMessage
   | {
@@ -113,8 +113,14 @@ export interface FrontierReport {
   readonly root: string;
 }
 
+export type ProgressMessage =
+  | Progress
+  | FrontierReport
+  | ({ readonly t: 'starts' } & StartHistory)
+  | { readonly t: 'outdated'; readonly epoch: number; readonly run: number };
+
 /** @internal The parts of a member's status, each of which replaces the last of its type. */
-export type StatusMessage = Progress | FrontierReport | Vitals | ({ readonly t: 'starts' } & StartHistory);
+export type StatusMessage = Exclude<ProgressMessage, OutdatedNotice> | Vitals;
 
 /** @internal */
 export function isStatusMessage(message: PeerMessage): message is StatusMessage {
@@ -122,11 +128,7 @@ export function isStatusMessage(message: PeerMessage): message is StatusMessage 
 }
 
 /** @internal */
-export interface OutdatedNotice {
-  readonly t: 'outdated';
-  readonly epoch: number;
-  readonly run: number;
-}
+export type OutdatedNotice = Extract<ProgressMessage, { t: 'outdated' }>;
 
 export type MigrationMessage = Extract<PeerMessage, { t: 'prepare' | 'ready' | 'over' }>;
 

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { budgetFor } from '@hypersync/base/memory-budget';
 import { KeyValue, ReplicatedState } from '@hypersync/state';
 import type { OutcomeListener } from '../../src/driver/outcome-listener.ts';
+import { LOG } from '../../src/epoch-kinds/log.ts';
 import { ChangeNotifier } from '../../src/primitives/notifier.ts';
 import { ProposalWindow } from '../../src/requests/proposal-window.ts';
 import { submitWithRetries } from '../../src/requests/retry.ts';
@@ -16,9 +17,9 @@ afterAll(() => void vi.useRealTimers());
 /** A node whose mechanism holds every write until the test resolves it. */
 function setUp() {
   const state = new ReplicatedState(new KeyValue());
-  const descriptor = { id: 'x', guarantee: 'total-order', faults: { model: 'crash' } };
+  const descriptor = { id: 'x', faults: { model: 'crash' } };
   const genesis = { epoch: { number: 1, members: ['a', 'b', 'c'] } };
-  const member = { state, descriptor, genesis, self: 'a', dedupSince: -Infinity };
+  const member = { state, descriptor, kind: LOG, genesis, self: 'a', dedupSince: -Infinity };
   const window = new ProposalWindow(budgetFor(2 ** 28));
   const target = {
     attemptMs: 1000,
