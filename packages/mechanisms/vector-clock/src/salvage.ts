@@ -1,5 +1,5 @@
 /** @file Repeats the writes after the damage in a former log. See `Salvage`. */
-import { ByteReader, meetVectors, zeroVector, type Writers } from '@hypersync/consensus-kit';
+import { ByteReader, joinVectors, meetVectors, zeroVector, type Vector, type Writers } from '@hypersync/consensus-kit';
 import type { LaterChanges } from '@hypersync/consensus-kit/salvage';
 import { decodeSiblings } from './dotted-store.ts';
 import { DELETES, hasFlag, KEEPS_INHERITED, readEvent, type CausalEvent } from './event.ts';
@@ -21,7 +21,7 @@ export function readSalvagedWrites(
   writers: Writers,
 ): SalvagedWrite[] {
   const events = new Map<string, SalvagedWrite>();
-  for (const event of eventsIn(changes).filter(({ author }) => former.includes(author)))
+  for (const event of eventsIn(changes, writers.count).filter(({ author }) => former.includes(author)))
     events.set(`${event.author}/${event.counter}`, { ...event, context: writers.padded(event.context) });
 
   // The event of a value may have left the backlog. What that replaced is then unknown, and stays as a sibling.
@@ -37,9 +37,16 @@ export function readSalvagedWrites(
     }
   }
   puts.sort((a, b) => a.author - b.author || a.counter - b.counter);
-  // Without the record of its key, nothing shows that a put was replaced.
   const rest = events.values().map((event) => (changes.has(siblingsKey(event.key)) ? asRemoval(event) : event));
-  return [...puts, ...rest];
+  const writes = [...puts, ...rest];
+
+  // A checkpoint has no record of a deleted key, and may have lost others. The contexts show what was replaced.
+  const replaced = new Map<string, Vector>();
+  for (const { key, context } of writes) replaced.set(key, joinVectors(replaced.get(key) ?? context, context));
+  const kept = writes.map((write) =>
+    write.counter <= replaced.get(write.key)![write.author]! ? asRemoval(write) : write,
+  );
+  return kept.sort((a, b) => Number(hasFlag(a, DELETES)) - Number(hasFlag(b, DELETES)));
 }
 
 export function repeatWrite(replica: Replica, write: SalvagedWrite): void {
@@ -55,15 +62,21 @@ function asRemoval(write: SalvagedWrite): SalvagedWrite {
   return { ...write, value: NOTHING, flags: (write.flags ?? 0) | DELETES };
 }
 
-/** The vectors of the stored events are as wide as those of the clock that was stored with them. */
-function eventsIn(changes: LaterChanges): CausalEvent[] {
+/** The vectors of the stored events are as wide as those of the clock. If that is lost, the best fit decides. */
+function eventsIn(changes: LaterChanges, writers: number): CausalEvent[] {
   const clock = new ByteReader(changes.get(CLOCK) ?? NOTHING);
   let counters = 0;
   for (; clock.ok && clock.remaining > 0; counters++) clock.varint();
-  return [...changes].flatMap(([key, record]) => {
-    if (record === null || counters === 0 || !key.startsWith('e/')) return [];
-    const reader = new ByteReader(record);
-    const event = readEvent(reader, counters / VECTORS_IN_CLOCK);
-    return reader.done() ? event : [];
-  });
+  const widths = counters > 0 ? [counters / VECTORS_IN_CLOCK] : Array.from({ length: writers }, (_, i) => writers - i);
+  const records = [...changes].flatMap(([key, record]) => (record !== null && key.startsWith('e/') ? [record] : []));
+  let best: CausalEvent[] = [];
+  for (const width of widths) {
+    const events = records.flatMap((record) => {
+      const reader = new ByteReader(record);
+      const event = readEvent(reader, width);
+      return reader.done() ? event : [];
+    });
+    if (events.length > best.length) best = events;
+  }
+  return best;
 }
