@@ -9,8 +9,8 @@ import { isImportRecord, isReset, readEntry, type Entry } from '../entry.ts';
 import { readStoredReceipt, type StoredReceipt } from '../receipts.ts';
 import type { Replica } from '../replica.ts';
 import { isWritableShare, planCounter, readShare } from '../types/counter.ts';
-import { entryKey, readOneRun } from './image.ts';
-import { repeatRuns } from './salvaged-runs.ts';
+import { entryKey, readOneRun, runKey } from './image.ts';
+import { repeatCollection, repeatRuns } from './salvaged-runs.ts';
 
 /** Makes an edit again, unless the replica has it. */
 export type SalvagedEdit = (replica: Replica) => void;
@@ -18,10 +18,9 @@ export type SalvagedEdit = (replica: Replica) => void;
 /** Returns the additions of the former writers, followed by the removals. No key is therefore empty in between. */
 export function readSalvagedEdits(changes: LaterChanges, former: readonly number[], writers: number): SalvagedEdit[] {
   const isOwn = ({ author }: Pick<Dot, 'author'>): boolean => former.includes(author);
-  const entries = recordsOf(changes, 'd/', (reader) => readEntry(reader, writers))
-    .filter(isValue)
-    .sort(compareDots);
-  const own = entries.filter(isOwn);
+  const entries = recordsOf(changes, 'd/', (reader) => readEntry(reader, writers)).sort(compareDots);
+  // A reset is repeated like a value, because the share that it removed may have been replaced since.
+  const own = entries.filter((entry) => isOwn(entry) && !isImportRecord(entry));
   // Further damage can hide that a share was replaced, so only its last version counts.
   const shares = new Map(own.filter(isWritableShare).map((share) => [slotOf(share), share]));
   const receipts = recordsOf(changes, 'q/', (reader) => readStoredReceipt(reader, writers));
@@ -38,15 +37,15 @@ export function readSalvagedEdits(changes: LaterChanges, former: readonly number
     const runs = group.flatMap((part) => part.runs);
     edits.push((replica) => repeatRuns(replica, { address: group[0]!.address, runs }, former));
   }
+  const starts = dotsOf(changes, runKey).filter(isOwn).sort(compareDots);
+  for (const [i, dot] of starts.entries())
+    if (changes.get(runKey(dot)) === null) edits.push((replica) => repeatCollection(replica, dot, starts[i + 1]));
   const unrepeated = Map.groupBy(
-    entries.filter((entry) => !isOwn(entry) || isWritableShare(entry)),
+    entries.filter((entry) => isValue(entry) && (!isOwn(entry) || isWritableShare(entry))),
     slotOf,
   );
-  for (const [key, record] of changes) {
-    const [, author, counter] = key.split('/').map(Number) as [number, number, number];
-    if (record === null && key === entryKey({ author, counter }))
-      edits.push((replica) => repeatRemoval(replica, { author, counter }, unrepeated));
-  }
+  for (const dot of dotsOf(changes, entryKey))
+    if (changes.get(entryKey(dot)) === null) edits.push((replica) => repeatRemoval(replica, dot, unrepeated));
   return edits;
 }
 
@@ -62,14 +61,12 @@ function repeatIncrements(replica: Replica, share: Entry, receipts: readonly Sto
   if (includesDot(state.vector, share)) return;
   const entries = state.node(name, path)?.entries(type) ?? [];
   const known = entries.find((entry) => isWritableShare(entry) && slotOf(entry) === slotOf(share));
-  // The share has been removed since, and nothing tells how much of it the removal has observed.
-  if (known === undefined && includesDot(state.vector, { author, counter: readShare(share).origin })) return;
-
-  let amount = totalOf(share) - (known === undefined ? 0 : totalOf(known));
-  for (const receipt of receipts) {
-    const wasRetriedElsewhere = !includesDot(state.vector, receipt) && typeof replica.findWrite(receipt) !== 'string';
-    if (wasRetriedElsewhere) amount -= receipt.increment!.amount;
-  }
+  const unseen = receipts.filter((receipt) => !includesDot(state.vector, receipt));
+  const retriedElsewhere = unseen.filter((receipt) => typeof replica.findWrite(receipt) !== 'string');
+  // If the share has been removed since, only the receipts tell which increments the removal cannot have observed.
+  const isRemoved = known === undefined && includesDot(state.vector, { author, counter: readShare(share).origin });
+  const gained = isRemoved ? sumOf(unseen) : totalOf(share) - (known === undefined ? 0 : totalOf(known));
+  const amount = gained - sumOf(retriedElsewhere);
   const plan = amount === 0 ? null : planCounter(entries, amount, replica.author);
   if (plan?.add !== undefined)
     replica.commit({ entries: [{ name, path, type, ...plan.add }], insertions: [], remove: plan.remove });
@@ -85,6 +82,14 @@ function repeatRemoval(replica: Replica, dot: Dot, unrepeated: ReadonlyMap<strin
   if (entry === undefined || !isValue(entry)) return;
   const lacksSuccessor = unrepeated.get(slotOf(entry))?.some((other) => !includesDot(state.vector, other)) === true;
   if (!lacksSuccessor) replica.commit(removalOf([rangeOfDot(entry)]));
+}
+
+/** Returns the dots of the changed records of one kind. */
+function dotsOf(changes: LaterChanges, keyOf: (dot: Dot) => string): Dot[] {
+  return [...changes.keys()].flatMap((key) => {
+    const [, author, counter] = key.split('/').map(Number) as [number, number, number];
+    return key === keyOf({ author, counter }) ? { author, counter } : [];
+  });
 }
 
 function recordsOf<T>(changes: LaterChanges, prefix: string, read: (reader: ByteReader) => T): T[] {
@@ -103,6 +108,10 @@ function isValue(entry: Entry): boolean {
 function totalOf(entry: Entry): number {
   const { plus, minus } = readShare(entry);
   return plus - minus;
+}
+
+function sumOf(receipts: readonly StoredReceipt[]): number {
+  return receipts.reduce((sum, { increment }) => sum + increment!.amount, 0);
 }
 
 function nameOf({ type, name, path }: Address): string {

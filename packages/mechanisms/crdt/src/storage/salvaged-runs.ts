@@ -45,6 +45,19 @@ export function repeatRuns(replica: Replica, { address, runs }: SequencePart, fo
   }
 }
 
+/**
+ * Deletes a former writer's run whose tombstone was collected, which happens at once if no other member has the run.
+ * If it was only the first part of a run, the collection has also rewritten the part that follows.
+ * @param next The start of the next run that the later records have changed.
+ */
+export function repeatCollection(replica: Replica, start: Dot, next: Dot | undefined): void {
+  const { state } = replica;
+  const run = state.lookUp([{ ...start, length: 1 }]).parts[0]?.runs[0];
+  if (run === undefined || run.content === null) return;
+  const length = Math.min(run.length, next?.author === start.author ? next.counter - start.counter : Infinity);
+  replica.commit(removalOf([{ ...start, length }]));
+}
+
 /** Returns the anchor of a run in terms of the repeated runs, which are sorted by their original dots. */
 function translate({ parent, left }: Anchor, repeated: readonly Repeated[]): Anchor {
   if (parent === null) return { parent, left };
