@@ -15,7 +15,7 @@ import {
   type Vector,
   type Writers,
 } from '@hypersync/consensus-kit';
-import { Salvage } from '@hypersync/consensus-kit/salvage';
+import type { Salvage } from '@hypersync/consensus-kit/salvage';
 import {
   noEffects,
   type ConsensusMechanism,
@@ -37,7 +37,7 @@ import { encodeHorizon, type KeyedSet } from './keyed-set.ts';
 import { Replica } from './replica.ts';
 import { serve } from './requests/serve.ts';
 import { MAX_COUNTER, RESERVED, type Row } from './row.ts';
-import { readSalvagedRows, repeatRow } from './salvage.ts';
+import { discardBeaten, openSalvage, repeatRow } from './salvage.ts';
 import { encodeSealedState } from './state-transfer.ts';
 import { rootHash, type Tree } from './search-tree.ts';
 import { rowsIn, equivocationsIn, withoutThirdPartyClaims, signaturesToVerify, type Delivery } from './signed-rows.ts';
@@ -107,13 +107,8 @@ export class MerkleTree implements ConsensusMechanism<G> {
    */
   static create(init: MechanismInit, durable: DurableImage): MerkleTree {
     const replica = new Replica(init);
-    const { ids, nodes, self, count, retired } = replica.writers;
-    const { image, salvage } = Salvage.open(durable, replica.writers, (changes, former) =>
-      readSalvagedRows(
-        changes,
-        former.map((writer) => ids[writer]!),
-      ),
-    );
+    const { nodes, self, count, retired } = replica.writers;
+    const { image, salvage } = openSalvage(durable, replica.writers);
     const cut = replica.restore(image) ?? new FrontierCut(count);
     return new MerkleTree(init, replica, new EpochEnd(init.epoch, nodes, self, cut, retired), salvage);
   }
@@ -141,6 +136,7 @@ export class MerkleTree implements ConsensusMechanism<G> {
     }
     if (replica.isMerging) this.#pause.hold(now);
     else this.#settle(now);
+    discardBeaten(this.#salvage, replica);
     const written = replica.flush();
     if (this.#config.signs) for (const row of written) this.#repair.sign(row);
     // A row of this node's previous writer that was signed just now reaches the peers through repair.

@@ -1,19 +1,34 @@
 /** @file Repeats the writes after the damage in a former log. See `Salvage`. */
-import { ByteReader } from '@hypersync/consensus-kit';
-import type { LaterChanges } from '@hypersync/consensus-kit/salvage';
+import { ByteReader, type Writers } from '@hypersync/consensus-kit';
+import { Salvage, type LaterChanges } from '@hypersync/consensus-kit/salvage';
+import type { DurableImage } from '@hypersync/interface';
 import { rowKey } from './image.ts';
 import type { Replica } from './replica.ts';
 import { compareVersions, readRow, type Row } from './row.ts';
 import { versionIn } from './versions.ts';
 
+export function openSalvage(durable: DurableImage, writers: Writers): { image: DurableImage; salvage: Salvage<Row> } {
+  const idOf = (writer: number): string => writers.ids[writer]!;
+  const decode = (changes: LaterChanges, former: readonly number[]) => readSalvagedRows(changes, former.map(idOf));
+  return Salvage.open(durable, writers, decode, ({ key }) => key);
+}
+
 /** Returns the values and tombstones that these writers wrote. */
-export function readSalvagedRows(changes: LaterChanges, authors: readonly string[]): Row[] {
+function readSalvagedRows(changes: LaterChanges, authors: readonly string[]): Row[] {
   return [...changes].flatMap(([key, record]) => {
     if (record === null || !key.startsWith(rowKey(''))) return [];
     const reader = new ByteReader(record);
     const row = versionIn(readRow(reader));
     return reader.done() && row !== null && authors.includes(row.author) ? row : [];
   });
+}
+
+/**
+ * Discards the waiting writes that have lost to a change of this step. No peer knows of them, so a tombstone that beats
+ * one can be erased before it is due.
+ */
+export function discardBeaten(salvage: Salvage<Row>, { batch, output }: Replica): void {
+  for (const { row } of batch.changes) salvage.discard(output, row.key, (own) => compareVersions(row, own) > 0);
 }
 
 /** The write keeps its timestamp, so it wins and loses against the same writes as the original. */

@@ -59,6 +59,11 @@ export class StepBatch {
     return this.#changes.length + this.#writes.length + this.#rows.length === 0;
   }
 
+  /** @internal */
+  get changes(): readonly RowChange[] {
+    return this.#changes;
+  }
+
   changed(row: Row, origin: Origin): void {
     if (row.kind === 'value' || row.kind === 'tombstone') this.#changes.push({ row, origin });
   }

@@ -14,6 +14,8 @@ type Decode<Write> = (changes: LaterChanges, former: readonly number[]) => reado
 
 /** The number of writes that have been taken. */
 const PROGRESS = `${SALVAGE_KEYS.from}progress`;
+/** The prefix of the index of each discarded write. */
+const DISCARDED = `${SALVAGE_KEYS.from}discarded/`;
 const WRITES_PER_STEP = 1_024;
 
 /**
@@ -29,6 +31,9 @@ export class Salvage<Write> {
   /** Null once the storage has no list. */
   #writes: readonly Write[] | null;
   #taken: number;
+  #discarded = new Set<number>();
+  /** The indexes of the writes to each key. Empty unless the mechanism discards writes. */
+  #byKey: ReadonlyMap<string, readonly number[]> = new Map();
   /** The first vector that each peer has reported. */
   #reports: ReadonlyMap<number, Vector> = new Map();
 
@@ -38,11 +43,15 @@ export class Salvage<Write> {
     this.#taken = taken;
   }
 
-  /** Splits the storage into the mechanism's own records and the salvaged writes. */
+  /**
+   * Splits the storage into the mechanism's own records and the salvaged writes.
+   * @param keyOf Needed for {@link discard}.
+   */
   static open<Write>(
     durable: DurableImage,
     writers: Writers,
     decode: Decode<Write>,
+    keyOf?: (write: Write) => string,
   ): { readonly image: DurableImage; readonly salvage: Salvage<Write> } {
     const { from, put, deleted } = SALVAGE_KEYS;
     const keys = [...durable.keys()].filter((key) => key.startsWith(from)).sort();
@@ -57,7 +66,11 @@ export class Salvage<Write> {
     }
     const former = writers.retired.filter((writer) => writers.nodes[writer] === writers.nodes[writers.self]);
     const taken = durable.has(PROGRESS) ? new ByteReader(durable.get(PROGRESS)!).varint() : 0;
-    return { image, salvage: new Salvage(writers, decode(changes, former), taken) };
+    const writes = decode(changes, former);
+    const salvage = new Salvage(writers, writes, taken);
+    for (const key of keys) if (key.startsWith(DISCARDED)) salvage.#discarded.add(Number(key.slice(DISCARDED.length)));
+    if (keyOf !== undefined) salvage.#byKey = Map.groupBy(writes.keys(), (index) => keyOf(writes[index]!));
+    return { image, salvage };
   }
 
   /** The peers whose vector is still needed. */
@@ -81,6 +94,16 @@ export class Salvage<Write> {
     if (this.#writes !== null && !this.#reports.has(peer)) this.#reports = new Map(this.#reports).set(peer, vector);
   }
 
+  /** Stores that the obsolete writes to a key must not be repeated, for a mechanism that may forget the reason. */
+  discard<G extends Guarantee>(output: StableOutput<G>, key: string, isObsolete: (write: Write) => boolean): void {
+    if (this.#writes === null) return;
+    for (const index of this.#byKey.get(key) ?? []) {
+      if (index < this.#taken || this.#discarded.has(index) || !isObsolete(this.#writes[index]!)) continue;
+      this.#discarded.add(index);
+      output.put(DISCARDED + index, new Uint8Array());
+    }
+  }
+
   /**
    * Returns the next writes that are due, and stores that they are taken. In the same step, the caller must repeat
    * those that `vector` does not cover. The step in which that becomes durable can take more.
@@ -90,23 +113,27 @@ export class Salvage<Write> {
     if (writes === null || this.awaited.length > 0) return [];
     if (!this.#reports.values().every((reported) => covers(vector, reported))) return [];
 
-    const due = writes.slice(this.#taken, this.#taken + WRITES_PER_STEP);
-    this.#taken += due.length;
+    const first = this.#taken;
+    this.#taken = Math.min(first + WRITES_PER_STEP, writes.length);
+    const due = writes.slice(first, this.#taken).filter((_, i) => !this.#discarded.has(first + i));
     if (this.#taken < writes.length) output.put(PROGRESS, new ByteWriter().varint(this.#taken).finish());
     else {
       output.deleteRange(SALVAGE_KEYS.from, SALVAGE_KEYS.to);
       this.#writes = null;
+      this.#byKey = new Map();
     }
     return due;
   }
 
   clone(): Salvage<Write> {
     const copy = new Salvage(this.#writers, this.#writes, this.#taken);
+    copy.#discarded = new Set(this.#discarded);
+    copy.#byKey = this.#byKey;
     copy.#reports = this.#reports;
     return copy;
   }
 
   writeTo(state: StateWriter): void {
-    if (this.#writes !== null) state.data([this.#taken, [...this.#reports]]);
+    if (this.#writes !== null) state.data([this.#taken, [...this.#discarded], [...this.#reports]]);
   }
 }
