@@ -66,6 +66,9 @@ export const FEATURES = {
   /** One command renews many leases. */
   batchedRenewals: 4,
 
+  /** @internal A readmitted member's log lists the changes after the damage in its former log. */
+  salvagedWrites: 5,
+
   // Plugins cannot import this package, so the interface defines their rows.
   ...MECHANISM_FEATURES,
 } as const;

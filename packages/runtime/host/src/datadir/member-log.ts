@@ -1,8 +1,9 @@
 /** @file Opens a member's write-ahead log, and prepares it if the member is a new writer in a lineage. */
 import { writerId, type Descriptor, type DurableImage, type NodeId, type Writer } from '@hypersync/interface';
 import { SALVAGE_KEYS } from '@hypersync/interface/lost-writes';
+import { hasFeature } from '@hypersync/kv-model';
 import type { Disk, IntactRecords } from '@hypersync/storage';
-import type { Genesis } from '../epoch/epoch.ts';
+import type { Epoch, Genesis } from '../epoch/epoch.ts';
 import { periodsSince } from '../epoch/epoch-history.ts';
 import { hasForked, lineageOf, logEpochOf } from '../epoch/lineage.ts';
 import { writeImage } from '../epoch/state-import.ts';
@@ -33,7 +34,7 @@ export async function openMemberLog(genesis: Genesis, owner: LogOwner, open: () 
   try {
     await owner.storage.markCatchingUp?.(logEpochOf(genesis, owner.self), true);
     const former = await readFormerLog(genesis, owner);
-    const image = former && imageOf(former, owner.plugin(genesis.epoch.mechanism).descriptor);
+    const image = former && imageOf(former, salvages(genesis.epoch, owner));
     if (image !== null && image.size > 0) await writeImage(disk, image);
   } finally {
     await disk.close();
@@ -41,11 +42,17 @@ export async function openMemberLog(genesis: Genesis, owner: LogOwner, open: () 
   return open();
 }
 
+/** Below this feature version, the member can be rolled back to a release whose plugins do not know the list. */
+function salvages({ mechanism, featureVersion }: Epoch, { plugin }: LogOwner): boolean {
+  const { continues } = plugin(mechanism).descriptor.capabilities;
+  return continues?.salvages === true && hasFeature(featureVersion, 'salvagedWrites');
+}
+
 /** The former log's own list is dropped, because the damage may hide that its writes have been repeated. */
-function imageOf({ image, later }: IntactRecords, { capabilities }: Descriptor): DurableImage {
+function imageOf({ image, later }: IntactRecords, listsLater: boolean): DurableImage {
   const { from, put, deleted } = SALVAGE_KEYS;
   const records = new Map(image.entries().filter(([key]) => !key.startsWith(from)));
-  if (capabilities.continues?.salvages !== true) return records;
+  if (!listsLater) return records;
   for (const [key, value] of later)
     if (!key.startsWith(from)) records.set((value === null ? deleted : put) + key, value ?? new Uint8Array());
   return records;
