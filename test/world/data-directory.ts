@@ -21,6 +21,8 @@ export interface Incarnation {
   readonly step: (what: string, about?: string) => void;
 }
 
+type StoredEntry = readonly [key: string, value: Uint8Array];
+
 /** A log that remembers its records, so that it can tell what it held before any of them. */
 class Log extends MemoryDisk {
   /** The batches of each record. */
@@ -95,6 +97,8 @@ export class SimulatedDataDirectory {
   readonly #logs = new Map<number, Log>();
   /** The logs that fail their checksums when they are next opened, with the number of records before the damage. */
   readonly #damaged = new WeakMap<Log, number>();
+  /** What is intact of the logs whose damage is in a checkpoint. */
+  readonly #checkpointRemains = new WeakMap<Log, DurableImage>();
   /** The logs that were last set aside, by epoch. */
   readonly #setAside = new Map<number, SetAsideLog>();
   /** The logs whose member has yet to catch up, by epoch. */
@@ -217,6 +221,16 @@ export class SimulatedDataDirectory {
     for (const log of this.#logs.values()) this.#damaged.set(log, Math.max(0, log.records - fromEnd));
   }
 
+  /** Treats each log as one checkpoint, and damages the entries that `choose` picks from the sorted list. */
+  damageCheckpoints(choose: (entries: readonly StoredEntry[]) => readonly StoredEntry[]): void {
+    for (const log of this.#logs.values()) {
+      const remains = new Map([...log.image()].sort(([a], [b]) => (a < b ? -1 : 1)));
+      for (const [key] of choose([...remains])) remains.delete(key);
+      this.#damaged.set(log, 0);
+      this.#checkpointRemains.set(log, remains);
+    }
+  }
+
   /** Returns the directory as `setAside` leaves it: with the checkpoints, a new storage ID, and its logs aside. */
   async withEpochsSetAside(storageId: string): Promise<SimulatedDataDirectory> {
     const epoch = this.latest?.genesis.epoch ?? null;
@@ -235,7 +249,7 @@ export class SimulatedDataDirectory {
   }
 
   #remainsOf(epoch: number, log: Log): SetAsideLog {
-    const later = log.changesAfter((this.#damaged.get(log) ?? log.records) + 1);
+    const later = this.#checkpointRemains.get(log) ?? log.changesAfter((this.#damaged.get(log) ?? log.records) + 1);
     return { image: this.#intactPartOf(log), later, ...originOf(epoch, this.#ids, this.latest?.genesis.epoch ?? null) };
   }
 

@@ -35,7 +35,7 @@ async function writeRecord(fleet: Fleet) {
   return { record, value: fleet.acknowledged.pop()! };
 }
 
-/** Restarts c with damage to one record, and waits until these members are ready. */
+/** Restarts c with damage to one record, and waits until these members, if any, are ready. */
 async function damage({ world }: Fleet, record: number, ids = 'abc') {
   await world.simulation.pass(100);
   const { records } = world.node('c').member;
@@ -45,6 +45,17 @@ async function damage({ world }: Fleet, record: number, ids = 'abc') {
   world.heal();
   await world.restart('c');
   await ready(world, ids);
+}
+
+/** Restarts c with a checkpoint that has lost the entries whose keys start with `prefix`. */
+async function damageCheckpoint({ world }: Fleet, prefix: string) {
+  await world.simulation.pass(100);
+  world.kill('c');
+  world.oracle.allowDamage();
+  world.host('c').directory.damageCheckpoints((entries) => entries.filter(([key]) => key.startsWith(prefix)));
+  world.heal();
+  await world.restart('c');
+  await ready(world, 'abc');
 }
 
 describe.for(ALL)('a member with a damaged log under %s', (mechanism) => {
@@ -217,6 +228,92 @@ describe.for(ALL)('a member with a damaged log under %s', (mechanism) => {
         const objects = ['count', 'fresh', 'set', 'text'].map((key) => call('b', 'object.get', { key }));
         expect((await Promise.all(objects)).map(({ value }) => value)).toEqual([1211, 100, ['y'], 'One two three']);
       }));
+
+  if (mechanism === 'crdt')
+    it('repeats the delete of a counter and the increments to one, whatever another member did meanwhile', () =>
+      inCluster(async (fleet) => {
+        const { world } = fleet;
+        const add = (id: string, key: string, amount: number) => world.node(id).call('counter.add', { key, amount });
+        await add('b', 'deleted by c', 10);
+        await add('c', 'deleted by b', 10);
+        await world.simulation.pass(2000);
+        world.separate(['c']);
+        const { record } = await writeRecord(fleet);
+        for (const id of 'bc') await world.node(id).propose({ key: `deleted by ${id}`, value: null });
+        await add('b', 'deleted by c', 1);
+        await add('c', 'deleted by b', 2);
+        await damage(fleet, record);
+        await fleet.expectConverged('abc');
+        expect(await fleet.valuesAt('a')).toEqual(['2', '1']);
+      }));
+
+  if (mechanism === 'crdt')
+    it('repeats the deletion of text whose tombstones it had already collected', () =>
+      inCluster(async (fleet) => {
+        const { world } = fleet;
+        const call = (name: string, input: object) => world.node('c').call(name, input);
+        world.separate(['c']);
+        await call('text.insert', { key: 'text', text: 'zero ' });
+        await world.simulation.pass(10_000);
+        await call('text.insert', { key: 'text', text: 'one two three' });
+        await call('text.insert', { key: 'whole', text: 'deleted' });
+        const { record } = await writeRecord(fleet);
+        const { context } = (await call('object.get', { key: 'text' })).output as { context: string };
+        await call('text.delete', { key: 'text', context, index: 9, length: 4 });
+        await world.node('c').propose({ key: 'whole', value: null });
+        await damage(fleet, record);
+        await fleet.expectConverged('abc');
+        expect(await fleet.valuesAt('a')).toEqual(['zero one three']);
+      }));
+
+  if (mechanism === 'vector-clock')
+    it.for(['meta', 'k/', 'clock'])('revives no replaced value if a checkpoint has lost %s', (prefix) =>
+      inCluster(async (fleet) => {
+        const { world } = fleet;
+        await world.node('a').propose({ key: 'shared', value: 'old' });
+        await world.simulation.pass(2000);
+        world.separate(['c']);
+        await world.node('c').propose({ key: 'shared', value: null });
+        for (const value of ['interim', null]) await world.node('c').propose({ key: 'brief', value });
+        for (const value of ['interim', 'final']) await world.node('c').propose({ key: 'changed', value });
+        await damageCheckpoint(fleet, prefix);
+        await fleet.expectConverged('abc');
+        expect(await fleet.valuesAt('a')).toEqual(['final']);
+      }),
+    );
+
+  if (mechanism === 'merkle-tree')
+    it('revives no key whose tombstone is erased while it waits for a member, even after a restart', () =>
+      inCluster(async (fleet) => {
+        const { world } = fleet;
+        world.separate(['c']);
+        const { record } = await writeRecord(fleet);
+        await world.node('c').propose({ key: 'gone', value: 'deleted' });
+        await fleet.write('c');
+        await world.simulation.pass(1000);
+        await world.node('a').propose({ key: 'gone', value: null });
+        await damage(fleet, record, '');
+        await world.waitFor(() => world.node('b').epoch.number === 2, 15_000, 'c is out');
+        world.cut('b', 'c');
+        await world.simulation.pass(30_000);
+        expect((await world.node('c').status()).detail).toMatchObject({ tombstones: 0, salvaged: expect.any(Number) });
+        await world.restart('c');
+        world.heal();
+        await fleet.expectConverged('abc');
+        expect(await fleet.valuesAt('a')).toEqual(fleet.acknowledged);
+      }));
+
+  it('keeps only the writes before the damage while a member can be rolled back to feature version 4', () =>
+    inFleet(
+      mechanism,
+      async (fleet) => {
+        await ready(fleet.world, 'abc');
+        await rejoinWithDamage(fleet, await writeOffline(fleet, 3));
+        await fleet.expectConverged('abc');
+        expect((await fleet.valuesAt('a')).sort()).toEqual(fleet.acknowledged);
+      },
+      { ...NETWORKED, featureVersion: 4 },
+    ));
 
   it('gets back the writes after the damage that its peers have', () =>
     inCluster(async (fleet) => {
