@@ -83,9 +83,15 @@ export function retryDownloadLater(node: Draft): void {
   node.download = { digest, retryAt: node.facts.now + delay, attempts: attempts + 1 };
 }
 
-/** Whether the peers have proven a later epoch. That stays true when they become unreachable. */
+/**
+ * Whether the peers have proven a later epoch. That stays true when they become unreachable. A genesis that the node
+ * cannot use proves nothing against a quorum that is still in this epoch, so one corrupt member cannot stop the others.
+ */
 export function hasMissedEpoch(node: Lifecycle): boolean {
-  return laterGenesisOf(node, [...node.peers.keys()]) !== null;
+  const digest = laterGenesisOf(node, [...node.peers.keys()]);
+  if (digest === null || node.download?.digest !== digest || node.download.attempts === 0) return digest !== null;
+  const staying = connectedOf(node).filter((id) => peerOf(node, id).announcement?.epoch === announcedEpochOf(node));
+  return staying.length === 0 || !isQuorum(node, [node.setup.self, ...staying]);
 }
 
 /** Returns the digest of the latest epoch after this node's own that one of `sources` has, and the peers prove. */

@@ -35,6 +35,16 @@ describe('a member that missed the end of an epoch', () => {
     expect(delayOf(node.state)).toBeNull();
   });
 
+  it('serves again after a genesis that it cannot use, but only while a quorum is in its own epoch', () => {
+    const node = memberIn(epochOf(2, 'abc', RAFT));
+    node.isAhead('b');
+    node.passes(1);
+    node.apply({ kind: 'genesis-unusable' });
+    expect(delayOf(node.state)).not.toBeNull();
+    node.hears('c', { t: 'at', epoch: 2, digest: 'd2', runs: true });
+    expect(delayOf(node.state)).toBeNull();
+  });
+
   it('retries a genesis that it cannot use with a growing delay, and follows another at once', () => {
     const node = memberIn(epochOf(2, 'abc', RAFT));
     node.isAhead('b');
