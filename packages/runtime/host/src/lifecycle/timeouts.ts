@@ -58,7 +58,7 @@ export const FINAL_STATE_MS = 30_000;
 export const READMIT_MS = 2_000;
 /** How long a request to rejoin must stand. If the former incarnation is still running, it reconnects in that time. */
 export const SETTLE_MS = 1_500;
-/** A member may rejoin `REJOIN_BURST` times in a row, and then at this interval. That limits the epochs it can force. */
+/** A member may rejoin `REJOIN_BURST` times in a row, and then at this interval, which limits new epochs. */
 export const REJOIN_INTERVAL_MS = 60_000;
 export const REJOIN_BURST = 3;
 /** How long a second process under a member's name counts as running after the last sign of it. */

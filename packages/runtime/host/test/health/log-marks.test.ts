@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { memoryStorageIds } from '../../src/datadir/storage-ids.ts';
 import { LogMarks } from '../../src/health/log-marks.ts';
-import { epochOf } from '../identity/machine.ts';
+import { epochOf, OWN } from '../identity/machine.ts';
 
 /** Returns whether b is outdated after each of these lengths of its log. A negative one arrives on the bulk lane. */
 function verdictsAfter(lengths: readonly number[]): boolean[] {
-  const storageIds = memoryStorageIds({ bytes: (length) => new Uint8Array(length) });
+  const storageIds = memoryStorageIds(OWN);
   const marks = new LogMarks({ epoch: epochOf(2, 'abc'), transferred: { kind: 'nothing' } }, storageIds);
   return lengths.map((length) => {
     marks.check('b', { run: 7, recordsAtStart: 10, records: Math.abs(length) }, undefined, length > 0);
