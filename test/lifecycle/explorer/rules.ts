@@ -6,7 +6,7 @@ import type { SCENARIOS } from './scenarios.ts';
 interface Rule {
   /** The file in packages/runtime/host/src/lifecycle, the text of the rule, and its replacement. */
   readonly edit: readonly [file: string, correct: string, wrong: string];
-  /** A scenario of the explorer or a life of the simulator. Neither has liars, so some rules need a directed test. */
+  /** A scenario of the explorer or a life of the simulator. Rules for Byzantine members need a directed test. */
   readonly check: keyof typeof SCENARIOS | `${string}.life` | DirectedTest;
   readonly failure: RegExp;
 }
@@ -167,7 +167,7 @@ export const RULES: Readonly<Record<string, Rule>> = {
     edit: ['readmitting.ts', 'isDuplicated(node, member.id)', 'false'],
     ...directed('rejoining.sim.ts', 'a blank member is not readmitted if two processes have its name'),
   },
-  'one liar cannot stop a member': {
+  'one Byzantine member cannot stop another': {
     edit: ['exclusion.ts', '!isCredible(node, objectors)', 'objectors.length === 0'],
     ...directed('rejoining.sim.ts', 'one Byzantine member can neither replace the incarnation of another nor stop it'),
   },
