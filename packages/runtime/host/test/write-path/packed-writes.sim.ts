@@ -108,14 +108,17 @@ describe('under raft', () => {
     }));
 
   it('a member that catches up from a checkpoint, or restarts, continues the numbering', () =>
-    witnessing({ mechanism: 'raft', size: 3 }, async ({ world, nodes, node, settled }) => {
+    witnessing({ mechanism: 'raft', size: 3 }, async ({ world, nodes, node, decisions, settled }) => {
       await nodes[2].stop({ drainMs: 0 });
       const retried = { ...PATIENT, session: { id: 5, sequence: 1 } };
       await Promise.all([proposeAll(node, numbers(3)), node.propose('once', retried)]);
       await proposeAll(node, numbers(500), 'x'.repeat(20_000));
+      // A checkpoint is written in the background, and until then the leader would send its log.
+      await world.waitFor(() => nodes.slice(0, 2).every((one) => one.checkpoints.length > 1), 5000, 'no checkpoint');
       await nodes[1].stop({ drainMs: 0 });
       await Promise.all(['n2', 'n3'].map((id) => world.restart(id)));
       await settled(504);
+      expect(decisions.get('n3')!.length).toBeLessThan(504);
       for (const one of nodes.map(({ id }) => world.node(id))) {
         expect(one.checkpoints.length).toBeGreaterThan(0);
         expect(indexOf(await one.propose('once', retried))).toBe(4);
