@@ -202,7 +202,9 @@ export class Membership {
 
   #hasReturned(name: string, { epoch }: Stray): boolean {
     const { peers } = this.#site.nodeOf(name)!;
-    const meetsMember = peers.some(({ id, connected }) => connected && this.members.includes(id) && !this.isStray(id));
+    // A member without its data has forgotten the stray's former self, and so cannot object.
+    const canObject = (id: string): boolean => this.members.includes(id) && !this.#withoutData.has(id);
+    const meetsMember = peers.some(({ id, connected }) => connected && canObject(id));
     return (meetsMember || this.members.length === 1) && this.#isInCluster(name, epoch);
   }
 
