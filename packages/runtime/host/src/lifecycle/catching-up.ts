@@ -4,7 +4,7 @@
  */
 import { backoffDelay } from '@hypersync/base/backoff';
 import type { NodeId } from '@hypersync/interface';
-import { includesHonestMember, majorityClaim, type FaultModel } from '../epoch/fault-model.ts';
+import { majorityClaim, type FaultModel } from '../epoch/fault-model.ts';
 import {
   announcedEpochOf,
   awaitsAdmission,
@@ -15,6 +15,7 @@ import {
   isMisconfigured,
   isQuorum,
   knownClusterOf,
+  newcomersOf,
   othersOf,
   standingOf,
 } from './knowledge.ts';
@@ -129,28 +130,7 @@ function isProof(node: Lifecycle, announcers: readonly NodeId[]): boolean {
   const knowsThisNode = (id: NodeId): boolean =>
     isMemberOf(cluster, id) || peerOf(node, id).callerAddress !== null || newcomersOf(node).includes(id);
   const related = awaitsAdmission(node) ? announcers : announcers.filter(knowsThisNode);
-  return isCredible(node, related, cluster) || areNamedByOperator(node, related);
-}
-
-/** Returns the configured peers that have never been members, as far as the node knows. */
-function newcomersOf(node: Lifecycle): readonly NodeId[] {
-  const cluster = knownClusterOf(node);
-  return node.setup.configuredPeers.filter((id) => !isMemberOf(cluster, id) && node.epoch?.hasBeenMember(id) !== true);
-}
-
-/**
- * Where members can lie, a node cannot verify the successors of those that it knows. Its operator can vouch for them,
- * by listing them as peers. That counts only while the node has no quorum, so an outdated list misleads no cluster.
- */
-function areNamedByOperator(node: Lifecycle, announcers: readonly NodeId[]): boolean {
-  const { self, configuredPeers } = node.setup;
-  const newcomers = newcomersOf(node).filter((id) => id !== self);
-  const others = othersOf(node);
-  const isStillThere = (id: NodeId): boolean => others.includes(id) && !announcers.includes(id);
-  if (newcomers.length === 0 || isQuorum(node, [self, ...connectedOf(node).filter(isStillThere)])) return false;
-  const named = [self, ...newcomers, ...others.filter((id) => configuredPeers.includes(id))];
-  const listed = { ...knownClusterOf(node), members: named.map((id) => ({ id, weight: 1 })) };
-  return includesHonestMember(listed, ({ id }) => announcers.includes(id));
+  return isCredible(node, related, cluster);
 }
 
 /** A node without an epoch has none to finish. It waits only for a member of whose state it has a copy. */

@@ -104,6 +104,9 @@ function nextStep(node: Lifecycle): string {
   const refusal = links.map(({ id }) => peerOf(node, id).report?.refusal).find((one) => one != null);
   if (refusal != null) return REFUSALS[refusal];
 
+  const unproven = unprovenPeers(node);
+  if (unproven.length > 0)
+    return `Nodes that it does not know (${unproven.join(', ')}) claim a later epoch. If they have replaced its peers, list the present members in its peers setting, and restart it.`;
   const [intact, connected] = [intactPeers(node), connectedOf(node)];
   if (intact.length === 0 && connected.some((id) => isForeign(node, id)))
     return 'Its peers belong to another cluster. To join that one, stop it, run hypersync wipe --force --forget-cluster, and start it with --join true.';
@@ -206,18 +209,23 @@ function identityProblem(node: Lifecycle, id: NodeId): string | null {
   return standingOf(node) === 'founding' && !votes(node) ? 'this node has not joined the cluster yet' : null;
 }
 
-/** Returns the peers that are not who they should be, or whose claims the node cannot verify. */
-export function alarmsOf(node: Lifecycle): readonly IdentityAlarm[] {
-  const { links, now } = node.facts;
-  const foreign = links.filter((link) => (link.connected ? isForeign(node, link.id) : isForeignRefusal(node, link)));
+/** Returns the unknown callers that keep announcing a later epoch, which no known member confirms. */
+function unprovenPeers(node: Lifecycle): readonly NodeId[] {
+  const { now } = node.facts;
   const ahead = connectedOf(node).filter((id) => {
     const { callerAddress, aheadSince } = peerOf(node, id);
     return callerAddress !== null && now - (aheadSince ?? now) >= STEADY_MS && isOwnCluster(node, id);
   });
-  const unproven = ahead.length > 0 && laterGenesisOf(node) === null ? ahead : [];
+  return ahead.length > 0 && laterGenesisOf(node) === null ? ahead : [];
+}
+
+/** Returns the peers that are not who they should be, or whose claims the node cannot verify. */
+export function alarmsOf(node: Lifecycle): readonly IdentityAlarm[] {
+  const { links } = node.facts;
+  const foreign = links.filter((link) => (link.connected ? isForeign(node, link.id) : isForeignRefusal(node, link)));
   return [
     ...foreign.map(({ id: peer }) => ({ kind: 'foreign-cluster', peer }) as const),
     ...peersWhere(node, (_, id) => isDuplicated(node, id)).map((peer) => ({ kind: 'duplicate-member', peer }) as const),
-    ...unproven.map((peer) => ({ kind: 'unproven-epoch', peer }) as const),
+    ...unprovenPeers(node).map((peer) => ({ kind: 'unproven-epoch', peer }) as const),
   ];
 }

@@ -97,7 +97,28 @@ export function isCredible(node: Lifecycle, peers: readonly NodeId[], model?: Fa
   if (peers.length === 0) return false;
   const cluster = model ?? knownClusterOf(node);
   if (cluster.faults.model === 'crash' && faultyStores(cluster.config) === 0) return true;
-  return includesHonestMember(cluster, ({ id }) => peers.includes(id));
+  return includesHonestMember(cluster, ({ id }) => peers.includes(id)) || areNamedByOperator(node, peers);
+}
+
+/** Returns the configured peers that have never been members, as far as the node knows. */
+export function newcomersOf(node: Lifecycle): readonly NodeId[] {
+  const cluster = knownClusterOf(node);
+  return node.setup.configuredPeers.filter((id) => !isMemberOf(cluster, id) && node.epoch?.hasBeenMember(id) !== true);
+}
+
+/**
+ * Where members can lie, a node cannot verify the successors of those that it knows. Its operator can vouch for them,
+ * by listing them as peers. That counts only while the node has no quorum, so an outdated list misleads no cluster.
+ */
+function areNamedByOperator(node: Lifecycle, peers: readonly NodeId[]): boolean {
+  const { self, configuredPeers } = node.setup;
+  const newcomers = newcomersOf(node).filter((id) => id !== self);
+  const others = othersOf(node);
+  const isStillThere = (id: NodeId): boolean => others.includes(id) && !peers.includes(id);
+  if (newcomers.length === 0 || isQuorum(node, [self, ...connectedOf(node).filter(isStillThere)])) return false;
+  const named = [self, ...newcomers, ...others.filter((id) => configuredPeers.includes(id))];
+  const listed = { ...knownClusterOf(node), members: named.map((id) => ({ id, weight: 1 })) };
+  return includesHonestMember(listed, ({ id }) => peers.includes(id));
 }
 
 /** Returns the first incarnation with which this node has met a member, while that must keep its incarnation. */
