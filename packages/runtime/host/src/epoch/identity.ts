@@ -125,6 +125,8 @@ export interface IdentityReport {
   /** The incarnation with which the receiver votes, as far as the sender knows. */
   readonly expected: string | null;
   readonly refusal: RejoinRefusal | null;
+  /** @internal Whether the sender reaches a quorum of members with data. Only a peer without data is told. */
+  readonly hasQuorum?: boolean;
 }
 
 export const isIdentityReport = record<IdentityReport>({
@@ -143,6 +145,7 @@ export const isIdentityReport = record<IdentityReport>({
   supported: list(record<IdentityReport['supported'][number]>({ id: textUpTo(64), incarnation: isRandomId })),
   expected: nullable(textUpTo(128)),
   refusal: nullable(oneOf('wrong-key', 'duplicate', 'too-often')),
+  hasQuorum: optional(flag),
 });
 
 export const ALARM_KINDS = ['foreign-cluster', 'duplicate-member', 'unproven-epoch'] as const;

@@ -6,10 +6,14 @@ import type { IdentityReport } from '../epoch/identity.ts';
 import { alarmsOf, explainWaiting } from './explain.ts';
 import { foundingVoteOf } from './founding.ts';
 import {
+  areEnoughToReadmit,
   awaitsAdmission,
   clusterIdOf,
   connectedOf,
   expectedOf,
+  hasData,
+  intactPeersOf,
+  isMemberOf,
   isWithoutData,
   lastEpochOf,
   standingOf,
@@ -57,7 +61,13 @@ function reportFor(node: Lifecycle, peer: NodeId): IdentityReport {
     supported: supportedBy(node),
     expected: expectedOf(node, peer),
     refusal: refusalFor(node, peer),
+    ...(standing === 'member' && !hasData(node, peer) && { hasQuorum: hasQuorum(node) }),
   };
+}
+
+function hasQuorum(node: Lifecycle): boolean {
+  const members = intactPeersOf(node).filter((id) => isMemberOf(node.epoch!.record, id));
+  return areEnoughToReadmit(node, [node.setup.self, ...members]);
 }
 
 function logAlarms(node: Draft): void {

@@ -2,7 +2,6 @@
 import { codes, type HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { hasIdentity, type IdentityAlarm, type RejoinRefusal } from '../epoch/identity.ts';
-import { quorumOf } from '../epoch/quorum.ts';
 import { commitsLocally, kindOf } from '../epoch-kinds/kind-of.ts';
 import type { Condition } from '../health/health.ts';
 import type { TransferProgress } from '../transfer/progress.ts';
@@ -11,9 +10,11 @@ import { waitingError } from './errors.ts';
 import { isForeignRefusal } from './exclusion.ts';
 import { hasSignsOfCluster } from './founding.ts';
 import {
+  areEnoughToReadmit,
   awaitsAdmission,
   connectedOf,
   expectedOf,
+  intactPeersOf,
   isDuplicated,
   isForeign,
   isMisconfigured,
@@ -107,7 +108,7 @@ function nextStep(node: Lifecycle): string {
   const unproven = unprovenPeers(node);
   if (unproven.length > 0)
     return `Nodes that it does not know (${unproven.join(', ')}) claim a later epoch. If they have replaced its peers, list the present members in its peers setting, and restart it.`;
-  const [intact, connected] = [intactPeers(node), connectedOf(node)];
+  const [intact, connected] = [intactPeersOf(node), connectedOf(node)];
   if (intact.length === 0 && connected.some((id) => isForeign(node, id)))
     return 'Its peers belong to another cluster. To join that one, stop it, run hypersync wipe --force --forget-cluster, and start it with --join true.';
   if (connected.length === 0 && links.some(({ problem }) => problem?.startsWith(codes.peerNotAMember) === true))
@@ -126,19 +127,11 @@ function stepWithoutIdentity(node: Lifecycle): string {
   return 'That needs feature version 4. Upgrade every member, and run hypersync feature-version raise on another one, which readmits it. Or add a node with a new name, and remove this one.';
 }
 
-function intactPeers(node: Lifecycle): readonly NodeId[] {
-  // Nodes before release 0.4.0 send no reports.
-  const hasData = (id: NodeId): boolean => (peerOf(node, id).report?.standing ?? 'member') === 'member';
-  return connectedOf(node).filter((id) => hasData(id) && !isForeign(node, id));
-}
-
+/** The members' own word comes first, because a node without its data may have an outdated list of them. */
 function hasQuorum(node: Lifecycle): boolean {
-  const [cluster, others, intact] = [knownClusterOf(node), othersOf(node), intactPeers(node)];
-  const unknown = intact.filter((id) => !others.includes(id)).map((id) => ({ id, weight: 1 }));
-  const members = [...cluster.members, ...unknown];
-  if (!commitsLocally(cluster.descriptor)) return quorumOf(cluster.descriptor, { ...cluster, members }).isMetBy(intact);
-  const connected = connectedOf(node);
-  return 2 * intact.length > members.length || (intact.length > 0 && others.every((id) => connected.includes(id)));
+  const intact = intactPeersOf(node);
+  const answers = intact.flatMap((id) => peerOf(node, id).report?.hasQuorum ?? []);
+  return answers.length > 0 ? answers.includes(true) : areEnoughToReadmit(node, intact);
 }
 
 function quorumStep(node: Lifecycle): string {
@@ -166,7 +159,7 @@ function lastResort(node: Lifecycle): string {
 /** Members that are no majority can start an epoch only without all the others, and so without this node too. */
 function removeAndAdd(node: Lifecycle): string {
   const { self } = node.setup;
-  const intact = intactPeers(node);
+  const intact = intactPeersOf(node);
   const leaving = knownClusterOf(node).members.filter(({ id }) => !intact.includes(id));
   const { address = '', publicKey = '' } = leaving.find(({ id }) => id === self) ?? {};
   const add = `hypersync members add ${self}=${address || 'HOST:PORT'}${publicKey === '' ? '' : ` --public-key ${publicKey}`}`;

@@ -92,6 +92,27 @@ export function isQuorum(node: Lifecycle, ids: readonly NodeId[]): boolean {
   return quorumOf(cluster.descriptor, cluster).isMetBy(ids);
 }
 
+/** Whether a peer has its data. Nodes before release 0.4.0 send no reports, and count as having it. */
+export function hasData(node: Lifecycle, id: NodeId): boolean {
+  return (peerOf(node, id).report?.standing ?? 'member') === 'member';
+}
+
+/** Returns the connected peers of the node's cluster that have their data. */
+export function intactPeersOf(node: Lifecycle): readonly NodeId[] {
+  return connectedOf(node).filter((id) => hasData(node, id) && !isForeign(node, id));
+}
+
+/** Whether these nodes with data could start an epoch. Those that this node does not know count as further members. */
+export function areEnoughToReadmit(node: Lifecycle, intact: readonly NodeId[]): boolean {
+  const cluster = knownClusterOf(node);
+  const unknown = intact.filter((id) => !isMemberOf(cluster, id)).map((id) => ({ id, weight: 1 }));
+  const members = [...cluster.members, ...unknown];
+  if (!commitsLocally(cluster.descriptor)) return quorumOf(cluster.descriptor, { ...cluster, members }).isMetBy(intact);
+  const connected = connectedOf(node);
+  const areAllHere = othersOf(node).every((id) => connected.includes(id));
+  return 2 * intact.length > members.length || (intact.length > 0 && areAllHere);
+}
+
 /** Whether one of these peers must be honest. If no node is assumed to lie, that includes unknown members. */
 export function isCredible(node: Lifecycle, peers: readonly NodeId[], model?: FaultModel): boolean {
   if (peers.length === 0) return false;
