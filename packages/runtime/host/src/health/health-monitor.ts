@@ -21,10 +21,9 @@ import {
 } from './health.ts';
 import { MemberProgress, type ProgressDeps } from './member-progress.ts';
 import { supportOf } from './peer-status.ts';
+import { TICK_MS } from './running-clock.ts';
 import { SelfCheck, type SelfCheckDeps } from './self-check.ts';
 import { StatusExchange, type ExchangeDeps, type OwnStatus } from './status-exchange.ts';
-
-const TICK_MS = 200;
 
 /** The state of the node that a {@link HealthMonitor} observes. */
 export interface MonitoredNode {
@@ -100,7 +99,7 @@ export class HealthMonitor {
 
   /** Sends a last report. */
   stop(): void {
-    if (this.#timer !== undefined) this.#tick();
+    if (this.#timer !== undefined) this.#report();
     clearTimeout(this.#timer);
     this.progress.stop();
     void this.selfCheck.stop();
@@ -246,11 +245,12 @@ export class HealthMonitor {
   #scheduleTick(): void {
     this.#timer = setTimeout(() => {
       this.#scheduleTick();
-      this.#tick();
+      this.selfCheck.tick();
+      this.#report();
     }, TICK_MS).unref();
   }
 
-  #tick(): void {
+  #report(): void {
     this.progress.tick(this.exchange.tick());
   }
 

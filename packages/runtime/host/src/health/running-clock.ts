@@ -1,5 +1,5 @@
-/** The interval at which a node examines its own progress. */
-export const TICK_MS = 250;
+/** The interval at which a node examines and reports its own progress. */
+export const TICK_MS = 200;
 const MAX_STEP_MS = 2 * TICK_MS;
 
 /**

@@ -37,7 +37,6 @@ export class SelfCheck {
   readonly #clock: RunningClock;
   readonly #outage = new Outage();
   #disk: DiskMonitor | null = null;
-  #timer: NodeJS.Timeout | undefined;
   #unjudgedMs = 0;
   #reported: 'starting' | 'ready' | Unreadiness['kind'] = 'starting';
 
@@ -63,22 +62,14 @@ export class SelfCheck {
     const { self, volume, emit } = this.#deps;
     if (volume !== undefined) this.#disk = new DiskMonitor({ self, volume, emit, now: () => this.#clock.now() });
     this.#disk?.tick(false);
-    this.#schedule();
   }
 
   async stop(): Promise<void> {
-    clearTimeout(this.#timer);
     await this.#disk?.stop();
   }
 
-  #schedule(): void {
-    this.#timer = setTimeout(() => {
-      this.#schedule();
-      this.#tick();
-    }, TICK_MS).unref();
-  }
-
-  #tick(): void {
+  /** Call every `TICK_MS`. */
+  tick(): void {
     const { node, onAbsenceChanged } = this.#deps;
     this.#clock.tick();
     this.#disk?.tick(node.isMember && this.stalls.isPeerSlow);

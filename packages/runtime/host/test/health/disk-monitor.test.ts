@@ -23,7 +23,7 @@ const FIVE_SECONDS = Array.from({ length: 5000 / TICK_MS }, () => TICK_MS);
 
 it('does not blame the disk for the time in which the process did not run', () => {
   expect(delayAfter(FIVE_SECONDS)).toBe(5000);
-  expect(delayAfter([60_000])).toBe(500);
+  expect(delayAfter([60_000])).toBe(2 * TICK_MS);
 });
 
 it('allows a large write more time', () => {
