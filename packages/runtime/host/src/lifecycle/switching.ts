@@ -11,7 +11,7 @@ import { announcedEpochOf, isMemberOf, isUnfounded } from './knowledge.ts';
 import { checkEarlyHandshakes } from './meeting.ts';
 import { updatePeer } from './peer.ts';
 import { forgetIfAllBlank, stayOut, withdraw } from './rejoining.ts';
-import { moveTo, updateIdentity, updateMemory, type Draft, type Lifecycle, type LoadedEpoch } from './state.ts';
+import { moveTo, updateIdentity, updateMemory, votes, type Draft, type Lifecycle, type LoadedEpoch } from './state.ts';
 
 /** Call with the latest epoch and the exclusion in the data directory, before the node loads that epoch. */
 export function onOpened(node: Draft, stored: Genesis | null, exclusion: StoredExclusion | null): void {
@@ -111,9 +111,10 @@ function choosePhase(node: Draft, { record, logEpoch }: LoadedEpoch, isResumed: 
 function logRejoined(node: Draft, before: Epoch | null, epoch: Epoch): void {
   const { self, identity } = node.setup;
   const hasReturned = before === null && epoch.number > 1 && identity?.clusterFile.found != null;
-  // A node that has skipped epochs cannot tell in which of them its peers came back.
+  // A node that has skipped epochs cannot tell in which of them its peers came back. One that is added again after
+  // its removal gets a new entry in the record, although it has lost nothing.
   const isNext = before?.number === epoch.number - 1;
-  const replaced = replacedBetween(before ?? epoch, epoch).filter((id) => isNext || id === self);
+  const replaced = replacedBetween(before ?? epoch, epoch).filter((id) => (id === self ? !votes(node) : isNext));
   for (const member of hasReturned ? [self] : replaced)
     node.effects.push({ kind: 'log', change: { kind: 'rejoined', member, epoch: epoch.number } });
 }

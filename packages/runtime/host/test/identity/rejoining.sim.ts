@@ -184,8 +184,11 @@ it.for(['raft', 'crdt'])('%s: a removed member serves nothing after a restart, u
     await expect(world.node('c').entries()).rejects.toMatchObject({ code: 'HS-2052' });
     await world.simulation.pass(3000);
     world.heal();
+    const logged: string[] = [];
+    world.onEvent = (event) => void (event.type === 'identity' && logged.push(event.identity.kind));
     await setMembers(world, 'a', 'abc');
     await ready(world, 'abc');
+    expect(logged).not.toContain('rejoined');
     await world.restart('c');
     await ready(world, 'abc');
   }),
