@@ -204,7 +204,8 @@ function apply(node: Draft, event: LifecycleEvent): void {
     case 'saved':
       node.saved = event.memory;
       node.isSaving = false;
-      return;
+      // A removed node must not serve while its disk refuses the record of that.
+      return event.hasFailed && node.phase.kind === 'leaving' ? exclude(node, 'removed', node.phase.error) : undefined;
     case 'signed':
       if (node.proof?.incarnation === event.incarnation) node.proof = { ...node.proof, signature: event.signature };
       return;

@@ -90,13 +90,12 @@ export class LifecycleRunner {
   async save(): Promise<void> {
     const { storage, identity } = this.#deps;
     const { memory, saved } = this.#state;
-    if (memory.exclusion !== saved.exclusion) await storage.writeExclusion(memory.exclusion).catch(this.#node.report);
-    const [flushed] = await Promise.allSettled([memory.identity === saved.identity || storage.storageIds.flush()]);
-    if (flushed.status === 'rejected') onStorageFailed(flushed.reason);
+    const exclusion = await durable(memory.exclusion, saved.exclusion, () => storage.writeExclusion(memory.exclusion));
+    const stored = await durable(memory.identity, saved.identity, () => storage.storageIds.flush());
     // A node runs without the file if it must, because released configurations may be in read-only folders.
     if (memory.cluster !== saved.cluster) await identity?.clusterFile.write(memory.cluster).catch(this.#logUnrecorded);
-    const hasFailed = flushed.status === 'rejected';
-    this.dispatch({ kind: 'saved', memory: hasFailed ? { ...memory, identity: saved.identity } : memory, hasFailed });
+    const hasFailed = exclusion !== memory.exclusion || stored !== memory.identity;
+    this.dispatch({ kind: 'saved', memory: { ...memory, exclusion, identity: stored }, hasFailed });
   }
 
   startTicking(): void {
@@ -196,6 +195,17 @@ export class LifecycleRunner {
     if (!this.#hasLoggedUnrecorded) this.#events.emit({ type: 'identity', node: this.#deps.self, identity });
     this.#hasLoggedUnrecorded = true;
   };
+}
+
+/** Writes a part of the node's memory if it has changed, and returns the version that is durable afterwards. */
+async function durable<Part>(wanted: Part, saved: Part, write: () => Promise<void>): Promise<Part> {
+  try {
+    if (wanted !== saved) await write();
+    return wanted;
+  } catch (thrown) {
+    onStorageFailed(thrown);
+    return saved;
+  }
 }
 
 /** Only a mechanism without a quorum acknowledges writes that no other member has. */

@@ -193,3 +193,19 @@ it.for(['raft', 'crdt'])('%s: a removed member serves nothing after a restart, u
     await ready(world, 'abc');
   }),
 );
+
+it('a member that learns of its removal while its disk is full stops at once, and stores that later', () =>
+  inCluster('raft', 'abc', {}, async (world) => {
+    await ready(world, 'abc');
+    world.separate(['c']);
+    await setMembers(world, 'a', 'ab');
+    const { directory } = world.host('c');
+    const freeDisk = world.fillDisk('c');
+    world.heal();
+    await world.simulation.pass(20_000);
+    await expect(world.node('c').entries()).rejects.toMatchObject({ code: 'HS-2052' });
+    expect(directory.exclusion).toBeNull();
+    freeDisk();
+    await world.simulation.pass(1000);
+    expect(directory.exclusion).toMatchObject({ epoch: 1 });
+  }));
