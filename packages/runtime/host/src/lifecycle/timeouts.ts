@@ -38,6 +38,10 @@ export const DRAIN_MS = 5_000;
 /** How long a change waits for new members to serve, before it reports that they do not yet. */
 export const NEWCOMER_MS = 10_000;
 
+/** For how long a node excuses members that are not ready, after the end and after the start of a scheduled epoch. */
+export const RENEWAL_MS = 15_000;
+export const RENEWED_MS = 3_000;
+
 /** The least pause after a failed ballot on how an epoch continues. */
 export const OUTBID_MS = 50;
 /** How long a proposer waits for the others to hear the decision. Those that miss it fetch the genesis. */
@@ -75,5 +79,6 @@ invariant(BRIEF_LISTEN_MS < LISTEN_MS && LISTEN_MS < DUPLICATE_MS, 'a duplicate 
 invariant(Math.max(ASK_MS, SETTLE_MS + GRACE_MS) < STEADY_MS, 'a normal founding or rejoin logs no problem');
 invariant(GRACE_MS + FIRST_RETRY_MS < REFUSAL_MS, 'a member can catch up before it judges a refusal');
 invariant(GRACE_MS < SWITCH_MS && SWITCH_MS < NEWCOMER_MS, 'a change outlasts the grace period of a slower member');
+invariant(GRACE_MS < RENEWED_MS && DRAIN_MS < RENEWAL_MS, 'a normal renewal of an epoch is excused to its end');
 invariant(LEARN_MS + DRAIN_MS < TAKE_OVER_MS, 'a member takes over only from a proposer that should have finished');
 invariant(Math.max(FUTILE_ROUND_MS, SEAL_VOTE_MS) < ROUND_MS, 'a dropped vote is repeated within its round');

@@ -9,6 +9,7 @@ import { decodeEpoch, encodeEpoch, type Epoch, type Genesis } from '../epoch/epo
 import { replacedBetween, withoutIdentity } from '../epoch/identity.ts';
 import { accountsOf } from '../governance/ledger.ts';
 import { unchangedEpoch, withConfiguredWeights } from '../governance/requests.ts';
+import { RENEWAL_MS, RENEWED_MS } from '../lifecycle/timeouts.ts';
 import type { MigrationTarget } from './plan.ts';
 
 /** A genesis without the application's state. */
@@ -16,10 +17,6 @@ export type EpochStart = Pick<Genesis, 'epoch' | 'ledger' | 'convictions'>;
 
 /** The number of epochs on which a request can be based. */
 const EPOCHS_KEPT = 64;
-/** How long members may take to become ready in a new epoch. */
-const SETTLE_MS = 3_000;
-/** A node that takes longer than this to enter a scheduled epoch is in trouble, and must not be excused. */
-const SWITCH_MS = 15_000;
 
 /** The last epochs that this process has entered. */
 export class RecentEpochs {
@@ -44,7 +41,7 @@ export class RecentEpochs {
     const previous = this.#starts.at(-1);
     const start = { epoch, ledger, convictions };
     this.#starts = [...this.#starts.slice(1 - EPOCHS_KEPT), start];
-    this.#renewingUntil = previous !== undefined && isOnlyRenewed(previous, start) ? performance.now() + SETTLE_MS : 0;
+    this.#renewingUntil = previous !== undefined && isOnlyRenewed(previous, start) ? performance.now() + RENEWED_MS : 0;
   }
 
   seal({ nextEpoch, metadata }: StopSign): void {
@@ -52,7 +49,7 @@ export class RecentEpochs {
     const current = this.#starts.at(-1);
     if (current?.epoch.governance === undefined) return;
     if (isSame(metadata, encodeEpoch(unchangedEpoch(current, nextEpoch))))
-      this.#renewingUntil = performance.now() + SWITCH_MS;
+      this.#renewingUntil = performance.now() + RENEWAL_MS;
   }
 
   /** Returns an epoch or, if this node has skipped it, the last one before it. */
