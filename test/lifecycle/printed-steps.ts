@@ -1,3 +1,4 @@
+import type { Epoch } from '../../packages/runtime/host/src/epoch/epoch.ts';
 import type { DisasterRecovery } from './disaster-recovery.ts';
 import type { DataFaults } from './faults.ts';
 import type { Judge } from './judge/judge.ts';
@@ -25,6 +26,14 @@ const serving = ({ site, judge: { membership } }: StepParts): string | undefined
 
 const survivorOf = ({ judge: { membership } }: StepParts): string | undefined =>
   membership.isDisaster ? membership.members.find((name) => membership.isIntact(name)) : undefined;
+
+async function wipeAndJoin({ site, judge, faults }: StepParts, host: string): Promise<boolean> {
+  await faults.wipe(host, 'disk');
+  site.world.host(host).file = { ...site.world.host(host).file, joins: true };
+  judge.membership.joins(host);
+  site.start(host);
+  return true;
+}
 
 /** The steps that lose data come last, and are taken only after a disaster. */
 const STEPS: readonly Step[] = [
@@ -54,12 +63,17 @@ const STEPS: readonly Step[] = [
   {
     name: 'wipe',
     text: /run hypersync wipe --force, and start the node with --join true/,
-    take: async ({ site, judge, faults }, host) => {
-      await faults.wipe(host, 'disk');
-      site.world.host(host).file = { ...site.world.host(host).file, joins: true };
-      judge.membership.joins(host);
-      site.start(host);
-      return true;
+    take: wipeAndJoin,
+  },
+  {
+    name: 'wipe after a name has returned',
+    text: /If "(\w+)" was removed and has been added again/,
+    take: (parts, host, [, caller]) => {
+      const has = ({ members }: Epoch): boolean => members.some(({ id }) => id === caller);
+      const own = parts.site.world.host(host).directory.latest?.genesis.epoch;
+      if (own === undefined || has(own)) return false;
+      const wasRemoved = parts.judge.membership.epochs.some((epoch) => epoch.number < own.number && has(epoch));
+      return wasRemoved && wipeAndJoin(parts, host);
     },
   },
   {

@@ -59,7 +59,7 @@ export function restartCatchingUp(node: Draft): void {
   const epoch = announcedEpochOf(node);
   for (const [id, { announcement }] of node.peers) {
     const aheadSince = (announcement?.epoch ?? 0) > epoch ? node.facts.now : null;
-    updatePeer(node, id, { aheadSince, mismatch: null, reportsOurLoss: false });
+    updatePeer(node, id, { aheadSince, refusedSince: null, mismatch: null, reportsOurLoss: false });
   }
   node.download = null;
   node.effects.push({ kind: 'cancel-download' });

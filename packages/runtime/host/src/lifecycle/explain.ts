@@ -19,6 +19,7 @@ import {
   isForeign,
   isMisconfigured,
   isObjection,
+  isQuorum,
   isWithoutData,
   knownClusterOf,
   lastEpochOf,
@@ -202,12 +203,17 @@ function identityProblem(node: Lifecycle, id: NodeId): string | null {
   return standingOf(node) === 'founding' && !votes(node) ? 'this node has not joined the cluster yet' : null;
 }
 
-/** Returns the unknown callers that keep announcing a later epoch, which no known member confirms. */
+/**
+ * Returns the callers that keep claiming a later epoch, which no known member confirms. The claim of a removed member
+ * counts only while the node has no quorum.
+ */
 function unprovenPeers(node: Lifecycle): readonly NodeId[] {
   const { now } = node.facts;
-  const ahead = connectedOf(node).filter((id) => {
-    const { callerAddress, aheadSince } = peerOf(node, id);
-    return callerAddress !== null && now - (aheadSince ?? now) >= STEADY_MS && isOwnCluster(node, id);
+  const isSteady = (since: number | null): boolean => now - (since ?? now) >= STEADY_MS;
+  const connected = connectedOf(node);
+  const ahead = peersWhere(node, ({ callerAddress, aheadSince, refusedSince }, id) => {
+    if (isSteady(refusedSince)) return !isQuorum(node, [node.setup.self, ...connected]);
+    return callerAddress !== null && isSteady(aheadSince) && connected.includes(id) && isOwnCluster(node, id);
   });
   return ahead.length > 0 && laterGenesisOf(node) === null ? ahead : [];
 }

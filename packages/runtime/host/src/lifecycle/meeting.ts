@@ -51,6 +51,7 @@ export function onCall(node: Draft, { id, address, listedIn, clusterId = null, i
   if (!isAhead && !(hasOtherId && standingOf(node) === 'member')) return;
   // The key of a removed member may be valid for years, and may be in other hands.
   const isRemoved = !awaitsAdmission(node) && node.epoch!.hasBeenMember(id);
+  if (isRemoved && isAhead) updatePeer(node, id, { refusedSince: peerOf(node, id).refusedSince ?? node.facts.now });
   if (isRemoved || callersOf(node).length >= MAX_CALLERS) return;
   updatePeer(node, id, { callerAddress: address });
   node.effects.push({ kind: 'connect' });

@@ -39,6 +39,8 @@ export interface Peer {
   readonly reportsOurLoss: boolean;
   /** Since when it has been announcing a later epoch than that of this node. */
   readonly aheadSince: number | null;
+  /** Since when it has been claiming that in calls which this node refuses, because it knows it as removed. */
+  readonly refusedSince: number | null;
   /** When to judge its refusal of this node's calls. */
   readonly refusalDueAt: number | null;
   /** Whether it has been blank since this process started, and has not returned to the remembered cluster. */
@@ -72,6 +74,7 @@ const UNKNOWN: Peer = {
   mismatch: null,
   reportsOurLoss: false,
   aheadSince: null,
+  refusedSince: null,
   refusalDueAt: null,
   wasBlank: false,
   processes: [],

@@ -117,6 +117,16 @@ describe('a caller that is no member', () => {
     expect([node.isCalledBy('removed', 9), node.isCalledBy('removed', 9, 'f'.repeat(32))]).toEqual([false, false]);
   });
 
+  it('raises an alarm if it has been removed, but only while the node has no quorum', () => {
+    const node = memberIn(epochOf(4, 'abc', RAFT));
+    node.isCalledBy('removed', 9);
+    node.link('b', null);
+    node.passes(5);
+    expect(alarmsOf(node.state)).toEqual([]);
+    for (const id of 'bc') node.link(id, 'connect ECONNREFUSED');
+    expect(alarmsOf(node.state)).toEqual([{ kind: 'unproven-epoch', peer: 'removed' }]);
+  });
+
   it('can neither fetch data, ask for a change nor vote', () => {
     const node = memberIn(epochOf(2, 'abc', RAFT));
     node.isCalledBy('x', 9);
