@@ -94,6 +94,7 @@ export { restoreFor } from './service/restore-for.ts';
 export { executeFor } from './service/execute-for.ts';
 export { IdempotentOperation } from './requests/client-operation.ts';
 export { holdRevision, type HeldRevision, resumeBackup, securityToSave, startBackup } from './service/backup.ts';
+export { localEntries } from './service/local-backup.ts';
 export { requireWholeState } from './mechanism-state/backup.ts';
 export { readEntry } from './service/local-store.ts';
 export { GOVERNANCE_RANGES, MAX_STAKE, type GovernanceSettings } from './epoch/governance-record.ts';

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { LIMITS } from '@hypersync/base';
 import { endOfTurn } from '@hypersync/base/event-loop';
-import { resumeBackup, securityToSave, snapshotLines, startBackup, type Node } from '@hypersync/host';
+import { localEntries, resumeBackup, securityToSave, snapshotLines, startBackup, type Node } from '@hypersync/host';
 import type { Handler } from '../call.ts';
 import { RawResponse } from '../raw-response.ts';
 import { invalidRequest } from '../store/parameters.ts';
@@ -10,7 +10,8 @@ const CHUNK_LENGTH = 64 * 1024;
 /** A page of the store, its text, and the text of the page that is being sent. */
 const BACKUP_BYTES = 5 * LIMITS.rangeBytes;
 
-interface Resumption {
+interface BackupQuery {
+  readonly local?: boolean;
   readonly revision?: number;
   readonly hold?: number;
   readonly skip?: number;
@@ -24,22 +25,32 @@ interface Backup {
 
 export const getSnapshot: Handler = async ({ caller, parameters, memory }, { node, clock, audit }) => {
   memory.hold(BACKUP_BYTES, 'a backup');
-  const { facts, text } = await backupOf(node(), parameters, new Date(clock.now()).toISOString());
-  await audit?.record({ by: caller.name, event: 'snapshot.taken', facts });
+  const query: BackupQuery = parameters;
+  const { facts, text } = await backupOf(node(), query, new Date(clock.now()).toISOString());
+  await audit?.record({
+    by: caller.name,
+    event: 'snapshot.taken',
+    facts: { ...facts, ...(query.local === true && { local: true }) },
+  });
   return new RawResponse('application/x-ndjson', Readable.from(text));
 };
 
-async function backupOf(node: Node, { revision, hold, skip = 0 }: Resumption, at: string): Promise<Backup> {
+async function backupOf(
+  node: Node,
+  { local = false, revision, hold, skip = 0 }: BackupQuery,
+  at: string,
+): Promise<Backup> {
   if (revision !== undefined) {
+    if (local) throw invalidRequest('The request URL: a backup with $.local cannot be resumed with $.revision.');
     const text = await resumeBackup(node, { revision, hold, skip });
     return { facts: { epoch: node.epoch.number, revision, skipped: skip }, text };
   }
   if (hold !== undefined || skip > 0) throw invalidRequest('The request URL: $.hold and $.skip require $.revision.');
   if (node.store.isAvailable) {
-    const { head, text } = await startBackup(node, at);
+    const { head, text } = await startBackup(node, at, local ? 'member' : 'cluster');
     return { facts: { epoch: head.position.epoch, revision: head.revision! }, text };
   }
-  const state = await node.entries();
+  const state = await (local ? localEntries(node) : node.entries());
   return { facts: { epoch: state.position.epoch }, text: inChunks(snapshotLines(state, at, securityToSave(node))) };
 }
 

@@ -58,7 +58,7 @@ export const AUDIT_EVENTS = {
   'upgrade.abort-asked': ['administration', 'The abort of an upgrade was requested.', 'keep'],
   'upgrade.accepted': ['administration', 'A request to start or abort an upgrade took effect.', 'action, id, release'],
   'upgrade.refused': ['administration', 'A request to start or abort an upgrade failed.', 'action, code'],
-  'snapshot.taken': ['administration', 'A backup was started or resumed.', 'epoch, revision, skipped'],
+  'snapshot.taken': ['administration', 'A backup was started or resumed.', 'epoch, revision, skipped, local'],
   'restore.asked': ['administration', 'A restore was requested.', 'id, exact'],
   'restore.committing': ['administration', 'A restore is about to take effect.', 'id'],
   'restore.done': ['administration', 'A restore took effect.', 'id'],

@@ -7,7 +7,7 @@ import type { AdmittedPlugin } from '../plugins/admission.ts';
 import { exportsState, isKeyed } from '../plugins/requests.ts';
 import type { CallOptions } from '../requests/calls.ts';
 import { deleteRange, partlyDone, sizeOf } from './keys.ts';
-import type { StateRequests } from './state-requests.ts';
+import type { StateOptions, StateRequests } from './state-requests.ts';
 
 export interface RestoreOptions extends CallOptions {
   /** Also deletes the keys that were not saved. */
@@ -22,7 +22,7 @@ const BATCH_KEYS = 256;
 const BATCH_BYTES = 512 * 1024;
 
 /** Returns the whole state at one position. */
-export async function saveState(state: StateRequests, options: CallOptions): Promise<SavedState> {
+export async function saveState(state: StateRequests, options: StateOptions): Promise<SavedState> {
   const all = { from: '', to: null, limit: UNLIMITED, maxBytes: UNLIMITED, form: 'saved' } as const;
   const { timeoutMs = TIMEOUT_MS } = options;
   // One attempt gets all the time. A second one would copy the whole state beside the first.

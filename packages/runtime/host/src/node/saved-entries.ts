@@ -12,12 +12,17 @@ export async function savedEntriesOf(node: StoreHost, options: CallOptions): Pro
   requireExportable(node.member);
   if (node.member.kind.waitsFor === 'nobody') return { mechanism, ...(await node.member.exportState()) };
   await node.readBarrier(options);
+  return appliedEntriesOf(node);
+}
+
+/** @internal Returns the entries of the state machine as this node has applied them. */
+export function appliedEntriesOf(node: StoreHost): SavedState {
   const { descriptor, kind, genesis, state } = node.member;
   const entries = kind.hasLog ? state.machine.entries?.() : undefined;
   if (entries === undefined)
     throw new HyperSyncError(
       codes.unsupportedOperation,
-      `A key-value snapshot is not available with mechanism "${mechanism}" and this state machine.`,
+      `A key-value snapshot is not available with mechanism "${descriptor.id}" and this state machine.`,
       {
         hint: 'Migrate to a total-order mechanism first. A custom state machine must also implement entries().',
       },

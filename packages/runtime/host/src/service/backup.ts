@@ -7,6 +7,7 @@ import { keyAfter, RESERVED_KEYS, type KeyEntry, type KeyRange, type LeaseInfo }
 import { CLUSTER_OWNER, idsByOwner, SnapshotWriter, type SnapshotHead } from '@hypersync/state';
 import { securityForBackup, type SecuritySettings } from '../epoch/security-settings.ts';
 import type { Node } from '../node/node.ts';
+import { untilLogApplied } from './local-backup.ts';
 import { localPage, localState } from './local-store.ts';
 
 const onHoldFailed = bestEffortErrorHandler('Updating the lease of a backup');
@@ -38,13 +39,16 @@ export interface BackupCursor {
  * Starts a backup that is at least as recent as this call. Iterating `text` throws HS-2401 if the revision is compacted
  * in spite of the hold, as a restore does.
  *
- * @throws The errors of `NodeStore.execute`.
+ * @param source `member` saves what this member has, without a quorum. Nothing holds the revision then.
+ * @throws The errors of `NodeStore.execute`, or those of `untilLogApplied`.
  */
 export async function startBackup(
   node: Node,
   at: string,
+  source: 'cluster' | 'member' = 'cluster',
 ): Promise<{ readonly head: SnapshotHead; readonly text: AsyncIterable<string> }> {
-  const hold = await holdHistory(node);
+  if (source === 'member') await untilLogApplied(node);
+  const hold = source === 'cluster' ? await holdHistory(node) : undefined;
   // Nothing is awaited from here on, so the position, the revision and the leases belong together.
   const { keyspace, leases } = localState(node);
   const { revision } = keyspace.state;
@@ -57,6 +61,7 @@ export async function startBackup(
     at,
     revision,
     ...(hold !== undefined && { hold }),
+    ...(source === 'member' && { localMember: node.id }),
     leases: Object.fromEntries(saved.map(({ id, ttlSeconds }) => [id, ttlSeconds])),
     security: securityToSave(node),
     ...(owners.size > 0 && { leaseOwners: Object.fromEntries(owners) }),

@@ -21,6 +21,8 @@ export interface SavedState {
   readonly typed?: true | undefined;
   /** Set if the entries are only those that a migration dropped or changed. */
   readonly partial?: true;
+  /** @internal Set if this member gave its own copy without asking a quorum, so acknowledged writes may be missing. */
+  readonly localMember?: string | undefined;
 }
 
 /** The header of a snapshot file. */
@@ -94,12 +96,12 @@ const fromBase64 = (text: string): Uint8Array => new Uint8Array(Buffer.from(text
 
 /** Encodes a state that is in memory, as {@link SnapshotWriter} describes. */
 export function* snapshotLines(
-  { mechanism, position, entries, typed }: SavedState,
+  { mechanism, position, entries, typed, localMember }: SavedState,
   at: string,
   security?: unknown,
 ): Generator<string> {
   const writer = new SnapshotWriter();
-  yield writer.header({ mechanism, position, at, security, typed });
+  yield writer.header({ mechanism, position, at, security, typed, localMember });
   for (const entry of entries) yield writer.entry(entry);
   yield writer.trailer();
 }

@@ -1,7 +1,16 @@
 import { codes } from '@hypersync/base';
 import { CURSOR_PATTERN } from '@hypersync/network';
 import type { Operation } from '../operation.ts';
-import { CALL_ERRORS, KEY_IN_PATH, positive, QUERY, READ_ERRORS, REVISION, SESSION } from './store-parameters.ts';
+import {
+  CALL_ERRORS,
+  KEY_IN_PATH,
+  option,
+  positive,
+  QUERY,
+  READ_ERRORS,
+  REVISION,
+  SESSION,
+} from './store-parameters.ts';
 
 /** Operations on the cluster's data. */
 export const DATA = {
@@ -43,6 +52,9 @@ export const DATA = {
     role: 'admin',
     action: 'backup:read',
     parameters: {
+      local: option(
+        'Saves the copy of this member, without a quorum. It may lack acknowledged writes, and cannot be resumed. Raft and paxos refuse it.',
+      ),
       revision: { in: 'query', description: 'To resume: the `revision` in the first line.', schema: positive() },
       hold: { in: 'query', description: 'To resume: the `hold` in the first line.', schema: positive() },
       skip: {
@@ -53,7 +65,7 @@ export const DATA = {
     },
     answers: {
       200: {
-        description: 'A snapshot that is at least as recent as the request.',
+        description: 'A snapshot that is at least as recent as the request, unless `local` is set.',
         schema: null,
         type: 'application/x-ndjson',
       },
