@@ -11,7 +11,12 @@ export function addSnapshot(addGroup: AddGroup): void {
     add<SnapshotFlags>(`${name} <file>`, summary, async (context, flags, [file]) =>
       (await import('../commands/online.ts')).snapshot(context, flags, name, file!),
     );
-  viaApi(action('save', 'write a snapshot to a file or a pipe; - is standard output')).addHelpText(
+  viaApi(
+    action('save', 'write a snapshot to a file or a pipe; - is standard output').option(
+      '--local',
+      "without a quorum: save this member's copy, which may lack acknowledged writes",
+    ),
+  ).addHelpText(
     'after',
     examples('hypersync snapshot save monday.snapshot', 'hypersync snapshot save - | gzip > monday.snapshot.gz'),
   );

@@ -1,4 +1,4 @@
-import { requireWholeState } from '@hypersync/host';
+import { requireWholeState, type SnapshotHead } from '@hypersync/host';
 import { absolute, usageError, type Context } from '../context.ts';
 import { remoteOf, withClient } from '../remote/endpoints.ts';
 import { keysText, verifyFile, type SnapshotResult } from '../snapshot/file.ts';
@@ -7,12 +7,12 @@ import { detectStream, streamSnapshot } from '../snapshot/output.ts';
 import { reportMovedLeases } from '../snapshot/moved-leases.ts';
 import { prepareRestore, restoreSnapshot } from '../snapshot/restore.ts';
 import { restoreSecurity, type SecurityFlags } from '../snapshot/restore-security.ts';
-import { saveSnapshot } from '../snapshot/save.ts';
+import { saveSnapshot, type SaveFlags } from '../snapshot/save.ts';
 import { reportRestoredValues } from './personal-data/missing-values.ts';
 
 export type SnapshotAction = 'save' | 'verify' | 'restore';
 
-export interface SnapshotFlags extends SecurityFlags {
+export interface SnapshotFlags extends SecurityFlags, SaveFlags {
   readonly exact?: boolean;
   readonly skipUnfit?: boolean;
 }
@@ -33,7 +33,8 @@ export async function snapshot(
   const { head, entries, outcome, fields } = await (action === 'save'
     ? save(context, flags, file)
     : read(context, flags, action, file));
-  const { mechanism, position, at, revision } = head;
+  const { mechanism, position, at, revision, localMember } = head;
+  if (localMember !== undefined) context.report.note(localWarning(head));
   context.report.result(
     {
       schemaVersion: 1,
@@ -45,11 +46,19 @@ export async function snapshot(
       position,
       at,
       revision,
+      localMember,
       ...fields,
     },
     `${backup === undefined ? file : `Backup ${backup}`} ${outcome}: ${keysText(entries)} as of ${at}.`,
   );
   return 0;
+}
+
+function localWarning({ localMember, position }: SnapshotHead): string {
+  const copy = `Warning: this backup is the copy of member "${localMember}" alone, at epoch ${position.epoch}`;
+  if (position.class !== 'total-order')
+    return `${copy}. It lacks every acknowledged write that has not reached this member, and other members may have different ones.`;
+  return `${copy}, index ${position.index}. Later acknowledged writes may be missing. Of several members' files, the newest has the highest epoch, and then the highest index.`;
 }
 
 const ONLY_ETCD = '--skip-unfit applies only to snapshot restore of a snapshot of etcd.';
@@ -64,8 +73,9 @@ async function save(context: Context, flags: SnapshotFlags, path: string): Promi
   const kind = await detectStream(context, path);
   if (kind === 'stdout') context.report.reserveStdout();
   refuseRestoreFlags(flags);
-  if (kind === null) return { ...(await saveSnapshot(context, remoteOf(context, flags), path)), outcome: 'was saved' };
-  const summary = await streamSnapshot(context, () => remoteOf(context, flags), { kind, path });
+  if (kind === null)
+    return { ...(await saveSnapshot(context, remoteOf(context, flags), path, flags)), outcome: 'was saved' };
+  const summary = await streamSnapshot(context, () => remoteOf(context, flags), { kind, path }, flags);
   return { ...summary, outcome: 'has received the snapshot' };
 }
 

@@ -10,6 +10,7 @@ import { usageError, type Context } from '../context.ts';
 import type { Output } from '../environment.ts';
 import type { Remote } from '../remote/remote.ts';
 import { progressOf, summaryOf, type SnapshotSummary } from './file.ts';
+import { requestSnapshot, type SaveFlags } from './save.ts';
 
 export type StreamKind = 'stdout' | 'pipe' | 'descriptor';
 
@@ -44,6 +45,7 @@ export async function streamSnapshot(
   context: Context,
   connect: () => Remote,
   { kind, path }: { readonly kind: StreamKind; readonly path: string },
+  flags: SaveFlags = {},
 ): Promise<SnapshotSummary> {
   if (kind === 'stdout' && context.environment.stdout.isTTY === true)
     throw usageError('A snapshot is not written to a terminal.', 'Name a file, or redirect or pipe the output.');
@@ -53,7 +55,7 @@ export async function streamSnapshot(
   const reader = new SnapshotReader(remote.address);
   const progress = progressOf(context, 'Saved');
   let buffered = '';
-  for await (const line of remote.lines('/v1/snapshot')) {
+  for await (const line of requestSnapshot(remote, flags)) {
     reader.read(line);
     buffered += `${line}\n`;
     progress(reader.entries);

@@ -24,14 +24,38 @@ const UNRESUMABLE: ReadonlySet<ErrorCode> = new Set([
   codes.malformedJson,
 ]);
 
+/** Whether a snapshot is of the cluster, or of one member's copy. */
+export interface SaveFlags {
+  readonly local?: boolean;
+}
+
+/** Requests a new snapshot. */
+export async function* requestSnapshot(remote: Remote, { local = false }: SaveFlags): AsyncGenerator<string> {
+  try {
+    yield* remote.lines(local ? '/v1/snapshot?local=true' : '/v1/snapshot');
+  } catch (cause) {
+    if (!local || errorFrom(cause).code !== codes.invalidRequest) throw cause;
+    throw new HyperSyncError(codes.unsupportedOperation, `The node at ${remote.address} does not know --local.`, {
+      hint: 'It runs a release before 0.5.0. Copy its data directory, install this release there, and restart it.',
+      cause,
+    });
+  }
+}
+
 /** Saves a snapshot. It continues the partial file of an interrupted run if the cluster still has its revision. */
-export async function saveSnapshot(context: Context, remote: Remote, file: string): Promise<SnapshotSummary> {
+export async function saveSnapshot(
+  context: Context,
+  remote: Remote,
+  file: string,
+  flags: SaveFlags = {},
+): Promise<SnapshotSummary> {
   const partial = `${file}.partial`;
   const replaced = await checkReplaceable(file);
   await checkReplaceable(partial);
   if (replaced === 'other') context.report.note(plain(`Warning: ${file} is not a snapshot, and will be replaced.`));
   if (replaced === 'etcd') context.report.note(plain(`Warning: ${file} is a snapshot of etcd, and will be replaced.`));
-  const summary = (await resume(context, remote, partial)) ?? (await start(context, remote, partial));
+  const resumed = flags.local === true ? null : await resume(context, remote, partial);
+  const summary = resumed ?? (await start(context, remote, partial, flags));
   await writing(file, () => rename(partial, file));
   return summary;
 }
@@ -59,14 +83,14 @@ async function checkReplaceable(path: string): Promise<FileKind> {
   return kind;
 }
 
-async function start(context: Context, remote: Remote, partial: string): Promise<SnapshotSummary> {
+async function start(context: Context, remote: Remote, partial: string, flags: SaveFlags): Promise<SnapshotSummary> {
   const reader = new SnapshotReader(remote.address);
   try {
     // A new file gets the private mode, whatever that of an old one was.
     await writing(partial, () => rm(partial, { force: true }));
-    return await append(context, { partial, length: 0, reader }, remote.lines('/v1/snapshot'));
+    return await append(context, { partial, length: 0, reader }, requestSnapshot(remote, flags));
   } catch (thrown) {
-    if (reader.head?.revision === undefined || UNRESUMABLE.has(errorFrom(thrown).code))
+    if (flags.local === true || reader.head?.revision === undefined || UNRESUMABLE.has(errorFrom(thrown).code))
       await rm(partial, { force: true }).catch(() => {});
     else context.report.note(`${partial} is kept. Run the same command within an hour to continue it.`);
     // The status line has been sent by then, so a node can report its own error only by breaking off.
@@ -91,8 +115,8 @@ async function resume(context: Context, remote: Remote, partial: string): Promis
       if (reader.read(line) !== null) entryDigest.update(`${line}\n`);
       length = end;
     }
-    const { revision, hold, at } = reader.head ?? {};
-    if (revision === undefined) return null;
+    const { revision, hold, at, localMember } = reader.head ?? {};
+    if (revision === undefined || localMember !== undefined) return null;
     context.report.note(`Continuing the backup of ${at}, after ${keysText(reader.entries)}.`);
     const query = `revision=${revision}&skip=${reader.entries}${hold === undefined ? '' : `&hold=${hold}`}`;
     const lines = continuation(remote.lines(`/v1/snapshot?${query}`), reader, entryDigest);
