@@ -38,7 +38,7 @@ const REFUSALS: Readonly<Record<RejoinRefusal, string>> = {
 };
 
 const REBUILD =
-  'rebuild the cluster, which loses the writes since its latest backup. Check that backup with hypersync snapshot verify FILE. Stop every member, copy any data directories and data keys that are left, and run hypersync wipe --force --forget-cluster on each. Start them, and run hypersync snapshot restore FILE --exact, and hypersync personal-data keys restore FILE --passphrase-file FILE if you have a key backup';
+  'rebuild the cluster, which loses the writes that its backup lacks. Under quorum or a Byzantine mechanism, first run hypersync snapshot save FILE --local on each running member that has its data, and take the newest file. Otherwise take the latest backup. Check the file with hypersync snapshot verify FILE. Stop every member, copy any data directories and data keys that are left, and run hypersync wipe --force --forget-cluster on each. Start them, and run hypersync snapshot restore FILE --exact, and hypersync personal-data keys restore FILE --passphrase-file FILE if you have a key backup';
 
 /** Returns why a node that has an epoch serves no clients, or has been stopped; null if it serves. */
 export function refusalOf(node: Lifecycle, transfer: TransferProgress | null, phase: Phase): HyperSyncError | null {
