@@ -148,7 +148,7 @@ export const RULES: Readonly<Record<string, Rule>> = {
     ),
   },
   'a later genesis needs an announcer that must be honest': {
-    edit: ['catching-up.ts', 'isCredible(node, related, cluster)', 'related.length > 0'],
+    edit: ['catching-up.ts', 'isCredible(node, related)', 'related.length > 0'],
     ...directed('catching-up.test.ts', 'downloads a later genesis once'),
   },
   'a removed member cannot call with a later epoch': {

@@ -4,7 +4,7 @@
  */
 import { backoffDelay } from '@hypersync/base/backoff';
 import type { NodeId } from '@hypersync/interface';
-import { majorityClaim, type FaultModel } from '../epoch/fault-model.ts';
+import { majorityClaim } from '../epoch/fault-model.ts';
 import {
   announcedEpochOf,
   awaitsAdmission,
@@ -18,6 +18,7 @@ import {
   newcomersOf,
   othersOf,
   standingOf,
+  trustedBy,
 } from './knowledge.ts';
 import { peerOf, peersWhere, updatePeer, type Announcement } from './peer.ts';
 import { votes, type Draft, type Lifecycle } from './state.ts';
@@ -117,20 +118,13 @@ export function isOwnCluster(node: Lifecycle, id: NodeId): boolean {
   return !isMisconfigured(node, id) && (!isForeign(node, id) || standingOf(node) === 'blank');
 }
 
-/** Returns whom a node believes about the state to start from. One that waits does not count itself as a member. */
-export function trustedBy(node: Lifecycle): FaultModel {
-  const cluster = knownClusterOf(node);
-  if (!awaitsAdmission(node)) return cluster;
-  return { ...cluster, members: cluster.members.filter(({ id }) => id !== node.setup.self) };
-}
-
 function isProof(node: Lifecycle, announcers: readonly NodeId[]): boolean {
   const cluster = trustedBy(node);
   // A node that is linked for another reason, such as one that may be added, can have an unrelated history.
   const knowsThisNode = (id: NodeId): boolean =>
     isMemberOf(cluster, id) || peerOf(node, id).callerAddress !== null || newcomersOf(node).includes(id);
   const related = awaitsAdmission(node) ? announcers : announcers.filter(knowsThisNode);
-  return isCredible(node, related, cluster);
+  return isCredible(node, related);
 }
 
 /** A node without an epoch has none to finish. It waits only for a member of whose state it has a copy. */

@@ -113,10 +113,17 @@ export function areEnoughToReadmit(node: Lifecycle, intact: readonly NodeId[]): 
   return 2 * intact.length > members.length || (intact.length > 0 && areAllHere);
 }
 
+/** Returns whom a node believes. One that waits does not count itself as a member. */
+export function trustedBy(node: Lifecycle): FaultModel {
+  const cluster = knownClusterOf(node);
+  if (!awaitsAdmission(node)) return cluster;
+  return { ...cluster, members: cluster.members.filter(({ id }) => id !== node.setup.self) };
+}
+
 /** Whether one of these peers must be honest. If no node is assumed to lie, that includes unknown members. */
-export function isCredible(node: Lifecycle, peers: readonly NodeId[], model?: FaultModel): boolean {
+export function isCredible(node: Lifecycle, peers: readonly NodeId[]): boolean {
   if (peers.length === 0) return false;
-  const cluster = model ?? knownClusterOf(node);
+  const cluster = trustedBy(node);
   if (cluster.faults.model === 'crash' && faultyStores(cluster.config) === 0) return true;
   return includesHonestMember(cluster, ({ id }) => peers.includes(id)) || areNamedByOperator(node, peers);
 }

@@ -5,7 +5,7 @@ import { hasFeature } from '@hypersync/kv-model';
 import type { Epoch } from '../epoch/epoch.ts';
 import { decodePrefetchRequest, PREFETCH_TOPIC, type PrefetchStatus } from '../epoch/messages/prefetch.ts';
 import { COPY_PART_TOPIC, decodePartRequest, encodePart, PREFETCH_COPY_TOPIC } from '../epoch/messages/state-copies.ts';
-import { trustedBy } from '../lifecycle/catching-up.ts';
+import { trustedBy } from '../lifecycle/knowledge.ts';
 import type { NodeDeps } from '../runner/deps.ts';
 import type { JoinerDeps } from '../migration/joiners.ts';
 import type { PeerCalls } from '../requests/peer-calls.ts';
