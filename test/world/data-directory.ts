@@ -82,6 +82,8 @@ class Log extends MemoryDisk {
 export class SimulatedDataDirectory {
   /** The lines of each backup of dropped data, by epoch. */
   readonly dropped = new Map<number, readonly string[]>();
+  /** The epochs that the node has marked to be moved aside instead of deleted. */
+  readonly kept: number[] = [];
   readonly volume: SimulatedVolume;
   /** The stored blobs, for changes behind the node's back. */
   readonly blobs: BlobStore = memoryBlobs();
@@ -173,6 +175,7 @@ export class SimulatedDataDirectory {
         change('it stores the state for its vote', null, () =>
           this.#finalStates.set(epoch, new Map(this.#finalStates.get(epoch)).set(digest, state)),
         ),
+      keep: async () => void this.kept.push(...this.#entries.keys()),
       readExclusion: async () => this.exclusion,
       writeExclusion: (exclusion) => change('it stores its exclusion', null, () => (this.exclusion = exclusion)),
       saveDropped: async (epoch, lines) => {

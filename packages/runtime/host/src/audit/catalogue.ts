@@ -115,6 +115,7 @@ export const AUDIT_EVENTS = {
   'cluster.unrecorded': ['cluster', 'The cluster file could not be written.', 'problem'],
   'member.rejoined': ['cluster', 'A member was readmitted without its earlier state.', 'member, epoch'],
   'node.waiting': ['cluster', 'The node has lost its data, and cannot rejoin yet.', ''],
+  'log.kept': ['cluster', 'A log that may have the only copy of some writes was replaced, and kept.', 'epoch'],
   'log.set-aside': ['cluster', 'A damaged consensus log was moved aside.', 'problem, directory'],
   'discovery.failed': ['cluster', 'The addresses of the members could not be looked up.', 'code'],
   'state.fetching': ['cluster', 'The node started to fetch a checkpoint from its peers.', ''],

@@ -166,5 +166,6 @@ export type IdentityChange =
   | { readonly kind: 'all-blank'; readonly formerId: string | null }
   | { readonly kind: 'unrecorded'; readonly problem: string }
   | { readonly kind: 'set-aside'; readonly problem: string; readonly directory: string }
+  | { readonly kind: 'kept'; readonly epoch: number }
   | { readonly kind: 'waiting'; readonly message: string }
   | { readonly kind: 'rejoined'; readonly member: NodeId; readonly epoch: number };

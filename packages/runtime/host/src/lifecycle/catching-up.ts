@@ -5,6 +5,7 @@
 import { backoffDelay } from '@hypersync/base/backoff';
 import type { NodeId } from '@hypersync/interface';
 import { majorityClaim } from '../epoch/fault-model.ts';
+import { isRefusedByLaterEpoch } from './exclusion.ts';
 import {
   announcedEpochOf,
   awaitsAdmission,
@@ -86,10 +87,12 @@ export function retryDownloadLater(node: Draft): void {
 }
 
 /**
- * Whether the peers have proven a later epoch. That stays true when they become unreachable. A genesis that the node
- * cannot use proves nothing against a quorum that is still in this epoch, so one corrupt member cannot stop the others.
+ * Whether the peers have proven a later epoch, or refuse this node in one. A proof stays when they become unreachable.
+ * A genesis that the node cannot use proves nothing against a quorum that is still in this epoch, so one corrupt member
+ * cannot stop the others.
  */
 export function hasMissedEpoch(node: Lifecycle): boolean {
+  if (isRefusedByLaterEpoch(node)) return true;
   const digest = laterGenesisOf(node, [...node.peers.keys()]);
   if (digest === null || node.download?.digest !== digest || node.download.attempts === 0) return digest !== null;
   const staying = connectedOf(node).filter((id) => peerOf(node, id).announcement?.epoch === announcedEpochOf(node));

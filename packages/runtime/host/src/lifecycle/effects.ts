@@ -33,8 +33,11 @@ export type Effect =
   | { readonly kind: 'cancel-download' }
   /** Offer the first epoch of the configuration. */
   | { readonly kind: 'bootstrap' }
-  /** Store and load an epoch. The results are `stored`, `loaded` and `entered`, or `switch-failed`. */
-  | { readonly kind: 'enter'; readonly entry: EpochEntry }
+  /**
+   * Store and load an epoch. The results are `stored`, `loaded` and `entered`, or `switch-failed`. With `keepsFiles`,
+   * the earlier epochs are moved aside instead of being deleted.
+   */
+  | { readonly kind: 'enter'; readonly entry: EpochEntry; readonly keepsFiles: boolean }
   /** Start the present epoch again from the majority's genesis. The result is `corrected`. */
   | { readonly kind: 'correct'; readonly genesis: Genesis }
   /** Deliver the mechanism messages that arrived before the node voted. */

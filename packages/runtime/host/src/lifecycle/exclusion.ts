@@ -14,6 +14,7 @@ import {
   isForeign,
   isObjection,
   knownClusterOf,
+  lastEpochOf,
 } from './knowledge.ts';
 import { peerOf, peersWhere, reportersOf, updatePeer } from './peer.ts';
 import { withdraw } from './rejoining.ts';
@@ -74,7 +75,7 @@ export function judgeRefusals(node: Draft): void {
   for (const id of due) updatePeer(node, id, { refusalDueAt: null });
   if (due.length === 0 || epoch === null) return;
 
-  if (isRefusedByLaterEpoch(node, facts.links)) {
+  if (isRefusedByLaterEpoch(node)) {
     updateMemory(node, { exclusion: { kind: 'refused', epoch: epoch.record.number } });
     exclude(node, 'refused', presumedRemovedError(setup.self));
   } else if (connectedOf(node).length === 0 && isRefusedBy(node, facts.links))
@@ -82,14 +83,14 @@ export function judgeRefusals(node: Draft): void {
 }
 
 /** Nodes that were removed together stay connected to each other, so one connection does not disprove a removal. */
-function isRefusedByLaterEpoch(node: Lifecycle, links: readonly Link[]): boolean {
-  const later = links.filter((link) => (parseNonMember(link).epoch ?? 0) > node.epoch!.record.number);
+export function isRefusedByLaterEpoch(node: Lifecycle, links = node.facts.links): boolean {
+  const later = links.filter((link) => (parseNonMember(link).epoch ?? 0) > lastEpochOf(node));
   return isRefusedBy(node, later);
 }
 
 function isRefusedBy(node: Lifecycle, links: readonly Link[]): boolean {
   const refusing = links.filter((link) => isRefusal(node, link)).map(({ id }) => id);
-  return includesHonestMember(knownClusterOf(node), ({ id }) => refusing.includes(id));
+  return refusing.length > 0 && includesHonestMember(knownClusterOf(node), ({ id }) => refusing.includes(id));
 }
 
 /**

@@ -7,7 +7,7 @@ import type { Condition } from '../health/health.ts';
 import type { TransferProgress } from '../transfer/progress.ts';
 import { hasMissedEpoch, isOwnCluster, laterGenesisOf } from './catching-up.ts';
 import { waitingError } from './errors.ts';
-import { isForeignRefusal } from './exclusion.ts';
+import { isForeignRefusal, isRefusedByLaterEpoch } from './exclusion.ts';
 import { hasSignsOfCluster } from './founding.ts';
 import {
   areEnoughToReadmit,
@@ -32,7 +32,7 @@ import { STEADY_MS } from './timeouts.ts';
 
 const REFUSALS: Readonly<Record<RejoinRefusal, string>> = {
   'wrong-key':
-    'The members know it by another signing key. Put its key back, or run hypersync members replace with its name and its new public key on a member.',
+    'The members know it by another signing key. If another host has replaced it, stop it, and run hypersync wipe --force --forget-cluster. Otherwise put its key back, or run hypersync members replace with its name and its new public key on a member.',
   duplicate: 'Another process runs under its name, so the members do not readmit it. Stop one of the two.',
   'too-often': 'It has lost its data several times in a row, so the members readmit it once a minute. Check its disk.',
 };
@@ -112,7 +112,8 @@ function nextStep(node: Lifecycle): string {
   const [intact, connected] = [intactPeersOf(node), connectedOf(node)];
   if (intact.length === 0 && connected.some((id) => isForeign(node, id)))
     return 'Its peers belong to another cluster. To join that one, stop it, run hypersync wipe --force --forget-cluster, and start it with --join true.';
-  if (connected.length === 0 && links.some(({ problem }) => problem?.startsWith(codes.peerNotAMember) === true))
+  const isRefused = links.some(({ problem }) => problem?.startsWith(codes.peerNotAMember) === true);
+  if ((isRefused && connected.length === 0) || isRefusedByLaterEpoch(node))
     return 'The members do not list it. Run hypersync members add on one of them, or stop it and run hypersync wipe --force --forget-cluster.';
   if (intact.length > 0 && intact.every((id) => peerOf(node, id).report?.clusterId == null) && hasQuorum(node))
     return stepWithoutIdentity(node);

@@ -1,8 +1,9 @@
 /** @file How a node gets into an epoch: at its start, and whenever it is offered a later one. */
 import type { StoredExclusion } from '../datadir/exclusion-file.ts';
 import type { Epoch, EpochEntry, Genesis } from '../epoch/epoch.ts';
-import { hasIdentity, replacedBetween } from '../epoch/identity.ts';
+import { foundingEpochOf, hasIdentity, replacedBetween } from '../epoch/identity.ts';
 import { logEpochOf } from '../epoch/lineage.ts';
+import { commitsLocally } from '../epoch-kinds/kind-of.ts';
 import { isOldCopy, judgeEntry, remember } from './admission.ts';
 import { announceToAll, restartCatchingUp, retryDownloadLater } from './catching-up.ts';
 import { exclusionError } from './errors.ts';
@@ -43,7 +44,15 @@ export function onOffered(node: Draft, entry: EpochEntry): void {
   if (verdict === 'replaced') withdraw(node);
   if (verdict !== 'allowed') return retryDownloadLater(node);
   moveTo(node, { kind: 'switching', to: epoch.number, step: 'storing', from: phase });
-  node.effects.push({ kind: 'enter', entry });
+  node.effects.push({ kind: 'enter', entry, keepsFiles: mayDropWrites(node, entry.genesis) });
+}
+
+/** Whether the cluster has begun an epoch without asking for this node's writes, some of which only it may have. */
+function mayDropWrites(node: Lifecycle, genesis: Genesis): boolean {
+  if (!votes(node)) return false;
+  const { record, descriptor, logEpoch } = node.epoch!;
+  if (!commitsLocally(descriptor)) return foundingEpochOf(genesis.epoch) > record.number;
+  return !node.facts.isEnding && logEpochOf(genesis, node.setup.self) !== logEpoch;
 }
 
 /** Whether the node is free to download a genesis and to enter its epoch. */

@@ -407,7 +407,7 @@ export class EpochManager {
       case 'bootstrap':
         return this.enter(this.#deps.bootstrap);
       case 'enter':
-        return this.#supervisor.enqueue(() => this.#enter(effect.entry));
+        return this.#supervisor.enqueue(() => this.#enter(effect));
       case 'correct':
         return this.#supervisor.enqueue(() => this.#correct(effect.genesis));
       case 'deliver-early':
@@ -446,13 +446,14 @@ export class EpochManager {
    * Stores a genesis, loads its mechanism and then switches to it. So after a crash at any point, the node resumes in
    * either the old epoch or the new one.
    */
-  async #enter(entry: EpochEntry): Promise<void> {
+  async #enter({ entry, keepsFiles }: Extract<EpochEffect, { kind: 'enter' }>): Promise<void> {
     if (hasEnded(this.lifecycle)) return;
     const { genesis } = entry;
     const previous = this.#member;
     let entered: EpochMember;
     try {
       this.#deps.checkPlugin?.(genesis.epoch);
+      if (keepsFiles) await this.#keepFiles(genesis.epoch.number);
       await this.#deps.storage.begin(entry);
       this.#runner.dispatch({ kind: 'stored' });
       if (previous?.sealed === false) await retireUnsealed(previous, genesis);
@@ -471,6 +472,13 @@ export class EpochManager {
     const running = this.run().catch((thrown: unknown) => this.failures.onMemberFailed(entered, thrown));
     // A founder waits for its peers, and needs the queue meanwhile.
     if (!holdsMechanism(this.lifecycle)) await running;
+  }
+
+  async #keepFiles(epoch: number): Promise<void> {
+    const { storage, self } = this.#deps;
+    if (storage.keep === undefined) return;
+    await storage.keep();
+    this.#events.emit({ type: 'identity', node: self, identity: { kind: 'kept', epoch } });
   }
 
   #switchTo(member: EpochMember): void {

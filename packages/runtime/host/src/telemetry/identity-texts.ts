@@ -36,6 +36,10 @@ export function describeIdentityChange(change: IdentityChange): EventDescription
       const text = `${change.problem} The node keeps its files in ${change.directory}, and asks to rejoin. Under a mechanism without a quorum, the writes in the damaged records are lost unless another member has them. Check its disk`;
       return { id: 'log.set-aside', level: 'error', text, facts };
     }
+    case 'kept': {
+      const text = `The cluster has begun epoch ${change.epoch} without this node's log, so the writes that only this node had are lost. It keeps its former files in the folder before-recovery of its data directory`;
+      return { id: 'log.kept', level: 'warn', text, facts };
+    }
     case 'waiting':
       return { id: 'node.waiting', level: 'warn', text: change.message, facts: {} };
     case 'rejoined': {

@@ -209,3 +209,36 @@ it('a member that learns of its removal while its disk is full stops at once, an
     await world.simulation.pass(1000);
     expect(directory.exclusion).toMatchObject({ epoch: 1 });
   }));
+
+it('a majority that a forced recovery has left out takes no write once the survivor refuses it', () =>
+  inCluster('raft', 'abc', {}, async (world) => {
+    await ready(world, 'abc');
+    for (const id of 'abc') world.kill(id);
+    await world.recover('a', ['a']);
+    await Promise.all(['a', 'b', 'c'].map((id) => world.restart(id)));
+    await world.simulation.pass(2000);
+    const write = world.node('b').propose({ key: 'color', value: 'red' }, { timeoutMs: 30_000 });
+    await expect(write).rejects.toMatchObject({ code: 'HS-2052' });
+    await setMembers(world, 'a', 'ab');
+    await ready(world, 'ab');
+    expect(['a', 'b'].map((id) => world.host(id).directory.kept.includes(1))).toEqual([false, true]);
+  }));
+
+it.for([
+  ['crdt', [1]],
+  ['raft', []],
+] as const)(
+  '%s: a member that was removed while it was down keeps the epochs %j when it is added',
+  ([mechanism, kept]) =>
+    inCluster(mechanism, 'abc', {}, async (world) => {
+      await ready(world, 'abc');
+      await world.simulation.pass(2000);
+      world.kill('c');
+      const members = ['a', 'b'].map((id) => world.member(id));
+      await world.node('a').migration.start({ mechanism, members }, { allowWeaker: true });
+      await world.restart('c');
+      await setMembers(world, 'a', 'abc');
+      await ready(world, 'abc');
+      expect(['a', 'b', 'c'].map((id) => world.host(id).directory.kept)).toEqual([[], [], kept]);
+    }),
+);
