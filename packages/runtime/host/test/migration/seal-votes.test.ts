@@ -96,6 +96,30 @@ it('a Byzantine member can neither split the decision between rival stop signs n
   }
 });
 
+it.for([
+  ['one honest member has', false],
+  ['two honest members have', true],
+] as const)('a Byzantine member that changes sides after %s locked an outcome splits no decision', ([, bothLock]) => {
+  const backing = (outcome: Outcome, round: number): SealVote => {
+    const claim = { round, outcome };
+    return { round, proposal: outcome, endorsed: [claim], lock: claim, decided: null };
+  };
+  const members = new Members({ a: X, b: X, c: Y }, 4, 1);
+  const tell = (from: NodeId, to: NodeId) => members.hear(to, from, members.votes.get(from)!);
+  for (const id of 'ab') members.hear(id, 'z', backing(X, 0));
+  tell('a', 'b');
+  tell('b', 'a');
+  if (bothLock) {
+    members.hear('b', 'z', { ...backing(X, 0), lock: null });
+    tell('a', 'b');
+    tell('b', 'a');
+  }
+
+  members.runWell(['b', 'c'], (round) => backing(Y, round));
+  members.runWell(['a', 'b', 'c']);
+  expect(members.decisions).toEqual([bothLock ? X : Y]);
+});
+
 it('a Byzantine member cannot hold up honest members that have sealed alike', () => {
   for (const seed of SEEDS) {
     const random = new Prng(seed);

@@ -1,0 +1,27 @@
+import { expect, it } from 'vitest';
+import { epochOf, memberIn } from './machine.ts';
+
+it('a node enters an epoch that names its new incarnation only once that incarnation is durable', () => {
+  const node = memberIn(epochOf(2, 'abcd'));
+  node.apply({ kind: 'saved', memory: node.state.memory, hasFailed: false });
+  node.apply({ kind: 'votes-lost' });
+  node.apply({ kind: 'inspected', result: 'dispensable' });
+  const epoch = epochOf(3, 'abcd', { incarnations: { a: node.state.memory.identity.incarnation } });
+  const phaseAfterOffer = () => {
+    node.apply({ kind: 'downloaded', genesis: { epoch, transferred: { kind: 'nothing' } } });
+    return node.state.phase.kind;
+  };
+
+  // After a crash, the node would find the epoch beside its former incarnation, and no record of the loss.
+  node.apply({ kind: 'saved', memory: node.state.saved, hasFailed: true });
+  expect(phaseAfterOffer()).toBe('awaiting-admission');
+  node.apply({ kind: 'saved', memory: node.state.memory, hasFailed: false });
+  expect(phaseAfterOffer()).toBe('switching');
+});
+
+it('a member stops voting when a later epoch names another incarnation of it, and does not enter that epoch', () => {
+  const node = memberIn(epochOf(2, 'abcd'));
+  const epoch = epochOf(3, 'abcd', { incarnations: { a: 'f'.repeat(32) } });
+  node.apply({ kind: 'downloaded', genesis: { epoch, transferred: { kind: 'nothing' } } });
+  expect(node.state.phase.kind).toBe('withdrawing');
+});
