@@ -4,6 +4,7 @@ import { describeNonMember } from '../../../packages/runtime/network/src/peer/no
 import type { Epoch } from '../../../packages/runtime/host/src/epoch/epoch.ts';
 import type { IdentityReport } from '../../../packages/runtime/host/src/epoch/identity.ts';
 import { quorumOf } from '../../../packages/runtime/host/src/epoch/quorum.ts';
+import { commitsLocally } from '../../../packages/runtime/host/src/epoch-kinds/kind-of.ts';
 import { identifyEpoch } from '../../../packages/runtime/host/src/lifecycle/admission.ts';
 import { foundingVoteOf } from '../../../packages/runtime/host/src/lifecycle/founding.ts';
 import { clusterIdOf, isMemberOf } from '../../../packages/runtime/host/src/lifecycle/knowledge.ts';
@@ -44,6 +45,8 @@ export interface Scenario {
   readonly victims: string;
   /** Whether messages between two hosts that are no victims arrive at once. That bounds the larger scenarios. */
   readonly hasFastLinks?: true;
+  /** The hosts whose messages to and from a victim arrive at once too. */
+  readonly fastHosts?: string;
   /** Whether the exploration includes the founding, with at most this many rounds of ballots. */
   readonly foundingRounds?: number;
 }
@@ -97,14 +100,15 @@ export class Cluster {
   readonly #calls = new Map<number, readonly [caller: Known, callee: Known]>();
 
   constructor(scenario: Scenario, descriptorOf: Configuration['descriptorOf']) {
-    const { size, disturbances, victims, hasFastLinks } = scenario;
+    const { size, disturbances, victims, hasFastLinks, fastHosts = '' } = scenario;
     const members = NAMES.slice(0, size).split('').map(memberNamed);
     const configured = { number: 1, mechanism: scenario.mechanism, config: {}, members, featureVersion: 4 };
     this.#scenario = scenario;
     this.#configuration = { configured, descriptorOf, joins: false };
     const all = Array.from({ length: size + disturbances.filter((one) => one === 'add').length }, (_, i) => i);
-    const fast = all.filter((i) => hasFastLinks === true && !victims.includes(NAMES[i]!));
-    this.#fastLinks = fast.flatMap((i) => fast.filter((j) => j !== i).map((j) => [i, j] as const));
+    const links = all.flatMap((i) => all.filter((j) => j !== i).map((j) => [i, j] as const));
+    const touches = (link: readonly number[], names: string): boolean => link.some((i) => names.includes(NAMES[i]!));
+    this.#fastLinks = links.filter((link) => (touches(link, victims) ? touches(link, fastHosts) : hasFastLinks));
     this.moves = [...all.flatMap((i) => this.#movesOf(i, all)), ...this.#disturbances()];
     const hosts = members.map(({ id }) => this.#intern(firstStart(id, this.#configuration)));
     const blank = { hosts, epochs: [configured], used: 0 };
@@ -118,12 +122,12 @@ export class Cluster {
     return String.fromCharCode(...codes);
   }
 
-  /** Whether all members of the latest epoch vote in it, and no other host serves. */
+  /** Whether all members of the latest epoch vote in it and know the cluster's ID, and no other host serves. */
   isWell({ hosts, epochs }: State): boolean {
     const latest = epochs.at(-1)!;
-    return hosts.every(({ host: { name, node } }) =>
+    return hosts.every(({ host: { name, node }, clusterId }) =>
       isMemberOf(latest, name)
-        ? node.phase.kind === 'voting' && node.epoch!.record.number === latest.number
+        ? node.phase.kind === 'voting' && node.epoch!.record.number === latest.number && clusterId !== null
         : node.phase.kind !== 'voting',
     );
   }
@@ -135,9 +139,14 @@ export class Cluster {
 
   /** Throws if a state breaks a promise. A host checks by itself that it never votes as its former self. */
   check({ hosts, epochs }: State): void {
-    const voter = hosts.find(({ votesIn }) => votesIn > 0);
-    for (const { host, votesIn, clusterId } of hosts) {
-      if (votesIn > 0 && clusterId !== voter!.clusterId) throw new Error('members vote with different cluster IDs');
+    // A founder that needs no quorum votes before it knows the ID.
+    const voters = hosts.filter(
+      ({ host, votesIn, clusterId }) =>
+        votesIn > 0 && (clusterId !== null || !commitsLocally(host.node.epoch!.descriptor)),
+    );
+    if (voters.some(({ clusterId }) => clusterId !== voters[0]!.clusterId))
+      throw new Error('members vote with different cluster IDs');
+    for (const { host, votesIn } of hosts) {
       if (host.disk.exclusion !== null && isMemberOf(epochs.at(-1)!, host.name))
         throw new Error(`${host.name} is a member, but has stored that it is ${host.disk.exclusion.kind}`);
       if (votesIn === 0 || host.node.phase.kind !== 'voting') continue;
@@ -308,9 +317,12 @@ export class Cluster {
     );
   }
 
+  /** Under a mechanism that needs no quorum, a majority ends an epoch. */
   #isQuorum(epoch: Epoch, hosts: readonly Known[]): boolean {
-    const quorum = quorumOf(this.#configuration.descriptorOf(epoch.mechanism), epoch);
-    return quorum.isMetBy(hosts.map(({ host }) => host.name));
+    const descriptor = this.#configuration.descriptorOf(epoch.mechanism);
+    const names = hosts.map(({ host }) => host.name).filter((name) => isMemberOf(epoch, name));
+    if (commitsLocally(descriptor)) return 2 * names.length > epoch.members.length;
+    return quorumOf(descriptor, epoch).isMetBy(names);
   }
 
   /** Founds the cluster in one fixed order of steps. Time passes only when nothing else can happen. */

@@ -1,10 +1,11 @@
 /** @file Visits every state that a scenario can reach, breadth first, so that a failure comes with a shortest story. */
 import type { Descriptor } from '@hypersync/interface';
+import { DESCRIPTOR as crdt } from '../../../packages/mechanisms/crdt/src/descriptor.ts';
 import { DESCRIPTOR as pbft } from '../../../packages/mechanisms/pbft/src/descriptor.ts';
 import { descriptor as raft } from '../../../packages/mechanisms/raft/src/descriptor.ts';
 import { Cluster, type Scenario, type State } from './cluster.ts';
 
-const DESCRIPTORS: Readonly<Record<string, Descriptor>> = { raft, pbft };
+const DESCRIPTORS: Readonly<Record<string, Descriptor>> = { raft, pbft, crdt };
 
 export interface Exploration {
   readonly states: number;

@@ -34,6 +34,11 @@ export const RULES: Readonly<Record<string, Rule>> = {
     check: 'founding',
     failure: /different cluster IDs/,
   },
+  'a majority chooses the ID of a cluster whose mechanism needs no quorum': {
+    edit: ['lifecycle/knowledge.ts', '2 * ids.length > cluster.members.length', 'true'],
+    check: 'crdt-founding',
+    failure: /different cluster IDs/,
+  },
   'a founder reports only a durable vote': {
     edit: [
       'lifecycle/founding.ts',
