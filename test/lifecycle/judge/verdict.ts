@@ -75,12 +75,14 @@ export async function recover(parts: LifeParts): Promise<void> {
   if (!(await site.until(() => findSplit(parts) === null, NOTICE_MS)))
     throw new Violation('no-silent-split', findSplit(parts)!);
   for (const name of outsiders()) if (!membership.isRequested(name)) site.retire(name);
+  // A mechanism that has failed again and again, as on a full disk, is restarted once a minute.
+  const isDelayed = (name: string): boolean =>
+    DELAYED_READMISSION.test(site.statusOf(name)) || site.nodeOf(name)?.fault != null;
   const taken: string[] = [];
   for (let steps = 0, stepAt = site.now; steps < MAX_STEPS && site.now < stepAt + RECOVERY_MS;) {
     if (await site.until(isHealthy, steps === 0 ? 2000 : NOTICE_MS / 2)) return;
     if (operator.isIdle && (await followPrintedSteps(parts, taken))) [steps, stepAt] = [steps + 1, site.now];
-    else if (membership.members.some((name) => DELAYED_READMISSION.test(site.statusOf(name))))
-      [steps, stepAt] = [steps + 0.5, site.now];
+    else if (membership.members.some(isDelayed)) [steps, stepAt] = [steps + 0.5, site.now];
   }
   if (isHealthy()) return;
   const { members } = membership;
