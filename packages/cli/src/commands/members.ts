@@ -21,6 +21,7 @@ interface Member {
   readonly weight: number;
   /** Nodes of earlier releases do not report it. */
   readonly address?: string;
+  readonly publicKey?: string;
   readonly peer: {
     readonly connected: boolean;
     readonly phi: number | null;
@@ -82,6 +83,7 @@ export async function members(
   }
   if (action === 'update') return updateAddresses(context, flags, named, present);
   const removes: readonly string[] = { add: [], replace: named.slice(0, 1), remove: named }[action];
+  if (action === 'replace') requireNotReplaced(named, flags, present);
   const stranger = removes.find((name) => !present.members.some(({ id }) => id === name));
   if (stranger !== undefined) throw usageError(`Node ${JSON.stringify(stranger)} is not a member.`);
   const { added, ...inPlace } =
@@ -194,6 +196,17 @@ interface Replacement {
   /** The fields of the request for a node that keeps the member's name. */
   readonly replaces?: readonly string[];
   readonly addresses?: Readonly<Record<string, string>>;
+}
+
+/** Recognizes a repeated replacement under another name. The node recognizes one under the same name. */
+function requireNotReplaced([name, successor]: readonly string[], { publicKey }: MembersFlags, present: Members): void {
+  if (present.members.some(({ id }) => id === name)) return;
+  const member = present.members.find(({ id, address }) => `${id}=${address}` === successor);
+  if (member === undefined || (member.publicKey ?? '') !== (publicKey ?? '')) return;
+  throw usageError(
+    `Node ${JSON.stringify(name)} is not a member, and node "${member.id}" already has this key and address.`,
+    'If an earlier command has made this replacement, nothing is left to do.',
+  );
 }
 
 /** Without a second operand, the new node has the member's name and address. */

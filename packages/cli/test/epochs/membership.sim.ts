@@ -120,3 +120,15 @@ it('proof-of-stake answers a write and a read with the default timeouts', () =>
     await a.cli('propose color blue');
     expect((await b.run('read color')).stdout).toMatch(/^blue/);
   }));
+
+it('a repeated replacement says that the member already has the key and the address', () =>
+  inServedCluster({ mechanisms: ['raft'], nodes: ['a', 'b', 'c'], joiners: ['d'] }, async (cluster) => {
+    const [a] = cluster.members;
+    await cluster.member('d').start();
+    const operands = cluster.addCommand('d').slice(2);
+    await a.cli('members', 'replace', 'c', ...operands);
+    for (const name of ['c', 'd'])
+      expect((await a.run('members', 'replace', name, ...operands)).stderr).toContain(
+        '"d" already has this key and address',
+      );
+  }));

@@ -12,7 +12,7 @@ import { describeLoss, type Move } from './data/losses.ts';
 import { endsLineage } from './ending.ts';
 import { buildPlan, withAssessment, withDataLosses, type Mechanisms, type MigrationPlan } from './plan.ts';
 import type { PreflightDeps, PreflightExchange } from './preflight-exchange.ts';
-import { withoutReplaced } from './replacement.ts';
+import { keepsKeyAndAddress, withoutReplaced } from './replacement.ts';
 
 /** `MigrationDeps` describes these. */
 interface PlannerDeps extends Pick<Mechanisms, 'descriptorOf'>, Pick<PreflightDeps, 'connectionProblem'> {
@@ -48,14 +48,15 @@ export class Planner {
     const hasData = (id: NodeId): boolean => results.get(id)?.kind === 'ready' && !this.#deps.isWithoutData(id);
     // A member that is still entering this epoch has stopped its previous mechanism, but has lost no writes.
     const isEntering = (id: NodeId): boolean => hasData(id) && this.#deps.maySwitch(id);
+    const isInUse = (id: NodeId): boolean => results.get(id)?.kind !== 'unreachable' && !this.#deps.isWithoutData(id);
     // A replacement may take itself for a late founder, until it hears that the members know its predecessor.
-    const isUndecided = (id: NodeId): boolean => hasData(id) && this.#deps.isInactive(id);
+    const isUndecided = (id: NodeId): boolean => isInUse(id) && this.#deps.isInactive(id);
     const isSettled = (): boolean =>
       !replaces.some(isUndecided) && !(commitsLocally(member.descriptor) && this.#deps.behind().some(isEntering));
     if (!isSettled()) await this.#deps.waitUntil(isSettled, Math.min(SWITCH_MS, (until - performance.now()) / 2));
     const to = this.#deps.identify(kept, requested);
-    for (const id of replaces)
-      if (results.get(id)?.kind !== 'unreachable' && !this.#deps.isWithoutData(id)) results.set(id, { kind: 'in-use' });
+    for (const id of replaces.filter(isInUse))
+      results.set(id, { kind: keepsKeyAndAddress(current, requested, id) ? 'in-place' : 'in-use' });
     for (const { id } of kept.members) {
       // A member whose mechanism is stopped or ignored cannot contribute its writes, even if its host answers.
       const lacksWrites = commitsLocally(member.descriptor) && this.#deps.isInactive(id);

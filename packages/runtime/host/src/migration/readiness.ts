@@ -9,6 +9,8 @@ export type Readiness =
   | { readonly kind: 'unsupported'; readonly featureVersion: number }
   /** The member is to be replaced, but the node that answers under its name has data. */
   | { readonly kind: 'in-use' }
+  /** Likewise, but the request changes neither its key nor its address, so that node may be the replacement. */
+  | { readonly kind: 'in-place' }
   /** This node has too many unanswered requests of the coordinator. */
   | { readonly kind: 'busy' }
   /** This node cannot decode the epoch record, or one of its checks has failed. */
@@ -27,6 +29,8 @@ export function describeReadiness(readiness: Readiness): string {
       return `runs a release that does not support feature version ${readiness.featureVersion}`;
     case 'in-use':
       return 'still has its data. Stop it, and start its replacement with an empty data directory';
+    case 'in-place':
+      return 'already has this key and address, and is running with its data. If an earlier request has replaced it, nothing is left to do';
     case 'busy':
       return 'has too many pending migration requests';
     case 'unreadable':

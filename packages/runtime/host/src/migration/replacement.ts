@@ -3,6 +3,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { Epoch } from '../epoch/epoch.ts';
 import { hasIdentity, replacedBetween } from '../epoch/identity.ts';
+import { movedBetween } from './addresses.ts';
 
 /**
  * @throws HS-1007 unless each name is that of another member of both epochs.
@@ -31,6 +32,15 @@ export function withoutReplaced(epoch: Epoch, replaces: readonly NodeId[] = []):
 /** Whether each of these members has a new incarnation in the later epoch. */
 export function areReplaced(before: Epoch, after: Epoch, replaces: readonly NodeId[] = []): boolean {
   return replaces.every((name) => replacedBetween(before, after).includes(name));
+}
+
+/**
+ * Whether a member has the same key and address in both epochs.
+ * @internal
+ */
+export function keepsKeyAndAddress(current: Epoch, next: Epoch, name: NodeId): boolean {
+  const [before, after] = [current, next].map(({ members }) => members.find(({ id }) => id === name));
+  return before?.publicKey === after?.publicKey && !movedBetween(current, next).some(({ id }) => id === name);
 }
 
 function invalid(message: string): HyperSyncError {
