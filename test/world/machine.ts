@@ -53,13 +53,16 @@ function warmUpOnce(plugin: MechanismPlugin, request: Uint8Array): void {
 /**
  * Replaces Ed25519, whose threads finish in any order, with a digest of signer and message. A mechanism can sign only
  * as itself.
+ *
+ * @param mismatched The members whose signatures do not verify, because they are listed with a wrong key.
  */
-export function simulatedKeys(simulation: Simulation): KeyRing {
+export function simulatedKeys(simulation: Simulation, mismatched: readonly NodeId[] = []): KeyRing {
   const signatureOf = (signer: NodeId, message: Uint8Array): Buffer =>
     hash('sha512', concatBytes([toUtf8(`${signer}\n`), message]), 'buffer');
   const later = <T>(value: T): Promise<T> => simulation.take('signature').then(() => value);
   return {
     sign: (self, message) => later(signatureOf(self, message)),
-    verify: (signer, message, signature) => later(signatureOf(signer, message).equals(signature)),
+    verify: (signer, message, signature) =>
+      later(!mismatched.includes(signer) && signatureOf(signer, message).equals(signature)),
   };
 }

@@ -54,6 +54,8 @@ export interface WorldOptions extends Partial<Conditions>, Tuning {
   readonly machine?: () => StateMachine;
   /** The default is weight 1 and no public key, so that the member signs no epoch certificate. */
   readonly member?: (id: NodeId) => Partial<ClusterMember>;
+  /** A public key that matches no node's signing key. Every other key matches that of any node. */
+  readonly wrongKey?: string;
   /** The addresses in every node's configuration. The simulated network ignores them. */
   readonly addressOf?: (id: NodeId) => string;
   /** Overrides settings of the first mechanism. */
@@ -367,7 +369,7 @@ export class World {
   }
 
   async #load(host: SimulatedHost, incarnation = this.#newIncarnation(host)): Promise<Node> {
-    const { faulty, reporting, geometry } = this.#options;
+    const { faulty, reporting, geometry, wrongKey } = this.#options;
     const { simulation, installed } = this;
     const { name, file, directory } = host;
     const { epoch, ledger } = directory.latest?.genesis ?? this.firstEpoch(file);
@@ -389,7 +391,11 @@ export class World {
           host.transport = this.network.open(name, file.id, handlers);
           return this.#noticed(name, incarnation, host.transport);
         },
-        keys: () => simulatedKeys(simulation),
+        keys: (members) =>
+          simulatedKeys(
+            simulation,
+            members.filter(({ publicKey }) => publicKey === wrongKey).map(({ id }) => id),
+          ),
         machine: this.#newMachine(),
         ...(geometry && { geometry }),
         time: timeAt(this.#options.clockRates?.[name] ?? 1),

@@ -49,7 +49,7 @@ export const NODE_ERRORS = {
   'HS-2056': {
     title: 'Member has no valid signing key',
     cause:
-      'The mechanism signs its messages, but a member has no public key, or one that does not match its signing key.',
+      'The mechanism signs its messages, but a member has no public key, or one that does not match its signing key. Under any mechanism, the public key given for a new member must match its signing key.',
     hint: 'Run hypersync certs, which creates a signing key for each node and sets public_key for each peer in its configuration.',
     exit: 78,
     http: 409,

@@ -1,7 +1,11 @@
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
 import { Continuation } from '../continuation/continuation.ts';
 import { SealAgreement } from '../continuation/seal-agreement.ts';
+import { hasMatchingKey } from '../driver/key-ring.ts';
+import type { Epoch } from '../epoch/epoch.ts';
+import { hasIdentity } from '../epoch/identity.ts';
 import { isContinuable } from '../epoch/lineage.ts';
 import { identifyEpoch } from '../lifecycle/admission.ts';
 import { isWithoutData, standingOf } from '../lifecycle/knowledge.ts';
@@ -71,6 +75,7 @@ export function createEpochChanges(deps: NodeDeps, parts: NodeParts): EpochChang
     preflight: async (epoch, coordinator) => {
       // The next epoch must name the ID of a cluster that is being founded.
       await parts.notifier.until(() => standingOf(epochs.lifecycle) !== 'founding', FOUNDING_MS);
+      await checkKeyOfNewcomer(epoch, deps, epochs);
       await parts.preflight(epoch, coordinator);
     },
     isWithoutData: (member) => isWithoutData(knownPeer(epochs.lifecycle, member).report?.standing),
@@ -95,6 +100,26 @@ export function createEpochChanges(deps: NodeDeps, parts: NodeParts): EpochChang
     preload: (member, next) => epochs.preload(member, next),
   });
   return { migration, continuation, seals, readmitter };
+}
+
+/**
+ * Checks the key with which an epoch admits this node. Under every mechanism, a member needs it to certify epochs and
+ * to rejoin. A member that stays is not checked, so that a wrong key on record does not block other changes.
+ *
+ * @throws HS-2056 if the key is not this node's.
+ */
+async function checkKeyOfNewcomer(next: Epoch, { self, keys }: NodeDeps, epochs: NodeParts['epochs']): Promise<void> {
+  const keyIn = ({ members }: Epoch): string => members.find(({ id }) => id === self)?.publicKey ?? '';
+  if (keyIn(next) === '') return;
+  const last = epochs.isMember && epochs.ended === null ? epochs.member.genesis.epoch : null;
+  const mayBeReplacement = last !== null && hasIdentity(last) && standingOf(epochs.lifecycle) !== 'member';
+  // A node that has missed epochs may have missed its removal too.
+  const stays = last !== null && !mayBeReplacement && (next.number <= last.number + 1 || keyIn(last) === keyIn(next));
+  if (stays || (await hasMatchingKey(keys(next.members), self))) return;
+  throw new HyperSyncError(
+    codes.memberCannotSign,
+    `The public key of node "${self}" does not match its signing key. Give the key that hypersync certs printed for this node.`,
+  );
 }
 
 /** A disconnected peer counts as unreachable only once the failure detector suspects it. */
