@@ -80,7 +80,8 @@ export function addDiagnostics(add: Add): void {
 const RECOVER = `
 Stop the node first. Its copy of the log becomes the initial state of a later epoch, with the members of its last
 epoch. If you have edited the peers in its configuration, those become the members instead. Decisions that only the
-lost members had are discarded. Then start the other members with empty data directories and --join true.
+lost members had are discarded. Then start the members that were kept with empty data directories and --join true.
+A node that was left out must also be added with hypersync members add.
 
 Examples:
   hypersync recover --config node.yaml --force-new-cluster

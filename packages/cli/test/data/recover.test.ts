@@ -127,5 +127,11 @@ it('recover keeps the members that joined later, and names those that it leaves 
 
   expect(await recover('--members', 'a,z')).toMatchObject({ err: expect.stringMatching(/HS-1007[^]*"z" is neither/) });
   expect(JSON.parse((await recover('--output', 'json')).out)).toMatchObject({ members: ['a', 'b'], leftOut: [] });
-  expect((await recover('--members', 'a')).out).toMatch(/Its members are "a"\.\nIt leaves out .*: "b"\./);
+  const together = (await recover('--members', 'a,b')).out;
+  expect(together).toMatch(/For each other member \("b"\): .*--join true/);
+  expect(together).not.toContain('members add');
+  const alone = (await recover('--members', 'a')).out;
+  expect(alone).toMatch(/Its members are "a"\.\nIt leaves out .*: "b"\./);
+  expect(alone).toMatch(/left out \("b"\): .*wipe --force.*\nThen add it with hypersync members add/);
+  expect(alone).not.toContain('other member');
 });

@@ -70,13 +70,46 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
         ...(ids.length > 1 ? [QUORUM_ADVICE] : []),
         `The old data is in ${kept}.`,
         ...(existsSync(configuration.dataKeyDir ?? `${dataDir}/personal-data`) ? [KEYS_ADVICE] : []),
-        service !== null
-          ? `Now run systemctl start ${service.unit}. On each other member, set join: true${namesMechanism ? '' : ` and protocol.type: ${epoch.mechanism}`} in node.yaml, run hypersync wipe --force, and start its service.`
-          : `Now start this node, and start the others with empty data directories: hypersync serve --config node.yaml --join true${namesMechanism ? '' : ` --protocol-type ${epoch.mechanism}`}`,
+        ...nextSteps({
+          others: ids.filter((id) => id !== self),
+          leftOut,
+          unit: service?.unit ?? null,
+          mechanism: namesMechanism ? null : epoch.mechanism,
+        }),
       ].join('\n'),
     );
     return 0;
   });
+}
+
+interface Recovered {
+  /** The members that were kept besides this node. */
+  readonly others: readonly string[];
+  readonly leftOut: readonly string[];
+  /** The systemd unit, if the node runs as a service. */
+  readonly unit: string | null;
+  /** The mechanism that a joining node must be given; null if the configuration names one. */
+  readonly mechanism: string | null;
+}
+
+/** Says how to start this node, the members that were kept, and those that were left out. */
+function nextSteps({ others, leftOut, unit, mechanism }: Recovered): readonly string[] {
+  const flag = mechanism === null ? '' : ` --protocol-type ${mechanism}`;
+  const setting = mechanism === null ? '' : ` and protocol.type: ${mechanism}`;
+  const joinEmpty =
+    unit === null
+      ? `run hypersync wipe --force, and start it with hypersync serve --config node.yaml --join true${flag}`
+      : `set join: true${setting} in node.yaml, run hypersync wipe --force, and start its service.`;
+  return [
+    unit === null ? 'Now start this node.' : `Now run systemctl start ${unit}.`,
+    ...(others.length > 0 ? [`For each other member (${quotedList(others)}): stop it, ${joinEmpty}`] : []),
+    ...(leftOut.length > 0
+      ? [
+          `To bring back a node that was left out (${quotedList(leftOut)}): stop it, ${joinEmpty}`,
+          'Then add it with hypersync members add.',
+        ]
+      : []),
+  ];
 }
 
 /** Peers from the environment are given to this command, so they are a choice even if they match the file. */
