@@ -13,7 +13,7 @@ import type { Epoch, EpochEntry, Genesis, TransferredState } from '../epoch/epoc
 import { extendHistory } from '../epoch/epoch-history.ts';
 import { hasIdentity, withIdentity } from '../epoch/identity.ts';
 import { quorumOf } from '../epoch/quorum.ts';
-import { kindOf } from '../epoch-kinds/kind-of.ts';
+import { commitsLocally, kindOf } from '../epoch-kinds/kind-of.ts';
 import { Node } from '../node/node.ts';
 import type { Host } from '../plugins/host.ts';
 import { realmSource, type RealmSource } from '../plugins/realms.ts';
@@ -27,6 +27,11 @@ import { simulateMember } from './simulated-member.ts';
  * later epoch, so a returning old member could otherwise make the recovered cluster discard its new writes.
  */
 const EPOCH_JUMP = 100_000;
+
+const SAVE_AND_REBUILD =
+  'Start this node, and save its copy with hypersync snapshot save FILE --local, which needs no quorum. Then found a new cluster, and run hypersync snapshot restore FILE there. See "Disaster recovery" in the manual.';
+const REMOVE_LOST_MEMBERS =
+  'Start this node, and remove all lost members in one command, which needs no quorum: hypersync members remove NAME... --allow-weaker. Writes that only they had are lost.';
 
 /**
  * Atomically starts a new epoch from the result of `salvage`, in the salvaged data directory, which holds its
@@ -115,12 +120,10 @@ export async function salvageEntry(entry: EpochEntry, storage: NodeStorage, deps
   const { host } = deps;
   const last = entry.genesis;
   const { descriptor } = host.plugin(last.epoch.mechanism);
-  if (!kindOf(descriptor).hasLog) throw notTotalOrder(descriptor.id);
+  if (!kindOf(descriptor).hasLog) throw notTotalOrder(descriptor);
   if (descriptor.faults.model !== 'crash') {
     const what = `A cluster running "${descriptor.id}" cannot be recovered from one member, because that member may be Byzantine.`;
-    throw new HyperSyncError(codes.migrationNotPossible, what, {
-      hint: 'Restore a snapshot instead, with "hypersync snapshot restore".',
-    });
+    throw new HyperSyncError(codes.migrationNotPossible, what, { hint: SAVE_AND_REBUILD });
   }
   const disk = await storage.openDisk(last.epoch.number);
   const image = disk.image();
@@ -255,12 +258,10 @@ function missingState(): HyperSyncError {
   );
 }
 
-function notTotalOrder(mechanism: string): HyperSyncError {
+function notTotalOrder(descriptor: Descriptor): HyperSyncError {
   return new HyperSyncError(
     codes.migrationNotPossible,
-    `Mechanism "${mechanism}" stores the state on every member itself, and does not support recovery.`,
-    {
-      hint: 'Copy the data directory of a stopped node, or migrate to a total-order mechanism first.',
-    },
+    `Mechanism "${descriptor.id}" stores the state on every member itself, and does not support recovery.`,
+    { hint: commitsLocally(descriptor) ? REMOVE_LOST_MEMBERS : SAVE_AND_REBUILD },
   );
 }
