@@ -160,7 +160,7 @@ export class Migration {
    * Runs the preflight checks on every member and inspects this node's data, without migrating.
    *
    * @param mayShow Admits the keys that may appear as examples, with their values. By default, none does.
-   * @throws HS-2054 if this node is already coordinating a migration.
+   * @throws HS-2054 if this node is already coordinating a migration, or another change interrupts the inspection.
    */
   async plan(target: MigrationTarget, mayShow?: (key: string) => boolean): Promise<MigrationPlan> {
     this.#requireIdle();
@@ -169,6 +169,10 @@ export class Migration {
       for (;;) {
         const member = this.#deps.member();
         const plan = await this.#plan(member, target, base, Number.POSITIVE_INFINITY, mayShow);
+        if (plan === null) {
+          if (isOnlyRenewed(base, this.#deps.member().genesis)) continue;
+          throw lostToRivalError(this.#epoch, member.genesis.epoch.number + 1);
+        }
         const isOutdated = plan.problem !== null && (await this.#hasEnded(member));
         if (!isOutdated || !isOnlyRenewed(base, this.#deps.member().genesis)) return plan;
       }
@@ -233,7 +237,9 @@ export class Migration {
 
   #requireIdle(): void {
     if (this.#phase !== 'idle')
-      throw new HyperSyncError(codes.migrationSuperseded, 'This node is already coordinating a migration.');
+      throw new HyperSyncError(codes.migrationSuperseded, 'This node is already coordinating a migration.', {
+        hint: 'This request was not applied. Wait until hypersync migrate status reports that the other change is complete, and repeat it.',
+      });
   }
 
   /** Carries out a request. Resolves to its plan, and to the epoch on which the caller has based it. */
@@ -274,15 +280,29 @@ export class Migration {
     return next;
   }
 
+  /** Resolves to null if the end of the member's epoch has interrupted the planning. */
   #plan(
     member: EpochMember,
     target: MigrationTarget,
     base: EpochStart,
     until: number,
     mayShow?: (key: string) => boolean,
-  ): Promise<MigrationPlan> {
+  ): Promise<MigrationPlan | null> {
     const requested = this.#request(member.genesis, target, base);
-    return this.#planner.plan(member, { requested, replaces: target.replaces ?? [] }, until, mayShow);
+    return this.#unlessOvertaken(
+      this.#planner.plan(member, { requested, replaces: target.replaces ?? [] }, until, mayShow),
+    );
+  }
+
+  /** Awaits a read of the current epoch's state. Resolves to null if it fails because that epoch has ended. */
+  async #unlessOvertaken<T>(reading: Promise<T>): Promise<T | null> {
+    const { number } = this.#epoch;
+    try {
+      return await reading;
+    } catch (thrown) {
+      if (isHyperSyncError(thrown) && thrown.code === codes.nodeNotRunning && this.#epoch.number > number) return null;
+      throw thrown;
+    }
   }
 
   /**
@@ -292,22 +312,28 @@ export class Migration {
    * @throws HS-2315 if another change came first.
    */
   #checkLateRequest(target: MigrationTarget, base: EpochStart, fromEpoch: number): MigrationPlan | null {
+    const { genesis } = this.#deps.member();
+    if (fromEpoch === genesis.epoch.number) return null;
+    const plan = this.#planIfFulfilled(target, base, fromEpoch);
+    if (plan !== null || isOnlyRenewed(base, genesis)) return plan;
+    throw staleEpochError(genesis.epoch, fromEpoch);
+  }
+
+  /** Returns the plan of a request if the current epoch has what it asks for, and otherwise null. */
+  #planIfFulfilled(target: MigrationTarget, base: EpochStart, fromEpoch: number): MigrationPlan | null {
     const { genesis, descriptor } = this.#deps.member();
     const now = genesis.epoch;
-    if (fromEpoch === now.number) return null;
     const to = this.#request(base, target, base);
-    if (isFulfilled(to, base, genesis) && areReplaced(base.epoch, now, target.replaces))
-      return {
-        from: { epoch: fromEpoch, mechanism: base.epoch.mechanism },
-        to: { ...to, number: now.number },
-        lost: [],
-        move: { kind: 'direct' },
-        askers: requiredAuthorizers(descriptor, now),
-        members: {},
-        problem: null,
-      };
-    if (isOnlyRenewed(base, genesis)) return null;
-    throw staleEpochError(now, fromEpoch);
+    if (!isFulfilled(to, base, genesis) || !areReplaced(base.epoch, now, target.replaces)) return null;
+    return {
+      from: { epoch: fromEpoch, mechanism: base.epoch.mechanism },
+      to: { ...to, number: now.number },
+      lost: [],
+      move: { kind: 'direct' },
+      askers: requiredAuthorizers(descriptor, now),
+      members: {},
+      problem: null,
+    };
   }
 
   /** Tries to end one epoch after the other with the request, as long as only scheduled epochs come first. */
@@ -321,6 +347,12 @@ export class Migration {
       this.#phase = 'preparing';
       const member = this.#deps.member();
       const plan = await this.#plan(member, target, base, deadline.at);
+      if (plan === null) {
+        const fulfilled = this.#planIfFulfilled(target, base, base.epoch.number);
+        if (fulfilled !== null) return fulfilled;
+        if (isOnlyRenewed(base, this.#deps.member().genesis)) continue;
+        throw lostToRivalError(this.#epoch, member.genesis.epoch.number + 1);
+      }
       try {
         this.#requireApproval(plan, allowWeaker);
         if (!hasFetched && (await this.#awaitJoiners(plan, base, deadline))) {
@@ -344,13 +376,24 @@ export class Migration {
       if (isFulfilled(plan.to, member.genesis, genesis) && areReplaced(base.epoch, genesis.epoch, target.replaces))
         return plan;
       requireNoSlashUndone(target, base, genesis);
-      await this.#planner.requireNoFurtherLoss(plan);
-      if (!isOnlyRenewed(base, genesis) || this.#recent.wasOverruled(plan.to))
-        throw new HyperSyncError(
-          codes.migrationSuperseded,
-          `The cluster is in epoch ${genesis.epoch.number} with mechanism "${genesis.epoch.mechanism}", which is not the epoch requested. Another migration came before or after this one, or the state grew too large for the target mechanism.`,
-        );
+      await this.#requireRepeatable(plan, base, member.genesis, deadline.at);
     }
+  }
+
+  /**
+   * Throws the reason why an epoch has ended otherwise than planned, unless a scheduled epoch has merely come first.
+   *
+   * @param ended The epoch that the plan was to end.
+   */
+  async #requireRepeatable(plan: MigrationPlan, base: EpochStart, ended: EpochStart, until: number): Promise<void> {
+    const { genesis } = this.#deps.member();
+    const wasDecided = this.#recent.wasOverruled(plan.to);
+    const isRenewed = isOnlyRenewed(base, genesis);
+    // If the state does not allow the decided epoch, the members start an unchanged one.
+    const isUnchanged = isRenewed || isFulfilled(unchangedEpoch(ended, plan.to.number), ended, genesis);
+    if (isUnchanged) await this.#unlessOvertaken(this.#planner.requireNoFurtherLoss(plan, until));
+    if (isUnchanged && wasDecided) throw outgrownError(genesis.epoch, plan.to);
+    if (!isRenewed) throw lostToRivalError(genesis.epoch, plan.to.number);
   }
 
   /** Returns the plan if that is what has removed this node, and throws otherwise. */
@@ -473,4 +516,25 @@ function staleEpochError({ number }: Epoch, fromEpoch: number): HyperSyncError {
   return new HyperSyncError(codes.staleEpoch, `The cluster is in epoch ${number}, not epoch ${fromEpoch}.`, {
     details: { epoch: number, fromEpoch },
   });
+}
+
+/** @param requested The number of the epoch that the request was to start. */
+function lostToRivalError({ number, mechanism }: Epoch, requested: number): HyperSyncError {
+  const outcome =
+    number === requested
+      ? 'Another change won, and this one was not applied.'
+      : 'Another change won: this one was not applied, or a later one has followed it.';
+  return new HyperSyncError(
+    codes.migrationSuperseded,
+    `${outcome} The cluster is in epoch ${number} with mechanism "${mechanism}".`,
+    { hint: 'Check hypersync status and hypersync members, and repeat the request if you still want the change.' },
+  );
+}
+
+function outgrownError({ number, mechanism }: Epoch, requested: Epoch): HyperSyncError {
+  return new HyperSyncError(
+    codes.migrationSuperseded,
+    `The change was not applied, because the state grew too large for "${requested.mechanism}" after it was checked. The cluster is in epoch ${number} with mechanism "${mechanism}".`,
+    { hint: 'Run hypersync migrate plan to see what does not fit.' },
+  );
 }

@@ -1,4 +1,4 @@
-import { codes, HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
@@ -8,7 +8,7 @@ import { SWITCH_MS } from '../lifecycle/timeouts.ts';
 import type { MigrationAssessment } from './compatibility.ts';
 import { checksConsent } from './data/consent.ts';
 import { inspectData, resetsData } from './data/inspect.ts';
-import { describeLoss, type Move } from './data/losses.ts';
+import { describeLoss, type DataLoss, type Move } from './data/losses.ts';
 import { endsLineage } from './ending.ts';
 import { buildPlan, withAssessment, withDataLosses, type Mechanisms, type MigrationPlan } from './plan.ts';
 import type { PreflightDeps, PreflightExchange } from './preflight-exchange.ts';
@@ -26,6 +26,8 @@ interface PlannerDeps extends Pick<Mechanisms, 'descriptorOf'>, Pick<PreflightDe
   readonly assess: (plan: MigrationPlan) => Promise<MigrationAssessment>;
   readonly waitUntil: (condition: () => boolean, timeoutMs: number) => Promise<boolean>;
 }
+
+const RETRY_MS = 100;
 
 /** Finds out whether the cluster can move to an epoch, and what it would lose. It changes nothing. */
 export class Planner {
@@ -67,7 +69,7 @@ export class Planner {
     const plan = buildPlan(member, to, descriptorOf(to.mechanism), results, connectionProblem, replaces);
     if (plan.problem !== null) return plan;
     const move = { ...this.moveOf(plan), resets: resetsData(member, to, endsLineage(member, plan)) };
-    const data = await inspectData(member, move, mayShow);
+    const data = await this.#inspect(member, move, until, mayShow);
     return withAssessment(withDataLosses(plan, data), await this.#deps.assess(plan));
   }
 
@@ -76,11 +78,11 @@ export class Planner {
   }
 
   /** @throws HS-2055 if the cluster has kept its mechanism, and now has data whose loss the plan did not list. */
-  async requireNoFurtherLoss(plan: MigrationPlan): Promise<void> {
+  async requireNoFurtherLoss(plan: MigrationPlan, until: number): Promise<void> {
     const move = this.moveOf(plan);
     const member = this.#deps.member();
     if (member.genesis.epoch.mechanism !== move.from.id || !checksConsent(move, plan.to)) return;
-    const found = await inspectData(member, move);
+    const found = await this.#inspect(member, move, until);
     const losses = found.filter(({ kind }) => !plan.data?.some((listed) => listed.kind === kind)).map(describeLoss);
     if (losses.length === 0) return;
     throw new HyperSyncError(
@@ -88,5 +90,29 @@ export class Planner {
       `The cluster keeps "${move.from.id}" and all its data, because after the latest writes the migration would also lose: ${losses.join('; ')}.`,
       { details: { losses } },
     );
+  }
+
+  /**
+   * Inspects a member's data. Between two epochs no mechanism runs, so it waits until the member can be read or has a
+   * successor.
+   *
+   * @throws HS-2020 if it has a successor, or the time is up.
+   */
+  async #inspect(
+    member: EpochMember,
+    move: Move,
+    until: number,
+    mayShow?: (key: string) => boolean,
+  ): Promise<readonly DataLoss[]> {
+    const lastTry = Math.min(until, performance.now() + SWITCH_MS);
+    const isSucceeded = (): boolean => this.#deps.member() !== member;
+    for (;;) {
+      try {
+        return await inspectData(member, move, mayShow);
+      } catch (thrown) {
+        const mayPass = isHyperSyncError(thrown) && thrown.code === codes.nodeNotRunning && performance.now() < lastTry;
+        if (!mayPass || (await this.#deps.waitUntil(isSucceeded, RETRY_MS))) throw thrown;
+      }
+    }
   }
 }
