@@ -76,8 +76,9 @@ export async function recover(parts: LifeParts): Promise<void> {
     throw new Violation('no-silent-split', findSplit(parts)!);
   for (const name of outsiders()) if (!membership.isRequested(name)) site.retire(name);
   // A mechanism that has failed again and again, as on a full disk, is restarted once a minute.
-  const isDelayed = (name: string): boolean =>
-    DELAYED_READMISSION.test(site.statusOf(name)) || site.nodeOf(name)?.fault != null;
+  const hasFailed = (name: string): boolean =>
+    site.nodeOf(name)?.isMember === true && site.nodeOf(name)!.fault !== null;
+  const isDelayed = (name: string): boolean => hasFailed(name) || DELAYED_READMISSION.test(site.statusOf(name));
   const taken: string[] = [];
   for (let steps = 0, stepAt = site.now; steps < MAX_STEPS && site.now < stepAt + RECOVERY_MS;) {
     if (await site.until(isHealthy, steps === 0 ? 2000 : NOTICE_MS / 2)) return;
