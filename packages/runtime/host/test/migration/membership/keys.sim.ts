@@ -32,7 +32,7 @@ function replaceD(world: World, publicKey: string): Promise<unknown> {
   return world.migrate({ mechanism, members: next, replaces: ['d'] }, CONSENT);
 }
 
-it.each(['raft', 'crdt', 'quorum'])('%s: a node is added with its own key or none, but not with another', (mechanism) =>
+it.for(['raft', 'crdt', 'quorum'])('%s: a node is added with its own key or none, but not with another', (mechanism) =>
   inWorld({ ...OPTIONS, mechanisms: [mechanism], joiners: ['e'] }, async (world) => {
     await awaitReady(world);
     await world.join('e');
@@ -47,7 +47,7 @@ it.each(['raft', 'crdt', 'quorum'])('%s: a node is added with its own key or non
   }),
 );
 
-it.each(['raft', 'crdt', 'pbft'])('%s: a member is replaced only with the key of the new node', (mechanism) =>
+it.for(['raft', 'crdt', 'pbft'])('%s: a member is replaced only with the key of the new node', (mechanism) =>
   inWorld({ ...OPTIONS, mechanisms: [mechanism] }, async (world) => {
     await awaitReady(world);
     await rebuild(world, 'd');

@@ -74,7 +74,7 @@ it('a member is replaced only by a running node without data, and only by a quor
     expect(world.node('a').epoch.number).toBe(1);
   }));
 
-it.each(['raft', 'crdt'])('%s: a repeated replacement does not advise emptying the new node', (mechanism) =>
+it.for(['raft', 'crdt'])('%s: a repeated replacement does not advise emptying the new node', (mechanism) =>
   inWorld({ ...OPTIONS, mechanisms: [mechanism] }, async (world) => {
     await awaitReady(world, FOUR);
     await rebuild(world, 'd');

@@ -19,7 +19,7 @@ function remove(world: World, asked: string, leaving: string): Promise<unknown> 
   return migration.start({ mechanism: epoch.mechanism, members: epoch.members.filter(({ id }) => id !== leaving) });
 }
 
-it.each(['raft', 'crdt'])('%s: the loser of two removals says that another change won', (mechanism) =>
+it.for(['raft', 'crdt'])('%s: the loser of two removals says that another change won', (mechanism) =>
   inWorld({ ...OPTIONS, mechanisms: [mechanism] }, async (world) => {
     await awaitReady(world);
     const results = await Promise.allSettled([remove(world, 'a', 'c'), remove(world, 'b', 'd')]);
@@ -40,7 +40,7 @@ it('a migration whose epoch a rival ends before the data is inspected says that 
     await expect(world.node('b').migration.start({ mechanism: 'vector-clock' }, CONSENT)).rejects.toMatchObject(LOST);
   }));
 
-it.each([1, 2, 3])('a migration of crdt that races a removal wins, or says that it has lost (seed %i)', (seed) =>
+it.for([1, 2, 3])('a migration of crdt that races a removal wins, or says that it has lost (seed %i)', (seed) =>
   inWorld({ ...OPTIONS, seed, mechanisms: ['crdt', 'vector-clock'] }, async (world) => {
     await awaitReady(world);
     const migrating = world.node('b').migration.start({ mechanism: 'vector-clock' }, CONSENT);
