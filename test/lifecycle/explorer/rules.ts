@@ -113,12 +113,12 @@ export const RULES: Readonly<Record<string, Rule>> = {
     failure: /different cluster IDs/,
   },
   'the refusal of another cluster removes no member': {
-    edit: ['lifecycle/exclusion.ts', ' && !isForeignRefusal(node, link)', ''],
+    edit: ['lifecycle/refusals.ts', ' && !isForeignRefusal(node, link)', ''],
     check: 'other-cluster',
     failure: /has stored that it is refused/,
   },
   'only a refusal from a later epoch proves a removal': {
-    edit: ['lifecycle/exclusion.ts', '> node.epoch!.record.number', '> 0'],
+    edit: ['lifecycle/refusals.ts', '> lastEpochOf(node)', '> 0'],
     check: 'laggard-refuses-member-that-is-added-again.life',
     failure: /has stopped as if it had been removed/,
   },

@@ -5,7 +5,7 @@
 import { backoffDelay } from '@hypersync/base/backoff';
 import type { NodeId } from '@hypersync/interface';
 import { majorityClaim } from '../epoch/fault-model.ts';
-import { isRefusedByLaterEpoch } from './exclusion.ts';
+import { isRefusedByLaterEpoch } from './refusals.ts';
 import {
   announcedEpochOf,
   awaitsAdmission,

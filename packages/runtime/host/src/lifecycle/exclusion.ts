@@ -1,22 +1,12 @@
 /** @file The ways in which a node ends up out of its cluster. It then serves no clients, but stays connected. */
-import { codes, type HyperSyncError } from '@hypersync/base';
+import type { HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import { parseNonMember } from '@hypersync/network';
 import type { Genesis } from '../epoch/epoch.ts';
-import { includesHonestMember } from '../epoch/fault-model.ts';
 import { commitsLocally, kindOf } from '../epoch-kinds/kind-of.ts';
 import { exclusionError, presumedRemovedError, removedError } from './errors.ts';
-import {
-  clusterIdOf,
-  connectedOf,
-  expectedOf,
-  isCredible,
-  isForeign,
-  isObjection,
-  knownClusterOf,
-  lastEpochOf,
-} from './knowledge.ts';
+import { connectedOf, expectedOf, isCredible, isForeign, isObjection } from './knowledge.ts';
 import { peerOf, peersWhere, reportersOf, updatePeer } from './peer.ts';
+import { isRefusal, isRefusedBy, isRefusedByLaterEpoch } from './refusals.ts';
 import { withdraw } from './rejoining.ts';
 import {
   basePhase,
@@ -46,16 +36,6 @@ export function leave(node: Draft, genesis: Genesis): void {
   moveTo(node, { kind: 'leaving', error: removedError(setup.self, number, genesis), from: phase });
 }
 
-/** Whether a peer has refused this node as a non-member of its own cluster. Another cluster cannot remove it. */
-export function isRefusal(node: Lifecycle, link: Link): boolean {
-  return link.problem?.startsWith(codes.peerNotAMember) === true && !isForeignRefusal(node, link);
-}
-
-export function isForeignRefusal(node: Lifecycle, link: Link): boolean {
-  const [own, named] = [clusterIdOf(node), parseNonMember(link).clusterId];
-  return own !== null && named !== null && named !== own;
-}
-
 /** Call when a peer has connected, disconnected or refused this node. */
 export function noteRefusal(node: Draft, link: Link): void {
   const { phase, epoch, facts } = node;
@@ -80,17 +60,6 @@ export function judgeRefusals(node: Draft): void {
     exclude(node, 'refused', presumedRemovedError(setup.self));
   } else if (connectedOf(node).length === 0 && isRefusedBy(node, facts.links))
     exclude(node, 'presumed', presumedRemovedError(setup.self));
-}
-
-/** Nodes that were removed together stay connected to each other, so one connection does not disprove a removal. */
-export function isRefusedByLaterEpoch(node: Lifecycle, links = node.facts.links): boolean {
-  const later = links.filter((link) => (parseNonMember(link).epoch ?? 0) > lastEpochOf(node));
-  return isRefusedBy(node, later);
-}
-
-function isRefusedBy(node: Lifecycle, links: readonly Link[]): boolean {
-  const refusing = links.filter((link) => isRefusal(node, link)).map(({ id }) => id);
-  return refusing.length > 0 && includesHonestMember(knownClusterOf(node), ({ id }) => refusing.includes(id));
 }
 
 /**

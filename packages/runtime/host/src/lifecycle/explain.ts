@@ -7,7 +7,7 @@ import type { Condition } from '../health/health.ts';
 import type { TransferProgress } from '../transfer/progress.ts';
 import { hasMissedEpoch, isOwnCluster, laterGenesisOf } from './catching-up.ts';
 import { waitingError } from './errors.ts';
-import { isForeignRefusal, isRefusedByLaterEpoch } from './exclusion.ts';
+import { isForeignRefusal, isRefusedByLaterEpoch } from './refusals.ts';
 import { hasSignsOfCluster } from './founding.ts';
 import {
   areEnoughToReadmit,
