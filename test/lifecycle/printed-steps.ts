@@ -153,11 +153,14 @@ export async function followPrintedSteps(parts: StepParts, tried: string[]): Pro
   const outdated = members.find((name) => {
     const { peers } = site.world.host(name).file;
     const isBehind = site.world.host(name).directory.latest?.genesis.epoch.number !== judge.membership.latest.number;
-    return isBehind && !members.every((member) => peers.includes(member));
+    return isBehind && peers.toSorted().join() !== members.toSorted().join();
   });
   if (outdated === undefined) return false;
   const host = site.world.host(outdated);
-  host.file = { ...host.file, peers: [...new Set([...host.file.peers, ...members])].sort(), joins: true };
+  // An operator may first add the new names, and leave the old ones.
+  const isComplete = members.every((member) => host.file.peers.includes(member));
+  const peers = new Set([...members, ...(isComplete ? [] : host.file.peers)]);
+  host.file = { ...host.file, peers: [...peers].sort(), joins: true };
   site.restart(outdated);
   return taken('list the present members', outdated);
 }

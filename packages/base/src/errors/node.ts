@@ -73,7 +73,7 @@ export const NODE_ERRORS = {
     title: 'Node cannot reach a quorum',
     cause:
       'The node cannot commit anything. It may be partitioned from the rest of the cluster, stalled, far behind or removed. A write may have taken effect.',
-    hint: 'Use another node; clients with several addresses fail over automatically. If every node reports this, restart the members that hypersync status shows as unreachable.',
+    hint: 'Use another node; clients with several addresses fail over automatically. If every node reports this, restart the members that hypersync status shows as unreachable. If their data is lost, see "Disaster recovery" in the manual.',
     exit: 83,
     http: 503,
   },

@@ -95,7 +95,7 @@ function problemOf(running: Running): HyperSyncError | null {
   if (reason === null) return null;
   if (reason.kind === 'removed')
     return new HyperSyncError(codes.nodeNotRunning, reason.message, {
-      hint: 'Stop this node and point its clients at a current member. Then run hypersync wipe to destroy its data, unless the node took writes while it was away.',
+      hint: 'Stop this node and point its clients at a current member. Then run hypersync wipe to destroy its data. If the node has missed its removal, that needs --force, and it may have writes that the cluster lacks, so copy its data directory first.',
     });
   if (running.identity?.waiting != null)
     return new HyperSyncError(codes.nodeNotReady, running.identity.waiting, { hint: 'Use another member meanwhile.' });

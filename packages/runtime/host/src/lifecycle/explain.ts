@@ -108,7 +108,7 @@ function nextStep(node: Lifecycle): string {
 
   const unproven = unprovenPeers(node);
   if (unproven.length > 0)
-    return `Nodes that it does not know (${unproven.join(', ')}) claim a later epoch. If they have replaced its peers, list the present members in its peers setting, and restart it.`;
+    return `Nodes that it does not know (${unproven.join(', ')}) claim a later epoch. If they have replaced its peers, list only the present members in its peers setting, and restart it.`;
   const [intact, connected] = [intactPeersOf(node), connectedOf(node)];
   if (intact.length === 0 && connected.some((id) => isForeign(node, id)))
     return 'Its peers belong to another cluster. To join that one, stop it, run hypersync wipe --force --forget-cluster, and start it with --join true.';
