@@ -1,4 +1,4 @@
-import { appendFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { connect, type Client } from '@hypersync/client';
 import { publicKeyOf } from '../../../packages/runtime/server/src/configuration/signing-key.ts';
@@ -10,6 +10,7 @@ import { resultOf, tryCommand } from './command.ts';
 import { CERTIFIED_CLIENTS, newToken, readIdentity, tokensFile, type ClientName, type Identity } from './identities.ts';
 import { Member, type Addresses } from './member.ts';
 import { FIRST_MECHANISM, type Releases } from './releases.ts';
+import { removeFolder } from './remove-folder.ts';
 import { forAll, until } from './wait.ts';
 
 /** The fewest members of a Byzantine cluster. */
@@ -104,7 +105,7 @@ export class Cluster {
     await removed.host.kill();
     this.#hosts.delete(removed);
     removed.disconnect();
-    rmSync(removed.path(), { recursive: true });
+    await removeFolder(removed.path());
   }
 
   /** Runs `hypersync certs`, by default into the cluster's directory. */

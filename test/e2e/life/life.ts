@@ -3,13 +3,13 @@ import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Prng } from '@hypersync/consensus-kit';
-import { removeTree } from '../harness/shared.ts';
 import { Cluster } from './cluster.ts';
 import type { Member } from './member.ts';
 import { policyText } from './policy.ts';
 import { PROTOCOLS, type Store } from './protocols.ts';
 import type { Releases } from './releases.ts';
 import { ACME, type ClientName } from './identities.ts';
+import { removeFolder } from './remove-folder.ts';
 import { forAll } from './wait.ts';
 import { Workload } from './workload.ts';
 
@@ -182,7 +182,7 @@ export class Life {
     // Without a cluster, an application may fail to stop in order.
     await Promise.allSettled(this.#features.map(async (feature) => feature.stop?.()));
     for (const cluster of this.#clusters) cluster.disconnect();
-    if (!keepsFiles) removeTree(this.folder);
+    if (!keepsFiles) await removeFolder(this.folder);
   }
 
   #configure(member: Member): string {
