@@ -195,13 +195,16 @@ export class HealthMonitor {
     return node.member.driver.ended === null && !node.member.state.isLoading;
   }
 
-  /** It depends only on this node's own connections, so that two members never wait for each other's report. */
+  /** It does not depend on what the peers lack, so that two members never wait for each other's report. */
   get lacks(): Lack | null {
     const { self, node } = this.#deps;
     if (!node.isMember) return null;
     const { isCatchingUp, kind, descriptor, genesis, driver } = node.member;
     if (kind.waitsFor !== 'rounds') return isCatchingUp ? 'writes' : null;
-    const reached = node.peers.filter(({ connected, suspected }) => connected && !suspected).map(({ id }) => id);
+    const works = (id: NodeId): boolean => this.absenceOf(id) === null && this.selfCheck.stalls.stallOf(id) !== 'disk';
+    const reached = node.peers
+      .filter(({ id, connected, suspected }) => connected && !suspected && works(id))
+      .map(({ id }) => id);
     return quorumOf(descriptor, genesis.epoch, driver.lastStatus?.detail).isMetBy([self, ...reached]) ? null : 'quorum';
   }
 
