@@ -118,6 +118,11 @@ export class SimulatedDataDirectory {
     return [...new Set([...this.#entries.keys(), ...this.#logs.keys()])];
   }
 
+  /** The durable IDs of this directory, and of those that its node has met. */
+  get ids(): StoredIds {
+    return this.#ids;
+  }
+
   /** The newest epoch that the node has entered. */
   get latest(): EpochEntry | null {
     return this.#entries.get(Math.max(...this.#entries.keys())) ?? null;

@@ -58,6 +58,11 @@ export class Oracle {
     this.#forgotten.set(node, this.#voted.get(node) ?? 0);
   }
 
+  /** Call when no node knows the former self of one that has been wiped, so that no rule could keep it from voting. */
+  excuseWiped(node: NodeId): void {
+    this.#forgotten.delete(node);
+  }
+
   /** Call before the same nodes found another cluster. */
   forgetCluster(): void {
     for (const known of [this.#signs, this.#mechanisms, this.#decisions, this.#voted, this.#forgotten]) known.clear();

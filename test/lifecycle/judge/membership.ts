@@ -1,5 +1,6 @@
 import { hasFeature } from '@hypersync/kv-model';
 import { decodeEpoch, encodeEpoch, type Epoch } from '../../../packages/runtime/host/src/epoch/epoch.ts';
+import { incarnationIn } from '../../../packages/runtime/host/src/epoch/identity.ts';
 import { commitsLocally } from '../../../packages/runtime/host/src/epoch-kinds/kind-of.ts';
 import { quorumOf } from '../../../packages/runtime/host/src/epoch/quorum.ts';
 import type { Site } from '../site.ts';
@@ -192,6 +193,7 @@ export class Membership {
       if (!this.members.includes(name) || !this.#site.isReady(name)) continue;
       const stray = this.#strays.get(name);
       if (stray !== undefined && (this.#site.now < stray.notBefore || !this.#hasReturned(name, stray))) continue;
+      if (stray !== undefined && !this.#hasWitness(name)) this.#site.world.oracle.excuseWiped(name);
       this.#clusterId ??= this.#site.nodeOf(name)!.clusterId;
       this.#strays.delete(name);
       this.#withoutData.delete(name);
@@ -206,6 +208,14 @@ export class Membership {
     const canObject = (id: string): boolean => this.members.includes(id) && !this.#withoutData.has(id);
     const meetsMember = peers.some(({ id, connected }) => connected && canObject(id));
     return (meetsMember || this.members.length === 1) && this.#isInCluster(name, epoch);
+  }
+
+  /** Whether a record names a member's data directory, or another host has met it with an earlier one. */
+  #hasWitness(name: string): boolean {
+    const { world, names } = this.#site;
+    const { own } = world.host(name).directory.ids;
+    const hasMetAnother = (peer: string): boolean => (world.host(peer).directory.ids.others[name] ?? own) !== own;
+    return incarnationIn(this.latest, name) !== null || names.some(hasMetAnother);
   }
 
   #isInCluster(name: string, since: number): boolean {
