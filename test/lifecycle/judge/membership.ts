@@ -206,7 +206,10 @@ export class Membership {
     const { peers } = this.#site.nodeOf(name)!;
     // A member without its data has forgotten the stray's former self, and so cannot object.
     const canObject = (id: string): boolean => this.members.includes(id) && !this.#withoutData.has(id);
-    const meetsMember = peers.some(({ id, connected }) => connected && canObject(id));
+    const accepts = (id: string): boolean =>
+      this.#site.nodeOf(id)?.isMember === true &&
+      this.#site.nodeOf(id)!.health.members.some((member) => member.id === name && member.state === 'up');
+    const meetsMember = peers.some(({ id, connected }) => connected && canObject(id) && accepts(id));
     return (meetsMember || this.members.length === 1) && this.#isInCluster(name, epoch);
   }
 
