@@ -24,6 +24,9 @@ interface Step {
 const serving = ({ site, judge: { membership } }: StepParts): string | undefined =>
   membership.members.find((name) => site.isReady(name) && !membership.isStray(name));
 
+const unusedName = ({ world }: Site): string | undefined =>
+  HOST_NAMES.find((one) => !world.hosts.some((known) => known.name === one));
+
 const survivorOf = ({ judge: { membership } }: StepParts): string | undefined =>
   membership.isDisaster ? membership.members.find((name) => membership.isIntact(name)) : undefined;
 
@@ -91,13 +94,26 @@ const STEPS: readonly Step[] = [
       const { site, operator, judge } = parts;
       const { membership } = judge;
       const via = serving(parts);
-      const name = HOST_NAMES.find((one) => !site.world.hosts.some((known) => known.name === one));
+      const name = unusedName(site);
       if (via === undefined || name === undefined) return false;
       // The manual removes first, unless that would leave the mechanism too few members.
       const lost = membership.members.filter((one) => one === host || (membership.needsNoQuorum && !site.isReady(one)));
       if (operator.remove(lost, via) !== 'done') return operator.add(name, via) === 'done';
       await site.until(() => operator.isIdle, 60_000);
       for (const one of lost) if (!membership.members.includes(one)) site.retire(one);
+      return true;
+    },
+  },
+  {
+    name: 'replace a convicted member',
+    text: /writes do not commit/,
+    take: async (parts, host) => {
+      const { site, operator, judge } = parts;
+      const [via, name] = [serving(parts), unusedName(site)];
+      if (!judge.convicted.has(host) || via === undefined || name === undefined) return false;
+      if (operator.replace(host, name, via) !== 'done') return false;
+      await site.until(() => operator.isIdle, 60_000);
+      operator.retire(host);
       return true;
     },
   },

@@ -5,7 +5,7 @@ import { describeEvent } from '../../../packages/runtime/host/src/telemetry/even
 import type { Site } from '../site.ts';
 import { Decisions } from './decisions.ts';
 import { BY_PLAN, Ledger, type Write } from './ledger.ts';
-import { Membership } from './membership.ts';
+import { cloneOf, Membership } from './membership.ts';
 import { Plans } from './plans.ts';
 import { Register } from './register.ts';
 
@@ -24,6 +24,8 @@ export class Judge {
   readonly decisions: Decisions;
   /** The last time at which a host was down or the network was impaired. */
   disturbedAt = 0;
+  /** The members whose clones have signed conflicting messages. */
+  readonly convicted = new Set<string>();
   readonly #site: Site;
   /** For a member that has lost its data: when, and the writes that it had in common with each other member. */
   readonly #losses = new Map<string, { readonly at: number; readonly shared: Map<string, readonly Write[]> }>();
@@ -105,6 +107,10 @@ export class Judge {
     } else if (event.type === 'sealed') {
       this.#tell(name, `ends epoch ${event.end.position.epoch}`);
       membership.holds(name, `the stop sign of epoch ${event.end.position.epoch}`, event.end.sign.metadata);
+    } else if (event.type === 'evidence' && event.report.provable) {
+      this.#tell(name, `logs: ${describeEvent(event).text}`);
+      if (site.world.hosts.some((host) => host.name === cloneOf(event.report.culprit)))
+        this.convicted.add(event.report.culprit);
     } else if (event.type === 'leader') {
       if (event.leader === event.node) this.#tell(name, `leads in term ${event.term}`);
     } else if (event.type === 'decision' && event.applied && !membership.isStray(name)) {
