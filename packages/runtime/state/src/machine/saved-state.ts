@@ -95,11 +95,8 @@ const toBase64 = (bytes: Uint8Array): string => bufferOf(bytes).toString('base64
 const fromBase64 = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, 'base64'));
 
 /** Encodes a state that is in memory, as {@link SnapshotWriter} describes. */
-export function* snapshotLines(
-  { mechanism, position, entries, typed, localMember }: SavedState,
-  at: string,
-  security?: unknown,
-): Generator<string> {
+export function* snapshotLines(state: SavedState, at: string, security?: unknown): Generator<string> {
+  const { mechanism, position, entries, typed, localMember } = state;
   const writer = new SnapshotWriter();
   yield writer.header({ mechanism, position, at, security, typed, localMember });
   for (const entry of entries) yield writer.entry(entry);
