@@ -1,3 +1,4 @@
+import { hasFeature } from '@hypersync/kv-model';
 import { errorFrom, toUtf8 } from '@hypersync/base';
 import { encodeSavedEntry } from '@hypersync/kv-model';
 import type { SavedState } from '@hypersync/state';
@@ -134,7 +135,9 @@ export class DisasterRecovery {
     const epoch = await site.world.recover(name);
     const chosen = epoch.members.map(({ id }) => id).join(' ');
     if (chosen === members.join(' ')) return epoch;
-    if (!host.file.joins) site.fail('true-result', `${name} has recovered with ${chosen}, not with its last members`);
+    // Below feature version 3, a node has no history of its members from which to tell that the file is unedited.
+    const mayBeOutdated = host.file.joins || !hasFeature(epoch.featureVersion, 'epochHistory');
+    if (!mayBeOutdated) site.fail('true-result', `${name} has recovered with ${chosen}, not with its last members`);
     site.tell(`  ${name} has recovered with its outdated peers ${chosen}, so the operator edits them and repeats that`);
     host.file = { ...host.file, peers: members };
     return site.world.recover(name, 'peers');
