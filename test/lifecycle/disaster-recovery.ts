@@ -1,6 +1,5 @@
-import { hasFeature } from '@hypersync/kv-model';
 import { errorFrom, toUtf8 } from '@hypersync/base';
-import { encodeSavedEntry } from '@hypersync/kv-model';
+import { encodeSavedEntry, hasFeature } from '@hypersync/kv-model';
 import type { SavedState } from '@hypersync/state';
 import type { Epoch } from '../../packages/runtime/host/src/epoch/epoch.ts';
 import { hasIdentity } from '../../packages/runtime/host/src/epoch/identity.ts';
