@@ -8,9 +8,9 @@ it.for([
   ['gossip', 'members remove'],
   ['merkle-tree', 'members remove'],
   ['vector-clock', 'members remove'],
-] as const)('%s: a refused recovery advises %s, which needs no quorum', ([mechanism, command]) =>
-  inWorld({ mechanisms: [mechanism], nodes: ['a', 'b', 'c', 'd'] }, async (world) => {
+] as const)('%s: a refused recovery advises %s, which needs no quorum', async ([mechanism, command]) => {
+  await inWorld({ mechanisms: [mechanism], nodes: ['a', 'b', 'c', 'd'] }, async (world) => {
     world.kill('a');
     await expect(world.recover('a')).rejects.toMatchObject({ code: 'HS-2053', hint: expect.stringContaining(command) });
-  }),
-);
+  });
+});

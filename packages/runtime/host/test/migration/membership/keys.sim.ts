@@ -32,31 +32,34 @@ function replaceD(world: World, publicKey: string): Promise<unknown> {
   return world.migrate({ mechanism, members: next, replaces: ['d'] }, CONSENT);
 }
 
-it.for(['raft', 'crdt', 'quorum'])('%s: a node is added with its own key or none, but not with another', (mechanism) =>
-  inWorld({ ...OPTIONS, mechanisms: [mechanism], joiners: ['e'] }, async (world) => {
-    await awaitReady(world);
-    await world.join('e');
-    const { epoch, migration } = world.node('a');
-    const adding = (publicKey: string) => ({
-      mechanism,
-      members: [...epoch.members, { ...world.member('e'), publicKey }],
+it.for(['raft', 'crdt', 'quorum'])(
+  '%s: a node is added with its own key or none, but not with another',
+  async (mechanism) => {
+    await inWorld({ ...OPTIONS, mechanisms: [mechanism], joiners: ['e'] }, async (world) => {
+      await awaitReady(world);
+      await world.join('e');
+      const { epoch, migration } = world.node('a');
+      const adding = (publicKey: string) => ({
+        mechanism,
+        members: [...epoch.members, { ...world.member('e'), publicKey }],
+      });
+      await expect(migration.start(adding(WRONG_KEY))).rejects.toThrow(mismatchOf('e'));
+      expect((await migration.plan(adding(''))).problem).toBeNull();
+      expect((await migration.start(adding('e'.repeat(64)))).to.number).toBe(2);
     });
-    await expect(migration.start(adding(WRONG_KEY))).rejects.toThrow(mismatchOf('e'));
-    expect((await migration.plan(adding(''))).problem).toBeNull();
-    expect((await migration.start(adding('e'.repeat(64)))).to.number).toBe(2);
-  }),
+  },
 );
 
-it.for(['raft', 'crdt', 'pbft'])('%s: a member is replaced only with the key of the new node', (mechanism) =>
-  inWorld({ ...OPTIONS, mechanisms: [mechanism] }, async (world) => {
+it.for(['raft', 'crdt', 'pbft'])('%s: a member is replaced only with the key of the new node', async (mechanism) => {
+  await inWorld({ ...OPTIONS, mechanisms: [mechanism] }, async (world) => {
     await awaitReady(world);
     await rebuild(world, 'd');
     await expect(replaceD(world, WRONG_KEY)).rejects.toThrow(mismatchOf('d'));
     // Under pbft, a second member has been asked too.
     await world.simulation.pass(1_000);
     await replaceD(world, 'e'.repeat(64));
-  }),
-);
+  });
+});
 
 it('a wrong key on record does not prevent raising the feature version, or removing its member', () =>
   inWorld({ ...OPTIONS, ...WRONG_D, mechanisms: ['raft'], featureVersion: 3 }, async (world) => {

@@ -74,14 +74,14 @@ it('a member is replaced only by a running node without data, and only by a quor
     expect(world.node('a').epoch.number).toBe(1);
   }));
 
-it.for(['raft', 'crdt'])('%s: a repeated replacement does not advise emptying the new node', (mechanism) =>
-  inWorld({ ...OPTIONS, mechanisms: [mechanism] }, async (world) => {
+it.for(['raft', 'crdt'])('%s: a repeated replacement does not advise emptying the new node', async (mechanism) => {
+  await inWorld({ ...OPTIONS, mechanisms: [mechanism] }, async (world) => {
     await awaitReady(world, FOUR);
     await rebuild(world, 'd');
     await world.migrate(replacing(world, 'd'), CONSENT);
     await expect(world.migrate(replacing(world, 'd'), CONSENT)).rejects.toThrow('"d" already has this key and address');
-  }),
-);
+  });
+});
 
 it('crdt: a replacement needs consent to the loss of the writes that only the old node had', () =>
   inWorld({ ...OPTIONS, mechanisms: ['crdt'] }, async (world) => {

@@ -19,13 +19,13 @@ function remove(world: World, asked: string, leaving: string): Promise<unknown> 
   return migration.start({ mechanism: epoch.mechanism, members: epoch.members.filter(({ id }) => id !== leaving) });
 }
 
-it.for(['raft', 'crdt'])('%s: the loser of two removals says that another change won', (mechanism) =>
-  inWorld({ ...OPTIONS, mechanisms: [mechanism] }, async (world) => {
+it.for(['raft', 'crdt'])('%s: the loser of two removals says that another change won', async (mechanism) => {
+  await inWorld({ ...OPTIONS, mechanisms: [mechanism] }, async (world) => {
     await awaitReady(world);
     const results = await Promise.allSettled([remove(world, 'a', 'c'), remove(world, 'b', 'd')]);
     expect(results.filter(({ status }) => status === 'rejected')).toMatchObject([{ reason: LOST }]);
-  }),
-);
+  });
+});
 
 it('a migration whose epoch a rival ends before the data is inspected says that another change won', () =>
   inWorld({ ...OPTIONS, mechanisms: ['crdt', 'vector-clock'] }, async (world) => {
@@ -40,11 +40,11 @@ it('a migration whose epoch a rival ends before the data is inspected says that 
     await expect(world.node('b').migration.start({ mechanism: 'vector-clock' }, CONSENT)).rejects.toMatchObject(LOST);
   }));
 
-it.for([1, 2, 3])('a migration of crdt that races a removal wins, or says that it has lost (seed %i)', (seed) =>
-  inWorld({ ...OPTIONS, seed, mechanisms: ['crdt', 'vector-clock'] }, async (world) => {
+it.for([1, 2, 3])('a migration of crdt that races a removal wins, or says that it has lost (seed %i)', async (seed) => {
+  await inWorld({ ...OPTIONS, seed, mechanisms: ['crdt', 'vector-clock'] }, async (world) => {
     await awaitReady(world);
     const migrating = world.node('b').migration.start({ mechanism: 'vector-clock' }, CONSENT);
     const results = await Promise.allSettled([remove(world, 'a', 'd'), migrating]);
     expect(results.filter(({ status }) => status === 'rejected')).toMatchObject([{ reason: { code: 'HS-2054' } }]);
-  }),
-);
+  });
+});
