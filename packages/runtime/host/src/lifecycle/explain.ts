@@ -129,7 +129,7 @@ function stepWithoutIdentity(node: Lifecycle): string {
   return 'That needs feature version 4. Upgrade every member, and run hypersync feature-version raise on another one, which readmits it. Or add a node with a new name, and remove this one.';
 }
 
-/** The members' own word comes first, because a node without its data may have an outdated list of them. */
+/** The members' reports take precedence, because a node without its data may have an outdated list of them. */
 function hasQuorum(node: Lifecycle): boolean {
   const intact = intactPeersOf(node);
   const answers = intact.flatMap((id) => peerOf(node, id).report?.hasQuorum ?? []);

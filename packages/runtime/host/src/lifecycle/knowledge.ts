@@ -113,7 +113,7 @@ export function areEnoughToReadmit(node: Lifecycle, intact: readonly NodeId[]): 
   return 2 * intact.length > members.length || (intact.length > 0 && areAllHere);
 }
 
-/** Returns whom a node believes. One that waits does not count itself as a member. */
+/** Returns the members whose reports a node weighs. A node that waits for admission leaves itself out. */
 export function trustedBy(node: Lifecycle): FaultModel {
   const cluster = knownClusterOf(node);
   if (!awaitsAdmission(node)) return cluster;

@@ -39,7 +39,7 @@ export interface Peer {
   readonly reportsOurLoss: boolean;
   /** Since when it has been announcing a later epoch than that of this node. */
   readonly aheadSince: number | null;
-  /** Since when it has been claiming that in calls which this node refuses, because it knows it as removed. */
+  /** Since when this node has refused its calls from a later epoch, because it is a removed member. */
   readonly refusedSince: number | null;
   /** When to judge its refusal of this node's calls. */
   readonly refusalDueAt: number | null;

@@ -38,8 +38,9 @@ export const DRAIN_MS = 5_000;
 /** How long a change waits for new members to serve, before it reports that they do not yet. */
 export const NEWCOMER_MS = 10_000;
 
-/** For how long a node excuses members that are not ready, after the end and after the start of a scheduled epoch. */
+/** How long members may take to enter a scheduled epoch, before a node reports that they are not ready. */
 export const RENEWAL_MS = 15_000;
+/** How long they may then take to become ready in it. */
 export const RENEWED_MS = 3_000;
 
 /** The least pause after a failed ballot on how an epoch continues. */
