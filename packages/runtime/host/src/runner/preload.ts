@@ -105,13 +105,13 @@ export class Preloader {
     return preloaded.opening;
   }
 
-  /** Returns the preloaded disk if it belongs to this epoch, otherwise opens the log that the epoch uses. */
+  /** Opens the log that an epoch uses. It may be preloaded for that epoch, or for one that this node has skipped. */
   async openDisk(epoch: number, logEpoch = epoch): Promise<Disk> {
     this.#running = epoch;
     const preloaded = this.#disk;
-    if (preloaded?.epoch !== epoch) return this.#deps.openDisk(logEpoch);
+    if (preloaded === null || preloaded.epoch > epoch) return this.#deps.openDisk(logEpoch);
     this.#disk = null;
-    if (logEpoch === epoch) return preloaded.opening;
+    if (preloaded.epoch === logEpoch) return preloaded.opening;
     await closeDisk(preloaded.opening);
     return this.#deps.openDisk(logEpoch);
   }

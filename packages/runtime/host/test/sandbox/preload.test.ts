@@ -70,6 +70,18 @@ it('creates the next log in advance, once for concurrent callers', async () => {
   expect(world.opened).toBe(1);
 });
 
+it('uses the log that was created for a skipped epoch, if a later epoch continues that log', async () => {
+  await world.preloader.preload(raft, epoch(2));
+  await world.preloader.openDisk(3, 2);
+  expect(world.opened).toBe(1);
+});
+
+it('closes the log that was created for a skipped epoch, if the later epoch has its own', async () => {
+  await world.preloader.preload(raft, epoch(2));
+  await world.preloader.openDisk(3);
+  expect([...world.logs]).toEqual([3]);
+});
+
 it('creates no log for later epochs', async () => {
   for (const number of [3, 4, 5]) await world.preloader.preload(raft, epoch(number));
   expect(world.opened).toBe(0);
