@@ -105,10 +105,15 @@ export class Ledger {
     });
   }
 
-  /** Excuses the writes that none of these hosts has on its disk, and the deletes that one of them lacks. */
+  /**
+   * Excuses the writes that none of these hosts has on its disk, and the deletes that one of them may lack. A host with
+   * a hung disk can hold a deleted value in memory only.
+   */
   async excuseUnlessAt(why: string, hosts: readonly string[]): Promise<void> {
     const holds = await this.searcherOf(hosts);
-    this.excuse(why, (write) => write.expected === 'undecided' || holds(write) === (write.expected === 'deleted'));
+    const isHung = hosts.some((name) => this.#site.world.volumeOf(name).isImpaired);
+    const isAtRisk = (write: Write): boolean => (write.expected === 'deleted' ? isHung || holds(write) : !holds(write));
+    this.excuse(why, (write) => write.expected === 'undecided' || isAtRisk(write));
   }
 
   /** Returns a function that tells whether one of these hosts has a write on its disk now. */
