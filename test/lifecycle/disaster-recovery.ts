@@ -129,13 +129,13 @@ export class DisasterRecovery {
   /** A configuration that has been edited overrides the last epoch. If it is outdated, the operator corrects it. */
   async #force(name: string): Promise<Epoch> {
     const site = this.#site;
-    const [host, { members }] = [site.world.host(name), this.#judge.membership];
+    const [host, { members, epochs }] = [site.world.host(name), this.#judge.membership];
     host.directory.mend();
     const epoch = await site.world.recover(name);
     const chosen = epoch.members.map(({ id }) => id).join(' ');
     if (chosen === members.join(' ')) return epoch;
-    // Below feature version 3, a node has no history of its members from which to tell that the file is unedited.
-    const mayBeOutdated = host.file.joins || !hasFeature(epoch.featureVersion, 'epochHistory');
+    // The history of a cluster's members begins at feature version 3, so it cannot show that an older file is unedited.
+    const mayBeOutdated = host.file.joins || !hasFeature(epochs[0]!.featureVersion, 'epochHistory');
     if (!mayBeOutdated) site.fail('true-result', `${name} has recovered with ${chosen}, not with its last members`);
     site.tell(`  ${name} has recovered with its outdated peers ${chosen}, so the operator edits them and repeats that`);
     host.file = { ...host.file, peers: members };
