@@ -3,6 +3,8 @@ import type { OutcomeListener } from './outcome-listener.ts';
 
 /** Keeps clients' writes from a mechanism for a time. They are rejected as retryable, so their callers wait. */
 export class WriteFence {
+  /** @internal While it is set, writes are refused even if nothing holds the fence. */
+  isClosed = false;
   readonly #api: NonNullable<Descriptor['api']>;
   #holders = 0;
   #pending = 0;
@@ -30,7 +32,7 @@ export class WriteFence {
   /** Returns the listener with which to submit the input, or null if it must be refused. */
   admit(input: Input, listener: OutcomeListener): OutcomeListener | null {
     if (!this.#isWrite(input)) return listener;
-    if (this.#holders > 0) return null;
+    if (this.isClosed || this.#holders > 0) return null;
     this.#pending++;
     return {
       resolve: (outcome) => {

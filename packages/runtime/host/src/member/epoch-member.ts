@@ -89,6 +89,9 @@ export interface MemberEvents {
   failed(error: HyperSyncError): void;
 }
 
+/** A member only moves forward through these stages, also across restarts. A drained one receives no messages. */
+type Stage = { readonly kind: 'active' | 'drained' } | { readonly kind: 'retired'; readonly reason: HyperSyncError };
+
 const CERTIFICATES_KEPT = 1024;
 const NO_CERTIFICATE = new Uint8Array();
 
@@ -115,8 +118,7 @@ export class EpochMember {
   isWithdrawn = false;
   /** @internal The peers whose writes a new member lacks. It serves no clients until there are none. */
   awaitedPeers: readonly NodeId[] = [];
-  #leaving: Disposable | undefined;
-  #isReceiving = true;
+  #stage: Stage = { kind: 'active' };
   #driver: NodeDriver | null = null;
   #realm: Realm | null = null;
   #disk: Disk | null = null;
@@ -125,7 +127,6 @@ export class EpochMember {
   #recordsAtStart: number | null = null;
   #lastOutput: Uint8Array | null = null;
   #sealed = false;
-  #retired: HyperSyncError | null = null;
   /** The certificates of the most recent log entries, by index. */
   readonly #certificates = new Map<number, Uint8Array>();
   /** Aborted when the current incarnation ends. */
@@ -213,17 +214,16 @@ export class EpochMember {
   }
 
   receive(from: NodeId, bytes: Uint8Array, lane: Lane): void {
-    if (this.#isReceiving && !this.isWithdrawn) this.#driver?.receive(from, bytes, lane);
+    if (this.#stage.kind === 'active' && !this.isWithdrawn) this.#driver?.receive(from, bytes, lane);
   }
 
   /** Whether the member refuses writes, because it has handed its own over to those that stay in the cluster. */
   get isLeaving(): boolean {
-    return this.#leaving !== undefined;
+    return this.fence?.isClosed === true;
   }
 
   set isLeaving(isLeaving: boolean) {
-    this.#leaving?.[Symbol.dispose]();
-    this.#leaving = isLeaving ? this.fence?.hold() : undefined;
+    if (this.fence !== null) this.fence.isClosed = isLeaving;
   }
 
   /**
@@ -243,7 +243,7 @@ export class EpochMember {
   async drain(): Promise<void> {
     this.fence?.hold();
     await this.fence?.idle();
-    this.#isReceiving = false;
+    if (!this.isRetired) this.#stage = { kind: 'drained' };
     await Promise.allSettled([this.readFrontier()]);
   }
 
@@ -298,19 +298,19 @@ export class EpochMember {
   async restart(): Promise<void> {
     await this.end(new HyperSyncError(codes.nodeNotRunning, `Node "${this.self}" is restarting.`));
     await this.load();
-    if (this.#retired === null) return this.run();
-    await this.end(this.#retired);
-    throw this.#retired;
+    if (this.#stage.kind !== 'retired') return this.run();
+    await this.end(this.#stage.reason);
+    throw this.#stage.reason;
   }
 
   /** Stops the member permanently. */
   retire(reason: HyperSyncError): Promise<void> {
-    this.#retired = reason;
+    this.#stage = { kind: 'retired', reason };
     return this.end(reason);
   }
 
   get isRetired(): boolean {
-    return this.#retired !== null;
+    return this.#stage.kind === 'retired';
   }
 
   /** The epoch's disk, once loaded. */
