@@ -36,8 +36,7 @@ async function readDefaultKey(member: EpochMember): Promise<readonly TypedValue[
   const { descriptor, kind, deps, state } = member;
   if (state.machine instanceof Store) return state.machine.read(DEFAULT_KEY).map((value) => ({ value }));
   const scan = { ...ONLY_DEFAULT_KEY, form: 'values', level: descriptor.reads[0]! } as const;
-  const canScan = !kind.hasLog && exportsState(deps.plugin);
-  const entries = canScan ? (await readPage(member, scan)).entries : await member.kind.entries(member);
+  const entries = exportsState(deps.plugin) ? (await readPage(member, scan)).entries : await kind.entries(member);
   return entries.find(({ key }) => key === DEFAULT_KEY)?.values ?? [];
 }
 
