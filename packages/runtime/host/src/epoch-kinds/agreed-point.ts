@@ -11,19 +11,17 @@ import { offerTo, OWN_STATE } from './own-state.ts';
 const SAVED_KEY = '\0saved';
 
 export const AGREED_POINT: EpochKind = {
-  hasLog: false,
+  ...OWN_STATE,
   waitsFor: 'rounds',
-  hasSessions: false,
   votesOn: 'stop-sign',
+  repairsFromAnyMember: () => false,
 
   holdsKeys: false,
-  backlogSetting: null,
   capacity: () => 0,
-  usage: (member) => OWN_STATE.usage(member),
   entries: async (member, form) =>
     exportsState(member.deps.plugin) ? scanEntries(member, form) : asPlainEntries(member.lastOutput),
 
-  convicted: () => [],
+  canHandOver: (next) => next.hasLog || next === AGREED_POINT,
   entriesToImport: async () => null,
   handOver: (member, _sealed, next) => offerTo(member, next, () => finalResult(member, next.descriptor)),
 

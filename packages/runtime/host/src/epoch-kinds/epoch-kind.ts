@@ -51,6 +51,8 @@ export interface Successor {
 /** @internal What a sealed member passes on to the next epoch. */
 export interface Handover extends Pick<EpochEntry, 'offer'> {
   readonly transferred: TransferredState;
+  /** Zero for a state that stays in place, which counts its own revisions. The default is the last revision. */
+  readonly revision?: 0;
 }
 
 /** @internal */
@@ -80,6 +82,12 @@ interface Deciding {
    * and approximate results are close but not equal.
    */
   readonly votesOn: 'nothing' | 'stop-sign' | 'stop-sign-and-state';
+  /** Submits a client's read. The host answers it from its own state if the outcome is a position in the log. */
+  read(driver: NodeDriver, ...read: Parameters<NodeDriver['read']>): void;
+  /** Whether a write may share a log entry with others. */
+  mayPack(member: Replica, isStoreCommand: boolean): boolean;
+  /** Whether the mechanism broadcasts its writes, and any member can supply those that another one lacks. */
+  repairsFromAnyMember(descriptor: Descriptor): boolean;
 }
 
 /** @internal How an epoch keeps its state. */
@@ -95,6 +103,8 @@ interface Keeping {
     storedBytes?: number,
   ): number;
   usage(member: Replica): Promise<StateUsage | null>;
+  /** Whether the mechanism refuses writes for the size of its state. */
+  isFull(usage: StateUsage, wasLastWriteTooMuch: boolean): boolean;
   /**
    * Returns this member's copy of the state. Writes continue meanwhile.
    *
@@ -105,6 +115,10 @@ interface Keeping {
 
 /** @internal How an epoch hands its state over. `sealed` is the final state of a member's mechanism. */
 interface Ending {
+  /** Whether the next mechanism can start from the members' final states, which may differ. */
+  canHandOver(next: EpochKind, isSameMechanism: boolean): boolean;
+  /** Returns the method that the application's state machine needs for the handover, if any. */
+  methodNeededFor(next: EpochKind): 'entries' | 'load' | null;
   convicted(member: Replica, sealed: Uint8Array): readonly Convicted[];
   /**
    * Returns the entries for a trial import by the next mechanism, or null if it will import none.

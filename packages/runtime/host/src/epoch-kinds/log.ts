@@ -18,17 +18,27 @@ export const LOG: EpochKind = {
   waitsFor: 'quorum',
   hasSessions: false,
   votesOn: 'nothing',
+  // Reads share one request for the log's position. A key that cannot be encoded goes alone, and is rejected.
+  read: (driver, listener, level, key, after) =>
+    key.isWellFormed() ? driver.readPosition(listener, level) : driver.read(listener, level, key, after),
+  // A Byzantine mechanism certifies each entry, so a write needs its own. Store commands return no certificate.
+  mayPack: ({ state, descriptor }, isStoreCommand) =>
+    state.isPacking && (descriptor.faults.model === 'crash' || isStoreCommand),
+  repairsFromAnyMember: ({ faults }) => faults.model !== 'crash',
 
   holdsKeys: false,
   backlogSetting: null,
   capacity: () => 0,
   usage: async (member) => usageOf(member),
+  isFull: () => false,
   entries: async ({ state }) => asPlainEntries(state.machine.entries?.() ?? []),
 
+  canHandOver: () => true,
+  methodNeededFor: (next) => (next.hasLog ? null : 'entries'),
   convicted: ({ genesis }, sealed) => convictedIn(sealed, genesis.epoch.members),
   entriesToImport: async ({ state }, { kind }) => (kind.holdsKeys ? kind.takeFrom(state.machine) : null),
   async handOver({ state }, _sealed, { kind }, inPlace) {
-    if (kind.hasLog) return { transferred: await inPlace(), offer: null };
+    if (kind.hasLog) return { transferred: await inPlace(), offer: null, revision: 0 };
     return { transferred: { kind: 'keyed', entries: kind.takeFrom(state.machine) }, offer: null };
   },
 

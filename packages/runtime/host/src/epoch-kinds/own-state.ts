@@ -27,6 +27,9 @@ export const OWN_STATE: EpochKind = {
   waitsFor: 'nobody',
   hasSessions: false,
   votesOn: 'nothing',
+  read: (driver, listener, level, key, after) => driver.read(listener, level, key, after),
+  mayPack: () => false,
+  repairsFromAnyMember: () => true,
 
   holdsKeys: true,
   backlogSetting: null,
@@ -34,8 +37,13 @@ export const OWN_STATE: EpochKind = {
   capacity: (descriptor, { config, members, lineage }, storedBytes) =>
     stateCapacity(descriptor, config, (lineage?.writers ?? members).length, storedBytes),
   usage: reportedUsage,
+  // A mechanism refuses the write that would exceed its limit, so the size alone may never reach it.
+  isFull: ({ bytes, quotaBytes }, wasLastWriteTooMuch) =>
+    bytes >= quotaBytes || (wasLastWriteTooMuch && quotaBytes - bytes < Math.min(2 * LIMITS.proposalBytes, bytes)),
   entries: scanEntries,
 
+  canHandOver: () => true,
+  methodNeededFor: (next) => (next.hasLog ? 'load' : null),
   convicted: () => [],
   entriesToImport,
   async handOver(member, sealed, { epoch, descriptor }) {
@@ -60,7 +68,9 @@ export const REGISTERS: EpochKind = {
   ...OWN_STATE,
   waitsFor: 'quorum',
   votesOn: 'stop-sign-and-state',
+  repairsFromAnyMember: () => false,
   capacity: (descriptor, { config }, storedBytes) => stateCapacity(descriptor, config, 1, storedBytes),
+  canHandOver: (next, isSameMechanism) => next.hasLog || isSameMechanism,
   entriesToImport: async () => null,
   async handOver(member, sealed, next) {
     if (next.descriptor.id === member.descriptor.id)

@@ -63,10 +63,7 @@ export function requiredAuthorizers(
 export function assessMigration(from: Descriptor, to: Descriptor): MigrationAssessment {
   if (from.capabilities.stop === 'none')
     return { kind: 'refused', reason: `Mechanism "${from.id}" does not support ending an epoch` };
-  const [old, next] = [kindOf(from), kindOf(to)];
-  // Only the same mechanism can read final registers, whereas any approximate one can start from a point.
-  const takesStateAsItIs = old.holdsKeys ? to.id === from.id : old === next;
-  if (old.votesOn !== 'nothing' && !next.hasLog && !takesStateAsItIs) {
+  if (!kindOf(from).canHandOver(kindOf(to), to.id === from.id)) {
     const reason = `Members running "${from.id}" may end with different values, which only a total-order mechanism can reconcile. Migrate to one of those first`;
     return { kind: 'refused', reason };
   }

@@ -1,4 +1,4 @@
-import { codes, LIMITS, type HyperSyncError } from '@hypersync/base';
+import { codes, type HyperSyncError } from '@hypersync/base';
 import type { Descriptor, NodeId, Status } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
 import { featureVersionOf } from '../epoch/features.ts';
@@ -103,20 +103,12 @@ export async function reportOf(node: Node): Promise<Required<NodeReport>> {
     migrationTarget: node.migrationTarget,
     featureVersion: featureVersionOf(epoch),
     availableFeatureVersion: Math.max(featureVersionOf(epoch), supportedByAll(node, health)),
-    state: state !== null && isFull(node, state) ? { ...state, isFull: true } : state,
+    state:
+      state !== null && member.kind.isFull(state, node.record.wasLastWriteTooMuch) ? { ...state, isFull: true } : state,
     transfer: node.stateTransfer,
     integrity: node.integrity.report,
     identity: node.identity,
   };
-}
-
-/** A mechanism refuses the write that would exceed its limit, so the size alone may never reach it. */
-function isFull({ member, record }: Node, { bytes, quotaBytes }: StateUsage): boolean {
-  if (member.kind.hasLog) return false;
-  return (
-    bytes >= quotaBytes ||
-    (record.wasLastWriteTooMuch && quotaBytes - bytes < Math.min(2 * LIMITS.proposalBytes, bytes))
-  );
 }
 
 /** Returns the highest feature version that every member is known to support. */

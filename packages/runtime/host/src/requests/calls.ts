@@ -230,7 +230,8 @@ export class ProposeCall implements RetryableRequest {
     this.isCostlyToRepeat =
       isLarge && member.descriptor.faults.model === 'crash' && !wasDecided(member.state, this.session);
     const { id, sequence } = this.session;
-    if (op.kind === 'append' && isPackable(member, op, this.session))
+    const mayPack = member.kind.mayPack(member, op instanceof CommandOp);
+    if (mayPack && op.kind === 'append' && isCount(id) && isCount(sequence))
       member.driver.proposePacked(listener, { session: id, sequence, value: op.value });
     else member.driver.propose(listener, op, id, sequence, after);
   }
@@ -301,11 +302,7 @@ export class ReadCall implements RetryableRequest {
   submit(member: EpochMember, listener: OutcomeListener): void {
     const after = causalDependencies(member, this.after);
     if (after === null) return listener.resolve(BEHIND);
-    const level = toLevel(member.descriptor, this.#options.level);
-    // A key that cannot be encoded goes alone, and is rejected.
-    const canShare = member.kind.hasLog && this.#key.isWellFormed();
-    if (canShare) member.driver.readPosition(listener, level);
-    else member.driver.read(listener, level, this.#key, after);
+    member.kind.read(member.driver, listener, toLevel(member.descriptor, this.#options.level), this.#key, after);
   }
 
   answered(member: EpochMember, outcome: Success): void {
@@ -361,19 +358,6 @@ function asDeleteRequest({ descriptor, deps }: EpochMember, proposal: Proposal):
   assertValidKey(proposal.key);
   const seen = 'seen' in proposal ? proposal.seen : undefined;
   return { type: 'delete', key: proposal.key, ...(seen?.class === 'causal' && { context: seen.context }) };
-}
-
-/**
- * Whether a write may share a log entry with others. A Byzantine mechanism certifies each entry, so a write whose
- * result includes a certificate needs its own. The results of store commands have none.
- */
-function isPackable(
-  { state, descriptor, kind }: EpochMember,
-  op: Op,
-  { id, sequence }: ProposeCall['session'],
-): boolean {
-  if (!state.isPacking || !kind.hasLog || !isCount(id) || !isCount(sequence)) return false;
-  return descriptor.faults.model === 'crash' || op instanceof CommandOp;
 }
 
 const isCount = (value: number): boolean => Number.isSafeInteger(value) && value >= 0;

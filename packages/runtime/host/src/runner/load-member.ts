@@ -9,7 +9,6 @@ import { formerSignersOf, logEpochOf } from '../epoch/lineage.ts';
 import type { Snapshots } from '../member/snapshots.ts';
 import { cleanUpOnError } from '../primitives/clean-up-on-error.ts';
 import type { Links } from '../transfer/links.ts';
-import { repairsFromAnyMember } from '../transfer/repair-gate.ts';
 import { sendToMembers } from './addresses.ts';
 import type { EpochManagerEvents, NodeDeps } from './deps.ts';
 import type { EpochReports } from './epoch-reports.ts';
@@ -40,7 +39,6 @@ export async function loadMember(genesis: Genesis, node: MemberSurroundings): Pr
   const { self, plugin, keys, record } = node.deps;
   const { epoch } = genesis;
   const sender = { self, send: node.send };
-  const gatesRepairs = repairsFromAnyMember(plugin(epoch.mechanism).descriptor);
   const { state, ...snapshots } = await node.state.enter(genesis, plugin(epoch.mechanism).descriptor);
   const member: EpochMember = new EpochMember(self, genesis, state, {
     ...snapshots,
@@ -57,7 +55,8 @@ export async function loadMember(genesis: Genesis, node: MemberSurroundings): Pr
       openMemberLog(genesis, node.deps, () => node.preloader.openDisk(number, logEpochOf(genesis, self))),
     send: (to, bytes, lane) => {
       const send = (): void => sendToMembers(sender, epoch, to, bytes, lane);
-      if (gatesRepairs && lane === 'bulk' && to !== 'all') node.links.repairs.offer(to, bytes, send);
+      if (lane === 'bulk' && to !== 'all' && member.kind.repairsFromAnyMember(member.descriptor))
+        node.links.repairs.offer(to, bytes, send);
       else send();
     },
     events: eventsOf(() => member, node),

@@ -1,10 +1,8 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { StateMachine } from '@hypersync/state';
 import { hasMatchingKey } from '../driver/key-ring.ts';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
 import { canContinueWith } from '../epoch/lineage.ts';
-import type { EpochKind } from '../epoch-kinds/epoch-kind.ts';
 import { successorOf } from '../epoch-kinds/kind-of.ts';
 import type { NodeDeps } from './deps.ts';
 import type { Preloader } from './preload.ts';
@@ -25,7 +23,12 @@ export async function preflight(
   const { descriptor } = plugin;
   const next = successorOf(epoch, descriptor);
   admit(epoch, (current?.genesis.epoch ?? epoch).members.length);
-  if (current !== null) checkTransferSupport(machine, current.kind, next.kind);
+  const method = current?.kind.methodNeededFor(next.kind) ?? null;
+  if (method !== null && !(method in machine))
+    throw new HyperSyncError(
+      codes.migrationNotPossible,
+      "This migration transfers the state as key-value entries, but the application's state machine lacks the method for it: entries() to export, load() to import.",
+    );
   const signs = descriptor.authentication === 'signed' && epoch.members.some(({ id }) => id === self);
   if (signs && !(await hasMatchingKey(keys(epoch.members), self)))
     throw new HyperSyncError(
@@ -37,12 +40,4 @@ export async function preflight(
   const entries = current === null ? null : await current.kind.entriesToImport(current, next);
   await preloader.preload(plugin, epoch, { keepsLog: current !== null && canContinueWith(current, epoch) });
   if (entries !== null) await preloader.requireImport(plugin, epoch, entries);
-}
-
-/** @throws HS-2053 if the state machine cannot export or import the entries that leave or enter a log. */
-function checkTransferSupport(machine: StateMachine, from: EpochKind, to: EpochKind): void {
-  if (from.hasLog === to.hasLog || (from.hasLog ? 'entries' in machine : 'load' in machine)) return;
-  const what =
-    "This migration transfers the state as key-value entries, but the application's state machine lacks the method for it: entries() to export, load() to import.";
-  throw new HyperSyncError(codes.migrationNotPossible, what);
 }

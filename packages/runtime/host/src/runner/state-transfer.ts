@@ -89,12 +89,10 @@ async function buildEntry(member: EpochMember, end: Sealed, next: Successor, dep
 
   const { machine } = member.state;
   const last = machine instanceof Store ? machine.state.keyspace.state.revision : before.revision;
-  // A state that stays in place counts its own revisions.
-  const revision = kind.hasLog && next.kind.hasLog ? 0 : last;
   const history = extendHistory(before, epoch);
   const convictions = [...(before.convictions ?? []), ...convicted];
   const inPlace = (): Promise<Genesis['transferred']> => deps.state.handOver(member, epoch, descriptor);
-  const { transferred, offer } = await kind.handOver(member, end.state, next, inPlace);
+  const { transferred, offer, revision = last } = await kind.handOver(member, end.state, next, inPlace);
   return { genesis: { ...governed, convictions, history, revision, transferred }, offer };
 }
 

@@ -1,5 +1,4 @@
-import type { Descriptor, Micros, NodeId } from '@hypersync/interface';
-import { commitsLocally, kindOf } from '../epoch-kinds/kind-of.ts';
+import type { Micros, NodeId } from '@hypersync/interface';
 import type { Time } from '../primitives/time.ts';
 
 /** Smaller messages are cheap to repeat. */
@@ -30,11 +29,6 @@ interface Recipient {
   refusedSince: Micros | null;
   held: Repair | null;
   justSent: Repair | null;
-}
-
-/** Whether a mechanism broadcasts its writes, and any member can supply those that another one lacks. */
-export function repairsFromAnyMember(descriptor: Descriptor): boolean {
-  return kindOf(descriptor).hasLog ? descriptor.faults.model !== 'crash' : commitsLocally(descriptor);
 }
 
 /**
