@@ -24,7 +24,10 @@ export class RecentEpochs {
   #decided: Uint8Array | null = null;
   #renewingUntil = 0;
 
-  /** Whether a scheduled epoch is about to begin or has just begun. */
+  /**
+   * Whether a scheduled epoch is about to begin or has just begun, as its stop sign or its genesis shows. Callers stop
+   * waiting once the members are ready, so the duration only limits their wait.
+   */
   get isRenewing(): boolean {
     return performance.now() < this.#renewingUntil;
   }
@@ -47,9 +50,8 @@ export class RecentEpochs {
   seal({ nextEpoch, metadata }: StopSign): void {
     this.#decided = metadata;
     const current = this.#starts.at(-1);
-    if (current?.epoch.governance === undefined) return;
-    if (isSame(metadata, encodeEpoch(unchangedEpoch(current, nextEpoch))))
-      this.#renewingUntil = performance.now() + RENEWAL_MS;
+    const isRenewal = current?.epoch.governance && isSame(metadata, encodeEpoch(unchangedEpoch(current, nextEpoch)));
+    this.#renewingUntil = isRenewal ? performance.now() + RENEWAL_MS : 0;
   }
 
   /** Returns an epoch or, if this node has skipped it, the last one before it. */

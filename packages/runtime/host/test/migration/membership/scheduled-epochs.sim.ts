@@ -114,6 +114,17 @@ it('does not undo a conviction with a request that was made before it', async ()
   });
 });
 
+it('does not take a migration that closely follows a scheduled epoch for a renewal', async () => {
+  await inWorld(GOVERNED, async (world) => {
+    const a = world.node('a');
+    await renew(world);
+    const seen = [a.migration.isRenewing];
+    world.onEvent = ({ type, node }) => void (type === 'sealed' && node === 'a' && seen.push(a.migration.isRenewing));
+    await ask(world, ['a', 'b'], STAKE);
+    expect(seen).toEqual([true, false]);
+  });
+});
+
 it('continues a backup across a scheduled epoch, and tells that epoch from a migration', async () => {
   await inWorld(GOVERNED, async (world) => {
     const a = world.node('a');
