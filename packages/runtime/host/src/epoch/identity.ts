@@ -127,6 +127,8 @@ export interface IdentityReport {
   readonly refusal: RejoinRefusal | null;
   /** @internal Whether the sender reaches a quorum of members with data. Only a peer without data is told. */
   readonly hasQuorum?: boolean;
+  /** @internal Whether a write sent to the sender can commit. Release 0.4.0 omits it. */
+  readonly isReady?: boolean;
 }
 
 export const isIdentityReport = record<IdentityReport>({
@@ -146,6 +148,7 @@ export const isIdentityReport = record<IdentityReport>({
   expected: nullable(textUpTo(128)),
   refusal: nullable(oneOf('wrong-key', 'duplicate', 'too-often')),
   hasQuorum: optional(flag),
+  isReady: optional(flag),
 });
 
 export const ALARM_KINDS = ['foreign-cluster', 'duplicate-member', 'unproven-epoch'] as const;

@@ -20,7 +20,7 @@ import {
 } from './knowledge.ts';
 import { peerOf, updatePeer } from './peer.ts';
 import { refusalFor, supportedBy } from './readmitting.ts';
-import type { Draft, Lifecycle } from './state.ts';
+import { votes, type Draft, type Lifecycle } from './state.ts';
 import { REALARM_MS, REPEAT_MS, STEADY_MS } from './timeouts.ts';
 
 export function sendReport(node: Draft, to: NodeId, report = reportFor(node, to)): void {
@@ -61,6 +61,8 @@ function reportFor(node: Lifecycle, peer: NodeId): IdentityReport {
     supported: supportedBy(node),
     expected: expectedOf(node, peer),
     refusal: refusalFor(node, peer),
+    // The facts precede the event, which may have ended the node's vote.
+    isReady: facts.isReady && votes(node),
     ...(standing === 'member' && !hasData(node, peer) && { hasQuorum: hasQuorum(node) }),
   };
 }

@@ -122,6 +122,8 @@ export interface Facts {
   readonly isEnding: boolean;
   /** Whether the member has applied no decision. */
   readonly isUnused: boolean;
+  /** Whether a write sent to this node can commit. */
+  readonly isReady: boolean;
   readonly status: Status | null;
 }
 
@@ -176,7 +178,7 @@ export type Draft = { -readonly [Field in keyof Lifecycle]: Lifecycle[Field] } &
 };
 
 export function initialState(setup: Setup, memory: Memory, seen: SeenIncarnations): Lifecycle {
-  const mechanism = { isRunning: false, lacks: null, isEnding: false, isUnused: true, status: null };
+  const mechanism = { isRunning: false, lacks: null, isEnding: false, isUnused: true, isReady: false, status: null };
   return {
     setup,
     facts: { now: 0, links: [], prospective: [], copySources: [], ...mechanism },

@@ -14,7 +14,6 @@ import { stopSignFor } from './data/consent.ts';
 import { decideEnding, MAY_STILL_FINISH, requireOwnDeparture } from './ending.ts';
 import { Joiners, type JoinerDeps, type JoinProgress } from './joiners.ts';
 import { hintForOldEvents } from './losses.ts';
-import type { Newcomers } from './newcomers.ts';
 import { requestEpoch, type Mechanisms, type MigrationPlan, type MigrationTarget } from './plan.ts';
 import { Planner } from './planner.ts';
 import { PreflightExchange, type PreflightDeps } from './preflight-exchange.ts';
@@ -58,8 +57,11 @@ export interface MigrationDeps extends PreflightDeps, Mechanisms, JoinerDeps {
    * @internal
    */
   readonly continuedWith: () => EpochStart | null;
-  /** @internal */
-  readonly newcomers: Pick<Newcomers, 'awaitReady'>;
+  /**
+   * Whether a peer is known to be ready in an epoch or a later one.
+   * @internal
+   */
+  readonly isReadyIn: (peer: NodeId, epoch: number) => Promise<boolean>;
   /** Whether a reachable peer does not take part in the epoch. */
   readonly isInactive: (peer: NodeId) => boolean;
   /** Whether a member has lost its data, and waits to rejoin. */
@@ -203,8 +205,8 @@ export class Migration {
     const added = plan.to.members.map(({ id }) => id).filter((id) => !kept.some((old) => old.id === id));
     // A node that has been removed cannot reach the new members.
     if (added.length === 0 || this.#epoch.number < plan.to.number) return plan;
-    const waitMs = Math.min(NEWCOMER_MS, deadline.at - performance.now());
-    const unready = await this.#deps.newcomers.awaitReady(added, plan.to.number, waitMs);
+    const readyBy = Math.min(deadline.at, performance.now() + NEWCOMER_MS);
+    const unready = await this.#awaitReady(added, plan.to.number, readyBy);
     return unready.length === 0 ? plan : { ...plan, unready };
   }
 
@@ -422,6 +424,23 @@ export class Migration {
     });
     if (hasFetched && !deadline.isFixed) deadline.at = performance.now() + TIMEOUT_MS;
     return hasFetched;
+  }
+
+  /** Waits until these members are ready in an epoch or a later one. Resolves to those that are not by then. */
+  async #awaitReady(members: readonly NodeId[], epoch: number, until: number): Promise<readonly NodeId[]> {
+    const { notifier, ended, isReadyIn } = this.#deps;
+    const unready = new Set(members);
+    const isOver = (): boolean => unready.size === 0 || ended() !== null || performance.now() >= until;
+    const follow = async (member: NodeId): Promise<void> => {
+      while (!(await isReadyIn(member, epoch))) {
+        if (isOver()) return;
+        await notifier.next(until - performance.now());
+      }
+      unready.delete(member);
+    };
+    // A member of an earlier release is asked, and its answer may take longer than the time that is left.
+    await Promise.race([Promise.all(members.map(follow)), notifier.until(isOver, until - performance.now())]);
+    return [...unready];
   }
 
   #requireApproval(plan: MigrationPlan, allowWeaker: boolean): void {

@@ -13,7 +13,6 @@ import { peerOf as knownPeer } from '../lifecycle/peer.ts';
 import { FOUNDING_MS } from '../lifecycle/timeouts.ts';
 import type { NodeDeps } from '../runner/deps.ts';
 import { Migration, type MigrationDeps, type Presence } from '../migration/coordinator.ts';
-import { Newcomers } from '../migration/newcomers.ts';
 import { plainConfig } from '../plugins/config.ts';
 import { Readmitter } from '../runner/readmitter.ts';
 import { offerState, servePrefetch, type JoiningParts } from './joining.ts';
@@ -57,21 +56,22 @@ export function createEpochChanges(deps: NodeDeps, parts: NodeParts): EpochChang
     isConnected: (peer) => peerOf(peer)?.connected === true,
     report: (thrown) => epochs.failures.report(thrown),
   });
-  const newcomers = new Newcomers({
-    ...common,
-    readyIn: () => (epochs.health.unreadiness === null ? epochs.member.genesis.epoch.number : 0),
-    hasStarted: async (member, epoch) =>
-      isContinuable(epochs.member)
-        ? continuation.haveState([member], epoch)
-        : !isBehind(member) && !common.isInactive(member),
-  });
+  const isReadyIn = async (peer: NodeId, epoch: number): Promise<boolean> => {
+    // A peer's last report outlasts its connection.
+    if (presenceOf(peerOf(peer)) !== 'connected') return false;
+    const { report } = knownPeer(epochs.lifecycle, peer);
+    if (report?.isReady !== undefined) return report.isReady && report.epoch >= epoch;
+    // Earlier releases and embedded nodes announce no readiness, so they count once they run the epoch with its state.
+    if (isContinuable(epochs.member)) return continuation.haveState([peer], epoch);
+    return !isBehind(peer) && !common.isInactive(peer);
+  };
   servePrefetch(parts);
   const migration = new Migration({
     ...common,
     ...offerState(deps, parts),
     continuation,
     continuedWith: () => continuation.chosen,
-    newcomers,
+    isReadyIn,
     preflight: async (epoch, coordinator) => {
       // The next epoch must name the ID of a cluster that is being founded.
       await parts.notifier.until(() => standingOf(epochs.lifecycle) !== 'founding', FOUNDING_MS);

@@ -370,6 +370,7 @@ export class EpochManager {
       lacks: this.health.lacks,
       isEnding: member !== null && (member.isLeaving || member.sealed),
       isUnused: (member?.state.applied ?? 0) === 0,
+      isReady: member !== null && this.health.judge().ready,
       status: member?.driver.lastStatus ?? null,
     };
   }

@@ -1,6 +1,7 @@
 import type { NodeId } from '@hypersync/interface';
 import { expect, it } from 'vitest';
 import { inWorld, type World } from '../../../../../../test/world/world.ts';
+import { TICK_MS } from '../../../src/lifecycle/timeouts.ts';
 
 const NETWORKED = { featureVersion: 4, reporting: true, identity: {} } as const;
 const FOUR = ['a', 'b', 'c', 'd'];
@@ -17,6 +18,39 @@ it.each(['raft', 'pbft', 'quorum', 'crdt'])(
       for (const id of FOUR) world.network.impair(id, 'e', { delayMs: 40 });
       await world.migrate({ mechanism, members: [...FOUR, 'e'].map((id) => world.member(id)) }, {});
       expect(world.node('e').unreadiness).toBeNull();
+    });
+  },
+);
+
+it.each(['raft', 'crdt'])(
+  '%s: an addition is reported within a tick after the new member serves',
+  async (mechanism) => {
+    await inWorld({ ...NETWORKED, mechanisms: [mechanism], nodes: FOUR, joiners: ['e'] }, async (world) => {
+      await awaitReady(world, FOUR);
+      await world.join('e');
+      const members = [...FOUR, 'e'].map((id) => world.member(id));
+      const [reportedAt, readyAt] = await Promise.all(
+        [world.node('a').migration.start({ mechanism, members }), awaitReady(world, ['e'])].map(async (done) => {
+          await done;
+          return performance.now();
+        }),
+      );
+      expect(reportedAt! - readyAt!).toBeLessThan(TICK_MS + 20);
+    });
+  },
+);
+
+it.each(['raft', 'crdt'])(
+  '%s: a new member that announces no readiness counts once it runs the epoch',
+  async (mechanism) => {
+    const options = { featureVersion: 3, reporting: true, mechanisms: [mechanism], nodes: FOUR, joiners: ['e'] };
+    await inWorld(options, async (world) => {
+      await awaitReady(world, FOUR);
+      await world.join('e');
+      for (const id of FOUR) world.network.impair(id, 'e', { delayMs: 40 });
+      const members = [...FOUR, 'e'].map((id) => world.member(id));
+      expect(await world.node('a').migration.start({ mechanism, members })).not.toHaveProperty('unready');
+      expect(world.node('e').epoch.number).toBe(2);
     });
   },
 );
