@@ -18,16 +18,7 @@ interface Signature {
   readonly belowFeatureVersion?: number;
 }
 
-export const KNOWN_FAULTS: Readonly<Record<string, readonly Signature[]>> = {
-  'two-cut-links-stop-the-rounds-unnoticed': [
-    {
-      promise: 'true-status',
-      message: /is ready all along, but a write ends with HS-2017/,
-      after: ['drop', 'reset'],
-      under: ['geometric-consensus', 'riemannian-barycenter'],
-    },
-  ],
-};
+export const KNOWN_FAULTS: Readonly<Record<string, readonly Signature[]>> = {};
 
 /** Returns the name of the known fault in which a life has ended; null if it has passed or found another. */
 export function knownFaultOf({ violation, script, outcomes, mechanisms }: Life): string | null {

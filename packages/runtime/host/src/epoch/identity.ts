@@ -92,18 +92,16 @@ export interface Readmission {
 /** Why a member does not support a request to rejoin. */
 export type RejoinRefusal = 'wrong-key' | 'duplicate' | 'too-often';
 
-/**
- * Why a voting member cannot serve yet: it lacks `writes` that its peers had when it was admitted, or the connections
- * to a `quorum` where every member needs one.
- * @internal
- */
-export type Lack = 'writes' | 'quorum';
+/** @internal The most members that a report names as unreached. */
+export const MAX_UNREACHED = 1024;
 
 export interface IdentityReport {
   readonly t: 'identity';
   readonly standing: Standing;
-  /** @internal The sender's {@link Lack}, if it has one. A later release may know others. */
-  readonly lacks?: string;
+  /** @internal Whether the sender still lacks writes that its peers had when it was admitted. */
+  readonly lacksWrites?: boolean;
+  /** @internal The members that the sender cannot count on. Omitted if there are none, or its epoch has no rounds. */
+  readonly unreached?: readonly NodeId[];
   /** @internal The phase of the sender's lifecycle. Release 0.4.0 omits it. */
   readonly phase?: string;
   /** The ID that the sender has or remembers. */
@@ -131,10 +129,14 @@ export interface IdentityReport {
   readonly isReady?: boolean;
 }
 
+const isNames = list(textUpTo(64));
+const isUnreached = (value: unknown): value is readonly NodeId[] => isNames(value) && value.length <= MAX_UNREACHED;
+
 export const isIdentityReport = record<IdentityReport>({
   t: oneOf('identity'),
   standing: oneOf('founding', 'member', 'blank', 'lost'),
-  lacks: optional(textUpTo(64)),
+  lacksWrites: optional(flag),
+  unreached: optional(isUnreached),
   phase: optional(textUpTo(64)),
   clusterId: nullable(isRandomId),
   incarnation: isRandomId,

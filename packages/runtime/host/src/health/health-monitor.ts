@@ -4,10 +4,8 @@ import { NOT_CONNECTED_YET, type PeerState } from '@hypersync/network';
 import type { NodeStorage } from '../datadir/node-storage.ts';
 import { FEATURE_VERSION, type Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
-import type { Lack } from '../epoch/identity.ts';
 import type { Stall } from '../epoch/messages/vitals.ts';
 import { isStatusMessage, type FeatureSupport, type PeerMessage } from '../epoch/peer-messages.ts';
-import { quorumOf } from '../epoch/quorum.ts';
 import { pluginFeatureVersion, type AdmittedPlugin } from '../plugins/admission.ts';
 import type { Reach } from './arrival.ts';
 import {
@@ -42,6 +40,8 @@ export interface MonitoredNode {
   absenceOf(peer: NodeId): string | null;
   /** @internal */
   conditionOf(peer: NodeId): Condition | null;
+  /** @internal The members that a peer cannot count on, by its last report. */
+  unreachedBy(peer: NodeId): readonly NodeId[];
 }
 
 export interface MonitorDeps
@@ -157,6 +157,7 @@ export class HealthMonitor {
         stall: stall === ignored ? null : stall,
         missesEpoch: id === self ? node.hasMissedEpoch : isInEarlierEpoch(id),
         announced: node.conditionOf(id),
+        unreached: node.unreachedBy(id),
         lag: lags?.get(id),
       };
     });
@@ -195,17 +196,17 @@ export class HealthMonitor {
     return node.member.driver.ended === null && !node.member.state.isLoading;
   }
 
-  /** It does not depend on what the peers lack, so that two members never wait for each other's report. */
-  get lacks(): Lack | null {
-    const { self, node } = this.#deps;
-    if (!node.isMember) return null;
-    const { isCatchingUp, kind, descriptor, genesis, driver } = node.member;
-    if (kind.waitsFor !== 'rounds') return isCatchingUp ? 'writes' : null;
+  /**
+   * The members that this node cannot count on, if its epoch runs in rounds. It does not depend on the same list of the
+   * peers, so that two members never wait for each other's report.
+   * @internal
+   */
+  get unreached(): readonly NodeId[] {
+    const { node } = this.#deps;
+    if (!node.isMember || node.member.kind.waitsFor !== 'rounds') return [];
     const works = (id: NodeId): boolean => this.absenceOf(id) === null && this.selfCheck.stalls.stallOf(id) !== 'disk';
-    const reached = node.peers
-      .filter(({ id, connected, suspected }) => connected && !suspected && works(id))
-      .map(({ id }) => id);
-    return quorumOf(descriptor, genesis.epoch, driver.lastStatus?.detail).isMetBy([self, ...reached]) ? null : 'quorum';
+    const reached = node.peers.filter(({ id, connected, suspected }) => connected && !suspected && works(id));
+    return node.member.peers.filter((peer) => !reached.some(({ id }) => id === peer));
   }
 
   /** Returns why a reachable member is not participating, or null if no reason is known. */

@@ -83,6 +83,8 @@ export interface MemberFacts extends Pick<MemberHealth, 'id' | 'address' | 'vers
   readonly missesEpoch: boolean;
   /** @internal What follows from a peer's announcements; null if nothing does. */
   readonly announced?: Condition | null;
+  /** @internal The members that a peer cannot count on. It names them only if the epoch runs in rounds. */
+  readonly unreached?: readonly NodeId[];
   readonly lag: Lag | undefined;
 }
 
@@ -111,9 +113,11 @@ const STALL_PROBLEMS: Readonly<Record<Stall, string>> = {
 export function judgeHealth(facts: HealthFacts): Health {
   const quorum = quorumOf(facts.descriptor, facts.epoch, facts.status?.detail, facts.status?.leader);
   const weights = new Map(quorum.voters.map(({ id, weight }) => [id, weight]));
+  const working = facts.members.filter((member) => conditionOf(member, facts).state === 'up');
+  const cutOff = cutOffAmong(working, facts.self);
   const members = facts.members.map((member): MemberHealth => {
     const { id, address, versions, lag } = member;
-    const condition = conditionOf(member, facts);
+    const condition = cutOff.get(id) ?? conditionOf(member, facts);
     return { id, address, ...condition, votingWeight: weights.get(id) ?? 0, lag: lag?.decisions ?? null, versions };
   });
   const up = members.filter(({ state }) => state === 'up').map(({ id }) => id);
@@ -144,6 +148,35 @@ function conditionOf(
   if (missesEpoch) return { state: 'behind', problem: 'it has not entered the latest epoch' };
   if (lag?.isBehind === true) return { state: 'behind', problem: `it has yet to apply ${decisions(lag.decisions)}` };
   return { state: 'up', problem: null };
+}
+
+/**
+ * Returns the peers to leave out so that all other members reach each other, as a round needs. Finding the fewest is
+ * NP-hard, so the choice is greedy, and may leave out more than necessary.
+ */
+function cutOffAmong(members: readonly MemberFacts[], self: NodeId): ReadonlyMap<NodeId, Condition> {
+  const cutOff = new Map<NodeId, Condition>();
+  const names = (one: MemberFacts, other: MemberFacts): boolean =>
+    one !== other && one.unreached?.includes(other.id) === true;
+  for (let left = members; left.some((one) => one.unreached?.length);) {
+    const peers = left
+      .filter(({ id }) => id !== self)
+      .map((one) => {
+        const cuts = left.filter((other) => names(one, other) || names(other, one)).map(({ id }) => id);
+        return { id: one.id, cuts, reported: left.filter((other) => names(one, other)).length };
+      });
+    // Among equals the reporter goes, so that a faulty member cannot put an honest one out in its place.
+    peers.sort((a, b) => b.cuts.length - a.cuts.length || b.reported - a.reported);
+    // A peer that cannot reach this node has to go in any case, which may settle its other cuts too.
+    const worst = peers.find(({ cuts }) => cuts.includes(self)) ?? peers.find(({ cuts }) => cuts.length > 0);
+    if (worst === undefined) break;
+    cutOff.set(worst.id, {
+      state: 'failed',
+      problem: `it cannot reach ${worst.cuts.map((id) => `"${id}"`).join(', ')}`,
+    });
+    left = left.filter(({ id }) => id !== worst.id);
+  }
+  return cutOff;
 }
 
 function reasonOf(

@@ -2,7 +2,7 @@
 import { toHex } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { encodeVote } from './ballots.ts';
-import type { IdentityReport } from '../epoch/identity.ts';
+import { MAX_UNREACHED, type IdentityReport } from '../epoch/identity.ts';
 import { alarmsOf, explainWaiting } from './explain.ts';
 import { foundingVoteOf } from './founding.ts';
 import {
@@ -49,7 +49,8 @@ function reportFor(node: Lifecycle, peer: NodeId): IdentityReport {
     t: 'identity',
     standing,
     phase: node.phase.kind,
-    ...(facts.lacks !== null && { lacks: facts.lacks }),
+    ...(facts.lacksWrites && { lacksWrites: true }),
+    ...(facts.unreached.length > 0 && { unreached: facts.unreached.slice(0, MAX_UNREACHED) }),
     clusterId: clusterIdOf(node),
     incarnation,
     process: setup.process,

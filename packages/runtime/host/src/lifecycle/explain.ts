@@ -66,7 +66,7 @@ export function refusalOf(node: Lifecycle, transfer: TransferProgress | null, ph
 /** Returns why a node that votes holds its clients' requests back for now; null if it does not. */
 export function delayOf(node: Lifecycle): string | null {
   if (hasMissedEpoch(node)) return 'This member has not entered the latest epoch yet.';
-  return node.facts.lacks === 'writes' ? 'This member is still fetching the state from the others.' : null;
+  return node.facts.lacksWrites ? 'This member is still fetching the state from the others.' : null;
 }
 
 /** Returns what clients get from a node that waits for an epoch. */
@@ -185,8 +185,7 @@ export function absenceOf(node: Lifecycle, id: NodeId): string | null {
 /** Returns why a participating peer does not count toward this node's quorum, by what it has announced; or null. */
 export function conditionOf(node: Lifecycle, id: NodeId): Condition | null {
   const { report, announcement } = peerOf(node, id);
-  if (report?.lacks === 'quorum') return { state: 'failed', problem: 'it cannot reach a quorum' };
-  if (report?.lacks === 'writes') return { state: 'behind', problem: 'it is fetching the state from its peers' };
+  if (report?.lacksWrites === true) return { state: 'behind', problem: 'it is fetching the state from its peers' };
   // Without a cluster ID, a node that has lost its log votes until a peer objects. Reports precede announcements.
   if (node.setup.identity === null || node.epoch === null || hasIdentity(node.epoch.record)) return null;
   if (report?.epoch === node.epoch.record.number && isObjection(node, report))

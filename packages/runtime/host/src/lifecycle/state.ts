@@ -6,7 +6,6 @@ import type { RememberedCluster } from '../datadir/cluster-file.ts';
 import type { StoredExclusion } from '../datadir/exclusion-file.ts';
 import type { SeenIncarnations, StoredIdentity } from '../datadir/storage-ids.ts';
 import type { Epoch } from '../epoch/epoch.ts';
-import type { Lack } from '../epoch/identity.ts';
 import type { Effect } from './effects.ts';
 import type { Peer } from './peer.ts';
 import type { IdentitySettings } from './settings.ts';
@@ -117,7 +116,10 @@ export interface Facts {
   readonly copySources: readonly NodeId[];
   /** Whether the peers can count on the mechanism. */
   readonly isRunning: boolean;
-  readonly lacks: Lack | null;
+  /** Whether the member still lacks writes that its peers had when it was admitted. */
+  readonly lacksWrites: boolean;
+  /** The members that this node cannot count on, if its epoch runs in rounds. */
+  readonly unreached: readonly NodeId[];
   /** Whether the member takes no more writes in its epoch, because it has sealed it or handed its writes over. */
   readonly isEnding: boolean;
   /** Whether the member has applied no decision. */
@@ -178,10 +180,11 @@ export type Draft = { -readonly [Field in keyof Lifecycle]: Lifecycle[Field] } &
 };
 
 export function initialState(setup: Setup, memory: Memory, seen: SeenIncarnations): Lifecycle {
-  const mechanism = { isRunning: false, lacks: null, isEnding: false, isUnused: true, isReady: false, status: null };
+  const mechanism = { isRunning: false, isEnding: false, isUnused: true, status: null };
+  const health = { isReady: false, lacksWrites: false, unreached: [] };
   return {
     setup,
-    facts: { now: 0, links: [], prospective: [], copySources: [], ...mechanism },
+    facts: { now: 0, links: [], prospective: [], copySources: [], ...mechanism, ...health },
     phase: { kind: 'starting' },
     epoch: null,
     memory,

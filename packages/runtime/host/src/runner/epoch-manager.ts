@@ -13,6 +13,7 @@ import { announcersOf, genesisAgreement, hasMissedEpoch, membersBehind } from '.
 import { absenceOf, conditionOf, refusalOf, waitingErrorOf } from '../lifecycle/explain.ts';
 import { holdsMechanism } from '../lifecycle/founding.ts';
 import { awaitsAdmission, standingOf } from '../lifecycle/knowledge.ts';
+import { peerOf } from '../lifecycle/peer.ts';
 import { hasEnded, hasServed, votes, type Facts, type Lifecycle } from '../lifecycle/state.ts';
 import { mayBootstrap } from '../lifecycle/switching.ts';
 import { GRACE_MS } from '../lifecycle/timeouts.ts';
@@ -200,6 +201,10 @@ export class EpochManager {
     return conditionOf(this.lifecycle, peer);
   }
 
+  unreachedBy(peer: NodeId): readonly NodeId[] {
+    return peerOf(this.lifecycle, peer).report?.unreached ?? [];
+  }
+
   /** What clients get from a node that waits for an epoch. */
   get waitingError(): HyperSyncError {
     return waitingErrorOf(this.lifecycle, this.#download.progress);
@@ -367,7 +372,8 @@ export class EpochManager {
       prospective: this.#connections.prospective,
       copySources: this.state.copies.sources,
       isRunning: this.health.isParticipating,
-      lacks: this.health.lacks,
+      lacksWrites: member?.isCatchingUp === true,
+      unreached: this.health.unreached,
       isEnding: member !== null && (member.isLeaving || member.sealed),
       isUnused: (member?.state.applied ?? 0) === 0,
       isReady: member !== null && this.health.judge().ready,
