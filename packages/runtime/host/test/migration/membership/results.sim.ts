@@ -43,7 +43,13 @@ it.each(['raft', 'crdt'])(
 it.each(['raft', 'crdt'])(
   '%s: a new member that announces no readiness counts once it runs the epoch',
   async (mechanism) => {
-    const options = { featureVersion: 3, reporting: true, mechanisms: [mechanism], nodes: FOUR, joiners: ['e'] };
+    const options = {
+      featureVersion: 3,
+      reporting: true,
+      mechanisms: [mechanism],
+      nodes: FOUR,
+      joiners: ['e'],
+    } as const;
     await inWorld(options, async (world) => {
       await awaitReady(world, FOUR);
       await world.join('e');
