@@ -27,8 +27,6 @@ interface PlannerDeps extends Pick<Mechanisms, 'descriptorOf'>, Pick<PreflightDe
   readonly waitUntil: (condition: () => boolean, timeoutMs: number) => Promise<boolean>;
 }
 
-const RETRY_MS = 100;
-
 /** Finds out whether the cluster can move to an epoch, and what it would lose. It changes nothing. */
 export class Planner {
   readonly #deps: PlannerDeps;
@@ -93,10 +91,10 @@ export class Planner {
   }
 
   /**
-   * Inspects a member's data. Between two epochs no mechanism runs, so it waits until the member can be read or has a
-   * successor.
+   * Inspects a member's data. Between two epochs and during a restart no mechanism runs, so after a failure it waits
+   * until the member has a successor or has become ready, and then tries once more.
    *
-   * @throws HS-2020 if it has a successor, or the time is up.
+   * @throws HS-2020 if it has a successor, or still cannot be read.
    */
   async #inspect(
     member: EpochMember,
@@ -104,15 +102,18 @@ export class Planner {
     until: number,
     mayShow?: (key: string) => boolean,
   ): Promise<readonly DataLoss[]> {
-    const lastTry = Math.min(until, performance.now() + SWITCH_MS);
-    const isSucceeded = (): boolean => this.#deps.member() !== member;
-    for (;;) {
-      try {
-        return await inspectData(member, move, mayShow);
-      } catch (thrown) {
-        const mayPass = isHyperSyncError(thrown) && thrown.code === codes.nodeNotRunning && performance.now() < lastTry;
-        if (!mayPass || (await this.#deps.waitUntil(isSucceeded, RETRY_MS))) throw thrown;
-      }
+    try {
+      return await inspectData(member, move, mayShow);
+    } catch (thrown) {
+      if (!isHyperSyncError(thrown) || thrown.code !== codes.nodeNotRunning) throw thrown;
+      const isSucceeded = (): boolean => this.#deps.member() !== member;
+      const isReady = (): boolean => member.driver.ended === null && member.driver.lastStatus?.ready === true;
+      // A mechanism that is ending its epoch may refuse reads although it is ready.
+      const wasReady = isReady();
+      const hasChanged = (): boolean => isSucceeded() || (!wasReady && isReady());
+      await this.#deps.waitUntil(hasChanged, Math.min(SWITCH_MS, until - performance.now()));
+      if (isSucceeded()) throw thrown;
+      return inspectData(member, move, mayShow);
     }
   }
 }

@@ -48,3 +48,19 @@ it.for([1, 2, 3])('a migration of crdt that races a removal wins, or says that i
     expect(results.filter(({ status }) => status === 'rejected')).toMatchObject([{ reason: { code: 'HS-2054' } }]);
   });
 });
+
+it('a plan waits for a mechanism that restarts before the data is inspected', () =>
+  inWorld({ ...OPTIONS, mechanisms: ['crdt', 'vector-clock'] }, async (world) => {
+    await awaitReady(world);
+    const b = world.node('b');
+    const { askAll } = PreflightExchange.prototype;
+    using spy = vi.spyOn(PreflightExchange.prototype, 'askAll');
+    spy.mockImplementationOnce(async function (this: PreflightExchange, ...args) {
+      const results = await askAll.apply(this, args);
+      void b.restart();
+      return results;
+    });
+    const startedAt = performance.now();
+    expect(await b.migration.plan({ mechanism: 'vector-clock' })).toMatchObject({ problem: null });
+    expect(performance.now() - startedAt).toBeLessThan(1000);
+  }));
