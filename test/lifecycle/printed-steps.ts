@@ -1,4 +1,3 @@
-import type { Epoch } from '../../packages/runtime/host/src/epoch/epoch.ts';
 import type { DisasterRecovery } from './disaster-recovery.ts';
 import type { DataFaults } from './faults.ts';
 import type { Judge } from './judge/judge.ts';
@@ -38,6 +37,18 @@ async function wipeAndJoin({ site, judge, faults }: StepParts, host: string): Pr
   return true;
 }
 
+function forgetAndJoin({ site, judge }: StepParts, host: string): true {
+  site.kill(host);
+  site.world.forgetCluster(host);
+  site.world.host(host).file = { ...site.world.host(host).file, peers: judge.membership.members, joins: true };
+  judge.membership.joins(host);
+  site.start(host);
+  return true;
+}
+
+const listsOnly = (peers: readonly string[], members: readonly string[]): boolean =>
+  peers.toSorted().join() === members.toSorted().join();
+
 /** The steps that lose data come last, and are taken only after a disaster. */
 const STEPS: readonly Step[] = [
   {
@@ -53,15 +64,7 @@ const STEPS: readonly Step[] = [
   {
     name: 'forget the cluster and join',
     text: /--forget-cluster, and start it with --join true|--forget-cluster on each, and start them with --join|another cluster/,
-    take: ({ site, judge }, host) => {
-      if (!judge.membership.isStray(host)) return false;
-      site.kill(host);
-      site.world.forgetCluster(host);
-      site.world.host(host).file = { ...site.world.host(host).file, peers: judge.membership.members, joins: true };
-      judge.membership.joins(host);
-      site.start(host);
-      return true;
-    },
+    take: (parts, host) => parts.judge.membership.isStray(host) && forgetAndJoin(parts, host),
   },
   {
     name: 'wipe',
@@ -69,14 +72,13 @@ const STEPS: readonly Step[] = [
     take: wipeAndJoin,
   },
   {
-    name: 'wipe after a name has returned',
-    text: /If "(\w+)" was removed and has been added again/,
-    take: (parts, host, [, caller]) => {
-      const has = ({ members }: Epoch): boolean => members.some(({ id }) => id === caller);
-      const own = parts.site.world.host(host).directory.latest?.genesis.epoch;
-      if (own === undefined || has(own)) return false;
-      const wasRemoved = parts.judge.membership.epochs.some((epoch) => epoch.number < own.number && has(epoch));
-      return wasRemoved && wipeAndJoin(parts, host);
+    name: 'forget the former members and join',
+    text: /If it still does not catch up, stop it/,
+    take: async (parts, host) => {
+      const { site, judge, faults } = parts;
+      if (!listsOnly(site.world.host(host).file.peers, judge.membership.members)) return false;
+      await faults.wipe(host, 'disk');
+      return forgetAndJoin(parts, host);
     },
   },
   {
@@ -169,7 +171,7 @@ export async function followPrintedSteps(parts: StepParts, tried: string[]): Pro
   const outdated = members.find((name) => {
     const { peers } = site.world.host(name).file;
     const isBehind = site.world.host(name).directory.latest?.genesis.epoch.number !== judge.membership.latest.number;
-    return isBehind && peers.toSorted().join() !== members.toSorted().join();
+    return isBehind && !listsOnly(peers, members);
   });
   if (outdated === undefined) return false;
   const host = site.world.host(outdated);

@@ -1,7 +1,7 @@
 /** @file Tells the operator and clients why a node or its peer does not take part, and what would change that. */
 import { codes, type HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
-import { hasIdentity, type IdentityAlarm, type RejoinRefusal } from '../epoch/identity.ts';
+import { hasIdentity, UNPROVEN_EPOCH_STEPS, type IdentityAlarm, type RejoinRefusal } from '../epoch/identity.ts';
 import { commitsLocally, kindOf } from '../epoch-kinds/kind-of.ts';
 import type { Condition } from '../health/health.ts';
 import type { TransferProgress } from '../transfer/progress.ts';
@@ -108,7 +108,7 @@ function nextStep(node: Lifecycle): string {
 
   const unproven = unprovenPeers(node);
   if (unproven.length > 0)
-    return `Nodes that it does not know (${unproven.join(', ')}) claim a later epoch. If they have replaced its peers, list only the present members in its peers setting, and restart it.`;
+    return `Some nodes (${unproven.join(', ')}) claim a later epoch, but too few of the members that it knows confirm that. ${UNPROVEN_EPOCH_STEPS}.`;
   const [intact, connected] = [intactPeersOf(node), connectedOf(node)];
   if (intact.length === 0 && connected.some((id) => isForeign(node, id)))
     return 'Its peers belong to another cluster. To join that one, stop it, run hypersync wipe --force --forget-cluster, and start it with --join true.';
@@ -204,16 +204,21 @@ function identityProblem(node: Lifecycle, id: NodeId): string | null {
 }
 
 /**
- * Returns the callers that keep claiming a later epoch, which no known member confirms. The claim of a removed member
- * counts only while the node has no quorum.
+ * Returns the peers that keep claiming a later epoch, which too few known members confirm. The claim of a known or a
+ * removed member counts only while the node has no quorum.
  */
 function unprovenPeers(node: Lifecycle): readonly NodeId[] {
   const { now } = node.facts;
   const isSteady = (since: number | null): boolean => now - (since ?? now) >= STEADY_MS;
   const connected = connectedOf(node);
-  const ahead = peersWhere(node, ({ callerAddress, aheadSince, refusedSince }, id) => {
-    if (isSteady(refusedSince)) return !isQuorum(node, [node.setup.self, ...connected]);
-    return callerAddress !== null && isSteady(aheadSince) && connected.includes(id) && isOwnCluster(node, id);
+  const hasQuorumOf = (peers: readonly NodeId[]): boolean => isQuorum(node, [node.setup.self, ...peers]);
+  const staying = connected.filter((id) => peerOf(node, id).aheadSince === null);
+  const ahead = peersWhere(node, ({ callerAddress, aheadSince, refusedSince, report }, id) => {
+    if (isSteady(refusedSince)) return !hasQuorumOf(connected);
+    if (!isSteady(aheadSince) || !connected.includes(id) || !isOwnCluster(node, id)) return false;
+    // A member that is not ready may only be waiting for those that would confirm its claim.
+    const isServingWithout = report?.isReady === true && lastEpochOf(node) > 0 && !hasQuorumOf(staying);
+    return callerAddress !== null || isServingWithout;
   });
   return ahead.length > 0 && laterGenesisOf(node) === null ? ahead : [];
 }

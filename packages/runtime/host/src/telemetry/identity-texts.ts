@@ -1,4 +1,4 @@
-import type { IdentityAlarm, IdentityChange } from '../epoch/identity.ts';
+import { UNPROVEN_EPOCH_STEPS, type IdentityAlarm, type IdentityChange } from '../epoch/identity.ts';
 import type { EventDescription } from './event-description.ts';
 
 export function describeAlarm({ kind, peer }: IdentityAlarm): string {
@@ -8,7 +8,7 @@ export function describeAlarm({ kind, peer }: IdentityAlarm): string {
     case 'duplicate-member':
       return `Two processes run as node "${peer}". Stop the one that does not have the member's data`;
     case 'unproven-epoch':
-      return `Node "${peer}" claims that the cluster is in a later epoch, but too few of the members that this node knows confirm that. If they have been replaced, list only the present members in this node's peers setting, and restart it. If "${peer}" was removed and has been added again, this node refuses it. In that case, stop this node, copy its data directory, run hypersync wipe --force, and start it with --join true`;
+      return `Node "${peer}" claims that the cluster is in a later epoch, but too few of the members that this node knows confirm that. ${UNPROVEN_EPOCH_STEPS}`;
   }
 }
 
