@@ -24,9 +24,10 @@ export const NODE_ERRORS = {
     http: 409,
   },
   'HS-2053': {
-    title: 'Migration is not possible',
-    cause: 'The preflight checks found that the cluster cannot run the target mechanism.',
-    hint: 'Resolve the problem given in the message. The cluster keeps running unchanged.',
+    title: 'Migration or recovery is not possible',
+    cause:
+      'The preflight checks found that the cluster cannot run the target mechanism, or its mechanism does not allow a recovery from one member.',
+    hint: 'Resolve the problem given in the message. The cluster is unchanged.',
     exit: 78,
     http: 409,
   },

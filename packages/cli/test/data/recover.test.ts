@@ -135,3 +135,15 @@ it('recover keeps the members that joined later, and names those that it leaves 
   expect(alone).toMatch(/left out \("b"\): .*wipe --force.*\nThen add it with hypersync members add/);
   expect(alone).not.toContain('other member');
 });
+
+it('a mechanism that cannot be recovered is refused under a title that names the recovery', async () => {
+  const [host, out] = [hostWith('crdt'), join(folder, 'refused')];
+  const nodes = `a=127.0.0.1:${await freePort()}`;
+  await programWith({ clock: systemClock }, null, 'certs', '--nodes', nodes, '--mechanism', 'crdt', '--out', out);
+  const config = ['--config', join(out, 'a/node.yaml')];
+  const stop = new AbortController();
+  const stdout = { write: () => stop.abort() };
+  await programWith({ interrupted: stop.signal, stdout }, host, 'serve', ...config, '--api-address', '127.0.0.1:0');
+  const { err } = await program(host, 'recover', ...config, '--force-new-cluster');
+  expect(err).toMatch(/HS-2053.*Migration or recovery is not possible/);
+});
