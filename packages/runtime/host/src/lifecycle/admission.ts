@@ -28,6 +28,13 @@ export function judgeEntry(node: Lifecycle, epoch: Epoch): Entry {
   return hasUnusedPlace(node, epoch) ? 'allowed' : 'refused';
 }
 
+/** Whether a later epoch lists the node's name with another key than its own epoch does. */
+export function hasSuccessorIn(node: Lifecycle, epoch: Epoch): boolean {
+  const keyIn = ({ members }: Epoch): string => members.find(({ id }) => id === node.setup.self)?.publicKey ?? '';
+  const own = node.epoch === null ? '' : keyIn(node.epoch.record);
+  return own !== '' && own !== keyIn(epoch);
+}
+
 /** Whether an epoch takes any incarnation of this node, and none seems to have entered it. */
 function hasUnusedPlace(node: Lifecycle, epoch: Epoch): boolean {
   if (hasIdentity(epoch) && epoch.number !== foundingEpochOf(epoch)) return false;

@@ -1,5 +1,5 @@
 /** @file Tells the operator and clients why a node or its peer does not take part, and what would change that. */
-import { codes, type HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { hasIdentity, UNPROVEN_EPOCH_STEPS, type IdentityAlarm, type RejoinRefusal } from '../epoch/identity.ts';
 import { commitsLocally, kindOf } from '../epoch-kinds/kind-of.ts';
@@ -56,6 +56,9 @@ export function refusalOf(node: Lifecycle, transfer: TransferProgress | null, ph
     case 'leaving':
       return refusalOf(node, transfer, phase.from);
     case 'outdated':
+      return node.replacedIn === null
+        ? phase.error
+        : new HyperSyncError(phase.error.code, explainReplaced(node), { hint: 'Use another member.' });
     case 'excluded':
     case 'failed':
     case 'stopped':
@@ -83,11 +86,16 @@ export function waitingErrorOf(node: Lifecycle, transfer: TransferProgress | nul
 export function explainWaiting(node: Lifecycle): string | null {
   const { self, identity } = node.setup;
   if (identity === null) return null;
+  if (node.replacedIn !== null) return explainReplaced(node);
   if (basePhase(node).kind === 'old-copy') return explainOldCopy(node);
   if (standingOf(node) === 'founding') return explainFounder(node);
   if (!awaitsAdmission(node)) return null;
   if (lastEpochOf(node) === 0 && reportersOf(node, (report) => isObjection(node, report)).length === 0) return null;
   return `Node "${self}" has lost its data, and waits to rejoin its cluster. ${nextStep(node)}`;
+}
+
+function explainReplaced({ setup, replacedIn }: Lifecycle): string {
+  return `Node "${setup.self}" was replaced: in epoch ${replacedIn}, a node with another signing key has its name. Stop this one, copy its data directory if you need writes that only it has, and run hypersync wipe --force --forget-cluster.`;
 }
 
 function explainOldCopy(node: Lifecycle): string {

@@ -165,6 +165,10 @@ export interface Lifecycle {
   /** The signature with which the node proves an incarnation. It is null while the runner computes it. */
   readonly proof: { readonly incarnation: string; readonly signature: string | null } | null;
   readonly download: Download | null;
+  /** The epoch in which, as its record shows, a node with another key has this one's name; otherwise null. */
+  readonly replacedIn: number | null;
+  /** When this process resumed a stored epoch. */
+  readonly resumedAt: number;
   /** When a peer last connected. */
   readonly connectedAt: number;
   /** When each alarm last held, and when the present reason for waiting is due in the log. */
@@ -195,6 +199,8 @@ export function initialState(setup: Setup, memory: Memory, seen: SeenIncarnation
     founding: { beganAt: null, votedAt: 0, hasAsked: false, isWitness: false, isDone: false },
     proof: null,
     download: null,
+    replacedIn: null,
+    resumedAt: Number.NEGATIVE_INFINITY,
     connectedAt: Number.NEGATIVE_INFINITY,
     alarmsSeenAt: new Map(),
     waiting: { message: null, dueAt: 0 },

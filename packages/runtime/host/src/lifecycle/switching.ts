@@ -4,7 +4,7 @@ import type { Epoch, EpochEntry, Genesis } from '../epoch/epoch.ts';
 import { foundingEpochOf, hasIdentity, replacedBetween } from '../epoch/identity.ts';
 import { logEpochOf } from '../epoch/lineage.ts';
 import { commitsLocally } from '../epoch-kinds/kind-of.ts';
-import { isOldCopy, judgeEntry, remember } from './admission.ts';
+import { hasSuccessorIn, isOldCopy, judgeEntry, remember } from './admission.ts';
 import { announceToAll, restartCatchingUp, retryDownloadLater } from './catching-up.ts';
 import { exclusionError } from './errors.ts';
 import { exclude, leave } from './exclusion.ts';
@@ -41,6 +41,7 @@ export function onOffered(node: Draft, entry: EpochEntry): void {
   if (!isMemberOf(epoch, setup.self)) return leave(node, entry.genesis);
 
   const verdict = epoch.number === stored ? 'allowed' : judgeEntry(node, epoch);
+  node.replacedIn = verdict !== 'allowed' && hasSuccessorIn(node, epoch) ? epoch.number : null;
   if (verdict === 'replaced') withdraw(node);
   if (verdict !== 'allowed') return retryDownloadLater(node);
   moveTo(node, { kind: 'switching', to: epoch.number, step: 'storing', from: phase });

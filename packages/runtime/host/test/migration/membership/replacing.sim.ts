@@ -2,6 +2,7 @@ import { fromUtf8 } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { expect, it } from 'vitest';
 import type { MigrationTarget } from '../../../src/migration/plan.ts';
+import { copyFiles } from '../../../../../../test/world/host.ts';
 import { inWorld, type World } from '../../../../../../test/world/world.ts';
 
 const FOUR = ['a', 'b', 'c', 'd'];
@@ -94,3 +95,26 @@ it('below feature version 4, a member cannot be replaced under its own name', ()
   inWorld({ ...OPTIONS, mechanisms: ['raft'], featureVersion: 3 }, async (world) => {
     await expect(world.migrate(replacing(world, 'd'), {})).rejects.toThrow('feature version is too low');
   }));
+
+it.for(['raft', 'crdt'])('%s: the old host of a replaced member says so, also after a restart', async (mechanism) => {
+  await inWorld({ ...OPTIONS, mechanisms: [mechanism] }, async (world) => {
+    await awaitReady(world, FOUR);
+    await world.node('d').propose({ key: 'color', value: 'blue' });
+    await world.simulation.pass(2_000);
+    const old = await copyFiles(world.host('d'));
+    await rebuild(world, 'd');
+    await world.migrate(replacing(world, 'd'), CONSENT);
+    await awaitReady(world, FOUR);
+    world.kill('d');
+    // The oracle has seen this name lose its log of epoch 1, which the old host still has.
+    world.isJudged = (host) => host !== 'd';
+    Object.assign(world.host('d'), old);
+    for (let starts = 0; starts < 2; starts++) {
+      await world.restart('d');
+      await world.simulation.pass(5_000);
+      const { identity, unreadiness } = world.node('d');
+      for (const text of [identity.waiting, unreadiness?.message])
+        expect(text).toMatch(/"d" was replaced: in epoch 2, .* wipe --force --forget-cluster/);
+    }
+  });
+});
