@@ -109,16 +109,20 @@ function problemOf(running: Running): HyperSyncError | null {
   return new HyperSyncError(codes.requestTimeout, reason.message, { hint: remedyFor(reason, running) });
 }
 
+/** The members ignore a node against which they have proof, so the proof does not reach that node. */
+const ASK_OTHERS =
+  'Under a Byzantine mechanism, also run hypersync status on another member, which tells whether this one has provably violated the protocol.';
+
 function remedyFor({ kind }: Unreadiness, running: Running): string {
   if (kind === 'stalled')
-    return 'Use another member meanwhile, and check the disk and the network of this one. It recovers without a restart when they do.';
+    return `Use another member meanwhile, and check the disk and the network of this one. It recovers without a restart when they do. ${ASK_OTHERS}`;
   if (isInProgress(running.upgrade) && running.upgrade?.isStuck === false)
     return 'An upgrade is restarting members, so leave them to it. Follow it with hypersync upgrade watch.';
   const down = downMembers(running);
   if (kind === 'behind' && running.mayStillFail < 0 && down.length > 0)
     return `Use another member meanwhile, and repair the connection to ${quotedList(down)}, from which it may need the decisions.`;
   if (kind === 'behind')
-    return 'Wait for it to catch up. If the lag does not shrink, check its log, its disk and its network, or replace it.';
+    return `Wait for it to catch up. If the lag does not shrink, check its log, its disk and its network, or replace it. ${ASK_OTHERS}`;
   if (down.length === 0) return 'All members are reachable. Wait a moment for them to elect a leader or to catch up.';
   if (running.identity?.alarms.length) return 'Resolve the alarm about the identity of its peers first.';
   const blank = running.identity?.withoutData ?? [];

@@ -1,6 +1,7 @@
-import { codes } from '@hypersync/base';
+import { codes, isHyperSyncError } from '@hypersync/base';
 import type {
   Finding,
+  GovernanceReport,
   Health,
   IdentityStatus,
   IntegrityReport,
@@ -13,6 +14,7 @@ import type {
   UpgradeProgress,
 } from '@hypersync/host';
 import type { Remote } from '../../remote/remote.ts';
+import { GOVERNANCE_PATH } from '../governance/queries.ts';
 import { askMissingValues } from '../personal-data/missing-values.ts';
 import { memberRelease, type MemberRelease, type ReportedUpgrades } from '../upgrade/summary.ts';
 
@@ -53,6 +55,8 @@ export interface Running {
   readonly repairs: number;
   /** The number of personal values whose data key is missing; null if the node cannot tell. */
   readonly missingPersonalValues: number | null;
+  /** The members against which the node has proof of a protocol violation in this epoch. */
+  readonly violators: readonly string[];
   /** The upgrade in progress, or else the last one. */
   readonly upgrade: UpgradeProgress | null;
   /** Null for a node of an earlier release. */
@@ -124,11 +128,23 @@ export async function runningOf(remote: Remote): Promise<Running> {
     damage: cluster.integrity?.damage ?? [],
     repairs: Object.values(cluster.integrity?.repaired ?? {}).reduce((sum, count) => sum + count, 0),
     missingPersonalValues: reason === null ? await askMissingValues(remote) : null,
+    violators: await askViolators(remote),
     upgrade: cluster.upgrades?.upgrade ?? null,
     security: cluster.security ?? null,
     identity: cluster.identity ?? null,
     multiSignatures: cluster.multiSignatures ?? null,
   };
+}
+
+/** Returns none if the node is of an earlier release, or does not give this report. */
+async function askViolators(remote: Remote): Promise<readonly string[]> {
+  try {
+    const { forks } = await remote.request<GovernanceReport>('GET', GOVERNANCE_PATH);
+    return forks.filter(({ status }) => status === 'active').map(({ member }) => member);
+  } catch (thrown) {
+    if (!isHyperSyncError(thrown)) throw thrown;
+    return [];
+  }
 }
 
 /** A full node stays in service for reads and deletes, so its own judgement and `/readyz` do not report it. */

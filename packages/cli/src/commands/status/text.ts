@@ -84,6 +84,7 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
     '',
     `Node "${node}" ${health}. The cluster has ${members.length === 1 ? '1 member' : `${members.length} members`} and ${leader === null ? 'no leader' : `is led by node "${leader}"`}.`,
     ...(reason?.kind === 'behind' || reason?.kind === 'stalled' ? [style.yellow(reason.message)] : []),
+    ...running.violators.map((id) => style.red(violationText(id))),
     ...members
       .filter(({ connected }) => !connected)
       .map(({ id, problem: why }) =>
@@ -104,6 +105,9 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
     ...quarantineLines(running, style),
   ];
 }
+
+const violationText = (id: string): string =>
+  `Node "${plain(id)}" has provably violated the protocol, so writes that are sent to it may stall. Use another member, and run hypersync members replace to replace it with a node that has a new name and key.`;
 
 /** The share of the quota from which the size is highlighted. The alert rules use the same. */
 const NEARLY_FULL = 0.8;
