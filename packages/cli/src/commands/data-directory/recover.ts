@@ -25,6 +25,9 @@ const QUORUM_ADVICE =
 const leftOutAdvice = (ids: readonly string[]): string =>
   `It leaves out these members of the last epoch: ${quotedList(ids)}. They return only through hypersync members add.`;
 
+const STRAYS_ADVICE =
+  'Keep them stopped until this node runs. If they are a quorum and cannot reach it, they acknowledge writes that are lost.';
+
 const REMOVED_WARNING =
   'Warning: the audit log of this node says that it was removed from the cluster. It lacks every later write and erasure, so it would serve subjects of personal data that have been erased since. Prefer a node that was a member until the end, or a backup. Otherwise restore the newest key backup and repeat the later erasures before clients connect.';
 
@@ -66,7 +69,7 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
       { ...body, members: ids, leftOut, kept },
       [
         `Epoch ${epoch.number} of ${epoch.mechanism} starts from the state of node "${self}". Its members are ${quotedList(ids)}.`,
-        ...(leftOut.length > 0 ? [leftOutAdvice(leftOut)] : []),
+        ...(leftOut.length > 0 ? [leftOutAdvice(leftOut), STRAYS_ADVICE] : []),
         ...(ids.length > 1 ? [QUORUM_ADVICE] : []),
         `The old data is in ${kept}.`,
         ...(existsSync(configuration.dataKeyDir ?? `${dataDir}/personal-data`) ? [KEYS_ADVICE] : []),

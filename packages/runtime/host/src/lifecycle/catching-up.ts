@@ -4,7 +4,9 @@
  */
 import { backoffDelay } from '@hypersync/base/backoff';
 import type { NodeId } from '@hypersync/interface';
+import { NOT_CONNECTED_YET } from '@hypersync/network';
 import { majorityClaim } from '../epoch/fault-model.ts';
+import { kindOf } from '../epoch-kinds/kind-of.ts';
 import { isRefusedByLaterEpoch } from './refusals.ts';
 import {
   announcedEpochOf,
@@ -23,7 +25,7 @@ import {
 } from './knowledge.ts';
 import { peerOf, peersWhere, updatePeer, type Announcement } from './peer.ts';
 import { votes, type Draft, type Lifecycle } from './state.ts';
-import { ANNOUNCE_MS, FIRST_RETRY_MS, GRACE_MS, MAX_RETRY_MS } from './timeouts.ts';
+import { ANNOUNCE_MS, ASK_MS, FIRST_RETRY_MS, GRACE_MS, MAX_RETRY_MS } from './timeouts.ts';
 
 export function announce(node: Draft, to: NodeId): void {
   const { facts, phase } = node;
@@ -97,6 +99,19 @@ export function hasMissedEpoch(node: Lifecycle): boolean {
   if (digest === null || node.download?.digest !== digest || node.download.attempts === 0) return digest !== null;
   const staying = connectedOf(node).filter((id) => peerOf(node, id).announcement?.epoch === announcedEpochOf(node));
   return staying.length === 0 || !isQuorum(node, [node.setup.self, ...staying]);
+}
+
+/**
+ * Whether a node that has just restarted has yet to hear from a member that may be reachable. A forced recovery starts
+ * an epoch without a quorum of the former one, so a quorum that is still there does not show that it is the latest.
+ */
+export function mayHaveMissedRecovery(node: Lifecycle): boolean {
+  const { setup, facts, epoch } = node;
+  if (facts.now - node.resumedAt >= ASK_MS || setup.identity === null || !votes(node)) return false;
+  if (!kindOf(epoch!.descriptor).hasLog || epoch!.descriptor.faults.model !== 'crash') return false;
+  const hasFailed = (id: NodeId): boolean =>
+    facts.links.some((link) => link.id === id && !link.connected && link.problem !== NOT_CONNECTED_YET);
+  return othersOf(node).some((id) => peerOf(node, id).announcement === null && !hasFailed(id));
 }
 
 /** Returns the digest of the latest epoch after this node's own that one of `sources` has, and the peers prove. */

@@ -99,6 +99,7 @@ export function onEntered(node: Draft, epoch: LoadedEpoch): void {
   const isResumed = node.phase.kind === 'starting';
   node.epoch = epoch;
   if (!isResumed) logRejoined(node, before, epoch.record);
+  else if (!isUnfounded(node, epoch.record)) node.resumedAt = node.facts.now;
   choosePhase(node, epoch, isResumed);
   for (const id of node.peers.keys()) updatePeer(node, id, { callerAddress: null });
   restartCatchingUp(node);

@@ -1,7 +1,7 @@
 /**
  * @file Every duration of the lifecycle, in ms. A duration bounds how long a node waits for something. None of them is
- * needed for safety, except where a node has no cluster file: then only asking and listening keep it from founding a
- * second cluster.
+ * needed for safety, with two exceptions. Only asking and listening keep a node without a cluster file from founding a
+ * second cluster, and only asking keeps restarted members from serving beside a forced recovery.
  */
 import { invariant } from '@hypersync/base';
 
@@ -12,7 +12,7 @@ export const REPEAT_MS = 1_000;
 /** The least interval between two announcements to a peer that keeps sending messages of another epoch. */
 export const ANNOUNCE_MS = 100;
 
-/** How long a founder waits for a peer that neither answers nor refuses the connection. */
+/** How long a founder or a restarted member waits for a peer that neither answers nor refuses the connection. */
 export const ASK_MS = 3_000;
 /** Slightly longer than the longest delay between a member's attempts to connect. */
 export const LISTEN_MS = 6_000;

@@ -1,3 +1,4 @@
+import { NOT_CONNECTED_YET } from '@hypersync/network';
 import { describe, expect, it } from 'vitest';
 import { alarmsOf, delayOf, explainWaiting } from '../../src/lifecycle/explain.ts';
 import { acceptsMessage, acceptsVotesOf } from '../../src/lifecycle/meeting.ts';
@@ -200,4 +201,34 @@ it('a member ignores a peer with a different epoch record until that is reconfig
   expect([acceptsVotesOf(node.state, 'b'), node.downloads(), node.state.phase.kind]).toEqual([false, [], 'voting']);
   node.hears('b', { t: 'life', epoch: 2, record: 'r2', life: 'second' });
   expect(acceptsVotesOf(node.state, 'b')).toBe(true);
+});
+
+describe('a member that has restarted', () => {
+  function awaitingC() {
+    const node = memberIn(epochOf(2, 'abc', RAFT));
+    node.link('c', NOT_CONNECTED_YET);
+    node.hears('b', { t: 'at', epoch: 2, digest: 'd2', runs: true });
+    expect(delayOf(node.state)).toContain('has just started');
+    return node;
+  }
+
+  it('serves as soon as every member has announced its epoch', () => {
+    const node = awaitingC();
+    node.link('c', null);
+    expect(delayOf(node.state)).not.toBeNull();
+    node.hears('c', { t: 'at', epoch: 2, digest: 'd2', runs: true });
+    expect(delayOf(node.state)).toBeNull();
+  });
+
+  it('does not wait for a member that is not running', () => {
+    const node = awaitingC();
+    node.link('c', GONE);
+    expect(delayOf(node.state)).toBeNull();
+  });
+
+  it('waits three seconds for a silent member', () => {
+    const node = awaitingC();
+    node.passes(3);
+    expect(delayOf(node.state)).toBeNull();
+  });
 });

@@ -225,6 +225,29 @@ it('a majority that a forced recovery has left out takes no write once the survi
   }));
 
 it.for([
+  ['raft', 'a'],
+  ['raft', 'abc'],
+  ['paxos', 'a'],
+] as const)('%s: a majority that restarts beside a recovery of %s loses no write at its start', ([mechanism, kept]) =>
+  inCluster(mechanism, 'abc', {}, async (world) => {
+    await put(world, 'a', 'blue');
+    for (const id of 'abc') world.kill(id);
+    await world.recover('a', kept.split(''));
+    await world.restart('a');
+    // The two elect a leader long before the survivor's answer arrives.
+    for (const id of 'bc') world.network.impair('a', id, { delayMs: 500 });
+    for (const id of 'bc') world.network.impair(id, 'a', { delayMs: 500 });
+    await Promise.all(['b', 'c'].map((id) => world.restart(id)));
+    const isAcknowledged = await put(world, 'b', 'red').then(
+      () => true,
+      () => false,
+    );
+    await world.simulation.pass(5000);
+    if (isAcknowledged) expect(await valuesAt(world, 'a')).toEqual(['red']);
+  }),
+);
+
+it.for([
   ['crdt', [1]],
   ['raft', []],
 ] as const)(
