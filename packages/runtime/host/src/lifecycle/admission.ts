@@ -4,7 +4,15 @@ import { sha512Hex, toUtf8 } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { Epoch } from '../epoch/epoch.ts';
 import { foundingEpochOf, hasIdentity, incarnationIn, withIdentity } from '../epoch/identity.ts';
-import { clusterIdOf, isCredible, isObjection, lastEpochOf } from './knowledge.ts';
+import {
+  clusterIdOf,
+  connectedOf,
+  isCredible,
+  isObjection,
+  isUnfounded,
+  isWithoutData,
+  lastEpochOf,
+} from './knowledge.ts';
 import { peerOf, reportersOf } from './peer.ts';
 import { basePhase, updateMemory, type Draft, type Lifecycle } from './state.ts';
 
@@ -28,16 +36,20 @@ export function judgeEntry(node: Lifecycle, epoch: Epoch): Entry {
   return hasUnusedPlace(node, epoch) ? 'allowed' : 'refused';
 }
 
-/** Whether a later epoch lists the node's name with another key than its own epoch does. */
+/** Whether a later epoch lists the node's name with another key than both its own epoch and its cluster file. */
 export function hasSuccessorIn(node: Lifecycle, epoch: Epoch): boolean {
-  const keyIn = ({ members }: Epoch): string => members.find(({ id }) => id === node.setup.self)?.publicKey ?? '';
-  const own = node.epoch === null ? '' : keyIn(node.epoch.record);
-  return own !== '' && own !== keyIn(epoch);
+  if (node.epoch === null || isUnfounded(node, node.epoch.record)) return false;
+  const keyIn = ({ members }: Pick<Epoch, 'members'>): string =>
+    members.find(({ id }) => id === node.setup.self)?.publicKey ?? '';
+  const own = [node.epoch.record, node.memory.cluster ?? node.epoch.record].map(keyIn);
+  return !own.includes('') && keyIn(epoch) !== '' && !own.includes(keyIn(epoch));
 }
 
 /** Whether an epoch takes any incarnation of this node, and none seems to have entered it. */
 function hasUnusedPlace(node: Lifecycle, epoch: Epoch): boolean {
   if (hasIdentity(epoch) && epoch.number !== foundingEpochOf(epoch)) return false;
+  // An old copy may predate the entry, so its silence says nothing.
+  if (connectedOf(node).every((id) => isWithoutData(peerOf(node, id).report?.standing))) return false;
   const objectors = reportersOf(node, (report) => report.epoch === epoch.number && isObjection(node, report));
   return epoch.number > lastEpochOf(node) && !isCredible(node, objectors);
 }
