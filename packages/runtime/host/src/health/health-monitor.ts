@@ -157,7 +157,7 @@ export class HealthMonitor {
         stall: stall === ignored ? null : stall,
         missesEpoch: id === self ? node.hasMissedEpoch : isInEarlierEpoch(id),
         announced: node.conditionOf(id),
-        unreached: node.unreachedBy(id),
+        unreached: kind.waitsFor === 'rounds' ? node.unreachedBy(id) : [],
         lag: lags?.get(id),
       };
     });
