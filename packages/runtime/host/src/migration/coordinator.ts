@@ -4,7 +4,7 @@ import type { Continuation } from '../continuation/continuation.ts';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
 import { isContinuable } from '../epoch/lineage.ts';
-import { NEWCOMER_MS, SWITCH_MS } from '../lifecycle/timeouts.ts';
+import { NEWCOMER_MS, SWITCH_MS, TICK_MS } from '../lifecycle/timeouts.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import type { MigrationMessage } from '../epoch/peer-messages.ts';
 import { unchangedEpoch } from '../governance/requests.ts';
@@ -434,7 +434,8 @@ export class Migration {
     const follow = async (member: NodeId): Promise<void> => {
       while (!(await isReadyIn(member, epoch))) {
         if (isOver()) return;
-        await notifier.next(until - performance.now());
+        // A member of an earlier release does not announce a change, so it is asked again.
+        await notifier.next(Math.min(TICK_MS, until - performance.now()));
       }
       unready.delete(member);
     };
