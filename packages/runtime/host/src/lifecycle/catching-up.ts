@@ -4,7 +4,6 @@
  */
 import { backoffDelay } from '@hypersync/base/backoff';
 import type { NodeId } from '@hypersync/interface';
-import { NOT_CONNECTED_YET } from '@hypersync/network';
 import { majorityClaim } from '../epoch/fault-model.ts';
 import { kindOf } from '../epoch-kinds/kind-of.ts';
 import { isRefusedByLaterEpoch } from './refusals.ts';
@@ -16,6 +15,7 @@ import {
   isForeign,
   isMemberOf,
   isMisconfigured,
+  isOff,
   isQuorum,
   knownClusterOf,
   newcomersOf,
@@ -109,9 +109,7 @@ export function mayHaveMissedRecovery(node: Lifecycle): boolean {
   const { setup, facts, epoch } = node;
   if (facts.now - node.resumedAt >= ASK_MS || setup.identity === null || !votes(node)) return false;
   if (!kindOf(epoch!.descriptor).hasLog || epoch!.descriptor.faults.model !== 'crash') return false;
-  const hasFailed = (id: NodeId): boolean =>
-    facts.links.some((link) => link.id === id && !link.connected && link.problem !== NOT_CONNECTED_YET);
-  return othersOf(node).some((id) => peerOf(node, id).announcement === null && !hasFailed(id));
+  return othersOf(node).some((id) => peerOf(node, id).announcement === null && !isOff(node, id));
 }
 
 /** Returns the digest of the latest epoch after this node's own that one of `sources` has, and the peers prove. */

@@ -14,6 +14,7 @@ import {
   isCredible,
   isMisconfigured,
   isObjection,
+  isOff,
   isQuorum,
   isWithoutData,
   lastEpochOf,
@@ -101,9 +102,8 @@ function ask(node: Draft): void {
   const { now, links } = node.facts;
   const beganAt = node.founding.beganAt ?? now;
   // The transport has no links yet when the node enters its epoch.
-  const isOff = (id: NodeId): boolean => links.some((link) => link.id === id && link.problem?.includes('ECONNREFUSED'));
   const asked = [...othersOf(node), ...links.map(({ id }) => id)];
-  const isSilent = asked.some((id) => peerOf(node, id).report === null && !isOff(id));
+  const isSilent = asked.some((id) => peerOf(node, id).report === null && !isOff(node, id));
   const hasAsked = now - beganAt >= Math.max(listenMs(node), isSilent ? ASK_MS : 0);
   updateFounding(node, { beganAt, votedAt: now, hasAsked });
 }

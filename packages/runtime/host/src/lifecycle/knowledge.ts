@@ -85,6 +85,11 @@ export function connectedOf({ facts }: Lifecycle): readonly NodeId[] {
   return facts.links.flatMap(({ id, connected }) => (connected ? id : []));
 }
 
+/** Whether a peer's host has refused the connection, so that no node runs there. Any other failure leaves that open. */
+export function isOff({ facts }: Lifecycle, peer: NodeId): boolean {
+  return facts.links.some(({ id, problem }) => id === peer && problem?.includes('ECONNREFUSED') === true);
+}
+
 /** Whether these nodes are a quorum of the known cluster. Under a mechanism that needs none, that is a majority. */
 export function isQuorum(node: Lifecycle, ids: readonly NodeId[]): boolean {
   const cluster = knownClusterOf(node);

@@ -226,8 +226,10 @@ describe('a member that has restarted', () => {
     expect(delayOf(node.state)).toBeNull();
   });
 
-  it('waits three seconds for a silent member', () => {
+  it('waits three seconds for a member that it cannot reach', () => {
     const node = awaitingC();
+    node.link('c', 'getaddrinfo EAI_AGAIN c');
+    expect(delayOf(node.state)).not.toBeNull();
     node.passes(3);
     expect(delayOf(node.state)).toBeNull();
   });
