@@ -73,7 +73,7 @@ const STEPS: readonly Step[] = [
   },
   {
     name: 'forget the former members and join',
-    text: /If they have left and it still does not catch up, stop it/,
+    text: /If it reaches all present members and still does not catch up, stop it/,
     take: async (parts, host) => {
       const { site, judge, faults } = parts;
       if (!listsOnly(site.world.host(host).file.peers, judge.membership.members)) return false;

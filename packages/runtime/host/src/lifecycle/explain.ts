@@ -214,7 +214,7 @@ function identityProblem(node: Lifecycle, id: NodeId): string | null {
 
 /**
  * Returns the peers that keep claiming a later epoch, which too few known members confirm. The claim of a known or a
- * removed member counts only while the node has no quorum.
+ * removed member counts only while the node lacks a quorum or its data.
  */
 function unprovenPeers(node: Lifecycle): readonly NodeId[] {
   const { now } = node.facts;
@@ -222,11 +222,12 @@ function unprovenPeers(node: Lifecycle): readonly NodeId[] {
   const connected = connectedOf(node);
   const hasQuorumOf = (peers: readonly NodeId[]): boolean => isQuorum(node, [node.setup.self, ...peers]);
   const staying = connected.filter((id) => peerOf(node, id).aheadSince === null);
+  const canServe = standingOf(node) === 'member' && hasQuorumOf(staying);
   const ahead = peersWhere(node, ({ callerAddress, aheadSince, refusedSince, report }, id) => {
     if (isSteady(refusedSince)) return !hasQuorumOf(connected);
     if (!isSteady(aheadSince) || !connected.includes(id) || !isOwnCluster(node, id)) return false;
     // A member that is not ready may only be waiting for those that would confirm its claim.
-    const isServingWithout = report?.isReady === true && lastEpochOf(node) > 0 && !hasQuorumOf(staying);
+    const isServingWithout = report?.isReady === true && lastEpochOf(node) > 0 && !canServe;
     return callerAddress !== null || isServingWithout;
   });
   return ahead.length > 0 && laterGenesisOf(node) === null ? ahead : [];
