@@ -194,11 +194,13 @@ export class Membership {
       const stray = this.#strays.get(name);
       if (stray !== undefined && (this.#site.now < stray.notBefore || !this.#hasReturned(name, stray))) continue;
       if (stray !== undefined && !this.#hasWitness(name)) this.#site.world.oracle.excuseWiped(name);
-      this.#clusterId ??= this.#site.nodeOf(name)!.clusterId;
       this.#strays.delete(name);
       this.#withoutData.delete(name);
       this.onReady(name);
     }
+    // A founder that needs no quorum is ready before it knows the ID.
+    for (const name of this.members)
+      if (this.isIntact(name)) this.#clusterId ??= this.#site.nodeOf(name)?.clusterId ?? null;
     if (this.members.every((name) => this.isIntact(name))) this.isDisaster = false;
   }
 
