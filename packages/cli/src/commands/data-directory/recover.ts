@@ -108,7 +108,7 @@ function nextSteps({ others, leftOut, unit, mechanism }: Recovered): readonly st
     ...(others.length > 0 ? [`For each other member (${quotedList(others)}): stop it, ${joinEmpty}`] : []),
     ...(leftOut.length > 0
       ? [
-          `To bring back a node that was left out (${quotedList(leftOut)}): stop it, ${joinEmpty}`,
+          `To bring back a node that was left out (${quotedList(leftOut)}): stop it, copy its data directory, which may have writes that this node lacks, ${joinEmpty}`,
           'Then add it with hypersync members add.',
         ]
       : []),
