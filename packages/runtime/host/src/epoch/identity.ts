@@ -92,6 +92,13 @@ export interface Readmission {
 /** Why a member does not support a request to rejoin. */
 export type RejoinRefusal = 'wrong-key' | 'duplicate' | 'too-often';
 
+/**
+ * How far a recovery advances the epoch number: further than the survivor can have lagged. Members follow peers in a
+ * later epoch, so a returning old member could otherwise make the recovered cluster discard its new writes.
+ * @internal
+ */
+export const EPOCH_JUMP = 100_000;
+
 /** @internal The most members that a report names as unreached. */
 export const MAX_UNREACHED = 1024;
 

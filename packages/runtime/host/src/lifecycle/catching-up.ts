@@ -5,7 +5,6 @@
 import { backoffDelay } from '@hypersync/base/backoff';
 import type { NodeId } from '@hypersync/interface';
 import { majorityClaim } from '../epoch/fault-model.ts';
-import { kindOf } from '../epoch-kinds/kind-of.ts';
 import { isRefusedByLaterEpoch } from './refusals.ts';
 import {
   announcedEpochOf,
@@ -102,13 +101,14 @@ export function hasMissedEpoch(node: Lifecycle): boolean {
 }
 
 /**
- * Whether a node that has just restarted has yet to hear from a member that may be reachable. A forced recovery starts
- * an epoch without a quorum of the former one, so a quorum that is still there does not show that it is the latest.
+ * Whether a node that has just restarted has yet to hear from a member that may be reachable. Being able to commit does
+ * not show that its epoch is the latest, if it needs no quorum or a forced recovery has left a quorum out. Neither is
+ * possible under a Byzantine mechanism.
  */
-export function mayHaveMissedRecovery(node: Lifecycle): boolean {
+export function isAskingForEpochs(node: Lifecycle): boolean {
   const { setup, facts, epoch } = node;
   if (facts.now - node.resumedAt >= ASK_MS || setup.identity === null || !votes(node)) return false;
-  if (!kindOf(epoch!.descriptor).hasLog || epoch!.descriptor.faults.model !== 'crash') return false;
+  if (epoch!.descriptor.faults.model !== 'crash') return false;
   return othersOf(node).some((id) => peerOf(node, id).announcement === null && !isOff(node, id));
 }
 

@@ -1,7 +1,9 @@
 /** @file The ways in which a node ends up out of its cluster. It then serves no clients, but stays connected. */
 import type { HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
+import { parseNonMember } from '@hypersync/network';
 import type { Genesis } from '../epoch/epoch.ts';
+import { EPOCH_JUMP } from '../epoch/identity.ts';
 import { commitsLocally, kindOf } from '../epoch-kinds/kind-of.ts';
 import { exclusionError, presumedRemovedError, removedError } from './errors.ts';
 import { connectedOf, expectedOf, isCredible, isForeign, isObjection } from './knowledge.ts';
@@ -42,8 +44,10 @@ export function noteRefusal(node: Draft, link: Link): void {
   // A peer that accepts this node shows that it has not been removed after all.
   if (link.connected && phase.kind === 'excluded' && phase.cause === 'presumed') moveTo(node, phase.from);
   if (link.connected || epoch === null || !isRefusal(node, link)) return;
-  // A node that needs no quorum would go on acknowledging writes that never reach the cluster.
-  const isUrgent = commitsLocally(epoch.descriptor) && !facts.isEnding && isRefusedByLaterEpoch(node, [link]);
+  // A node would acknowledge writes that never reach the cluster if it needs no quorum, or a recovery has left one out.
+  const isRecovery = (parseNonMember(link).epoch ?? 0) >= epoch.record.number + EPOCH_JUMP;
+  const mayCommit = isRecovery || (commitsLocally(epoch.descriptor) && !facts.isEnding);
+  const isUrgent = mayCommit && isRefusedByLaterEpoch(node, [link]);
   const dueAt = peerOf(node, link.id).refusalDueAt ?? facts.now + REFUSAL_MS;
   updatePeer(node, link.id, { refusalDueAt: isUrgent ? facts.now : dueAt });
 }

@@ -5,7 +5,7 @@ import { hasIdentity, UNPROVEN_EPOCH_STEPS, type IdentityAlarm, type RejoinRefus
 import { commitsLocally, kindOf } from '../epoch-kinds/kind-of.ts';
 import type { Condition } from '../health/health.ts';
 import type { TransferProgress } from '../transfer/progress.ts';
-import { hasMissedEpoch, isOwnCluster, laterGenesisOf, mayHaveMissedRecovery } from './catching-up.ts';
+import { hasMissedEpoch, isAskingForEpochs, isOwnCluster, laterGenesisOf } from './catching-up.ts';
 import { waitingError } from './errors.ts';
 import { isForeignRefusal, isRefusedByLaterEpoch } from './refusals.ts';
 import { hasSignsOfCluster } from './founding.ts';
@@ -69,7 +69,7 @@ export function refusalOf(node: Lifecycle, transfer: TransferProgress | null, ph
 /** Returns why a node that votes holds its clients' requests back for now; null if it does not. */
 export function delayOf(node: Lifecycle): string | null {
   if (hasMissedEpoch(node)) return 'This member has not entered the latest epoch yet.';
-  if (mayHaveMissedRecovery(node)) return 'This member has just started, and is asking the others for their epochs.';
+  if (isAskingForEpochs(node)) return 'This member has just started, and is asking the others for their epochs.';
   return node.facts.lacksWrites ? 'This member is still fetching the state from the others.' : null;
 }
 
@@ -214,20 +214,20 @@ function identityProblem(node: Lifecycle, id: NodeId): string | null {
 
 /**
  * Returns the peers that keep claiming a later epoch, which too few known members confirm. The claim of a known or a
- * removed member counts only while the node lacks a quorum or its data.
+ * removed member does not count while a quorum stays in this epoch. The node's own weight alone is no such quorum.
  */
 function unprovenPeers(node: Lifecycle): readonly NodeId[] {
   const { now } = node.facts;
   const isSteady = (since: number | null): boolean => now - (since ?? now) >= STEADY_MS;
   const connected = connectedOf(node);
   const hasQuorumOf = (peers: readonly NodeId[]): boolean => isQuorum(node, [node.setup.self, ...peers]);
-  const staying = connected.filter((id) => peerOf(node, id).aheadSince === null);
-  const canServe = standingOf(node) === 'member' && hasQuorumOf(staying);
+  const staying = intactPeersOf(node).filter((id) => peerOf(node, id).aheadSince === null);
+  const isConfirmed = staying.length > 0 && hasQuorumOf(staying);
   const ahead = peersWhere(node, ({ callerAddress, aheadSince, refusedSince, report }, id) => {
     if (isSteady(refusedSince)) return !hasQuorumOf(connected);
     if (!isSteady(aheadSince) || !connected.includes(id) || !isOwnCluster(node, id)) return false;
     // A member that is not ready may only be waiting for those that would confirm its claim.
-    const isServingWithout = report?.isReady === true && lastEpochOf(node) > 0 && !canServe;
+    const isServingWithout = report?.isReady === true && lastEpochOf(node) > 0 && !isConfirmed;
     return callerAddress !== null || isServingWithout;
   });
   return ahead.length > 0 && laterGenesisOf(node) === null ? ahead : [];

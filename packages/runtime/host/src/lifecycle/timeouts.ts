@@ -1,7 +1,7 @@
 /**
  * @file Every duration of the lifecycle, in ms. A duration bounds how long a node waits for something. None of them is
  * needed for safety, with two exceptions. Only asking and listening keep a node without a cluster file from founding a
- * second cluster, and only asking keeps restarted members from serving beside a forced recovery.
+ * second cluster, and only asking keeps restarted members from serving after they were left out.
  */
 import { invariant } from '@hypersync/base';
 

@@ -11,7 +11,7 @@ import type { NodeDriver } from '../driver/node-driver.ts';
 import { CheckpointSnapshots } from '../member/checkpoint-snapshots.ts';
 import type { Epoch, EpochEntry, Genesis, TransferredState } from '../epoch/epoch.ts';
 import { extendHistory } from '../epoch/epoch-history.ts';
-import { hasIdentity, withIdentity } from '../epoch/identity.ts';
+import { EPOCH_JUMP, hasIdentity, withIdentity } from '../epoch/identity.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import { commitsLocally, kindOf } from '../epoch-kinds/kind-of.ts';
 import { Node } from '../node/node.ts';
@@ -21,12 +21,6 @@ import { EventStream } from '../primitives/event-stream.ts';
 import { ChangeNotifier } from '../primitives/notifier.ts';
 import { systemTime } from '../primitives/time.ts';
 import { simulateMember } from './simulated-member.ts';
-
-/**
- * How far a recovery advances the epoch number: further than the survivor can have lagged. Members follow peers in a
- * later epoch, so a returning old member could otherwise make the recovered cluster discard its new writes.
- */
-const EPOCH_JUMP = 100_000;
 
 const SAVE_AND_REBUILD =
   'Start this node, and save its copy with hypersync snapshot save FILE --local, which needs no quorum. Then found a new cluster, and run hypersync snapshot restore FILE there. See "Disaster recovery" in the manual.';

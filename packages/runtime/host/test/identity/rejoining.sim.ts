@@ -247,6 +247,39 @@ it.for([
   }),
 );
 
+it('a left-out majority drops the writes that wait for its election when the survivor refuses it', () =>
+  inCluster('raft', 'abc', {}, async (world) => {
+    await put(world, 'a', 'blue');
+    for (const id of 'abc') world.kill(id);
+    await world.recover('a', ['a']);
+    await world.restart('b');
+    const write = put(world, 'b', 'red').catch((error) => error.code);
+    await world.simulation.pass(500);
+    await world.restart('a');
+    await world.simulation.pass(2000);
+    // The third member cannot reach the survivor, so it would complete the old quorum.
+    world.network.impair('a', 'c', { delayMs: 60_000 });
+    world.network.impair('c', 'a', { delayMs: 60_000 });
+    await world.restart('c');
+    expect(await write).toBe('HS-2052');
+  }));
+
+it('crdt: a member that was removed while it was down acknowledges no write at its start', () =>
+  inCluster('crdt', 'abc', {}, async (world) => {
+    await ready(world, 'abc');
+    await put(world, 'c', 'blue');
+    await world.simulation.pass(1000);
+    world.kill('c');
+    await world.simulation.pass(5000);
+    const members = ['a', 'b'].map((id) => world.member(id));
+    await world.node('a').migration.start({ mechanism: 'crdt', members }, { allowWeaker: true });
+    await world.simulation.pass(5000);
+    for (const id of 'ab') world.network.impair(id, 'c', { delayMs: 200 });
+    for (const id of 'ab') world.network.impair('c', id, { delayMs: 200 });
+    await world.restart('c');
+    await expect(put(world, 'c', 'red')).rejects.toMatchObject({ code: 'HS-2052' });
+  }));
+
 it.for([
   ['crdt', [1]],
   ['raft', []],
