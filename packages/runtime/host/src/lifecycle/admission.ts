@@ -49,7 +49,8 @@ export function hasSuccessorIn(node: Lifecycle, epoch: Epoch): boolean {
 function hasUnusedPlace(node: Lifecycle, epoch: Epoch): boolean {
   if (hasIdentity(epoch) && epoch.number !== foundingEpochOf(epoch)) return false;
   // An old copy may predate the entry, so its silence says nothing.
-  if (connectedOf(node).every((id) => isWithoutData(peerOf(node, id).report?.standing))) return false;
+  const standings = connectedOf(node).map((id) => peerOf(node, id).report?.standing);
+  if (standings.includes('lost') && standings.every(isWithoutData)) return false;
   const objectors = reportersOf(node, (report) => report.epoch === epoch.number && isObjection(node, report));
   return epoch.number > lastEpochOf(node) && !isCredible(node, objectors);
 }
