@@ -5,6 +5,7 @@
 import { backoffDelay } from '@hypersync/base/backoff';
 import type { NodeId } from '@hypersync/interface';
 import { majorityClaim } from '../epoch/fault-model.ts';
+import { commitsLocally } from '../epoch-kinds/kind-of.ts';
 import { isRefusedByLaterEpoch } from './refusals.ts';
 import {
   announcedEpochOf,
@@ -24,7 +25,7 @@ import {
 } from './knowledge.ts';
 import { peerOf, peersWhere, updatePeer, type Announcement } from './peer.ts';
 import { votes, type Draft, type Lifecycle } from './state.ts';
-import { ANNOUNCE_MS, ASK_MS, FIRST_RETRY_MS, GRACE_MS, MAX_RETRY_MS } from './timeouts.ts';
+import { ANNOUNCE_MS, ASK_MS, BRIEF_ASK_MS, FIRST_RETRY_MS, GRACE_MS, MAX_RETRY_MS } from './timeouts.ts';
 
 export function announce(node: Draft, to: NodeId): void {
   const { facts, phase } = node;
@@ -107,8 +108,8 @@ export function hasMissedEpoch(node: Lifecycle): boolean {
  */
 export function isAskingForEpochs(node: Lifecycle): boolean {
   const { setup, facts, epoch } = node;
-  if (facts.now - node.resumedAt >= ASK_MS || setup.identity === null || !votes(node)) return false;
-  if (epoch!.descriptor.faults.model !== 'crash') return false;
+  if (setup.identity === null || !votes(node) || epoch!.descriptor.faults.model !== 'crash') return false;
+  if (facts.now - node.resumedAt >= (commitsLocally(epoch!.descriptor) ? BRIEF_ASK_MS : ASK_MS)) return false;
   return othersOf(node).some((id) => peerOf(node, id).announcement === null && !isOff(node, id));
 }
 

@@ -146,7 +146,7 @@ it('after a recovery, a returning old member is refused, or follows and discards
     true,
   );
   await expect(outsider.propose({ key: 'color', value: 'black' }, { timeoutMs: 300 })).rejects.toMatchObject({
-    code: expect.stringMatching(/HS-20(17|59)/),
+    code: 'HS-2052',
   });
   expect([outsider.epoch.number, recovered.peers.map(({ id }) => id)]).toEqual([1, ['b', 'd']]);
   await stop(outsider);
