@@ -125,10 +125,12 @@ const STEPS: readonly Step[] = [
     text: /run hypersync members remove ([a-z ]+) --allow-weaker/,
     take: (parts, _host, [, names = '']) => {
       const { membership } = parts.judge;
-      const via = membership.members.find((name) => membership.isIntact(name));
+      // A founder that has been ready can still find out that an older cluster knows it.
+      const hasData = (name: string): boolean =>
+        membership.isIntact(name) && parts.site.nodeOf(name)?.identity.waiting == null;
+      const via = membership.members.find(hasData);
       // The text has "with" in place of the names if the node cannot tell them.
-      const lost =
-        names === 'with' ? membership.members.filter((name) => !membership.isIntact(name)) : names.split(' ');
+      const lost = names === 'with' ? membership.members.filter((name) => !hasData(name)) : names.split(' ');
       return via !== undefined && parts.operator.remove(lost, via) === 'done';
     },
   },
