@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { systemClock } from '@hypersync/base';
 import { freePort } from '@hypersync/network';
 import { afterAll, expect, it } from 'vitest';
-import { parse, parseDocument } from 'yaml';
 import { hostWith } from '../../../runtime/api/test/running.ts';
 import { program, programWith } from '../program.ts';
 
@@ -23,12 +22,11 @@ async function pairOf(mechanism: string) {
   await programWith({ clock: systemClock }, null, ...certs);
   for (const id of ['a', 'b']) {
     const file = join(out, id, 'node.yaml');
-    const document = parseDocument(readFileSync(file, 'utf8'));
-    for (const name of ['api_address', 'client_address']) document.setIn(['consensus', name], await address());
-    writeFileSync(file, document.toString());
+    const listeners = `  api_address: "${await address()}"\n  client_address: "${await address()}"\n`;
+    const text = readFileSync(file, 'utf8').replaceAll(/^ {2}(api|client)_address: .*\n/gm, '');
+    writeFileSync(file, text.replace('consensus:\n', `consensus:\n${listeners}`));
   }
-  const { consensus } = parse(readFileSync(join(out, 'a/node.yaml'), 'utf8'));
-  const key: string = consensus.peers.find(({ id }: { id: string }) => id === 'b').public_key;
+  const key = /id: b, .*public_key: (\S+) \}/.exec(readFileSync(join(out, 'a/node.yaml'), 'utf8'))![1]!;
   const config = (id: 'a' | 'b'): string[] => ['--config', join(out, id, 'node.yaml')];
   const succeed = async (...args: readonly string[]): Promise<string> => {
     const { code, out: printed, err } = await program(host, ...args);
