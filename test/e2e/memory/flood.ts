@@ -21,6 +21,7 @@ class Traffic {
   isOver = false;
   answered = 0;
   refused = 0;
+  lastRefusal = 'none';
   readonly failures = new Set<string>();
   readonly #acknowledged: string[];
   static #lastKey = 0;
@@ -50,7 +51,7 @@ class Traffic {
         return;
       } catch (thrown) {
         const reason = `${(thrown as { code?: string }).code} ${String(thrown)}`;
-        if (RETRYABLE.test(reason)) this.refused++;
+        if (RETRYABLE.test(reason)) [this.refused, this.lastRefusal] = [this.refused + 1, reason];
         else if (!this.isOver) this.failures.add(reason);
         await sleep(BACKOFF_MS);
       }
@@ -130,7 +131,8 @@ async function runLoad(name: LoadName, { nodes, flooded, acknowledged }: Cluster
     requireAlive(nodes, name);
     for (const failure of [...greedy.failures, ...modest.failures])
       assert.fail(`During ${name}: ${failure}\n${flooded[0]?.process?.output()}`);
-    assert.ok(performance.now() - began < STARVED_MS, `The modest client starved at ${[...unserved].join()}.`);
+    const starved = `The modest client starved at ${[...unserved].join()}. Its last refusal: ${modest.lastRefusal}`;
+    assert.ok(performance.now() - began < STARVED_MS, starved);
   }
   const calls = `${greedy.answered} answered, ${greedy.refused} refused, ${modest.refused} of the modest client refused`;
   return `${name}: ${Math.round((performance.now() - began) / 1000)} s, ${calls}, peaks of ${peaks.join(', ')} MiB`;
