@@ -92,6 +92,10 @@ export class Membership {
   /** Whether the fault model allows a member to lose its data now. */
   mayLose(name: string): boolean {
     if (this.isDisaster || !this.members.includes(name)) return false;
+    // Without a quorum, an epoch can begin on one member. The oracles cannot follow a cluster that then forgets it.
+    const hasLatest = (id: string): boolean =>
+      id !== name && this.#site.world.host(id).directory.latest?.genesis.epoch.number === this.latest.number;
+    if (this.needsNoQuorum && !this.members.some(hasLatest)) return false;
     const isNew = (epoch: Epoch): boolean => epoch.members.some(({ id }) => !this.members.includes(id));
     return (
       [this.latest, ...this.#requested].every((epoch) => this.survives(epoch, name)) && !this.#requested.some(isNew)

@@ -264,6 +264,33 @@ it('a left-out majority drops the writes that wait for its election when the sur
     expect(await write).toBe('HS-2052');
   }));
 
+it('crdt: the printed commands bring back the only member that had entered the latest epoch', () =>
+  inCluster('crdt', 'abc', {}, async (world) => {
+    const changeTo = (via: string, ids: string) =>
+      world
+        .node(via)
+        .migration.start(
+          { mechanism: 'crdt', members: ids.split('').map((id) => world.member(id)) },
+          { allowWeaker: true },
+        );
+    await ready(world, 'abc');
+    await put(world, 'a', 'blue');
+    world.kill('a');
+    await world.simulation.pass(5000);
+    await changeTo('b', 'ab');
+    world.kill('c');
+    await startBlank(world, 'b');
+    await world.restart('a');
+    await world.simulation.pass(15_000);
+
+    await expect(changeTo('a', 'ac')).rejects.toThrow('hypersync members remove b c --allow-weaker');
+    await changeTo('a', 'a');
+    await world.simulation.pass(15_000);
+    await changeTo('a', 'ab');
+    await ready(world, 'ab');
+    expect(await valuesAt(world, 'b')).toEqual(['blue']);
+  }));
+
 it('crdt: a member that was removed while it was down acknowledges no write at its start', () =>
   inCluster('crdt', 'abc', {}, async (world) => {
     await ready(world, 'abc');
