@@ -69,8 +69,7 @@ export const RULES: Readonly<Record<string, Rule>> = {
   },
   'a node accepts a call from a later epoch': {
     edit: ['lifecycle/meeting.ts', 'listedIn > Math.max(1, announcedEpochOf(node))', 'false'],
-    check: 'away-member-after-peers-replaced.life',
-    failure: /did not recover/,
+    ...directed('identity/catching-up.test.ts', 'follows a caller that it has never known'),
   },
   'a founder gives way to a later epoch': {
     edit: ['lifecycle/founding.ts', 'isCredible(node, movedOn)', 'false'],
@@ -129,8 +128,7 @@ export const RULES: Readonly<Record<string, Rule>> = {
   },
   'a node that missed its removal learns of it from refusals': {
     edit: ['lifecycle/step.ts', 'judgeRefusals(node);', ';'],
-    check: 'member-is-removed-while-away.life',
-    failure: /serves apart from the cluster/,
+    ...directed('identity/rejoining.sim.ts', 'removed while it was down acknowledges no write at its start'),
   },
   'a removal outlasts a restart': {
     edit: ['lifecycle/switching.ts', 'isResumed && stored !== null', 'false'],
