@@ -48,7 +48,7 @@ export function hasSuccessorIn(node: Lifecycle, epoch: Epoch): boolean {
 /** Whether an epoch takes any incarnation of this node, and none seems to have entered it. */
 function hasUnusedPlace(node: Lifecycle, epoch: Epoch): boolean {
   if (hasIdentity(epoch) && epoch.number !== foundingEpochOf(epoch)) return false;
-  // An old copy may predate the entry, so its silence says nothing.
+  // A peer on an old copy may not know that this node has entered the epoch, so its lack of objection proves nothing.
   const standings = connectedOf(node).map((id) => peerOf(node, id).report?.standing);
   if (standings.includes('lost') && standings.every(isWithoutData)) return false;
   const objectors = reportersOf(node, (report) => report.epoch === epoch.number && isObjection(node, report));

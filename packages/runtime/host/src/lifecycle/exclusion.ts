@@ -44,7 +44,8 @@ export function noteRefusal(node: Draft, link: Link): void {
   // A peer that accepts this node shows that it has not been removed after all.
   if (link.connected && phase.kind === 'excluded' && phase.cause === 'presumed') moveTo(node, phase.from);
   if (link.connected || epoch === null || !isRefusal(node, link)) return;
-  // A node would acknowledge writes that never reach the cluster if it needs no quorum, or a recovery has left one out.
+  // The node must stop at once if it could still acknowledge writes that never reach the cluster. It can if it needs no
+  // quorum, or if a forced recovery has left a quorum behind. Only a recovery advances the epoch number that far.
   const isRecovery = (parseNonMember(link).epoch ?? 0) >= epoch.record.number + EPOCH_JUMP;
   const mayCommit = isRecovery || (commitsLocally(epoch.descriptor) && !facts.isEnding);
   const isUrgent = mayCommit && isRefusedByLaterEpoch(node, [link]);

@@ -14,7 +14,7 @@ export const ANNOUNCE_MS = 100;
 
 /** How long a founder or a restarted member waits for a peer that neither answers nor refuses the connection. */
 export const ASK_MS = 3_000;
-/** The same for a restarted member that needs no quorum, whose clients expect it to serve without a network. */
+/** Replaces `ASK_MS` for a restarted member that needs no quorum, because its clients expect it to serve offline. */
 export const BRIEF_ASK_MS = 1_000;
 /** Slightly longer than the longest delay between a member's attempts to connect. */
 export const LISTEN_MS = 6_000;
