@@ -99,7 +99,11 @@ export function handshakeOf(node: Lifecycle): Handshake {
 }
 
 export function onHandshake(node: Draft, from: NodeId, handshake: Handshake): void {
+  const wasForeign = isForeign(node, from);
   updatePeer(node, from, { introduction: parseIntroduction(handshake.life) });
+  // The handshake arrives first. Until the other messages follow, those of the foreign node would count as this one's.
+  if (wasForeign && !isForeign(node, from))
+    updatePeer(node, from, { report: null, announcement: null, aheadSince: null, earlyHandshakes: [] });
   if (!acceptsMessage(node, from, 'life')) return;
   if (handshake.epoch <= announcedEpochOf(node)) return checkHandshake(node, from, handshake);
   const [first = handshake] = peerOf(node, from).earlyHandshakes;

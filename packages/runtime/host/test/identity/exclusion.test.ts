@@ -68,3 +68,18 @@ it('a removal is an error if it is only presumed, or follows a conviction in the
   expect(levelOf(removedError('e', 2, genesis))).toBe('error');
   expect(levelOf(removedError('e', 4, genesis))).toBe('info');
 });
+
+it('a member of another cluster that returns wiped does not make this node withdraw by its former report', () => {
+  const node = memberIn(epochOf(1, 'abc', { mechanism: 'raft' }));
+  const forgotten = { clusterId: 'f'.repeat(32), members: ['a', 'b', 'c'] };
+  const { setup } = node.state;
+  const identity = { ...setup.identity!, clusterFile: { ...setup.identity!.clusterFile, forgotten } };
+  node.state = { ...node.state, setup: { ...setup, identity } };
+  const sent = node.effects.findLast((effect) => effect.kind === 'send' && effect.message.t === 'identity');
+  const report = { ...(sent as { message: IdentityReport }).message, incarnation: 'old', expected: 'former' };
+  node.hears('b', { t: 'life', epoch: 3, record: 'r3', life: `old@${forgotten.clusterId}` });
+  node.hears('b', { ...report, epoch: 3, clusterId: forgotten.clusterId });
+  expect(alarmsOf(node.state)).toEqual([{ kind: 'foreign-cluster', peer: 'b' }]);
+  node.hears('b', { t: 'life', epoch: 0, record: '', life: '' });
+  expect([node.state.phase.kind, alarmsOf(node.state)]).toEqual(['voting', []]);
+});
