@@ -294,7 +294,7 @@ function withoutTime(node: Lifecycle, now: number): Lifecycle {
       ? { ...founding, beganAt: 0, votedAt: 0 }
       : { ...founding, beganAt: shift(founding.beganAt), votedAt: shift(founding.votedAt) },
     download: download && { ...download, retryAt: shift(download.retryAt), attempts: 0 },
-    resumedAt: 0,
+    asksUntil: null,
     connectedAt: 0,
     alarmsSeenAt: new Map(),
     waiting: { message: null, dueAt: 0 },

@@ -37,6 +37,8 @@ export interface MonitoredNode {
   /** @internal */
   readonly hasMissedEpoch: boolean;
   /** @internal */
+  readonly isAsking: boolean;
+  /** @internal */
   absenceOf(peer: NodeId): string | null;
   /** @internal */
   conditionOf(peer: NodeId): Condition | null;
@@ -162,7 +164,7 @@ export class HealthMonitor {
       };
     });
     const leaderHasQuorum = this.progress.currentReportOf(status?.leader ?? self)?.hasQuorum === true;
-    const { ended, fault } = node;
+    const { ended, fault, isAsking } = node;
     return judgeHealth({
       self,
       descriptor,
@@ -171,6 +173,7 @@ export class HealthMonitor {
       ended,
       fault,
       isLeaving,
+      isAsking,
       leaderHasQuorum,
       members,
     });

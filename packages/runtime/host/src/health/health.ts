@@ -99,6 +99,8 @@ export interface HealthFacts {
   readonly fault: HyperSyncError | null;
   /** Whether the node refuses writes, because it is being removed. */
   readonly isLeaving?: boolean;
+  /** @internal Whether the node has restarted, and holds requests until its peers have announced their epochs. */
+  readonly isAsking?: boolean;
   /** Whether another member leads and has recently reported that it reaches a quorum. */
   readonly leaderHasQuorum: boolean;
   readonly members: readonly MemberFacts[];
@@ -180,7 +182,7 @@ function cutOffAmong(members: readonly MemberFacts[], self: NodeId): ReadonlyMap
 }
 
 function reasonOf(
-  { self, ended, fault, status, descriptor, isLeaving }: HealthFacts,
+  { self, ended, fault, status, descriptor, isLeaving, isAsking }: HealthFacts,
   members: readonly MemberHealth[],
   tolerance: number,
 ): Unreadiness | null {
@@ -195,6 +197,8 @@ function reasonOf(
   if (tolerance < 0) return { kind: 'no-quorum', message: `Node "${self}" cannot reach a quorum.` };
   if (isLeaving === true)
     return { kind: 'waiting', message: `Node "${self}" is waiting for a majority to decide on its removal.` };
+  if (isAsking === true)
+    return { kind: 'waiting', message: `Node "${self}" has just started, and is asking the others for their epochs.` };
   if (status?.ready === true) return null;
   const refusal = status?.detail['refusal'];
   if (typeof refusal === 'string') return { kind: 'waiting', message: `Node "${self}" refuses writes. ${refusal}` };

@@ -102,15 +102,20 @@ export function hasMissedEpoch(node: Lifecycle): boolean {
 }
 
 /**
- * Whether a node that has just restarted has yet to hear from a member that may be reachable. Being able to commit does
- * not show that its epoch is the latest, if it needs no quorum or a forced recovery has left a quorum out. Neither is
- * possible under a Byzantine mechanism.
+ * Call when the node has resumed a stored epoch. Being able to commit does not show that this epoch is the latest, if
+ * the node needs no quorum or a forced recovery has left a quorum out. Neither is possible under a Byzantine mechanism.
  */
-export function isAskingForEpochs(node: Lifecycle): boolean {
-  const { setup, facts, epoch } = node;
-  if (setup.identity === null || !votes(node) || epoch!.descriptor.faults.model !== 'crash') return false;
-  if (facts.now - node.resumedAt >= (commitsLocally(epoch!.descriptor) ? BRIEF_ASK_MS : ASK_MS)) return false;
-  return othersOf(node).some((id) => peerOf(node, id).announcement === null && !isOff(node, id));
+export function startAsking(node: Draft): void {
+  const { descriptor } = node.epoch!;
+  if (node.setup.identity !== null && votes(node) && descriptor.faults.model === 'crash')
+    node.asksUntil = node.facts.now + (commitsLocally(descriptor) ? BRIEF_ASK_MS : ASK_MS);
+}
+
+/** A restarted member stops asking when every other one has announced its epoch, is not running, or has had its time. */
+export function finishAsking(node: Draft): void {
+  if (node.asksUntil === null) return;
+  const isSilent = (id: NodeId): boolean => peerOf(node, id).announcement === null && !isOff(node, id);
+  if (node.facts.now >= node.asksUntil || !othersOf(node).some(isSilent)) node.asksUntil = null;
 }
 
 /** Returns the digest of the latest epoch after this node's own that one of `sources` has, and the peers prove. */

@@ -5,7 +5,7 @@ import { hasIdentity, UNPROVEN_EPOCH_STEPS, type IdentityAlarm, type RejoinRefus
 import { commitsLocally, kindOf } from '../epoch-kinds/kind-of.ts';
 import type { Condition } from '../health/health.ts';
 import type { TransferProgress } from '../transfer/progress.ts';
-import { hasMissedEpoch, isAskingForEpochs, isOwnCluster, laterGenesisOf } from './catching-up.ts';
+import { hasMissedEpoch, isOwnCluster, laterGenesisOf } from './catching-up.ts';
 import { waitingError } from './errors.ts';
 import { isForeignRefusal, isRefusedByLaterEpoch } from './refusals.ts';
 import { hasSignsOfCluster } from './founding.ts';
@@ -69,7 +69,7 @@ export function refusalOf(node: Lifecycle, transfer: TransferProgress | null, ph
 /** Returns why a node that votes holds its clients' requests back for now; null if it does not. */
 export function delayOf(node: Lifecycle): string | null {
   if (hasMissedEpoch(node)) return 'This member has not entered the latest epoch yet.';
-  if (isAskingForEpochs(node)) return 'This member has just started, and is asking the others for their epochs.';
+  if (node.asksUntil !== null) return 'This member has just started, and is asking the others for their epochs.';
   return node.facts.lacksWrites ? 'This member is still fetching the state from the others.' : null;
 }
 

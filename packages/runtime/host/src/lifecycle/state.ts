@@ -167,8 +167,8 @@ export interface Lifecycle {
   readonly download: Download | null;
   /** The epoch in which, as its record shows, a node with another key has this one's name; otherwise null. */
   readonly replacedIn: number | null;
-  /** When this process resumed a stored epoch. */
-  readonly resumedAt: number;
+  /** Until when a restarted member may wait for its peers' epochs; null once it has stopped asking. */
+  readonly asksUntil: number | null;
   /** When a peer last connected. */
   readonly connectedAt: number;
   /** When each alarm last held, and when the present reason for waiting is due in the log. */
@@ -200,7 +200,7 @@ export function initialState(setup: Setup, memory: Memory, seen: SeenIncarnation
     proof: null,
     download: null,
     replacedIn: null,
-    resumedAt: Number.NEGATIVE_INFINITY,
+    asksUntil: null,
     connectedAt: Number.NEGATIVE_INFINITY,
     alarmsSeenAt: new Map(),
     waiting: { message: null, dueAt: 0 },

@@ -8,7 +8,15 @@ import type { UnexpectedCall } from '@hypersync/network';
 import type { Epoch, EpochEntry, Genesis } from '../epoch/epoch.ts';
 import type { PeerMessage } from '../epoch/peer-messages.ts';
 import { announceChanges, sendReport } from './announcing.ts';
-import { announce, announceToAll, catchUp, laterGenesisOf, onAnnouncement, retryDownloadLater } from './catching-up.ts';
+import {
+  announce,
+  announceToAll,
+  catchUp,
+  finishAsking,
+  laterGenesisOf,
+  onAnnouncement,
+  retryDownloadLater,
+} from './catching-up.ts';
 import type { Effect } from './effects.ts';
 import { checkForOlderCluster, exclude, judgeRefusals, noteRefusal } from './exclusion.ts';
 import { advanceFounding } from './founding.ts';
@@ -131,6 +139,7 @@ function decide(node: Draft): void {
     phase = node.phase;
     advance(node);
   }
+  finishAsking(node);
   if (mayChangeEpoch(node)) catchUp(node);
   readmitPeers(node);
   announceChanges(node);

@@ -5,7 +5,7 @@ import { foundingEpochOf, hasIdentity, replacedBetween } from '../epoch/identity
 import { logEpochOf } from '../epoch/lineage.ts';
 import { commitsLocally } from '../epoch-kinds/kind-of.ts';
 import { hasSuccessorIn, isOldCopy, judgeEntry, remember } from './admission.ts';
-import { announceToAll, restartCatchingUp, retryDownloadLater } from './catching-up.ts';
+import { announceToAll, restartCatchingUp, retryDownloadLater, startAsking } from './catching-up.ts';
 import { exclusionError } from './errors.ts';
 import { exclude, leave } from './exclusion.ts';
 import { announcedEpochOf, isMemberOf, isUnfounded } from './knowledge.ts';
@@ -99,8 +99,8 @@ export function onEntered(node: Draft, epoch: LoadedEpoch): void {
   const isResumed = node.phase.kind === 'starting';
   node.epoch = epoch;
   if (!isResumed) logRejoined(node, before, epoch.record);
-  else if (!isUnfounded(node, epoch.record)) node.resumedAt = node.facts.now;
   choosePhase(node, epoch, isResumed);
+  if (isResumed) startAsking(node);
   for (const id of node.peers.keys()) updatePeer(node, id, { callerAddress: null });
   restartCatchingUp(node);
   checkEarlyHandshakes(node);

@@ -197,6 +197,10 @@ export class EpochManager {
     return hasMissedEpoch(this.lifecycle);
   }
 
+  get isAsking(): boolean {
+    return this.lifecycle.asksUntil !== null;
+  }
+
   conditionOf(peer: NodeId): Condition | null {
     return conditionOf(this.lifecycle, peer);
   }

@@ -109,7 +109,7 @@ export class LifecycleRunner {
 
   #handle(event: LifecycleEvent): void {
     const { time, random } = this.#deps;
-    const before = this.#state.phase;
+    const [before, delay] = [this.#state.phase, this.#delay];
     try {
       const facts = { ...this.#node.facts(), now: time.monotonic() / 1000 };
       const { next, effects } = step(this.#state, event, facts, () => random.bytes(16));
@@ -121,7 +121,8 @@ export class LifecycleRunner {
       if (thrown instanceof InvariantError) this.#node.onBrokenInvariant(thrown);
       else this.#node.report(thrown);
     }
-    if (this.#state.phase !== before || event.kind === 'message') this.#events.notifier.notify();
+    if (this.#state.phase !== before || this.#delay !== delay || event.kind === 'message')
+      this.#events.notifier.notify();
   }
 
   #carryOut(effect: Effect): void {
