@@ -448,7 +448,9 @@ export class Migration {
     if (plan.problem !== null)
       throw new HyperSyncError(codes.migrationNotPossible, `${plan.problem}.`, { details: { plan } });
     if (plan.move.kind === 'consent' && !allowWeaker) {
-      const what = `Migrating from "${plan.from.mechanism}" to "${plan.to.mechanism}" loses: ${plan.move.losses.join('; ')}.`;
+      const [from, to] = [plan.from.mechanism, plan.to.mechanism];
+      const change = from === to ? 'This change' : `Migrating from "${from}" to "${to}"`;
+      const what = `${change} loses: ${plan.move.losses.join('; ')}.`;
       const options = { details: { losses: plan.move.losses }, ...hintForOldEvents(plan) };
       throw new HyperSyncError(codes.migrationNeedsConsent, what, options);
     }

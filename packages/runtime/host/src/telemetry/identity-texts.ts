@@ -37,7 +37,7 @@ export function describeIdentityChange(change: IdentityChange): EventDescription
       return { id: 'log.set-aside', level: 'error', text, facts };
     }
     case 'kept': {
-      const text = `The cluster has begun epoch ${change.epoch} without this node's log, so the cluster lacks the writes that only this node had. It keeps its former files in the folder before-recovery of its data directory. To save those writes, follow "Read a kept log" in the manual: make a new data directory from a copy of the files, start the node on it without a network, and run hypersync snapshot save`;
+      const text = `The cluster has begun epoch ${change.epoch} without this node's log, so the cluster lacks the writes that only this node had. Shortly after it has entered that epoch, it moves its former files to the folder before-recovery of its data directory. To save those writes, follow "Read a kept log" in the manual: make a new data directory from a copy of the files, start the node on it without a network, and run hypersync snapshot save`;
       return { id: 'log.kept', level: 'warn', text, facts };
     }
     case 'waiting':

@@ -38,7 +38,8 @@ describe.for(ALL)('%s', (mechanism) => {
       fleet.world.kill('b');
       fleet.world.kill('c');
       await expect(fleet.setMembers('a', 'ab', { allowWeaker: true })).rejects.toThrow(/members remove b c --allow/);
-      await expect(fleet.setMembers('a', 'a')).rejects.toMatchObject({ code: 'HS-2055' });
+      const refusal = { code: 'HS-2055', message: expect.stringMatching(/^This change loses: /) };
+      await expect(fleet.setMembers('a', 'a')).rejects.toMatchObject(refusal);
       await fleet.setMembers('a', 'a', { allowWeaker: true });
       await fleet.write('a');
       await fleet.expectConverged('a');
