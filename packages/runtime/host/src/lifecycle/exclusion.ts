@@ -74,6 +74,8 @@ export function judgeRefusals(node: Draft): void {
 export function checkForOlderCluster(node: Draft): void {
   const { record, descriptor } = node.epoch!;
   const objectors = reportersOf(node, (report, id) => {
+    // A handshake arrives before the report, so the last report may be from another data directory with that name.
+    if (peerOf(node, id).introduction?.incarnation !== report.incarnation) return false;
     if (!isObjection(node, report) || leftoversOf(node).includes(id)) return false;
     const isOwnName = (expectedOf(node, id) ?? report.incarnation) === report.incarnation;
     return isOwnName && (isForeign(node, id) || (record.number === 1 && report.epoch > 1));

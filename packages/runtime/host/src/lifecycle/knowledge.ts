@@ -177,14 +177,17 @@ export function isObjection({ memory }: Lifecycle, { standing, expected }: Ident
   return !isWithoutData(standing) && expected !== null && expected !== memory.identity.incarnation;
 }
 
-/** Whether a peer has the data of another cluster. */
+/** Whether a peer has the data of another cluster. The handshake names the cluster only if the peer votes. */
 export function isForeign(node: Lifecycle, id: NodeId): boolean {
   const clusterId = clusterIdOf(node);
   const { introduction, report } = peerOf(node, id);
-  if (clusterId === null || introduction === null || introduction.incarnation === '') return false;
+  if (clusterId === null || introduction === null) return false;
   if (introduction.clusterId !== null) return introduction.clusterId !== clusterId;
+  if (report === null || introduction.epoch === 0) return false;
+  const isVoter = introduction.incarnation !== '';
+  if (report.clusterId !== null) return !isVoter && report.clusterId !== clusterId;
   // A cluster never loses its ID, so a later epoch without one is not its own.
-  return report?.standing === 'member' && report.clusterId === null && report.epoch > lastEpochOf(node);
+  return (!isVoter || report.standing === 'member') && Math.min(introduction.epoch, report.epoch) > lastEpochOf(node);
 }
 
 /** Whether a peer has another record of this node's epoch. */

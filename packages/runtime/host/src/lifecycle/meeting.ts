@@ -99,11 +99,7 @@ export function handshakeOf(node: Lifecycle): Handshake {
 }
 
 export function onHandshake(node: Draft, from: NodeId, handshake: Handshake): void {
-  const wasForeign = isForeign(node, from);
-  updatePeer(node, from, { introduction: parseIntroduction(handshake.life) });
-  // The handshake arrives first. Until the other messages follow, those of the foreign node would count as this one's.
-  if (wasForeign && !isForeign(node, from))
-    updatePeer(node, from, { report: null, announcement: null, aheadSince: null, earlyHandshakes: [] });
+  updatePeer(node, from, { introduction: parseIntroduction(handshake) });
   if (!acceptsMessage(node, from, 'life')) return;
   if (handshake.epoch <= announcedEpochOf(node)) return checkHandshake(node, from, handshake);
   const [first = handshake] = peerOf(node, from).earlyHandshakes;
@@ -117,10 +113,11 @@ export function checkEarlyHandshakes(node: Draft): void {
     for (const handshake of earlyHandshakes) checkHandshake(node, id, handshake);
 }
 
-function checkHandshake(node: Draft, from: NodeId, { epoch, record, life }: Handshake): void {
+function checkHandshake(node: Draft, from: NodeId, handshake: Handshake): void {
+  const { epoch, record } = handshake;
   if (epoch === 0 || epoch !== announcedEpochOf(node) || !isMemberOf(node.epoch!.record, from)) return;
   if (record !== node.epoch!.recordDigest) return updatePeer(node, from, { mismatch: 'stranger' });
-  const isKnown = recognize(node, from, parseIntroduction(life).incarnation);
+  const isKnown = recognize(node, from, parseIntroduction(handshake).incarnation);
   updatePeer(node, from, { mismatch: isKnown ? null : 'forgetful' });
   if (!isKnown) node.effects.push({ kind: 'send', to: from, message: { t: 'forgot', epoch } });
 }

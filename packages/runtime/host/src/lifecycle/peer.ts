@@ -10,7 +10,10 @@ export type Announcement = Extract<PeerMessage, { t: 'at' }>;
 export interface Introduction {
   /** Empty if the peer does not vote. */
   readonly incarnation: string;
+  /** Null if the peer does not vote, has no ID, or runs release 0.4.0 or an earlier one. */
   readonly clusterId: string | null;
+  /** The epoch of the peer's data; 0 while it waits for one. */
+  readonly epoch: number;
 }
 
 export interface RejoinRequest {
@@ -112,11 +115,11 @@ export function reportersOf(
 }
 
 /** Both go into one field of the handshake, because a released node drops a handshake with further fields. */
-export function formatIntroduction({ incarnation, clusterId }: Introduction): string {
+export function formatIntroduction({ incarnation, clusterId }: Omit<Introduction, 'epoch'>): string {
   return clusterId === null ? incarnation : `${incarnation}@${clusterId}`;
 }
 
-export function parseIntroduction(text: string): Introduction {
-  const [incarnation = '', clusterId = null] = text.split('@');
-  return { incarnation, clusterId };
+export function parseIntroduction({ life, epoch }: Handshake): Introduction {
+  const [incarnation = '', clusterId = null] = life.split('@');
+  return { incarnation, clusterId, epoch };
 }

@@ -1,9 +1,9 @@
 import type { HyperSyncError } from '@hypersync/base';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { describeNonMember } from '../../../network/src/peer/non-member.ts';
 import type { IdentityReport } from '../../src/epoch/identity.ts';
 import { presumedRemovedError, removedError } from '../../src/lifecycle/errors.ts';
-import { alarmsOf, conditionOf } from '../../src/lifecycle/explain.ts';
+import { alarmsOf, conditionOf, delayOf } from '../../src/lifecycle/explain.ts';
 import { describeEvent } from '../../src/telemetry/event-texts.ts';
 import { CLUSTER_ID, epochOf, memberIn, OWN } from './machine.ts';
 
@@ -69,17 +69,48 @@ it('a removal is an error if it is only presumed, or follows a conviction in the
   expect(levelOf(removedError('e', 4, genesis))).toBe('info');
 });
 
-it('a member of another cluster that returns wiped does not make this node withdraw by its former report', () => {
-  const node = memberIn(epochOf(1, 'abc', { mechanism: 'raft' }));
-  const forgotten = { clusterId: 'f'.repeat(32), members: ['a', 'b', 'c'] };
-  const { setup } = node.state;
-  const identity = { ...setup.identity!, clusterFile: { ...setup.identity!.clusterFile, forgotten } };
-  node.state = { ...node.state, setup: { ...setup, identity } };
-  const sent = node.effects.findLast((effect) => effect.kind === 'send' && effect.message.t === 'identity');
-  const report = { ...(sent as { message: IdentityReport }).message, incarnation: 'old', expected: 'former' };
-  node.hears('b', { t: 'life', epoch: 3, record: 'r3', life: `old@${forgotten.clusterId}` });
-  node.hears('b', { ...report, epoch: 3, clusterId: forgotten.clusterId });
-  expect(alarmsOf(node.state)).toEqual([{ kind: 'foreign-cluster', peer: 'b' }]);
-  node.hears('b', { t: 'life', epoch: 0, record: '', life: '' });
-  expect([node.state.phase.kind, alarmsOf(node.state)]).toEqual(['voting', []]);
+describe('a member of a rebuilt cluster that meets a member of the former one', () => {
+  const FORMER = 'f'.repeat(32);
+
+  function rebuilt() {
+    const node = memberIn(epochOf(1, 'abc', { mechanism: 'raft' }));
+    const { setup } = node.state;
+    const clusterFile = { ...setup.identity!.clusterFile, forgotten: { clusterId: FORMER, members: ['a', 'b', 'c'] } };
+    node.state = { ...node.state, setup: { ...setup, identity: { ...setup.identity!, clusterFile } } };
+    const sent = node.effects.findLast((effect) => effect.kind === 'send' && effect.message.t === 'identity');
+    const own = { ...(sent as { message: IdentityReport }).message, incarnation: 'old', expected: 'former' };
+    const meets = (life: string, report: Partial<IdentityReport> = {}) => {
+      node.hears('b', { t: 'life', epoch: 3, record: 'r3', life });
+      node.hears('b', { ...own, epoch: 3, clusterId: FORMER, ...report });
+      node.hears('b', { t: 'at', epoch: 3, digest: 'd3', runs: true });
+    };
+    return { node, meets };
+  }
+
+  it('keeps voting when that member returns wiped, and its handshake precedes its report', () => {
+    const { node, meets } = rebuilt();
+    meets(`old@${FORMER}`);
+    expect(alarmsOf(node.state)).toEqual([{ kind: 'foreign-cluster', peer: 'b' }]);
+    node.hears('b', { t: 'life', epoch: 0, record: '', life: '' });
+    expect([node.state.phase.kind, alarmsOf(node.state)]).toEqual(['voting', []]);
+  });
+
+  it.for([
+    ['is withdrawing', { standing: 'member' }],
+    ['runs on an old copy', { standing: 'lost' }],
+    ['is outdated, in a cluster without an ID', { standing: 'lost', clusterId: null }],
+  ] as const)('keeps serving, and raises an alarm, if that member %s', ([, report]) => {
+    const { node, meets } = rebuilt();
+    meets('', report);
+    node.passes(5);
+    expect([node.state.phase.kind, delayOf(node.state), node.downloads()]).toEqual(['voting', null, []]);
+    expect(alarmsOf(node.state)).toEqual([{ kind: 'foreign-cluster', peer: 'b' }]);
+  });
+
+  it('does not take an earlier report of its own cluster for an objection of that member', () => {
+    const { node, meets } = rebuilt();
+    meets(`own@${CLUSTER_ID}`, { incarnation: 'own', epoch: 1, clusterId: CLUSTER_ID });
+    node.hears('b', { t: 'life', epoch: 3, record: 'r3', life: `old@${FORMER}` });
+    expect(node.state.phase.kind).toBe('voting');
+  });
 });
