@@ -1,6 +1,7 @@
 /** @file Floods a cluster whose members have little memory, and throws if it does not bear that. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { ClientThread, type ThreadClient } from './client-thread.ts';
 import { startCluster, type LimitedNode } from './cluster.ts';
 import { clientsOf, type ListenerClient } from './listeners.ts';
 
@@ -8,7 +9,7 @@ const LARGE = 1_000_000;
 const SMALL = 256;
 /** A load lasts at least this long, and until the modest client has been served on every listener. */
 const LOAD_MS = 2500;
-/** The modest client begins once the greedy one has filled the queues. */
+/** The modest client begins this long after the greedy one's first answer or refusal, when the queues are full. */
 const HEAD_START_MS = 1250;
 const STARVED_MS = 60_000;
 const BACKOFF_MS = 1000;
@@ -30,7 +31,7 @@ class Traffic {
     this.#acknowledged = acknowledged;
   }
 
-  async write(client: ListenerClient, bytes: number): Promise<void> {
+  async write(client: Pick<ListenerClient, 'put'>, bytes: number): Promise<void> {
     const key = `written/${++Traffic.#lastKey}`;
     await client.put(key, bytes);
     this.#acknowledged.push(key);
@@ -92,6 +93,7 @@ interface Cluster {
   readonly nodes: readonly LimitedNode[];
   readonly flooded: readonly LimitedNode[];
   readonly acknowledged: string[];
+  readonly modestThread: ClientThread;
 }
 
 function requireAlive(nodes: readonly LimitedNode[], when: string): void {
@@ -102,14 +104,15 @@ function requireAlive(nodes: readonly LimitedNode[], when: string): void {
 }
 
 /** Returns a line for the report. */
-async function runLoad(name: LoadName, { nodes, flooded, acknowledged }: Cluster): Promise<string> {
+async function runLoad(name: LoadName, { nodes, flooded, acknowledged, modestThread }: Cluster): Promise<string> {
   using clients = new DisposableStack();
   const [greedy, modest] = [new Traffic(acknowledged), new Traffic(acknowledged)];
   clients.defer(() => [greedy, modest].forEach((traffic) => (traffic.isOver = true)));
   const unserved = new Set<string>();
-  const visit = async (node: LimitedNode, client: ListenerClient): Promise<void> => {
+  const visit = async (node: LimitedNode, client: ThreadClient): Promise<void> => {
     const place = `${client.name} of ${node.id}`;
     unserved.add(place);
+    while (greedy.answered + greedy.refused === 0 && !greedy.isOver) await sleep(50);
     await sleep(HEAD_START_MS);
     const calls = [
       ...[SMALL, LARGE].map((bytes) => () => modest.write(client, bytes)),
@@ -118,10 +121,10 @@ async function runLoad(name: LoadName, { nodes, flooded, acknowledged }: Cluster
     await Promise.all(calls.map((call) => modest.retry(call)));
     unserved.delete(place);
   };
-  for (const node of flooded) {
+  for (const node of flooded)
+    for (const client of await modestThread.clientsOf(node.as('modest'))) void visit(node, clients.use(client));
+  for (const node of flooded)
     for (const client of clientsOf(node.as('greedy'))) LOADS[name](clients.use(client), greedy);
-    for (const client of clientsOf(node.as('modest'))) void visit(node, clients.use(client));
-  }
 
   const began = performance.now();
   let peaks = nodes.map(() => 0);
@@ -176,6 +179,7 @@ export async function flood(
   report: (line: string) => void,
 ): Promise<void> {
   await using cleanup = new AsyncDisposableStack();
+  const modestThread = cleanup.use(new ClientThread());
   const nodes = await startCluster(launcher, cleanup);
   // This also loads the code of each listener.
   for (const client of nodes.flatMap((node) => clientsOf(node.as('modest')))) {
@@ -184,7 +188,7 @@ export async function flood(
   }
   const before = await nodes[0]!.leadership();
   nodes.sort((a, b) => Number(b.id === before.leader) - Number(a.id === before.leader));
-  const cluster: Cluster = { nodes, flooded: nodes.slice(0, 2), acknowledged: [] };
+  const cluster: Cluster = { nodes, flooded: nodes.slice(0, 2), acknowledged: [], modestThread };
   const absent = nodes[2]!;
   await absent.stop();
   report(`${before.leader} leads, and ${absent.id} is down`);
