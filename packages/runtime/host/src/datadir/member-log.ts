@@ -5,18 +5,19 @@ import { hasFeature } from '@hypersync/kv-model';
 import type { Disk, IntactRecords } from '@hypersync/storage';
 import type { Epoch, Genesis } from '../epoch/epoch.ts';
 import { periodsSince } from '../epoch/epoch-history.ts';
-import { hasForked, lineageOf, logEpochOf } from '../epoch/lineage.ts';
+import { hasForked, isContinuable, lineageOf, logEpochOf } from '../epoch/lineage.ts';
 import { writeImage } from '../epoch/state-import.ts';
 import type { NodeStorage } from './node-storage.ts';
 
 interface LogOwner {
   readonly self: NodeId;
+  readonly joins: boolean;
   readonly storage: NodeStorage;
   readonly plugin: (mechanism: string) => { readonly descriptor: Descriptor };
 }
 
 /**
- * Opens the log that a member uses in an epoch. If that continues an earlier epoch and the log is empty:
+ * Opens the log that a member uses in an epoch. If the log is empty, and the peers may already have writes:
  *
  * 1. The member is marked as catching up, so that it still knows after a restart with part of the state.
  * 2. If it was readmitted because its former log was damaged, the new log starts with what was intact of that one.
@@ -30,7 +31,7 @@ interface LogOwner {
  */
 export async function openMemberLog(genesis: Genesis, owner: LogOwner, open: () => Promise<Disk>): Promise<Disk> {
   const disk = await open();
-  if (genesis.transferred.kind !== 'continued' || disk.records !== 0) return disk;
+  if (disk.records !== 0 || !followsOthers(genesis, owner)) return disk;
   try {
     await owner.storage.markCatchingUp?.(logEpochOf(genesis, owner.self), true);
     const former = await readFormerLog(genesis, owner);
@@ -40,6 +41,13 @@ export async function openMemberLog(genesis: Genesis, owner: LogOwner, open: () 
     await disk.close();
   }
   return open();
+}
+
+/** A founder that joins has got the first epoch from its peers, so they have been running without it. */
+function followsOthers(genesis: Genesis, { joins, plugin }: LogOwner): boolean {
+  const { epoch, transferred } = genesis;
+  if (transferred.kind === 'continued') return true;
+  return joins && epoch.number === 1 && isContinuable({ genesis, descriptor: plugin(epoch.mechanism).descriptor });
 }
 
 /** Below this feature version, the member can be rolled back to a release whose plugins do not know the list. */

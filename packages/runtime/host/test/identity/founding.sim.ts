@@ -30,6 +30,24 @@ it('crdt: a founder gives silent peers three seconds to answer before it serves'
     await ready(world, 'a', 1000);
   }));
 
+it.for(['crdt', 'gossip'])(
+  '%s: a founder that joins the first epoch is ready only once it has caught up',
+  (mechanism) =>
+    inCluster(mechanism, 'abc', { late: ['c'] }, async (world) => {
+      await ready(world, 'ab');
+      await put(world, 'a', 'blue');
+      await world.simulation.pass(3000);
+      world.host('c').file = { ...world.host('c').file, joins: true };
+      world.loses = ({ to }) => to === 'c';
+      await world.join('c');
+      await world.simulation.pass(3000);
+      expect(world.node('c').unreadiness?.message).toContain('it is fetching the state from');
+      world.loses = () => false;
+      await ready(world, 'c');
+      expect(await valuesAt(world, 'c')).toEqual(['blue']);
+    }),
+);
+
 it('crdt: a founder that wrote before it learned the ID keeps its writes when it returns in a later epoch', () =>
   inCluster('crdt', 'abc', { late: ['a', 'b'] }, async (world) => {
     await put(world, 'c', 'blue');
