@@ -128,7 +128,7 @@ it('recover keeps the members that joined later, and names those that it leaves 
   expect(await recover('--members', 'a,z')).toMatchObject({ err: expect.stringMatching(/HS-1007[^]*"z" is neither/) });
   expect(JSON.parse((await recover('--output', 'json')).out)).toMatchObject({ members: ['a', 'b'], leftOut: [] });
   const together = (await recover('--members', 'a,b')).out;
-  expect(together).toMatch(/For each other member \("b"\): .*--join true/);
+  expect(together).toMatch(/For each other member \("b"\): .*copy its data directory.*wipe --force.*--join true/);
   expect(together).not.toContain('members add');
   const alone = (await recover('--members', 'a')).out;
   expect(alone).toMatch(/Its members are "a"\.\nIt leaves out .*: "b"\./);

@@ -99,16 +99,17 @@ interface Recovered {
 function nextSteps({ others, leftOut, unit, mechanism }: Recovered): readonly string[] {
   const flag = mechanism === null ? '' : ` --protocol-type ${mechanism}`;
   const setting = mechanism === null ? '' : ` and protocol.type: ${mechanism}`;
+  const stop = 'stop it, copy its data directory, which may have writes that this node lacks';
   const joinEmpty =
     unit === null
       ? `run hypersync wipe --force, and start it with hypersync serve --config node.yaml --join true${flag}`
       : `set join: true${setting} in node.yaml, run hypersync wipe --force, and start its service.`;
   return [
     unit === null ? 'Now start this node.' : `Now run systemctl start ${unit}.`,
-    ...(others.length > 0 ? [`For each other member (${quotedList(others)}): stop it, ${joinEmpty}`] : []),
+    ...(others.length > 0 ? [`For each other member (${quotedList(others)}): ${stop}, ${joinEmpty}`] : []),
     ...(leftOut.length > 0
       ? [
-          `To bring back a node that was left out (${quotedList(leftOut)}): stop it, copy its data directory, which may have writes that this node lacks, ${joinEmpty}`,
+          `To bring back a node that was left out (${quotedList(leftOut)}): ${stop}, ${joinEmpty}`,
           'Then add it with hypersync members add.',
         ]
       : []),

@@ -156,7 +156,7 @@ function quorumStep(node: Lifecycle): string {
     away.length === 0 ? 'If no data directory can be put back' : `Start ${away.join(', ')}. If that gives no quorum`;
   const last = lastResort(node);
   if (connected.length === 0)
-    return `No member has connected to it. If they run, check hypersync status on one of them: they may not reach its address, or another process may have its name. ${first}, ${last}.`;
+    return `No member has connected to it. If they run, check hypersync status on one of them. If that does not list this node, run hypersync members add there. Otherwise they may not reach its address, or another process may have its name. ${first}, ${last}.`;
   return `The members that have their data are no quorum without it. ${first}, ${last}.`;
 }
 

@@ -4,7 +4,7 @@ import type { EventDescription } from './event-description.ts';
 export function describeAlarm({ kind, peer }: IdentityAlarm): string {
   switch (kind) {
     case 'foreign-cluster':
-      return `Node "${peer}" belongs to another cluster with the same names. Stop the members of the cluster that you do not want, run hypersync wipe --force --forget-cluster on each, and start them with --join true`;
+      return `Node "${peer}" belongs to another cluster with the same names. Stop the members of the cluster that you do not want, copy their data directories if you need their writes, run hypersync wipe --force --forget-cluster on each, and start them with --join true`;
     case 'duplicate-member':
       return `Two processes run as node "${peer}". Stop the one that does not have the member's data`;
     case 'unproven-epoch':
