@@ -111,7 +111,7 @@ export function startAsking(node: Draft): void {
     node.asksUntil = node.facts.now + (commitsLocally(descriptor) ? BRIEF_ASK_MS : ASK_MS);
 }
 
-/** A restarted member stops asking when every other one has announced its epoch, is not running, or has had its time. */
+/** A restarted member stops asking when each peer has announced its epoch, is not running, or has had its time. */
 export function finishAsking(node: Draft): void {
   if (node.asksUntil === null) return;
   const isSilent = (id: NodeId): boolean => peerOf(node, id).announcement === null && !isOff(node, id);

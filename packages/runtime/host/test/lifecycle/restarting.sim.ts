@@ -8,7 +8,7 @@ it.for(['raft', 'crdt'])(
     const options = {
       mechanisms: [mechanism],
       nodes: ['a', 'b', 'c'],
-      reporting: true,
+      reporting: true as const,
       identity: {},
       featureVersion: FEATURE_VERSION,
     };
