@@ -37,6 +37,9 @@ const REFUSALS: Readonly<Record<RejoinRefusal, string>> = {
   'too-often': 'It has lost its data several times in a row, so the members readmit it once a minute. Check its disk.',
 };
 
+const JOIN_OTHER_CLUSTER =
+  'Its peers belong to another cluster. To join that one, stop it, copy its data directory if you need writes that only it has, run hypersync wipe --force --forget-cluster, and start it with --join true.';
+
 const REBUILD =
   'rebuild the cluster, which loses the writes that its backup lacks. Under quorum or a Byzantine mechanism, first run hypersync snapshot save FILE --local on each running member that has its data, and take the newest file. Otherwise take the latest backup. Check the file with hypersync snapshot verify FILE. Stop every member, copy any data directories and data keys that are left, and run hypersync wipe --force --forget-cluster on each. Start them, and run hypersync snapshot restore FILE --exact, and hypersync personal-data keys restore FILE --passphrase-file FILE if you have a key backup';
 
@@ -101,7 +104,13 @@ function explainReplaced({ setup, replacedIn }: Lifecycle): string {
 
 function explainOldCopy(node: Lifecycle): string {
   const { setup, epoch, memory } = node;
-  return `Node "${setup.self}" runs on an old copy of its data directory: that ends in epoch ${epoch!.record.number}, but its cluster file names epoch ${memory.cluster!.epoch}. It rejoins when it reaches the members that have that epoch (${othersOf(node).join(', ')}). If you have put every member back on purpose, stop them, delete their cluster files, and start them.`;
+  const problem = `Node "${setup.self}" runs on an old copy of its data directory: that ends in epoch ${epoch!.record.number}, but its cluster file names epoch ${memory.cluster!.epoch}.`;
+  if (meetsOnlyOtherCluster(node)) return `${problem} ${JOIN_OTHER_CLUSTER}`;
+  return `${problem} It rejoins when it reaches the members that have that epoch (${othersOf(node).join(', ')}). If you have put every member back on purpose, stop them, delete their cluster files, and start them.`;
+}
+
+function meetsOnlyOtherCluster(node: Lifecycle): boolean {
+  return intactPeersOf(node).length === 0 && connectedOf(node).some((id) => isForeign(node, id));
 }
 
 function explainFounder(node: Lifecycle): string | null {
@@ -119,8 +128,7 @@ function nextStep(node: Lifecycle): string {
   if (unproven.length > 0)
     return `Some nodes (${unproven.join(', ')}) claim a later epoch, but too few of the members that it knows confirm that. ${UNPROVEN_EPOCH_STEPS}.`;
   const [intact, connected] = [intactPeersOf(node), connectedOf(node)];
-  if (intact.length === 0 && connected.some((id) => isForeign(node, id)))
-    return 'Its peers belong to another cluster. To join that one, stop it, run hypersync wipe --force --forget-cluster, and start it with --join true.';
+  if (meetsOnlyOtherCluster(node)) return JOIN_OTHER_CLUSTER;
   const isRefused = links.some(({ problem }) => problem?.startsWith(codes.peerNotAMember) === true);
   if ((isRefused && connected.length === 0) || isRefusedByLaterEpoch(node))
     return 'The members do not list it. Run hypersync members add on one of them, or stop it and run hypersync wipe --force --forget-cluster.';

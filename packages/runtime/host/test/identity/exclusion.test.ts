@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { describeNonMember } from '../../../network/src/peer/non-member.ts';
 import type { IdentityReport } from '../../src/epoch/identity.ts';
 import { presumedRemovedError, removedError } from '../../src/lifecycle/errors.ts';
-import { alarmsOf, conditionOf, delayOf } from '../../src/lifecycle/explain.ts';
+import { alarmsOf, conditionOf, delayOf, explainWaiting } from '../../src/lifecycle/explain.ts';
 import { describeEvent } from '../../src/telemetry/event-texts.ts';
 import { CLUSTER_ID, epochOf, memberIn, OWN } from './machine.ts';
 
@@ -113,4 +113,13 @@ describe('a member of a rebuilt cluster that meets a member of the former one', 
     node.hears('b', { t: 'life', epoch: 3, record: 'r3', life: `old@${FORMER}` });
     expect(node.state.phase.kind).toBe('voting');
   });
+});
+
+it('a node on an old copy says so if its peers have founded another cluster', () => {
+  const { members, mechanism } = epochOf(3, 'abc');
+  const clusterFile = { clusterId: CLUSTER_ID, incarnation: OWN, epoch: 3, mechanism, members };
+  const node = memberIn(epochOf(2, 'abc'), { clusterFile });
+  expect(explainWaiting(node.state)).toMatch(/old copy.* It rejoins when it reaches/);
+  for (const id of 'bc') node.hears(id, { t: 'life', epoch: 1, record: 'r1', life: `${id}@${'f'.repeat(32)}` });
+  expect(explainWaiting(node.state)).toMatch(/old copy.* another cluster.* copy its data directory/);
 });
