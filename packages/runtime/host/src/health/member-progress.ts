@@ -19,7 +19,7 @@ const SAVE_MS = 60_000;
 /** Without a quorum, a single unnoticed old copy reuses the IDs of acknowledged writes, which is worth the delay. */
 const SAVE_WITHOUT_QUORUM_MS = 400;
 
-const onMarkFailed = bestEffortErrorHandler('Storing that the member has caught up');
+const onMarkFailed = bestEffortErrorHandler('Storing whether the member has caught up');
 
 export interface ProgressDeps {
   readonly self: NodeId;
@@ -193,7 +193,7 @@ export class MemberProgress {
     const { genesis } = member;
     const frontiers = new Frontiers(member, exchange, marks, () => onOutdated(genesis.epoch.number));
     const onChange = (): void => {
-      if (!member.isCatchingUp) catchUpMarks?.markCatchingUp?.(logEpochOf(genesis, self), false).catch(onMarkFailed);
+      catchUpMarks?.markCatchingUp?.(logEpochOf(genesis, self), member.isCatchingUp).catch(onMarkFailed);
       onArrivalChanged();
     };
     if (member.isCatchingUp) frontiers.awaitArrival({ reachOf, onChange });

@@ -57,6 +57,24 @@ describe.for(ALL)('a new member under %s', (mechanism) => {
       await expectReadyWithAllWrites(fleet, 'b');
     }));
 
+  it('keeps waiting for a peer that has returned, after a new epoch and a restart', () =>
+    inCluster(async (fleet) => {
+      const { world } = fleet;
+      await rejoinWithOlderState(fleet);
+      world.kill('a');
+      await ready(world, 'b');
+      await world.restart('a');
+      await world.waitFor(() => !world.node('b').isReady, 10_000, 'b stays ready');
+      const { number } = world.node('b').epoch;
+      await startBlank(world, 'c');
+      await world.waitFor(() => world.node('b').epoch.number > number, 10_000, 'c is not readmitted');
+      await world.restart('b');
+      await world.simulation.pass(2000);
+      expect(world.node('b').health.reason?.message).toContain('it is fetching the state from "a"');
+      world.loses = () => false;
+      await expectReadyWithAllWrites(fleet, 'b');
+    }));
+
   it('does not wait for a peer that is gone when it restarts', () =>
     inCluster(async (fleet) => {
       const { world } = fleet;
