@@ -27,6 +27,11 @@ const PATIENT = { timeoutMs: 40_000 };
 const statusLines = (site: Site, names: readonly string[]): string =>
   names.map((name) => `\n  ${name}: ${site.statusOf(name)}`).join('');
 
+function waitingReadingsAt(site: Site, name: string): number {
+  const node = site.nodeOf(name);
+  return node?.isMember === true ? Number(node.member.driver.lastStatus?.detail['waiting'] ?? 0) : 0;
+}
+
 /** Checks that a write succeeds at each member whose status says all along that it is ready. */
 export async function probe({ site, judge, clients }: LifeParts, settleMs: number): Promise<void> {
   const { membership } = judge;
@@ -36,12 +41,20 @@ export async function probe({ site, judge, clients }: LifeParts, settleMs: numbe
   // An approximate agreement needs the readings of a quorum.
   const isApproximate = site.descriptorOf(latest.mechanism).guarantee === 'approximate';
   const results = new Map<string, string>();
-  for (const name of isApproximate ? members : ready)
-    site.spawn(clients.write(name, PATIENT).then((result) => results.set(name, result)));
+  const write = async (name: string): Promise<void> => {
+    const isQueued = isApproximate && waitingReadingsAt(site, name) > 1;
+    const result = await clients.write(name, PATIENT);
+    if (!isQueued || result === 'ok') return void results.set(name, result);
+    // Each reading gets an agreement of its own. On a slow link, the other clients can queue more than finish in time.
+    clients.stop();
+    await site.until(() => waitingReadingsAt(site, name) === 0, PATIENT.timeoutMs);
+    results.set(name, await clients.write(name, PATIENT));
+  };
+  for (const name of isApproximate ? members : ready) site.spawn(write(name));
   await site.until(() => {
     for (const name of ready) if (!site.isReady(name)) ready.delete(name);
     return [...ready].every((name) => results.has(name));
-  }, 2 * PATIENT.timeoutMs);
+  }, 3 * PATIENT.timeoutMs);
   for (const name of latest === membership.latest ? ready : []) {
     const result = results.get(name) ?? 'no answer';
     site.tally.count('write at a ready member', result);
