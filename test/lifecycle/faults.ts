@@ -46,6 +46,7 @@ export class DataFaults {
   async lose(name: string, lost: 'disk' | 'host'): Promise<Outcome> {
     const { membership } = this.#judge;
     if (!membership.mayLose(name)) return BEYOND_MODEL;
+    const isUnseenVoter = this.#isUnseenVoter(name);
     await this.wipe(name, lost);
     const { file, clusterFile } = this.#site.world.host(name);
     if (file.joins || (clusterFile !== null && clusterFile.members.length > 1)) membership.joins(name);
@@ -55,7 +56,16 @@ export class DataFaults {
     // Below feature version 4 it votes at once, and only peers that know its former disk ignore that.
     else if (!this.#foundsWithId(name)) membership.strays(name);
     else if (this.#isQuorumOfFounders(name)) for (const one of this.#blankFounders()) membership.strays(one);
+    // The manual says that it counts as a late founder if no witness turns up.
+    else if (isUnseenVoter) membership.strays(name);
     return 'done';
+  }
+
+  /** Whether a founder has begun to vote in the first epoch, and no other host has stored that yet. */
+  #isUnseenVoter(name: string): boolean {
+    const { world, names } = this.#site;
+    if (this.#judge.membership.latest.number > 1 || world.host(name).directory.ids.clusterId === null) return false;
+    return names.every((peer) => world.host(peer).directory.ids.others[name] === undefined);
   }
 
   /** Replaces a host's data directory with an empty one, whether or not the fault model allows that. */
