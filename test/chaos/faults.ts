@@ -185,6 +185,8 @@ const damaged: Fault = {
       await cluster.serve(host);
       await cluster.back(host);
       if ((await cluster.report(host)).epoch === epoch) throw new Error(`${host} goes on with a damaged log`);
+      // The node leaves its former files to the operator. Two such copies would fill the small disk.
+      rmSync(join(cluster.dataOf(host), 'set-aside'), { recursive: true });
     };
   },
 };
