@@ -21,6 +21,16 @@ async function rejoinWithOlderState(fleet: Fleet) {
   );
 }
 
+/** Lets b become ready while a is down, and leaves it waiting again once a has returned. */
+async function awaitReturnedPeer(fleet: Fleet) {
+  const { world } = fleet;
+  await rejoinWithOlderState(fleet);
+  world.kill('a');
+  await ready(world, 'b');
+  await world.restart('a');
+  await world.waitFor(() => !world.node('b').isReady, 10_000, 'b stays ready');
+}
+
 async function expectReadyWithAllWrites(fleet: Fleet, id: string) {
   const expected = [...fleet.acknowledged];
   await fleet.world.waitFor(() => fleet.world.node(id).isReady, 15_000, `${id} is not ready`);
@@ -48,11 +58,7 @@ describe.for(ALL)('a new member under %s', (mechanism) => {
   it('does not wait for a peer that is gone, but waits again if that returns', () =>
     inCluster(async (fleet) => {
       const { world } = fleet;
-      await rejoinWithOlderState(fleet);
-      world.kill('a');
-      await ready(world, 'b');
-      await world.restart('a');
-      await world.waitFor(() => !world.node('b').isReady, 10_000, 'b stays ready');
+      await awaitReturnedPeer(fleet);
       world.loses = () => false;
       await expectReadyWithAllWrites(fleet, 'b');
     }));
@@ -60,11 +66,7 @@ describe.for(ALL)('a new member under %s', (mechanism) => {
   it('keeps waiting for a peer that has returned, after a new epoch and a restart', () =>
     inCluster(async (fleet) => {
       const { world } = fleet;
-      await rejoinWithOlderState(fleet);
-      world.kill('a');
-      await ready(world, 'b');
-      await world.restart('a');
-      await world.waitFor(() => !world.node('b').isReady, 10_000, 'b stays ready');
+      await awaitReturnedPeer(fleet);
       const { number } = world.node('b').epoch;
       await startBlank(world, 'c');
       await world.waitFor(() => world.node('b').epoch.number > number, 10_000, 'c is not readmitted');
