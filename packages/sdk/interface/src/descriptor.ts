@@ -136,6 +136,42 @@ export interface Descriptor<G extends Guarantee = Guarantee> {
   readonly limits?: SizeLimits;
   /** The settings whose change can drop the state. The host asks for consent, and saves the state first. */
   readonly resettingSettings?: readonly string[];
+  /**
+   * The settings that earlier builds had, each with its current name, or null if it was dropped. A host translates a
+   * cluster's settings before it passes them on, so the plugin handles only the current names.
+   */
+  readonly formerSettings?: Readonly<Record<string, string | null>>;
+  /**
+   * The formats of its own messages and records that this build can use; see `MechanismInit.format`. The default is
+   * format 1 only.
+   */
+  readonly formats?: FormatRange;
+}
+
+/** A range of a mechanism's own format versions. Both ends are included. */
+export interface FormatRange {
+  readonly min: number;
+  readonly max: number;
+}
+
+export function formatsOf({ formats }: Pick<Descriptor, 'formats'>): FormatRange {
+  return formats ?? { min: 1, max: 1 };
+}
+
+/**
+ * Translates settings that may have been written for an earlier build. If a setting is present under both names, the
+ * value under the current name is kept.
+ */
+export function currentSettings<Value>(
+  { formerSettings = {} }: Pick<Descriptor, 'formerSettings'>,
+  settings: Readonly<Record<string, Value>>,
+): Record<string, Value> {
+  const entries = Object.entries(settings).flatMap(([key, value]): [string, Value][] => {
+    if (!Object.hasOwn(formerSettings, key)) return [[key, value]];
+    const name = formerSettings[key] ?? null;
+    return name === null || Object.hasOwn(settings, name) ? [] : [[name, value]];
+  });
+  return Object.fromEntries(entries);
 }
 
 /** Whether a driver whose clock has a known error bound should pass a `clock` input before every batch. */

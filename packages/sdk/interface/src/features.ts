@@ -14,4 +14,6 @@ export const MECHANISM_FEATURES = {
   rangeDigests: 4,
   /** Capped stakes also count for ending an epoch, for snapshots, for the expiry of leases and for certificates. */
   cappedVotes: 5,
+  /** The host passes the mechanism's own format. */
+  ownFormats: 5,
 } as const;

@@ -20,11 +20,12 @@ export type {
   Complexity,
   Descriptor,
   FaultBounds,
+  FormatRange,
   OperationSpec,
   ReadLevel,
   Timing,
 } from './descriptor.ts';
-export { applicationOperations, wantsClock } from './descriptor.ts';
+export { applicationOperations, currentSettings, formatsOf, wantsClock } from './descriptor.ts';
 export type {
   CryptoRequest,
   Decision,

@@ -30,6 +30,12 @@ export interface MechanismInit {
    * version 3.
    */
   readonly featureVersion?: number;
+  /**
+   * The mechanism's own format, which is the same on all members throughout an epoch, and 1 if absent. Other members
+   * may run any build that supports it, so a mechanism sends a new message or writes a new record only from the format
+   * on that introduced it. State that it inherits from the previous epoch may have an earlier format.
+   */
+  readonly format?: number;
   /** Present if this epoch continues the previous one without a seal. */
   readonly lineage?: Lineage;
 }

@@ -3,6 +3,7 @@
  * caller owns, and throws a TypeError or RangeError for a value that the interface does not allow. Each decoder reads
  * exactly one value, and throws a RangeError for bytes that no encoder would produce.
  */
+import { MECHANISM_FEATURES } from '../features.ts';
 import type { VersionVector } from '../guarantee.ts';
 import type { Input } from '../inputs.ts';
 import type { ConfigProblem, DurableImage, MechanismInit, Status } from '../mechanism.ts';
@@ -200,6 +201,7 @@ export function encodeInit(writer: AbiWriter, init: MechanismInit, image: Durabl
   });
   // Recordings without these fields must still decode, so they are last and optional.
   if (init.featureVersion !== undefined) writer.uint(init.featureVersion);
+  if (hasFormat(init)) writer.uint(init.format ?? 1);
   if (init.lineage !== undefined) writeLineage(writer, init.lineage);
 }
 
@@ -211,9 +213,15 @@ export function decodeInit(bytes: Uint8Array): { readonly init: MechanismInit; r
   const config = readObject(reader);
   const image = new Map(reader.list(() => [reader.text(), reader.bytes()] as const));
   const features = reader.isAtEnd ? {} : { featureVersion: reader.uint() };
+  const number = hasFormat(features) ? reader.uint() : 1;
+  const format = number === 1 ? {} : { format: number };
   const lineage = reader.isAtEnd ? {} : { lineage: readLineage(reader) };
   reader.end();
-  return { init: { self, members, epoch, seed, now, applied, config, ...features, ...lineage }, image };
+  return { init: { self, members, epoch, seed, now, applied, config, ...features, ...format, ...lineage }, image };
+}
+
+function hasFormat({ featureVersion = 1 }: Pick<MechanismInit, 'featureVersion'>): boolean {
+  return featureVersion >= MECHANISM_FEATURES.ownFormats;
 }
 
 /** Encodes the arguments of `validateConfig`. */
