@@ -3,6 +3,7 @@ import type { Transport } from '@hypersync/network';
 import type { ForgottenCluster, RememberedCluster } from '../../packages/runtime/host/src/datadir/cluster-file.ts';
 import type { Node } from '../../packages/runtime/host/src/node/node.ts';
 import type { Incarnation, SimulatedDataDirectory } from './data-directory.ts';
+import type { Installed } from './mechanisms.ts';
 
 /** The settings of a node's configuration file that differ between hosts. */
 export interface NodeFile {
@@ -24,6 +25,8 @@ export interface HostFiles {
 /** A machine that runs one node. Its name is its address, and is the node's ID unless the host is a clone. */
 export interface SimulatedHost extends HostFiles {
   readonly name: string;
+  /** What its next process runs, if that is not what the world has installed. */
+  installed?: Installed;
   /** The parts of the node's latest process. They are absent until it has got that far. */
   incarnation?: Incarnation;
   node?: Node;

@@ -41,11 +41,19 @@ export interface Tuning {
   readonly smallParts?: boolean;
   /** Keeps the durations of the tier. Otherwise each is divided by five. */
   readonly realDurations?: boolean;
+  /** Turns mechanisms into those of another release. */
+  readonly builds?: Readonly<Record<string, Build>>;
+}
+
+export interface Build {
+  readonly plugin?: (plugin: MechanismPlugin) => MechanismPlugin;
+  /** Overrides defaults. Null removes one. */
+  readonly defaults?: Readonly<Record<string, string | number | boolean | null>>;
 }
 
 /** Loads this repository's mechanisms with a tier's configuration. It reads files, so call it outside a simulation. */
 export async function mechanismsAt(ids: readonly string[], tuning: Tuning = {}): Promise<Installed> {
-  const all = await Promise.all([...new Set(ids)].map(load));
+  const all = await Promise.all([...new Set(ids)].map((id) => load(id, tuning.builds?.[id])));
   const plugins = new Map(all.map(({ plugin }) => [plugin.descriptor.id, plugin]));
   return {
     host: await fixtureHost(all.map(({ made }) => tuned(made, tuning))),
@@ -55,7 +63,7 @@ export async function mechanismsAt(ids: readonly string[], tuning: Tuning = {}):
 
 function tuned(
   made: PluginFixture,
-  { shortLogs = false, smallParts = false, realDurations = false }: Tuning,
+  { shortLogs = false, smallParts = false, realDurations = false, builds }: Tuning,
 ): PluginFixture {
   return {
     ...made,
@@ -63,16 +71,20 @@ function tuned(
       const entry = made.edit!(original);
       const config = realDurations ? entry.config : quick(entry.config);
       const { id } = made.descriptor;
-      return { ...entry, config: { ...config, ...(shortLogs && SHORT_LOGS[id]), ...(smallParts && SMALL_PARTS[id]) } };
+      const tunings = { ...(shortLogs && SHORT_LOGS[id]), ...(smallParts && SMALL_PARTS[id]) };
+      const all = Object.entries({ ...config, ...tunings, ...builds?.[id]?.defaults });
+      return { ...entry, config: Object.fromEntries(all.filter(([, value]) => value !== null)) };
     },
   };
 }
 
-async function load(id: string): Promise<{ made: PluginFixture; plugin: MechanismPlugin }> {
+async function load(id: string, build: Build = {}): Promise<{ made: PluginFixture; plugin: MechanismPlugin }> {
   const { profile } = catalog.mechanisms.find((mechanism) => mechanism.id === id)!;
   const config = effectiveConfig(catalog, 'qm-venture', id);
-  const made: PluginFixture = { ...(await realMechanism(id)), edit: (entry) => ({ ...entry, config, profile }) };
-  return { made, plugin: await importPlugin(made.source) };
+  const { source } = await realMechanism(id);
+  const original = await importPlugin(source);
+  const plugin = build.plugin?.(original) ?? original;
+  return { made: { source, descriptor: plugin.descriptor, edit: (entry) => ({ ...entry, config, profile }) }, plugin };
 }
 
 function quick<T extends Readonly<Record<string, unknown>>>(config: T): T {

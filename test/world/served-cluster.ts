@@ -149,7 +149,7 @@ export class SimulatedMember extends Member {
     const { world, folder } = this.#deps;
     const machine = { cwd: folder, ownRoot: folder, clock: systemClock, random: systemRandom };
     const environment = { ...machine, env: { CONSENSUS_CONFIG: this.configuration } };
-    return runOf(await programWith(environment, Promise.resolve(world.installed.host), ...args));
+    return runOf(await programWith(environment, Promise.resolve(world.installedAt(this.id).host), ...args));
   }
 
   /** Starts a node that is not running: a joiner, a late founder or one that was killed. */
@@ -164,7 +164,7 @@ export class SimulatedMember extends Member {
     const { world, options } = this.#deps;
     const addresses = { apiAddress: new URL(this.api).host, clientAddress: this.clientAddress };
     const audit = options.audited && { auditDir: join(this.#dataDir, 'audit') };
-    const served = { host: world.installed.host, credentials: null, ...addresses, ...audit };
+    const served = { host: world.installedAt(this.id).host, credentials: null, ...addresses, ...audit };
     this.#hasRun = true;
     this.#services = await serveEmbeddedNode(this.node, served, catalog);
   }

@@ -6,7 +6,7 @@ import { NO_CLUSTER_FILE, type RememberedCluster } from '../../packages/runtime/
 import { isLogLost } from '../../packages/runtime/host/src/datadir/recovery-steps.ts';
 import { canReadmit } from '../../packages/runtime/host/src/datadir/set-aside.ts';
 import type { ClusterMember, Epoch, Genesis } from '../../packages/runtime/host/src/epoch/epoch.ts';
-import { nextFeatures } from '../../packages/runtime/host/src/epoch/features.ts';
+import { firstRecord } from '../../packages/runtime/host/src/epoch/first-epoch.ts';
 import type { GovernanceSettings } from '../../packages/runtime/host/src/epoch/governance-record.ts';
 import type { NodeEvent } from '../../packages/runtime/host/src/epoch/node-event.ts';
 import { decodePeerMessage, PEER_CHANNEL } from '../../packages/runtime/host/src/epoch/peer-messages.ts';
@@ -16,11 +16,13 @@ import type { IdentitySettings } from '../../packages/runtime/host/src/lifecycle
 import { requiredAuthorizers } from '../../packages/runtime/host/src/migration/compatibility.ts';
 import type { Migration, MigrationTarget } from '../../packages/runtime/host/src/migration/coordinator.ts';
 import { Node } from '../../packages/runtime/host/src/node/node.ts';
+import { requireFeatureSupport } from '../../packages/runtime/host/src/node/plugin-support.ts';
 import { EventStream } from '../../packages/runtime/host/src/primitives/event-stream.ts';
 import { ChangeNotifier } from '../../packages/runtime/host/src/primitives/notifier.ts';
 import { systemTime, type Time } from '../../packages/runtime/host/src/primitives/time.ts';
+import { salvageFor, type Departure } from '../../packages/runtime/host/src/recovery/leave-mechanism.ts';
 import { recoveredMembers, type MemberChoice } from '../../packages/runtime/host/src/recovery/recovered-members.ts';
-import { beginRecovered, salvageEntry } from '../../packages/runtime/host/src/recovery/salvage.ts';
+import { beginRecovered } from '../../packages/runtime/host/src/recovery/salvage.ts';
 import { describeEvent } from '../../packages/runtime/host/src/telemetry/event-texts.ts';
 import { SEED } from '../seed.ts';
 import { SimulatedDataDirectory, type Incarnation } from './data-directory.ts';
@@ -162,6 +164,10 @@ export class World {
     return this.#hosts.get(name)!;
   }
 
+  installedAt(name: string): Installed {
+    return this.#hosts.get(name)?.installed ?? this.installed;
+  }
+
   /** Adds a host that is not running yet. */
   addHost(name: string, files: HostFiles): void {
     this.#hosts.set(name, { ...files, name });
@@ -281,23 +287,20 @@ export class World {
   }
 
   /** Does what `hypersync recover --force-new-cluster` does on a stopped node. */
-  async recover(id: NodeId, choice: MemberChoice = 'last-epoch'): Promise<Epoch> {
+  async recover(id: NodeId, choice: MemberChoice = 'last-epoch', departure?: Departure): Promise<Epoch> {
     const { directory, file } = this.host(id);
-    const { host, plugins } = this.installed;
+    const { host, plugins } = this.installedAt(id);
     const storage = await directory.open({ isOver: false, step: () => {} });
-    const realms = {
-      open: (plugin: { readonly id: string }) => openRealm(this.simulation, plugins.get(plugin.id)!),
-      end: async () => {},
-    };
+    const realms = { open: (plugin: { readonly id: string }) => openRealm(this.simulation, plugins.get(plugin.id)!) };
     const deps = { host, self: file.id, machine: this.#newMachine(), realms, random: this.#random };
-    const salvaged = await salvageEntry(directory.latest!, storage, deps);
+    const { last: salvaged, next } = await salvageFor(departure)(directory.latest!, storage, deps);
     const own = this.member(file.id);
     const peers = file.peers.filter((peer) => peer !== file.id).map((peer) => this.member(peer));
     // A real node derives its public key from its signing key, which a simulated one lacks.
     const members = recoveredMembers(salvaged, { nodeId: own.id, weight: own.weight, peers }, choice).map((member) =>
       member.id === own.id ? { ...member, publicKey: own.publicKey } : member,
     );
-    const bootstrap = { ...salvaged.epoch, members };
+    const bootstrap = { ...next, members };
     return beginRecovered(salvaged, { storage, bootstrap, self: file.id }, this.#random);
   }
 
@@ -370,8 +373,9 @@ export class World {
 
   async #load(host: SimulatedHost, incarnation = this.#newIncarnation(host)): Promise<Node> {
     const { faulty, reporting, geometry, wrongKey } = this.#options;
-    const { simulation, installed } = this;
+    const { simulation } = this;
     const { name, file, directory } = host;
+    const installed = this.installedAt(name);
     const { epoch, ledger } = directory.latest?.genesis ?? this.firstEpoch(file);
     const node = new Node(
       {
@@ -380,7 +384,7 @@ export class World {
         joins: file.joins,
         ...(this.#options.identity && { identity: this.#identityOf(host, incarnation) }),
         plugin: (wanted) => installed.host.plugin(wanted),
-        admit: () => {},
+        admit: (next) => requireFeatureSupport(installed.host, next),
         openRealm: (plugin) => openRealm(simulation, installed.plugins.get(plugin.id)!, faulty?.[name]),
         storage: await directory.open(incarnation),
         addressOf: this.#options.addressOf ?? (() => ''),
@@ -417,13 +421,13 @@ export class World {
   }
 
   /** Returns the epoch that a node founds from its configuration. */
-  firstEpoch({ peers, mechanism }: NodeFile): Pick<Genesis, 'epoch' | 'ledger'> {
+  firstEpoch({ id, peers, mechanism }: NodeFile): Pick<Genesis, 'epoch' | 'ledger'> {
     const { featureVersion = 1, store, governance, mechanisms } = this.#options;
-    const { entry, descriptor } = this.installed.host.plugin(mechanism);
-    const config = { ...(entry.config as Epoch['config']), ...(mechanism === mechanisms[0] && this.#options.config) };
-    const members = peers.map((id) => this.member(id));
-    const epoch = { number: 1, mechanism, config, members, ...nextFeatures(null, { featureVersion, store }) };
-    return governEpoch(withGovernance(epoch, descriptor, null, governance), descriptor, null);
+    const plugin = this.installedAt(id).host.plugin(mechanism);
+    const config = mechanism === mechanisms[0] ? this.#options.config : {};
+    const members = peers.map((peer) => this.member(peer));
+    const epoch = firstRecord(plugin, members, { config, featureVersion, store });
+    return governEpoch(withGovernance(epoch, plugin.descriptor, null, governance), plugin.descriptor, null);
   }
 
   #newMachine(): StateMachine {

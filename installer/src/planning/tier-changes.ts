@@ -1,5 +1,7 @@
-import { isDeepStrictEqual } from 'node:util';
 import type { TierManifest } from '@hypersync/manifest';
+
+const APPLIED =
+  'a cluster at feature version 5 or later applies them once all its members run this release, except where its operator has chosen a value';
 
 /** Warns about a lower node limit, and about settings that change. */
 export function describeTierChanges(installed: TierManifest | null, next: TierManifest): readonly string[] {
@@ -8,8 +10,10 @@ export function describeTierChanges(installed: TierManifest | null, next: TierMa
   const limit = `the node limit goes from ${installed.maxNodes || 'unlimited'} to ${next.maxNodes}; a node of a larger cluster cannot be restarted on this release`;
   const settings = next.plugins.flatMap(({ name, mechanism, config }) => {
     const old = installed.plugins.find((plugin) => plugin.name === name)?.config ?? config;
-    const keys = Object.keys(old).filter((key) => !isDeepStrictEqual(old[key], config[key]));
-    return keys.length === 0 ? [] : [`the default settings of ${mechanism.id} change: ${keys.join(', ')}`];
+    const changes = compare('', old, config).map((one) => `${one.name} ${one.from ?? 'none'} -> ${one.to ?? 'none'}`);
+    return changes.length === 0
+      ? []
+      : [`the default settings of ${mechanism.id} change: ${changes.join(', ')}; ${APPLIED}`];
   });
   return [...(isLowered ? [limit] : []), ...settings];
 }

@@ -1,7 +1,9 @@
 import { examples } from '@hypersync/base/command-line';
 import { Option } from 'commander';
 import type { Needs } from '../commands/advice.ts';
+import type { InfoFlags } from '../commands/catalogue.ts';
 import type { Add } from './add.ts';
+import { viaApi } from './cluster.ts';
 
 /** Registers the commands for choosing a mechanism. None needs a node, and only `list` needs an installation. */
 export function addCatalogue(add: Add): void {
@@ -17,13 +19,13 @@ export function addCatalogue(add: Add): void {
     .option('--tier <tier>', 'list the mechanisms of this tier, whether installed or not')
     .option('--generation <number>', 'use this generation instead of the current one')
     .addHelpText('after', examples('hypersync list', 'hypersync list PRO'));
-  add<{ tier?: string }>(
-    'info <mechanism>',
-    'show the guarantees, requirements and settings of a mechanism',
-    async (context, flags, [id]) => (await offline()).info(context, flags, id!),
-  )
-    .option('--tier <tier>', 'show the defaults of this tier')
-    .addHelpText('after', examples('hypersync info raft'));
+  viaApi(
+    add<InfoFlags>(
+      'info <mechanism>',
+      'show the guarantees, requirements and settings of a mechanism',
+      async (context, flags, [id]) => (await offline()).info(context, flags, id!),
+    ).option('--tier <tier>', 'show the defaults of this tier instead of the values in force'),
+  ).addHelpText('after', examples('hypersync info raft'));
   add(
     'tier-info [tier]',
     'show the mechanisms, node limit, required evidence and support of one tier or all',

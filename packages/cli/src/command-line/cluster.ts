@@ -85,18 +85,13 @@ function addMembers(add: Add): void {
     );
 }
 
-const PROTOCOL_CONFIG = [
-  '--protocol-config <json>',
-  'overrides for the default configuration of the mechanism',
-] as const;
-
 function addSelect(add: Add): void {
   viaApi(
     add<SelectFlags>(
       'select <mechanism> [tier]',
       'select the mechanism for a cluster that has not formed yet; a tier, if given, must include it',
       async (context, flags, [id, tier]) => (await online()).select(context, flags, id!, tier),
-    ).option(...PROTOCOL_CONFIG),
+    ).option('--protocol-config <json>', 'overrides for the default configuration of the mechanism'),
   ).addHelpText('after', examples('hypersync select raft --api http://127.0.0.1:8000'));
 }
 
@@ -108,7 +103,7 @@ function addMigrate(add: Add): void {
   const withTarget = (name: MigrateAction, summary: string): Command =>
     action(name, summary, `${name} --to paxos`)
       .option('--to <mechanism>', 'target mechanism (required)')
-      .option(...PROTOCOL_CONFIG);
+      .option('--protocol-config <json>', 'settings of the mechanism to change; null returns one to its default');
   viaApi(withTarget('plan', 'show whether a migration is possible and what it loses, without changing anything'));
   asChange(
     withTarget('start', 'migrate, and wait until the new mechanism runs').option(
@@ -141,12 +136,11 @@ function addFeatureVersion(add: Add): void {
     add<FeatureVersionFlags>(name, summary, async (context, flags) =>
       (await online()).featureVersion(context, flags, name),
     );
-  viaApi(action('show', 'show the feature version, and whether it can be raised')).addHelpText(
-    'after',
-    examples('hypersync feature-version show'),
-  );
+  viaApi(
+    action('show', "show the feature version and the mechanism's format, and whether they can be raised"),
+  ).addHelpText('after', examples('hypersync feature-version show'));
   asChange(
-    action('raise', 'raise the feature version after upgrading every member')
+    action('raise', "raise the feature version and the mechanism's format after upgrading every member")
       .option('--yes', 'confirm the raise, which cannot be undone')
       .option('--allow-weaker', 'accept that gossip drops the events that a read no longer returns'),
   ).addHelpText('after', examples('hypersync feature-version raise --yes'));

@@ -45,6 +45,8 @@ export function addDiagnostics(add: Add): void {
     .option('--data-dir <dir>', 'data directory (default: that of the service, or else of the configuration)')
     .option('--members <names>', 'members to keep, separated by commas (default: those of the last epoch)')
     .option('--force-new-cluster', 'confirm that the lost members will never return')
+    .option('--to <mechanism>', 'start with another mechanism, because the plugin of the present one keeps crashing')
+    .option('--allow-weaker', 'with --to, accept a state without the writes that the plugin cannot read')
     .addHelpText('after', RECOVER);
   add<WipeFlags>('wipe', 'destroy the data and the data keys of a removed node', async (context, flags) =>
     (await online()).wipe(context, flags),
@@ -86,6 +88,7 @@ A node that was left out must also be added with hypersync members add.
 Examples:
   hypersync recover --config node.yaml --force-new-cluster
   hypersync recover --config node.yaml --force-new-cluster --members a         # the other hosts are gone
+  hypersync recover --config node.yaml --force-new-cluster --to raft           # the plugin keeps crashing
   hypersync recover --config /etc/hypersync/a/node.yaml --force-new-cluster    # a service
 `;
 

@@ -15,6 +15,7 @@ import {
 } from '@hypersync/manifest';
 import { activeCatalog, noteOtherTiers } from '../catalog.ts';
 import type { Context } from '../context.ts';
+import type { NodeFlags } from '../remote/endpoints.ts';
 import { table, wrapLists } from '../report.ts';
 import { shellCommand } from '../shell-command.ts';
 
@@ -55,8 +56,12 @@ export function nodeRange({ minNodes, maxNodes }: { readonly minNodes: number; r
   return `${minNodes}${maxNodes === 0 ? '+' : `-${maxNodes}`} nodes`;
 }
 
-/** Shows a mechanism's guarantees, requirements and settings. */
-export async function info(context: Context, flags: { readonly tier?: string }, id: string): Promise<number> {
+export interface InfoFlags extends NodeFlags {
+  readonly tier?: string;
+}
+
+/** Shows a mechanism's guarantees, requirements and defaults, and its settings in a cluster that runs it. */
+export async function info(context: Context, flags: InfoFlags, id: string): Promise<number> {
   const { report } = context;
   const catalog = activeCatalog(context);
   const mechanism = offeredMechanism(catalog, id);
@@ -65,7 +70,10 @@ export async function info(context: Context, flags: { readonly tier?: string }, 
   const config = effectiveConfig(catalog, tier, id);
   const { number: _number, defaults: _defaults, declared: _declared, ...facts } = mechanism;
   const body = { schemaVersion: 1, kind: 'mechanism', ...facts, ...usageOf(mechanism, config), tier, config } as const;
-  report.result(body, `${factsText(mechanism, config)}\n\n${configText(config, tierName(tier))}\n\n${nextSteps(id)}`);
+  const { askInForce, inForceText } = await import('./settings-in-force.ts');
+  const inForce = flags.tier === undefined ? await askInForce(context, flags, id) : null;
+  const settings = inForce === null ? [configText(config, tierName(tier)), nextSteps(id)] : [inForceText(id, inForce)];
+  report.result({ ...body, ...(inForce && { inForce }) }, [factsText(mechanism, config), ...settings].join('\n\n'));
   return 0;
 }
 

@@ -17,6 +17,17 @@ interface InUse {
   readonly epoch: number;
   /** Nodes of release 0.1.0 do not report it. */
   readonly featureVersion?: number;
+  /** The mechanism's own format, and the newest of the node's plugin. Nodes of earlier releases report neither. */
+  readonly format?: number;
+  readonly newestFormat?: number;
+}
+
+/** What a raise changes. */
+interface Raise {
+  readonly target: { readonly mechanism: string; readonly featureVersion: number; readonly format?: number };
+  /** The versions that rise, as a noun phrase. */
+  readonly subject: string;
+  readonly consequence: string;
 }
 
 interface Readiness {
@@ -29,7 +40,6 @@ interface Readiness {
 }
 
 const READY: Readiness = { problems: {}, reason: null };
-const CONSEQUENCE = 'This cannot be undone: afterwards, no member can be rolled back to a release before 0.5.0.';
 const NO_EPOCH_END_REMEDY =
   'A raise starts a new epoch. Ask your vendor for a build of the mechanism that can end one.';
 /** What each feature version adds, worded to follow its number. */
@@ -40,10 +50,16 @@ const ADDITIONS: ReadonlyMap<number, string> = new Map([
     'recognizes a retry whose result is gone, keeps the remaining time of leases, frees disk space when idle, and serves Byzantine reads without a log entry',
   ],
   [4, 'adds cluster IDs, lets members rejoin after losing their data, and revokes certificates'],
-  [5, 'applies the cap of proof-of-stake to changes of the cluster, snapshots and certificates'],
+  [
+    5,
+    "follows the vendor's changed defaults, lets a mechanism raise its own format, and applies the cap of proof-of-stake to changes of the cluster, snapshots and certificates",
+  ],
 ]);
 
-/** Shows the cluster feature version and whether it can be raised. The action `raise` raises it to the newest. */
+/**
+ * Shows the cluster feature version and the mechanism's format, and whether they can be raised. The action `raise`
+ * raises both to the newest.
+ */
 export async function featureVersion(
   context: Context,
   flags: FeatureVersionFlags,
@@ -51,38 +67,69 @@ export async function featureVersion(
 ): Promise<number> {
   const remote = remoteOf(context, flags);
   const inUse = await remote.request<InUse>('GET', '/v1/cluster/mechanism');
-  const { mechanism, epoch, featureVersion: current = 1 } = inUse;
-  const print = (version: number, { problems, reason }: Readiness, text: string): number => {
-    const facts = { featureVersion: version, newest: FEATURE_VERSION, changed: version !== current, problems, reason };
+  const { epoch, featureVersion: current = 1, format = 1, newestFormat = format } = inUse;
+  const print = (changed: boolean, { problems, reason }: Readiness, text: string): number => {
+    const versions = changed
+      ? { featureVersion: FEATURE_VERSION, format: newestFormat }
+      : { featureVersion: current, format };
+    const facts = { ...versions, newest: FEATURE_VERSION, newestFormat, changed, problems, reason };
     context.report.result({ schemaVersion: 1, kind: 'feature-version', ...facts }, text);
     return 0;
   };
-  if (current >= FEATURE_VERSION)
-    return print(current, READY, `The cluster is at feature version ${current}, the newest.`);
-  const readiness = await readinessOf(remote, inUse);
-  if (action === 'show') return print(current, readiness, readinessText(current, readiness));
+  const raise = raiseOf(inUse);
+  if (raise === null)
+    return print(
+      false,
+      READY,
+      [`The cluster is at feature version ${current}, the newest.`, ...formatLines(inUse)].join('\n'),
+    );
+  const readiness = await readinessOf(remote, inUse, raise);
+  if (action === 'show') return print(false, readiness, readinessText(inUse, raise, readiness));
+  const what = current < FEATURE_VERSION ? 'feature version' : 'format';
   if (readiness.reason !== null)
-    throw new HyperSyncError(codes.migrationNotPossible, `The feature version cannot be raised: ${readiness.reason}.`, {
+    throw new HyperSyncError(codes.migrationNotPossible, `The ${what} cannot be raised: ${readiness.reason}.`, {
       hint: `${remedyFor(readiness)} Nothing has changed.`,
     });
   if (flags.yes !== true)
     throw new HyperSyncError(
       codes.confirmationRequired,
-      `Every member is ready for feature version ${FEATURE_VERSION}. ${CONSEQUENCE} Nothing has changed yet.`,
+      `Every member is ready for ${raise.subject}. ${raise.consequence} Nothing has changed yet.`,
       { hint: 'Save a backup with hypersync snapshot save FILE, then repeat this command with --yes.' },
     );
   const { allowWeaker } = flags;
   const change = { words: ['feature-version', 'raise'], flags: { yes: true, allowWeaker } };
-  const target = { mechanism, fromEpoch: epoch, featureVersion: FEATURE_VERSION };
+  const target = { ...raise.target, fromEpoch: epoch };
   await changeEpoch(context, flags, change, allowWeaker === true ? { ...target, allowWeaker } : target);
-  return print(FEATURE_VERSION, READY, `The cluster is now at feature version ${FEATURE_VERSION}.`);
+  return print(true, READY, `The cluster is now at ${raise.subject}.`);
 }
 
-/** Has every member run its preflight checks for the newest feature version. */
-async function readinessOf(remote: Remote, { mechanism, featureVersion: current }: InUse): Promise<Readiness> {
+/** Returns null if the cluster has the newest of both. */
+function raiseOf({ mechanism, featureVersion: current = 1, format = 1, newestFormat = format }: InUse): Raise | null {
+  const steps: (readonly [subject: string, tooOld: string])[] = [];
+  if (current < FEATURE_VERSION) steps.push([`feature version ${FEATURE_VERSION}`, 'a release before 0.5.0']);
+  if (newestFormat > format)
+    steps.push([`format ${newestFormat} of ${plain(mechanism)}`, `a plugin that lacks format ${newestFormat}`]);
+  if (steps.length === 0) return null;
+  const featureVersion = Math.max(current, FEATURE_VERSION);
+  return {
+    target: { mechanism, featureVersion, ...(newestFormat > format && { format: newestFormat }) },
+    subject: steps.map(([subject]) => subject).join(' and '),
+    consequence: `This cannot be undone: afterwards, no member can be rolled back to ${steps.map(([, old]) => old).join(', or to ')}.`,
+  };
+}
+
+function formatLines({ mechanism, format = 1, newestFormat = format }: InUse): readonly string[] {
+  if (newestFormat === 1) return [];
+  const newest =
+    newestFormat > format ? `. The plugin on this node also has format ${newestFormat}` : ', the newest on this node';
+  return [`It uses format ${format} of ${plain(mechanism)}${newest}.`];
+}
+
+/** Has every member run its preflight checks for the raise. */
+async function readinessOf(remote: Remote, { featureVersion: current }: InUse, { target }: Raise): Promise<Readiness> {
   if (current === undefined) return outdatedNode(remote);
   try {
-    return await remote.request('POST', '/v1/cluster/migration/plan', { mechanism, featureVersion: FEATURE_VERSION });
+    return await remote.request('POST', '/v1/cluster/migration/plan', target);
   } catch (error) {
     // The version is the only setting in the request that a node can find invalid.
     if (isHyperSyncError(error) && error.code === codes.invalidConfiguration) return outdatedNode(remote);
@@ -103,13 +150,14 @@ function remedyFor({ kind, problems }: Readiness): string {
   return 'Upgrade and start every member, and remove those that are permanently lost.';
 }
 
-function readinessText(current: number, { kind, problems, reason }: Readiness): string {
+function readinessText(inUse: InUse, { consequence }: Raise, { kind, problems, reason }: Readiness): string {
+  const { featureVersion: current = 1 } = inUse;
   const additions = [...ADDITIONS].flatMap(([version, what]) =>
     version > current ? `Version ${version} ${what}.` : [],
   );
-  const head = [`The cluster is at feature version ${current}.`, ...additions].join('\n');
+  const head = [`The cluster is at feature version ${current}.`, ...additions, ...formatLines(inUse)].join('\n');
   if (reason === null)
-    return `${head}\nEvery member is ready. ${CONSEQUENCE}\nTo raise it, run: hypersync feature-version raise --yes`;
+    return `${head}\nEvery member is ready. ${consequence}\nTo raise it, run: hypersync feature-version raise --yes`;
   if (kind === 'refused') return [head, plain(`It cannot be raised: ${reason}.`), NO_EPOCH_END_REMEDY].join('\n');
   const members = Object.entries(problems).map(([id, why]) => plain(`  node "${id}" ${why}`));
   const obstacle = members.length === 0 ? [plain(`${reason}.`)] : ['These members are not ready:', ...members];

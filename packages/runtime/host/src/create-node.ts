@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import { systemRandom, type HyperSyncError, type Random } from '@hypersync/base';
 import type { PluginLimits } from '@hypersync/sandbox';
-import { canonicalSettings } from '@hypersync/settings';
 import { openTransport, type Credentials, type DiscoverySource, type GrpcTransport } from '@hypersync/network';
 import { KeyValue, type StateMachine } from '@hypersync/state';
 import { auditScrub } from './audit/scrub-audit.ts';
@@ -11,7 +10,7 @@ import { isLogLost } from './datadir/recovery-steps.ts';
 import { canRejoin, isBeingSetAside, setAside, withSetAside } from './datadir/set-aside.ts';
 import { keyRingFrom } from './driver/key-ring.ts';
 import type { Epoch, Genesis } from './epoch/epoch.ts';
-import { nextFeatures } from './epoch/features.ts';
+import { firstRecord } from './epoch/first-epoch.ts';
 import type { GovernanceSettings } from './epoch/governance-record.ts';
 import type { NodeEvent } from './epoch/node-event.ts';
 import { governEpoch } from './governance/ledger.ts';
@@ -21,7 +20,6 @@ import type { NodeDeps } from './runner/deps.ts';
 import { admission, membersOf, signingKeyOf, type BootstrapOptions } from './node/bootstrap.ts';
 import { Node } from './node/node.ts';
 import { defaultFeatureVersion, requireFeatureSupport } from './node/plugin-support.ts';
-import { plainConfig } from './plugins/config.ts';
 import type { Host } from './plugins/host.ts';
 import { realmSource } from './plugins/realms.ts';
 import { EventStream } from './primitives/event-stream.ts';
@@ -64,7 +62,10 @@ export interface CreateNodeOptions extends BootstrapOptions {
   readonly listensFirst?: boolean;
   /** The mechanism with which to bootstrap the cluster. A running cluster changes its mechanism by migration. */
   readonly mechanism: string;
-  /** Mechanism settings, which override the defaults of the mechanism and tier. Keys may be in snake_case. */
+  /**
+   * Mechanism settings, which override the defaults of the mechanism and tier, also those of later releases. Keys may
+   * be in snake_case.
+   */
   readonly config?: Readonly<Record<string, unknown>>;
   /**
    * The feature version with which to bootstrap the cluster. The default is the newest that the installation
@@ -299,11 +300,9 @@ function networkOf(
 }
 
 function firstEpoch(options: CreateNodeOptions): Pick<Genesis, 'epoch' | 'ledger'> {
-  const { host, mechanism, store, featureVersion = defaultFeatureVersion(host) } = options;
-  const { entry, descriptor } = host.plugin(mechanism);
-  const config = plainConfig({ ...entry.config, ...canonicalSettings(options.config ?? {}) });
-  const features = nextFeatures(null, { featureVersion, store });
-  const epoch = { number: 1, mechanism, config, members: membersOf(options), ...features };
+  const { host, mechanism, featureVersion = defaultFeatureVersion(host) } = options;
+  const { descriptor } = host.plugin(mechanism);
+  const epoch = firstRecord(host.plugin(mechanism), membersOf(options), { ...options, featureVersion });
   return governEpoch(withGovernance(epoch, descriptor, null, options.governance), descriptor, null);
 }
 

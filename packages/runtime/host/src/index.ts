@@ -49,6 +49,11 @@ export { verifyAudit, type AuditSummary } from './audit/verify-audit.ts';
 export type { AuditEntry } from './audit/entry.ts';
 export type { LeaderMove, LeaderStatus } from './leadership/leadership.ts';
 export { moveLeaderFor } from './service/move-leader-for.ts';
+/** @internal */
+export { followDefaults } from './service/follow-defaults.ts';
+/** @internal */
+export { setupOf } from './node/report.ts';
+export type { SettingInForce } from './epoch/settings.ts';
 export { migrateFor } from './service/migrate-for.ts';
 export { reportRefusals } from './telemetry/refusal-reports.ts';
 export { readTraceSettings } from './telemetry/otel-environment.ts';

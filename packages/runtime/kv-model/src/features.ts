@@ -68,6 +68,8 @@ export const FEATURES = {
 
   /** @internal A readmitted member's log lists the changes after the damage in its former log. */
   salvagedWrites: 5,
+  /** @internal The epoch record names the settings that the operator has chosen. */
+  chosenSettings: 5,
 
   // Plugins cannot import this package, so the interface defines their rows.
   ...MECHANISM_FEATURES,

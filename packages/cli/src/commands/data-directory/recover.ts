@@ -7,13 +7,15 @@ import { bootstrapMembersOf, hasEpochs, withStoredPeerNames } from '@hypersync/s
 import { offerOf, type ConfigurationFlags } from '../../configuration.ts';
 import { usageError, type Context } from '../../context.ts';
 import { withInstallation } from '../../installation.ts';
-import { quotedList } from '../../report.ts';
+import { plain, quotedList } from '../../report.ts';
 import { locateData } from './locate.ts';
 import { actAsOwnerOf } from './owner.ts';
 
 export interface RecoverFlags extends ConfigurationFlags {
   readonly forceNewCluster?: boolean;
   readonly members?: string;
+  readonly to?: string;
+  readonly allowWeaker?: boolean;
 }
 
 const KEYS_ADVICE =
@@ -27,6 +29,9 @@ const leftOutAdvice = (ids: readonly string[]): string =>
 
 const STRAYS_ADVICE =
   'Keep them stopped until this node runs. If they are a quorum and cannot reach it, they acknowledge writes that are lost.';
+
+const RESTORE_ADVICE =
+  'Before clients connect, restore the backups that you saved from the members, which can have further writes. "A plugin that crashes" in the manual gives their order.';
 
 const REMOVED_WARNING =
   'Warning: the audit log of this node says that it was removed from the cluster. It lacks every later write and erasure, so it would serve subjects of personal data that have been erased since. Prefer a node that was a member until the end, or a backup. Otherwise restore the newest key backup and repeat the later erasures before clients connect.';
@@ -55,9 +60,11 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
     if (await wasRemoved(dataDir)) context.report.note(REMOVED_WARNING);
     context.report.note('Reading the state of this member. Its data directory is not changed until that succeeds.');
     const members = memberChoice(context, flags);
-    const { epoch, kept, leftOut } = await recoverNode({ ...bootstrap, host, dataDir, members });
+    const departure = flags.to === undefined ? undefined : { to: flags.to, allowWeaker: flags.allowWeaker === true };
+    const { epoch, kept, leftOut, gap } = await recoverNode({ ...bootstrap, host, dataDir, members, departure });
     const ids = epoch.members.map(({ id }) => id);
-    const namesMechanism = configuration.protocol.type !== null && !configuration.derived?.includes('protocol.type');
+    const isNamed = configuration.protocol.type !== null && !configuration.derived?.includes('protocol.type');
+    const namesMechanism = isNamed && (departure === undefined || configuration.protocol.type === epoch.mechanism);
     const body = {
       schemaVersion: 1,
       kind: 'recovered',
@@ -66,9 +73,10 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
       mechanism: epoch.mechanism,
     } as const;
     context.report.result(
-      { ...body, members: ids, leftOut, kept },
+      { ...body, members: ids, leftOut, kept, ...(gap !== null && { gap }) },
       [
         `Epoch ${epoch.number} of ${epoch.mechanism} starts from the state of node "${self}". Its members are ${quotedList(ids)}.`,
+        ...(gap === null ? [] : [plain(gap)]),
         ...(leftOut.length > 0 ? [leftOutAdvice(leftOut), STRAYS_ADVICE] : []),
         ...(ids.length > 1 ? [QUORUM_ADVICE] : []),
         `The old data is in ${kept}.`,
@@ -78,7 +86,10 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
           leftOut,
           unit: service?.unit ?? null,
           mechanism: namesMechanism ? null : epoch.mechanism,
+          // A node that remembers the former mechanism would need its plugin, and apply its fault model.
+          wipe: `hypersync wipe --force${departure === undefined ? '' : ' --forget-cluster'}`,
         }),
+        ...(departure === undefined ? [] : [RESTORE_ADVICE]),
       ].join('\n'),
     );
     return 0;
@@ -93,17 +104,19 @@ interface Recovered {
   readonly unit: string | null;
   /** The mechanism that a joining node must be given; null if the configuration names one. */
   readonly mechanism: string | null;
+  /** The command that empties another member. */
+  readonly wipe: string;
 }
 
 /** Says how to start this node, the members that were kept, and those that were left out. */
-function nextSteps({ others, leftOut, unit, mechanism }: Recovered): readonly string[] {
+function nextSteps({ others, leftOut, unit, mechanism, wipe }: Recovered): readonly string[] {
   const flag = mechanism === null ? '' : ` --protocol-type ${mechanism}`;
   const setting = mechanism === null ? '' : ` and protocol.type: ${mechanism}`;
   const stop = 'stop it, copy its data directory, which may have writes that this node lacks';
   const joinEmpty =
     unit === null
-      ? `run hypersync wipe --force, and start it with hypersync serve --config node.yaml --join true${flag}`
-      : `set join: true${setting} in node.yaml, run hypersync wipe --force, and start its service.`;
+      ? `run ${wipe}, and start it with hypersync serve --config node.yaml --join true${flag}`
+      : `set join: true${setting} in node.yaml, run ${wipe}, and start its service.`;
   return [
     unit === null ? 'Now start this node.' : `Now run systemctl start ${unit}.`,
     ...(others.length > 0 ? [`For each other member (${quotedList(others)}): ${stop}, ${joinEmpty}`] : []),

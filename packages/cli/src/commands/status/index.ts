@@ -99,6 +99,10 @@ function problemOf(running: Running): HyperSyncError | null {
     });
   if (running.identity?.waiting != null)
     return new HyperSyncError(codes.nodeNotReady, running.identity.waiting, { hint: 'Use another member meanwhile.' });
+  if (running.crashingOn.length > 0)
+    return new HyperSyncError(codes.nodeNotRunning, reason.message, {
+      hint: 'Follow the steps for a plugin that keeps crashing, and report its error to the vendor.',
+    });
   if (fault !== null)
     return new HyperSyncError(codes.nodeNotRunning, `The mechanism on node "${node}" is not running: ${fault}`, {
       hint:

@@ -8,6 +8,7 @@ import type {
   MultiSignatureStatus,
   Quarantine,
   SecurityReport,
+  SettingInForce,
   StateUsage,
   TransferProgress,
   Unreadiness,
@@ -46,6 +47,12 @@ export interface Running {
   readonly quarantined: readonly Quarantine[];
   readonly featureVersion: number;
   readonly availableFeatureVersion: number;
+  /** The mechanism's own format, and the highest that every member is known to support. */
+  readonly formats: { readonly current: number; readonly available: number };
+  /** The defaults of the node's release that the cluster has not applied yet. */
+  readonly pendingDefaults: readonly SettingInForce[];
+  /** The reachable members on which the plugin keeps crashing. */
+  readonly crashingOn: readonly string[];
   readonly state: StateUsage | null;
   /** Null unless the node is fetching the state from its peers. */
   readonly transfer: TransferProgress | null;
@@ -66,7 +73,7 @@ export interface Running {
   readonly multiSignatures: MultiSignatureStatus | null;
 }
 
-interface ClusterAnswer extends ReportedUpgrades {
+interface ClusterAnswer extends ReportedUpgrades, Partial<Pick<Running, 'formats' | 'pendingDefaults' | 'crashingOn'>> {
   readonly node: string;
   readonly epoch: number;
   readonly mechanism: { readonly id: string; readonly version: string };
@@ -123,6 +130,9 @@ export async function runningOf(remote: Remote): Promise<Running> {
     quarantined: installation.quarantined ?? [],
     featureVersion: cluster.featureVersion ?? 1,
     availableFeatureVersion: cluster.availableFeatureVersion ?? 1,
+    formats: cluster.formats ?? { current: 1, available: 1 },
+    pendingDefaults: cluster.pendingDefaults ?? [],
+    crashingOn: cluster.crashingOn ?? [],
     state: cluster.state ?? null,
     transfer: cluster.transfer ?? null,
     damage: cluster.integrity?.damage ?? [],

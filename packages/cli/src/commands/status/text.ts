@@ -1,10 +1,11 @@
 import type { HyperSyncError } from '@hypersync/base';
 import { describeQuarantine, type IdentityStatus } from '@hypersync/host';
 import { findingLines } from '../access/settings-text.ts';
-import { moreFailures, plain, table, type Style } from '../../report.ts';
+import { moreFailures, plain, quotedList, table, type Style } from '../../report.ts';
 import { multiSignatureLines } from '../multisig/status-text.ts';
 import { damageLines, NO_QUORUM_TEXT, transferLines, usageText } from '../../state-text.ts';
 import { missingValuesText } from '../personal-data/missing-values.ts';
+import { pendingDefaultsLines } from '../settings-in-force.ts';
 import { isInProgress, releasesText } from '../upgrade/format.ts';
 import { upgradeLines } from '../upgrade/summary.ts';
 import type { Running } from './running.ts';
@@ -75,6 +76,7 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
     return [
       '',
       style.red(reason.message),
+      ...crashLines(running, style),
       ...damageLines(running.damage, running.repairs, style),
       ...releaseLines(running, style),
       ...quarantineLines(running, style),
@@ -84,6 +86,7 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
     '',
     `Node "${node}" ${health}. The cluster has ${members.length === 1 ? '1 member' : `${members.length} members`} and ${leader === null ? 'no leader' : `is led by node "${leader}"`}.`,
     ...(reason?.kind === 'behind' || reason?.kind === 'stalled' ? [style.yellow(reason.message)] : []),
+    ...crashLines(running, style),
     ...running.violators.map((id) => style.red(violationText(id))),
     ...members
       .filter(({ connected }) => !connected)
@@ -96,6 +99,8 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
     mayStillFail < 0 ? style.red(NO_QUORUM_TEXT) : `The cluster tolerates ${moreFailures(mayStillFail)}.`,
     ...transferLines(running.transfer),
     ...stateLines(running, style),
+    ...formatLines(running),
+    ...pendingDefaultsLines(running.mechanism.id, running.pendingDefaults).map(style.yellow),
     ...damageLines(running.damage, running.repairs, style),
     ...(running.security === null ? [] : findingLines(running.security).map(style.yellow)),
     ...(running.missingPersonalValues ? [style.red(missingValuesText(running.missingPersonalValues))] : []),
@@ -104,6 +109,24 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
     ...releaseLines(running, style),
     ...quarantineLines(running, style),
   ];
+}
+
+function crashLines({ crashingOn, members, mechanism }: Running, style: Style): readonly string[] {
+  if (crashingOn.length === 0) return [];
+  const where = crashingOn.length === members.length ? 'every member' : quotedList(crashingOn);
+  return [style.red(plain(`The plugin of ${mechanism.id} keeps crashing on ${where}.`)), CRASH_STEPS];
+}
+
+const CRASH_STEPS = [
+  'To keep the mechanism, run hyper-install upgrade for a fixed version, or hyper-install rollback, on each host, and restart its node.',
+  'To leave it, first run hypersync snapshot save FILE --local on each running member. Then stop them all, and run hypersync recover --force-new-cluster --to MECHANISM on one. See "A plugin that crashes" in the manual.',
+].join('\n');
+
+function formatLines({ mechanism, formats: { current, available } }: Running): readonly string[] {
+  const inUse = plain(`It uses format ${current} of ${mechanism.id}.`);
+  if (available > current)
+    return [`${inUse} Every member supports format ${available}; see hypersync feature-version.`];
+  return current > 1 ? [inUse] : [];
 }
 
 const violationText = (id: string): string =>

@@ -4,6 +4,7 @@ import {
   describeEvent,
   featureVersionOf,
   requestLimitsOf,
+  setupOf,
   storeSettingsOf,
   type Epoch,
   type IntegrityReport,
@@ -50,6 +51,7 @@ export const getMechanismInUse: Handler = async (_call, { node }) => {
     version: descriptor.version,
     epoch: epoch.number,
     config: epoch.config,
+    ...setupOf(node()),
     ...featuresAsJson(epoch),
   };
 };

@@ -3,22 +3,24 @@ import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import {
   featureVersionOf,
   migrateFor,
+  setupOf,
   type Epoch,
   type MigrationPlan,
   type MigrationTarget,
   type Node,
 } from '@hypersync/host';
-import { isReserved } from '@hypersync/kv-model';
+import { hasFeature, isReserved } from '@hypersync/kv-model';
 import { canonicalSettings } from '@hypersync/settings';
 import type { Handler, Selection } from '../call.ts';
 
 interface TargetBody {
   readonly mechanism: string;
-  readonly config?: Epoch['config'];
+  readonly config?: MigrationTarget['config'];
   readonly members?: readonly { id: string; address: string; weight?: number; publicKey?: string }[];
   readonly replaces?: MigrationTarget['replaces'];
   readonly addresses?: MigrationTarget['addresses'];
   readonly featureVersion?: number;
+  readonly format?: number;
   readonly store?: Epoch['store'];
   readonly fromEpoch?: number;
   readonly allowWeaker?: boolean;
@@ -97,7 +99,8 @@ export const startMigration: Handler = async ({ body, caller }, context) => {
   const target = targetOf(node, wanted);
   const { number } = node.epoch;
   // A retry finds that the cluster already matches the target.
-  if (matchesTarget(node, target)) return { epoch: number, mechanism: target.mechanism, effect: 'unchanged' };
+  if (matchesTarget(node, target) && hasOwners(node, target))
+    return { epoch: number, mechanism: target.mechanism, effect: 'unchanged' };
   const administrator = { by: caller.name, audit: context.audit };
   const plan = await migrateFor(administrator, node, target, { allowWeaker, fromEpoch });
   // A member that stays can be absent, but any other problem of it would have prevented the migration.
@@ -113,7 +116,7 @@ export const startMigration: Handler = async ({ body, caller }, context) => {
 };
 
 function targetOf(node: Node, body: TargetBody): MigrationTarget {
-  const { mechanism, config, members, replaces, addresses, featureVersion, store } = body;
+  const { mechanism, config, members, replaces, addresses, featureVersion, format, store } = body;
   const known = new Map(node.epoch.members.map((member) => [member.id, member]));
   const next = members?.map(({ id, address, weight, publicKey }) => ({
     ...known.get(id),
@@ -126,6 +129,7 @@ function targetOf(node: Node, body: TargetBody): MigrationTarget {
     mechanism,
     ...(config === undefined ? {} : { config: canonicalSettings(config) }),
     ...(featureVersion === undefined ? {} : { featureVersion }),
+    ...(format === undefined ? {} : { format }),
     ...(replaces === undefined ? {} : { replaces }),
     ...(addresses === undefined ? {} : { addresses }),
     ...(store === undefined ? {} : { store }),
@@ -134,17 +138,28 @@ function targetOf(node: Node, body: TargetBody): MigrationTarget {
 }
 
 /** Whether the current epoch already matches the target. It cannot show that for a replacement that keeps the key. */
-function matchesTarget({ epoch }: Node, target: MigrationTarget): boolean {
+function matchesTarget(node: Node, target: MigrationTarget): boolean {
+  const { epoch } = node;
+  const { settings, format } = setupOf(node);
   if ((target.replaces ?? []).length > 0) return false;
   const { mechanism, config = {}, members, featureVersion = featureVersionOf(epoch), store } = target;
   const sameMembers = members === undefined || isDeepStrictEqual(members, epoch.members);
   const sameAddresses = Object.entries(target.addresses ?? {}).every(([id, address]) =>
     epoch.members.some((member) => member.id === id && member.hasMoved === true && member.address === address),
   );
-  const sameConfig = Object.entries(config).every(([key, value]) => epoch.config[key] === value);
+  const sameConfig = Object.entries(config).every(([name, value]) =>
+    settings.some((one) => one.name === name && one.value === (value ?? one.default)),
+  );
   const sameStore = isDeepStrictEqual({ ...epoch.store, ...store }, { ...epoch.store });
-  const sameFeatures = featureVersion === featureVersionOf(epoch) && sameStore;
+  const sameFeatures = featureVersion === featureVersionOf(epoch) && (target.format ?? format) === format && sameStore;
   return epoch.mechanism === mechanism && sameConfig && sameMembers && sameAddresses && sameFeatures;
+}
+
+/** Whether the epoch records the target's values as the operator's, and its nulls as the vendor's, if it can. */
+function hasOwners(node: Node, { config = {} }: MigrationTarget): boolean {
+  if (!hasFeature(node.epoch.featureVersion, 'chosenSettings')) return true;
+  const named = setupOf(node).settings.filter(({ name }) => Object.hasOwn(config, name));
+  return named.every(({ name, source }) => (config[name] === null) === (source === 'vendor'));
 }
 
 function planAsJson({ from, to, move, askers, members, problem, data, stoppedOperations }: MigrationPlan): object {

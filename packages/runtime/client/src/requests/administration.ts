@@ -4,7 +4,7 @@ import type { NodeId } from '@hypersync/interface';
 
 export interface MigrationRequest {
   readonly mechanism: string;
-  /** Settings of the mechanism that override the current ones, or the defaults if the mechanism changes. */
+  /** Settings that override the current ones, or the defaults if the mechanism changes. Null restores a default. */
   readonly config?: JsonObject;
   /** Whether to accept a mechanism with a weaker guarantee. @default false */
   readonly allowWeaker?: boolean;

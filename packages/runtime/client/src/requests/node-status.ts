@@ -36,6 +36,12 @@ export interface NodeStatus extends JsonObject {
   readonly featureVersion?: number;
   /** The highest feature version that every member is known to support. */
   readonly availableFeatureVersion?: number;
+  /** The mechanism's own format, and the highest that every member is known to support. */
+  readonly formats?: { readonly current: number; readonly available: number };
+  /** The defaults of the node's release that the cluster has not applied yet. */
+  readonly pendingDefaults?: JsonObject[];
+  /** The reachable members on which the plugin keeps crashing. */
+  readonly crashingOn?: NodeId[];
   /** The size of the state and its quota; null if they are not known. */
   readonly state?: { readonly bytes: number; readonly quotaBytes: number; readonly isFull?: true } | null;
   /** Null unless the node is fetching the state from its peers. */

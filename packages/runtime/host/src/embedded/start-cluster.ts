@@ -1,17 +1,16 @@
 import { codes, HyperSyncError, systemRandom, type Random } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import type { PluginLimits } from '@hypersync/sandbox';
-import { canonicalSettings } from '@hypersync/settings';
 import { MemoryNetwork } from '@hypersync/network';
 import { KeyValue } from '@hypersync/state';
 import { memoryStorage } from '../datadir/node-storage.ts';
 import { createKeyRing } from '../driver/key-ring.ts';
 import type { ClusterMember, Epoch } from '../epoch/epoch.ts';
-import { nextFeatures } from '../epoch/features.ts';
+import { firstRecord } from '../epoch/first-epoch.ts';
 import type { NodeEvent } from '../epoch/node-event.ts';
 import type { NodeDeps } from '../runner/deps.ts';
 import { Node } from '../node/node.ts';
-import { checkConfig, plainConfig } from '../plugins/config.ts';
+import { checkConfig } from '../plugins/config.ts';
 import type { Host } from '../plugins/host.ts';
 import { checkNodes } from '../plugins/node-limits.ts';
 import { realmSource, type RealmSource } from '../plugins/realms.ts';
@@ -76,8 +75,7 @@ export async function startClusterIn(
     notifier: new ChangeNotifier(),
     random: options.random ?? systemRandom,
   };
-  const config = plainConfig({ ...plugin.entry.config, ...canonicalSettings(options.config ?? {}) });
-  const epoch: Epoch = { number: 1, mechanism: options.mechanism, config, members, ...nextFeatures(null, options) };
+  const epoch = firstRecord(plugin, members, options);
   const network = new MemoryNetwork();
   const keys = createKeyRing(members.map((member) => member.id));
   const nodes = new Map<NodeId, { node: Node; machine: KeyValue }>();
@@ -106,7 +104,7 @@ export async function startClusterIn(
   const all = [...nodes.values()].map(({ node }) => node);
   try {
     await eachOf(all, realms.concurrency, (node) => node.load());
-    await checkConfig(plugin, all[0]!.member.realm, config, members.length);
+    await checkConfig(plugin, all[0]!.member.realm, epoch.config, members.length);
     await Promise.all(all.map((node) => node.run()));
   } catch (error) {
     await Promise.all(all.map((node) => node.stop({ drainMs: 0 })));

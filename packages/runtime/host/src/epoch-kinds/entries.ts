@@ -10,6 +10,7 @@ import {
 import { hasFeature } from '@hypersync/kv-model';
 import { outcomeOf } from '../driver/outcome-listener.ts';
 import type { Epoch } from '../epoch/epoch.ts';
+import { changesAny } from '../epoch/settings.ts';
 import { exportsState, isKeyed } from '../plugins/requests.ts';
 import type { Replica, Successor } from './epoch-kind.ts';
 
@@ -95,6 +96,5 @@ export function valueProblem(entries: readonly StateEntry[], { epoch, descriptor
 
 /** Whether the mechanism stays, but a setting changes that gives its state another meaning. */
 export function resetsState({ descriptor, genesis: { epoch } }: Replica, next: Epoch): boolean {
-  const hasChanged = (name: string): boolean => next.config[name] !== epoch.config[name];
-  return next.mechanism === epoch.mechanism && descriptor.resettingSettings?.some(hasChanged) === true;
+  return next.mechanism === epoch.mechanism && changesAny(descriptor, descriptor.resettingSettings ?? [], epoch, next);
 }

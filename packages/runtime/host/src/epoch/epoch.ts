@@ -7,7 +7,7 @@ import {
   parseJson,
   type JsonValue,
 } from '@hypersync/base';
-import { isObject } from '@hypersync/base/shape';
+import { isObject, list } from '@hypersync/base/shape';
 import {
   AbiReader,
   AbiWriter,
@@ -65,6 +65,13 @@ export interface Epoch extends EpochIdentity {
   readonly mechanism: string;
   /** All settings, including defaults, because members may run plugin versions with different defaults. */
   readonly config: PlainConfig;
+  /**
+   * The names of the settings that the operator has chosen, sorted. The others follow the vendor's defaults. Requires
+   * feature version 5.
+   */
+  readonly chosen?: readonly string[];
+  /** The mechanism's own format; absent for format 1. Requires feature version 5. */
+  readonly format?: number;
   /** The members, sorted by ID. */
   readonly members: readonly ClusterMember[];
   /** The cluster feature version; absent for version 1. */
@@ -183,11 +190,15 @@ export function decodeEpoch(bytes: Uint8Array, source: string): Epoch {
   throw new HyperSyncError(codes.invalidEpoch, `${source} does not contain a valid epoch record.`);
 }
 
-function hasNoFeatures({ store, governance, unattended, security }: Epoch): boolean {
-  return [store, governance, unattended, security].every((feature) => feature === undefined);
+function hasNoFeatures({ store, governance, unattended, security, chosen, format }: Epoch): boolean {
+  return [store, governance, unattended, security, chosen, format].every((feature) => feature === undefined);
 }
 
-function hasValidFeatures({ store = {}, governance, unattended, security }: Epoch, featureVersion: number): boolean {
+function hasValidFeatures(epoch: Epoch, featureVersion: number): boolean {
+  const { config, store = {}, governance, unattended, security, chosen, format } = epoch;
+  const isSetting = (name: unknown): name is string => typeof name === 'string' && Object.hasOwn(config, name);
+  if (chosen !== undefined && (!hasFeature(featureVersion, 'chosenSettings') || !list(isSetting)(chosen))) return false;
+  if (format !== undefined && (!hasFeature(featureVersion, 'ownFormats') || !isCount(format))) return false;
   if (security !== undefined && (!hasFeature(featureVersion, 'securitySettings') || !isSecurityRecord(security)))
     return false;
   if (unattended !== undefined && (!hasFeature(featureVersion, 'upgradePolicy') || !isUpgradePolicy(unattended)))

@@ -12,6 +12,7 @@ import { hasFeature } from '@hypersync/kv-model';
 import type { ClusterMember, Epoch, Genesis, LogMark } from './epoch.ts';
 import { periodsSince } from './epoch-history.ts';
 import type { StartHistory } from './peer-messages.ts';
+import { changesAny } from './settings.ts';
 
 interface RunningEpoch {
   readonly genesis: Genesis;
@@ -25,10 +26,9 @@ export function isContinuable({ genesis, descriptor }: RunningEpoch): boolean {
 
 /** Whether `next` can continue this epoch, because it changes nothing that the stored state depends on. */
 export function canContinueWith(running: RunningEpoch, next: Epoch): boolean {
-  const { mechanism, config } = running.genesis.epoch;
-  if (!isContinuable(running) || next.mechanism !== mechanism) return false;
-  const fixed = running.descriptor.capabilities.continues?.fixedSettings ?? [];
-  return fixed.every((name) => next.config[name] === config[name]);
+  const { genesis, descriptor } = running;
+  if (!isContinuable(running) || next.mechanism !== genesis.epoch.mechanism) return false;
+  return !changesAny(descriptor, descriptor.capabilities.continues?.fixedSettings ?? [], genesis.epoch, next);
 }
 
 export function lineageOf({ epoch, transferred }: Genesis): Lineage {

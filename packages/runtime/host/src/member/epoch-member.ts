@@ -40,7 +40,8 @@ import { inheritedBytes, writeImage } from '../epoch/state-import.ts';
 import { imageBytes } from '../plugins/state-capacity.ts';
 import type { Time } from '../primitives/time.ts';
 import type { Genesis } from '../epoch/epoch.ts';
-import { featureVersionOf, mechanismConfigOf } from '../epoch/features.ts';
+import { featureVersionOf } from '../epoch/features.ts';
+import { settingsToRun } from '../epoch/settings.ts';
 import { InlineSnapshots } from './inline-snapshots.ts';
 import { frontierOf } from '../epoch/lineage.ts';
 import { limitLogRetention } from '../plugins/log-retention.ts';
@@ -261,7 +262,7 @@ export class EpochMember {
     if (record !== undefined) this.#realm = await record(this.#realm, plugin, number);
     // With checkpoints, a snapshot is a small descriptor, so `maxSnapshotBytes` limits nothing but the retained log.
     const setting = this.snapshots instanceof InlineSnapshots ? this.kind.backlogSetting : 'maxSnapshotBytes';
-    const init = await limitLogRetention(this.#init(), this.#realm, setting);
+    const init = await limitLogRetention(await this.#init(), this.#realm, setting);
     this.#recordsAtStart ??= this.#disk.records ?? 0;
     if (storedBytes === 0) await this.#restore(init);
     const records = storedBytes === 0 ? this.#disk.image() : image;
@@ -339,8 +340,9 @@ export class EpochMember {
     return this.dedupSince;
   }
 
-  #init(): MechanismInit {
-    const { number, members } = this.genesis.epoch;
+  async #init(): Promise<MechanismInit> {
+    const config = await settingsToRun(this.deps.plugin, this.realm, this.genesis.epoch);
+    const { number, members, format } = this.genesis.epoch;
     const { transferred } = this.genesis;
     const featureVersion = featureVersionOf(this.genesis.epoch);
     return {
@@ -349,10 +351,11 @@ export class EpochMember {
       epoch: number,
       seed: this.deps.seed(),
       now: this.deps.time.monotonic(),
-      config: mechanismConfigOf(this.genesis.epoch),
+      config,
       applied: this.state.logIndex,
       ...(hasFeature(featureVersion, 'featureVersionInInit') &&
         this.deps.plugin.predatesFeatureVersion !== true && { featureVersion }),
+      ...(format !== undefined && { format }),
       ...(transferred.kind === 'continued' && { lineage: transferred.lineage }),
     };
   }

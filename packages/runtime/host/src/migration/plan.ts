@@ -1,17 +1,18 @@
 /** @file Turns a target into the request for the next epoch, and the members' preflight results into a plan. */
 import { codes, LIMITS } from '@hypersync/base';
 import type { Descriptor, Member, NodeId } from '@hypersync/interface';
-import { canonicalSettings } from '@hypersync/settings';
 import { mayDecide } from '../lifecycle/ballots.ts';
 import { describeConviction, readmitted } from '../epoch/convictions.ts';
 import type { Epoch, Genesis } from '../epoch/epoch.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
 import { includesHonestMember } from '../epoch/fault-model.ts';
 import { featureVersionOf, nextFeatures, withSecurity, withUpgradePolicy } from '../epoch/features.ts';
+import { formatOf, nextFormat, raisesFormat } from '../epoch/format.ts';
 import { withIdentity } from '../epoch/identity.ts';
 import { canContinueWith, isContinuable, lineageOf } from '../epoch/lineage.ts';
 import { quorumOf } from '../epoch/quorum.ts';
 import type { SecuritySettings } from '../epoch/security-settings.ts';
+import { nextSettings, withCurrentNames } from '../epoch/settings.ts';
 import { commitsLocally } from '../epoch-kinds/kind-of.ts';
 import { governEpoch } from '../governance/ledger.ts';
 import { withConfiguredWeights, withGovernance, type GovernanceChange } from '../governance/requests.ts';
@@ -26,9 +27,9 @@ export interface MigrationTarget {
   readonly mechanism: string;
   /**
    * Settings that override the current configuration if the mechanism stays the same, and otherwise the defaults of the
-   * mechanism and tier.
+   * mechanism and tier. Null returns a setting to its default.
    */
-  readonly config?: Epoch['config'];
+  readonly config?: Readonly<Record<string, Epoch['config'][string] | null>>;
   /** The members of the next epoch. The default is the current members. */
   readonly members?: Epoch['members'];
   /**
@@ -40,6 +41,8 @@ export interface MigrationTarget {
   readonly addresses?: Readonly<Record<NodeId, string>>;
   /** Raises the cluster feature version, which cannot be undone. Every member must be ready for it. */
   readonly featureVersion?: number;
+  /** Raises the mechanism's own format, which cannot be undone either. It requires feature version 5. */
+  readonly format?: number;
   /** Settings of the built-in store that override the current ones. They require feature version 2. */
   readonly store?: Epoch['store'];
   /** Enables or changes governance, or disables it if null. The default keeps it as it is. */
@@ -91,10 +94,14 @@ export function requestEpoch(
   const current = genesis.epoch;
   const { mechanism } = target;
   const members = withAddresses(withConfiguredWeights(genesis, target.members), current, target.addresses);
-  const base = mechanism === current.mechanism ? current.config : defaultsOf(mechanism);
-  const config = { ...base, ...canonicalSettings(target.config ?? {}) };
-  const plain = { number: current.number + 1, mechanism, config, members, ...nextFeatures(current, target) };
-  const governed = withGovernance(withIdentity(plain, current), descriptorOf(mechanism), genesis, target.governance);
+  const [descriptor, defaults] = [descriptorOf(mechanism), defaultsOf(mechanism)];
+  const features = nextFeatures(current, target);
+  const format = nextFormat(descriptor, current, target.format, features);
+  const base = mechanism === current.mechanism ? current : { config: defaults };
+  const changed = nextSettings({ descriptor, defaults }, base, target.config ?? {}, features);
+  const settings = raisesFormat(current, { mechanism, ...format }) ? withCurrentNames(descriptor, changed) : changed;
+  const plain = { number: current.number + 1, mechanism, ...settings, members, ...features, ...format };
+  const governed = withGovernance(withIdentity(plain, current), descriptor, genesis, target.governance);
   return withSecurity(withUpgradePolicy(governed, current, target.unattended), current, target.security);
 }
 
@@ -169,6 +176,8 @@ function findObstacle(
   if (notReady.some(([, { kind }]) => kind !== 'unreachable')) return reasons;
   if (featureVersionOf(to) > featureVersionOf(current) && notReady.length > 0)
     return `${reasons}. Every member must confirm that it supports feature version ${featureVersionOf(to)}`;
+  if (raisesFormat(current, to) && notReady.length > 0)
+    return `${reasons}. Every member must confirm that its build of ${to.mechanism} supports format ${formatOf(to)}`;
   const isNew = (id: NodeId): boolean => lost.includes(id) || !current.members.some((member) => member.id === id);
   const unknown = notReady.filter(([id]) => isNew(id));
   if (unknown.length > 0)

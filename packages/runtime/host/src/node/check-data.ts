@@ -1,8 +1,8 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
 import { readStoredEpoch } from '../datadir/durable-storage.ts';
-import { mechanismConfigOf } from '../epoch/features.ts';
-import { validateMechanismConfig } from '../plugins/config.ts';
+import { settingsToRun } from '../epoch/settings.ts';
+import { configProblems, inTemporaryRealm } from '../plugins/config.ts';
 import type { Host } from '../plugins/host.ts';
 import { admission } from './bootstrap.ts';
 
@@ -21,9 +21,12 @@ export async function checkDataDirectory(host: Host, dataDir: string, self: Node
   const epoch = await readStoredEpoch(dataDir, self);
   if (epoch === null) return;
   const { mechanism, members } = epoch;
-  await host.plugin(mechanism).assertLoadable?.();
+  const plugin = host.plugin(mechanism);
+  await plugin.assertLoadable?.();
   admission(host)(epoch, null);
-  const [problem] = await validateMechanismConfig(host, mechanism, mechanismConfigOf(epoch), members.length);
+  const [problem] = await inTemporaryRealm(host, plugin, async (realm) =>
+    configProblems(realm, await settingsToRun(plugin, realm, epoch), members.length),
+  );
   if (problem === undefined) return;
   throw new HyperSyncError(
     codes.invalidMechanismConfig,

@@ -56,6 +56,7 @@ import { identityStatusOf, type IdentityStatus } from './identity-status.ts';
 import { instrument } from './instrument.ts';
 import { NodeStore } from './node-store.ts';
 import { NodePersonalData } from './personal-data.ts';
+import { PluginCrashes } from './plugin-crashes.ts';
 import { savedEntriesOf } from './saved-entries.ts';
 import { StoreHousekeeping } from './store-housekeeping.ts';
 
@@ -80,6 +81,8 @@ export class Node {
   readonly mechanism: MechanismState;
   /** @private Calls between members, for optional services. */
   readonly peerCalls: PeerCalls = peerCallsOf(this, () => this.#epochs.links);
+  /** @internal */
+  readonly crashes: PluginCrashes = new PluginCrashes(this);
   /** Reports and moves the leader. */
   readonly leadership: Leadership = new Leadership(this);
   /** @private The preflight checks of optional services. */
@@ -488,6 +491,7 @@ export class Node {
   #onEpochEvent(event: NodeEvent): void {
     if (event.type === 'epoch') this.record.entered(this.epoch);
     this.migration.onEvent(event);
+    this.crashes.onEvent(event);
     this.emit(event);
     if (event.type !== 'decision') for (const listener of this.#listeners) listener(event);
     this.#governor.onEvent(event);

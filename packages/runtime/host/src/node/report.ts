@@ -1,7 +1,9 @@
 import { codes, type HyperSyncError } from '@hypersync/base';
-import type { Descriptor, NodeId, Status } from '@hypersync/interface';
+import { formatsOf, type Descriptor, type NodeId, type Status } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
 import { featureVersionOf } from '../epoch/features.ts';
+import { formatOf } from '../epoch/format.ts';
+import { buildOf, pendingDefaults, settingsInForce, type SettingInForce } from '../epoch/settings.ts';
 import type { Health, MemberHealth, MigrationReadiness } from '../health/health.ts';
 import type { IntegrityReport } from '../integrity/integrity.ts';
 import type { StateUsage } from '../epoch-kinds/epoch-kind.ts';
@@ -48,6 +50,12 @@ export interface NodeReport {
   readonly featureVersion?: number;
   /** The highest feature version that every member is known to support. */
   readonly availableFeatureVersion?: number;
+  /** The mechanism's own format, and the highest that every member is known to support. */
+  readonly formats?: { readonly current: number; readonly available: number };
+  /** The defaults of this node's release that the cluster has not applied yet. */
+  readonly pendingDefaults?: readonly SettingInForce[];
+  /** The reachable members on which the plugin keeps crashing. */
+  readonly crashingOn?: readonly NodeId[];
   /** The size of the state and its quota; null if they are not known. */
   readonly state?: StateUsage | null;
   /** Null unless this node is fetching the state from its peers. */
@@ -78,6 +86,7 @@ export async function awaitScheduledEpoch(node: Node): Promise<void> {
 /** Builds a node's status report. It also works for a node whose mechanism has failed. */
 export async function reportOf(node: Node): Promise<Required<NodeReport>> {
   await awaitScheduledEpoch(node);
+  const crashingOn = node.ended === null ? await node.crashes.members() : [];
   // If the mechanism fails during this call, the report shows that as `fault`.
   const status = (node.ended ?? node.fault) === null ? await node.status().catch(() => null) : null;
   const state = (node.ended ?? node.fault) === null ? await node.stateUsage() : null;
@@ -103,6 +112,9 @@ export async function reportOf(node: Node): Promise<Required<NodeReport>> {
     migrationTarget: node.migrationTarget,
     featureVersion: featureVersionOf(epoch),
     availableFeatureVersion: Math.max(featureVersionOf(epoch), supportedByAll(node, health)),
+    formats: { current: formatOf(epoch), available: availableFormat(node, health) },
+    pendingDefaults: pendingDefaults(buildOf(member.deps.plugin), epoch),
+    crashingOn,
     state:
       state !== null && member.kind.isFull(state, node.record.wasLastWriteTooMuch) ? { ...state, isFull: true } : state,
     transfer: node.stateTransfer,
@@ -118,6 +130,22 @@ function supportedByAll(node: Node, { members }: Health): number {
     return support === null ? 1 : Math.min(support.runtime, support.plugin);
   };
   return Math.min(...members.map(supportedBy));
+}
+
+/** A version of a package never changes its bytes, so members that run this node's version support its formats. */
+function availableFormat({ descriptor, epoch }: Node, { members }: Health): number {
+  const areAlike = members.every(({ state, versions }) => state === 'up' && versions?.plugin === descriptor.version);
+  return areAlike ? formatsOf(descriptor).max : formatOf(epoch);
+}
+
+/** @internal Describes the settings and the format with which a node's cluster runs its mechanism. */
+export function setupOf({ member, epoch, descriptor }: Node): {
+  readonly settings: readonly SettingInForce[];
+  readonly format: number;
+  readonly newestFormat: number;
+} {
+  const settings = settingsInForce(buildOf(member.deps.plugin), epoch);
+  return { settings, format: formatOf(epoch), newestFormat: formatsOf(descriptor).max };
 }
 
 function describeFault({ code, message, hint }: HyperSyncError): NodeReport['fault'] {

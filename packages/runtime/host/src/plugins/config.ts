@@ -1,5 +1,5 @@
-import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import { AbiWriter, decodeProblems, encodeConfig, type ConfigProblem } from '@hypersync/interface';
+import { codes, HyperSyncError } from '@hypersync/base';
+import { AbiWriter, currentSettings, decodeProblems, encodeConfig, type ConfigProblem } from '@hypersync/interface';
 import { DEFAULT_LIMITS, type Realm } from '@hypersync/sandbox';
 import { canonicalSettings } from '@hypersync/settings';
 import type { AdmittedPlugin } from './admission.ts';
@@ -74,8 +74,25 @@ export async function validateMechanismConfig(
   nodes: number,
 ): Promise<readonly ConfigProblem[]> {
   const plugin = host.plugin(mechanism);
-  const settings = canonicalSettings(config);
-  return enqueue(host, () => validateInSandbox(host, plugin, settings, nodes));
+  const settings = currentSettings(plugin.descriptor, canonicalSettings(config));
+  const complete = plainConfig({ ...plugin.entry.config, ...settings });
+  return inTemporaryRealm(host, plugin, (realm) => configProblems(realm, complete, nodes));
+}
+
+/** @internal Runs `work` with a sandbox of its own. Throws the errors of `validateMechanismConfig`. */
+export function inTemporaryRealm<T>(
+  host: Host,
+  plugin: AdmittedPlugin,
+  work: (realm: Realm) => Promise<T>,
+): Promise<T> {
+  return enqueue(host, async () => {
+    const realm = await realmSource(host.parts, DEFAULT_LIMITS, 'per-node').open(plugin);
+    try {
+      return await work(realm);
+    } finally {
+      await realm.release(new HyperSyncError(codes.clusterStopped, 'The configuration check has finished.'));
+    }
+  });
 }
 
 /** Runs validations one at a time, because each needs a worker thread with enough memory for a whole mechanism. */
@@ -88,24 +105,6 @@ function enqueue<T>(host: Host, task: () => Promise<T>): Promise<T> {
   const answer = queue.last.then(task).finally(() => queue.open--);
   queue.last = answer.catch(() => {});
   return answer;
-}
-
-async function validateInSandbox(
-  host: Host,
-  plugin: AdmittedPlugin,
-  config: Readonly<Record<string, unknown>>,
-  nodes: number,
-): Promise<readonly ConfigProblem[]> {
-  const realm = await realmSource(host.parts, DEFAULT_LIMITS, 'per-node').open(plugin);
-  try {
-    await checkConfig(plugin, realm, plainConfig({ ...plugin.entry.config, ...config }), nodes);
-    return [];
-  } catch (error) {
-    if (!isHyperSyncError(error) || error.code !== codes.invalidMechanismConfig) throw error;
-    return (error.details['problems'] ?? []) as readonly ConfigProblem[];
-  } finally {
-    await realm.release(new HyperSyncError(codes.clusterStopped, 'The configuration check has finished.'));
-  }
 }
 
 /** Returns the mechanism's objections to a configuration. */

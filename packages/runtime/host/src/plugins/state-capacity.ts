@@ -1,5 +1,11 @@
 /** @file How much state a plugin's sandbox must be able to hold. */
-import { resolveLimit, type Descriptor, type DurableImage, type MechanismInit } from '@hypersync/interface';
+import {
+  currentSettings,
+  resolveLimit,
+  type Descriptor,
+  type DurableImage,
+  type MechanismInit,
+} from '@hypersync/interface';
 
 /** The limit that is assumed for a plugin that has a state but does not say how large it gets. */
 const ASSUMED_LIMIT_BYTES = 64 * 1024 * 1024;
@@ -9,10 +15,11 @@ const MIN_STATES = 2;
 const MAX_STATES = 8;
 
 /** Returns the size at which a mechanism refuses to grow its own state, or null if that is unknown. */
-export function stateLimitOf({ limits }: Descriptor, config: MechanismInit['config']): number | null {
+export function stateLimitOf(descriptor: Descriptor, recorded: MechanismInit['config']): number | null {
+  const config = currentSettings(descriptor, recorded);
   const conventional = config['maxStateBytes'] ?? config['maxBytes'];
   const undeclared = typeof conventional === 'number' && conventional > 0 ? conventional : null;
-  return resolveLimit(limits?.stateBytes, config) ?? undeclared;
+  return resolveLimit(descriptor.limits?.stateBytes, config) ?? undeclared;
 }
 
 /**

@@ -9,8 +9,9 @@ import { keepEpochs, lockDataFolder, moveKeptEpochs } from '../datadir/durable-s
 import type { Epoch } from '../epoch/epoch.ts';
 import { admission, type BootstrapOptions } from '../node/bootstrap.ts';
 import type { Host } from '../plugins/host.ts';
+import { salvageFor, type Departure, type Salvaged } from './leave-mechanism.ts';
 import { recoveredMembers, type MemberChoice } from './recovered-members.ts';
-import { bootstrapRecovered, salvage } from './salvage.ts';
+import { bootstrapRecovered, salvageWith } from './salvage.ts';
 
 /** Describes the surviving member. By default, `peers` are the other members of the recovered cluster. */
 export interface RecoverOptions extends BootstrapOptions {
@@ -19,6 +20,18 @@ export interface RecoverOptions extends BootstrapOptions {
   readonly random?: Random;
   /** @internal */
   readonly members?: MemberChoice;
+  /** @internal Starts the new cluster with another mechanism. */
+  readonly departure?: Departure | undefined;
+}
+
+interface Recovery {
+  readonly epoch: Epoch;
+  /** The directory in which the earlier epochs are kept. */
+  readonly kept: string;
+  /** The former members that the epoch lacks. */
+  readonly leftOut: readonly NodeId[];
+  /** @internal */
+  readonly gap: Salvaged['gap'];
 }
 
 /**
@@ -26,25 +39,25 @@ export interface RecoverOptions extends BootstrapOptions {
  * computes it, starts a later epoch. The data directory is locked meanwhile, and the start and end of the recovery are
  * written to its audit log. If recovery is refused, the stored epochs are unchanged.
  *
- * @returns The new epoch, the directory in which the earlier epochs are kept, and the former members that it lacks.
  * @throws HS-2026 if the data directory is in use.
  * @throws HS-2013, HS-2014, HS-2016 or HS-2056 if these members may not form a cluster.
  * @throws HS-2050, HS-2051 or HS-2053 if the data cannot be salvaged.
  */
-export async function recoverNode(
-  options: RecoverOptions,
-  machine: StateMachine = new KeyValue(),
-): Promise<{ readonly epoch: Epoch; readonly kept: string; readonly leftOut: readonly NodeId[] }> {
+export async function recoverNode(options: RecoverOptions, machine: StateMachine = new KeyValue()): Promise<Recovery> {
   const { host, dataDir, nodeId: self, random } = options;
   // Check before locking, because taking the lock would create a misspelled directory.
   if (!existsSync(join(dataDir, 'epochs')))
     throw new HyperSyncError(codes.invalidEpoch, `The data directory ${dataDir} contains no epoch to recover.`);
   await using opened = new AsyncDisposableStack();
   opened.defer(await lockDataFolder(dataDir));
-  const salvaged = await salvage(host, dataDir, self, machine);
+  const {
+    last: salvaged,
+    next,
+    gap,
+  } = await salvageWith(salvageFor(options.departure), { host, dataDir, self, machine });
   const members = recoveredMembers(salvaged, options, options.members ?? 'peers');
   const leftOut = salvaged.epoch.members.map(({ id }) => id).filter((id) => !members.some((one) => one.id === id));
-  const bootstrap = { ...salvaged.epoch, members };
+  const bootstrap = { ...next, members };
   admission(host)(bootstrap, members.length);
   const audit = await openAuditLog({ ...nodeAuditPaths(dataDir), node: self });
   opened.defer(() => audit.close());
@@ -58,5 +71,5 @@ export async function recoverNode(
     event: 'cluster.recovered',
     facts: { ...facts, epoch: epoch.number, kept, leftOut },
   });
-  return { epoch, kept, leftOut };
+  return { epoch, kept, leftOut, gap };
 }

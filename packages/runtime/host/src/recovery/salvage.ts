@@ -85,6 +85,14 @@ export async function salvage(
   self: NodeId,
   machine: StateMachine = new KeyValue(),
 ): Promise<Genesis> {
+  return salvageWith(salvageEntry, { host, dataDir, self, machine });
+}
+
+/** @internal Opens a data directory for `read`, and ends the sandboxes afterwards. Throws as `salvage` does. */
+export async function salvageWith<T>(
+  read: (entry: EpochEntry, storage: NodeStorage, deps: SalvageDeps) => Promise<T>,
+  { host, dataDir, self, machine }: Pick<SalvageDeps, 'host' | 'self' | 'machine'> & { readonly dataDir: string },
+): Promise<T> {
   const storage = await durableStorage(dataDir, self);
   const entry = await storage.latest();
   if (entry === null)
@@ -97,15 +105,22 @@ export async function salvage(
       hint: 'Run the recovery on a member that has its data.',
     });
   const realms = realmSource(host.parts, {}, 'per-node');
-  return salvageEntry(entry, storage, { host, self, machine, realms, random: systemRandom });
+  try {
+    return await read(entry, storage, { host, self, machine, realms, random: systemRandom });
+  } finally {
+    await realms.end(finished());
+  }
 }
+
+const finished = (): HyperSyncError =>
+  new HyperSyncError(codes.clusterStopped, 'Salvaging the local state has finished.');
 
 /** What a salvage runs on. */
 export interface SalvageDeps {
   readonly host: Host;
   readonly self: NodeId;
   readonly machine: StateMachine;
-  readonly realms: Pick<RealmSource, 'open' | 'end'>;
+  readonly realms: Pick<RealmSource, 'open'>;
   readonly random: Random;
 }
 
@@ -122,8 +137,7 @@ export async function salvageEntry(entry: EpochEntry, storage: NodeStorage, deps
   const disk = await storage.openDisk(last.epoch.number);
   const image = disk.image();
   await disk.close();
-  const blobs = withoutCommits(storage.blobs);
-  return { ...last, transferred: await commitWholeLog({ ...deps, entry, image, blobs }) };
+  return { ...last, transferred: await commitWholeLog(entry, image, storage, deps) };
 }
 
 /**
@@ -159,8 +173,16 @@ const DECIDE_MS = 60_000;
  * Commits the survivor's whole log and returns the resulting state. Simulated members supply the quorum. The
  * survivor cannot simply run as a cluster of one, because a mechanism may store its membership in the log, as Raft
  * does.
+ *
+ * @internal
  */
-async function commitWholeLog(survivor: Survivor): Promise<TransferredState> {
+export async function commitWholeLog(
+  entry: EpochEntry,
+  image: DurableImage,
+  storage: NodeStorage,
+  deps: SalvageDeps,
+): Promise<TransferredState> {
+  const survivor = { ...deps, entry, image, blobs: withoutCommits(storage.blobs) };
   const { host, realms } = survivor;
   const { epoch } = survivor.entry.genesis;
   const plugin = host.plugin(epoch.mechanism);
@@ -173,23 +195,22 @@ async function commitWholeLog(survivor: Survivor): Promise<TransferredState> {
   try {
     const common = { epoch, plugin, image: survivor.image, network, failed };
     for (const self of missingForQuorum(plugin.descriptor, epoch, survivor.self))
-      simulated.push(simulateMember({ ...common, self, realm: await realms.open(plugin) }));
+      simulated.push(await simulateMember({ ...common, self, realm: await realms.open(plugin) }));
     await node.start();
     for (const driver of simulated) await driver.start();
     let isOver = false;
     const last = node.propose(new Uint8Array(), { timeoutMs: DECIDE_MS }).finally(() => (isOver = true));
     // If the log ends with a stop sign, the majority was lost during a migration, and the proposal will never commit.
     const isDone = (): boolean => isOver || node.member.sealed || (hasNoBlobs && node.member.state.isLoading);
-    await Promise.race([failure, last.catch(() => {}), node.until(isDone, DECIDE_MS)]);
+    await Promise.race([failure, last.catch(() => {}), node.until(() => isDone() || node.fault !== null, DECIDE_MS)]);
+    if (node.fault !== null) throw node.fault;
     if (node.member.state.isLoading) throw missingState();
     if (!node.member.sealed) await last;
     await skipLostRevisions(node);
     return await node.finalState();
   } finally {
-    const reason = new HyperSyncError(codes.clusterStopped, 'Salvaging the local state has finished.');
-    for (const driver of simulated) driver.stop(reason);
+    for (const driver of simulated) driver.stop(finished());
     await node.stop({ drainMs: 0 });
-    await realms.end(reason);
   }
 }
 

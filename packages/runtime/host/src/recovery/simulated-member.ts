@@ -5,6 +5,8 @@ import { MemoryDisk } from '@hypersync/storage';
 import { createKeyRing } from '../driver/key-ring.ts';
 import { NodeDriver } from '../driver/node-driver.ts';
 import type { Epoch } from '../epoch/epoch.ts';
+import { formatOf } from '../epoch/format.ts';
+import { settingsToRun } from '../epoch/settings.ts';
 import { sendToMembers } from '../runner/addresses.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
 import { systemTime } from '../primitives/time.ts';
@@ -26,7 +28,7 @@ const ignore = (): void => {};
  * Simulates a lost member in memory, with a copy of the survivor's disk. Returns its driver, not yet started. It has no
  * state machine, so it never takes a snapshot that could replace the survivor's state.
  */
-export function simulateMember({
+export async function simulateMember({
   self,
   epoch,
   plugin,
@@ -34,8 +36,9 @@ export function simulateMember({
   image,
   network,
   failed,
-}: SimulatedMemberOptions): NodeDriver {
-  const { number, members, config } = epoch;
+}: SimulatedMemberOptions): Promise<NodeDriver> {
+  const { number, members } = epoch;
+  const config = await settingsToRun(plugin, realm, epoch);
   const transport = network.open(self, {
     message: (from, channel, bytes, lane) => {
       if (channel === number) driver.receive(from, bytes, lane);
@@ -47,7 +50,16 @@ export function simulateMember({
   const seed = members.findIndex(({ id }) => id === self);
   const driver = new NodeDriver({
     realm,
-    init: { self, members, epoch: number, seed, now: systemTime.monotonic(), config, applied: 0 },
+    init: {
+      self,
+      members,
+      epoch: number,
+      seed,
+      now: systemTime.monotonic(),
+      config,
+      applied: 0,
+      format: formatOf(epoch),
+    },
     wantsWallTime: wantsClock(plugin.descriptor),
     disk: new MemoryDisk(image),
     keys: createKeyRing([self]),

@@ -4,6 +4,7 @@ import { AbiWriter, encodeInit, type Inheritance, type KeyedValues, type Mechani
 import type { Realm } from '@hypersync/sandbox';
 import type { Disk } from '@hypersync/storage';
 import type { Epoch } from '../epoch/epoch.ts';
+import { settingsToRun } from '../epoch/settings.ts';
 import { importError, importState, inheritedBytes } from '../epoch/state-import.ts';
 import { kindOf } from '../epoch-kinds/kind-of.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
@@ -167,7 +168,7 @@ export class Preloader {
         new HyperSyncError(codes.clusterStopped, 'The preloaded plugin was replaced for another migration.'),
       );
     const realm = await this.#discardOnError(preloaded, preloaded.opening);
-    await checkConfig(plugin, realm, epoch.config, epoch.members.length);
+    await checkConfig(plugin, realm, await settingsToRun(plugin, realm, epoch), epoch.members.length);
     return preloaded;
   }
 

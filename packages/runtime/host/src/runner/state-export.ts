@@ -20,10 +20,7 @@ const exportsInFlight = new WeakMap<EpochMember, Promise<ExportedState>>();
  */
 export async function exportState(member: EpochMember): Promise<ExportedState> {
   const { self, genesis, disk, deps } = member;
-  requireExportable(member);
-  const pending =
-    exportsInFlight.get(member) ??
-    exportViaReplica(self, commitsLocally(member.descriptor) ? genesis : alone(self, genesis), disk.image(), deps);
+  const pending = exportsInFlight.get(member) ?? exportStored(self, genesis, disk.image(), deps);
   exportsInFlight.set(member, pending);
   try {
     return await pending;
@@ -56,13 +53,16 @@ function alone(self: string, genesis: Genesis): Genesis {
 /**
  * These mechanisms reveal their state only when an epoch ends. So a throwaway replica starts from a copy of the
  * member's disk, treats all other members as lost and ends the epoch alone. The real epoch is not affected.
+ *
+ * @internal
  */
-async function exportViaReplica(
+export async function exportStored(
   self: string,
-  genesis: Genesis,
+  stored: Genesis,
   image: DurableImage,
   { plugin, keys, time, seed, openRealm }: Pick<MemberDeps, 'plugin' | 'keys' | 'time' | 'seed' | 'openRealm'>,
 ): Promise<ExportedState> {
+  const genesis = commitsLocally(plugin.descriptor) ? stored : alone(self, stored);
   const { promise: ended, resolve, reject } = Promise.withResolvers<Sealed>();
   // Avoid an unhandled rejection before the promise is awaited below.
   ended.catch(() => {});
@@ -79,6 +79,7 @@ async function exportViaReplica(
     exportState,
     events: { ...events, sealed: resolve, failed: reject },
   });
+  requireExportable(replica);
   const timeout = new HyperSyncError(codes.requestTimeout, `The state export on node "${self}" timed out.`);
   const { loadTimeoutMs } = limitsForState(replica.capacityFor(imageBytes(image)));
   const timer = setTimeout(() => reject(timeout), loadTimeoutMs);

@@ -4,6 +4,7 @@ import type { SavedState } from '@hypersync/state';
 import { saveState } from '../mechanism-state/backup.ts';
 import type { Node } from '../node/node.ts';
 import { appliedEntriesOf } from '../node/saved-entries.ts';
+import { isPluginFault } from '../plugins/faults.ts';
 import { exportsState } from '../plugins/requests.ts';
 
 /** Less than the minute for which the CLI waits, so that it shows the reason. */
@@ -25,15 +26,19 @@ async function ownEntries(node: Node): Promise<SavedState> {
   }
   requireIntact(node);
   const { member } = node;
-  if (member.kind.waitsFor !== 'quorum') return node.entries();
-  if (exportsState(member.deps.plugin)) return saveState(node.mechanism.requests, { level: 'eventual' });
+  // An export runs a replica without peers, which avoids most causes of a crash.
+  if (!node.crashes.isCrashing) {
+    if (member.kind.waitsFor !== 'quorum') return node.entries();
+    if (exportsState(member.deps.plugin)) return saveState(node.mechanism.requests, { level: 'eventual' });
+  }
   return { mechanism: member.descriptor.id, ...(await member.exportState()) };
 }
 
 /**
  * Waits until the state has every decision in this member's log. A Byzantine mechanism stores which entries are
  * decided, and delivers them again in its first step after a start. The driver resolves a request after the deliveries
- * of all steps up to its own, so any outcome of a read, even a rejection, proves that they have been applied.
+ * of all steps up to its own, so any outcome of a read, even a rejection, proves that they have been applied. A
+ * plugin that keeps crashing delivers nothing more, so what the member has applied is all that can be saved.
  *
  * @throws HS-2019 under a crash fault model, where a restarted member needs a quorum to learn what was decided.
  * @throws HS-2020 if the member has lost its data, has failed or lacks a part of its state.
@@ -41,6 +46,7 @@ async function ownEntries(node: Node): Promise<SavedState> {
 export async function untilLogApplied(node: Node): Promise<void> {
   requireIntact(node);
   const { member } = node;
+  if (node.crashes.isCrashing && member.state.complete && !member.state.isLoading) return;
   const { id, faults } = member.descriptor;
   if (faults.model === 'crash')
     throw new HyperSyncError(
@@ -62,7 +68,7 @@ export async function untilLogApplied(node: Node): Promise<void> {
 }
 
 function requireIntact(node: Node): void {
-  const problem = node.ended ?? node.fault;
+  const problem = node.ended ?? (isPluginFault(node.fault) ? null : node.fault);
   if (problem !== null) throw problem;
   const { waiting } = node.identity;
   if (waiting !== null) throw new HyperSyncError(codes.nodeNotRunning, waiting, { hint: 'Save from another member.' });

@@ -24,7 +24,8 @@ export async function migrateFor(
   const security = target.security === undefined ? {} : { security: securityDigest(target.security) };
   const addresses = target.addresses === undefined ? {} : { addresses: JSON.stringify(target.addresses) };
   const replaces = target.replaces === undefined ? {} : { replaces: [...target.replaces] };
-  const changes = { ...members, ...replaces, ...addresses, ...governance, ...unattended, ...security };
+  const format = target.format === undefined ? {} : { format: target.format };
+  const changes = { ...format, ...members, ...replaces, ...addresses, ...governance, ...unattended, ...security };
   const facts = { from, to: target.mechanism, epoch: number + 1, ...changes };
   await audit?.record({ by, event: 'migration.asked', facts });
   let plan: MigrationPlan;

@@ -1,6 +1,7 @@
 import { addAbortListener } from 'node:events';
 import { errorFrom, type HyperSyncError } from '@hypersync/base';
 import {
+  followDefaults,
   startUnattendedUpgrades,
   startUpgrades,
   UpdaterLink,
@@ -47,5 +48,6 @@ export async function joinUpgrades(node: Node, { log, audit, ...deps }: UpgradeD
   const onError = ({ code, message }: HyperSyncError): void => log.error({ event: 'upgrade.error', code }, message);
   opened.use(await startUpgrades(node, { ...deps, onError }));
   opened.use(startUnattendedUpgrades(node, { log, audit }));
+  opened.use(followDefaults(node, { log, audit }));
   return opened.move();
 }

@@ -3,7 +3,6 @@
  * caller owns, and throws a TypeError or RangeError for a value that the interface does not allow. Each decoder reads
  * exactly one value, and throws a RangeError for bytes that no encoder would produce.
  */
-import { MECHANISM_FEATURES } from '../features.ts';
 import type { VersionVector } from '../guarantee.ts';
 import type { Input } from '../inputs.ts';
 import type { ConfigProblem, DurableImage, MechanismInit, Status } from '../mechanism.ts';
@@ -200,8 +199,8 @@ export function encodeInit(writer: AbiWriter, init: MechanismInit, image: Durabl
     writer.bytes(value);
   });
   // Recordings without these fields must still decode, so they are last and optional.
+  if ((init.format ?? 1) > 1) for (const number of [FORMAT_MARK, init.format!]) writer.uint(number);
   if (init.featureVersion !== undefined) writer.uint(init.featureVersion);
-  if (hasFormat(init)) writer.uint(init.format ?? 1);
   if (init.lineage !== undefined) writeLineage(writer, init.lineage);
 }
 
@@ -212,16 +211,20 @@ export function decodeInit(bytes: Uint8Array): { readonly init: MechanismInit; r
   const [epoch, seed, now, applied] = [reader.uint(), reader.uint(), reader.uint(), reader.uint()];
   const config = readObject(reader);
   const image = new Map(reader.list(() => [reader.text(), reader.bytes()] as const));
-  const features = reader.isAtEnd ? {} : { featureVersion: reader.uint() };
-  const number = hasFormat(features) ? reader.uint() : 1;
-  const format = number === 1 ? {} : { format: number };
+  const versions = readVersions(reader);
   const lineage = reader.isAtEnd ? {} : { lineage: readLineage(reader) };
   reader.end();
-  return { init: { self, members, epoch, seed, now, applied, config, ...features, ...format, ...lineage }, image };
+  return { init: { self, members, epoch, seed, now, applied, config, ...versions, ...lineage }, image };
 }
 
-function hasFormat({ featureVersion = 1 }: Pick<MechanismInit, 'featureVersion'>): boolean {
-  return featureVersion >= MECHANISM_FEATURES.ownFormats;
+/** Stands in place of a feature version, and announces a format. Released sandboxes thus still decode format 1. */
+const FORMAT_MARK = 0;
+
+function readVersions(reader: AbiReader): Pick<MechanismInit, 'featureVersion' | 'format'> {
+  const next = (): number | undefined => (reader.isAtEnd ? undefined : reader.uint());
+  const first = next();
+  const [format, featureVersion] = first === FORMAT_MARK ? [reader.uint(), next()] : [undefined, first];
+  return { ...(featureVersion !== undefined && { featureVersion }), ...(format !== undefined && { format }) };
 }
 
 /** Encodes the arguments of `validateConfig`. */

@@ -28,6 +28,8 @@ const PHASE = choice(
   'Migration phase: none, checking that members are ready, ending the epoch, or waiting for members to enter the new epoch.',
 );
 
+const SETTING_TYPES = ['string', 'number', 'boolean', 'null'] as const;
+
 const UPGRADES = refOrNull('UpgradeStatus', 'Null if an application embeds the node.');
 
 const NEW_MEMBER = object(
@@ -125,6 +127,15 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
       migrationTarget: refOrNull('MigrationReadiness', 'Null unless a migration is in progress.'),
       featureVersion: FEATURES.featureVersion,
       availableFeatureVersion: count('The highest feature version that every member is known to support.'),
+      formats: object("The mechanism's own format.", {
+        current: count('The format in use.'),
+        available: count('The highest format that every member is known to support.'),
+      }),
+      pendingDefaults: list(
+        ref('Setting'),
+        "The defaults of this node's release that the cluster has not applied yet.",
+      ),
+      crashingOn: list(text('Node ID.'), 'The reachable members on which the plugin keeps crashing.'),
       state: refOrNull('StateUsage', 'Null if the size of the state is not known.'),
       transfer: refOrNull('TransferProgress', 'Null unless the node is fetching the state from its peers.'),
       integrity: ref('Integrity'),
@@ -138,6 +149,9 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
       'migrationTarget',
       'featureVersion',
       'availableFeatureVersion',
+      'formats',
+      'pendingDefaults',
+      'crashingOn',
       'state',
       'transfer',
       'integrity',
@@ -179,10 +193,22 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
       version: text('Plugin version on this node.'),
       epoch: count('Current epoch.'),
       config: CONFIG,
+      settings: list(ref('Setting'), 'The settings in force, under the names of the plugin on this node.'),
+      format: count("The mechanism's own format."),
+      newestFormat: count('The newest format of the plugin on this node.'),
       ...FEATURES,
     },
-    Object.keys(FEATURES),
+    ['settings', 'format', 'newestFormat', ...Object.keys(FEATURES)],
   ),
+  Setting: object('A setting of the running mechanism.', {
+    name: text('Its name.'),
+    value: { type: SETTING_TYPES, description: 'The value in force; null if the plugin supplies its own.' },
+    source: choice(
+      ['operator', 'vendor'],
+      "Whether the operator has chosen the value, or it follows the vendor's default.",
+    ),
+    default: { type: SETTING_TYPES, description: "The default of this node's release; null if that has none." },
+  }),
   Selection: object('The mechanism to select.', { mechanism: text('Mechanism ID.'), config: CONFIG }, ['config']),
   Selected: object('Result of a selection.', {
     mechanism: text('Mechanism ID.'),
@@ -257,7 +283,7 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
     'Target of a migration.',
     {
       mechanism: text('Mechanism ID. Give the current one to change only the members or the configuration.'),
-      config: CONFIG,
+      config: table({ type: SETTING_TYPES }, 'Settings to change. Null returns one to its default.'),
       members: list(NEW_MEMBER, 'All members of the next epoch. Defaults to the current members.'),
       replaces: list(
         text('Member ID.'),
@@ -271,6 +297,11 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
         type: 'integer',
         minimum: 1,
         description: 'Raises the cluster feature version, which cannot be undone. Every member must support it.',
+      },
+      format: {
+        type: 'integer',
+        minimum: 1,
+        description: "Raises the mechanism's own format, which cannot be undone. Every member must support it.",
       },
       store: object(
         'Settings of the built-in store to change. They need feature version 2.',
@@ -295,7 +326,7 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
         'Accept a migration that weakens guarantees or loses data, as listed in the `losses` of the plan.',
       ),
     },
-    ['config', 'members', 'replaces', 'addresses', 'featureVersion', 'store', 'fromEpoch', 'allowWeaker'],
+    ['config', 'members', 'replaces', 'addresses', 'featureVersion', 'format', 'store', 'fromEpoch', 'allowWeaker'],
   ),
   MigrationPlan: object(
     'What a migration would do. Planning changes nothing.',

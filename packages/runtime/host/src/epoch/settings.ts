@@ -1,0 +1,154 @@
+/**
+ * @file The mechanism's settings in an epoch record, and who owns each: the operator has chosen some, and the others
+ * follow the vendor's defaults.
+ *
+ * The record keeps a setting that a plugin has renamed or dropped under its former name, so that a member can still be
+ * rolled back. Each member translates the names for the build that it runs.
+ */
+import { codes, HyperSyncError } from '@hypersync/base';
+import { currentSettings, type Descriptor } from '@hypersync/interface';
+import { hasFeature } from '@hypersync/kv-model';
+import type { Realm } from '@hypersync/sandbox';
+import { canonicalSettings } from '@hypersync/settings';
+import type { AdmittedPlugin } from '../plugins/admission.ts';
+import { configProblems, plainConfig, type PlainConfig } from '../plugins/config.ts';
+import type { Epoch } from './epoch.ts';
+import { mechanismConfigOf } from './features.ts';
+
+type Value = PlainConfig[string];
+type Settings = Pick<Epoch, 'config' | 'chosen'>;
+type Recorded = Settings & Pick<Epoch, 'featureVersion'>;
+
+/** @internal A plugin, with the defaults of the release in which it is installed. */
+export interface Build {
+  readonly descriptor: Descriptor;
+  readonly defaults: PlainConfig;
+}
+
+/** A setting of the running mechanism, and where its value comes from. */
+export interface SettingInForce {
+  readonly name: string;
+  /** Null if the epoch has no value, so that the plugin supplies its own. */
+  readonly value: Value | null;
+  readonly source: 'operator' | 'vendor';
+  /** The default of the installed release; null if it has none. */
+  readonly default: Value | null;
+}
+
+/** @internal */
+export function buildOf({ descriptor, entry }: AdmittedPlugin): Build {
+  return { descriptor, defaults: plainConfig(entry.config) };
+}
+
+/**
+ * Returns the settings with which a cluster is founded. A node's file may be older than the plugin, so it may have
+ * former names.
+ *
+ * @internal
+ * @throws HS-2015 if a value is not a scalar.
+ */
+export function firstSettings(
+  build: Build,
+  given: Readonly<Record<string, unknown>>,
+  features: Pick<Epoch, 'featureVersion'>,
+): Settings {
+  const chosen = plainConfig(currentSettings(build.descriptor, canonicalSettings(given)));
+  return nextSettings(build, { config: build.defaults }, chosen, features);
+}
+
+/**
+ * Returns the settings after an operator's changes. Null returns a setting to the vendor's default.
+ *
+ * @internal
+ * @throws HS-2015 if a change names a setting that the plugin has dropped, or resets one that does not exist.
+ */
+export function nextSettings(
+  build: Build,
+  current: Recorded,
+  changes: Readonly<Record<string, Value | null>>,
+  { featureVersion }: Pick<Epoch, 'featureVersion'>,
+): Settings {
+  const { descriptor, defaults } = build;
+  const config = new Map(Object.entries(current.config));
+  const chosen = new Set(chosenIn(build, current));
+  for (const [given, wanted] of Object.entries(canonicalSettings(changes))) {
+    const name = currentName(descriptor, given);
+    if (name === null) throw refusal(descriptor, `no longer has the setting "${given}"`);
+    const key = config.keys().find((recorded) => currentName(descriptor, recorded) === name) ?? name;
+    const value = wanted ?? valueIn(defaults, name);
+    if (value !== null) config.set(key, value);
+    else if (!config.delete(key)) throw refusal(descriptor, `has neither a value nor a default for "${given}"`);
+    if (wanted === null) chosen.delete(key);
+    else chosen.add(key);
+  }
+  const isRecorded = chosen.size > 0 && hasFeature(featureVersion, 'chosenSettings');
+  return { config: Object.fromEntries(config), ...(isRecorded && { chosen: [...chosen].sort() }) };
+}
+
+/** @internal Returns the settings without former names, for an epoch that earlier builds cannot run anyway. */
+export function withCurrentNames(descriptor: Descriptor, { config, chosen = [] }: Settings): Settings {
+  const names = chosen.flatMap((name) => currentName(descriptor, name) ?? []).sort();
+  return { config: currentSettings(descriptor, config), ...(names.length > 0 && { chosen: names }) };
+}
+
+/** @internal Lists the epoch's settings and the release's defaults, under the names that the build uses. */
+export function settingsInForce(build: Build, epoch: Recorded): readonly SettingInForce[] {
+  const { config, chosen = [] } = withCurrentNames(build.descriptor, { ...epoch, chosen: chosenIn(build, epoch) });
+  return Object.keys({ ...build.defaults, ...config }).map((name) => ({
+    name,
+    value: valueIn(config, name),
+    source: chosen.includes(name) ? 'operator' : 'vendor',
+    default: valueIn(build.defaults, name),
+  }));
+}
+
+/** @internal Lists the settings that follow the vendor, and do not have the installed release's default yet. */
+export function pendingDefaults(build: Build, epoch: Recorded): readonly SettingInForce[] {
+  if (!hasFeature(epoch.featureVersion, 'chosenSettings')) return [];
+  return settingsInForce(build, epoch).filter((one) => one.source === 'vendor' && one.value !== one.default);
+}
+
+/**
+ * Returns the settings with which a plugin runs an epoch. After a rollback, the record can have the default of a
+ * setting that only a later build knows. Nobody has chosen it, so it is left out.
+ *
+ * @internal
+ */
+export async function settingsToRun(plugin: AdmittedPlugin, realm: Realm, epoch: Epoch): Promise<PlainConfig> {
+  const config = currentSettings(plugin.descriptor, mechanismConfigOf(epoch));
+  const foreign = pendingDefaults(buildOf(plugin), epoch).filter((one) => one.default === null);
+  if (foreign.length === 0) return config;
+  const problems = await configProblems(realm, config, epoch.members.length);
+  const unknown = foreign.map(({ name }) => name).filter((name) => problems.some(({ key }) => key === name));
+  return Object.fromEntries(Object.entries(config).filter(([name]) => !unknown.includes(name)));
+}
+
+/** @internal Whether one of these settings, which have the build's names, differs between two epochs. */
+export function changesAny(descriptor: Descriptor, names: readonly string[], from: Settings, to: Settings): boolean {
+  const [before, after] = [currentSettings(descriptor, from.config), currentSettings(descriptor, to.config)];
+  return names.some((name) => before[name] !== after[name]);
+}
+
+/** A record that cannot name the operator's settings takes every value that is not the default for one of them. */
+function chosenIn(
+  { descriptor, defaults }: Build,
+  { config, chosen = [], featureVersion }: Recorded,
+): readonly string[] {
+  if (hasFeature(featureVersion, 'chosenSettings')) return chosen;
+  return Object.keys(config).filter((key) => config[key] !== valueIn(defaults, currentName(descriptor, key) ?? key));
+}
+
+/** Returns null if the setting was dropped. */
+function currentName({ formerSettings = {} }: Descriptor, name: string): string | null {
+  return Object.hasOwn(formerSettings, name) ? (formerSettings[name] ?? null) : name;
+}
+
+function valueIn(config: PlainConfig, name: string): Value | null {
+  return Object.hasOwn(config, name) ? config[name]! : null;
+}
+
+function refusal({ id }: Descriptor, problem: string): HyperSyncError {
+  return new HyperSyncError(codes.invalidMechanismConfig, `Mechanism "${id}" ${problem}.`, {
+    hint: `hypersync info ${id} lists its settings.`,
+  });
+}

@@ -1,0 +1,14 @@
+import { codes, isHyperSyncError } from '@hypersync/base';
+
+const FAULTS: ReadonlySet<string> = new Set([
+  codes.pluginLoadFailed,
+  codes.pluginViolatedInterface,
+  codes.pluginTimeout,
+  codes.pluginTerminated,
+]);
+
+/** @internal Whether an error shows that a plugin has thrown, hung, run out of memory or broken an invariant. */
+export function isPluginFault(thrown: unknown): boolean {
+  if (!isHyperSyncError(thrown)) return false;
+  return FAULTS.has(thrown.code) || (thrown.code === codes.invariantBroken && 'plugin' in thrown.details);
+}
