@@ -1,4 +1,6 @@
 /** @file Follows the manual's steps for a plugin that has passed every check, and crashes in a cluster all the same. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { MechanismPlugin } from '@hypersync/interface';
 import { expect, it } from 'vitest';
@@ -11,6 +13,11 @@ type Trigger = 'never' | 'message' | 'step';
 /** A bug that shows once the test says so. */
 class Bug {
   crashesOn: Trigger = 'never';
+  readonly #error: HyperSyncError;
+
+  constructor(error = new HyperSyncError(codes.pluginViolatedInterface, 'The plugin threw a RangeError.')) {
+    this.#error = error;
+  }
 
   readonly plugin = (plugin: MechanismPlugin): MechanismPlugin => ({
     ...plugin,
@@ -18,8 +25,7 @@ class Bug {
       const replica = plugin.create(init, image);
       const step = replica.step.bind(replica);
       replica.step = (now, inputs) => {
-        if (this.crashesOn === 'step' || inputs.some(({ t }) => t === this.crashesOn))
-          throw new HyperSyncError(codes.pluginViolatedInterface, 'The plugin threw a RangeError.');
+        if (this.crashesOn === 'step' || inputs.some(({ t }) => t === this.crashesOn)) throw this.#error;
         return step(now, inputs);
       };
       return replica;
@@ -80,6 +86,7 @@ it('status names the members on which a plugin crashes, also on one where it wor
   return inServedCluster({ mechanisms: ['raft'], faulty: { n3: bug.plugin } }, async ({ members: [a] }) => {
     bug.crashesOn = 'message';
     await eventually(async () => expect((await a.cli('status')).running.crashingOn).toEqual(['n3']));
+    expect((await a.run('status')).stdout).not.toContain('--force-new-cluster');
   });
 });
 
@@ -128,6 +135,35 @@ it.for(['paxos', 'pbft'])('a cluster returns from %s with every write that a mem
     expect((await b.client.kv.put('probe', '')).revision).toBeGreaterThan(revision);
     await a.cli('snapshot restore a.snapshot --exact');
     expect(await b.keys()).toEqual(['color', 'shape']);
+  });
+});
+
+it('a recovery needs consent to convert typed values, and a backup keeps their types', () => {
+  const bug = new Bug();
+  return inServedCluster({ mechanisms: ['crdt', 'raft'], builds: { crdt: bug } }, async (cluster) => {
+    const [a, b] = cluster.members;
+    await a.cli('call counter.add key=visits amount=5');
+    await crash(cluster, bug, 'message');
+    await a.cli('snapshot save a.snapshot --local');
+    expect(readFileSync(join(cluster.folder, 'a.snapshot'), 'utf8')).toContain('counter');
+    await a.kill();
+    const unasked = cluster.world.recover(a.id, 'last-epoch', { to: 'raft', allowWeaker: false });
+    await expect(unasked).rejects.toThrow('loses: the types of 1 value');
+    await recoverTo(cluster, 'raft', true);
+    expect(await valueAt(b, 'visits')).toBe('5');
+  });
+});
+
+it('a cluster can leave a plugin that breaks an invariant when it starts', async () => {
+  const bug = new Bug(new HyperSyncError(codes.invariantBroken, 'A rule is broken.', { details: { plugin: 'paxos' } }));
+  await inServedCluster({ mechanisms: ['raft', 'paxos'], builds: { paxos: bug } }, async (cluster) => {
+    const [a, b] = cluster.members;
+    await a.cli('put color blue');
+    await a.cli('migrate start --to paxos');
+    cluster.world.isJudged = () => false;
+    bug.crashesOn = 'step';
+    await recoverTo(cluster, 'raft', true);
+    expect(await valueAt(b, 'color')).toBe('blue');
   });
 });
 

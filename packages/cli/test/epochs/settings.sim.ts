@@ -130,7 +130,8 @@ describe('a plugin that renames, drops and adds settings', () => {
       expect(Object.keys(inits.get(a.id)!.config).filter((name) => name in formerSettings)).toEqual([]);
       await set(a, { maxRequests: 8 });
       expect(await settingAt(b, 'maxPending')).toMatchObject({ value: 8, source: 'operator' });
-      await expect(set(a, { leaseMs: 5 })).rejects.toThrow(/HS-2015[^]*no longer has the setting/);
+      expect(await set(a, { maxPending: 8 })).toMatchObject({ effect: 'unchanged' });
+      await expect(set(a, { maxRequests: 9, leaseMs: 5 })).rejects.toThrow(/HS-2015[^]*no longer has the setting/);
 
       await hosts.install(second, cluster.members.slice(1));
       await eventually(() => expect(inits.get(b.id)!.config).toMatchObject({ maxBatchBytes: 5000, jitter: 3 }));
@@ -141,6 +142,16 @@ describe('a plugin that renames, drops and adds settings', () => {
       await eventually(() =>
         expect(a.node.epoch.config).toEqual({ ...first.host.plugin('raft').entry.config, maxPending: 8 }),
       );
+    });
+  });
+
+  it('is not migrated to while a member has the earlier build', async () => {
+    const second = await release('raft', { plugin: secondVersion({ formerSettings }), defaults }, ['paxos']);
+    await inServedCluster({ mechanisms: ['paxos', 'raft'] }, async (cluster) => {
+      using hosts = new Hosts(cluster);
+      const [a] = cluster.members;
+      await hosts.install(second, [a]);
+      await expect(a.cli('migrate start --to raft')).rejects.toThrow('Install the same release on every member first');
     });
   });
 

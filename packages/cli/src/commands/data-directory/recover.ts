@@ -31,7 +31,7 @@ const STRAYS_ADVICE =
   'Keep them stopped until this node runs. If they are a quorum and cannot reach it, they acknowledge writes that are lost.';
 
 const RESTORE_ADVICE =
-  'Before clients connect, restore the backups that you saved from the members, which can have further writes. "A plugin that crashes" in the manual gives their order.';
+  'The backups that you saved from the members can have further writes. "A plugin that crashes" in the manual says which to restore before clients connect.';
 
 const REMOVED_WARNING =
   'Warning: the audit log of this node says that it was removed from the cluster. It lacks every later write and erasure, so it would serve subjects of personal data that have been erased since. Prefer a node that was a member until the end, or a backup. Otherwise restore the newest key backup and repeat the later erasures before clients connect.';

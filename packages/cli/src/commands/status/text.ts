@@ -111,16 +111,20 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
   ];
 }
 
-function crashLines({ crashingOn, members, mechanism }: Running, style: Style): readonly string[] {
+function crashLines({ crashingOn, members, mechanism, mayStillFail }: Running, style: Style): readonly string[] {
   if (crashingOn.length === 0) return [];
-  const where = crashingOn.length === members.length ? 'every member' : quotedList(crashingOn);
-  return [style.red(plain(`The plugin of ${mechanism.id} keeps crashing on ${where}.`)), CRASH_STEPS];
+  const isEverywhere = crashingOn.length === members.length;
+  const where = isEverywhere ? 'every member' : quotedList(crashingOn);
+  const finding = style.red(plain(`The plugin of ${mechanism.id} keeps crashing on ${where}.`));
+  return isEverywhere || mayStillFail < 0 ? [finding, SAVE_FIRST, FIX_PLUGIN, LEAVE_PLUGIN] : [finding, FIX_PLUGIN];
 }
 
-const CRASH_STEPS = [
-  'To keep the mechanism, run hyper-install upgrade for a fixed version, or hyper-install rollback, on each host, and restart its node.',
-  'To leave it, first run hypersync snapshot save FILE --local on each running member. Then stop them all, and run hypersync recover --force-new-cluster --to MECHANISM on one. See "A plugin that crashes" in the manual.',
-].join('\n');
+const SAVE_FIRST =
+  'Before you stop a node, stop the clients, and run hypersync snapshot save FILE --local on each member.';
+const FIX_PLUGIN =
+  'To replace the plugin, run hyper-install upgrade for a fixed version, or hyper-install rollback, on each host, and restart its node.';
+const LEAVE_PLUGIN =
+  'To leave it, stop all members, and run hypersync recover --force-new-cluster --to MECHANISM on one. See "A plugin that crashes" in the manual.';
 
 function formatLines({ mechanism, formats: { current, available } }: Running): readonly string[] {
   const inUse = plain(`It uses format ${current} of ${mechanism.id}.`);

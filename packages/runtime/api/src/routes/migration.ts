@@ -9,6 +9,7 @@ import {
   type MigrationTarget,
   type Node,
 } from '@hypersync/host';
+import { currentSettings } from '@hypersync/interface';
 import { hasFeature, isReserved } from '@hypersync/kv-model';
 import { canonicalSettings } from '@hypersync/settings';
 import type { Handler, Selection } from '../call.ts';
@@ -147,7 +148,7 @@ function matchesTarget(node: Node, target: MigrationTarget): boolean {
   const sameAddresses = Object.entries(target.addresses ?? {}).every(([id, address]) =>
     epoch.members.some((member) => member.id === id && member.hasMoved === true && member.address === address),
   );
-  const sameConfig = Object.entries(config).every(([name, value]) =>
+  const sameConfig = Object.entries(currentSettings(node.descriptor, config)).every(([name, value]) =>
     settings.some((one) => one.name === name && one.value === (value ?? one.default)),
   );
   const sameStore = isDeepStrictEqual({ ...epoch.store, ...store }, { ...epoch.store });
@@ -156,7 +157,8 @@ function matchesTarget(node: Node, target: MigrationTarget): boolean {
 }
 
 /** Whether the epoch records the target's values as the operator's, and its nulls as the vendor's, if it can. */
-function hasOwners(node: Node, { config = {} }: MigrationTarget): boolean {
+function hasOwners(node: Node, target: MigrationTarget): boolean {
+  const config = currentSettings(node.descriptor, target.config ?? {});
   if (!hasFeature(node.epoch.featureVersion, 'chosenSettings')) return true;
   const named = setupOf(node).settings.filter(({ name }) => Object.hasOwn(config, name));
   return named.every(({ name, source }) => (config[name] === null) === (source === 'vendor'));

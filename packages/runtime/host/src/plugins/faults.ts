@@ -10,5 +10,7 @@ const FAULTS: ReadonlySet<string> = new Set([
 /** @internal Whether an error shows that a plugin has thrown, hung, run out of memory or broken an invariant. */
 export function isPluginFault(thrown: unknown): boolean {
   if (!isHyperSyncError(thrown)) return false;
-  return FAULTS.has(thrown.code) || (thrown.code === codes.invariantBroken && 'plugin' in thrown.details);
+  const { code, details, cause } = thrown;
+  // A node wraps a broken invariant in its own report.
+  return code === codes.invariantBroken ? 'plugin' in details || isPluginFault(cause) : FAULTS.has(code);
 }

@@ -1,6 +1,6 @@
 /** @file Salvages a member's state for another mechanism, because the plugin of its epoch cannot end that epoch. */
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
-import type { Descriptor, KeyedValues } from '@hypersync/interface';
+import type { Descriptor } from '@hypersync/interface';
 import { rebuiltRevision } from '@hypersync/kv-model';
 import { CheckpointLog } from '@hypersync/state';
 import { memoryStorage, type NodeStorage } from '../datadir/node-storage.ts';
@@ -8,13 +8,15 @@ import { createKeyRing } from '../driver/key-ring.ts';
 import type { Epoch, EpochEntry, Genesis, TransferredState } from '../epoch/epoch.ts';
 import { logEpochOf } from '../epoch/lineage.ts';
 import { buildOf } from '../epoch/settings.ts';
-import { kindOf } from '../epoch-kinds/kind-of.ts';
+import { valueProblem, withoutTypes } from '../epoch-kinds/entries.ts';
+import { kindOf, successorOf } from '../epoch-kinds/kind-of.ts';
 import { governEpoch } from '../governance/ledger.ts';
+import { countLosses, describeLoss } from '../migration/data/losses.ts';
 import { requestEpoch } from '../migration/plan.ts';
 import { isPluginFault } from '../plugins/faults.ts';
 import { systemTime } from '../primitives/time.ts';
 import { Preloader } from '../runner/preload.ts';
-import { exportStored } from '../runner/state-export.ts';
+import { scanStored } from '../runner/state-export.ts';
 import { commitWholeLog, salvageEntry, type SalvageDeps } from './salvage.ts';
 
 /** @internal */
@@ -72,7 +74,7 @@ async function leave(
   const { transferred, gap } = await readState(entry, storage, deps, { epoch: next, ledger });
   if (gap !== null && !allowWeaker)
     throw new HyperSyncError(codes.migrationNeedsConsent, `${gap} Nothing has changed.`, {
-      hint: 'A fixed version of the plugin keeps those writes, and so do backups that hypersync snapshot save FILE --local has taken from the running members. To continue, repeat this command with --allow-weaker.',
+      hint: 'A fixed version of the plugin keeps all data, and so do backups that hypersync snapshot save FILE --local has taken from the running members. To continue, repeat this command with --allow-weaker.',
     });
   if (!kindOf(descriptor).hasLog) await requireImport(transferred, next, deps);
   // The members may have issued revisions, and so fencing tokens, that the state lacks. A checkpoint has skipped them.
@@ -100,7 +102,7 @@ async function readState(
   let cause: HyperSyncError;
   try {
     if (!kindOf(deps.host.plugin(mechanism).descriptor).hasLog)
-      return { transferred: { kind: 'keyed', entries: await exportEntries(genesis, storage, deps) }, gap: null };
+      return await convertOwnState(genesis, storage, deps, next.epoch);
     return { transferred: (await salvageEntry(entry, storage, deps)).transferred, gap: null };
   } catch (thrown) {
     cause = errorFrom(thrown);
@@ -128,20 +130,31 @@ const WITHOUT_PLUGIN: ReadonlySet<string> = new Set([
   codes.versionQuarantined,
   codes.migrationNotPossible,
   codes.unsupportedOperation,
+  codes.nodeNotRunning,
   codes.requestTimeout,
 ]);
 
-async function exportEntries(
+/** Converts the state of a mechanism that holds its own, as a migration would. */
+async function convertOwnState(
   genesis: Genesis,
   storage: NodeStorage,
   { host, self, realms }: SalvageDeps,
-): Promise<readonly KeyedValues[]> {
+  next: Epoch,
+): Promise<Reading> {
   const disk = await storage.openDisk(logEpochOf(genesis, self));
   const image = disk.image();
   await disk.close();
   const plugin = host.plugin(genesis.epoch.mechanism);
   const deps = { plugin, keys: createKeyRing([self]), time: systemTime, seed: () => 1, openRealm: realms.open };
-  return (await exportStored(self, genesis, image, deps)).entries;
+  const { entries } = await scanStored({ self, genesis, image, deps }, 'values');
+
+  const to = host.plugin(next.mechanism).descriptor;
+  const problem = valueProblem(entries, successorOf(next, to));
+  if (problem !== null)
+    throw new HyperSyncError(codes.limitExceeded, problem, { hint: 'Recover to another mechanism.' });
+  const losses = countLosses(entries, { from: plugin.descriptor, to }).map(describeLoss);
+  const gap = losses.length === 0 ? null : `Under "${to.id}", the recovered state loses: ${losses.join('; ')}.`;
+  return { transferred: { kind: 'keyed', entries: withoutTypes(entries) }, gap };
 }
 
 async function requireImport(state: TransferredState, next: Epoch, { host, realms }: SalvageDeps): Promise<void> {

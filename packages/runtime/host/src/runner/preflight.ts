@@ -3,6 +3,8 @@ import { hasMatchingKey } from '../driver/key-ring.ts';
 import type { Epoch } from '../epoch/epoch.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
 import { canContinueWith } from '../epoch/lineage.ts';
+import { buildOf, pendingDefaults } from '../epoch/settings.ts';
+import type { AdmittedPlugin } from '../plugins/admission.ts';
 import { successorOf } from '../epoch-kinds/kind-of.ts';
 import type { NodeDeps } from './deps.ts';
 import type { Preloader } from './preload.ts';
@@ -23,6 +25,7 @@ export async function preflight(
   const { descriptor } = plugin;
   const next = successorOf(epoch, descriptor);
   admit(epoch, (current?.genesis.epoch ?? epoch).members.length);
+  if (current !== null && current.descriptor.id !== plugin.id) requireKnownSettings(plugin, epoch);
   const method = current?.kind.methodNeededFor(next.kind) ?? null;
   if (method !== null && !(method in machine))
     throw new HyperSyncError(
@@ -40,4 +43,14 @@ export async function preflight(
   const entries = current === null ? null : await current.kind.entriesToImport(current, next);
   await preloader.preload(plugin, epoch, { keepsLog: current !== null && canContinueWith(current, epoch) });
   if (entries !== null) await preloader.requireImport(plugin, epoch, entries);
+}
+
+/** A member would ignore a default that only a later release has, and so start with other settings than its peers. */
+function requireKnownSettings(plugin: AdmittedPlugin, epoch: Epoch): void {
+  const unknown = pendingDefaults(buildOf(plugin), epoch).find((setting) => setting.default === null);
+  if (unknown === undefined) return;
+  throw new HyperSyncError(
+    codes.migrationNotPossible,
+    `Its release has no setting ${unknown.name} for "${plugin.id}". Install the same release on every member first.`,
+  );
 }

@@ -1,12 +1,14 @@
 import { codes, HyperSyncError } from '@hypersync/base';
-import type { DurableImage, Sealed } from '@hypersync/interface';
+import type { DurableImage, Position, ScanRequest, Sealed, StateEntry } from '@hypersync/interface';
 import { limitsForState } from '@hypersync/sandbox';
 import { KeyValue, ReplicatedState } from '@hypersync/state';
 import { MemoryDisk } from '@hypersync/storage';
+import { outcomeOf } from '../driver/outcome-listener.ts';
 import { encodeEpoch, type Genesis } from '../epoch/epoch.ts';
 import { EpochMember, type ExportedState, type MemberDeps } from '../member/epoch-member.ts';
-import { sealedEntries } from '../epoch-kinds/entries.ts';
+import { asPlainEntries, cannotRead, sealedEntries } from '../epoch-kinds/entries.ts';
 import { commitsLocally } from '../epoch-kinds/kind-of.ts';
+import { exportsState } from '../plugins/requests.ts';
 import { imageBytes } from '../plugins/state-capacity.ts';
 
 const exportsInFlight = new WeakMap<EpochMember, Promise<ExportedState>>();
@@ -20,7 +22,7 @@ const exportsInFlight = new WeakMap<EpochMember, Promise<ExportedState>>();
  */
 export async function exportState(member: EpochMember): Promise<ExportedState> {
   const { self, genesis, disk, deps } = member;
-  const pending = exportsInFlight.get(member) ?? exportStored(self, genesis, disk.image(), deps);
+  const pending = exportsInFlight.get(member) ?? withReplica({ self, genesis, image: disk.image(), deps }, sealAlone);
   exportsInFlight.set(member, pending);
   try {
     return await pending;
@@ -50,25 +52,67 @@ function alone(self: string, genesis: Genesis): Genesis {
   return { ...genesis, epoch };
 }
 
+type ReplicaDeps = Pick<MemberDeps, 'plugin' | 'keys' | 'time' | 'seed' | 'openRealm'>;
+
+/** A member's data, from which a replica can start. */
+interface Stored {
+  readonly self: string;
+  readonly genesis: Genesis;
+  readonly image: DurableImage;
+  readonly deps: ReplicaDeps;
+}
+
 /**
- * These mechanisms reveal their state only when an epoch ends. So a throwaway replica starts from a copy of the
- * member's disk, treats all other members as lost and ends the epoch alone. The real epoch is not affected.
+ * Reads a stored state without the member's running mechanism, and with its types if the plugin can export them.
  *
  * @internal
+ * @throws The errors of `exportState`, and HS-2020 if the member has not fetched the state yet.
  */
-export async function exportStored(
-  self: string,
-  stored: Genesis,
-  image: DurableImage,
-  { plugin, keys, time, seed, openRealm }: Pick<MemberDeps, 'plugin' | 'keys' | 'time' | 'seed' | 'openRealm'>,
-): Promise<ExportedState> {
-  const genesis = commitsLocally(plugin.descriptor) ? stored : alone(self, stored);
-  const { promise: ended, resolve, reject } = Promise.withResolvers<Sealed>();
+export function scanStored(
+  stored: Stored,
+  form: ScanRequest['form'],
+): Promise<{ readonly position: Position; readonly entries: readonly StateEntry[] }> {
+  return withReplica(stored, async (replica, sealed) => {
+    if (!exportsState(stored.deps.plugin)) {
+      const { position, entries } = await sealAlone(replica, sealed);
+      return { position, entries: asPlainEntries(entries) };
+    }
+    const { reads } = replica.descriptor;
+    const level = reads.includes('eventual') ? 'eventual' : reads[0]!;
+    const all = { from: '', to: null, limit: Number.MAX_SAFE_INTEGER, maxBytes: Number.MAX_SAFE_INTEGER };
+    const request = { type: 'scan', ...all, form, level } as const;
+    const outcome = await outcomeOf((listener) =>
+      replica.driver.request(listener, { request, session: 0, sequence: 0 }),
+    );
+    if (outcome.kind !== 'result' || outcome.result.type !== 'scan' || outcome.result.more)
+      throw replica.driver.ended ?? cannotRead(stored.self);
+    return { position: outcome.position, entries: outcome.result.entries };
+  });
+}
+
+/** Some mechanisms reveal their state only when an epoch ends. The replica treats all other members as lost. */
+async function sealAlone(replica: EpochMember, sealed: Promise<Sealed>): Promise<ExportedState> {
+  requireExportable(replica);
+  const { epoch } = replica.genesis;
+  const next = { ...epoch, number: epoch.number + 1, members: epoch.members.filter(({ id }) => id === replica.self) };
+  void replica.driver.seal({ nextEpoch: next.number, metadata: encodeEpoch(next) }, replica.peers);
+  const { position, state } = await sealed;
+  return { position, entries: await sealedEntries(replica, state) };
+}
+
+/** Runs a throwaway replica without peers, on a copy of a member's disk. The real epoch is not affected. */
+async function withReplica<T>(
+  { self, genesis, image, deps: { plugin, keys, time, seed, openRealm } }: Stored,
+  work: (replica: EpochMember, sealed: Promise<Sealed>) => Promise<T>,
+): Promise<T> {
+  const { promise: sealed, resolve } = Promise.withResolvers<Sealed>();
+  const { promise: failed, reject } = Promise.withResolvers<never>();
   // Avoid an unhandled rejection before the promise is awaited below.
-  ended.catch(() => {});
+  failed.catch(() => {});
   const ignore = (): void => {};
   const events = { decided: ignore, membership: ignore, evidence: ignore, status: ignore, stepped: ignore };
-  const replica = new EpochMember(self, genesis, new ReplicatedState(new KeyValue()), {
+  const start = commitsLocally(plugin.descriptor) ? genesis : alone(self, genesis);
+  const replica = new EpochMember(self, start, new ReplicatedState(new KeyValue()), {
     plugin,
     keys,
     time,
@@ -79,19 +123,13 @@ export async function exportStored(
     exportState,
     events: { ...events, sealed: resolve, failed: reject },
   });
-  requireExportable(replica);
   const timeout = new HyperSyncError(codes.requestTimeout, `The state export on node "${self}" timed out.`);
   const { loadTimeoutMs } = limitsForState(replica.capacityFor(imageBytes(image)));
   const timer = setTimeout(() => reject(timeout), loadTimeoutMs);
   try {
     await replica.load();
     await replica.run();
-    const { number, members } = genesis.epoch;
-    const next = { ...genesis.epoch, number: number + 1, members: members.filter(({ id }) => id === self) };
-    const others = members.map(({ id }) => id).filter((id) => id !== self);
-    void replica.driver.seal({ nextEpoch: next.number, metadata: encodeEpoch(next) }, others);
-    const { position, state } = await ended;
-    return { position, entries: await sealedEntries(replica, state) };
+    return await Promise.race([work(replica, sealed), failed]);
   } finally {
     clearTimeout(timer);
     await replica.end(new HyperSyncError(codes.clusterStopped, 'The state export has finished.'));

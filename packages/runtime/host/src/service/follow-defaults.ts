@@ -10,7 +10,7 @@ import { migrateFor } from './migrate-for.ts';
 
 const TOPIC = 'pending-defaults';
 /** A change that needs the operator's consent fails every time, so the attempts become rare. */
-const CHECKS: Backoff = { firstMs: 2000, maxMs: 3_600_000 };
+const CHECKS: Backoff = { firstMs: 2000, maxMs: 2000 * 2 ** 10 };
 
 interface Sinks {
   readonly log: Pick<Log, 'info' | 'warn'>;
@@ -25,7 +25,10 @@ export function followDefaults(node: Node, sinks: Sinks): Disposable {
   const stopServing = node.peerCalls.serve(TOPIC, async () => digestOf(node, dueOn(node)));
   let timer: NodeJS.Timeout | null = null;
   const schedule = (failures: number): void => {
-    timer = setTimeout(() => void check(failures), backoffDelay(CHECKS, failures)).unref();
+    // Byzantine members must ask at about the same time. Multiples of the interval on the wall clock coincide, however
+    // often each has failed.
+    const intervalMs = backoffDelay(CHECKS, failures);
+    timer = setTimeout(() => void check(failures), intervalMs - (Date.now() % intervalMs)).unref();
   };
   const check = async (failures: number): Promise<void> => {
     const hasFailed = !(await applyIfAgreed(node, sinks));
@@ -58,7 +61,7 @@ async function applyIfAgreed(node: Node, { log, audit }: Sinks): Promise<boolean
   const due = dueOn(node);
   if (due.length === 0 || !isAsker(node)) return true;
   const { mechanism, number: fromEpoch } = node.epoch;
-  if (!(await isSharedByAll(node, digestOf(node, due)))) return true;
+  if (!(await isSharedByAll(node, digestOf(node, due))) || !isAsker(node)) return true;
 
   const config = Object.fromEntries(due.map(({ name }) => [name, null]));
   const what = `the changed defaults of ${mechanism} (${due.map(({ name }) => name).join(', ')})`;
@@ -73,11 +76,15 @@ async function applyIfAgreed(node: Node, { log, audit }: Sinks): Promise<boolean
   }
 }
 
-/** The first member asks for the epoch. If the others would not take its word alone, all do. */
+/**
+ * The first member asks for the epoch. If the others would not take its word alone, all do. An operator's change comes
+ * first, where it can be told from the requests of the other members.
+ */
 function isAsker({ id, epoch, descriptor, health, migration }: Node): boolean {
-  if (migration.phase === 'sealing' || health.members.some(({ state }) => state !== 'up')) return false;
+  if (health.members.some(({ state }) => state !== 'up')) return false;
   const first = epoch.members[0]!.id;
-  return id === first || !canAuthorize(faultModelOf(descriptor, epoch), [first]);
+  if (canAuthorize(faultModelOf(descriptor, epoch), [first])) return id === first && migration.phase === 'idle';
+  return migration.phase !== 'sealing' && !migration.isCoordinating && migration.joining.length === 0;
 }
 
 async function isSharedByAll({ member, peerCalls }: Node, digest: Uint8Array): Promise<boolean> {

@@ -1,11 +1,13 @@
 /** @file Reads one member's own copy of the state, for a backup of a cluster that has no quorum. */
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { SavedState } from '@hypersync/state';
-import { saveState } from '../mechanism-state/backup.ts';
+import { savedValuesOf, saveState } from '../mechanism-state/backup.ts';
+import type { EpochMember } from '../member/epoch-member.ts';
 import type { Node } from '../node/node.ts';
 import { appliedEntriesOf } from '../node/saved-entries.ts';
 import { isPluginFault } from '../plugins/faults.ts';
 import { exportsState } from '../plugins/requests.ts';
+import { scanStored } from '../runner/state-export.ts';
 
 /** Less than the minute for which the CLI waits, so that it shows the reason. */
 const REPLAY_MS = 50_000;
@@ -26,12 +28,17 @@ async function ownEntries(node: Node): Promise<SavedState> {
   }
   requireIntact(node);
   const { member } = node;
-  // An export runs a replica without peers, which avoids most causes of a crash.
-  if (!node.crashes.isCrashing) {
-    if (member.kind.waitsFor !== 'quorum') return node.entries();
-    if (exportsState(member.deps.plugin)) return saveState(node.mechanism.requests, { level: 'eventual' });
-  }
+  if (node.crashes.isCrashing) return entriesFromDisk(member);
+  if (member.kind.waitsFor !== 'quorum') return node.entries();
+  if (exportsState(member.deps.plugin)) return saveState(node.mechanism.requests, { level: 'eventual' });
   return { mechanism: member.descriptor.id, ...(await member.exportState()) };
+}
+
+/** A replica without peers and clients avoids most causes of a crash. */
+async function entriesFromDisk({ self, genesis, disk, deps }: EpochMember): Promise<SavedState> {
+  const { position, entries } = await scanStored({ self, genesis, image: disk.image(), deps }, 'saved');
+  const typed = exportsState(deps.plugin) && { typed: true as const };
+  return { mechanism: deps.plugin.id, position, ...typed, entries: entries.map(savedValuesOf) };
 }
 
 /**
