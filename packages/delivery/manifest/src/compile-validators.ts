@@ -31,6 +31,8 @@ const NODE = new Set(['node-configuration']);
 const FEDERATION = new Set(['federation-configuration']);
 /** The schema of the access policy, which only a node that has one loads. */
 const ACCESS = new Set(['access-policy']);
+/** The schema of a plugin's descriptor, which a node needs at every start and the installer never. */
+const DESCRIPTOR = 'descriptor';
 
 /** Reads the schemas of input documents, or of program output (`output-*`), keyed by name. */
 export function readSchemas(which: 'input' | 'output' = 'input'): ReadonlyMap<string, AnySchemaObject> {
@@ -87,12 +89,13 @@ export function generateValidators(): ReadonlyMap<string, string> {
   const node = names.filter((name) => NODE.has(name));
   const federation = names.filter((name) => FEDERATION.has(name));
   const access = names.filter((name) => ACCESS.has(name));
-  const others = names.filter((name) => ![...own, ...node, ...federation, ...access].includes(name));
+  const others = names.filter((name) => ![...own, ...node, ...federation, ...access, DESCRIPTOR].includes(name));
   return new Map([
     ['installation-validators.mjs', module('INSTALLATION_VALIDATORS', own)],
     [`${SETTINGS}/node-validators.mjs`, module('NODE_VALIDATORS', node)],
     [`${SETTINGS}/federation-validators.mjs`, module('FEDERATION_VALIDATORS', federation)],
     [`${SETTINGS}/access-validators.mjs`, module('ACCESS_VALIDATORS', access)],
+    ['descriptor-validators.mjs', module('DESCRIPTOR_VALIDATORS', [DESCRIPTOR])],
     ['vendor-validators.mjs', module('VENDOR_VALIDATORS', others)],
   ]);
 }

@@ -5,6 +5,7 @@ import { checkOutput } from '@hypersync/manifest/output-schemas';
 import { createAjv, readSchemas } from '../src/compile-validators.ts';
 import { ACCESS_VALIDATORS } from '../../../runtime/settings/src/generated/access-validators.mjs';
 import { FEDERATION_VALIDATORS } from '../../../runtime/settings/src/generated/federation-validators.mjs';
+import { DESCRIPTOR_VALIDATORS } from '../src/generated/descriptor-validators.mjs';
 import { parseYaml, SCHEMA_IDS, TIERS, validateDocument, type SchemaId } from '../src/index.ts';
 
 const FIXTURES = new URL('fixtures/', import.meta.url);
@@ -131,9 +132,8 @@ describe('schemas', () => {
   const ajv = createAjv(schemas);
 
   test('each has a name in the code', () => {
-    expect([...SCHEMA_IDS, ...Object.keys({ ...FEDERATION_VALIDATORS, ...ACCESS_VALIDATORS })].sort()).toEqual([
-      ...schemas.keys(),
-    ]);
+    const separate = { ...FEDERATION_VALIDATORS, ...ACCESS_VALIDATORS, ...DESCRIPTOR_VALIDATORS };
+    expect([...SCHEMA_IDS, ...Object.keys(separate)].sort()).toEqual([...schemas.keys()]);
   });
 
   test.each([...schemas])('%s is a valid 2020-12 schema, has descriptions and forbids unknown keys', (name, schema) => {

@@ -1,4 +1,4 @@
-/** @file The shape of a plugin's `descriptor.json`, which both the publisher and the host check. */
+/** @file Checks a plugin's descriptor: strictly for its author, and as leniently as every released host for a host. */
 import {
   canonicalJson,
   codes,
@@ -8,156 +8,163 @@ import {
   type JsonObject,
   type JsonValue,
 } from '@hypersync/base';
-import { isObject } from '@hypersync/base/shape';
-import { nearestOf } from '@hypersync/document-parser';
-import { OP_KINDS, type Capabilities, type Descriptor, type Guarantee } from '@hypersync/interface';
+import { explainProblem, nearestOf } from '@hypersync/document-parser';
+import { formatsOf, OP_KINDS, type Descriptor } from '@hypersync/interface';
+import SCHEMA from '@hypersync/schemas/descriptor.schema.json' with { type: 'json' };
+import { DESCRIPTOR_VALIDATORS } from '../generated/descriptor-validators.mjs';
 
 const DEPTH = 8;
-const OPERATION_NAME = /^[a-z][\w.-]{0,63}$/;
-const CAPABILITIES = Object.keys({
-  leader: true,
-  transfer: true,
-  resign: true,
-  leases: true,
-  clock: true,
-  learners: true,
-  weights: true,
-  evidence: true,
-  membership: true,
-  snapshot: true,
-  stop: true,
-  maxFeatureVersion: true,
-  keyed: true,
-  exports: true,
-  continues: true,
-} satisfies Record<keyof Capabilities, true>);
 
-/** A parsed descriptor and its canonical JSON, by which descriptors are compared. */
+/** A parsed descriptor and the canonical JSON of its file, by which descriptors are compared. */
 export interface SignedDescriptor {
   readonly descriptor: Descriptor;
   readonly canonical: string;
 }
 
+export interface DescriptorProblem {
+  /** A path such as `faults.model`. */
+  readonly field: string;
+  /** A sentence that starts with the field. */
+  readonly message: string;
+}
+
+const ONE_THIRD = { numerator: 1, denominator: 3 };
+const absent = (): undefined => undefined;
+
 /**
- * Parses and validates `descriptor.json`.
+ * What a host reads in place of a missing or invalid field that earlier hosts did not check, so that every plugin that
+ * they ran still loads. Each reading is the closest to how they treated such a plugin, because both may share a cluster.
+ */
+const READINGS: Readonly<Record<string, (given: JsonValue | undefined, whole: JsonObject) => JsonValue | undefined>> = {
+  'faults.model': () => 'byzantine',
+  'faults.safety': () => ONE_THIRD,
+  'faults.liveness': () => ONE_THIRD,
+  'faults.minNodes': () => 1,
+  finality: () => 'none',
+  validity: absent,
+  cost: () => ({ normal: 'O(n^3)', worst: 'O(n^3)' }),
+  'capabilities.leader': Boolean,
+  'capabilities.leases': Boolean,
+  'capabilities.learners': Boolean,
+  'capabilities.weights': Boolean,
+  'capabilities.evidence': Boolean,
+  'capabilities.transfer': absent,
+  'capabilities.resign': absent,
+  'capabilities.clock': absent,
+  'capabilities.continues.salvages': absent,
+  'capabilities.membership': () => 'epoch',
+  'capabilities.stop': (_, { guarantee }) => (guarantee === 'total-order' ? 'stop-sign' : 'frontier'),
+  formats: absent,
+  formerSettings: absent,
+};
+
+/**
+ * Parses `descriptor.json` for a host. The result satisfies the schema, even where the file needs one of `READINGS`.
  *
  * @throws HS-2005 if it is invalid.
  */
 export function readDescriptor(bytes: Uint8Array, source: string): SignedDescriptor {
-  let value: JsonValue;
+  let value: JsonValue | undefined;
   try {
     value = parseJson(bytes, { maxBytes: LIMITS.configBytes, maxDepth: DEPTH, source });
   } catch (cause) {
     throw new HyperSyncError(codes.invalidDescriptor, (cause as Error).message, { cause });
   }
-  return { descriptor: asDescriptor(value, source), canonical: canonicalJson(value) };
-}
-
-/** Lists the capabilities that a host ignores, each with the known one that it resembles, if any. */
-export function unknownCapabilities({
-  capabilities,
-}: Descriptor): readonly { readonly key: string; readonly nearest: string | null }[] {
-  return Object.keys(capabilities)
-    .filter((key) => !CAPABILITIES.includes(key))
-    .map((key) => ({ key, nearest: nearestOf(key, CAPABILITIES) }));
-}
-
-/**
- * Validates every descriptor field that the driver relies on.
- *
- * @throws HS-2005, naming the invalid field.
- */
-function asDescriptor(value: JsonValue, source: string): Descriptor {
-  const refuse = (field: string, problem = 'is missing or invalid'): never => {
-    throw new HyperSyncError(codes.invalidDescriptor, `${source}: ${field} ${problem}.`);
-  };
-  if (!isObject(value)) return refuse('the descriptor');
-  for (const field of ['id', 'version', 'interfaceVersion', 'finality']) {
-    if (typeof value[field] !== 'string' || value[field] === '') refuse(field);
+  const canonical = canonicalJson(value);
+  for (let problem = descriptorProblem(value); problem !== null; problem = descriptorProblem(value)) {
+    const { field, message } = problem;
+    const [path, read] = Object.entries(READINGS).find(([name]) => isWithin(field, name)) ?? [];
+    if (path === undefined || read === undefined)
+      throw new HyperSyncError(codes.invalidDescriptor, `${source}: ${message}`);
+    const whole = value as JsonObject;
+    value = replaced(whole, path.split('.'), (given) => read(given, whole));
   }
-  const guarantee = value['guarantee'];
-  if (typeof guarantee !== 'string' || !Object.hasOwn(OP_KINDS, guarantee)) return refuse('guarantee');
-  const kinds: readonly string[] = OP_KINDS[guarantee as Guarantee];
-  if (!isListOf(value['operations'], kinds)) refuse('operations');
-  if (!isListOf(value['reads'], ['linearizable', 'lease', 'sequential', 'causal', 'eventual'])) refuse('reads');
-  if (!isOneOf(value['timing'], ['asynchronous', 'partially-synchronous', 'synchronous-slots'])) refuse('timing');
-  if (!isOneOf(value['authentication'], ['channel', 'signed'])) refuse('authentication');
-  const { faults, capabilities } = value;
-  if (!isObject(faults) || !Number.isSafeInteger(faults['minNodes'])) refuse('faults');
-  if (!isObject(capabilities)) return refuse('capabilities');
-  if (!isOneOf(capabilities['snapshot'], ['none', 'log', 'state'])) refuse('capabilities.snapshot');
-  const { maxFeatureVersion } = capabilities;
-  if (maxFeatureVersion !== undefined && !isPositiveInteger(maxFeatureVersion))
-    refuse('capabilities.maxFeatureVersion', 'must be an integer of at least 1');
-  checkStateCapabilities(capabilities, refuse);
-  const { api, limits, resettingSettings = [] } = value;
-  if (!isNameList(resettingSettings)) refuse('resettingSettings', 'must be a list of names');
-  if (limits !== undefined) checkLimits(limits, refuse);
-  if (api !== undefined) checkApi(api, refuse);
-  const declared = api ?? capabilities['keyed'] ?? capabilities['exports'] ?? capabilities['continues'];
-  if (guarantee === 'total-order' && declared !== undefined)
-    refuse('guarantee', 'cannot be total-order together with api, keyed, exports or continues');
-  return value as unknown as Descriptor;
+  return { descriptor: value as unknown as Descriptor, canonical };
 }
 
-type Refuse = (field: string, problem?: string) => never;
-
-function checkStateCapabilities({ keyed, exports, continues }: JsonObject, refuse: Refuse): void {
-  if (keyed !== undefined && !(isObject(keyed) && typeof keyed['watch'] === 'boolean'))
-    refuse('capabilities.keyed', 'must be an object with the boolean watch');
-  if (exports !== undefined && exports !== true) refuse('capabilities.exports', 'must be true or absent');
-  if (continues === undefined) return;
-  const settings = isObject(continues) ? continues['fixedSettings'] : undefined;
-  if (!isNameList(settings)) refuse('capabilities.continues.fixedSettings', 'must be a list of names');
+function isWithin(field: string, outer: string): boolean {
+  return field === outer || field.startsWith(`${outer}.`) || field.startsWith(`${outer}[`);
 }
 
-function checkLimits(limits: JsonValue, refuse: Refuse): void {
-  if (!isObject(limits)) refuse('limits', 'must be an object');
-  for (const name of ['keyBytes', 'valueBytes', 'stateBytes', 'keys']) {
-    const limit = limits[name];
-    if (limit === undefined) continue;
-    const amount = isObject(limit) && typeof limit['setting'] === 'string' ? limit['default'] : limit;
-    if (!isPositiveInteger(amount ?? null))
-      refuse(`limits.${name}`, 'must be a positive integer, or an object with a setting and its default');
+/** Returns a copy in which the value at a path has been changed, or removed if `change` returns undefined. */
+function replaced(
+  value: JsonValue | undefined,
+  [key, ...rest]: readonly string[],
+  change: (given: JsonValue | undefined) => JsonValue | undefined,
+): JsonValue | undefined {
+  if (key === undefined) return change(value);
+  const { [key]: given, ...others } = value as JsonObject;
+  const next = replaced(given, rest, change);
+  return next === undefined ? others : { ...others, [key]: next };
+}
+
+/** Returns the first violation of the descriptor's schema or of a rule between its fields, or null if there is none. */
+export function descriptorProblem(value: unknown): DescriptorProblem | null {
+  const validate = DESCRIPTOR_VALIDATORS.descriptor;
+  if (validate(value)) {
+    const [broken] = brokenRules(value as Descriptor);
+    return broken === undefined ? null : problemOf(...broken);
   }
+  const error = validate.errors?.[0];
+  const { path, message, fix } = explainProblem(error, value);
+  if (error?.keyword !== 'required') return problemOf(path.replace(/^\$\.?/, '') || 'the descriptor', message);
+  return problemOf(`${path}.${String(error.params['missingProperty'])}`.slice('$.'.length), `is missing. ${fix}`);
 }
 
-function checkApi(api: JsonValue, refuse: Refuse): void {
-  if (!isObject(api)) refuse('api', 'must be an object');
-  for (const [name, spec] of Object.entries(api)) {
-    if (!OPERATION_NAME.test(name)) refuse('api', `has a name that does not match ${OPERATION_NAME.source}`);
-    if (!isObject(spec)) refuse(`api.${name}`, 'must be an object');
-    checkOperation(spec, (field, problem) => refuse(`api.${name}.${field}`, problem));
+function problemOf(field: string, predicate: string): DescriptorProblem {
+  return { field, message: `${field} ${predicate}` };
+}
+
+/** Yields the violated rules that relate several fields, which the schema does not express. */
+function* brokenRules(descriptor: Descriptor): Generator<[field: string, predicate: string]> {
+  const { guarantee, operations, faults, capabilities, api, formerSettings = {} } = descriptor;
+  const kinds: readonly string[] = OP_KINDS[guarantee];
+  if (!operations.every((kind) => kinds.includes(kind)))
+    yield ['operations', `may contain only ${kinds.join(', ')} under the guarantee ${guarantee}.`];
+  const ownState = api ?? capabilities.keyed ?? capabilities.exports ?? capabilities.continues;
+  if (guarantee === 'total-order' && ownState !== undefined)
+    yield ['guarantee', 'cannot be total-order together with api, keyed, exports or continues.'];
+  for (const bound of ['safety', 'liveness'] as const) {
+    const { numerator, denominator } = faults[bound];
+    if (numerator > denominator) yield [`faults.${bound}`, `is ${numerator}/${denominator}; expected at most 1.`];
+  }
+  for (const [name, { follows, access, input }] of Object.entries(api ?? {})) {
+    const canContinue = ['cursor', 'waitMs'].every((key) => Object.hasOwn(Object(input['properties']), key));
+    if (follows === true && (access !== 'read' || !canContinue))
+      yield [`api.${name}.follows`, 'needs a read whose input has cursor and waitMs.'];
+  }
+  const { min, max } = formatsOf(descriptor);
+  if (min > max) yield ['formats.max', `is ${max}; expected at least formats.min, which is ${min}.`];
+  for (const [former, current] of Object.entries(formerSettings)) {
+    if (current !== null && Object.hasOwn(formerSettings, current))
+      yield [`formerSettings.${former}`, `is "${current}", which is a former name; expected the current name or null.`];
   }
 }
 
-function checkOperation(spec: JsonObject, refuse: Refuse): void {
-  const { summary, access, input, output, featureVersion, follows } = spec;
-  if (typeof summary !== 'string' || summary === '') refuse('summary');
-  if (!isOneOf(access, ['read', 'write', 'delete'])) refuse('access', 'must be read, write or delete');
-  if (!isObject(input)) refuse('input', 'must be a JSON Schema');
-  if (!isObject(output)) refuse('output', 'must be a JSON Schema');
-  if (featureVersion !== undefined && !isPositiveInteger(featureVersion))
-    refuse('featureVersion', 'must be an integer of at least 1');
-  if (follows === undefined) return;
-  const { properties } = input;
-  const canContinue = isObject(properties) && 'cursor' in properties && 'waitMs' in properties;
-  if (follows !== true || access !== 'read' || !canContinue)
-    refuse('follows', 'must be true, and needs a read whose input has cursor and waitMs');
+/** A field that hosts ignore, and the known key that its last part resembles, if any. */
+export interface UnknownField {
+  readonly field: string;
+  readonly nearest: string | null;
 }
 
-function isNameList(value: JsonValue | undefined): boolean {
-  return Array.isArray(value) && value.every((name) => typeof name === 'string');
+interface SchemaPart {
+  readonly $ref?: string;
+  readonly properties?: Readonly<Record<string, SchemaPart>>;
+  readonly additionalProperties?: boolean | SchemaPart;
+  readonly [keyword: string]: unknown;
 }
 
-function isPositiveInteger(value: JsonValue): boolean {
-  return typeof value === 'number' && Number.isSafeInteger(value) && value > 0;
+/** Lists the fields of a descriptor that the schema does not name. */
+export function unknownFields(descriptor: Descriptor): readonly UnknownField[] {
+  return unknownIn(descriptor, SCHEMA, '');
 }
 
-function isOneOf(value: JsonValue | undefined, allowed: readonly string[]): boolean {
-  return typeof value === 'string' && allowed.includes(value);
-}
-
-function isListOf(value: JsonValue | undefined, allowed: readonly string[]): boolean {
-  return Array.isArray(value) && value.length > 0 && value.every((item) => allowed.includes(item as string));
+function unknownIn(value: unknown, part: SchemaPart, prefix: string): UnknownField[] {
+  if (typeof value !== 'object' || value === null) return [];
+  const { properties, additionalProperties }: SchemaPart = part.$ref === undefined ? part : SCHEMA.$defs.sizeLimit;
+  return Object.entries(value).flatMap(([key, inner]): UnknownField[] => {
+    const known = properties !== undefined && Object.hasOwn(properties, key) ? properties[key] : additionalProperties;
+    if (typeof known === 'object') return unknownIn(inner, known, `${prefix}${key}.`);
+    return properties === undefined ? [] : [{ field: prefix + key, nearest: nearestOf(key, Object.keys(properties)) }];
+  });
 }

@@ -70,7 +70,7 @@ export async function buildPlugin(request: BuildRequest): Promise<BuiltArtifact>
   });
   const code = made.files.get('plugin.mjs') ?? '';
   const plugin = await loadPlugin(code, entry);
-  const descriptor = descriptorFile(plugin, entry, request.onNote);
+  const descriptor = descriptorFile(plugin, entry, request);
   const expected = `@hypersync/mechanism-${plugin.descriptor.id}`;
   if (expected !== subject.name) {
     throw new HyperSyncError(

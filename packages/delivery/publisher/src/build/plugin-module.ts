@@ -1,6 +1,11 @@
 import { canonicalJson, codes, HyperSyncError, toUtf8, type JsonValue } from '@hypersync/base';
 import type { CatalogEntry } from '@hypersync/manifest';
-import { readDescriptor, unknownCapabilities, type SignedDescriptor } from '@hypersync/manifest/descriptor';
+import {
+  descriptorProblem,
+  readDescriptor,
+  unknownFields,
+  type SignedDescriptor,
+} from '@hypersync/manifest/descriptor';
 
 /** The members of a plugin that the publisher reads. */
 export interface PluginModule {
@@ -28,22 +33,25 @@ export async function loadPlugin(code: string, path: string): Promise<PluginModu
 }
 
 /**
- * Returns the plugin's `descriptor.json`, after checking it as a host will. Hosts ignore an unknown capability, so that
- * is only noted.
- * @throws HS-1713 if a host would refuse it.
+ * Returns the plugin's `descriptor.json`, after checking it against its schema and against the default settings in its
+ * catalog entry. Hosts ignore an unknown field, so that is only noted.
+ * @throws HS-1713 if it is invalid.
  */
 export function descriptorFile(
   { descriptor }: PluginModule,
   path: string,
-  onNote?: (note: string) => void,
+  { entry, onNote }: { readonly entry?: CatalogEntry | undefined; readonly onNote?: (note: string) => void },
 ): Uint8Array {
   const source = `The descriptor of ${path}`;
   const refusal = (message: string): HyperSyncError =>
     new HyperSyncError(codes.invalidPackageSource, message, {
-      hint: 'Correct the descriptor, because no host would load this plugin. Its type is Descriptor in @hypersync/interface.',
+      hint: 'Correct the descriptor. Its type is Descriptor in @hypersync/interface.',
     });
   if (!survivesJson(descriptor))
     throw refusal(`${source} has a value that is not plain data, such as a function or Infinity.`);
+
+  const problem = descriptorProblem(descriptor);
+  if (problem !== null) throw refusal(`${source}: ${problem.message}`);
 
   const bytes = toUtf8(`${JSON.stringify(descriptor, null, 2)}\n`);
   let checked: SignedDescriptor;
@@ -53,11 +61,17 @@ export function descriptorFile(
     throw refusal((thrown as Error).message);
   }
 
-  for (const { key, nearest } of unknownCapabilities(checked.descriptor)) {
+  for (const [former, current] of Object.entries(checked.descriptor.formerSettings ?? {})) {
+    if (!Object.hasOwn(entry?.defaults ?? {}, former)) continue;
+    const message = `The defaults of ${descriptor.id} set ${former}, which its descriptor lists in formerSettings.`;
+    throw new HyperSyncError(codes.invalidPackageSource, message, {
+      hint: `In mechanism.yaml, ${current === null ? `remove ${former}` : `rename ${former} to ${current}`}.`,
+    });
+  }
+
+  for (const { field, nearest } of unknownFields(checked.descriptor)) {
     const suggestion = nearest === null ? '' : `; did you mean "${nearest}"?`;
-    onNote?.(
-      `${descriptor.id} declares the unknown capability ${JSON.stringify(key)}, which hosts ignore${suggestion}`,
-    );
+    onNote?.(`${descriptor.id} declares the unknown field ${JSON.stringify(field)}, which hosts ignore${suggestion}`);
   }
   return bytes;
 }

@@ -147,12 +147,12 @@ describe('a plugin', () => {
   });
 
   it.each([
-    ['capabilities.maxFeatureVersion = 0', 'maxFeatureVersion must be an integer'],
-    ['capabilities.maxFeatureVersion = 2.5', 'maxFeatureVersion must be an integer'],
-    ['capabilities.maxFeatureVersion = "3"', 'maxFeatureVersion must be an integer'],
+    ['capabilities.maxFeatureVersion = 0', 'maxFeatureVersion is 0; expected a whole number'],
+    ['capabilities.maxFeatureVersion = 2.5', 'maxFeatureVersion is 2.5; expected a whole number'],
+    ['capabilities.maxFeatureVersion = "3"', 'maxFeatureVersion is "3"; expected a whole number'],
     ['capabilities.maxFeatureVersion = Infinity', 'not plain data'],
-    ['capabilities = { snapshots: "none" }', 'capabilities.snapshot is missing'],
-    ['operations = ["put"]', 'operations is missing or invalid'],
+    ['faults = { minNodes: 1 }', 'faults.model is missing'],
+    ['operations = ["put"]', 'operations may contain only append'],
     ['cost = () => 1', 'not plain data'],
     ['built = new Date(0)', 'not plain data'],
   ])('is refused with %s in its descriptor', async (change, words) => {

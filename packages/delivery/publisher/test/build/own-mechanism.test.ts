@@ -65,8 +65,14 @@ describe('a mechanism in a folder outside the checkout', () => {
   it('is built with a note if it has an unknown capability', async () => {
     edit('src/descriptor.ts', 'maxFeatureVersion', 'maxFeatureVerison')();
     await build();
-    const detail = expect.stringMatching(/"maxFeatureVerison".*did you mean "maxFeatureVersion"/);
+    const detail = expect.stringMatching(/"capabilities.maxFeatureVerison".*did you mean "maxFeatureVersion"/);
     expect(events).toContainEqual({ step: 'note', detail });
+  });
+
+  it('is refused if its defaults use the former name of a setting', async () => {
+    edit('src/descriptor.ts', '  capabilities: {', "  formerSettings: { beatMs: 'heartbeatMs' },\n  capabilities: {")();
+    edit('mechanism.yaml', 'defaults: {}', 'defaults: { beatMs: 50 }')();
+    await expect(build()).rejects.toMatchObject({ code: 'HS-1713', hint: expect.stringContaining('to heartbeatMs') });
   });
 
   it('is reproducible from any path, with typed libraries and third-party code', async () => {

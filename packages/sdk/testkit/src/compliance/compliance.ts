@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Guarantee } from '@hypersync/interface';
+import { descriptorProblem } from '@hypersync/manifest/descriptor';
 import { KeyedCluster } from '../clusters/keyed-cluster.ts';
 import type { SimulationReport } from '../simulator/options.ts';
 import { simulate } from '../simulator/simulate.ts';
@@ -30,6 +31,10 @@ export type { ComplianceOptions } from './options.ts';
 export function mechanismCompliance<G extends Guarantee>(options: ComplianceOptions<G>): void {
   const { plugin } = options;
   describe(`${plugin.descriptor.id} compliance`, () => {
+    const malformed = descriptorProblem(plugin.descriptor);
+    // The descriptor selects the other tests, so none of them can run.
+    if (malformed !== null)
+      return it('has a valid descriptor', () => assert.fail(`The descriptor is invalid: ${malformed.message}`));
     staticTests(options);
     stateTests(options);
     runTests(options);

@@ -1,7 +1,10 @@
-import { INTERFACE_VERSION, OP_KINDS, type Descriptor } from '@hypersync/interface';
+import { INTERFACE_VERSION, type Descriptor } from '@hypersync/interface';
+import { descriptorProblem } from '@hypersync/manifest/descriptor';
 
-/** Validates a descriptor. Returns one message per problem. */
+/** Returns the first thing for which a build would refuse a descriptor, or else every promise that it cannot keep. */
 export function descriptorProblems(descriptor: Descriptor): string[] {
+  const malformed = descriptorProblem(descriptor);
+  if (malformed !== null) return [malformed.message];
   const problems: string[] = [];
   const need = (ok: boolean, problem: string): void => {
     if (!ok) problems.push(problem);
@@ -19,12 +22,6 @@ export function descriptorProblems(descriptor: Descriptor): string[] {
     sameMajor(descriptor.interfaceVersion),
     `interfaceVersion ${descriptor.interfaceVersion} is not compatible with ${INTERFACE_VERSION}.`,
   );
-  const kinds: readonly string[] = OP_KINDS[guarantee];
-  need(operations.length > 0, 'The descriptor lists no operations.');
-  need(
-    operations.every((kind) => kinds.includes(kind)),
-    `The operations ${operations.join(', ')} do not all belong to the guarantee "${guarantee}".`,
-  );
   need(new Set(operations).size === operations.length, 'An operation is listed twice.');
   need(new Set(reads).size === reads.length, 'A read level is listed twice.');
   const strong = reads.includes('linearizable') || reads.includes('lease');
@@ -33,18 +30,6 @@ export function descriptorProblems(descriptor: Descriptor): string[] {
     `The guarantee "${guarantee}" cannot offer linearizable reads.`,
   );
   need(!reads.includes('lease') || capabilities.leases, 'Lease reads require capabilities.leases.');
-  for (const bound of [faults.safety, faults.liveness])
-    need(
-      Number.isSafeInteger(bound.numerator) &&
-        Number.isSafeInteger(bound.denominator) &&
-        bound.numerator >= 0 &&
-        bound.denominator >= Math.max(1, bound.numerator),
-      `The fault bound ${bound.numerator}/${bound.denominator} is not a fraction of integers in [0, 1].`,
-    );
-  need(
-    Number.isSafeInteger(faults.minNodes) && faults.minNodes >= 1,
-    `minNodes must be a positive integer, but is ${faults.minNodes}.`,
-  );
   need(
     faults.model !== 'byzantine' ||
       3 * faults.safety.numerator <= faults.safety.denominator ||
@@ -58,8 +43,8 @@ export function descriptorProblems(descriptor: Descriptor): string[] {
     `The guarantee "${guarantee}" cannot have immediate finality.`,
   );
   need(
-    descriptor.validity === undefined || (guarantee === 'approximate' && descriptor.validity.length > 0),
-    'validity is allowed only for approximate agreement, and must not be empty.',
+    descriptor.validity === undefined || guarantee === 'approximate',
+    'validity is allowed only for approximate agreement.',
   );
   return problems;
 }

@@ -1,0 +1,3 @@
+import type { ValidateFunction } from 'ajv';
+
+export declare const DESCRIPTOR_VALIDATORS: Readonly<Record<'descriptor', ValidateFunction>>;
