@@ -21,7 +21,7 @@ import type {
 } from '@hypersync/interface';
 import { extendLineage, startLineage } from '@hypersync/interface';
 import { Prng } from '@hypersync/consensus-kit';
-import { featuresAt } from '../feature-version.ts';
+import { featuresAt, formatAt } from '../feature-version.ts';
 import { SignatureOracle } from '../simulator/environment/crypto.ts';
 
 /** A message between two nodes. `text` is the output of `describeMessage`. */
@@ -80,6 +80,8 @@ export interface ClusterOptions {
   readonly epoch?: number;
   /** The cluster's feature version. The default is the newest. */
   readonly featureVersion?: number;
+  /** The mechanism's own format. The default is the newest that it declares. */
+  readonly format?: number;
   /** State transferred from the previous epoch. By default, the epoch starts empty. */
   readonly inheritance?: Inheritance;
 }
@@ -141,6 +143,7 @@ export class Cluster<G extends Guarantee> {
       config,
       applied: this.site(id).applied,
       ...featuresAt(featureVersion),
+      ...formatAt(this.#plugin.descriptor, this.#options),
       ...this.#entered.get(id),
     };
   }

@@ -11,6 +11,7 @@ import type {
   Sealed,
   StoreOp,
 } from '@hypersync/interface';
+import { formatAt } from '../feature-version.ts';
 
 interface Flight {
   readonly from: string;
@@ -56,7 +57,10 @@ export class Cluster<G extends Guarantee> {
     const members = this.ids.map((member) => ({ id: member, weight: 1 }));
     const seed = this.ids.indexOf(id) + 1;
     const init = { self: id, members, epoch: 1, seed, now: this.now, config: this.config, applied: 0 };
-    this.nodes.set(id, this.plugin.create(init, new Map(this.images.get(id))));
+    this.nodes.set(
+      id,
+      this.plugin.create({ ...init, ...formatAt(this.plugin.descriptor) }, new Map(this.images.get(id))),
+    );
   }
 
   /** Crashes a node and restarts it immediately. Writes that were not synced are lost. */

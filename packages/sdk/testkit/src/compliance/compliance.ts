@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
-import type { Guarantee } from '@hypersync/interface';
+import { formatsOf, type Guarantee } from '@hypersync/interface';
 import { descriptorProblem } from '@hypersync/manifest/descriptor';
 import { KeyedCluster } from '../clusters/keyed-cluster.ts';
+import { formatAt } from '../feature-version.ts';
 import type { SimulationReport } from '../simulator/options.ts';
 import { simulate } from '../simulator/simulate.ts';
 import { commandFor, describe, it } from '../test-runner.ts';
@@ -73,7 +74,8 @@ function staticTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
       .slice(0, Math.max(1, smallestSize(options)))
       .map((id) => ({ id, weight: 1 }));
     const init = { self: 'n1', members, epoch: 1, seed: 1, now: 0, config: options.config ?? {}, applied: 0 };
-    assert.deepEqual(plugin.create(init, new Map()).descriptor, plugin.descriptor);
+    const instance = plugin.create({ ...init, ...formatAt(plugin.descriptor) }, new Map());
+    assert.deepEqual(instance.descriptor, plugin.descriptor);
   });
 
   it('accepts a valid configuration and names the key in an invalid one', () => {
@@ -122,10 +124,11 @@ function stateTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
 
 function runTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
   const [size] = sizesOf(options);
+  const formats = formatsOf(options.plugin.descriptor);
 
   it('is deterministic: the same seed gives the same trace', () => {
     const traceOf = (seed: number): string => {
-      const base = simulationOf(options, size!, seed);
+      const base = { ...simulationOf(options, size!, seed), format: formats.max };
       return simulate({ ...base, duration: scaled(options, base.duration!), replay: replayOf('deterministic') }).hash;
     };
     const first = traceOf(3);
@@ -133,11 +136,13 @@ function runTests<G extends Guarantee>(options: ComplianceOptions<G>): void {
     assert.notEqual(traceOf(4), first, 'Two runs with different seeds have the same trace.');
   });
 
-  it('makes progress without faults, also at its minimum cluster size', () => {
+  it('makes progress without faults, also at its minimum cluster size and in each of its formats', () => {
     const { minNodes } = options.plugin.descriptor.faults;
-    for (const nodes of new Set([minNodes, size!])) {
+    const runs = [...new Set([minNodes, size!])].map((nodes) => ({ nodes, format: formats.max }));
+    for (let format = formats.min; format < formats.max; format++) runs.push({ nodes: size!, format });
+    for (const { nodes, format } of runs) {
       const base = simulationOf(options, nodes, 2);
-      const report = simulate({ ...base, faults: 'none', replay: replayOf('progress') });
+      const report = simulate({ ...base, format, faults: 'none', replay: replayOf('progress') });
       assert.ok(report.acknowledged > 10, `${nodes} nodes acknowledged only ${report.acknowledged} writes.`);
       const limit = options.progressWithin ?? 20_000_000;
       assert.ok(report.recovery <= limit, `${nodes} nodes needed ${report.recovery} us to converge, over ${limit} us.`);

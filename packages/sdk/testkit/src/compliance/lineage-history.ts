@@ -4,7 +4,7 @@ import { Prng } from '@hypersync/consensus-kit';
 import type { Guarantee, NodeId, Position, VersionVector } from '@hypersync/interface';
 import { isAcknowledged, KeyedCluster } from '../clusters/keyed-cluster.ts';
 import { foundersOf } from './keyed.ts';
-import type { ComplianceOptions } from './options.ts';
+import { formatOfSeed, type ComplianceOptions } from './options.ts';
 
 const ROUNDS = 30;
 const SETTLE = 20_000_000;
@@ -50,6 +50,7 @@ class History<G extends Guarantee> {
     const entries = inherited.map((key) => ({ key, values: [new TextEncoder().encode(key)] }));
     this.#cluster = new KeyedCluster(plugin, this.#members, {
       seed,
+      format: formatOfSeed(options, seed),
       config: configs[seed % configs.length] ?? {},
       ...(entries.length > 0 && { inheritance: { kind: 'keyed', entries } }),
     });

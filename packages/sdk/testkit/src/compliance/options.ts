@@ -1,4 +1,4 @@
-import type { Complexity, Guarantee, Micros } from '@hypersync/interface';
+import { formatsOf, type Complexity, type Guarantee, type Micros } from '@hypersync/interface';
 import { ATTACKERS, type AttackerName } from '../attackers/attackers.ts';
 import { misreporting } from '../attackers/misreporting.ts';
 import type { ExploreOptions } from '../explorer/options.ts';
@@ -132,6 +132,16 @@ export function seedsOf(count: number): readonly number[] {
   return Array.from({ length: count * factor }, (_, i) => i + 1);
 }
 
+/**
+ * Returns the format of a seed's run. Two seeds in five take turns on the older formats, an even and an odd one on each,
+ * because other choices depend on a seed's remainders by 2 and 3.
+ */
+export function formatOfSeed({ plugin }: Pick<ComplianceOptions, 'plugin'>, seed: number): number {
+  const { min, max } = formatsOf(plugin.descriptor);
+  if (min === max || (seed + 1) % 5 > 1) return max;
+  return max - 1 - (Math.floor(Math.abs(seed - 4) / 5) % (max - min));
+}
+
 /** Returns a span of simulated time, halved in the short form. */
 export function scaled({ short }: Pick<ComplianceOptions, 'short'>, time: Micros): Micros {
   return short === true ? Math.ceil(time / 2) : time;
@@ -148,6 +158,7 @@ export function simulationOf<G extends Guarantee>(
     plugin,
     nodes,
     seed,
+    format: formatOfSeed(options, seed),
     duration: scaled(options, duration ?? 3_000_000),
     ...(config === undefined ? {} : { config }),
     ...(recoverWithin === undefined ? {} : { recoverWithin }),

@@ -4,6 +4,7 @@ import type { Effects, Input, MechanismPlugin, Member, Micros, Persist, Position
 import { SignatureOracle } from '../simulator/environment/crypto.ts';
 import { Disk } from '../simulator/environment/disk.ts';
 import { violated } from '../simulator/failures/violation.ts';
+import { formatAt } from '../feature-version.ts';
 import { ExploredNode } from './explored-node.ts';
 import type { Budget, ExploreOptions } from './options.ts';
 import { pathOracleFor, type PathOracle } from './oracles/index.ts';
@@ -120,7 +121,8 @@ export class WorldState {
     const { members, config, plugin } = this.#world;
     const slot = index < members.length ? index : this.faultyLeader!;
     const init = { self: members[slot]!.id, members, epoch: 1, seed: slot + 1, now, config, applied };
-    this.#nodes[index] = new ExploredNode(plugin.create(init, disk.image()), disk, incarnation, now, applied);
+    const mechanism = plugin.create({ ...init, ...formatAt(plugin.descriptor) }, disk.image());
+    this.#nodes[index] = new ExploredNode(mechanism, disk, incarnation, now, applied);
     this.#own.add(index);
     this.#settleDisk(index);
   }

@@ -14,6 +14,7 @@ import {
   type Status,
 } from '@hypersync/interface';
 import { SignatureOracle } from '../simulator/environment/crypto.ts';
+import { formatAt } from '../feature-version.ts';
 import { ScriptNode } from './script-node.ts';
 
 /** Message latency during the `run` command. */
@@ -90,6 +91,7 @@ export class ScriptWorld<G extends Guarantee> {
       now: this.now,
       config,
       applied: node.applied,
+      ...formatAt(plugin.descriptor),
     };
     node.mechanism = plugin.create(init, image);
     this.print(`${node.id} starts${image.size === 0 ? '' : ` from ${image.size} records, applied ${node.applied}`}`);

@@ -17,7 +17,7 @@ import {
 } from '@hypersync/interface';
 import type { Administration } from './administration.ts';
 import type { Clients } from './clients.ts';
-import { featuresAt } from '../feature-version.ts';
+import { featuresAt, formatAt } from '../feature-version.ts';
 import { Coverage } from './coverage.ts';
 import { EVENT } from './environment/event-queue.ts';
 import { InvariantChecks } from './invariant-checks.ts';
@@ -86,6 +86,7 @@ export class Driver<G extends Guarantee> {
       config: this.#world.options.config ?? {},
       applied: node.applied,
       ...featuresAt(this.#world.options.featureVersion),
+      ...formatAt(this.#world.options.plugin.descriptor, this.#world.options),
     };
     if (node.disk.image().size === 0) this.#inherit(node, init);
     const image = node.disk.image();

@@ -228,9 +228,11 @@ export interface SimulationOptions<G extends Guarantee = Guarantee> {
   readonly reportsCrashes?: boolean;
   /**
    * The cluster's feature version, for `MechanismInit.featureVersion`.
-   * @default 3
+   * @default 5
    */
   readonly featureVersion?: number;
+  /** The mechanism's own format, for `MechanismInit.format`. The default is the newest that it declares. */
+  readonly format?: number;
   /**
    * The number of events after which the run ends with a liveness violation, to stop a mechanism that floods.
    * @default 20000000

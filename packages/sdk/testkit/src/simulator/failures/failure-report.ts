@@ -1,4 +1,5 @@
-import type { Guarantee } from '@hypersync/interface';
+import { formatsOf, type Guarantee } from '@hypersync/interface';
+import { formatAt } from '../../feature-version.ts';
 import { execute } from '../execute.ts';
 import { FAULT_KINDS, type FaultPlan, type SimulationOptions } from '../options.ts';
 import { shrink } from './shrink.ts';
@@ -20,8 +21,10 @@ export function failureReport<G extends Guarantee>(options: SimulationOptions<G>
   const attackers = world.nodes
     .filter((node) => !node.honest)
     .map((node) => `node ${node.id} runs attacker "${node.attacker}"`);
+  const { descriptor } = options.plugin;
+  const format = formatsOf(descriptor).max > 1 ? ` in format ${formatAt(descriptor, options).format ?? 1}` : '';
   return [
-    `Mechanism "${options.plugin.descriptor.id}" failed the ${shown.kind} check with seed ${options.seed} at ${millis(shown.at).trimStart()}:`,
+    `Mechanism "${descriptor.id}"${format} failed the ${shown.kind} check with seed ${options.seed} at ${millis(shown.at).trimStart()}:`,
     `  ${shown.message}`,
     `Faults needed: ${kinds.length === 0 ? 'none' : kinds.join(', ')}; ${[`${world.nodes.length} nodes`, ...workloadOf(shrunk), ...attackers].join('; ')}`,
     `Last events:`,
