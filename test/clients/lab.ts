@@ -13,7 +13,7 @@ import { removeTree } from '../e2e/harness/shared.ts';
 import { publisherInProcess } from '../harness/in-process.ts';
 import { runToCompletion } from '../harness/process.ts';
 import { stockTools, type Tools } from './tools.ts';
-import { startVerdaccio } from './verdaccio.ts';
+import { privateAccess, startVerdaccio } from './verdaccio.ts';
 
 export interface Served {
   readonly address: string;
@@ -160,9 +160,21 @@ function pluginsIn(tree: string): readonly PublishedPackage[] {
     });
 }
 
+/** Verdaccio's default tokens cost one bcrypt for each request, which would distort a comparison with it. */
+const FOR_BENCHMARKS = {
+  security: { api: { legacy: false, jwt: { sign: { expiresIn: '1d' } } } },
+  web: { enable: false },
+  log: { type: 'stdout', format: 'pretty', level: 'warn' },
+};
+
 async function startEmptyVerdaccio(tools: Tools, folder: string, servers: Set<number>): Promise<Served> {
   const user = { name: 'vendor', password: randomBytes(12).toString('hex') };
-  const { address, pid, token } = await startVerdaccio(tools, folder, { user, onStart: (id) => servers.add(id) });
+  const settings = { ...privateAccess(), ...(import.meta.main && FOR_BENCHMARKS) };
+  const { address, pid, token } = await startVerdaccio(tools, folder, {
+    user,
+    settings,
+    onStart: (id) => servers.add(id),
+  });
   const tokenFile = join(folder, 'token');
   writeFileSync(tokenFile, token, { mode: 0o600 });
   return { address, pid, tokenFile };

@@ -10,7 +10,7 @@ import { freePort } from '../../packages/runtime/network/src/primitives/free-por
 import { makeTree } from '../../registry/test/fixture.ts';
 import { createRegistryServer } from '../../registry/src/index.ts';
 import { stockTools } from './tools.ts';
-import { startVerdaccio } from './verdaccio.ts';
+import { privateAccess, startVerdaccio } from './verdaccio.ts';
 
 const DAY = 86_400_000;
 
@@ -26,9 +26,10 @@ it('serves the tiers of its own license with basic authentication, across renewa
   });
   const url = await registry.listen({ port });
   const user = { name: 'ops', password: 'pass word#7' };
+  const uplink = { url, maxage: '1ms', auth: { type: 'bearer', token: await vendor.license('basic') } };
   const { address } = await startVerdaccio(stockTools(), folder, {
     user,
-    uplink: { url, maxage: '1ms', auth: { type: 'bearer', token: await vendor.license('basic') } },
+    settings: { ...privateAccess('vendor'), uplinks: { vendor: uplink } },
     onStart: (pid) => onTestFinished(() => void process.kill(pid, 'SIGTERM')),
   });
 

@@ -1,4 +1,5 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { startServer } from '../../deployment/quickstart/programs.ts';
 import { freePort } from '../../packages/runtime/network/src/primitives/free-port.ts';
@@ -10,36 +11,33 @@ interface VerdaccioUser {
   readonly password: string;
 }
 
+/** The settings of a Verdaccio that also requires an account for reading. */
+export function privateAccess(proxy?: string): object {
+  return { packages: { '**': { access: '$authenticated', publish: '$authenticated', proxy } } };
+}
+
 /**
- * Starts a Verdaccio that requires an account to read or publish, and returns that account's token.
- * @param uplink The settings of a registry to which it forwards the `@hypersync` scope.
+ * Starts a Verdaccio, creates an account and returns its token. It has its default settings, except for those that
+ * reach the public registry.
+ * @param options.settings They replace top-level keys of the default configuration.
  */
 export async function startVerdaccio(
   tools: Tools,
   folder: string,
-  options: { user: VerdaccioUser; uplink?: object; onStart: (pid: number) => void },
+  options: { user: VerdaccioUser; settings?: object; onStart: (pid: number) => void },
 ): Promise<{ address: string; pid: number; token: string }> {
-  const { user, uplink, onStart } = options;
+  const { user, settings, onStart } = options;
+  const [, program = ''] = tools.verdaccio;
+  const { getDefaultConfig } = createRequire(program)('@verdaccio/config') as { getDefaultConfig: () => object };
+  const offline = JSON.stringify(
+    { ...getDefaultConfig(), uplinks: {}, middlewares: { audit: { enabled: false } } },
+    (key, value: unknown) => (key === 'proxy' ? undefined : value),
+  );
   mkdirSync(folder, { recursive: true });
   const config = join(folder, 'config.yaml');
-  const rules = { access: '$authenticated', publish: '$authenticated' };
   // JSON is YAML.
-  writeFileSync(
-    config,
-    JSON.stringify({
-      storage: join(folder, 'storage'),
-      auth: { htpasswd: { file: join(folder, 'htpasswd'), max_users: 1 } },
-      // Verdaccio's other token format contains the password, and costs one bcrypt per request.
-      security: { api: { legacy: false, jwt: { sign: { expiresIn: '1d' } } } },
-      uplinks: uplink === undefined ? {} : { vendor: uplink },
-      packages: { '@hypersync/*': uplink === undefined ? rules : { ...rules, proxy: 'vendor' }, '**': rules },
-      middlewares: { audit: { enabled: false } },
-      web: { enable: false },
-      log: { type: 'stdout', format: 'pretty', level: 'warn' },
-    }),
-  );
+  writeFileSync(config, JSON.stringify({ ...(JSON.parse(offline) as object), ...settings }));
   const address = `http://127.0.0.1:${await freePort()}`;
-  const [, program = ''] = tools.verdaccio;
   const { pid = 0 } = await startServer(program, ['--config', config, '--listen', address], /http address/);
   onStart(pid);
   const answer = await fetch(`${address}/-/user/org.couchdb.user:${user.name}`, {

@@ -6,20 +6,26 @@ import {
   filesOfRelease,
   lineageOfRole,
   listReleases,
+  parseTierManifest,
+  tierCovers,
+  tierName,
   TIERS,
+  tiersCoveredBy,
   withShortDigest,
   type ReleaseFile,
+  type TierId,
 } from '@hypersync/manifest';
-import { METADATA_PACKAGE, publishPackage, type Secret } from '@hypersync/registry-client';
+import { latestVersion, METADATA_PACKAGE, publishPackage, type Secret } from '@hypersync/registry-client';
+import type { TargetFile } from '@tufjs/models';
 import { bundlesIn } from './additional-evidence/bundle-files.ts';
 import { packTarball } from './build/tarball.ts';
 import { readListed } from './releases/draft.ts';
 import { requireRelease } from './releases/history.ts';
 import {
+  bestVersion,
   compareVersions,
   isQuarantined,
   readState,
-  selectedVersion,
   yankLevel,
   type CatalogState,
   type PublishedArtifact,
@@ -35,6 +41,8 @@ export interface NpmTarget {
   /** The base URL of the npm registry. */
   readonly address: string;
   readonly token: Secret | null;
+  /** Limits the mirror to what a license for this tier can install. By default it gets every tier and the SDK. */
+  readonly tier?: TierId | undefined;
 }
 
 /** The versions that were mirrored, each as `name@version`. */
@@ -47,9 +55,9 @@ export interface NpmResult {
 /**
  * Mirrors the published releases to a standard npm registry: their versions, and `@hypersync/metadata` with the
  * TUF repository and signature bundles. It is idempotent.
- * @throws HS-1409 if that registry has a version with different content.
+ * @throws HS-1409 if that registry has a version with different content, or was filled for another tier.
  */
-export async function publishToNpm(workspace: Workspace, target: NpmTarget): Promise<NpmResult> {
+export async function publishToNpm(workspace: Workspace, { tier, ...target }: NpmTarget): Promise<NpmResult> {
   const state = readState(workspace.paths.tree, workspace.vendor);
   const heads = readHeads(workspace.paths.tree);
   const [published, existing]: [string[], string[]] = [[], []];
@@ -61,7 +69,11 @@ export async function publishToNpm(workspace: Workspace, target: NpmTarget): Pro
   };
   const bundles = new Map<string, Uint8Array>();
   const readBundle = bundlesIn(workspace.paths.tree);
-  const mirrored = await mirroredContent(workspace, state, heads);
+  const mirrored = await mirroredContent(workspace, state, heads, tier);
+  const metadataVersion = versionOfMetadata(state, heads, tier);
+  checkSameAudience(await latestVersion(target, METADATA_PACKAGE), tier);
+  const isOffered = (artifact: PublishedArtifact): boolean =>
+    artifact.stage === 'stable' && (tier === undefined || mirrored.artifacts.includes(artifact));
   for (const artifact of mirrored.artifacts) {
     const { name, version } = artifact.entry;
     bundles.set(
@@ -72,22 +84,30 @@ export async function publishToNpm(workspace: Workspace, target: NpmTarget): Pro
       const bytes = readBundle(artifact.entry, kind);
       if (bytes !== null) bundles.set(`bundles/${fileBase(name, version)}.${bundleExtension(kind)}`, bytes);
     }
-    const tag = selectedVersion(state, name) === artifact ? 'latest' : TAGS[artifact.stage];
+    const tag = bestVersion(state, name, isOffered) === artifact ? 'latest' : TAGS[artifact.stage];
     await put(manifestOf(artifact), read(workspace, packagePath(name, version, 'tgz')), tag);
   }
   // Publish the metadata last, so that clients see the previous release until all packages exist.
-  const metadata = await metadataPackage(workspace, state.release, heads, new Map([...bundles, ...mirrored.files]));
-  await put(metadata.manifest, metadata.tarball, 'latest');
+  const files = new Map([...bundles, ...mirrored.files]);
+  for (const [name, path] of currentMetadata(workspace, heads, tier)) files.set(name, read(workspace, path));
+  const { manifest, tarball } = await metadataPackage(workspace, metadataVersion, files);
+  await put(manifest, tarball, 'latest');
   return { published, existing };
 }
 
 const TAGS = { stable: 'earlier', candidate: 'candidate' } as const;
+
+/** A license also covers the lower tiers, so a host can move down without another registry. */
+function mirroredTiers(highest: TierId | undefined): readonly TierId[] {
+  return highest === undefined ? TIERS : tiersCoveredBy(highest);
+}
 
 /** Returns the versions that a mirror gets, and the files of the releases that it carries. */
 export async function mirroredContent(
   workspace: Workspace,
   state: CatalogState,
   { snapshot, tiers }: TufHeads,
+  highest: TierId | undefined,
 ): Promise<{ artifacts: readonly PublishedArtifact[]; files: ReadonlyMap<string, Uint8Array> }> {
   const source = { tree: workspace.paths.tree, artifacts: [] };
   const files = new Map<string, Uint8Array>();
@@ -97,12 +117,23 @@ export async function mirroredContent(
     return bytes;
   };
   const released = new Set<string>();
-  for (const tier of TIERS) {
+  const addPackagesOf = (manifest: Uint8Array, path: string): void => {
+    const { runtime, plugins } = parseTierManifest(manifest, path);
+    for (const { name, version } of [runtime, ...plugins]) released.add(`${name}@${version}`);
+  };
+  for (const tier of mirroredTiers(highest)) {
+    const role = tiers.get(tier);
+    // The role lists the manifest of `stable`, which is the only one in a tree that has no index yet.
+    const stable = role?.targets[`${tier}/manifest.json`];
+    if (highest !== undefined && stable !== undefined) addPackagesOf(read(workspace, treePathOf(stable)), stable.path);
     const index = indexDigestsIn(snapshot)[tier];
     if (index === undefined) continue;
-    const lineage = lineageOfRole(tiers.get(tier)?.unrecognizedFields);
-    for (const entry of (await listReleases(tier, index.sha512, carry, lineage)).mirrored) {
-      for (const file of filesOfRelease(tier, entry)) await carry(file);
+    for (const entry of (await listReleases(tier, index.sha512, carry, lineageOfRole(role?.unrecognizedFields)))
+      .mirrored) {
+      const [manifest, ...notes] = filesOfRelease(tier, entry);
+      addPackagesOf(await carry(manifest), manifest.path);
+      for (const file of notes) await carry(file);
+      if (highest !== undefined) continue;
       for (const [name, [version]] of Object.entries(requireRelease(state, entry.number).packages))
         released.add(`${name}@${version}`);
     }
@@ -110,7 +141,7 @@ export async function mirroredContent(
   const isMirrored = ({ stage, entry: { name, version } }: PublishedArtifact): boolean =>
     released.has(`${name}@${version}`)
       ? !isQuarantined(state, name, version)
-      : stage === 'stable' && yankLevel(state, name, version) === 0;
+      : highest === undefined && stage === 'stable' && yankLevel(state, name, version) === 0;
   const artifacts = Object.keys(state.packages)
     .sort()
     .flatMap((name) =>
@@ -125,45 +156,71 @@ function manifestOf({ manifest, npmSignature }: PublishedArtifact): Readonly<Rec
   return { ...manifest, dist: { signatures: [npmSignature] } };
 }
 
-/** Builds the metadata package. Its version increases with every release and every timestamp renewal. */
-async function metadataPackage(
-  workspace: Workspace,
-  release: number,
-  heads: TufHeads,
-  carried: ReadonlyMap<string, Uint8Array>,
-): Promise<{ manifest: Readonly<Record<string, unknown>>; tarball: Uint8Array }> {
-  const { timestamp } = heads;
+/**
+ * Returns the metadata package's version, which increases with every release and every timestamp renewal. Its last
+ * number is the tier's place in the order of tiers, counted from 1, or 0 for a mirror of everything.
+ */
+function versionOfMetadata({ release }: CatalogState, { timestamp }: TufHeads, tier: TierId | undefined): string {
   if (timestamp === null)
     throw new HyperSyncError(codes.packageNotFound, 'Nothing has been published from this workspace yet.');
+  return `${release}.${timestamp.version}.${tier === undefined ? 0 : TIERS.indexOf(tier) + 1}`;
+}
+
+/**
+ * Refuses to send everything to a registry that is for one tier, and to narrow a registry to a lower tier. The latter
+ * would leave the higher packages there, and cut off the hosts that use them.
+ * @param latest The version of the registry's metadata package, if it has one.
+ */
+function checkSameAudience(latest: string | null, wanted: TierId | undefined): void {
+  if (latest === null) return;
+  const present = TIERS[Number(latest.split('.')[2]) - 1];
+  if (present === wanted || (present !== undefined && wanted !== undefined && tierCovers(wanted, present))) return;
+  const [audience, flag] =
+    present === undefined ? ['every tier', 'without --tier'] : [tierName(present), `with --tier ${present}`];
+  throw new HyperSyncError(codes.publishConflict, `This registry was filled for ${audience}, so nothing was sent.`, {
+    hint: `Run the command ${flag}, or use another registry.`,
+  });
+}
+
+async function metadataPackage(
+  { vendor }: Workspace,
+  version: string,
+  carried: ReadonlyMap<string, Uint8Array>,
+): Promise<{ manifest: Readonly<Record<string, unknown>>; tarball: Uint8Array }> {
   const manifest = {
     name: METADATA_PACKAGE,
-    version: `${release}.${timestamp.version}.0`,
-    description: `TUF metadata and signature bundles of ${workspace.vendor}.`,
+    version,
+    description: `TUF metadata and signature bundles of ${vendor}.`,
     license: 'Apache-2.0',
   };
-  const files = new Map<string, Uint8Array>(carried);
-  for (const [name, path] of currentMetadata(workspace, heads)) files.set(name, read(workspace, path));
-  files.set('package.json', toUtf8(`${JSON.stringify(manifest, null, 2)}\n`));
+  const files = new Map(carried).set('package.json', toUtf8(`${JSON.stringify(manifest, null, 2)}\n`));
   return { manifest, tarball: (await packTarball(files)).bytes };
 }
 
 /**
  * Maps paths in the metadata package to paths in the tree, for all roots and everything that the newest timestamp
- * references. Targets lose their digest prefix, which is too long for a ustar header.
+ * references, except the targets of higher tiers. Targets lose their digest prefix, which is too long for a ustar
+ * header.
  */
 function currentMetadata(
   workspace: Workspace,
   { timestamp, snapshot, targets, tiers }: TufHeads,
+  highest: TierId | undefined,
 ): ReadonlyMap<string, string> {
   const roots = namesIn(join(workspace.paths.tree, 'tuf', 'metadata')).filter((name) => name.endsWith('.root.json'));
   const roles = Object.entries(snapshot?.meta ?? {}).map(([name, { version }]) => `${version}.${name}`);
   const metadata = [...roots, 'timestamp.json', `${timestamp?.snapshotMeta.version}.snapshot.json`, ...roles];
   const files = new Map(metadata.map((name) => [`tuf/metadata/${name}`, `tuf/metadata/${name}`]));
-  for (const { path, hashes } of [targets, ...tiers.values()].flatMap((role) => Object.values(role?.targets ?? {}))) {
-    const cut = path.lastIndexOf('/') + 1;
-    files.set(`tuf/targets/${path}`, `tuf/targets/${path.slice(0, cut)}${hashes['sha512']}.${path.slice(cut)}`);
+  for (const role of [targets, ...mirroredTiers(highest).map((tier) => tiers.get(tier))]) {
+    for (const target of Object.values(role?.targets ?? {}))
+      files.set(`tuf/targets/${target.path}`, treePathOf(target));
   }
   return files;
+}
+
+function treePathOf({ path, hashes }: TargetFile): string {
+  const cut = path.lastIndexOf('/') + 1;
+  return `tuf/targets/${path.slice(0, cut)}${hashes['sha512']}.${path.slice(cut)}`;
 }
 
 function read(workspace: Workspace, path: string): Uint8Array {

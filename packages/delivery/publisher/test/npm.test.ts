@@ -5,8 +5,9 @@ import { gunzipSync } from 'node:zlib';
 import { fixedClock } from '@hypersync/base';
 import { openRegistry, type Registry } from '@hypersync/registry-client';
 import { memoryMetadataStore, openTrustedCatalog, verifyArtifact } from '@hypersync/trust';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { currentAnchor, publish, publishToNpm } from '../src/index.ts';
+import { runCli, runSigning } from './run-cli.ts';
 import { NOW, vendorThat, type VendorBox } from './test-vendor.ts';
 
 let vendor: VendorBox;
@@ -131,4 +132,59 @@ it('mirrors evidence.json and the additional bundles', async () => {
   const tar = gunzipSync(await (await fetch(`${address}/@hypersync/metadata/-/metadata-1.1.0.tgz`)).arrayBuffer());
   expect(tar.includes('package/tuf/targets/evidence.json')).toBe(true);
   expect(tar.includes('package/bundles/mechanism-gossip-1.0.0.ml-dsa.sigstore.json')).toBe(true);
+});
+
+describe('for one tier', () => {
+  const mirror = (...flags: string[]) => runCli(vendor, ['publish', '--to-npm', address, '--output', 'json', ...flags]);
+  const HIGHER = /paxos|pbft|tendermint|hotstuff|proof-of-stake|riemannian|geometric/;
+  beforeEach(async () => {
+    vendor.remove();
+    vendor = await vendorThat('published every tier');
+  });
+
+  it('sends its older releases and its channels, and nothing of a higher tier, a quarantine or a candidate', async () => {
+    for (const [version, ...flags] of [
+      ['1.1.0'],
+      ['1.2.0'],
+      ['2.0.0-rc.1', '--channel', 'beta'],
+      ['3.0.0', '--stage', 'candidate'],
+    ]) {
+      await vendor.build(version, ['raft', 'paxos']);
+      expect(await runSigning(vendor, 'publish', ...flags)).toMatchObject({ code: 0 });
+    }
+    expect(await runSigning(vendor, 'yank', 'raft@1.1.0', '--level', 'quarantine', '--reason', 'Bad.')).toMatchObject({
+      code: 0,
+    });
+    const { published } = (await mirror('--tier', 'Basic')).json() as { published: string[] };
+    const rafts = published.filter((id) => id.includes('raft')).map((id) => id.split('@').at(-1));
+    expect(rafts).toEqual(['1.0.0', '1.2.0', '2.0.0-rc.1']);
+    expect(published.join()).not.toMatch(HIGHER);
+    const packument: unknown = await (await fetch(`${address}/@hypersync/mechanism-raft`)).json();
+    expect(packument).toMatchObject({ 'dist-tags': { latest: '1.2.0', candidate: '2.0.0-rc.1' } });
+
+    const version = published.at(-1)?.split('@').at(-1);
+    const tarball = await fetch(`${address}/@hypersync/metadata/-/metadata-${version}.tgz`);
+    const files = [...(await unpack(await tarball.bytes()))];
+    const naming = files.filter(([path, bytes]) => HIGHER.test(path + Buffer.from(bytes).toString()));
+    // The signed list of who may sign which package is one file for all tiers.
+    expect(naming.map(([path]) => path)).toEqual(['package/tuf/targets/policy.json']);
+    const registry = await open();
+    expect(await installable(registry)).toContain('@hypersync/mechanism-gossip@1.0.0');
+    await registry.close();
+  });
+
+  it('widens a registry only to a tier that is named, and never narrows it', async () => {
+    expect(await mirror('--tier', 'basic')).toMatchObject({ code: 0 });
+    for (const flags of [[], ['--tier', 'core']])
+      expect((await mirror(...flags)).json()).toMatchObject({
+        error: { hint: expect.stringContaining('--tier basic') },
+      });
+    expect((await fetch(`${address}/@hypersync/mechanism-paxos`)).status).toBe(404);
+    const published = expect.arrayContaining(['@hypersync/mechanism-paxos@1.0.0', '@hypersync/metadata@1.1.3']);
+    expect((await mirror('--tier', 'pro')).json()).toMatchObject({ tier: 'pro', published });
+  });
+
+  it('needs --to-npm', async () => {
+    expect(await runSigning(vendor, 'publish', '--tier', 'pro')).toMatchObject({ code: 64 });
+  });
 });

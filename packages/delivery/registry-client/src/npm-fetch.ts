@@ -9,6 +9,7 @@ import { LIMITS } from '@hypersync/base';
 import type { Agent, ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
 import { MAX_TIMER_MS } from '@hypersync/base/duration';
 import { hostOf } from './http/address.ts';
+import { withEachReading } from './http/credentials.ts';
 import { COMMON_HEADERS, startExchange, type Exchange, type RequestPolicy } from './http/exchange.ts';
 import { failureFrom, interrupted } from './http/failures.ts';
 import { checkRedirect, redirectOf } from './http/redirects.ts';
@@ -25,7 +26,11 @@ interface NpmRequest {
  * Sends one request, following redirects but not retrying. Returns the body, of at most `LIMITS.packumentBytes`.
  * @throws HS-14xx on failure.
  */
-export async function npmFetch(policy: RequestPolicy, url: URL, { accept, upload }: NpmRequest): Promise<Uint8Array> {
+export function npmFetch(policy: RequestPolicy, url: URL, request: NpmRequest): Promise<Uint8Array> {
+  return withEachReading(policy.token, (token) => send({ ...policy, token }, url, request));
+}
+
+async function send(policy: RequestPolicy, url: URL, { accept, upload }: NpmRequest): Promise<Uint8Array> {
   // The library is slow to import, and a host that uses a HyperSync registry never needs it.
   const { default: registryFetch } = await import('npm-registry-fetch');
   const method = upload === undefined ? 'GET' : 'PUT';

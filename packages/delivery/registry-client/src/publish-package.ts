@@ -1,4 +1,5 @@
 import { codes, HyperSyncError, sha512Hex, sha512Integrity, toUtf8, type JsonObject } from '@hypersync/base';
+import { isObject } from '@hypersync/base/shape';
 import { createHash } from 'node:crypto';
 import { appendPath, checkVersion, splitName } from './http/address.ts';
 import { createConnection, type Connection, type ConnectionOptions } from './connection.ts';
@@ -49,6 +50,31 @@ export async function publishPackage(request: PublishRequest): Promise<'publishe
   }
 }
 
+/**
+ * Returns the version of a package that an npm registry tags `latest`, or null if there is none.
+ * @internal
+ */
+export async function latestVersion(options: ConnectionOptions, name: string): Promise<string | null> {
+  const connection = createConnection(options);
+  try {
+    const tags = (await packumentIfAny(connection, name))['dist-tags'];
+    return isObject(tags) && typeof tags['latest'] === 'string' ? tags['latest'] : null;
+  } finally {
+    connection.transport.close();
+  }
+}
+
+/** Returns a package's packument, which is empty if the registry does not have the package. */
+async function packumentIfAny(connection: Connection, name: string): Promise<JsonObject> {
+  try {
+    return await fetchPackument(connection, name, 'application/json');
+  } catch (error) {
+    const status = error instanceof HyperSyncError ? error.details['status'] : undefined;
+    if (status === 404 || status === 400) return {};
+    throw error;
+  }
+}
+
 /** Registries disagree on the status for a version that already exists. */
 const CONFLICT_STATUSES: ReadonlySet<unknown> = new Set([400, 403, 409, 422]);
 
@@ -57,14 +83,7 @@ async function isPublished(
   connection: Connection,
   { name, version, integrity, bytes }: { name: string; version: string; integrity: string; bytes: Uint8Array },
 ): Promise<boolean> {
-  let dist;
-  try {
-    dist = distOf(await fetchPackument(connection, name, 'application/json'), version);
-  } catch (error) {
-    const status = error instanceof HyperSyncError ? error.details['status'] : undefined;
-    if (status === 404 || status === 400) return false;
-    throw error;
-  }
+  const dist = distOf(await packumentIfAny(connection, name), version);
   if (dist === null) return false;
   const id = `${name}@${version}`;
   // If the packument has no digest, compare the tarball itself.

@@ -9,6 +9,7 @@ import { openRegistry, publishPackage, readCredentialFile } from '../src/index.t
 import { errorOf } from './errors.ts';
 import { connect, serve, type Handler } from './servers.ts';
 
+const HEX_PAIR = btoa(`${'0f'.repeat(16)}:${'a1'.repeat(20)}`);
 const NAME = '@hypersync/metadata';
 const TARBALL = new Uint8Array(gzipSync('the files'));
 const digest = (algorithm: string, encoding: 'hex' | 'base64'): string =>
@@ -99,6 +100,8 @@ test.each([
   [`_auth = "${base64('ops:secret')}"`, `Basic ${base64('ops:secret')}`],
   [`//mirror.test:4873/npm/:_auth=${base64('ops:secret')}`, `Basic ${base64('ops:secret')}`],
   ['//mirror.test/:_authToken=a:b', 'Bearer a:b'],
+  [HEX_PAIR, `Bearer ${HEX_PAIR}`],
+  [base64('abc:123'), `Basic ${base64('abc:123')}`],
   ['npm_0123456789', 'Bearer npm_0123456789'],
   [digest('sha256', 'base64'), `Bearer ${digest('sha256', 'base64')}`],
   [base64('reftkn:01:1700000000:abc'), `Bearer ${base64('reftkn:01:1700000000:abc')}`],
@@ -107,6 +110,20 @@ test.each([
   const registry = await connect(server.address, { token: await readCredentialFile(fileWith(content)) });
   await registry.metadata('metadata/timestamp.json', 100);
   expect(server.seen[0]?.authorization).toBe(authorization);
+});
+
+test('a login that looks like a token of Verdaccio works for reading and publishing', async () => {
+  await using server = await serve((request, response) => {
+    const isKnown = request.headers.authorization === `Basic ${HEX_PAIR}`;
+    const status = request.url?.includes('metadata/timestamp') === true || request.method === 'PUT' ? 200 : 404;
+    answering(isKnown ? status : 401, '{}')(request, response);
+  });
+  const token = await readCredentialFile(fileWith(HEX_PAIR));
+  const registry = await connect(server.address, { token });
+  expect(await registry.metadata('metadata/timestamp.json', 100)).toEqual(toUtf8('{}'));
+  const manifest = { name: NAME, version: '1.0.0' };
+  const request = { address: server.address, token, manifest, tarball: TARBALL, tag: 'latest', environment: {} };
+  expect(await publishPackage(request)).toBe('published');
 });
 
 test('a whole .npmrc file is refused, and is not quoted', async () => {

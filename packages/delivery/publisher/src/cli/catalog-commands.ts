@@ -82,6 +82,7 @@ interface PublishFlags extends ChangeFlags {
   readonly notes?: string;
   readonly renew?: boolean;
   readonly toNpm?: string;
+  readonly tier?: string;
   readonly tokenFile?: string;
 }
 
@@ -97,11 +98,13 @@ function addPublish(program: Command, add: AddCommand): void {
       'hyper-publish publish raft@1.0.9 --channel lts --name 2026.4.1 --passphrase-file ~/passphrase',
       'hyper-publish publish raft@1.1.0 --stage candidate --passphrase-file ~/passphrase',
       'hyper-publish publish --renew --passphrase-file ~/passphrase',
-      'hyper-publish publish --to-npm https://npm.corp.example --token-file ~/npm-token',
+      'hyper-publish publish --to-npm https://npm.corp.example --tier PRO --token-file ~/npm-token',
     ],
     async (context, flags, only) => {
       if (flags.toNpm !== undefined)
         return (await import('./mirror-to-npm.ts')).mirrorToNpm(context, flags.toNpm, flags);
+      if (flags.tier !== undefined)
+        throw new HyperSyncError(codes.invalidUsage, '--tier needs --to-npm, because a release covers every tier.');
       const { publish, renew } = await import('../publication/publish.ts');
       if (flags.renew === true && only.length > 0)
         throw new HyperSyncError(
@@ -140,6 +143,7 @@ function addPublish(program: Command, add: AddCommand): void {
     .addOption(
       new Option('--to-npm <url>', 'mirror the published releases to a standard npm registry').conflicts(RELEASE_FLAGS),
     )
+    .option('--tier <tier>', 'give that registry only what a license for this tier can install (default: everything)')
     .option('--token-file <file>', 'file with the access token for that registry');
   withDryRun(command);
 }

@@ -1,4 +1,5 @@
 import { codes, redact } from '@hypersync/base';
+import { parseTier, type TierId } from '@hypersync/manifest';
 import { METADATA_PACKAGE, readCredentialFile } from '@hypersync/registry-client';
 import { readState } from '../tree/catalog-state.ts';
 import { mirroredContent, publishToNpm } from '../publish-to-npm.ts';
@@ -12,30 +13,32 @@ import { checkSecretPath } from './secret-path.ts';
 export async function mirrorToNpm(
   context: CommandContext,
   address: string,
-  { tokenFile, dryRun = false }: { readonly tokenFile?: string; readonly dryRun?: boolean },
+  flags: { readonly tier?: string; readonly tokenFile?: string; readonly dryRun?: boolean },
 ): Promise<void> {
+  const { tokenFile, dryRun = false } = flags;
+  const tier = flags.tier === undefined ? undefined : parseTier(flags.tier);
   if (tokenFile !== undefined) checkSecretPath('--token-file', tokenFile, codes.invalidSecretFile);
   const token = tokenFile === undefined ? null : await readCredentialFile(tokenFile);
   const workspace = await context.workspace();
-  const body = { kind: 'npm-publication', registry: withoutCredentials(address), dryRun };
+  const body = { kind: 'npm-publication', registry: withoutCredentials(address), dryRun, ...(tier && { tier }) };
   if (dryRun) {
-    const planned = await mirroredPackages(workspace);
+    const planned = await mirroredPackages(workspace, tier);
     const heading = `Dry run: nothing was sent. These would be published to ${body.registry} unless it has them:`;
     return context.console.result(
       { ...body, published: [], existing: [], planned },
       [heading, ...planned].join('\n  '),
     );
   }
-  const { published, existing } = await publishToNpm(workspace, { address, token });
+  const { published, existing } = await publishToNpm(workspace, { address, token, tier });
   const text = `Published ${published.length} packages; ${existing.length} already existed.`;
   context.console.result({ ...body, published, existing }, text);
 }
 
-async function mirroredPackages(workspace: Workspace): Promise<readonly string[]> {
+async function mirroredPackages(workspace: Workspace, tier: TierId | undefined): Promise<readonly string[]> {
   const { paths, vendor } = workspace;
   const heads = readHeads(paths.tree);
   requirePublished(heads);
-  const { artifacts } = await mirroredContent(workspace, readState(paths.tree, vendor), heads);
+  const { artifacts } = await mirroredContent(workspace, readState(paths.tree, vendor), heads, tier);
   return [...artifacts.map(({ entry }) => `${entry.name}@${entry.version}`), METADATA_PACKAGE];
 }
 

@@ -6,6 +6,8 @@ const NPMRC_LINE = /^(?:\/\/\S+:)?_auth(Token)?\s*=\s*(["']?)([\x21-\x7e]+)\2$/;
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 /** Artifactory's reference tokens are bearer tokens, although they are base64 of text that contains colons. */
 const REFERENCE_TOKEN = 'reftkn:';
+/** Verdaccio's tokens are base64 of an initialization vector and a ciphertext. A login can look the same. */
+const VERDACCIO_TOKEN = /^[0-9a-f]{32}(?::[0-9a-f]+)+$/;
 
 /**
  * Reads the credential for a registry: a token, `user:password`, or an `_auth` or `_authToken` line of an .npmrc file.
@@ -26,7 +28,8 @@ export async function readCredentialFile(path: string): Promise<Secret> {
 
 /**
  * Returns the Authorization header for a credential. `user:password` and its base64 form, which npm calls `_auth`, use
- * basic authentication. Anything else is a bearer token. A line from .npmrc states the kind itself.
+ * basic authentication. Anything else is a bearer token, and so is what looks like Verdaccio's token. A line from
+ * .npmrc states the kind itself.
  */
 export function authorizationOf(credential: Secret): string {
   const text = credential.reveal();
@@ -36,8 +39,31 @@ export function authorizationOf(credential: Secret): string {
   return `${isEncodedLogin(text) ? 'Basic' : 'Bearer'} ${text}`;
 }
 
+/**
+ * Sends a request with a credential. If the registry denies one that may be either a token or a login, it sends the
+ * request again with the login.
+ */
+export async function withEachReading<T>(
+  credential: Secret | null,
+  send: (credential: Secret | null) => Promise<T>,
+): Promise<T> {
+  try {
+    return await send(credential);
+  } catch (error) {
+    const status = error instanceof HyperSyncError ? error.details['status'] : undefined;
+    const text = credential?.reveal() ?? '';
+    if ((status !== 401 && status !== 403) || !VERDACCIO_TOKEN.test(decoded(text))) throw error;
+    return send(secretOf(`_auth=${text}`));
+  }
+}
+
 function isEncodedLogin(text: string): boolean {
-  if (!BASE64.test(text)) return false;
-  const decoded = Buffer.from(text, 'base64').toString('utf8');
-  return /^[^:\p{C}\uFFFD]+:[^\p{C}\uFFFD]*$/u.test(decoded) && !decoded.startsWith(REFERENCE_TOKEN);
+  const plain = decoded(text);
+  const isToken = plain.startsWith(REFERENCE_TOKEN) || VERDACCIO_TOKEN.test(plain);
+  return /^[^:\p{C}\uFFFD]+:[^\p{C}\uFFFD]*$/u.test(plain) && !isToken;
+}
+
+/** Decodes base64. Returns an empty string for any other text. */
+function decoded(text: string): string {
+  return BASE64.test(text) ? Buffer.from(text, 'base64').toString('utf8') : '';
 }

@@ -1,3 +1,4 @@
+import { withEachReading } from './credentials.ts';
 import { COMMON_HEADERS, startExchange, type RequestPolicy } from './exchange.ts';
 import { interrupted } from './failures.ts';
 import { http, https } from './node-http.ts';
@@ -23,27 +24,29 @@ export interface Transport {
 }
 
 export function createTransport(policy: RequestPolicy): Transport {
-  const { agents, signal } = policy;
   return {
-    async send(first, { accept, rangeFrom, body, sink }) {
-      const range = rangeFrom === undefined ? {} : { range: `bytes=${rangeFrom}-` };
-      const method = body === undefined ? 'GET' : 'POST';
-      const content = body === undefined ? {} : { 'content-type': 'application/json', 'content-length': body.length };
-      const headers = { accept, ...COMMON_HEADERS, ...range, ...content };
-      for (let url = first, followed = 0; ; followed++) {
-        if (signal?.aborted === true) throw interrupted(url, signal.reason);
-        const request = (url.protocol === 'https:' ? https() : http).request(url, {
-          method,
-          headers,
-          agent: agents.for(url),
-        });
-        const { done } = startExchange(request, url, sink, policy);
-        request.end(body);
-        const redirect = await done;
-        if (redirect === null) return;
-        url = checkRedirect(url, redirect, followed, method);
-      }
-    },
-    close: () => agents.close(),
+    send: (url, request) => withEachReading(policy.token, (token) => send({ ...policy, token }, url, request)),
+    close: () => policy.agents.close(),
   };
+}
+
+async function send(policy: RequestPolicy, first: URL, { accept, rangeFrom, body, sink }: HttpRequest): Promise<void> {
+  const { agents, signal } = policy;
+  const range = rangeFrom === undefined ? {} : { range: `bytes=${rangeFrom}-` };
+  const method = body === undefined ? 'GET' : 'POST';
+  const content = body === undefined ? {} : { 'content-type': 'application/json', 'content-length': body.length };
+  const headers = { accept, ...COMMON_HEADERS, ...range, ...content };
+  for (let url = first, followed = 0; ; followed++) {
+    if (signal?.aborted === true) throw interrupted(url, signal.reason);
+    const request = (url.protocol === 'https:' ? https() : http).request(url, {
+      method,
+      headers,
+      agent: agents.for(url),
+    });
+    const { done } = startExchange(request, url, sink, policy);
+    request.end(body);
+    const redirect = await done;
+    if (redirect === null) return;
+    url = checkRedirect(url, redirect, followed, method);
+  }
 }
