@@ -43,16 +43,12 @@ it('the newest feature version is that of the newest feature', () => {
   expect(Math.max(...Object.values(FEATURES))).toBe(FEATURE_VERSION);
 });
 
-it('the runtime, the mechanisms and the template declare the newest feature version', async () => {
+it('the runtime and the mechanisms declare the newest feature version', async () => {
   expect(JSON.parse(read('packages/cli/package.json')).hypersync.capabilities).toContain(
     `feature-version-${FEATURE_VERSION}`,
   );
   const isDescriptor = (path: string): boolean => path.endsWith('/src/descriptor.ts');
-  const paths = [
-    ...filesBelow('packages/mechanisms', isDescriptor),
-    ...filesBelow('packages/sdk/template', isDescriptor),
-  ];
-  for (const path of paths) {
+  for (const path of filesBelow('packages/mechanisms', isDescriptor)) {
     const capabilities = expect.objectContaining({ maxFeatureVersion: FEATURE_VERSION });
     expect(Object.values(await import(join(ROOT, path))), path).toContainEqual(
       expect.objectContaining({ capabilities }),

@@ -1,4 +1,5 @@
 import { INTERFACE_VERSION, type Descriptor } from '@hypersync/interface';
+import { MAX_VALUE_BYTES } from './messages.ts';
 
 /** What the mechanism promises. The compliance suite chooses its tests from this. */
 export const descriptor: Descriptor<'register'> = {
@@ -28,7 +29,8 @@ export const descriptor: Descriptor<'register'> = {
     membership: 'none',
     snapshot: 'none',
     stop: 'none',
-    // A cluster cannot raise its feature version above this while a member runs this build.
-    maxFeatureVersion: 5,
   },
+  // To add a message or a record, raise `max`, and use the addition only if `init.format` has reached that value.
+  formats: { min: 1, max: 1 },
+  limits: { valueBytes: MAX_VALUE_BYTES },
 };

@@ -28,6 +28,7 @@ export function addSdkCommands(program: Command, add: AddCommand): void {
         [
           `Created the mechanism ${name} in ${directory}.`,
           'To test it, run npm install and npm test in that folder.',
+          'Every tier will get it, unless you change firstTier in its mechanism.yaml.',
           'To package it, pass the path of that folder to hyper-publish build.',
         ].join('\n'),
       );

@@ -3,9 +3,10 @@ import { dirname, join, resolve } from 'node:path';
 import { cannotWrite, codes, HyperSyncError } from '@hypersync/base';
 import { OLDEST_NODE } from '@hypersync/base/old-node';
 import { loadCatalog } from '@hypersync/manifest';
-import { readSourcePackage } from '../build/bundle.ts';
+import { readSourcePackage, type SourcePackage } from '../build/bundle.ts';
 import { ownCheckout } from '../own-checkout.ts';
 import type { SdkOrigin } from './origin.ts';
+import { jsonText, TOOL_SCRIPTS, toolFiles, TOOLS } from './tool-settings.ts';
 
 export interface NewMechanism {
   /** The mechanism's ID, which has passed `checkMechanismName`. */
@@ -15,6 +16,11 @@ export interface NewMechanism {
   readonly sdk: SdkOrigin;
   /** Starts from the replicated map instead of the atomic register. */
   readonly keyed?: boolean;
+}
+
+interface OwnManifest extends SourcePackage {
+  readonly dependencies?: Readonly<Record<string, string>>;
+  readonly devDependencies?: Readonly<Record<string, string>>;
 }
 
 /** The files that a new mechanism starts with, relative to the root of a checkout or of the npm package. */
@@ -81,8 +87,10 @@ function templateFiles({ name, keyed = false }: NewMechanism): (readonly [string
   ]);
 }
 
-/** Returns the settings of npm, tsc and git. In the template, these tools would apply them to this repository. */
+/** Returns the settings of npm, git and the other tools. In the template, they would apply to this repository. */
 function projectFiles({ name, sdk }: NewMechanism): (readonly [string, string])[] {
+  const own: OwnManifest = readSourcePackage(ownCheckout());
+  const tools = TOOLS.map((tool) => [tool, own.dependencies?.[tool] ?? own.devDependencies?.[tool]] as const);
   const range = `^${sdk.version}`;
   const manifest = {
     name: `@hypersync/mechanism-${name}`,
@@ -91,25 +99,16 @@ function projectFiles({ name, sdk }: NewMechanism): (readonly [string, string])[
     license: 'UNLICENSED',
     type: 'module',
     engines: { node: `>=${OLDEST_NODE}` },
-    scripts: { test: 'node --test "test/**/*.test.ts"' },
+    scripts: { test: 'node --test "test/**/*.test.ts"', ...TOOL_SCRIPTS },
     dependencies: { '@hypersync/consensus-kit': range, '@hypersync/interface': range },
     devDependencies: { '@hypersync/testkit': range },
-    // The Node.js that hyper-publish runs on. Scripts use it in place of the system's, which may be too old.
-    optionalDependencies: readSourcePackage(ownCheckout()).optionalDependencies,
-  };
-  const compilerOptions = {
-    module: 'nodenext',
-    target: 'es2024',
-    lib: ['es2024'],
-    strict: true,
-    allowImportingTsExtensions: true,
-    erasableSyntaxOnly: true,
-    verbatimModuleSyntax: true,
-    noEmit: true,
+    // These are optional, so that the tests need only the vendor's registry. They include the Node.js that hyper-publish
+    // runs on, which scripts use in place of the system's.
+    optionalDependencies: { ...Object.fromEntries(tools), ...own.optionalDependencies },
   };
   return [
-    ['package.json', `${JSON.stringify(manifest, null, 2)}\n`],
-    ['tsconfig.json', `${JSON.stringify({ compilerOptions }, null, 2)}\n`],
+    ['package.json', jsonText(manifest)],
+    ...toolFiles(),
     // An unescaped semicolon would start a comment.
     ['.npmrc', `@hypersync:registry=${sdk.registry.replaceAll(';', '\\;')}\n`],
     ['.gitignore', 'node_modules/\n'],

@@ -1,5 +1,6 @@
 import { BYTES_SCHEMA } from '@hypersync/consensus-kit';
 import { INTERFACE_VERSION, type Descriptor } from '@hypersync/interface';
+import { MAX_STATE_BYTES } from './state.ts';
 
 /** What the mechanism promises. The compliance suite chooses its tests from this. */
 export const descriptor: Descriptor<'convergent'> = {
@@ -33,9 +34,10 @@ export const descriptor: Descriptor<'convergent'> = {
     keyed: { watch: true },
     // A majority can change the members and settings while others are away.
     continues: { fixedSettings: [] },
-    // A cluster cannot raise its feature version above this while a member runs this build.
-    maxFeatureVersion: 5,
   },
+  // To add a message or a record, raise `max`, and use the addition only if `init.format` has reached that value.
+  formats: { min: 1, max: 1 },
+  limits: { stateBytes: MAX_STATE_BYTES },
   // The CLI, REST, gRPC and the client library pass these operations through as JSON.
   api: {
     'values.add': {
