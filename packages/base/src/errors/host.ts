@@ -219,6 +219,14 @@ export const HOST_ERRORS = {
     exit: 65,
     http: 400,
   },
+  'HS-2099': {
+    title: 'Plugin failed its check',
+    cause:
+      'The plugin ran in the sandbox as several members of a simulated cluster. It threw an exception, made no progress, or its members disagreed.',
+    hint: 'Nothing has changed. Report the message to the vendor of the plugin, and use another version or mechanism.',
+    exit: 65,
+    http: 422,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -252,4 +260,5 @@ export const HOST_CODES = {
   storageFailed: 'HS-2027',
   nothingToReplay: 'HS-2028',
   snapshotCorrupt: 'HS-2029',
+  pluginCheckFailed: 'HS-2099',
 } as const satisfies Record<string, keyof typeof HOST_ERRORS>;

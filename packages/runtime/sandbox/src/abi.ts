@@ -3,6 +3,7 @@
  * the same runtime, so the ABI has no version. Requests and replies use the binary codec of `@hypersync/interface`
  * (`AbiWriter` and `AbiReader`).
  */
+import { MECHANISM_FEATURES, type MechanismInit } from '@hypersync/interface';
 
 /**
  * The operations that the host can call. Each call passes an operation and the request's length, and returns the
@@ -23,16 +24,35 @@ export const OPERATIONS = {
   /** Exports state (`Heritage.entries`): takes a sealed state and returns key-value entries. */
   entries: 9,
   /**
-   * Warms up the plugin's code (see prelude/warm-up.ts). Takes the same request as `create` and returns an empty reply.
+   * Checks the plugin for an epoch, which also warms up its code (see prelude/check/scenarios.ts). Takes the same
+   * request as `create` and returns an empty reply.
    */
   rehearse: 10,
+  /** The checks of a build that is not running yet. Each takes a `CheckRequest` and returns an empty reply. */
+  checkBuild: 11,
+  checkUpgrade: 12,
+  checkSuccession: 13,
 } as const;
 
 export type Operation = keyof typeof OPERATIONS;
 
+export interface CheckRequest {
+  readonly config: MechanismInit['config'];
+  readonly previousConfig: MechanismInit['config'];
+  readonly nodes: number;
+  /** Null for every format. */
+  readonly format: number | null;
+}
+
+/** The newest cluster feature version that makes a difference to a mechanism. */
+export const NEWEST_FEATURE_VERSION: number = /* @__PURE__ */ Math.max(...Object.values(MECHANISM_FEATURES));
+
+/** The name of a plugin's bundle in its package, and in stack positions. */
+export const PLUGIN_FILE = 'plugin.mjs';
+
 /**
  * The first byte of every reply. Any status but `ok` is followed by an error message of at most 500 characters, which
- * the plugin controls.
+ * the plugin controls. The worker appends the place of an exception (see `placeOf`).
  */
 export const REPLY = {
   ok: 0,
@@ -42,6 +62,8 @@ export const REPLY = {
   broke: 2,
   /** The plugin threw an `InvariantError`. */
   invariant: 3,
+  /** The plugin failed a check. */
+  failed: 4,
 } as const;
 
 /** Bytes that a plugin may allocate in ArrayBuffers during one call. A worker's `resourceLimits` do not cover them. */
@@ -69,8 +91,11 @@ export function limitFor(limit: number, largestRequest: number): number {
 export interface PreludeExports {
   /** Grows the inbox for a request of this size. `inbox` may be a different buffer afterwards. */
   reserve(bytes: number): number;
-  /** Takes the module namespace of the evaluated plugin. Returns 0, or -1 if it has no usable default export. */
-  adopt(namespace: object): number;
+  /**
+   * Takes the module namespace of the evaluated plugin, and that of its previous build for the check of an upgrade.
+   * Returns 0, or -1 if one has no usable default export.
+   */
+  adopt(namespace: object, previous?: object): number;
   /** Writes an error reply for a thrown value and returns its length. */
   explain(thrown: unknown): number;
   /**
@@ -78,6 +103,8 @@ export interface PreludeExports {
    * written.
    */
   call(operation: number, length: number): number;
+  /** Returns the value that caused the last error reply, and forgets it. */
+  takeThrown(): unknown;
   readonly inbox: ArrayBuffer;
   readonly outbox: ArrayBuffer;
 }

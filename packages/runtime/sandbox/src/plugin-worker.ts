@@ -1,8 +1,8 @@
 import { Worker } from 'node:worker_threads';
-import { codes, HyperSyncError } from '@hypersync/base';
+import { codes, HyperSyncError, type ErrorCode } from '@hypersync/base';
 import { memoryBudget } from '@hypersync/base/memory-budget';
 import { AbiReader } from '@hypersync/interface';
-import { OPERATIONS, REPLY, type Operation } from './abi.ts';
+import { OPERATIONS, PLUGIN_FILE, REPLY, type Operation } from './abi.ts';
 import { BYTES_PER_MS, DEFAULT_LIMITS, type PluginLimits } from './limits.ts';
 import { SharedMemoryChannel } from './shared-memory-channel.ts';
 import type { LoadProblem } from './vm-context.ts';
@@ -21,6 +21,9 @@ export interface SandboxCode {
  * of this process, during which no reply can be read, uses up only one of them.
  */
 const WATCHDOG_TICKS = 4;
+
+/** The operations that take many steps or a whole state, and so have the time limit of loading. */
+const LONG_OPERATIONS: ReadonlySet<Operation> = new Set(['create', 'rehearse', 'checkBuild', 'checkUpgrade']);
 
 interface Waiting {
   readonly what: string;
@@ -64,7 +67,7 @@ export class PluginWorker {
       memoryLimit: memoryBudget().limit,
     };
     this.#worker = new Worker(entryOf(parts.worker), {
-      execArgv: ['--experimental-vm-modules', '--disable-warning=ExperimentalWarning'],
+      execArgv: ['--experimental-vm-modules', '--disable-warning=ExperimentalWarning', '--trace-uncaught'],
       env: {},
       workerData: setup,
       resourceLimits: { maxOldGenerationSizeMb: limits.memoryMb, maxYoungGenerationSizeMb: 32, stackSizeMb: 4 },
@@ -77,24 +80,20 @@ export class PluginWorker {
   /**
    * Evaluates a plugin in a new realm.
    *
+   * @param previous The build that the plugin replaces, for the check of an upgrade.
    * @throws HS-2008 if the plugin cannot be loaded, or the error that terminated the worker.
    */
-  async open(name: string, plugin: Uint8Array): Promise<Realm> {
+  async open(name: string, plugin: Uint8Array, previous?: Uint8Array): Promise<Realm> {
     const slot = this.#nextSlot++;
     // Copy the verified bytes, because transferring them to the worker would detach the caller's buffer.
     const bytes = new Uint8Array(plugin);
     const id = this.#allocateId();
-    this.#post({ t: 'open', id, slot, plugin: bytes }, bytes);
+    this.#post({ t: 'open', id, slot, plugin: bytes, previous }, bytes);
     const reply = await this.#awaitReply(id, `Loading plugin "${name}"`, this.#limits.loadTimeoutMs);
     if (reply.t === 'refused') {
       const output = reply.output === '' ? '' : `: ${JSON.stringify(reply.output)}`;
-      throw new HyperSyncError(
-        codes.pluginLoadFailed,
-        `Plugin "${name}" cannot be loaded: ${PROBLEMS[reply.problem]}${output}.`,
-        {
-          details: { plugin: name, problem: reply.problem },
-        },
-      );
+      const message = `Plugin "${name}" cannot be loaded: ${PROBLEMS[reply.problem]}${output}`;
+      throw placed(codes.pluginLoadFailed, message, { plugin: name, problem: reply.problem }, reply.place);
     }
     return {
       call: (operation, request, transfer = false) => this.#call(name, slot, operation, request, transfer),
@@ -126,8 +125,7 @@ export class PluginWorker {
     const { stepTimeoutMs, loadTimeoutMs } = this.#limits;
     this.#largestRequest = Math.max(this.#largestRequest, bytes.length);
     const copyMs = Math.ceil(this.#largestRequest / BYTES_PER_MS);
-    const isLoading = operation === 'create' || operation === 'rehearse';
-    const limitMs = (isLoading ? loadTimeoutMs : stepTimeoutMs) + copyMs;
+    const limitMs = (LONG_OPERATIONS.has(operation) ? loadTimeoutMs : stepTimeoutMs) + copyMs;
     if (fastReply === 'closed') {
       const own = transfer ? bytes : new Uint8Array(bytes);
       this.#post({ t: 'call', ...call, bytes: own }, own);
@@ -217,15 +215,41 @@ export interface Realm {
 /**
  * Returns a reply's payload.
  *
- * @throws HS-1010 if the plugin reports a broken invariant, or HS-2009 for any other error reply.
+ * @throws HS-1010 if the plugin reports a broken invariant, HS-2099 if it fails a check, or HS-2009 for any other error reply.
  */
 function contentOf(reply: Uint8Array, name: string, operation: Operation): Uint8Array {
   const kind = reply[0];
   if (kind === REPLY.ok) return reply.subarray(1);
-  const output = new AbiReader(reply.subarray(1), false).text();
+  const reader = new AbiReader(reply.subarray(1), false);
+  const output = reader.text();
+  const place = Buffer.from(reader.rest()).toString();
   if (kind === REPLY.invariant) throw invariantBroken(name, operation, output);
+  if (kind === REPLY.failed) {
+    const message = `Plugin "${name}" failed its check: ${printable(output)}`;
+    throw placed(codes.pluginCheckFailed, message, { plugin: name }, place);
+  }
   const how = kind === REPLY.threw ? 'it threw an exception' : 'its reply violates the interface';
-  throw callFailed(name, operation, `${how}: ${JSON.stringify(output)}`);
+  throw callFailed(name, operation, `${how}: ${JSON.stringify(output)}`, place);
+}
+
+/** Returns an error that ends with the place of the plugin's exception, if there is one. Positions hold no user data. */
+function placed(
+  code: ErrorCode,
+  message: string,
+  details: Readonly<Record<string, string>>,
+  place = '',
+): HyperSyncError {
+  if (place === '') return new HyperSyncError(code, `${message}.`, { details });
+  const stack = place.split(' ').map((position) => `${PLUGIN_FILE}:${position}`);
+  return new HyperSyncError(code, `${message} at ${stack[0]}.`, { details: { ...details, stack } });
+}
+
+/** Returns the positions in the plugin's bundle that an error of the sandbox carries, innermost first and from 1. */
+export function stackOf({ details }: HyperSyncError): readonly { readonly line: number; readonly column: number }[] {
+  return ((details['stack'] ?? []) as readonly string[]).map((position) => {
+    const [, line, column] = position.split(':');
+    return { line: Number(line), column: Number(column) };
+  });
 }
 
 function entryOf(worker: URL | string): URL {
@@ -234,20 +258,18 @@ function entryOf(worker: URL | string): URL {
     : new URL(`data:text/javascript;base64,${Buffer.from(worker).toString('base64')}`);
 }
 
-function callFailed(name: string, operation: Operation, why: string): HyperSyncError {
-  return new HyperSyncError(
-    codes.pluginViolatedInterface,
-    `Plugin "${name}" failed in its ${operation} call: ${why}.`,
-    {
-      details: { plugin: name, operation },
-    },
-  );
+function callFailed(name: string, operation: Operation, why: string, place?: string): HyperSyncError {
+  const message = `Plugin "${name}" failed in its ${operation} call: ${why}`;
+  return placed(codes.pluginViolatedInterface, message, { plugin: name, operation }, place);
 }
 
 function invariantBroken(name: string, operation: Operation, output: string): HyperSyncError {
-  // The plugin controls the text, which goes to logs and terminals.
-  const message = output.replaceAll(/\p{C}/gu, ' ');
-  return new HyperSyncError(codes.invariantBroken, message, { details: { plugin: name, operation } });
+  return new HyperSyncError(codes.invariantBroken, printable(output), { details: { plugin: name, operation } });
+}
+
+/** Removes control characters. The plugin controls the text, which goes to logs and terminals. */
+function printable(output: string): string {
+  return output.replaceAll(/\p{C}/gu, ' ');
 }
 
 function faultOf(error: { code?: unknown; message?: unknown } | null): HyperSyncError {

@@ -2,11 +2,12 @@
  * @file Loads a plugin into its own `node:vm` context. This runs in a worker started with `--experimental-vm-modules`.
  *
  * Invariant: no object of the worker's realm enters the sandbox, and no object created by the plugin is inspected
- * outside it. Only numbers and bytes cross. That is why `catch` clauses ignore the error, views of the sandbox's
+ * outside it, except that `placeOf` asks V8 about an error without running any of its code. Only numbers and bytes cross. That is why `catch` clauses ignore the error, views of the sandbox's
  * buffers are created on this side, and returned numbers are checked before use.
  */
 import vm from 'node:vm';
-import { REPLY, type PreludeExports } from './abi.ts';
+import { PLUGIN_FILE, REPLY, type PreludeExports } from './abi.ts';
+import { placeOf } from './exception-place.ts';
 
 export type LoadProblem =
   | 'prelude-failed'
@@ -19,13 +20,20 @@ export type LoadProblem =
 
 export type Opened =
   | { readonly problem: null; readonly sandbox: Sandbox }
-  | { readonly problem: LoadProblem; readonly output: string };
+  | { readonly problem: LoadProblem; readonly output: string; readonly place?: string };
+
+/** Matches every `import` that could begin `import(` or `import.`, even if a comment follows it. */
+const POSSIBLE_IMPORT = /import(?=\s*[(./])/g;
 
 /**
- * Matches the keyword `import` followed by `(` or `.`, with any whitespace or comments in between. Keywords cannot be
- * escaped and code generation is disabled, so it finds every use. A match inside a string or comment is rejected too.
+ * Whether a valid module has `import()` or `import.meta`. V8's parser decides: a letter of each candidate is replaced
+ * by its Unicode escape, which is a syntax error in a keyword, but valid in a comment, a string, a regular expression
+ * or a name. Code generation is disabled, so the plugin has no other source text.
  */
-const DYNAMIC_IMPORT = /\bimport(?:\s|\/\*[\s\S]*?\*\/|\/\/[^\n\r\u2028\u2029]*)*[(.]/;
+function hasImportExpression(source: string, context: vm.Context): boolean {
+  const escaped = source.replaceAll(POSSIBLE_IMPORT, String.raw`i\u006dport`);
+  return escaped !== source && compile(escaped, context, PLUGIN_FILE) === null;
+}
 
 /** One plugin and its prelude, loaded in their own context. */
 export class Sandbox {
@@ -39,21 +47,28 @@ export class Sandbox {
     this.#outbox = new Uint8Array(prelude.outbox);
   }
 
-  /** Creates a context and evaluates the source text of the prelude, then that of the plugin. */
-  static open(prelude: string, plugin: string): Opened {
+  /** Creates a context and evaluates the source text of the prelude, then that of the plugin's builds. */
+  static open(prelude: string, plugin: string, previous?: string): Opened {
     const context = vm.createContext(vm.constants.DONT_CONTEXTIFY, {
       codeGeneration: { strings: false, wasm: false },
       microtaskMode: 'afterEvaluate',
     });
-    const trusted = evaluate(prelude, context);
+    const trusted = evaluate(prelude, context, 'prelude.mjs');
     if (trusted.problem !== null) return { problem: 'prelude-failed', output: '' };
     const sandbox = new Sandbox(trusted.namespace as PreludeExports);
-    if (DYNAMIC_IMPORT.test(plugin)) return { problem: 'dynamic-import', output: '' };
-    const loaded = evaluate(plugin, context);
-    if (loaded.problem !== null) {
-      return { problem: loaded.problem, output: loaded.thrown === null ? '' : sandbox.#explain(loaded.thrown.value) };
+    const namespaces: object[] = [];
+    for (const [source, file] of [
+      [plugin, PLUGIN_FILE],
+      [previous, 'previous.mjs'],
+    ] as const) {
+      if (source === undefined) continue;
+      const loaded = evaluate(source, context, file, () => hasImportExpression(source, context));
+      if (loaded.problem === null) namespaces.push(loaded.namespace);
+      else if (loaded.thrown === null) return { problem: loaded.problem, output: '' };
+      else return { problem: loaded.problem, output: sandbox.#explain(loaded.thrown.value), place: sandbox.#place() };
     }
-    if (sandbox.#prelude.adopt(loaded.namespace) !== 0) return { problem: 'no-default-export', output: '' };
+    if (sandbox.#prelude.adopt(namespaces[0]!, namespaces[1]) !== 0)
+      return { problem: 'no-default-export', output: '' };
     return { problem: null, sandbox };
   }
 
@@ -67,10 +82,16 @@ export class Sandbox {
       const { inbox } = this.#prelude;
       if (inbox !== this.#inbox.buffer) this.#inbox = new Uint8Array(inbox);
       this.#inbox.set(request);
-      return this.#reply(this.#prelude.call(operation, request.length));
+      const reply = this.#reply(this.#prelude.call(operation, request.length));
+      if (reply === null || reply[0] === REPLY.ok) return reply;
+      return Uint8Array.from([...reply, ...new TextEncoder().encode(this.#place())]);
     } catch {
       return null;
     }
+  }
+
+  #place(): string {
+    return placeOf(this.#prelude.takeThrown());
   }
 
   #reply(length: unknown): Uint8Array<ArrayBuffer> | null {
@@ -97,25 +118,37 @@ type Evaluated =
   | { readonly problem: null; readonly namespace: object }
   | { readonly problem: LoadProblem; readonly thrown: { readonly value: unknown } | null };
 
-/**
- * Evaluates a module synchronously. A thrown value is returned without being inspected. It is exported so that its
- * import callback can be tested.
- */
-export function evaluate(source: string, context: vm.Context): Evaluated {
-  let module: vm.SourceTextModule;
+function compile(source: string, context: vm.Context, identifier: string): vm.SourceTextModule | null {
   try {
-    module = new vm.SourceTextModule(source, {
+    return new vm.SourceTextModule(source, {
       context,
-      identifier: 'plugin.mjs',
+      identifier,
       importModuleDynamically: () => {
         // oxlint-disable-next-line typescript/only-throw-error -- an Error would be an object of this realm
         throw null;
       },
     });
   } catch {
-    return { problem: 'not-a-module', thrown: null };
+    return null;
   }
+}
+
+/**
+ * Evaluates a module synchronously. A thrown value is returned without being inspected. It is exported so that its
+ * import callback can be tested.
+ *
+ * @param importsDynamically Is asked once the module has been parsed, and before any of it runs.
+ */
+export function evaluate(
+  source: string,
+  context: vm.Context,
+  file = PLUGIN_FILE,
+  importsDynamically = (): boolean => false,
+): Evaluated {
+  const module = compile(source, context, file);
+  if (module === null) return { problem: 'not-a-module', thrown: null };
   if (module.moduleRequests.length > 0) return { problem: 'imports-something', thrown: null };
+  if (importsDynamically()) return { problem: 'dynamic-import', thrown: null };
   try {
     module.linkRequests([]);
     module.instantiate();

@@ -21,7 +21,13 @@ export interface WorkerSetup {
 
 /** A message from the main thread to the worker. `slot` identifies a realm. Byte arrays are transferred. */
 export type WorkerRequest =
-  | { readonly t: 'open'; readonly id: number; readonly slot: number; readonly plugin: Uint8Array }
+  | {
+      readonly t: 'open';
+      readonly id: number;
+      readonly slot: number;
+      readonly plugin: Uint8Array;
+      readonly previous?: Uint8Array | undefined;
+    }
   | ({ readonly t: 'call' } & ChannelCall)
   | { readonly t: 'close'; readonly id: number; readonly slot: number };
 
@@ -30,7 +36,13 @@ export type WorkerReply =
   | { readonly t: 'bytes'; readonly id: number; readonly bytes: Uint8Array }
   /** The realm failed without producing an error reply. */
   | { readonly t: 'mute'; readonly id: number }
-  | { readonly t: 'refused'; readonly id: number; readonly problem: LoadProblem; readonly output: string };
+  | {
+      readonly t: 'refused';
+      readonly id: number;
+      readonly problem: LoadProblem;
+      readonly output: string;
+      readonly place?: string;
+    };
 
 /** The exit codes with which a worker terminates itself. */
 export const WORKER_EXIT = {

@@ -54,8 +54,8 @@ function manage(request: Parameters<WorkerHandlers['manage']>[0]): WorkerReply {
   const { id, slot } = request;
   switch (request.t) {
     case 'open': {
-      const opened = open(request.plugin);
-      if (opened.problem !== null) return { t: 'refused', id, problem: opened.problem, output: opened.output };
+      const opened = open(request.plugin, request.previous);
+      if (opened.problem !== null) return { t: 'refused', id, ...opened };
       realms.set(slot, opened.sandbox);
       return { t: 'done', id };
     }
@@ -65,12 +65,12 @@ function manage(request: Parameters<WorkerHandlers['manage']>[0]): WorkerReply {
   }
 }
 
-function open(plugin: Uint8Array): ReturnType<typeof Sandbox.open> {
-  let text: string;
+function open(plugin: Uint8Array, previous?: Uint8Array): ReturnType<typeof Sandbox.open> {
+  let texts: readonly [string, string | undefined];
   try {
-    text = utf8.decode(plugin);
+    texts = [utf8.decode(plugin), previous === undefined ? undefined : utf8.decode(previous)];
   } catch {
     return { problem: 'not-a-module', output: '' };
   }
-  return Sandbox.open(setup.prelude, text);
+  return Sandbox.open(setup.prelude, ...texts);
 }

@@ -43,14 +43,16 @@ export function runtimeParts(): Promise<SandboxCode> {
   return parts;
 }
 
+const NO_CHECKS =
+  'export function checkEpoch() {}\nexport { checkEpoch as checkBuild, checkEpoch as checkSuccession, checkEpoch as checkUpgrade };';
 let partsWithoutWarmUp: Promise<SandboxCode> | undefined;
 
 /**
- * Returns the worker and a prelude that skips the warm-up before a migration. The warm-up only compiles code, and costs
- * more than the few steps that a test takes afterwards.
+ * Returns the worker and a prelude that skips the check and warm-up before a migration, which costs more
+ * than the few steps that a test takes afterwards.
  */
 export function runtimePartsWithoutWarmUp(): Promise<SandboxCode> {
-  const replace = [join(root, PRELUDE, 'warm-up.ts'), 'export const warmUp = () => 0;'] as const;
+  const replace = [join(root, PRELUDE, 'check/scenarios.ts'), NO_CHECKS] as const;
   partsWithoutWarmUp ??= Promise.all([
     bundle(WORKER, { platform: 'node' }),
     bundle(`${PRELUDE}/index.ts`, { replace }),

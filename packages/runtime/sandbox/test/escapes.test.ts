@@ -88,6 +88,15 @@ describe('modules', () => {
   it.each([
     ['7 import()', 'import("node:fs"); export default {};', 'dynamic-import'],
     ['7 import() behind a comment', 'import /* x */ // y\n ("node:fs"); export default {};', 'dynamic-import'],
+    ['7 import() in a function', 'export default { f() { return () => import("node:fs"); } };', 'dynamic-import'],
+    ['7 import() in a template', 'export default { f: () => `/* ${import("node:fs")} */` };', 'dynamic-import'],
+    [
+      '7 import() after a regular expression',
+      'export default { f: () => [/"/, import("fs"), /"/] };',
+      'dynamic-import',
+    ],
+    ['7 import() after a spread', 'export default { f: () => [...import\u2028("node:fs")] };', 'dynamic-import'],
+    ['7 an escaped import()', 'export default { f: () => i\\u006dport("node:fs") };', 'not-a-module'],
     ['7 import.meta', 'export default { descriptor: { u: import.meta.url } };', 'dynamic-import'],
     ['7 a static import', 'import fs from "node:fs"; export default {};', 'imports-something'],
     ['7 an export from', 'export * from "node:fs"; export default {};', 'imports-something'],
@@ -99,6 +108,22 @@ describe('modules', () => {
     ['code from strings while loading', 'eval("1"); export default {};', 'threw-while-loading'],
   ])('%s is refused', async (_, source, problem) => {
     await expect(shared.open('bad', text(source))).rejects.toMatchObject({ code: 'HS-2008', details: { problem } });
+  });
+
+  it('the word import is harmless in comments, strings, regular expressions and names', async () => {
+    const source = `/** Handles an import (from a backup). */ // import.meta
+      const a = { import() { return 'import (x)'; } };
+      if (a.import() !== 'imp' + 'ort (x)' || !/import(x)/u.test('importx')) throw new Error(\`import.\`);
+      export default {};`;
+    await expect(shared.open('words', text(source))).resolves.toBeDefined();
+  });
+
+  it('finds the place of an exception without running the getters of the error', async () => {
+    const source = `const error = new Error('x');
+      const get = () => { for (;;); };
+      Object.setPrototypeOf(error, Object.create(Error.prototype, { name: { get } }));
+      throw Object.defineProperty(error, 'stack', { get });`;
+    await expect(shared.open('bad', text(source))).rejects.toThrow(/"x" at plugin\.mjs:1:15\.$/);
   });
 
   it('reports an error thrown while loading, without running a thrown Proxy outside the sandbox', async () => {

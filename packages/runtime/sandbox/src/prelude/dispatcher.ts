@@ -3,6 +3,7 @@ import {
   decodeInherit,
   decodeInit,
   decodeInputs,
+  decodeValue,
   encodeEffects,
   encodeEntriesReply,
   encodeImageReply,
@@ -16,16 +17,20 @@ import {
   type MechanismPlugin,
   type Status,
 } from '@hypersync/interface';
-import { OPERATIONS } from '../abi.ts';
-import { warmUp } from './warm-up.ts';
+import { OPERATIONS, type CheckRequest } from '../abi.ts';
+import { Build } from './check/build.ts';
+import { checkBuild, checkEpoch, checkSuccession, checkUpgrade } from './check/scenarios.ts';
 
 /** Dispatches calls to a plugin: it decodes each request, calls the plugin and encodes the reply. */
 export class Dispatcher {
   readonly #plugin: MechanismPlugin;
+  readonly #previous: MechanismPlugin | null;
   #mechanism: ConsensusMechanism | null = null;
   #last: Pick<Status, 'role' | 'leader' | 'term' | 'ready'> | null = null;
 
-  constructor(plugin: MechanismPlugin) {
+  /** @param previous The build that `plugin` replaces, for the check of an upgrade. */
+  constructor(plugin: MechanismPlugin, previous: MechanismPlugin | null = null) {
+    this.#previous = previous;
     this.#plugin = plugin;
   }
 
@@ -63,13 +68,26 @@ export class Dispatcher {
         const entries = plugin.heritage?.entries(bytes.slice()) ?? null;
         return (writer) => encodeEntriesReply(writer, entries);
       }
-      case OPERATIONS.rehearse: {
-        warmUp(plugin.descriptor, decodeInit(bytes).init, () => new Dispatcher(plugin));
+      case OPERATIONS.rehearse:
+      case OPERATIONS.checkBuild:
+      case OPERATIONS.checkUpgrade:
+      case OPERATIONS.checkSuccession:
+        this.#check(operation, bytes);
         return () => {};
-      }
       default:
         return this.#callMechanism(operation, bytes);
     }
+  }
+
+  #check(operation: number, bytes: Uint8Array): void {
+    const open = (plugin: MechanismPlugin): Dispatcher => new Dispatcher(plugin);
+    const build = new Build(this.#plugin, this.#previous === null ? 'the plugin' : 'the new build', open);
+    if (operation === OPERATIONS.rehearse) return checkEpoch(build, decodeInit(bytes).init);
+    const request = decodeValue(bytes) as unknown as CheckRequest;
+    if (operation === OPERATIONS.checkBuild) return checkBuild(build, request);
+    if (this.#previous === null) throw new TypeError('no previous build is loaded');
+    const check = operation === OPERATIONS.checkUpgrade ? checkUpgrade : checkSuccession;
+    check(build, new Build(this.#previous, 'the previous build', open), request);
   }
 
   #callMechanism(operation: number, bytes: Uint8Array): (writer: AbiWriter) => void {

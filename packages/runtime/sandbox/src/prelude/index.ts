@@ -7,6 +7,7 @@
 import { MAX_REPLY_BYTES } from '@hypersync/base/limits';
 import { AbiWriter, type MechanismPlugin } from '@hypersync/interface';
 import { BUFFERS_PER_BYTE, limitFor, MAX_BUFFERS_PER_CALL, MAX_SAVED_BUFFERS, REPLY } from '../abi.ts';
+import { CheckFailure, messageOf } from './check/failure.ts';
 import { Dispatcher } from './dispatcher.ts';
 import { harden } from './harden.ts';
 import { refill, unused } from './metered-memory.ts';
@@ -21,6 +22,7 @@ let dispatcher: Dispatcher | null = null;
 /** Allocation credit carried over from earlier calls, in bytes. */
 let credit = 0;
 let maxCredit = MAX_SAVED_BUFFERS;
+let lastThrown: unknown;
 
 export let inbox: ArrayBuffer = request.buffer;
 export let outbox: ArrayBuffer = writer.buffer;
@@ -34,15 +36,25 @@ export function reserve(bytes: number): number {
   }
 }
 
-export function adopt(namespace: object): number {
+export function adopt(namespace: object, previous?: object): number {
   try {
-    const offered = (namespace as { default?: unknown }).default;
-    if (typeof offered !== 'object' || offered === null) return -1;
-    dispatcher = new Dispatcher(offered as MechanismPlugin);
+    dispatcher = new Dispatcher(pluginOf(namespace), previous === undefined ? null : pluginOf(previous));
     return 0;
   } catch {
     return -1;
   }
+}
+
+function pluginOf(namespace: object): MechanismPlugin {
+  const offered = (namespace as { default?: unknown }).default;
+  if (typeof offered !== 'object' || offered === null) throw new TypeError('no default export');
+  return offered as MechanismPlugin;
+}
+
+export function takeThrown(): unknown {
+  const thrown = lastThrown;
+  lastThrown = undefined;
+  return thrown;
 }
 
 /**
@@ -70,19 +82,20 @@ export function call(operation: number, length: number): number {
     outbox = writer.buffer;
     return writer.length;
   } catch (thrown) {
-    return errorReply(isInvariantError(thrown) ? REPLY.invariant : REPLY.threw, thrown);
+    return errorReply(kindOf(thrown), thrown);
   } finally {
     credit = Math.min(credit, unused());
     if (request.length > MAX_KEPT_INBOX_BYTES) useInbox(DEFAULT_INBOX_BYTES);
   }
 }
 
-function isInvariantError(thrown: unknown): boolean {
+function kindOf(thrown: unknown): number {
   try {
-    return thrown instanceof Error && thrown.name === 'InvariantError';
+    if (thrown instanceof CheckFailure) return REPLY.failed;
+    return thrown instanceof Error && thrown.name === 'InvariantError' ? REPLY.invariant : REPLY.threw;
   } catch {
     // The value has a getter or a proxy trap that throws.
-    return false;
+    return REPLY.threw;
   }
 }
 
@@ -96,20 +109,12 @@ function errorReply(how: number, thrown: unknown): number {
     writer.reset();
     writer.byte(how);
     writer.text(messageOf(thrown));
+    lastThrown = how === REPLY.failed ? (thrown as CheckFailure).cause : thrown;
     outbox = writer.buffer;
     return writer.length;
   } catch {
     return -1;
   }
-}
-
-/**
- * Extracts a message from a thrown value, which may be anything, even a Proxy. This runs inside the sandbox, and only a
- * string leaves it.
- */
-function messageOf(thrown: unknown): string {
-  const message: unknown = thrown instanceof Error ? thrown.message : thrown;
-  return typeof message === 'string' ? message.slice(0, 500).toWellFormed() : 'a value that is not an Error';
 }
 
 harden();

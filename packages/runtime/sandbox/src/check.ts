@@ -1,0 +1,81 @@
+/** @file Runs the check of a plugin (see prelude/check/scenarios.ts) for callers that have only its bytes. */
+import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { AbiWriter, encodeValue, type MechanismInit } from '@hypersync/interface';
+import type { CheckRequest, Operation } from './abi.ts';
+import type { PluginWorker } from './plugin-worker.ts';
+
+/** A built plugin, with the settings that it runs with. */
+export interface PluginBuild {
+  /** The bundle, `plugin.mjs`. */
+  readonly module: Uint8Array;
+  readonly config: MechanismInit['config'];
+}
+
+export interface PluginCheck extends PluginBuild {
+  /** How errors name the plugin. */
+  readonly name: string;
+  /** The number of members for which the settings are meant. The check adds members to a small cluster. @default 3 */
+  readonly nodes?: number;
+  /** The only format to check. By default, each of the build's formats is checked. */
+  readonly format?: number;
+}
+
+export interface UpgradeCheck extends Omit<PluginCheck, 'config' | 'format'> {
+  /** The build that this one replaces. The new build gets the same settings, translated by `currentSettings`. */
+  readonly previous: PluginBuild;
+}
+
+/**
+ * Checks a build in a simulated cluster.
+ * @throws HS-2008 if it cannot be loaded, HS-2099 if it fails the check, or HS-2010 or HS-2011 if it ends the worker.
+ */
+export async function checkPlugin(worker: PluginWorker, check: PluginCheck): Promise<void> {
+  const { name, module, config, nodes = 3, format = null } = check;
+  await run(worker, 'checkBuild', [name, module], { config, nodes, format, previousConfig: {} });
+}
+
+/**
+ * Checks a build beside the previous one in a mixed cluster. Throws the errors of `checkPlugin`.
+ *
+ * A broken build must be replaceable. So if the previous build fails the check on its own, the new one only has to
+ * accept its formats and settings, and the previous build's error is returned. Otherwise the result is null.
+ *
+ * @param open Returns a worker that is running. It is called again after a failure, which can end a worker.
+ */
+export async function checkUpgrade(open: () => PluginWorker, check: UpgradeCheck): Promise<HyperSyncError | null> {
+  const { name, module, previous, nodes = 3 } = check;
+  const request = { config: {}, nodes, format: null, previousConfig: previous.config };
+  const builds = [name, module, previous.module] as const;
+  const failure = await failureOf(run(open(), 'checkUpgrade', builds, request));
+  if (failure === null) return null;
+  const fault = await failureOf(checkPlugin(open(), { name, nodes, ...previous }));
+  if (fault === null) throw failure;
+  if (fault.code === codes.pluginCheckFailed) await run(open(), 'checkSuccession', builds, request);
+  return fault;
+}
+
+async function failureOf(running: Promise<void>): Promise<HyperSyncError | null> {
+  try {
+    await running;
+    return null;
+  } catch (thrown) {
+    if (isHyperSyncError(thrown)) return thrown;
+    throw thrown;
+  }
+}
+
+async function run(
+  worker: PluginWorker,
+  operation: Operation,
+  builds: Readonly<Parameters<PluginWorker['open']>>,
+  request: CheckRequest,
+): Promise<void> {
+  const realm = await worker.open(...builds);
+  const writer = new AbiWriter(1024 * 1024);
+  encodeValue(writer, request);
+  try {
+    await realm.call(operation, writer.written());
+  } finally {
+    await realm.release(new HyperSyncError(codes.clusterStopped, 'The check has finished.'));
+  }
+}
