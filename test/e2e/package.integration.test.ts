@@ -156,7 +156,10 @@ describe('the npm package', () => {
     await run('npm', ['install', '--no-audit', '--no-fund', '--prefer-offline'], at('my-register'));
     // sdk.test.ts runs the suite with all of its seeds.
     const seed = IS_LONG ? [] : ['HYPERSYNC_SEED=1'];
-    expect(await run('env', [...seed, 'npm', 'test'], at('my-register'))).toContain('keeps its guarantee under faults');
+    const path = `PATH=${SYSTEM.PATH}:${at('tools/node_modules/.bin')}`;
+    expect(await run('env', [path, ...seed, 'npm', 'test'], at('my-register'))).toContain(
+      'keeps its guarantee under faults',
+    );
   });
 
   it('serves that mechanism, which the single-file installer installs and the runtime runs', async () => {

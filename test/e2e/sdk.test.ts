@@ -10,6 +10,8 @@ import { serveRegistryInProcess } from '../harness/in-process.ts';
 import { runToCompletion, type CompletedProcess } from '../harness/process.ts';
 import { Vendor } from './harness/vendor.ts';
 
+/** npm cannot reach the public registry here, so the checkout supplies the tools. */
+const NODE_TYPES = ['--typeRoots', join(ownCheckout(), 'node_modules/@types')];
 const TSC = join(ownCheckout(), 'node_modules/typescript/bin/tsc');
 
 let vendor: Vendor;
@@ -20,7 +22,7 @@ let mechanism = '';
 /** Runs a program with an empty npm cache and no settings. The vendor's registry is the only one that npm knows. */
 function runIn(cwd: string, program: string, ...args: string[]): Promise<CompletedProcess> {
   const env = {
-    PATH: process.env['PATH'],
+    PATH: `${join(ownCheckout(), 'node_modules/.bin')}:${process.env['PATH']}`,
     HOME: vendor.path('home'),
     npm_config_registry: `${registry}/no-public-packages/`,
     npm_config_audit: 'false',
@@ -33,6 +35,11 @@ async function succeedIn(cwd: string, program: string, ...args: string[]): Promi
   const { code, stdout, stderr } = await runIn(cwd, program, ...args);
   expect(code, `${program} ${args.join(' ')}\n${stdout}${stderr}`).toBe(0);
   return stdout;
+}
+
+async function checkSources(folder: string): Promise<void> {
+  await succeedIn(folder, 'npm', 'run', 'typecheck', '--', ...NODE_TYPES);
+  await succeedIn(folder, 'npm', 'run', 'lint');
 }
 
 const installedIn = (folder: string): string[] => readdirSync(join(folder, 'node_modules/@hypersync'));
@@ -67,6 +74,33 @@ describe('a new mechanism', () => {
     expect(stdout).toMatch(/HYPERSYNC_SEED=\d+ npm test/);
   });
 
+  it('fails its tests with the source line if it uses Buffer on a message, and has no upgrade to test yet', async () => {
+    const broken = vendor.path('buffer');
+    cpSync(mechanism, broken, { recursive: true });
+    replaceIn(join(broken, 'src/replica.ts'), 'decodeMessage(bytes)', 'decodeMessage(Buffer.from(bytes))');
+    const line =
+      readFileSync(join(broken, 'src/replica.ts'), 'utf8')
+        .split('\n')
+        .findIndex((text) => text.includes('Buffer')) + 1;
+    const { code, stdout } = await runIn(broken, process.execPath, '--test', 'test/sandbox.test.ts');
+    expect(code).toBe(1);
+    expect(stdout).toMatch(new RegExp(`Buffer is not defined.*src/replica.ts:${line}\\b`));
+    expect(stdout).toContain('no version is published');
+  });
+
+  it('is tested beside its published version', async () => {
+    const folder = vendor.path('second');
+    await vendor.publish('new', 'second', '--out', folder, '--registry', registry);
+    cpSync(join(mechanism, 'node_modules'), join(folder, 'node_modules'), { recursive: true });
+    await vendor.publish('build', folder);
+    await vendor.publish('publish');
+    for (const file of ['src/index.ts', 'src/index.ts', 'mechanism.yaml'])
+      replaceIn(join(folder, file), 'resendMs', 'retryMs');
+    await expect.poll(async () => (await fetch(`${registry}/@hypersync/mechanism-second`)).status).toBe(200);
+    const { code, stdout } = await runIn(folder, process.execPath, '--test', '--test-name-pattern', 'previous build');
+    expect([code, stdout]).toEqual([1, expect.stringContaining('rejects the previous setting "resendMs"')]);
+  });
+
   it('has the types and the code of every entry point of the SDK', async () => {
     const specifiers = installedIn(mechanism).flatMap((id) => {
       const manifest = readFileSync(join(mechanism, 'node_modules/@hypersync', id, 'package.json'), 'utf8');
@@ -74,9 +108,20 @@ describe('a new mechanism', () => {
       return subpaths.filter((path) => path !== './package.json').map((path) => join('@hypersync', id, path));
     });
     const imports = specifiers.map((specifier, index) => `export * as entry${index} from '${specifier}';\n`);
-    await succeedIn(mechanism, process.execPath, TSC);
+    await checkSources(mechanism);
     writeFileSync(join(mechanism, 'entries.ts'), imports.join(''));
-    await succeedIn(mechanism, process.execPath, TSC, '--lib', 'es2024,dom');
+    await succeedIn(
+      mechanism,
+      process.execPath,
+      TSC,
+      '--noEmit',
+      '--strict',
+      '--module',
+      'nodenext',
+      '--lib',
+      'es2024,dom',
+      'entries.ts',
+    );
     await succeedIn(mechanism, process.execPath, 'entries.ts');
   });
 
@@ -84,9 +129,9 @@ describe('a new mechanism', () => {
     const keyed = vendor.path('my-map');
     await vendor.publish('new', 'my-map', '--keyed', '--out', keyed, '--registry', registry);
     cpSync(join(mechanism, 'node_modules'), join(keyed, 'node_modules'), { recursive: true });
-    await succeedIn(keyed, process.execPath, TSC);
-    const tests = await succeedIn(keyed, process.execPath, '--test', '--test-name-pattern', 'scan');
-    expect(tests).toContain('imports a scan');
+    await checkSources(keyed);
+    const tests = await succeedIn(keyed, process.execPath, '--test', '--test-name-pattern', 'scan|in the sandbox');
+    expect(tests).toMatch(/imports a scan[^]*runs in the sandbox/);
     const { json } = await vendor.publish('build', keyed, '--output', 'json');
     expect(json.packages).toMatchObject([{ name: '@hypersync/mechanism-my-map' }]);
   });

@@ -19,6 +19,8 @@ export const INTEGRATION_FILES = '**/*.integration.test.ts';
 const COMPLIANCE = 'packages/mechanisms/*/test/compliance.test.ts';
 /** It cannot carry the tag for slow tests, because vendors get a copy of it. */
 const KEYED_TEMPLATE = 'packages/sdk/template/keyed/test/compliance.test.ts';
+/** These need a folder that `hyper-publish new` has completed, so sdk.test.ts runs them. */
+const TEMPLATES_IN_SANDBOX = 'packages/sdk/template/**/sandbox.test.ts';
 /** A cheap test in the simulated cluster for the examples and for each of its interfaces. */
 const QUICK_SIMULATIONS = [
   'packages/examples/test/*.sim.ts',
@@ -51,7 +53,7 @@ export const SUITES: readonly Suite[] = [
   {
     name: 'unit',
     include: ['{packages,registry,installer,deployment}/**/test/**/*.test.ts', 'test/{runner,harness}/*.test.ts'],
-    exclude: [COMPLIANCE, KEYED_TEMPLATE, GENERATED],
+    exclude: [COMPLIANCE, KEYED_TEMPLATE, TEMPLATES_IN_SANDBOX, GENERATED],
     timeoutSeconds: 120,
     isDefault: true,
   },

@@ -63,7 +63,8 @@ async function follow(file: string) {
     ...SHORT_SELF_TEST,
     NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'],
     CHECKOUT: ownCheckout(),
-    PATH: `${dirname(process.execPath)}:${process.env['PATH']}`,
+    // A mechanism's tests start hyper-publish as a program.
+    PATH: `${dirname(process.execPath)}:${join(ownCheckout(), 'node_modules/.bin')}:${process.env['PATH']}`,
     HOME: vendor.path('home'),
     npm_config_registry: `${registry}/no-public-packages/`,
     npm_config_audit: 'false',
@@ -82,7 +83,7 @@ test(
   async () => {
     const { vendor, blocks, stderr } = await follow('staged-release.md');
     const [, created, beta, halted, corrected] = blocks;
-    expect(created).toContain('keeps its guarantee under faults');
+    expect(created).toMatch(/keeps its guarantee under faults[^]*runs in the sandbox as several members/);
     expect(beta).toMatch(/Installed Basic release 2[^]*follows the channel beta[^]*Basic release 1/);
     expect(stderr).toContain('Release notes:\n  Adds the mechanism my-register.');
     expect(halted).toMatch(/was halted.*Initech, Umbrella/);

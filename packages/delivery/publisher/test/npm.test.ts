@@ -155,7 +155,7 @@ describe('for one tier', () => {
     expect(await runSigning(vendor, 'yank', 'raft@1.1.0', '--level', 'quarantine', '--reason', 'Bad.')).toMatchObject({
       code: 0,
     });
-    const { published } = (await mirror('--tier', 'Basic')).json() as { published: string[] };
+    const { published } = (await mirror('--tier', 'Basic')).json() as unknown as { published: string[] };
     const rafts = published.filter((id) => id.includes('raft')).map((id) => id.split('@').at(-1));
     expect(rafts).toEqual(['1.0.0', '1.2.0', '2.0.0-rc.1']);
     expect(published.join()).not.toMatch(HIGHER);

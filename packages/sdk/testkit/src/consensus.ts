@@ -29,6 +29,7 @@ export {
   type SequentialModel,
 } from './linearizability.ts';
 export { mechanismCompliance, type ComplianceOptions } from './compliance/compliance.ts';
+export { sandboxTests, type SandboxTestOptions } from './sandbox-tests.ts';
 export { worldOf, type SmallWorld } from './compliance/options.ts';
 export { messageCodecTests, type MessageCodec } from './message-codec.ts';
 export { checkAccountability, type Accounts } from './compliance/accountability.ts';
