@@ -5,6 +5,9 @@ export function featuresAt(featureVersion = 5): Pick<MechanismInit, 'featureVers
   return featureVersion >= MECHANISM_FEATURES.featureVersionInInit ? { featureVersion } : {};
 }
 
+/** The format that a mechanism assumes if it is given none. */
+const DEFAULT_FORMAT = 1;
+
 /**
  * Returns the format as a host passes it, which leaves out format 1. The default is the build's newest. A cluster whose
  * feature version predates formats runs the oldest.
@@ -18,5 +21,5 @@ export function formatAt(
   if (wanted < min || wanted > max)
     throw new RangeError(`${descriptor.id} declares the formats ${min} to ${max}, so it cannot run format ${wanted}.`);
   const format = featureVersion < MECHANISM_FEATURES.ownFormats ? min : wanted;
-  return format === 1 ? {} : { format };
+  return format === DEFAULT_FORMAT ? {} : { format };
 }

@@ -24,7 +24,7 @@ export interface SandboxTestOptions {
 /** What `npm pack --json` prints. */
 type Packed = readonly [{ readonly filename: string }] | { readonly error: { readonly code?: string } };
 
-/** npm's error codes if there is no such version. Without a license, the vendor's registry answers 401 for unknown names. */
+/** npm's codes for a missing version. Without a license, the vendor's registry answers 401 for an unknown name. */
 const NOT_PUBLISHED = ['E401', 'E404', 'ETARGET'];
 
 /**
@@ -37,11 +37,11 @@ export function sandboxTests(options: SandboxTestOptions = {}): void {
   describe('the built plugin', () => {
     it('runs in the sandbox as several members', () => check(folder));
 
-    it('runs beside the previous build during an upgrade and a rollback', (test) => {
+    it('runs beside the previous build during an upgrade and a rollback', (context) => {
       const downloads = mkdtempSync(join(tmpdir(), 'hypersync-previous-'));
       try {
         const file = /\.(tgz|mjs)$/.test(previous ?? '') ? previous : download(folder, previous, downloads);
-        if (file === undefined) test.skip('no version is published, or npm has no license for its tier');
+        if (file === undefined) context.skip('no version is published, or npm has no license for its tier');
         else check(folder, '--previous', file, '--previous-config', JSON.stringify(previousConfig));
       } finally {
         rmSync(downloads, { recursive: true, force: true });

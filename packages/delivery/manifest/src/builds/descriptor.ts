@@ -33,7 +33,8 @@ const absent = (): undefined => undefined;
 
 /**
  * What a host reads in place of a missing or invalid field that earlier hosts did not check, so that every plugin that
- * they ran still loads. Each reading is the closest to how they treated such a plugin, because both may share a cluster.
+ * they ran still loads. Each reading is the closest to how they treated such a plugin, because both may be in one
+ * cluster.
  */
 const READINGS: Readonly<Record<string, (given: JsonValue | undefined, whole: JsonObject) => JsonValue | undefined>> = {
   'faults.model': () => 'byzantine',

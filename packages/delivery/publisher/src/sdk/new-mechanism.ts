@@ -102,8 +102,8 @@ function projectFiles({ name, sdk }: NewMechanism): (readonly [string, string])[
     scripts: { test: 'node --test "test/**/*.test.ts"', ...TOOL_SCRIPTS },
     dependencies: { '@hypersync/consensus-kit': range, '@hypersync/interface': range },
     devDependencies: { '@hypersync/testkit': range },
-    // These are optional, so that the tests need only the vendor's registry. They include the Node.js that hyper-publish
-    // runs on, which scripts use in place of the system's.
+    // These are optional, so that the tests need only the vendor's registry. They include the Node.js that
+    // hyper-publish runs on, which scripts use in place of the system's.
     optionalDependencies: { ...Object.fromEntries(tools), ...own.optionalDependencies },
   };
   return [

@@ -29,7 +29,7 @@ export async function withSandbox<T>(checkout: string, use: (open: () => PluginW
 export interface MappedPlugin {
   readonly module: Uint8Array;
   /** Returns the innermost line of the author's own sources on an error's stack, such as `src/replica.ts:12`. */
-  placeOf(error: HyperSyncError): string | null;
+  readonly placeOf: (error: HyperSyncError) => string | null;
 }
 
 /**

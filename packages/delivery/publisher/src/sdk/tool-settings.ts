@@ -24,7 +24,7 @@ declare class TextDecoder {
 }
 `;
 
-/** The globals of ECMAScript that the sandbox removes. TypeScript's library declares them, so only the linter can tell. */
+/** The globals of ECMAScript that the sandbox removes. TypeScript declares them, so only the linter can tell. */
 const REMOVED_GLOBALS = [
   'AsyncDisposableStack Atomics Date DisposableStack FinalizationRegistry Intl Promise SharedArrayBuffer SuppressedError',
   'Temporal WeakRef escape eval unescape',

@@ -133,8 +133,9 @@ export function seedsOf(count: number): readonly number[] {
 }
 
 /**
- * Returns the format of a seed's run. Two seeds in five take turns on the older formats, an even and an odd one on each,
- * because other choices depend on a seed's remainders by 2 and 3.
+ * Returns the format of a seed's run. Two seeds in five take turns on the older formats, an even and an odd one on
+ * each, because other choices depend on a seed's remainders by 2 and 3.
+ * @internal
  */
 export function formatOfSeed({ plugin }: Pick<ComplianceOptions, 'plugin'>, seed: number): number {
   const { min, max } = formatsOf(plugin.descriptor);
