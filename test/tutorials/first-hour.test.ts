@@ -91,4 +91,5 @@ it('the same reader can then publish a release as a vendor, and install it', asy
   // This page needs npm's registry, so it cannot have a network of its own.
   const printed = await run(blocks.join('').replaceAll('4873', String(await freePort())), OWN_PROCESSES);
   expect(printed).toMatch(/Release 1 is published[^]*Installed PRO release 1: 9 plugins[^]*Generation 1 matches/);
+  expect(printed).toMatch(/Installed PRO release 1: .* in \S+second-host\./);
 });

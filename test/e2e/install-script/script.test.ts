@@ -1,11 +1,12 @@
 // @module-tag slow
 import { once } from 'node:events';
-import { mkdirSync, readdirSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { issueCertificates } from '@hypersync/network';
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
+import { readConfig } from '../../../installer/src/config-file.ts';
 import type { VendorBox } from '../../../packages/delivery/publisher/test/test-vendor.ts';
 import { PLATFORM, publishInstaller, serve, sh, toyVendor, writeFile } from './toy-installer.ts';
 
@@ -110,3 +111,27 @@ it.each(['curl', 'wget'])(
     expect((await piped(['--config', config], { PATH, HYPERSYNC_REGISTRY: '' })).code).toBe(77);
   },
 );
+
+it('reads the registry from a file in each form that the installer accepts', async () => {
+  const plain = `registry: ${url}\ntier: CORE\n`;
+  const windows = `\uFEFF${plain.replaceAll('\n', '\r\n')}`;
+  const forms = {
+    'byte-order mark': windows,
+    'UTF-16': Buffer.from(windows, 'utf16le'),
+    'UTF-16 big endian': Buffer.from(windows, 'utf16le').swap16(),
+    'carriage returns': `tier: CORE\rregistry: ${url}\r`,
+    indented: `---\n  # registry: http://127.0.0.1:2\n  registry :\t"${url}"\t# ours\n  tier: CORE`,
+    'next line': `registry:\r\n\r\n  ${url}\r\nregistry-kind: hypersync\r\n`,
+    folded: `registry: >-\n  ${url}\n`,
+    JSON: JSON.stringify({ tier: 'CORE', registry: url }),
+    'indented JSON': JSON.stringify({ registry: url, tier: 'CORE' }, null, 2),
+  };
+  // A form that is not understood must end at this closed port, and not at the vendor's address.
+  script = script.replace(/^vendor=.*$/m, 'vendor=http://127.0.0.1:1');
+  const config = join(vendor.box, 'install.yaml');
+  for (const [form, bytes] of Object.entries(forms)) {
+    writeFileSync(config, bytes);
+    expect(readConfig(config, ['registry', 'registry-kind', 'tier']).get('registry')?.value, form).toBe(url);
+    expect((await piped(['--config', config], { HYPERSYNC_REGISTRY: '' })).code, form).toBe(77);
+  }
+});

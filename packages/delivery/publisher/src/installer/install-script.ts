@@ -1,5 +1,18 @@
 import { MIRROR_LINE, type InstallerDownload } from '@hypersync/manifest';
 
+/**
+ * Defines `setting KEY`, which reads the installer's YAML file as editors save it. The first `sed` undoes UTF-16 and
+ * other line endings. The second removes byte-order marks and comments, and splits a mapping in braces into lines. The
+ * third prints the key's value, which may be quoted or stand on the next line.
+ */
+const READ_SETTING = String.raw`setting() (
+  [ -f "$config" ] || exit 0
+  export LC_ALL=C
+  sed 's/\x00//g; s/\r/\n/g' "$config" |
+    sed -E 's/^(\xef\xbb\xbf|\xff\xfe|\xfe\xff)+//; s/(^|\s)#.*//; /^\s*$/d; /^\s*[{]/s/[{},]/\n/g; s/[,}]\s*$//' |
+    sed -nE "/^\s*[\"']?$1[\"']?\s*:/{s/^[^:]*:\s*//; /^([>|]-?\s*)?\$/n; s/^\s*[\"']?//; s/[\"']?\s*\$//; p;}"
+)`;
+
 /** The part of the script that is the same for every vendor. It needs `vendor`, `mirror`, `platform` and `digest`. */
 const DOWNLOAD_AND_RUN = `# As in the installer, a flag overrides the environment, which overrides the file.
 registry=\${HYPERSYNC_REGISTRY:-} ca=\${HYPERSYNC_CA:-} config=\${HYPERSYNC_CONFIG:-} last=
@@ -11,7 +24,7 @@ done
 for file in "\${XDG_CONFIG_HOME:-\${HOME:-}/.config}/hypersync/install.yaml" /etc/hypersync/install.yaml; do
   if [ -z "$config" ] && [ -r "$file" ]; then config=$file; fi
 done
-setting() { [ ! -f "$config" ] || sed -n "/^$1:/{s/^$1: *//; s/ #.*//; s/[[:space:]]*\\$//; s/^[\\"']//; s/[\\"']\\$//; p;}" "$config"; }
+${READ_SETTING}
 [ -n "$registry" ] || registry=$(setting registry)
 if [ -z "$registry" ] && [ -n "$mirror" ]; then export HYPERSYNC_REGISTRY="$mirror"; fi
 registry=\${registry:-\${mirror:-$vendor}}
@@ -55,6 +68,11 @@ fi </dev/null || fail 69 "cannot download the installer from $registry to $work.
 XDG_CACHE_HOME=$work sh "$work/installer" "$@"
 `;
 
+/** Returns the line of the script that names the vendor's registry. */
+export function vendorLine(registry: string): string {
+  return `vendor='${registry.replaceAll("'", `'\\''`)}'`;
+}
+
 /**
  * Returns the text of `install.sh`. All of it is one brace group, which a shell reads to its end before it runs any of
  * it, so a download that is cut off does nothing.
@@ -67,7 +85,7 @@ export function installScript(registry: string, downloads: readonly InstallerDow
 #   curl -fsSL REGISTRY/install.sh | sudo sh -s -- --tier CORE
 {
 set -eu
-vendor='${registry.replaceAll("'", `'\\''`)}'
+${vendorLine(registry)}
 ${MIRROR_LINE}
 fail() { printf 'install.sh: %s\\nnext: %s\\n' "$2" "$3" >&2; exit "$1"; }
 has() { command -v "$1" >/dev/null 2>&1; }
