@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { sha256Hex } from '@hypersync/base';
 import { backup, fsck } from '@hypersync/registry';
 import { expect, it } from 'vitest';
+import { workspaceStatus } from '../../../packages/delivery/publisher/src/index.ts';
 import { runCli, runSigning } from '../../../packages/delivery/publisher/test/run-cli.ts';
 import { PLATFORM, publishInstaller, serve, setInstaller, toyVendor } from './toy-installer.ts';
 
@@ -86,4 +87,35 @@ it('a ceremony publishes install.sh', async () => {
   const finished = await runSigning(vendor, 'keys', 'ceremony', 'finish', file);
   expect(finished.code, finished.stderr).toBe(0);
   expect((await fetch(`${await serve(vendor)}/hyper-install-${PLATFORM}`)).status).toBe(200);
+});
+
+it('status says why install.sh would not work, and names the command after which it does', async () => {
+  const vendor = await toyVendor();
+  const { tree } = vendor.workspace.paths;
+  const status = async () => (await runCli(vendor, ['status', '--output', 'json'])).json();
+  const works = { installScript: { platforms: [PLATFORM], problem: null }, warnings: [] };
+  expect((await runCli(vendor, ['status'])).stdout).toMatch(/no install.sh.*Run: hyper-publish installer publish$/m);
+  await publishInstaller(vendor, '--platforms', 'none');
+  expect(await status()).toMatchObject({
+    installScript: { problem: expect.stringContaining('--platforms') },
+    warnings: [],
+  });
+  await publishInstaller(vendor, '--platforms', PLATFORM);
+  expect(await status()).toMatchObject(works);
+
+  const download = join(
+    tree,
+    'tuf/targets',
+    readdirSync(join(tree, 'tuf/targets')).find((file) => file.endsWith(PLATFORM))!,
+  );
+  for (const damage of [() => appendFileSync(download, 'x'), () => rmSync(download)]) {
+    damage();
+    expect((await status())['warnings']).toEqual([expect.stringMatching(/missing or damaged.*installer publish$/)]);
+    await publishInstaller(vendor);
+    expect(await status()).toMatchObject(works);
+  }
+  const moved = workspaceStatus({ ...vendor.workspace, registry: 'http://127.0.0.1:1' });
+  expect(moved.installScript?.problem).toContain('another registry');
+  vendor.clock.set(vendor.clock.now() + 31 * 86_400_000);
+  expect((await status())['warnings']).toContainEqual(expect.stringMatching(/^install.sh fails.*--renew$/));
 });

@@ -97,7 +97,9 @@ test('a hotfix reaches both sides of a paused rollout, and the rollout continues
 
   await world.release('raft', '1.0.2', 'raft', '--from', 'next');
   await world.run('channel', 'resume', 'stable');
-  expect((await world.run('channel', 'set', 'stable', 'next')).warnings).toBeUndefined();
+  expect((await world.run('channel', 'set', 'stable', 'next')).warnings).toEqual([
+    expect.stringContaining('beta is behind stable'),
+  ]);
   expect((await world.run('channel', 'set', 'stable', 'next')).written).toBe(false);
   expect(await changesIn(world, 'stable')).toBe('gossip@2.0.1 raft@1.0.2');
 });

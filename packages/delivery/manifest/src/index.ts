@@ -103,7 +103,17 @@ export {
   type ReleasePage,
   type Rollout,
 } from './releases/release-index.ts';
-export { basesAround, contentDigest, hasRolloutChange, tierContents, type TierContents } from './releases/contents.ts';
+export {
+  basesAround,
+  changeBetween,
+  contentDigest,
+  hasChange,
+  hasRolloutChange,
+  lackedOfStable,
+  tierContents,
+  type ReleaseChange,
+  type TierContents,
+} from './releases/contents.ts';
 export {
   ancestorsOf,
   isLineage,
@@ -112,6 +122,7 @@ export {
   SINGLE_LINE,
   skippedReleases,
   type Lineage,
+  undoneSteps,
   type RequiredStep,
 } from './releases/lineage.ts';
 export { customerHash, hasJoined, releaseFor, type RolloutHost } from './releases/rollout.ts';

@@ -2,9 +2,11 @@ import type { Revocation, TierId } from '@hypersync/manifest';
 import { listBuilds } from './builds.ts';
 import { readState, type CatalogState } from './tree/catalog-state.ts';
 import { expiryWarnings, roleExpiries, type RoleExpiry } from './expiry.ts';
+import { installScriptStatus, type InstallScriptStatus } from './installer/script-status.ts';
 import { licenseExpiries, licenseWarnings, type LicenseExpiry } from './licenses/status.ts';
 import { readManifests } from './releases/draft.ts';
 import { readHistory, type ReleaseHistory } from './releases/history.ts';
+import { channelsBehind, type ChannelsBehind } from './releases/lines/behind-stable.ts';
 import { tierContents } from './tree/tier-contents.ts';
 import { isInterrupted } from './tree/tree-transaction.ts';
 import { listedManifests, readHeads } from './tree/tuf-author.ts';
@@ -30,6 +32,8 @@ export interface WorkspaceStatus {
   /** The highest release number, or 0 before the first publication. */
   readonly release: number;
   readonly channels?: ReleaseHistory['channels'];
+  readonly behind?: ChannelsBehind;
+  readonly installScript?: InstallScriptStatus;
   readonly tiers: readonly TierStatus[];
   readonly unpublished: readonly string[];
   readonly candidates: readonly string[];
@@ -61,9 +65,12 @@ export function workspaceStatus(workspace: Workspace): WorkspaceStatus {
   const unpublished = listBuilds(workspace)
     .filter(({ name, version }) => state.packages[name]?.[version] === undefined)
     .map(({ name, version }) => `${name}@${version}`);
+  const installScript = installScriptStatus(workspace, state, expiries);
   const warnings = [
     ...(isInterrupted(paths.tree) ? ['A publication is running or was interrupted. The next one completes it.'] : []),
     ...expiryWarnings(expiries),
+    // A vendor may choose to offer no script, so only one that is published and fails is an alarm.
+    ...(installScript.problem !== null && installScript.platforms.length > 0 ? [installScript.problem] : []),
     ...Object.entries(state.channels ?? {}).flatMap(([name, { rollout }]) =>
       rollout?.paused === true ? [`The rollout of release ${rollout.release} to ${name} is paused.`] : [],
     ),
@@ -72,7 +79,22 @@ export function workspaceStatus(workspace: Workspace): WorkspaceStatus {
   const { release, yanked } = state;
   const candidates = candidatesOf(state);
   const { channels } = readHistory(workspace);
-  return { vendor, registry, release, channels, tiers, unpublished, candidates, yanked, expiries, licenses, warnings };
+  const behind = channelsBehind({ tree: paths.tree, artifacts: [], state });
+  return {
+    vendor,
+    registry,
+    release,
+    channels,
+    behind,
+    installScript,
+    tiers,
+    unpublished,
+    candidates,
+    yanked,
+    expiries,
+    licenses,
+    warnings,
+  };
 }
 
 function candidatesOf(state: CatalogState): readonly string[] {

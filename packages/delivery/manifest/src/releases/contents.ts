@@ -1,5 +1,6 @@
 /** @file Compares releases by what they give to a tier. */
 import { canonicalJson, canonicalJsonBytes, sha256Hex, type JsonValue } from '@hypersync/base';
+import { isOlderVersion } from '../plan-changes.ts';
 import type { ArtifactEntry, TierManifest } from '../tier-manifest.ts';
 import { ancestorsOf, type Lineage } from './lineage.ts';
 
@@ -73,6 +74,50 @@ export function basesAround(lineage: Lineage, base: number, release: number): re
   const older = line.filter((number) => number < release).reverse();
   const newer = line.filter((number) => number > release);
   return [...older.slice(0, NEARBY_BASES), ...newer.slice(0, NEARBY_BASES)];
+}
+
+/** What a release has changed against another. Any release that still has all of it has the same digest. */
+export interface ReleaseChange {
+  /** The packages whose version or settings differ. */
+  readonly packages: readonly string[];
+  /** The digest of those packages, their settings and the tier's limits. Hosts store it. */
+  readonly digest: string;
+}
+
+const LIMIT_PARTS: readonly string[] = ['maxNodes', 'evidence'];
+const ownerOf = (part: string): string => part.split(' ', 1)[0] ?? part;
+
+export function changeBetween(base: TierManifest, release: TierManifest): ReleaseChange {
+  const owners = new Set(differingParts(tierContents(base), tierContents(release)).map(ownerOf));
+  const packages = [...owners].filter((owner) => !LIMIT_PARTS.includes(owner)).sort();
+  return { packages, digest: digestOfPackages(release, packages) };
+}
+
+/** Checks whether a release has a change, whatever it does to the other packages. */
+export function hasChange(release: TierManifest, { packages, digest }: ReleaseChange): boolean {
+  return digestOfPackages(release, packages) === digest;
+}
+
+function digestOfPackages(manifest: TierManifest, packages: readonly string[]): string {
+  const owners = new Set([...LIMIT_PARTS, ...packages]);
+  const parts = [...tierContents(manifest).parts].filter(([part]) => owners.has(ownerOf(part)));
+  return sha256Hex(canonicalJsonBytes({ tier: manifest.tier, parts: Object.fromEntries(parts) }));
+}
+
+/**
+ * Lists what the release of `stable` has and that of another channel has yet to get: higher versions and, if `stable`
+ * descends from it, any other change. The list is empty unless the channel has fallen behind.
+ */
+export function lackedOfStable(lineage: Lineage, own: TierManifest, stable: TierManifest): readonly string[] {
+  if (ancestorsOf(lineage, own.release).has(stable.release)) return [];
+  const isPassed = ancestorsOf(lineage, stable.release).has(own.release);
+  const versions = new Map([own.runtime, ...own.plugins].map(({ name, version }) => [name, version]));
+  const newer = [stable.runtime, ...stable.plugins].filter(({ name, version }) => {
+    const held = versions.get(name);
+    return held === undefined ? isPassed : isOlderVersion(held, version);
+  });
+  if (newer.length > 0) return newer.map(({ name, version }) => `${name}@${version}`);
+  return isPassed && contentDigest(own) !== contentDigest(stable) ? ['later changes'] : [];
 }
 
 function differingParts({ parts: a }: TierContents, { parts: b }: TierContents): readonly string[] {

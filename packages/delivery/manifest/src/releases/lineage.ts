@@ -65,3 +65,10 @@ export function requiredSteps(lineage: Lineage, installed: number, target: numbe
     ({ release, install }) => skipped.has(release) && !ancestorsOf(lineage, install).has(target),
   );
 }
+
+/** Lists the steps that `installed` has passed and `target` has not, so that a move between them goes back across. */
+export function undoneSteps(lineage: Lineage, installed: number, target: number): readonly RequiredStep[] {
+  if (lineage.steps.length === 0) return [];
+  const [passed, kept] = [ancestorsOf(lineage, installed), ancestorsOf(lineage, target)];
+  return lineage.steps.filter(({ release }) => passed.has(release) && !kept.has(release));
+}

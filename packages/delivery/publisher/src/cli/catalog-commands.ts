@@ -125,7 +125,10 @@ function addPublish(program: Command, add: AddCommand): void {
     )
     .option('--channel <name>', 'channel that gets the release (default: stable, which takes no pre-release versions)')
     .option('--from <release>', 'release on top of which the named packages change (default: that of the channel)')
-    .option('--with-settings', 'also apply the tiers and settings that manifests/ has for the named packages')
+    .option(
+      '--with-settings',
+      'apply what manifests/ has for the named packages; without names, only the limits of the tiers',
+    )
     .option('--drop-fixes', DROP_FIXES)
     .option('--required', 'make hosts install this release before any release that descends from it')
     .option('--name <name>', 'name of the release')

@@ -2,6 +2,7 @@ import { parseTier, tierName } from '@hypersync/manifest';
 import type { Command } from 'commander';
 import { expiryPhrase, formatExpiries } from '../expiry.ts';
 import { describeChannels } from '../publication/publication-plan.ts';
+import { describeBehind } from '../releases/lines/behind-stable.ts';
 import type { WorkspaceStatus } from '../status.ts';
 import type { AddCommand } from './command.ts';
 
@@ -36,6 +37,8 @@ function formatStatus(status: WorkspaceStatus): string {
   return [
     `${vendor} at ${registry}: ${release === 0 ? 'nothing is published yet' : `the newest is release ${release}`}.`,
     ...describeChannels(status.channels ?? {}),
+    ...describeBehind(status.behind ?? {}),
+    ...installScriptLines(status),
     section('Tiers', tiers),
     section('Unpublished builds', status.unpublished),
     section('Candidates', status.candidates),
@@ -43,6 +46,12 @@ function formatStatus(status: WorkspaceStatus): string {
     formatExpiries(status.expiries),
     section('Licenses', licenses),
   ].join('\n');
+}
+
+function installScriptLines({ installScript, registry }: WorkspaceStatus): readonly string[] {
+  if (installScript === undefined) return [];
+  const { platforms, problem } = installScript;
+  return [problem ?? `New hosts on ${platforms.join(' and ')} can start with ${registry}/install.sh.`];
 }
 
 function section(title: string, lines: readonly string[]): string {

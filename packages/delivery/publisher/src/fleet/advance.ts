@@ -152,7 +152,8 @@ async function widen(
   };
   const request = { channel, release: String(release), expected: release, percent };
   try {
-    await setChannel(workspace, passphrase, request, { onPlan });
+    const { plan } = await setChannel(workspace, passphrase, request, { onPlan });
+    for (const detail of plan.warnings ?? []) workspace.onProgress({ step: 'warning:', detail });
   } catch (thrown) {
     const { code, message } = errorFrom(thrown);
     if (code !== codes.fixDropped) throw thrown;

@@ -4,6 +4,7 @@ import { STABLE, TIERS, type Catalog, type TierManifest } from '@hypersync/manif
 import { mistypedChannels } from '../releases/channel-names.ts';
 import { readManifests, type Draft } from '../releases/draft.ts';
 import { findChannel, channelStatus, requireRelease, stableRelease } from '../releases/history.ts';
+import { channelWarnings } from '../releases/lines/channel-warnings.ts';
 import { artifactsIn, yankLevel, type CatalogState } from '../tree/catalog-state.ts';
 import { tierContents } from '../tree/tier-contents.ts';
 import { manifestDifferences, otherChanges } from './differences.ts';
@@ -26,7 +27,11 @@ export function planPublication(before: Draft, after: Draft, catalog: Catalog | 
   const added = artifactsIn(after.state)
     .filter(({ entry }) => before.state.packages[entry.name]?.[entry.version] === undefined)
     .map(({ entry }) => `${entry.name}@${entry.version}`);
-  const warnings = [...(after.warnings ?? []), ...mistypedChannels(before.state, after.state)];
+  const warnings = [
+    ...(after.warnings ?? []),
+    ...mistypedChannels(before.state, after.state),
+    ...channelWarnings(before, after),
+  ];
   return {
     release: { from: before.state.release, to: after.state.release },
     added: added.sort(),

@@ -19,7 +19,7 @@ import type { CatalogEntries } from './catalog-entries.ts';
 import { offersOf } from './named-versions.ts';
 import { shortId, shortName, type PackageVersion } from './package-names.ts';
 
-export interface NamedRelease extends Omit<Hotfix, 'offers' | 'catalog' | 'entryOf'> {
+export interface NamedRelease extends Omit<Hotfix, 'offers' | 'withLimits' | 'catalog' | 'entryOf'> {
   readonly versions: readonly PackageVersion[];
   readonly entries: CatalogEntries;
   /** The state before the new versions were added. */
@@ -48,6 +48,7 @@ export function withNamedRelease(start: Draft, request: NamedRelease): Draft {
   draft = withHotfix(draft, {
     ...request,
     offers: offersOf(offered, request),
+    withLimits: request.withSettings === true && request.versions.length === 0,
     catalog: request.entries.catalog,
     entryOf: (artifact, base) => entryOf(artifact, base, request),
   });

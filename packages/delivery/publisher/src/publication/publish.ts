@@ -38,7 +38,7 @@ export interface PublishOptions extends ChangeOptions {
   readonly only?: readonly string[];
   /** The name or number of the base for `only`. The default is the channel's release, and also that of its rollout. */
   readonly from?: string;
-  /** Gives the packages in `only` the tiers and settings of the workspace, instead of those of the base. */
+  /** Gives the packages in `only` the workspace's tiers and settings. Without `only`, it changes only the limits. */
   readonly withSettings?: boolean;
   /** See `ChannelRequest.dropFixes`. */
   readonly dropFixes?: boolean;
@@ -77,7 +77,9 @@ export async function publish(
   return changeCatalog(workspace, passphrase, options, async (before, { draft: start, keyring, now, dryRun }) => {
     checkChannel(before, channel);
     const hasBase =
-      only.length > 0 && options.stage !== 'candidate' && (options.from ?? stableRelease(before)) !== null;
+      (only.length > 0 || options.withSettings === true) &&
+      options.stage !== 'candidate' &&
+      (options.from ?? stableRelease(before)) !== null;
     const versions = hasBase ? namedVersions(before, stored, only, options) : null;
     const builds =
       versions === null
@@ -124,12 +126,10 @@ function checkOptions({ only = [], stage, channel, name, notes, from, required, 
       codes.invalidUsage,
       'A candidate is in no release, so it takes no channel, base, name or notes, and cannot be required.',
     );
-  if (only.length === 0 && (from !== undefined || withSettings === true))
-    throw new HyperSyncError(
-      codes.invalidUsage,
-      '--from and --with-settings need the names of the packages to change.',
-      { hint: 'Name each package, as in raft@1.1.1.' },
-    );
+  if (only.length === 0 && from !== undefined && withSettings !== true)
+    throw new HyperSyncError(codes.invalidUsage, '--from needs the names of the packages to change.', {
+      hint: 'Name each package, as in raft@1.1.1. To change only the limits of the tiers, add --with-settings.',
+    });
 }
 
 /** Marks the release that the publication has made, or that an earlier run of the same command has made. */

@@ -3,18 +3,23 @@ import { releaseLabel } from '@hypersync/manifest';
 import type { Command } from 'commander';
 import type { AddCommand } from '../cli/command.ts';
 import { describeChannels, formatTiers } from '../publication/publication-plan.ts';
+import { readState } from '../tree/catalog-state.ts';
 import type { ReleaseSummary } from './diff.ts';
 import { readHistory, type ReleaseHistory } from './history.ts';
+import { channelsBehind, describeBehind } from './lines/behind-stable.ts';
 
 const EMPTY = 'Nothing is published yet.';
 const MAX_LISTED_CHANGES = 4;
 
 export function addListCommands(channel: Command, release: Command, add: AddCommand): void {
   add(channel, 'list', 'list the channels and their rollouts', ['hyper-publish channel list'], async (context) => {
-    const history = readHistory(await context.workspace({ readOnly: true }));
+    const workspace = await context.workspace({ readOnly: true });
+    const { tree } = workspace.paths;
+    const history = readHistory(workspace);
+    const behind = channelsBehind({ tree, artifacts: [], state: readState(tree, workspace.vendor) });
     context.console.result(
-      { kind: 'release-history', ...history },
-      describeChannels(history.channels).join('\n') || EMPTY,
+      { kind: 'release-history', ...history, behind },
+      [...describeChannels(history.channels), ...describeBehind(behind)].join('\n') || EMPTY,
     );
   });
   add(

@@ -21,6 +21,8 @@ export interface Hotfix extends Destination, GivenLabels {
   readonly offers: readonly Offer[];
   /** See `ChannelRequest.dropFixes`. */
   readonly dropFixes?: boolean | undefined;
+  /** Whether every tier takes its limits from `catalog`. */
+  readonly withLimits: boolean;
   /** It gives the limits of a tier that these versions complete. */
   readonly catalog: Catalog;
   /** Returns a plugin's entry on top of `base`, or null if it is in no tier. */
@@ -41,7 +43,8 @@ export function withHotfix(start: Draft, request: Hotfix): Draft {
       return version === undefined ? [] : [artifactOf(start.state, offer.name, version)];
     });
     const base = readLineup(draft, target.base);
-    const changed = versions.reduce((lineup, artifact) => withVersion(lineup, artifact, request), base);
+    const limited = request.withLimits ? withLimitsOf(request.catalog, base) : base;
+    const changed = versions.reduce((lineup, artifact) => withVersion(lineup, artifact, request), limited);
     const isAllOfStable =
       target.pointer === 'channel' &&
       (request.channel ?? STABLE) === STABLE &&
@@ -65,6 +68,15 @@ export function withHotfix(start: Draft, request: Hotfix): Draft {
     draft = withPointer(draft, target, existing ?? newestRelease(draft), request);
   }
   return hotfixWarnings(start.state, draft.state, targets, request).reduce(withWarning, draft);
+}
+
+/** A tier keeps the evidence that it demands, which the packages of an older line could not supply otherwise. */
+function withLimitsOf(catalog: Catalog, lineup: Lineup): Lineup {
+  const tiers = lineup.tiers.map((facts) => {
+    const { maxNodes, support } = catalog.tiers.find(({ id }) => id === facts.tier) ?? facts;
+    return { ...facts, maxNodes, support };
+  });
+  return { ...lineup, tiers };
 }
 
 function withVersion(lineup: Lineup, artifact: PublishedArtifact, request: Hotfix): Lineup {
