@@ -11,6 +11,7 @@ import { lossesIn, makePlan, targetOf, type Plan, type Planned } from '../planni
 import { planText } from '../planning/plan-text.ts';
 import { intactChoice, isSaved, withChoice } from '../releases/choice.ts';
 import { findLock } from '../releases/generation.ts';
+import { describeReturn } from '../releases/going-back.ts';
 import { declineRelease, readHistory, updateHistory, type Decline } from '../releases/history.ts';
 import { refuseOldCatalog } from '../sources/revocations.ts';
 import { runSelfTest, type SelfTestReport } from './self-test.ts';
@@ -309,12 +310,17 @@ async function noteHealthy({ environment, report }: Context, session: WriteSessi
   }
 }
 
-async function rollBack({ report }: Context, session: WriteSession, from: number, to: number | null): Promise<string> {
+async function rollBack(context: Context, session: WriteSession, from: number, to: number | null): Promise<string> {
+  const { report } = context;
   if (from === to) return `Generation ${from} remains active.`;
   report.progress({ event: 'phase', phase: 'rollback', message: 'Rolling back' });
   const exists = to !== null && session.state.generations.some((one) => one.id === to);
   if (exists) await session.switchTo(to);
   else await session.switchOff();
+  // No node has run the generation that is left, so no required step is crossed.
+  const landing = exists ? findLock(context, to) : null;
+  for (const message of landing === null ? [] : await describeReturn(context, null, landing))
+    report.progress({ event: 'warning', message });
   return exists ? `Generation ${to} is active again.` : 'No generation is active, as before.';
 }
 

@@ -10,6 +10,7 @@ import { activeManifest } from '../installed.ts';
 import { refuseStranding } from '../nodes/stranding.ts';
 import { featureVersionWarning } from '../planning/runtime-downgrade.ts';
 import { afterRollback, intactChoice, withChoice } from '../releases/choice.ts';
+import { describeReturn } from '../releases/going-back.ts';
 import { declineOf, readHistory, updateHistory, withoutContents } from '../releases/history.ts';
 import { rollbackTargets } from '../releases/rollback-targets.ts';
 import { verifyGeneration } from './verify.ts';
@@ -34,7 +35,8 @@ export async function rollback(context: Context, to: number | null): Promise<num
       const active = before.generations.find(({ current }) => current)?.lock ?? null;
       await refuseStranding(context, { manifest: verified.manifest, mechanisms: Object.keys(verified.lock.plugins) });
       const warning = featureVersionWarning(activeManifest(context)?.runtime, verified.manifest.runtime);
-      if (warning !== null) report.progress({ event: 'warning', message: warning });
+      const risks = [...(warning === null ? [] : [warning]), ...(await describeReturn(context, active, verified.lock))];
+      for (const message of risks) report.progress({ event: 'warning', message });
       checkInterrupted(context);
       const changed = before.current !== target;
       const { tier, manifest } = verified.lock;
@@ -47,7 +49,7 @@ export async function rollback(context: Context, to: number | null): Promise<num
       // A damaged choice must not block a rollback. It stays as it is, so that the next upgrade asks for a new one.
       const saved = intactChoice(context);
       const contents = contentDigest(verified.manifest);
-      const left = active !== null && active.generation > target ? declineOf(context, active, 'rolled-back') : null;
+      const left = active !== null && active.generation > target ? declineOf(context, active, verified.lock) : null;
       const from = left !== null && left.contents !== contents && active?.tier === tier ? left.release : null;
       const declined = withoutContents(saved?.declined ?? [], readHistory(context).declined, contents);
       const choice = saved && afterRollback({ ...saved, declined }, { from, to: release });
@@ -77,6 +79,7 @@ export async function rollback(context: Context, to: number | null): Promise<num
           tier,
           release,
           selfTest,
+          warnings: [...risks, ...warnings],
         },
         `Generation ${target} (${tierName(tier)} release ${release}) is ${changed ? 'active again' : 'already active'}; its self-test passed.`,
       );

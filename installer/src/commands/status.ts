@@ -1,6 +1,7 @@
 import { graceEnd, type License } from '@hypersync/entitlement';
-import { releaseLabel, STABLE, tierName } from '@hypersync/manifest';
+import { releaseLabel, STABLE, tierName, type TierId } from '@hypersync/manifest';
 import { newestCatalog } from '@hypersync/store';
+import { unlessAbsent, type TrustedCatalog } from '@hypersync/trust';
 import { anchorOf, type Context } from '../context.ts';
 import { metadataFinding } from '../diagnosis/expiry.ts';
 import {
@@ -15,6 +16,7 @@ import {
 import { installationFindings, nextUpgrade, rootFindings, withdrawnIn } from '../diagnosis/health.ts';
 import { describeRevokedSigners } from '../diagnosis/revoked-signers.ts';
 import { savedLicense } from '../diagnosis/saved-license.ts';
+import { describeLag } from '../releases/behind-stable.ts';
 import { intactChoice, readChoice } from '../releases/choice.ts';
 import { findReleaseName } from '../releases/generation.ts';
 import { declinesInForce, describeDecline } from '../releases/history.ts';
@@ -43,6 +45,7 @@ export async function status(context: Context): Promise<number> {
   const findings = [
     ...rootFindings(context),
     ...choiceFindings(context),
+    ...(lock === null || catalog === null ? [] : await lagFindings(context, catalog, lock.tier)),
     ...declines.map((one) =>
       pass('declined', `release ${one.release} ${describeDecline(one)}, and is not tried again unasked`),
     ),
@@ -97,6 +100,15 @@ function choiceFindings(context: Context): readonly Finding[] {
   } catch (thrown) {
     return [failure('release', thrown)];
   }
+}
+
+/** Reports a channel that was behind `stable` at the last refresh. */
+async function lagFindings(context: Context, catalog: TrustedCatalog, tier: TierId): Promise<readonly Finding[]> {
+  const choice = intactChoice(context);
+  if (choice?.pin !== null || choice.channel === STABLE) return [];
+  const releases = await unlessAbsent(catalog.releases?.(tier));
+  const lags = releases === null ? [] : await describeLag(context, releases, choice.channel);
+  return lags.map((lag) => warning('channel', lag, 'If the channel is not an older line, ask your vendor about it.'));
 }
 
 function licenseSummary(license: License, now: number) {

@@ -1,11 +1,20 @@
 /** @file Finds the release for a host that is not pinned, from its channel, its bundle and what it has declined. */
 import { codes, HyperSyncError } from '@hypersync/base';
-import { ancestorsOf, hasJoined, releaseFor, STABLE, type Channel, type LockFile } from '@hypersync/manifest';
+import {
+  ancestorsOf,
+  contentDigest,
+  hasChange,
+  hasJoined,
+  releaseFor,
+  STABLE,
+  type Channel,
+  type LockFile,
+  type TierManifest,
+} from '@hypersync/manifest';
 import { findContents, unlessAbsent, type TierReleases } from '@hypersync/trust';
-import { findDeclinedChange } from './declined-rollout.ts';
 import { isBehind } from './direction.ts';
-import { contentsOf } from './generation.ts';
-import { describeDecline, type Decline } from './history.ts';
+import { contentsOf, findRelease } from './generation.ts';
+import { describeDecline } from './history.ts';
 import { installationId } from './installation-id.ts';
 import { upgradeCommand, type Situation } from './situation.ts';
 import { describeRecall, findNextStep, openSteps } from './steps.ts';
@@ -34,13 +43,8 @@ export async function followChannel(situation: Situation, releases: TierReleases
     if (objection !== null && lock?.tier === tier) return { kind: 'stay', lock, reason: objection };
     if (objection === null && (await leadsForward(situation, releases, bundled, own))) target = bundled;
   }
-  // A host that runs the rollout's change has not declined it, even if it has rolled back a later fix.
   const wouldJoin = target === channel.rollout?.release && !isInRollout;
-  let reason = await findObjection(situation, releases, target);
-  if (reason === null && wouldJoin && heedsDeclines(situation, target)) {
-    const decline = await findDeclinedChange(situation, releases, channel);
-    reason = decline && explainDecline(situation, target, decline, 'change');
-  }
+  const reason = await findObjection(situation, releases, target);
   if (reason !== null && lock?.tier === tier) {
     // A host that declines the release of a rollout still gets the fixes for the other side.
     const takesOtherSide =
@@ -116,8 +120,8 @@ async function findObjection(situation: Situation, releases: TierReleases, targe
   const explainIfDeclined = async (release: number): Promise<string | null> => {
     if (!heedsDeclines(situation, target)) return null;
     const original = (await releases.find(release))?.copyOf ?? release;
-    const decline = findDecline(situation, [release, original], await findContents(releases, release));
-    return decline && explainDecline(situation, release, decline);
+    const manifest = await findRelease(situation.context, releases, situation.tier, release);
+    return explainDecline(situation, [release, original], manifest);
   };
   const ofTarget = await explainIfDeclined(target);
   if (ofTarget !== null) return ofTarget;
@@ -133,23 +137,25 @@ export function heedsDeclines({ declined, wanted, lock, tier }: Situation, relea
   return wanted.isAsked !== true && wanted.planned !== release;
 }
 
-/** Finds the decline of a release by its contents, or by one of its numbers where the contents are unknown. */
-export function findDecline(
-  { declined }: Situation,
-  numbers: readonly number[],
-  contents: string | null,
-): Decline | null {
-  const matches = (decline: Decline): boolean =>
-    contents === null || decline.contents === null ? numbers.includes(decline.release) : decline.contents === contents;
-  return declined.findLast(matches) ?? null;
-}
-
+/**
+ * Says why a release is not offered, or returns null if the host has declined neither its contents nor a change that it
+ * still has. Where the contents are unknown, it goes by the numbers of the release and of its original.
+ */
 export function explainDecline(
   situation: Situation,
-  release: number,
-  decline: Decline,
-  shared: 'contents' | 'change' = 'contents',
-): string {
+  numbers: readonly [number, ...number[]],
+  manifest: TierManifest | null,
+): string | null {
+  const [release] = numbers;
+  const contents = manifest && contentDigest(manifest);
+  const same = situation.declined.findLast((one) =>
+    contents === null || one.contents === null ? numbers.includes(one.release) : one.contents === contents,
+  );
+  const decline =
+    same ??
+    situation.declined.findLast(({ change }) => change != null && manifest !== null && hasChange(manifest, change));
+  if (decline === undefined) return null;
+  const shared = same === undefined ? 'change' : 'contents';
   const twin = decline.release === release ? '' : `, or release ${decline.release} with the same ${shared},`;
   const command = upgradeCommand(situation, '--channel', situation.choice.channel);
   return `release ${release}${twin} ${describeDecline(decline)}, so it is not offered; to take it, run ${command}`;

@@ -1,7 +1,7 @@
 /** @file Reads which release a generation holds. */
 import { LIMITS, sha512Hex } from '@hypersync/base';
-import { contentDigest, parseTierManifest, type LockFile, type TierManifest } from '@hypersync/manifest';
-import { openStoredCatalog, type TrustedCatalog } from '@hypersync/trust';
+import { contentDigest, parseTierManifest, type LockFile, type TierId, type TierManifest } from '@hypersync/manifest';
+import { openStoredCatalog, unlessAbsent, type TierReleases, type TrustedCatalog } from '@hypersync/trust';
 import { anchorOf, type Context } from '../context.ts';
 
 export type Place = Pick<Context, 'environment' | 'store'>;
@@ -30,6 +30,21 @@ export function findManifest({ environment, store }: Place, lock: LockFile | nul
     // Verification reports the damage, which must not keep the host from being repaired or rolled back.
     return null;
   }
+}
+
+/** Finds a release's manifest for a comparison. It prefers the host's generations, which a mirror cannot lack. */
+export async function findRelease(
+  place: Place,
+  releases: TierReleases | null,
+  tier: TierId,
+  release: number,
+): Promise<TierManifest | null> {
+  const { generations } = place.store.state();
+  const kept = generations.findLast(({ lock }) => lock?.tier === tier && lock.manifest.release === release);
+  const stored = findManifest(place, kept?.lock ?? null);
+  if (stored !== null || releases === null) return stored;
+  const entry = await unlessAbsent(releases.find(release));
+  return entry && unlessAbsent(releases.preview?.(entry));
 }
 
 /** Whether all of `stable` had a generation's release when it was written. Others are stored through the index. */

@@ -4,11 +4,11 @@
  */
 import { errorFrom, parseJson } from '@hypersync/base';
 import * as shape from '@hypersync/base/shape';
-import type { LockFile } from '@hypersync/manifest';
+import { changeBetween, contentDigest, hasChange, type LockFile, type ReleaseChange } from '@hypersync/manifest';
 import { fileMetadataStore } from '@hypersync/store';
 import type { Context } from '../context.ts';
 import { afterRollback, intactChoice, withChoice } from './choice.ts';
-import { contentsOf, findLock, type Place } from './generation.ts';
+import { contentsOf, findLock, findManifest, type Place } from './generation.ts';
 
 /** A release that is not installed again unless the operator asks for it. */
 export interface Decline {
@@ -19,6 +19,11 @@ export interface Decline {
   readonly reason: 'rolled-back' | 'self-test-failed';
   /** The tier that it was installed as, if that is known. */
   readonly tier?: string;
+  /**
+   * What a rollback has undone, which is declined in any other release too. It is null once the operator has taken it
+   * after all, and absent if it is unknown.
+   */
+  readonly change?: ReleaseChange | null | undefined;
 }
 
 /** A channel that the host has left, and the last generation that it had there. */
@@ -47,6 +52,9 @@ const isHistory = shape.record<History>({
       contents: shape.nullable(shape.text),
       reason: shape.oneOf('rolled-back', 'self-test-failed'),
       tier: shape.optional(shape.text),
+      change: shape.optional(
+        shape.nullable(shape.record<ReleaseChange>({ packages: shape.list(shape.text), digest: shape.text })),
+      ),
     }),
   ),
   abandoned: shape.list(shape.count),
@@ -61,12 +69,16 @@ export function readHistory(place: Place): History {
     .filter((number) => !stored.declined.some(({ release }) => release === number))
     .map((release): Decline => {
       const lock = generations.findLast((one) => one.lock?.manifest.release === release)?.lock ?? null;
-      return lock === null ? { release, contents: null, reason: 'rolled-back' } : declineOf(place, lock, 'rolled-back');
+      return lock === null ? { release, contents: null, reason: 'rolled-back' } : declineOf(place, lock);
     });
   const declined = [...stored.declined, ...byNumber];
-  const active = declined.length === 0 ? null : contentsOf(place, findLock(place));
+  const manifest = declined.length === 0 ? null : findManifest(place, findLock(place));
+  const active = manifest && contentDigest(manifest);
+  const isTaken = ({ change }: Decline): boolean => change != null && manifest !== null && hasChange(manifest, change);
   return {
-    declined: declined.filter(({ contents }) => contents === null || contents !== active),
+    declined: declined
+      .filter(({ contents }) => contents === null || contents !== active)
+      .map((one) => (isTaken(one) ? { ...one, change: null } : one)),
     abandoned: stored.abandoned.filter((id) => id !== current && generations.some((one) => one.id === id)),
     channels: stored.channels.filter(({ generation }) => generations.some(({ id }) => id <= generation)),
   };
@@ -92,8 +104,16 @@ function readStored({ environment: { fs }, store }: Place): History {
   }
 }
 
-export function declineOf(place: Place, lock: LockFile, reason: Decline['reason']): Decline {
-  return { release: lock.manifest.release, contents: contentsOf(place, lock), reason, tier: lock.tier };
+/** Describes the rollback from the generation `left` to `landing`, by default the active one. */
+export function declineOf(place: Place, left: LockFile, landing: LockFile | null = findLock(place)): Decline {
+  const [manifest, base] = [findManifest(place, left), findManifest(place, landing)];
+  return {
+    release: left.manifest.release,
+    contents: manifest && contentDigest(manifest),
+    reason: 'rolled-back',
+    tier: left.tier,
+    ...(manifest !== null && base?.tier === manifest.tier && { change: changeBetween(base, manifest) }),
+  };
 }
 
 export function describeDecline({ reason }: Decline): string {

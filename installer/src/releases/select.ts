@@ -2,6 +2,7 @@
 import { codes, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
 import {
   ancestorsOf,
+  changeBetween,
   contentDigest,
   MIRRORED_RELEASES,
   releaseLabel,
@@ -14,18 +15,22 @@ import {
   type TierId,
   type TierManifest,
 } from '@hypersync/manifest';
-import {
-  findContents,
-  storedManifest,
-  unlessAbsent,
-  type TierReleases,
-  type VerifiedTierManifest,
-} from '@hypersync/trust';
+import { storedManifest, unlessAbsent, type TierReleases, type VerifiedTierManifest } from '@hypersync/trust';
 import type { Context } from '../context.ts';
+import { describeLag } from './behind-stable.ts';
 import { DEFAULT_CHOICE, intactChoice, readChoice, type Choice } from './choice.ts';
 import { isBehind } from './direction.ts';
-import { explainDecline, findDecline, followChannel, heedsDeclines, noChannel, type Course } from './follow-channel.ts';
-import { contentsOf, findLock, findReleaseName, openGenerationCatalog, wasStable } from './generation.ts';
+import { explainDecline, followChannel, heedsDeclines, noChannel, type Course } from './follow-channel.ts';
+import {
+  contentsOf,
+  findLock,
+  findManifest,
+  findRelease,
+  findReleaseName,
+  openGenerationCatalog,
+  wasStable,
+} from './generation.ts';
+import { describeUndoneSteps } from './going-back.ts';
 import { readHistory, withoutContents, type Decline } from './history.ts';
 import type { SelectionRequest, Situation } from './situation.ts';
 import { describeRecall, findNextStep, openSteps, recalledStep, stepRefusal } from './steps.ts';
@@ -63,6 +68,9 @@ const INDEX_ABSENT: readonly ErrorCode[] = [
 /** The errors of a mirror or a bundle that answers with the manifest of another release. */
 const OTHER_MANIFEST: readonly ErrorCode[] = [codes.metadataMismatch, codes.metadataTooLarge, codes.metadataRollback];
 
+/** Bounds the manifests that an upgrade fetches to learn what earlier rollbacks have undone. */
+const MAX_COMPLETED_DECLINES = 3;
+
 /** Selects and verifies the release. @throws HS-1621 to HS-1624, or HS-12xx. */
 export async function selectRelease(context: Context, request: SelectionRequest): Promise<Selection> {
   const { catalog, tier, metadata, wanted } = request;
@@ -73,15 +81,22 @@ export async function selectRelease(context: Context, request: SelectionRequest)
     ...request,
     context,
     choice,
-    declined: isForThisHost ? await declinedReleases(context, releases) : [],
+    declined: isForThisHost ? await declinedReleases(context, releases, tier) : [],
     lineage: releases?.lineage ?? (await catalog.lineage?.(tier)) ?? SINGLE_LINE,
     lock: isForThisHost ? findLock(context) : null,
     start: isForThisHost ? (findLock(context, wanted.running) ?? lastIntactLock(context)) : null,
   };
   const selected = await (releases === null ? withoutIndex(situation, warnings) : withIndex(situation, releases));
   const { manifest } = selected.manifest;
+  const { lineage, start } = situation;
+  const follows = isForThisHost && releases !== null && !isPinned(situation);
   return {
     ...selected,
+    warnings: [
+      ...selected.warnings,
+      ...(start === null ? [] : await describeUndoneSteps(context, { lineage, releases }, start, manifest)),
+      ...(follows ? await describeLag(context, releases, choice.channel) : []),
+    ],
     releases,
     choice: chosen(situation, manifest),
     isBehind: () => isBehind(situation, releases, manifest),
@@ -108,14 +123,30 @@ async function loadIndex({
   }
 }
 
-/** Asks the source for the contents of the releases that the host knows only by number. */
-async function declinedReleases(context: Context, releases: TierReleases | null): Promise<readonly Decline[]> {
+/** Completes the declines that the host knows only by number, and the latest ones whose change it does not know. */
+async function declinedReleases(
+  context: Context,
+  releases: TierReleases | null,
+  tier: TierId,
+): Promise<readonly Decline[]> {
+  const known = readHistory(context).declined;
+  const active = known.length === 0 ? null : findManifest(context, findLock(context));
+  const latest = known.slice(-MAX_COMPLETED_DECLINES);
   const declined: Decline[] = [];
-  for (const decline of readHistory(context).declined)
-    declined.push({
-      ...decline,
-      contents: decline.contents ?? (releases && (await findContents(releases, decline.release))),
-    });
+  for (const decline of known) {
+    const lacksChange = decline.reason === 'rolled-back' && decline.change === undefined && latest.includes(decline);
+    const manifest =
+      decline.contents === null || lacksChange ? await findRelease(context, releases, tier, decline.release) : null;
+    const found = manifest && contentDigest(manifest);
+    const contents = decline.contents ?? found;
+    const isUndone =
+      lacksChange &&
+      manifest !== null &&
+      found === contents &&
+      active?.tier === tier &&
+      found !== contentDigest(active);
+    declined.push({ ...decline, contents, ...(isUndone && { change: changeBetween(active, manifest) }) });
+  }
   return declined;
 }
 
@@ -236,8 +267,10 @@ async function withoutIndex(situation: Situation, warnings: readonly string[]): 
     const stays = pinned === null ? isAhead && wanted.channel === undefined : pinned === installed;
     if (stays) return frozen(situation, lock, warnings);
     const decline =
-      pinned === null && heedsDeclines(situation, release) ? findDecline(situation, [release], contents) : null;
-    if (decline !== null) return frozen(situation, lock, [...warnings, explainDecline(situation, release, decline)]);
+      pinned === null && heedsDeclines(situation, release)
+        ? explainDecline(situation, [release], manifest.manifest)
+        : null;
+    if (decline !== null) return frozen(situation, lock, [...warnings, decline]);
   }
   if (pinned !== null && pinned !== release)
     throw new HyperSyncError(

@@ -1,18 +1,20 @@
 /** @file The updater's changes to a real installation. They take the same locks and checks as the commands. */
 import { codes, errorFrom, HyperSyncError, type ErrorCode } from '@hypersync/base';
 import { MAX_NOTES_LENGTH, shape, type Offer, type Order, type Selector } from '@hypersync/base/updater';
+import { contentDigest } from '@hypersync/manifest';
 import { runtimeCapabilities } from '@hypersync/manifest/builds';
 import type { WriteSession } from '@hypersync/store';
 import { prepare } from '../activation/apply.ts';
 import { verifyGeneration } from '../commands/verify.ts';
 import type { Context } from '../context.ts';
 import { installedTier } from '../installed.ts';
-import { makePlan, type Plan } from '../planning/plan.ts';
+import { makePlan, targetOf, type Plan } from '../planning/plan.ts';
 import { skippedLines } from '../planning/plan-text.ts';
 import { describeWithdrawal } from '../planning/withdrawals.ts';
 import { afterRollback, intactChoice, isSaved, MAX_DECLINED, withChoice, type Choice } from '../releases/choice.ts';
-import { contentsOf, findLock } from '../releases/generation.ts';
-import { declineRelease, declinesInForce, updateHistory } from '../releases/history.ts';
+import { contentsOf, findLock, findRelease } from '../releases/generation.ts';
+import { describeReturn } from '../releases/going-back.ts';
+import { declineOf, declineRelease, declinesInForce, updateHistory, type Decline } from '../releases/history.ts';
 import type { Selection } from '../releases/select.ts';
 import { hasConsentFile } from '../reports/consent-file.ts';
 import { watchCommand } from '../reports/watch.ts';
@@ -42,6 +44,8 @@ export class HostInstallation implements Installation {
     return this.#withOrigin(selector, async (origin) => {
       const plan = await this.#plan(origin);
       const recalled = plan.withdrawn.filter(({ installed, level }) => installed && level !== 'hidden');
+      const installed = installedGeneration(plan);
+      const equivalent = this.#equivalentGeneration(selector, origin, plan);
       return {
         release: plan.release,
         name: plan.name,
@@ -51,12 +55,32 @@ export class HostInstallation implements Installation {
         declined: this.#rolledBack().slice(-MAX_DECLINED),
         channel: plan.pinned ? null : plan.channel,
         changesChoice: !isSaved(this.#context, origin.selection.choice),
-        generation: installedGeneration(plan),
+        generation: equivalent ?? installed,
+        installsOnly: equivalent !== undefined && installed === null,
+        repeatsStopped: selector.stopped !== undefined && (await this.#hasContentsOf(origin, selector.stopped)),
+        runs: contentsOf(this.#context, findLock(this.#context, this.#running())) ?? undefined,
         changes: plan.changes.filter(({ action }) => action !== 'keep').map(({ id, from, to }) => ({ id, from, to })),
         recalls: recalled.map((one) => ({ id: one.id, description: shape.clip(describeWithdrawal(one)) })),
         warnings: plan.warnings.map((warning) => shape.clip(warning)),
       };
     });
+  }
+
+  /** Returns the node's generation if a restart with the planned release would change nothing that it runs. */
+  #equivalentGeneration({ byContents }: Selector, origin: Origin, plan: Plan): number | undefined {
+    const lock = findLock(this.#context, this.#running());
+    const isDamaged = plan.damage !== undefined || plan.changes.some(({ action }) => action === 'repair');
+    if (byContents !== true || lock === null || isDamaged) return undefined;
+    // A generation can lack recalled mechanisms of its release.
+    const hasMechanisms =
+      targetOf(origin, plan).mechanisms.toSorted().join() === Object.keys(lock.plugins).sort().join();
+    const hasContents = contentsOf(this.#context, lock) === contentDigest(origin.manifest.manifest);
+    return hasMechanisms && hasContents ? lock.generation : undefined;
+  }
+
+  async #hasContentsOf({ selection, manifest: { manifest } }: Origin, release: number): Promise<boolean> {
+    const other = await findRelease(this.#context, selection.releases, manifest.tier, release);
+    return other !== null && contentDigest(other) === contentDigest(manifest);
   }
 
   #rolledBack(): readonly number[] {
@@ -81,7 +105,14 @@ export class HostInstallation implements Installation {
       const generation = installed ?? (await prepare(context, session, origin, plan));
       await checkNode(context, this.#node, generation, origin.manifest.manifest.runtime.entry);
       const choice = await choiceAfter(order.selector, plan, origin.selection);
-      return { generation, isOwnGeneration: installed === null, choice, previousChoice: intactChoice(context) };
+      const equivalent = this.#equivalentGeneration(order.selector, origin, plan);
+      return {
+        generation,
+        isOwnGeneration: installed === null,
+        equivalent,
+        choice,
+        previousChoice: intactChoice(context),
+      };
     };
     return this.#reporting(order.release, false, () =>
       this.#withOrigin({ ...order.selector, step: order.release }, (origin) =>
@@ -111,6 +142,14 @@ export class HostInstallation implements Installation {
     await checkNode(this.#context, this.#node, id, manifest.runtime.entry);
   }
 
+  async describeReturn({ generation, previous }: Job): Promise<string | undefined> {
+    const context = this.#context;
+    const landing = findLock(context, previous ?? this.#running() ?? undefined);
+    const left = previous === null ? null : findLock(context, generation);
+    const warnings = landing === null ? [] : await describeReturn(context, left, landing);
+    return warnings.length === 0 ? undefined : shape.clip(warnings.join(' '));
+  }
+
   async restore({ release, previous, previousChoice }: Job): Promise<void> {
     if (previous === null) return;
     await this.#restoreUnits(previous);
@@ -133,9 +172,12 @@ export class HostInstallation implements Installation {
   discard({ release, generation, isOwnGeneration }: Job, { declines }: { readonly declines: boolean }): Promise<void> {
     return this.#write(async (session) => {
       const lock = findLock(this.#context, generation);
-      const contents = lock?.manifest.release === release ? contentsOf(this.#context, lock) : null;
+      const decline: Decline =
+        lock?.manifest.release === release
+          ? declineOf(this.#context, lock)
+          : { release, contents: null, reason: 'rolled-back' };
       if (isOwnGeneration && generation !== null) await session.discard(generation);
-      if (declines) await declineRelease(this.#context, { release, contents, reason: 'rolled-back' });
+      if (declines) await declineRelease(this.#context, decline);
     });
   }
 

@@ -11,6 +11,8 @@ export interface Job extends JobStatus {
   readonly timeoutSeconds: number;
   /** Whether `generation` was written for this upgrade, and so is removed if the host does not keep it. */
   readonly isOwnGeneration: boolean;
+  /** The node's generation if it has the contents of `generation`, so that the node needs no restart. */
+  readonly equivalent?: number | undefined;
   /** The channel or pin to save with the release, and the one to restore with a rollback. */
   readonly choice: Choice | null;
   readonly previousChoice: Choice | null;
@@ -32,6 +34,7 @@ const hasJobFields = shape.record<Omit<Job, keyof JobStatus>>({
   release: shape.count,
   timeoutSeconds: shape.count,
   isOwnGeneration: shape.flag,
+  equivalent: shape.optional(shape.count),
   choice: shape.nullable(isChoice),
   previousChoice: shape.nullable(isChoice),
 });

@@ -3,7 +3,7 @@ import { codes, errorFrom } from '@hypersync/base';
 import { shape, type JobStatus, type NodeState, type Order } from '@hypersync/base/updater';
 import type { Job } from './journal.ts';
 
-export type Prepared = Pick<Job, 'generation' | 'isOwnGeneration' | 'choice' | 'previousChoice'>;
+export type Prepared = Pick<Job, 'generation' | 'isOwnGeneration' | 'equivalent' | 'choice' | 'previousChoice'>;
 
 /** The changes that an updater makes to its installation. */
 export interface Installation {
@@ -16,6 +16,8 @@ export interface Installation {
   activate(job: Job): Promise<void>;
   /** Throws unless the node could start with the generation that it ran before. */
   checkPrevious(job: Job): Promise<void>;
+  /** Warns of what the host is left with if it gives up the job now. It never rejects. */
+  describeReturn(job: Job): Promise<string | undefined>;
   /** Activates the generation that the node ran before. */
   restore(job: Job): Promise<void>;
   /** Removes the generation that was written for a job, and optionally keeps its release from being offered again. */
@@ -74,8 +76,10 @@ export class Updater {
 
   get status(): JobStatus | null {
     if (this.#job === null) return null;
-    const { upgrade, state, generation, previous, problem, isEnded } = this.#job;
-    return { upgrade, state, generation, previous, problem, isEnded };
+    const { upgrade, state, equivalent, previous, problem, warning, isEnded } = this.#job;
+    // The node restarts unless it is told the generation that it runs.
+    const generation = equivalent === this.runningGeneration ? equivalent : this.#job.generation;
+    return { upgrade, state, generation, previous, problem, ...(warning !== undefined && { warning }), isEnded };
   }
 
   /** The generation that the node runs; null while it is not connected. */
@@ -94,8 +98,9 @@ export class Updater {
   disconnected(): void {
     const node = this.#node;
     this.#node = null;
-    const isWatched = this.#job?.state === 'active' || this.#job?.state === 'confirmed';
-    if (!isWatched || node === null || node.generation !== this.#job?.generation || node.phase === 'stopping') return;
+    const job = this.#job;
+    const isWatched = job?.state === 'active' || job?.state === 'confirmed';
+    if (!isWatched || node === null || !runsRelease(node, job) || node.phase === 'stopping') return;
     this.#crash = node.failure === null ? 'The node’s process ended.' : `The node did not start: ${node.failure}`;
   }
 
@@ -153,7 +158,7 @@ export class Updater {
     // A host that has joined since a rollback declines that release too, so that all hosts are offered the same one.
     const state = action === 'decline' ? 'dropped' : 'preparing';
     const isLost = action !== 'prepare' && action !== 'decline';
-    await this.#enter({
+    const job: Job = {
       upgrade,
       release,
       timeoutSeconds,
@@ -165,7 +170,8 @@ export class Updater {
       choice: null,
       previousChoice: null,
       isEnded: false,
-    });
+    };
+    await this.#enter({ ...job, warning: await this.#deps.installation.describeReturn(job) });
   }
 
   async #beforeTurn(job: Job, action: Order['action'] | null): Promise<void> {
@@ -209,19 +215,20 @@ export class Updater {
     if (failure !== null) return this.#revert(job, failure);
     if (job.state === 'confirmed') return this.#endIfAsked(job, action);
     const isEnding = action === 'end' || action === 'decline';
-    if (this.#liveNode?.generation === job.generation) {
+    if (runsRelease(this.#liveNode, job)) {
       if (action === 'confirm' || isEnding) await this.#enter({ ...job, state: 'confirmed' });
     } else if (isEnding) await this.#revert(job, null);
     else if (this.#restart === null && this.#mayRestart) this.#runRestart();
   }
 
   /** Returns why the node counts as failed with the new generation, or null. */
-  #failureOf({ generation, timeoutSeconds }: Job): string | null {
+  #failureOf(job: Job): string | null {
+    const { timeoutSeconds } = job;
     const { now, startTimeoutMs } = this.#deps;
     const node = this.#liveNode;
     const exit = this.#restart?.exit ?? null;
     if (this.#crash !== null) return this.#crash;
-    if (node?.generation === generation) {
+    if (node !== null && runsRelease(node, job)) {
       const hangs = node.phase === 'starting' && now() - this.#changedAt > 1000 * timeoutSeconds;
       return hangs ? `The node did not finish starting within ${timeoutSeconds} s.` : null;
     }
@@ -241,8 +248,9 @@ export class Updater {
       const reasons = [problem, 'The host cannot go back.', problemIn(thrown)];
       return this.#enter({ ...job, state: 'kept', problem: shape.clip(reasons.join(' ').trim()) });
     }
+    const warning = await this.#deps.installation.describeReturn(job);
     const restart = this.#restart;
-    await this.#enter({ ...job, state: 'reverting', problem: problem && shape.clip(problem) });
+    await this.#enter({ ...job, state: 'reverting', problem: problem && shape.clip(problem), warning });
     // A command that has yet to stop the old process will start the previous generation.
     if (restart?.exit === null && restart.run === this.#liveNode?.run) this.#restart = restart;
   }
@@ -292,6 +300,8 @@ export class Updater {
     this.#restart = null;
     this.#isSwitched = false;
     this.#deps.log(`Release ${job.release}: ${job.state}. ${job.problem ?? ''}`.trim());
+    if (job.warning !== undefined && (job.state === 'reverting' || job.state === 'dropped'))
+      this.#deps.log(job.warning);
   }
 
   /** Giving up must work on a full disk. Those states follow again from the stored ones after a crash. */
@@ -307,6 +317,10 @@ export class Updater {
     }
     this.#job = job;
   }
+}
+
+function runsRelease(node: NodeState | null, { generation, equivalent }: Job): boolean {
+  return node !== null && (node.generation === generation || node.generation === equivalent);
 }
 
 /** Describes an error for the cluster. The updater's own shutdown says nothing about a release, and is rethrown. */

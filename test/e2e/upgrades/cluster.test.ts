@@ -178,6 +178,25 @@ describe('three Raft members under load', () => {
     await untilUpgrade(hosts[0]!, { by: 'unattended', state: 'done' }, allRun(hosts, after + 1));
   });
 
+  it('install the same contents under a new number without a restart', async () => {
+    const { hosts } = cluster;
+    showLogsOnFailure(hosts);
+    const logged = hosts.map(({ updaterLog }) => updaterLog.length);
+    await hosts[0]!.hypersync('upgrade', 'auto', 'disable');
+    const { release } = (await hosts[0]!.install('status')).json;
+    await vendor.publish('publish', 'raft', '--from', String(release), '--name', 'renamed');
+    const upgrade = [...UPGRADE, '--release', 'renamed'];
+    expect(await hosts[0]!.hypersync(...upgrade)).toMatchObject({
+      code: 0,
+      json: { plan: { installsOnly: true }, upgrade: { state: 'done' }, members: allRun(hosts, release) },
+    });
+    for (const [index, host] of hosts.entries()) {
+      expect(host.updaterLog.slice(logged[index])).not.toContain('Restarting');
+      expect((await host.install('status')).json.name).toBe('renamed');
+    }
+    expect((await hosts[0]!.hypersync(...upgrade)).json.plan.isPending).toBe(false);
+  });
+
   it('produce a linearizable history, and lose no acknowledged write', async () => {
     const { load, clients } = cluster;
     await load.progress(10, 30_000);

@@ -55,6 +55,40 @@ describe('a release', () => {
     expect(cluster.restarts).toEqual([1, 1, 1]);
   });
 
+  it.each([
+    { same: [0, 1, 2], restarts: [0, 0, 0] },
+    { same: [0, 2], restarts: [0, 1, 0] },
+  ])('is installed without a restart of the members $same, which run its contents', async ({ same, restarts }) => {
+    const cluster = await SimulatedCluster.boot();
+    for (const position of same) cluster.host(position).hasSameContents = true;
+    cluster.start();
+    expect(await cluster.settle()).toBe('done');
+    expect(cluster.restarts).toEqual(restarts);
+  });
+
+  it('is rolled back without a restart of a member that ran its contents', async () => {
+    const cluster = await startWith(2, 'crashes while soaking');
+    cluster.host(0).hasSameContents = true;
+    expect(await cluster.settle()).toBe('rolled-back');
+    expect(cluster.restarts[0]).toBe(0);
+  });
+
+  it.each(['abort', 'crash'])('says on every member what the hosts go back to after the %s', async (cause) => {
+    const cluster = await SimulatedCluster.boot();
+    for (const host of cluster.hosts) host.warnings = { switched: 'A step is crossed.', unchanged: 'It is recalled.' };
+    if (cause === 'crash') cluster.host(1).defects.add('crashes while soaking');
+    cluster.start();
+    await cluster.runUntil(() => cluster.host(1).member?.part?.step === 'restarting' && cluster.host(1).restarts > 0);
+    expect(progress(cluster)?.reason).toBeNull();
+    if (cause === 'abort') cluster.abort(cluster.host(2));
+    expect(await cluster.settle()).toBe('rolled-back');
+    await cluster.runFor(2000);
+    for (const { member } of cluster.hosts) {
+      expect(member?.status.upgrade?.reason).toContain('Warning for "n1", "n2": A step is crossed.');
+      expect(member?.status.upgrade?.reason).toContain('Warning for "n3": It is recalled.');
+    }
+  });
+
   it('finishes a soak that is longer than a scheduled epoch', async () => {
     const cluster = await SimulatedCluster.boot();
     const view = cluster.view.bind(cluster);

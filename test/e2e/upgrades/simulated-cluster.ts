@@ -120,8 +120,8 @@ export class SimulatedCluster implements World {
     await this.runUntil(() => outcomeAt(hosts[0]) !== undefined && hosts.every(isSettled));
     const outcome = outcomeAt(hosts[0]) ?? 'stopped';
     const expected = outcome === 'done' ? NEW : OLD;
-    for (const { id, release, disk } of outcome === 'stopped' ? [] : hosts) {
-      if (release === expected && disk.active === expected) continue;
+    for (const { id, release, disk, hasSameContents } of outcome === 'stopped' ? [] : hosts) {
+      if ((release === expected || hasSameContents) && disk.active === expected) continue;
       throw this.#failure(`The outcome is ${outcome}, but "${id}" runs ${release} and would start ${disk.active}.`);
     }
     return outcome;

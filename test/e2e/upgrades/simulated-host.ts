@@ -71,6 +71,10 @@ export class SimulatedHost {
   };
   /** The record that cannot be written, as on a full disk. */
   unwritable: 'part' | 'journal' | null = null;
+  /** Whether the two releases have the same contents. */
+  hasSameContents = false;
+  /** What its installation says about a return to the old release, after a switch and without one. */
+  warnings: { readonly switched?: string; readonly unchanged?: string } = {};
   hasPrepared = false;
   /** The number of restart commands that have been run. */
   restarts = 0;
@@ -295,13 +299,14 @@ export class SimulatedHost {
     const { disk, defects } = this;
     const perform = (effect: () => void): Promise<void> => this.#perform(isAlive, 2 * TICK_MS, effect);
     return {
-      prepare: async (_, onWrite) => {
+      prepare: async ({ selector }, onWrite) => {
         const isOwnGeneration = disk.active !== NEW;
         if (isOwnGeneration) await onWrite(NEW);
         await perform(() => (disk.hasNew = true));
         if (defects.has('prepare fails')) throw new Error('The self-test failed.');
         this.hasPrepared = true;
-        return { generation: NEW, isOwnGeneration, choice: null, previousChoice: null };
+        const equivalent = this.hasSameContents && selector.byContents === true ? OLD : undefined;
+        return { generation: NEW, isOwnGeneration, equivalent, choice: null, previousChoice: null };
       },
       activate: async () => {
         if (!disk.hasNew) throw new Error('The generation does not exist.');
@@ -311,6 +316,7 @@ export class SimulatedHost {
         await perform(() => {});
         if (previous === OLD && defects.has('previous cannot start')) throw new Error('The data is too new.');
       },
+      describeReturn: async ({ previous }) => (previous === null ? this.warnings.unchanged : this.warnings.switched),
       restore: ({ previous }) => perform(() => (disk.active = previous ?? disk.active)),
       discard: ({ isOwnGeneration }, { declines }) =>
         perform(() => {

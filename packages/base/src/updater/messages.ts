@@ -16,6 +16,10 @@ export interface Selector {
   readonly step?: number | undefined;
   /** The releases that the cluster has gone back from. A host that has joined since declines them too. */
   readonly declined?: readonly number[] | undefined;
+  /** The release of the cluster's last upgrade, if that was stopped or rolled back. */
+  readonly stopped?: number | undefined;
+  /** Set by a node that can complete an upgrade without a restart if it runs the same contents under another number. */
+  readonly byContents?: boolean | undefined;
 }
 
 /** What a node wants its updater to do for an upgrade. */
@@ -71,6 +75,8 @@ export interface JobStatus {
   readonly previous: number | null;
   /** Why the updater gave up by itself. */
   readonly problem: string | null;
+  /** What the host is left with if the upgrade fails, such as a recalled version. */
+  readonly warning?: string | undefined;
   readonly isEnded: boolean;
 }
 
@@ -94,8 +100,14 @@ export interface Offer {
   readonly channel: string | null;
   /** Whether that channel or pin differs from the saved one. */
   readonly changesChoice: boolean;
-  /** The installed generation if it already is this release; otherwise null. */
+  /** The node's generation if it has the release's contents, or else the active one if it is the release, or null. */
   readonly generation: number | null;
+  /** Whether the node runs the release's contents, but the host has yet to install it. */
+  readonly installsOnly?: boolean | undefined;
+  /** Whether the release has the contents of the selector's `stopped`. */
+  readonly repeatsStopped?: boolean | undefined;
+  /** The content digest of what the node runs. */
+  readonly runs?: string | undefined;
   readonly changes: readonly { readonly id: string; readonly from: string | null; readonly to: string | null }[];
   /** The installed packages that the vendor has recalled. `id` is a mechanism or `runtime`. */
   readonly recalls: readonly { readonly id: string; readonly description: string }[];
@@ -125,6 +137,8 @@ export const isSelector = record<Selector>({
   isAsked: flag,
   step: optional(count),
   declined: optional(list(count)),
+  stopped: optional(count),
+  byContents: optional(flag),
 });
 
 export const isNodeState = record<NodeState>({
@@ -152,6 +166,7 @@ export const isJobStatus = record<JobStatus>({
   generation: nullable(count),
   previous: nullable(count),
   problem: nullable(text),
+  warning: optional(text),
   isEnded: flag,
 });
 
@@ -167,6 +182,9 @@ export const isOffer = record<Offer>({
   declined: optional(list(count)),
   changesChoice: flag,
   generation: nullable(count),
+  installsOnly: optional(flag),
+  repeatsStopped: optional(flag),
+  runs: optional(text),
   changes: list(record<Offer['changes'][number]>({ id: text, from: nullable(text), to: nullable(text) })),
   recalls: list(record<Offer['recalls'][number]>({ id: text, description: text })),
   warnings: list(text),

@@ -1,7 +1,8 @@
-import type { Offer } from '@hypersync/base/updater';
+import type { Offer, Selector } from '@hypersync/base/updater';
 import { expect, it } from 'vitest';
 import { answerPeer, collectAnswers, planOf, selectorOf, upgradeFrom, type Answer } from '../src/upgrade/plan.ts';
 import type { ClusterView } from '../src/upgrade/turn.ts';
+import { ClusterUpgrades } from '../src/upgrade/upgrades.ts';
 
 const CLUSTER: ClusterView = {
   fingerprint: '',
@@ -54,7 +55,7 @@ it('records which members do not run the release at the start', () => {
   expect(upgradeFrom(plan, { by: 'admin' }, { number: 1, cluster: '', startedAt: 0 }).outdated).toEqual(['a']);
 });
 
-function answerOf(running: number, offered: Pick<Offer, 'release' | 'target' | 'isBehind' | 'declined'>): Answer {
+function answerOf(running: number, offered: Pick<Offer, 'release'> & Partial<Offer>): Answer {
   const about = { name: null, notes: null, channel: 'stable', changesChoice: false, generation: null };
   const offer = { ...about, changes: [], recalls: [], warnings: [], ...offered };
   return { offer, problem: null, running: { generation: 1, release: running } };
@@ -118,4 +119,49 @@ it.each([
     async (_, members) => new Map(members.map((id) => [id, declining(knowing.includes(id) ? [2] : [])])),
   );
   expect(offer?.declined).toEqual(expected);
+});
+
+it.each([
+  ['stopped', 8],
+  ['rolled-back', 8],
+  ['cancelled', undefined],
+] as const)('a plan after an upgrade that was %s has the hosts compare contents with: %s', async (outcome, sameAs) => {
+  const earlier = planOf(new Map([['a', answerOf(7, { release: 8 })]]), CLUSTER, 'raft');
+  const upgrade = upgradeFrom(earlier, { by: 'ops', allowDowntime: true }, { number: 1, cluster: '', startedAt: 0 });
+  const offer = async ({ stopped, byContents }: Selector): Promise<Answer> =>
+    answerOf(7, { release: 9, repeatsStopped: stopped === 8, generation: byContents ? 1 : null, installsOnly: true });
+  const ignore = (): void => {};
+  await using upgrades = new ClusterUpgrades(
+    {
+      self: 'a',
+      generation: 1,
+      release: 7,
+      link: { run: 1, updater: null, tell: ignore, offer, onChange: ignore },
+      calls: { call: async () => new Uint8Array(), serve: () => ignore },
+      cluster: () => CLUSTER,
+      mechanism: () => 'raft',
+      save: async () => {},
+      handOver: () => false,
+      onChange: ignore,
+      onError: ignore,
+      monotonic: () => 0,
+      wall: () => 0,
+    },
+    { upgrade, step: 'unchanged', stop: 'Aborted.', end: { outcome, at: 0 } },
+  );
+  const plan = await upgrades.plan({});
+  expect(plan.sameAs).toBe(sameAs);
+  expect(plan).toMatchObject({ isPending: true, installsOnly: true, needsDowntime: false });
+});
+
+it('members that run the same contents under different numbers share their rollbacks', async () => {
+  const answers = await collectAnswers(selectorOf({}), async ({ declined }) => {
+    const knowing = { release: 2, declined: [3], runs: 'same' };
+    const joined = declined === undefined ? { release: 3, runs: 'same' } : knowing;
+    return new Map([
+      ['a', answerOf(1, knowing)],
+      ['b', answerOf(2, joined)],
+    ]);
+  });
+  expect(answers.get('b')?.offer?.release).toBe(2);
 });

@@ -2,7 +2,7 @@
 import { hasJoined, releaseFor } from '@hypersync/manifest';
 import { expect } from 'vitest';
 import type { Customer } from '../world.ts';
-import type { Observation } from './observe.ts';
+import { changedKeys, type Observation } from './observe.ts';
 
 /** Describes what a release runs on the host. A mechanism's title and lowest tier are no part of that. */
 function runs(seen: Observation, release: number): string {
@@ -14,11 +14,23 @@ function runs(seen: Observation, release: number): string {
   });
 }
 
+/** Whether a release has the limits of `left`, and all of its packages that differed from those of `landing`. */
+function keepsChange(seen: Observation, release: number, [left, landing]: readonly [number, number]): boolean {
+  const differences = (a: number, b: number): string[] => {
+    const [one, other] = [a, b].map((number) => JSON.parse(runs(seen, number)));
+    return [...changedKeys(one.versions, other.versions), ...changedKeys(one.facts, other.facts)];
+  };
+  const suspects = ['limits', ...differences(left, landing)];
+  return !differences(left, release).some((key) => suspects.includes(key));
+}
+
 export class Operator {
   rollbacks = 0;
   readonly #host: Customer;
   readonly #channel: string;
   readonly #declined = new Set<string>();
+  /** The release that each rollback has left, and the one that it has reached. */
+  #undone: (readonly [number, number])[] = [];
   #release = 1;
   #hasChosen = false;
   /** The last release that ran something else. */
@@ -37,17 +49,15 @@ export class Operator {
     const offered = releaseFor(channel, { customer: 'pro', installation: null, installed: this.#release });
     const isInRollout = channel.rollout !== null && hasJoined(channel.rollout, this.#release);
     const choices = isInRollout ? [offered] : [offered, channel.release];
-    const firstAccepted = (releases: readonly number[]): number =>
-      releases.find((one) => !this.#declined.has(runs(seen, one))) ?? this.#release;
-    const expected = [firstAccepted(choices)];
-    // Whether a declined rollout still makes the same change is checked in declined-rollout.test.ts.
-    if (!isInRollout && channel.rollout?.earlier.some((one) => this.#declined.has(runs(seen, one))))
-      expected.push(firstAccepted([channel.release]));
+    this.#undone = this.#undone.filter((undone) => !keepsChange(seen, this.#release, undone));
+    const isAccepted = (one: number): boolean =>
+      !this.#declined.has(runs(seen, one)) && !this.#undone.some((undone) => keepsChange(seen, one, undone));
+    const expected = choices.find(isAccepted) ?? this.#release;
     const release = await this.#host.upgrade(...(this.#hasChosen ? [] : ['--channel', this.#channel]));
     this.#hasChosen = true;
     expect(
-      expected.some((one) => runs(seen, release) === runs(seen, one)),
-      `a host of ${this.#channel} runs release ${expected.join(' or ')}, not ${release}`,
+      runs(seen, release) === runs(seen, expected),
+      `a host of ${this.#channel} runs release ${expected}, not ${release}`,
     ).toBe(true);
     if (runs(seen, release) !== runs(seen, this.#release)) this.#previous = this.#release;
     this.#release = release;
@@ -66,6 +76,7 @@ export class Operator {
       `a rollback goes back to release ${this.#previous}, not to ${release}`,
     ).toBe(true);
     this.#declined.add(runs(seen, this.#release));
+    this.#undone.push([this.#release, release]);
     this.#declined.delete(runs(seen, release));
     [this.#release, this.#previous] = [release, null];
     this.rollbacks++;

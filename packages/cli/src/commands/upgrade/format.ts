@@ -77,6 +77,8 @@ export function planText(plan: UpgradePlan): string {
       ? 'No host could tell which release it is offered.'
       : `Upgrade to ${releaseText(plan)}. ${afterwards}`,
     ...(plan.target === undefined ? [] : [`This is a required step on the way to release ${plan.target}.`]),
+    ...(plan.sameAs === undefined ? [] : [`It has the contents of release ${plan.sameAs}, whose upgrade was stopped.`]),
+    ...(plan.installsOnly === true ? ['The members already run its contents, so none restarts.'] : []),
     ...(notes === null ? [] : [notes]),
     ...(recall === null ? [] : [recall]),
     '',
@@ -91,7 +93,8 @@ export function planText(plan: UpgradePlan): string {
 /** Says that a plan changes nothing, and what may be keeping the hosts from a newer release. */
 export function nothingToDoText(plan: UpgradePlan): string {
   const pin = plan.channel === null ? ['The hosts are pinned to it. To follow a channel, pass --channel.'] : [];
-  const lines = [`Every member already runs ${releaseText(plan)}. There is nothing to do.`, ...pin];
+  const contents = plan.members.every(({ from }) => from === plan.release) ? '' : 'the contents of ';
+  const lines = [`Every member already runs ${contents}${releaseText(plan)}. There is nothing to do.`, ...pin];
   return plain([...lines, ...warningLines(plan)].join('\n'));
 }
 

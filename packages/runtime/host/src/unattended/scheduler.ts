@@ -236,7 +236,7 @@ function isOutdated(last: Planned, next: Planned): boolean {
 /** Returns why a plan is not carried out without an operator, or null if it is. */
 function findObjection(
   { channel, allowDowntime }: UpgradePolicy,
-  { release, members, problems, recall, needsDowntime, isBehind }: UpgradePlan,
+  { release, members, problems, recall, needsDowntime, isBehind, sameAs, installsOnly }: UpgradePlan,
   last: UpgradeProgress | null,
 ): Hold | null {
   if (problems.length > 0) {
@@ -245,15 +245,19 @@ function findObjection(
     return (isDue ? blocker : problem)(problems.join(' '));
   }
   if (release === null) return blocker(`No host can tell which release channel "${channel}" offers.`);
-  if (!members.some(({ restarts }) => restarts)) {
+  if (installsOnly !== true && !members.some(({ restarts }) => restarts)) {
     const current = `The hosts are offered release ${release} on channel "${channel}", which changes nothing that the members run.`;
     if (recall !== null) return blocker(`${current} It does not resolve this recall: ${recall}`);
     // The warnings say why a host is not offered the channel's own release.
     const warnings = new Set(members.flatMap((member) => member.warnings));
     return waiting([current, ...Array.from(warnings, (warning) => `A host warns: ${warning}.`)].join(' '));
   }
-  if (last?.release === release && (last.state === 'rolled-back' || last.state === 'stopped'))
-    return problem(`The upgrade to release ${release} ended as ${last.state}, and is not tried again.`);
+  const hasFailed = last?.state === 'rolled-back' || last?.state === 'stopped';
+  // An older updater compares no contents, so the number counts too.
+  if (hasFailed && (last.release === release || last.release === sameAs)) {
+    const twin = last.release === release ? '' : ` Release ${release} has the same contents.`;
+    return problem(`The upgrade to release ${last.release} ended as ${last.state}, and is not tried again.${twin}`);
+  }
   if (recall === null && isBehind === true)
     return problem(`Release ${release} of channel "${channel}" is older than one that the cluster runs.`);
   if (needsDowntime && !allowDowntime)

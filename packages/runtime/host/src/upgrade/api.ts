@@ -19,7 +19,7 @@ export type UpgradeStep =
 /**
  * How an upgrade ended.
  *
- * - `done`: every member runs the release.
+ * - `done`: every member runs the contents of the release.
  * - `cancelled`: no member was restarted.
  * - `rolled-back`: every member runs what it ran before.
  * - `stopped`: the members stayed as they were at that moment, so their releases may differ.
@@ -70,6 +70,10 @@ export interface UpgradePlan {
   readonly target?: number;
   /** Set if the release would take a member back, whatever its number is. */
   readonly isBehind?: boolean;
+  /** Set if the last upgrade was stopped or rolled back, and its release has the same contents. It is that release. */
+  readonly sameAs?: number;
+  /** Set if the hosts install the release, but no member restarts, because all run its contents. */
+  readonly installsOnly?: boolean;
   /** The channel that the hosts will follow; null if they will be pinned. */
   readonly channel: string | null;
   /** In the order of their restarts. */
@@ -104,7 +108,7 @@ export interface UpgradeProgress {
   readonly startedAt: string;
   readonly endedAt: string | null;
   readonly state: 'preparing' | 'restarting' | 'rolling-back' | UpgradeOutcome;
-  /** Why it was stopped, as a sentence; null if it was not. */
+  /** Why it was stopped, and what the hosts warn of in going back, as sentences; null if it was not stopped. */
   readonly reason: string | null;
   /** What it waits for, as a sentence; null once it has ended. */
   readonly waitingFor: string | null;

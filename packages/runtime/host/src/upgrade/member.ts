@@ -116,7 +116,8 @@ export class UpgradeMember {
     const cluster = this.#deps.cluster();
     if (part === null || cluster === null) return { order: null, mayRestart: false };
     const situation = this.#situation(part, cluster);
-    const { id, selector, release, timeoutSeconds } = part.upgrade;
+    const { id, release, timeoutSeconds } = part.upgrade;
+    const selector = { ...part.upgrade.selector, byContents: true };
     const order = { upgrade: id, selector, release, timeoutSeconds, action: actionFor(part, situation) };
     const { job, generation } = situation;
     const advances = part.step === 'restarting' && mayAdvance(part, situation);
@@ -144,7 +145,7 @@ export class UpgradeMember {
       };
     });
     const hearing = this.#hearing(part, cluster);
-    const upgrade = part && progressOf(part, this.#situation(part, cluster));
+    const upgrade = part && progressOf(part, this.#situation(part, cluster), this.#parts(part));
     return { upgrade, members, ...(hearing && { requests: pendingRequests(hearing) }) };
   }
 
@@ -157,6 +158,13 @@ export class UpgradeMember {
       if (members.includes(id))
         words.set(id, monotonic() - report.heardAt < REQUEST_MS ? report : { part: report.part });
     return { words, canAuthorize, now: wall() };
+  }
+
+  /** Returns the part that each member has in this member's upgrade, as far as it is known. */
+  #parts(own: Part): ReadonlyMap<NodeId, Part> {
+    const parts = new Map<NodeId, Part>();
+    for (const [id, { part }] of this.#reports) if (part?.upgrade.id === own.upgrade.id) parts.set(id, part);
+    return parts.set(this.#deps.self, own);
   }
 
   #withdrawn({ upgrade }: Part): ReadonlyMap<NodeId, string> {

@@ -34,13 +34,15 @@ export interface End {
   readonly at: number;
 }
 
-/** One member's part in an upgrade. `step` is its own; `stop` and `end` spread to every member. */
+/** One member's part in an upgrade. `step` and `warning` are its own; `stop` and `end` spread to every member. */
 export interface Part {
   readonly upgrade: Upgrade;
   readonly step: UpgradeStep;
   /** Why the upgrade was stopped. */
   readonly stop: string | null;
   readonly end: End | null;
+  /** See `JobStatus.warning`. */
+  readonly warning?: string | undefined;
 }
 
 export interface Report {
@@ -90,6 +92,7 @@ export const isPart = record<Part>({
   step: oneOf('preparing', 'prepared', 'restarting', 'soaking', 'upgraded', 'reverting', 'reverted', 'unchanged'),
   stop: nullable(text),
   end: nullable(record<End>({ outcome: oneOf('done', 'cancelled', 'rolled-back', 'stopped'), at: time })),
+  warning: optional(text),
 });
 
 export const isReport = record<Report>({
@@ -127,7 +130,8 @@ const MAX_NUMBER_STEP = 1_000_000;
 export function merged(own: Part | null, other: Part, now: number): Part | null {
   const distance = other.upgrade.number - (own?.upgrade.number ?? 0);
   if (distance < 0 || distance > MAX_NUMBER_STEP) return own;
-  if (own === null || distance > 0) return { ...other, step: other.end === null ? 'preparing' : 'unchanged' };
+  const { upgrade, stop, end } = other;
+  if (own === null || distance > 0) return { upgrade, step: end === null ? 'preparing' : 'unchanged', stop, end };
   if (other.upgrade.id !== own.upgrade.id) {
     if (own.end !== null) return own;
     // The peer never joins this upgrade, so it cannot get past its preparation.

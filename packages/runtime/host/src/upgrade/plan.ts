@@ -29,21 +29,33 @@ export function selectorOf({ release, channel, isAsked = false }: UpgradeTarget)
   return selector;
 }
 
-export function planOf(answers: ReadonlyMap<NodeId, Answer>, cluster: ClusterView, mechanism: string): UpgradePlan {
+/** @param stopped The release that the hosts were asked to compare their offer with. */
+export function planOf(
+  answers: ReadonlyMap<NodeId, Answer>,
+  cluster: ClusterView,
+  mechanism: string,
+  stopped?: number,
+): UpgradePlan {
   const order = orderOf(cluster);
   const members = order.map((id) => plannedMember(id, answers.get(id)));
   const offers = order.flatMap((id) => answers.get(id)?.offer ?? []);
   const [first] = offers;
   const isIndispensable = (id: NodeId): boolean => !cluster.isQuorum(order.filter((other) => other !== id));
+  const hasRestarts = members.some(({ restarts }) => restarts);
+  const installsOnly = !hasRestarts && offers.some((offer) => offer.installsOnly === true);
+  const repeating = order.filter((id) => answers.get(id)?.offer?.repeatsStopped === true);
+  const isRepeated = repeating.length > 0 && cluster.canAuthorize?.(repeating) !== false;
   return {
     release: first?.release ?? null,
     name: first?.name ?? null,
     notes: offers.find(({ notes }) => notes !== null)?.notes ?? null,
     ...(first?.target !== undefined && { target: first.target }),
     ...([...answers.values()].some(goesBack) && { isBehind: true }),
+    ...(isRepeated && stopped !== undefined && { sameAs: stopped }),
+    ...(installsOnly && { installsOnly }),
     channel: first?.channel ?? null,
     members,
-    isPending: members.some(({ restarts }) => restarts) || offers.some(({ changesChoice }) => changesChoice),
+    isPending: hasRestarts || installsOnly || offers.some(({ changesChoice }) => changesChoice),
     needsDowntime: members.some(({ id, restarts }) => restarts && isIndispensable(id)),
     recall: recallOf(answers, cluster, mechanism),
     problems: [
@@ -82,14 +94,16 @@ export async function collectAnswers(
 
 /**
  * Returns the releases that the cluster has gone back from and that some host does not decline. A rollback counts as
- * the cluster's if all members run one release, and at least half of them remember it.
+ * the cluster's if all members run the same, and at least half of them remember it.
  */
 function declinesToShare(
   answers: ReadonlyMap<NodeId, Answer>,
   canAuthorize: ClusterView['canAuthorize'],
 ): readonly number[] {
   const all = [...answers.values()];
-  if (new Set(all.map(({ running }) => running?.release)).size > 1) return [];
+  const releases = new Set(all.map(({ running }) => running?.release));
+  const contents = new Set(all.map(({ offer }) => offer?.runs));
+  if (releases.size > 1 && (contents.size > 1 || contents.has(undefined))) return [];
   return [...new Set(all.flatMap(({ offer }) => offer?.declined ?? []))].filter((release) => {
     const ids = [...answers].filter(([, { offer }]) => offer?.declined?.includes(release)).map(([id]) => id);
     return ids.length < all.length && 2 * ids.length >= all.length && canAuthorize?.(ids) !== false;

@@ -4,7 +4,11 @@ import type { UpgradeProgress, UpgradeStep } from './api.ts';
 import type { Part } from './part.ts';
 import { canSpare, quoted, stepOf, unsettled, type Situation } from './turn.ts';
 
-export function progressOf(part: Part, situation: Situation): UpgradeProgress {
+/** The steps of a member that a stop leaves on, or takes back to, what it ran before. */
+const FALLING_BACK: ReadonlySet<UpgradeStep> = new Set(['preparing', 'prepared', 'unchanged', 'reverting', 'reverted']);
+
+/** @param parts The part of each member in the same upgrade. */
+export function progressOf(part: Part, situation: Situation, parts: ReadonlyMap<NodeId, Part>): UpgradeProgress {
   const { upgrade, stop, end } = part;
   const { id, release, name, by, startedAt } = upgrade;
   return {
@@ -15,10 +19,17 @@ export function progressOf(part: Part, situation: Situation): UpgradeProgress {
     startedAt: new Date(startedAt).toISOString(),
     endedAt: end === null ? null : new Date(end.at).toISOString(),
     state: end?.outcome ?? phaseOf(part, situation),
-    reason: stop,
+    reason: stop === null ? null : [stop, ...warningsIn(parts)].join(' '),
     waitingFor: end === null ? waitingFor(part, situation) : null,
     isStuck: end === null && stop !== null && !situation.hasStoppedAlone && hasTimedOut(part, situation),
   };
+}
+
+function warningsIn(parts: ReadonlyMap<NodeId, Part>): readonly string[] {
+  const warned = [...parts].filter(([, { step, warning }]) => warning !== undefined && FALLING_BACK.has(step));
+  return [...Map.groupBy(warned, ([, { warning }]) => warning)].map(
+    ([warning, members]) => `Warning for ${quoted(members.map(([id]) => id).sort())}: ${warning}`,
+  );
 }
 
 export function hasTimedOut({ upgrade, stop }: Part, { idleMs }: Situation): boolean {

@@ -13,7 +13,7 @@ const GIVE_UP_SECONDS = 60;
 /** Returns the part that this member should store next. */
 export function advance(stored: Part, situation: Situation): Part {
   const { self, job, cluster, now } = situation;
-  const part = job === null ? stored : { ...stored, step: stepAfterJob(stored, job, situation) };
+  const part = job === null ? stored : { ...stored, step: stepAfterJob(stored, job, situation), warning: job.warning };
   const failure =
     job?.problem == null ? null : `Node "${self}" failed with release ${part.upgrade.release}. ${job.problem}`;
   if (part.end !== null) {
@@ -84,12 +84,14 @@ function stepAfterJob({ step }: Part, job: JobStatus, { self, cluster, generatio
 }
 
 function reasonToStop(part: Part, situation: Situation): string | null {
-  const { self, cluster, now } = situation;
+  const { self, cluster, job, now } = situation;
   const { order, notAfter, release, timeoutSeconds } = part.upgrade;
   const hasRestarted = part.step === 'soaking' || part.step === 'upgraded';
   if (hasRestarted && cluster.fault !== null) return `Node "${self}" failed with release ${release}. ${cluster.fault}`;
-  // Another installation on the host can have a generation with the same number.
-  if (hasRestarted && situation.job?.generation === situation.generation && situation.release !== release)
+  // Another installation on the host can have a generation with the same number. A node that needed no restart may run
+  // the release's contents under another number.
+  const hasNewGeneration = job?.generation === situation.generation && job.generation !== job.previous;
+  if (hasRestarted && hasNewGeneration && situation.release !== release)
     return `Node "${self}" runs release ${situation.release} after its restart. Check the restart command of its updater.`;
   const isWaiting = part.step === 'preparing' || part.step === 'prepared';
   if (order[0] === self && isWaiting && notAfter !== null && now > notAfter)

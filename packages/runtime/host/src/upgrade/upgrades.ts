@@ -62,7 +62,9 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
   }
 
   async plan(target: UpgradeTarget): Promise<UpgradePlan> {
-    const wanted = selectorOf(target);
+    const last = this.#member.part;
+    const hasFailed = last?.end?.outcome === 'stopped' || last?.end?.outcome === 'rolled-back';
+    const wanted: Selector = { ...selectorOf(target), ...(hasFailed && { stopped: last.upgrade.release }) };
     this.requireIdle();
     const answers = await collectAnswers(
       wanted,
@@ -71,7 +73,7 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
     );
     await this.#outwaitRenewal();
     this.requireIdle();
-    return planOf(answers, this.#cluster(), this.#deps.mechanism());
+    return planOf(answers, this.#cluster(), this.#deps.mechanism(), wanted.stopped);
   }
 
   async start(request: UpgradeRequest): Promise<UpgradeProgress> {
@@ -181,7 +183,7 @@ export class ClusterUpgrades implements Upgrades, AsyncDisposable {
     const running = { generation, release };
     if (this.#member.isBusy) return { running, offer: null, problem: 'It is taking part in another upgrade.' };
     if (cluster()?.isMigrating === true) return { running, offer: null, problem: 'It is taking part in a migration.' };
-    return { running, ...(await link.offer(selector)) };
+    return { running, ...(await link.offer({ ...selector, byContents: true })) };
   }
 
   #schedule(delayMs: number): void {

@@ -182,12 +182,21 @@ it.each<[string, (scene: Scene) => void]>([
   expect(scene.scheduler.isBlocked).toBe(false);
 });
 
-it.each(['rolled-back', 'stopped'] as const)('skips a release that was %s, but not the next', async (state) => {
+it.each(['rolled-back', 'stopped'] as const)('skips contents that were %s, but not the next', async (state) => {
   const scene = new Scene(OPENS);
   scene.endUpgrade(state);
   expect(await scene.checkAfter(7 * 24 * HOUR)).toBe(0);
-  scene.upgrades.planned = planWith({ release: 9 });
+  scene.upgrades.planned = planWith({ release: 9, sameAs: 8 });
+  expect(await scene.checkAfter(10 * MINUTE)).toBe(0);
+  expect(scene.scheduler.reason).toContain('Release 9 has the same contents');
+  scene.upgrades.planned = planWith({ release: 10 });
   expect(await scene.checkAfter(10 * MINUTE)).toBe(1);
+});
+
+it('installs a release that restarts nobody, so that the hosts get its signatures', async () => {
+  const scene = new Scene(OPENS);
+  scene.upgrades.planned = planWith({ members: [{ ...CURRENT, from: 7 }], installsOnly: true });
+  expect(await scene.checkAfter()).toBe(1);
 });
 
 it('backs off for 20 hours after a cancelled upgrade, even during a recall', async () => {

@@ -58,6 +58,12 @@ export const UPGRADE_SCHEMAS: Readonly<Record<string, Schema>> = {
       notes: orNull(text('Release notes; null if there are none.')),
       target: count('Present if the release is a required step: the release that the cluster is on its way to.'),
       isBehind: flag('Present if the release would take a member back.'),
+      sameAs: count(
+        'Present if the last upgrade was stopped or rolled back, and its release has the same contents: that release.',
+      ),
+      installsOnly: flag(
+        'Present if the hosts install the release, but no member restarts, because all run its contents.',
+      ),
       channel: orNull(text('The channel that the hosts will follow; null if they will be pinned.')),
       members: list(ref('PlannedMember'), 'In the order of their restarts.'),
       isPending: flag('False if every member already runs the release and has this channel or pin.'),
@@ -67,7 +73,7 @@ export const UPGRADE_SCHEMAS: Readonly<Record<string, Schema>> = {
       recall: orNull(text('Describes a recall of the running runtime or plugin; null if there is none.')),
       problems: list(text('One sentence.'), 'Why the upgrade cannot start.'),
     },
-    ['target', 'isBehind'],
+    ['target', 'isBehind', 'sameAs', 'installsOnly'],
   ),
   PlannedMember: object('What an upgrade would do to one member.', {
     id: text('Node ID.'),
@@ -94,7 +100,7 @@ export const UPGRADE_SCHEMAS: Readonly<Record<string, Schema>> = {
       ['preparing', 'restarting', 'rolling-back', 'done', 'cancelled', 'rolled-back', 'stopped'],
       'The first three are in progress. `done`: every member runs the release. `cancelled`: no member was restarted. `rolled-back`: every member runs what it ran before. `stopped`: the members stayed as they were, so their releases may differ.',
     ),
-    reason: orNull(text('Why it was stopped; null if it was not.')),
+    reason: orNull(text('Why it was stopped, and what the hosts warn of in going back; null if it was not stopped.')),
     waitingFor: orNull(text('What it waits for; null once it has ended.')),
     isStuck: flag('Whether it has been stopped, and going back has made no progress within its timeout.'),
   }),

@@ -1,0 +1,67 @@
+/** @file Says when going back lands on a recalled version or crosses a required step. */
+import { errorFrom } from '@hypersync/base';
+import {
+  contentDigest,
+  SINGLE_LINE,
+  undoneSteps,
+  yankOf,
+  type Lineage,
+  type LockFile,
+  type TierManifest,
+} from '@hypersync/manifest';
+import { newestCatalog } from '@hypersync/store';
+import { unlessAbsent, type TierReleases } from '@hypersync/trust';
+import { anchorOf } from '../context.ts';
+import { findManifest, findRelease, openGenerationCatalog, type Place } from './generation.ts';
+
+/** Names the required steps that a host goes back across. A step that changes nothing for its tier is left out. */
+export async function describeUndoneSteps(
+  place: Place,
+  { lineage, releases }: { readonly lineage: Lineage; readonly releases: TierReleases | null },
+  left: LockFile,
+  landing: TierManifest,
+): Promise<readonly string[]> {
+  const from = left.manifest.release;
+  const sentences: string[] = [];
+  for (const { release } of undoneSteps(lineage, from, landing.release)) {
+    const step = await findRelease(place, releases, landing.tier, release);
+    if (step !== null && contentDigest(step) === contentDigest(landing)) continue;
+    sentences.push(
+      `Going back from release ${from} to release ${landing.release} crosses the required release ${release}. Ask the vendor whether release ${landing.release} can read what the nodes have stored since.`,
+    );
+  }
+  return sentences;
+}
+
+/**
+ * Lists the warnings of a return to a generation, from the metadata that the host has. It never rejects, because
+ * metadata that cannot be read must not block a rollback.
+ * @param left The generation that the host has run since, or null if there is none.
+ */
+export async function describeReturn(
+  place: Place,
+  left: LockFile | null,
+  landing: LockFile,
+): Promise<readonly string[]> {
+  const warnings: string[] = [];
+  try {
+    const catalog = await newestCatalog({ root: place.store.root, anchor: anchorOf(place), fs: place.environment.fs });
+    for (const { name, version } of [landing.runtime, ...Object.values(landing.plugins)]) {
+      const yank = catalog && yankOf(catalog.revocations, name, version);
+      if (yank === null) continue;
+      warnings.push(
+        `Release ${landing.manifest.release} has the recalled ${name} ${version} (level ${yank.level}): ${yank.reason.replace(/\.$/, '')}.`,
+      );
+    }
+    const manifest = findManifest(place, landing);
+    if (left === null || manifest === null) return warnings;
+    // The last refresh lacks the tier's role if it was for another tier.
+    const lineage =
+      (await unlessAbsent(catalog?.lineage?.(left.tier))) ??
+      (await (await openGenerationCatalog(place, left)).catalog.lineage?.(left.tier)) ??
+      SINGLE_LINE;
+    return [...warnings, ...(await describeUndoneSteps(place, { lineage, releases: null }, left, manifest))];
+  } catch (thrown) {
+    return [...warnings, `Recalls and required steps could not be checked. ${errorFrom(thrown).message}`];
+  }
+}
