@@ -1,12 +1,14 @@
 /**
  * @file Writes `deployment/dist`, the generated part of the npm package: the vendor's programs as JavaScript, because
- * Node.js does not strip types under `node_modules`, and the archive of the sources that they build from.
+ * Node.js does not strip types under `node_modules`, the sandbox in which plugins are checked,
+ * and the archive of the sources that they build from.
  */
-import { rmSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'rolldown';
 import { create } from 'tar';
 import { SOURCES_ARCHIVE } from '../../packages/delivery/publisher/src/build/checkout.ts';
+import { bundleSandbox, SANDBOX_FILE } from '../../packages/delivery/publisher/src/build/plugin-sandbox.ts';
 import { buildInputs } from './build-inputs.ts';
 
 const checkout = join(import.meta.dirname, '..', '..');
@@ -29,6 +31,7 @@ await build({
     comments: { legal: true },
   },
 });
+writeFileSync(join(checkout, SANDBOX_FILE), JSON.stringify(await bundleSandbox(checkout)));
 create(
   {
     cwd: checkout,

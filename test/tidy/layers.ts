@@ -69,7 +69,7 @@ export const PACKAGES: readonly PackageRules[] = [
   rules(
     6,
     'packages/delivery/publisher',
-    'base schemas document-parser manifest trust entitlement registry-client object-store',
+    'base schemas document-parser manifest trust entitlement registry-client object-store interface sandbox',
     'commander tar sigstore pkcs11js @sigstore/sign @sigstore/bundle @tufjs/models rolldown typescript',
   ),
   rules(

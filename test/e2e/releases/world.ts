@@ -10,7 +10,7 @@ import { Host, type Run } from '../../../installer/test/fixture.ts';
 import { currentAnchor, issueWorkspaceLicense } from '../../../packages/delivery/publisher/src/index.ts';
 import { runCli, runSigning } from '../../../packages/delivery/publisher/test/run-cli.ts';
 import { vendorThat, type VendorBox } from '../../../packages/delivery/publisher/test/test-vendor.ts';
-import { toyDescriptor } from '../../../packages/delivery/publisher/test/toy-descriptor.ts';
+import { toyPlugin } from '../../../packages/delivery/publisher/test/toy-plugin.ts';
 import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
 
 export const RAFT = '@hypersync/mechanism-raft';
@@ -108,11 +108,10 @@ export class World implements AsyncDisposable {
     writeFileSync(join(folder, 'package.json'), JSON.stringify({ name: LEDGER, version, type: 'module' }));
     writeFileSync(
       join(folder, 'src/index.ts'),
-      `const known = ${JSON.stringify(Object.keys(defaults))};
-      export default {
-        descriptor: ${toyDescriptor('ledger')},
-        validateConfig: (config) => Object.keys(config).filter((key) => !known.includes(key)).map((key) => ({ key, reason: 'is unknown' })),
-      };`,
+      `${toyPlugin('ledger')}
+      const known = ${JSON.stringify(Object.keys(defaults))};
+      plugin.validateConfig = (config) =>
+        Object.keys(config).filter((key) => !known.includes(key)).map((key) => ({ key, allowed: '', reason: 'is unknown' }));`,
     );
     const capabilities = {
       faults: 'crash',

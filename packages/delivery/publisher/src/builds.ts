@@ -11,6 +11,7 @@ import {
   type JsonValue,
 } from '@hypersync/base';
 import type { Catalog } from '@hypersync/manifest';
+import { runtimeCapabilities } from '@hypersync/manifest/builds';
 import { withMlDsaKey } from './additional-evidence/anchor-key.ts';
 import {
   buildPlugin,
@@ -23,6 +24,7 @@ import { withCheckout } from './build/checkout.ts';
 import { findRuntimeSource } from './build/layout.ts';
 import { typesOfLibraries } from './build/libraries.ts';
 import { isFolderArgument, readMechanismFolder } from './build/mechanism-folder.ts';
+import { withSandbox } from './build/plugin-sandbox.ts';
 import { buildSdk } from './build/sdk-package.ts';
 import { findSdkSources, type SdkSource } from './build/sdk-sources.ts';
 import { isVersion } from './build/version.ts';
@@ -41,6 +43,8 @@ import type { Workspace } from './workspace.ts';
 export interface StoredBuild extends BuiltArtifact {
   /** What the catalog said about a plugin when it was built. Builds of releases 0.1.0 and 0.2.0 have none. */
   readonly placement?: Placement;
+  /** @internal The `checkDigest` with which a plugin has passed its check. Builds of releases up to 0.4.0 have none. */
+  readonly checked?: string;
 }
 
 export interface BuildOptions {
@@ -69,7 +73,7 @@ const WHOLE_SDK = 'sdk';
 /**
  * Builds packages reproducibly, stores them in the workspace and returns those that it stored. It never replaces the
  * build of a published version with other content, because revoking a key re-signs only what matches these builds.
- * @throws HS-1708, HS-1709, HS-1711, HS-1713 or HS-1714.
+ * @throws HS-1708, HS-1709, HS-1711, HS-1713 or HS-1714, or HS-2099 if a plugin fails its check.
  */
 export async function buildPackages(workspace: Workspace, options: BuildOptions): Promise<readonly StoredBuild[]> {
   const stamp = options.version === undefined ? {} : { version: checkVersion(options.version) };
@@ -86,18 +90,22 @@ export async function buildPackages(workspace: Workspace, options: BuildOptions)
     );
     const onBuild = (id: string): void => workspace.onProgress({ step: 'build', detail: id });
     const onNote = (detail: string): void => workspace.onProgress({ step: 'note', detail });
+    const passed = new Set(listBuilds(workspace).map(({ checked }) => checked));
     const made: StoredBuild[] = [];
-    for (const id of ids) {
-      onBuild(id);
-      const request = { checkout, directory: sourceOf(checkout, id), types, onNote, ...stamp };
-      if (id === 'runtime')
-        made.push(await runtime(workspace, request, catalogOfCheckout(workspace, folders, options.source)));
-      else made.push(await buildPlugin(request));
-    }
-    for (const { directory, entry } of folders) {
-      onBuild(entry.id);
-      made.push(await buildPlugin({ checkout, directory, entry, onNote, ...stamp }));
-    }
+    await withSandbox(async (sandbox) => {
+      const common = { checkout, onNote, sandbox, passed, ...stamp };
+      for (const id of ids) {
+        onBuild(id);
+        const request = { ...common, directory: sourceOf(checkout, id), types };
+        if (id === 'runtime')
+          made.push(await runtime(workspace, request, catalogOfCheckout(workspace, folders, options.source)));
+        else made.push(await buildPlugin({ ...request, settings: placementIn(catalog, id) }));
+      }
+      for (const { directory, entry } of folders) {
+        onBuild(entry.id);
+        made.push(await buildPlugin({ ...common, directory, entry, settings: placementIn(catalog, entry.id) }));
+      }
+    });
     return [...made, ...(await buildSdk(libraries, { checkout, sources, types, onBuild, ...stamp }))];
   });
   const placed = made.map((build) => {
@@ -109,12 +117,17 @@ export async function buildPackages(workspace: Workspace, options: BuildOptions)
   for (const { entry } of folders) {
     if (stored.some(({ mechanism }) => mechanism === entry.id)) storeCatalogEntry(workspace, entry);
   }
-  if (!made.some(({ kind }) => kind === 'runtime') && !isDeepStrictEqual(catalogOf(workspace), before)) {
-    const detail =
-      'the catalog has changed; if your published runtime is from HyperSync 0.2.0 or earlier, also run hyper-publish build runtime';
+  if (hasOnlyFixedCatalogs(workspace) && !isDeepStrictEqual(catalogOf(workspace), before)) {
+    const detail = 'the catalog has changed, and your runtime has it compiled in; also run hyper-publish build runtime';
     workspace.onProgress({ step: 'note', detail });
   }
   return stored;
+}
+
+/** Whether the workspace has runtimes, and all are so old that they know only the catalog that they were built with. */
+function hasOnlyFixedCatalogs(workspace: Workspace): boolean {
+  const runtimes = listBuilds(workspace).filter(({ kind }) => kind === 'runtime');
+  return runtimes.length > 0 && runtimes.every((build) => !runtimeCapabilities(build).releaseIndex);
 }
 
 /** Stores the builds that change no published version. The lock keeps a publication from slipping in between. */

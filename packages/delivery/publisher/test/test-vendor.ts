@@ -23,7 +23,7 @@ import {
 import { readBounded } from '../src/durable-files.ts';
 import { ownCheckout } from '../src/own-checkout.ts';
 import { anchorFrom } from '../src/publication/self-check.ts';
-import { toyDescriptor } from './toy-descriptor.ts';
+import { toyPlugin } from './toy-plugin.ts';
 
 export const CORE = ['crdt', 'gossip', 'merkle-tree', 'simple-bft', 'vector-clock'];
 /** Every mechanism in the catalog, so that all tiers are complete. */
@@ -98,7 +98,7 @@ export async function copyOfTemplate(name: string, make: () => Promise<VendorBox
 /** Replaces the build of a published mechanism with other content, as `build` did in release 0.1.0. */
 export async function overwriteBuild(vendor: VendorBox, id: string): Promise<void> {
   const other = await vendorThat('built');
-  other.addMechanism(id, 'globalThis.changed = 1;\n');
+  other.addMechanism(id, 'plugin.changed = 1;\n');
   await other.build(undefined, [id]);
   for (const name of [`mechanism-${id}-1.0.0.tgz`, `mechanism-${id}-1.0.0.json`])
     cpSync(join(other.workspace.paths.builds, name), join(vendor.workspace.paths.builds, name));
@@ -117,10 +117,7 @@ function writeMechanism(write: ReturnType<typeof writerIn>, id: string, text: st
   const manifest = { name: `@hypersync/mechanism-${id}`, version: '1.0.0', license: 'Apache-2.0', type: 'module' };
   write(`${packageDir}/package.json`, JSON.stringify(manifest));
   write(`${packageDir}/README.md`, `# ${id}\n`);
-  write(
-    `${packageDir}/src/index.ts`,
-    `const descriptor = ${toyDescriptor(id)};\nexport default { descriptor, create: () => null };\n${text}`,
-  );
+  write(`${packageDir}/src/index.ts`, `${toyPlugin(id)}${text}`);
 }
 
 function openBox(box: string): VendorBox {

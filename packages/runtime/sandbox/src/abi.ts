@@ -25,7 +25,7 @@ export const OPERATIONS = {
   entries: 9,
   /**
    * Checks the plugin for an epoch, which also warms up its code (see prelude/check/scenarios.ts). Takes the same
-   * request as `create` and returns an empty reply.
+   * request as `create` and returns an empty reply. If the image has the key `WARM_UP_ONLY`, nothing is checked.
    */
   rehearse: 10,
   /** The checks of a build that is not running yet. Each takes a `CheckRequest` and returns an empty reply. */
@@ -46,6 +46,9 @@ export interface CheckRequest {
 
 /** The newest cluster feature version that makes a difference to a mechanism. */
 export const NEWEST_FEATURE_VERSION: number = /* @__PURE__ */ Math.max(...Object.values(MECHANISM_FEATURES));
+
+/** See `OPERATIONS.rehearse`. It is part of the image, because the preludes of released runtimes ignore that. */
+export const WARM_UP_ONLY = 'warm-up-only';
 
 /** The name of a plugin's bundle in its package, and in stack positions. */
 export const PLUGIN_FILE = 'plugin.mjs';

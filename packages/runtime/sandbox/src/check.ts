@@ -1,8 +1,8 @@
 /** @file Runs the check of a plugin (see prelude/check/scenarios.ts) for callers that have only its bytes. */
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import { AbiWriter, encodeValue, type MechanismInit } from '@hypersync/interface';
-import type { CheckRequest, Operation } from './abi.ts';
-import type { PluginWorker } from './plugin-worker.ts';
+import { AbiWriter, encodeInit, encodeValue, type MechanismInit } from '@hypersync/interface';
+import { WARM_UP_ONLY, type CheckRequest, type Operation } from './abi.ts';
+import type { PluginWorker, Realm } from './plugin-worker.ts';
 
 /** A built plugin, with the settings that it runs with. */
 export interface PluginBuild {
@@ -52,6 +52,16 @@ export async function checkUpgrade(open: () => PluginWorker, check: UpgradeCheck
   if (fault === null) throw failure;
   if (fault.code === codes.pluginCheckFailed) await run(open(), 'checkSuccession', builds, request);
   return fault;
+}
+
+/**
+ * Prepares a realm for an epoch. Both a check and a warm-up leave the plugin's code compiled; a warm-up is shorter.
+ * @throws HS-2099 if the plugin fails the check, or HS-2010 or HS-2011 if it ends the worker.
+ */
+export async function rehearse(realm: Realm, init: MechanismInit, purpose: 'check' | 'warm-up'): Promise<void> {
+  const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, 4096);
+  encodeInit(writer, init, new Map(purpose === 'check' ? [] : [[WARM_UP_ONLY, new Uint8Array()]]));
+  await realm.call('rehearse', writer.written());
 }
 
 async function failureOf(running: Promise<void>): Promise<HyperSyncError | null> {

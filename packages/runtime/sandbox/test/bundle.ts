@@ -44,7 +44,7 @@ export function runtimeParts(): Promise<SandboxCode> {
 }
 
 const NO_CHECKS =
-  'export function checkEpoch() {}\nexport { checkEpoch as checkBuild, checkEpoch as checkSuccession, checkEpoch as checkUpgrade };';
+  'export function checkEpoch() {}\nexport { checkEpoch as checkBuild, checkEpoch as checkSuccession, checkEpoch as checkUpgrade, checkEpoch as warmUp };';
 let partsWithoutWarmUp: Promise<SandboxCode> | undefined;
 
 /**

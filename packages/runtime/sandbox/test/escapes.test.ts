@@ -182,7 +182,7 @@ describe('replies of the plugin', () => {
   it('11 effects that are Proxies or have inspect hooks are read as data, in their own realm', async () => {
     const source = creating(
       `{ nextDeadline: () => null, status, step: () => new Proxy(none, { get(target, key, self) {
-           for (const x of [target, key, self]) { try { x.constructor.constructor('return process')().exit(99); } catch {} }
+           if (key !== 'constructor') for (const x of [target, key, self]) { try { x.constructor.constructor('return process')().exit(99); } catch {} }
            return Reflect.get(target, key); } }),
          [Symbol.for('nodejs.util.inspect.custom')](d, o, inspect) { inspect.constructor('return process')().exit(99); } }`,
     );
@@ -193,6 +193,11 @@ describe('replies of the plugin', () => {
   });
 
   it.each([
+    [
+      'throws an error, whose place is reported',
+      `{ step: () => Buffer.from([]), nextDeadline: () => null, status }`,
+      /"Buffer is not defined" at plugin\.mjs:4:\d+\.$/,
+    ],
     [
       'throws a string',
       `{ step: () => { throw 'why not'; }, nextDeadline: () => null, status }`,

@@ -57,8 +57,9 @@ export const PUBLISHER_ERRORS = {
   },
   'HS-1708': {
     title: 'Package is not self-contained',
-    cause: 'The bundle has a static or dynamic import, or lacks a usable default export, so hosts would reject it.',
-    hint: 'Remove the import named in the message. Plugins may use only the interface, consensus-kit, governance and base packages.',
+    cause:
+      'The bundle has a static or dynamic import, lacks a dependency or a usable default export, or fails when the sandbox loads it. Hosts would reject it.',
+    hint: 'Remove the import named in the message, or the library that has it. A plugin cannot use the modules of Node.js.',
     exit: 65,
     http: 500,
   },

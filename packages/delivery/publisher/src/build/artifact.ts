@@ -1,15 +1,27 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { codes, fromUtf8, HyperSyncError, sha512Hex, toUtf8, type JsonObject } from '@hypersync/base';
+import { codes, fromUtf8, HyperSyncError, isHyperSyncError, sha512Hex, toUtf8, type JsonObject } from '@hypersync/base';
 import { OLDEST_CLIENT_NODE, OLDEST_NODE } from '@hypersync/base/old-node';
+import type { Descriptor } from '@hypersync/interface';
 import type { ArtifactFile, CatalogEntry } from '@hypersync/manifest';
 import { capabilityPath } from '@hypersync/manifest/builds';
-import { bundle, isPortable, readSourcePackage, type SourcePackage } from './bundle.ts';
+import { stackOf } from '@hypersync/sandbox';
+import { bundle, isPortable, readSourcePackage, type BundleRequest, type SourcePackage } from './bundle.ts';
 import type { CompiledTypes } from './declarations.ts';
 import { findRuntimeSource } from './layout.ts';
 import { buildLibraries, type Libraries } from './libraries.ts';
-import { checkCatalogEntry, descriptorFile, loadPlugin } from './plugin-module.ts';
+import {
+  checkCatalogEntry,
+  checkDigest,
+  descriptorFile,
+  loadDescriptor,
+  runCheck,
+  type PluginModule,
+  type PluginSettings,
+} from './plugin-module.ts';
+import type { OpenWorker } from './plugin-sandbox.ts';
 import { softwareBillOfMaterials } from './sbom.ts';
+import { sourcePlace } from './source-place.ts';
 import { packTarball } from './tarball.ts';
 
 /** A package ready to be signed and published. */
@@ -44,16 +56,23 @@ export interface BuildRequest {
   readonly onNote?: (note: string) => void;
 }
 
+export interface PluginRequest extends BuildRequest {
+  readonly sandbox: OpenWorker;
+  /** The settings with which the plugin is checked, or null if it is in no tier. */
+  readonly settings: PluginSettings | null;
+  /** The `checked` digests of earlier builds. */
+  readonly passed?: ReadonlySet<string | undefined>;
+}
+
 /**
  * Builds a plugin package: a self-contained `plugin.mjs`, its descriptor and the common package files.
- * @throws HS-1708 or HS-1713.
+ * @throws HS-1708 or HS-1713, or HS-2099 if the plugin fails its check.
  */
-export async function buildPlugin(request: BuildRequest): Promise<BuiltArtifact> {
+export async function buildPlugin(request: PluginRequest): Promise<BuiltArtifact & { readonly checked: string }> {
   const source = readSourcePackage(request.directory);
   const outside = request.entry !== undefined;
   // A vendor's code does not fall under our license by default.
   const subject = { ...(outside && { license: 'UNLICENSED' }), ...source, version: request.version ?? source.version };
-  const entry = join(request.directory, 'src', 'index.ts');
   // The version comes only from package.json or --version. A generated entry module writes it into the descriptor.
   const stamp = join(request.directory, 'src', 'stamped-entry.ts');
   const text = [
@@ -61,24 +80,19 @@ export async function buildPlugin(request: BuildRequest): Promise<BuiltArtifact>
     `const descriptor = Object.freeze({ ...plugin.descriptor, version: ${JSON.stringify(subject.version)} });`,
     'export default Object.freeze({ ...plugin, descriptor });',
   ].join('\n');
-  const made = await bundle({
+  const bundling: BundleRequest = {
     checkout: request.checkout,
     entries: { plugin: stamp },
     replace: new Map([[stamp, text]]),
     kind: 'plugin',
     outside,
+  };
+  const made = await bundle(bundling);
+  const bytes = toUtf8(forOlderSandboxes(made.files.get('plugin.mjs') ?? ''));
+  const plugin = { name: subject.name, version: subject.version, bytes };
+  const { descriptor, file, checked } = await examine(plugin, request).catch(async (thrown: unknown) => {
+    throw await forAuthor(thrown, bundling, request.directory);
   });
-  const code = made.files.get('plugin.mjs') ?? '';
-  const plugin = await loadPlugin(code, entry);
-  const descriptor = descriptorFile(plugin, entry, request.onNote);
-  const expected = `@hypersync/mechanism-${plugin.descriptor.id}`;
-  if (expected !== subject.name) {
-    throw new HyperSyncError(
-      codes.invalidPackageSource,
-      `${entry} describes the mechanism ${plugin.descriptor.id}, but its package is ${subject.name}.`,
-    );
-  }
-  if (request.entry !== undefined) checkCatalogEntry(plugin, request.entry, entry);
   const libraries = await buildLibraries({
     ...request,
     outside,
@@ -88,12 +102,68 @@ export async function buildPlugin(request: BuildRequest): Promise<BuiltArtifact>
   });
   const modules = made.modules.filter((id) => id !== stamp);
   const files = filesWithLibraries(request, subject, modules, libraries);
-  files.set('plugin.mjs', toUtf8(code));
-  files.set('descriptor.json', descriptor);
-  return finish(
-    { kind: 'plugin', ...subject, mechanism: plugin.descriptor.id, interface: plugin.descriptor.interfaceVersion },
-    files,
-  );
+  files.set('plugin.mjs', bytes);
+  files.set('descriptor.json', file);
+  const about = {
+    kind: 'plugin',
+    ...subject,
+    mechanism: descriptor.id,
+    interface: descriptor.interfaceVersion,
+  } as const;
+  return { ...(await finish(about, files)), checked };
+}
+
+/** The sandboxes of releases up to 0.4.0 refuse a plugin with this text, even in a comment or a string. */
+const IMPORT_TEXT = /\bimport(?=(?:\s|\/\*[\s\S]*?\*\/|\/\/[^\n\r\u2028\u2029]*)*[(.])/g;
+
+/** Spells that text with an escape, which means the same in strings and names. The bundle has no real import. */
+function forOlderSandboxes(code: string): string {
+  return code.replaceAll(IMPORT_TEXT, String.raw`i\u006dport`);
+}
+
+/** Reads the plugin's descriptor in the sandbox, and checks the plugin there unless it has passed before. */
+async function examine(
+  plugin: PluginModule,
+  { sandbox, directory, entry, settings, passed, onNote }: PluginRequest,
+): Promise<{ readonly descriptor: Descriptor; readonly file: Uint8Array; readonly checked: string }> {
+  const path = join(directory, 'src', 'index.ts');
+  const descriptor = await loadDescriptor(sandbox, plugin, path);
+  const file = descriptorFile(descriptor, path, onNote);
+  if (`@hypersync/mechanism-${descriptor.id}` !== plugin.name) {
+    throw new HyperSyncError(
+      codes.invalidPackageSource,
+      `${path} describes the mechanism ${descriptor.id}, but its package is ${plugin.name}.`,
+    );
+  }
+  if (entry !== undefined)
+    await checkCatalogEntry(sandbox, { ...plugin, guarantee: descriptor.guarantee }, entry, path);
+  const checked = checkDigest(plugin, settings);
+  if (passed?.has(checked) !== true) await runCheck(sandbox, plugin, settings);
+  return { descriptor, file, checked };
+}
+
+const SANDBOX_FAULTS: ReadonlySet<string> = new Set([
+  codes.pluginLoadFailed,
+  codes.pluginViolatedInterface,
+  codes.pluginTimeout,
+  codes.pluginTerminated,
+  codes.pluginCheckFailed,
+]);
+
+/** Rewrites an error of the sandbox, which addresses an operator, with the place in the sources. */
+async function forAuthor(thrown: unknown, bundling: BundleRequest, directory: string): Promise<unknown> {
+  if (!isHyperSyncError(thrown) || !SANDBOX_FAULTS.has(thrown.code)) return thrown;
+  const { maps } = await bundle({ ...bundling, maps: true });
+  const place = sourcePlace(stackOf(thrown), maps.get('plugin.mjs')!, directory);
+  const message =
+    place === null
+      ? `${thrown.message} Its source is ${join(directory, 'src', 'index.ts')}.`
+      : thrown.message.replace(/plugin\.mjs:\d+:\d+\.$/, () => `${place}.`);
+  const code = thrown.code === codes.pluginLoadFailed ? codes.packageNotSelfContained : thrown.code;
+  return new HyperSyncError(code, message, {
+    details: thrown.details,
+    hint: 'Correct the plugin, and build again. A plugin and its libraries run without a clock, randomness, code generation, or the globals of Node.js and browsers.',
+  });
 }
 
 /**

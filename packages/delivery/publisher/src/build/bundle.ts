@@ -1,14 +1,17 @@
 import { builtinModules, isBuiltin } from 'node:module';
-import { join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { codes, HyperSyncError, LIMITS, readUserText, type JsonObject } from '@hypersync/base';
-import type { CodeSplittingOptions, InputOptions, Plugin } from 'rolldown';
+import type { CodeSplittingOptions, InputOptions, OutputOptions, Plugin, RolldownOutput } from 'rolldown';
 import { rewriteBuiltinImports } from './builtin-imports.ts';
+import { importPlace } from './source-place.ts';
 
 /** The output of one bundler run: code by file name, and the absolute paths of the source modules. */
 export interface Bundle {
   readonly files: ReadonlyMap<string, string>;
   readonly modules: readonly string[];
+  /** The source maps as JSON, with absolute paths, by file name. They are made only on request. */
+  readonly maps: ReadonlyMap<string, string>;
 }
 
 export interface BundleRequest {
@@ -44,6 +47,8 @@ export interface BundleRequest {
   readonly outside?: boolean;
   /** The specifiers that a program imports at run time instead of bundling them. */
   readonly external?: ReadonlySet<string>;
+  /** Whether to make source maps, which does not change the code. @default false */
+  readonly maps?: boolean;
 }
 
 /** Optional dependencies that are left out. Loading one fails as it would if it were not installed. */
@@ -107,7 +112,7 @@ function importsFrom(checkout: string): Plugin {
  */
 export async function bundle(request: BundleRequest): Promise<Bundle> {
   const { rolldown } = await import('rolldown');
-  const problems: string[] = [];
+  const unresolved: string[] = [];
   const build = await rolldown({
     cwd: request.checkout,
     input: { ...request.entries },
@@ -116,7 +121,7 @@ export async function bundle(request: BundleRequest): Promise<Bundle> {
     ...(request.outside === true && OUTSIDE_OPTIONS),
     external: anyOf(externalIds(request).filter((id) => !(id in UNUSED))),
     onLog: (_level, log) => {
-      if (log.code === 'UNRESOLVED_IMPORT') problems.push(stripVTControlCharacters(log.message));
+      if (log.code === 'UNRESOLVED_IMPORT') unresolved.push(importText([log.id ?? ''], log.exporter ?? ''));
     },
     plugins: [
       request.outside === true && importsFrom(request.checkout),
@@ -156,6 +161,7 @@ export async function bundle(request: BundleRequest): Promise<Bundle> {
       }),
       // The licenses of bundled libraries require their notices to be kept.
       comments: { legal: true },
+      ...(request.maps === true && SOURCE_MAP_OPTIONS),
     });
     const { output } = await generating.catch((cause: Error) => {
       throw new HyperSyncError(codes.bundlingFailed, stripVTControlCharacters(cause.message), {
@@ -163,19 +169,49 @@ export async function bundle(request: BundleRequest): Promise<Bundle> {
         hint: 'Correct the source file that the message names, and build again.',
       });
     });
-    const files = new Map<string, string>();
-    const modules = new Set<string>();
-    for (const item of output) {
-      if (item.type !== 'chunk') throw refusal(`rolldown made the asset ${item.fileName}; only code is expected.`);
-      files.set(item.fileName, item.code);
-      for (const id of item.moduleIds) modules.add(id);
-    }
-    for (const [name, text] of files) problems.push(...(await remainingImports(name, text, files, request)));
-    if (problems.length > 0) throw refusal(problems.slice(0, 5).join('; '));
-    return { files: new Map([...files].sort(([a], [b]) => (a < b ? -1 : 1))), modules: [...modules].sort() };
+    if (unresolved.length > 0) throw notInstalled(unresolved);
+    return await bundleOf(output, request);
   } finally {
     await build.close();
   }
+}
+
+const SOURCE_MAP_OPTIONS: OutputOptions = {
+  sourcemap: 'hidden',
+  sourcemapPathTransform: (source, mapPath) => resolve(dirname(mapPath), source),
+};
+
+async function bundleOf(output: RolldownOutput['output'], request: BundleRequest): Promise<Bundle> {
+  const files = new Map<string, string>();
+  const maps = new Map<string, string>();
+  const modules = new Set<string>();
+  for (const item of output) {
+    if (request.maps === true && item.fileName.endsWith('.map')) continue;
+    if (item.type !== 'chunk') throw refusal(`rolldown made the asset ${item.fileName}; only code is expected.`);
+    files.set(item.fileName, item.code);
+    if (item.map) maps.set(item.fileName, item.map.toString());
+    for (const id of item.moduleIds) modules.add(id);
+  }
+  const made = { files: new Map([...files].sort(([a], [b]) => (a < b ? -1 : 1))), modules: [...modules].sort(), maps };
+  const problems: string[] = [];
+  for (const [name, text] of files) problems.push(...(await remainingImports(name, text, made, request)));
+  if (problems.length > 0) throw refusal(problems.slice(0, 5).join('; '));
+  return made;
+}
+
+function importText(modules: readonly string[], specifier: string): string {
+  const place = importPlace(modules, specifier);
+  return place === null ? specifier : `${specifier} (at ${place})`;
+}
+
+function notInstalled(imports: readonly string[]): HyperSyncError {
+  return new HyperSyncError(
+    codes.packageNotSelfContained,
+    `Cannot bundle, because these imports are not installed: ${imports.slice(0, 5).join('; ')}.`,
+    {
+      hint: 'Install the package with npm install in the folder that imports it, or correct its name, and build again.',
+    },
+  );
 }
 
 /** Returns a pattern for exactly these texts. It spares the bundler a call into JavaScript for every import. */
@@ -201,7 +237,7 @@ function codeSplitting({ chunks, kind, together = [] }: BundleRequest): boolean 
 async function remainingImports(
   name: string,
   text: string,
-  files: ReadonlyMap<string, string>,
+  { files, modules }: Bundle,
   request: BundleRequest,
 ): Promise<string[]> {
   const { parseSync } = await import('rolldown/utils');
@@ -213,7 +249,7 @@ async function remainingImports(
   if (request.kind === 'plugin') {
     const found = [...static_, ...reexported.filter((value) => value !== undefined), ...dynamic];
     if (module.importMetas.length > 0) found.push('import.meta');
-    return found.map((specifier) => `${name} still imports ${specifier}`);
+    return found.map((specifier) => `${name} still imports ${importText(modules, specifier.replaceAll('"', ''))}`);
   }
   const literal = dynamic.flatMap((source) => /^['"](.+)['"]$/.exec(source)?.[1] ?? []);
   const external = new Set(externalIds(request));

@@ -1,30 +1,65 @@
-import { canonicalJson, codes, HyperSyncError, toUtf8, type JsonValue } from '@hypersync/base';
+/** @file Loads a built plugin in the sandbox, and checks it there. */
+import { hash } from 'node:crypto';
+import {
+  canonicalJson,
+  codes,
+  fromUtf8,
+  HyperSyncError,
+  isHyperSyncError,
+  toUtf8,
+  type JsonValue,
+} from '@hypersync/base';
+import {
+  AbiWriter,
+  decodeProblems,
+  decodeValue,
+  encodeConfig,
+  type ConfigProblem,
+  type Descriptor,
+} from '@hypersync/interface';
 import type { CatalogEntry } from '@hypersync/manifest';
 import { readDescriptor, unknownCapabilities, type SignedDescriptor } from '@hypersync/manifest/descriptor';
+import { checkPlugin, NEWEST_FEATURE_VERSION, type Realm } from '@hypersync/sandbox';
+import type { OpenWorker } from './plugin-sandbox.ts';
 
-/** The members of a plugin that the publisher reads. */
+/** The bundle of a plugin. */
 export interface PluginModule {
-  readonly descriptor: { readonly id: string; readonly interfaceVersion: string; readonly guarantee: string };
-  readonly validateConfig?: (
-    config: CatalogEntry['defaults'],
-    nodes: number,
-  ) => readonly { readonly key: string; readonly reason: string }[];
+  /** How errors name it. */
+  readonly name: string;
+  readonly version: string;
+  readonly bytes: Uint8Array;
+}
+
+/** What the catalog says about how a plugin runs. */
+export type PluginSettings = Pick<CatalogEntry, 'defaults' | 'profile'>;
+
+async function inRealm<T>(open: OpenWorker, plugin: PluginModule, use: (realm: Realm) => Promise<T>): Promise<T> {
+  const realm = await open().open(plugin.name, plugin.bytes);
+  try {
+    return await use(realm);
+  } finally {
+    await realm.release(new HyperSyncError(codes.clusterStopped, 'The publisher has read the plugin.'));
+  }
 }
 
 /**
- * Evaluates the bundle of the plugin whose source is `path`.
- * @throws HS-1708 if that fails.
+ * Returns the descriptor that a plugin exports. It has not been validated.
+ * @throws HS-2008 if the plugin cannot be loaded, or HS-1713 if the descriptor cannot leave the sandbox.
  */
-export async function loadPlugin(code: string, path: string): Promise<PluginModule> {
+export async function loadDescriptor(open: OpenWorker, plugin: PluginModule, path: string): Promise<Descriptor> {
   try {
-    const url = `data:text/javascript;base64,${Buffer.from(code).toString('base64')}`;
-    return ((await import(url)) as { readonly default: PluginModule }).default;
+    const reply = await inRealm(open, plugin, (realm) => realm.call('descriptor', new Uint8Array()));
+    return decodeValue(reply) as unknown as Descriptor;
   } catch (thrown) {
-    // The cause is left out because its stack contains the whole bundle as a URL.
-    throw new HyperSyncError(codes.packageNotSelfContained, `${path} fails when it is loaded: ${String(thrown)}`, {
-      hint: 'Correct the code that runs at the top level of the module.',
-    });
+    if (!isHyperSyncError(thrown) || thrown.code !== codes.pluginViolatedInterface) throw thrown;
+    throw descriptorRefusal(`The descriptor of ${path} is not plain data, or nests too deeply. ${thrown.message}`);
   }
+}
+
+function descriptorRefusal(message: string): HyperSyncError {
+  return new HyperSyncError(codes.invalidPackageSource, message, {
+    hint: 'Correct the descriptor, because no host would load this plugin. Its type is Descriptor in @hypersync/interface.',
+  });
 }
 
 /**
@@ -32,31 +67,29 @@ export async function loadPlugin(code: string, path: string): Promise<PluginModu
  * is only noted.
  * @throws HS-1713 if a host would refuse it.
  */
-export function descriptorFile(
-  { descriptor }: PluginModule,
-  path: string,
-  onNote?: (note: string) => void,
-): Uint8Array {
+export function descriptorFile(descriptor: Descriptor, path: string, onNote?: (note: string) => void): Uint8Array {
   const source = `The descriptor of ${path}`;
-  const refusal = (message: string): HyperSyncError =>
-    new HyperSyncError(codes.invalidPackageSource, message, {
-      hint: 'Correct the descriptor, because no host would load this plugin. Its type is Descriptor in @hypersync/interface.',
-    });
-  if (!survivesJson(descriptor))
-    throw refusal(`${source} has a value that is not plain data, such as a function or Infinity.`);
+  if (!survivesJson(descriptor as unknown as JsonValue))
+    throw descriptorRefusal(`${source} has a value that is not plain data, such as a function or Infinity.`);
 
   const bytes = toUtf8(`${JSON.stringify(descriptor, null, 2)}\n`);
   let checked: SignedDescriptor;
   try {
     checked = readDescriptor(bytes, source);
   } catch (thrown) {
-    throw refusal((thrown as Error).message);
+    throw descriptorRefusal((thrown as Error).message);
   }
 
   for (const { key, nearest } of unknownCapabilities(checked.descriptor)) {
     const suggestion = nearest === null ? '' : `; did you mean "${nearest}"?`;
     onNote?.(
       `${descriptor.id} declares the unknown capability ${JSON.stringify(key)}, which hosts ignore${suggestion}`,
+    );
+  }
+  const { maxFeatureVersion = 0 } = descriptor.capabilities;
+  if (maxFeatureVersion > NEWEST_FEATURE_VERSION) {
+    onNote?.(
+      `${descriptor.id} declares maxFeatureVersion ${maxFeatureVersion}, but the newest feature version is ${NEWEST_FEATURE_VERSION}; for a new message or record, raise formats.max in the descriptor instead`,
     );
   }
   return bytes;
@@ -75,15 +108,52 @@ function survivesJson(value: JsonValue): boolean {
  * Checks a plugin against its catalog entry. A mismatch would fail the self-test of every installation of its tiers.
  * @throws HS-1713.
  */
-export function checkCatalogEntry(plugin: PluginModule, entry: CatalogEntry, path: string): void {
+export async function checkCatalogEntry(
+  open: OpenWorker,
+  plugin: PluginModule & Pick<Descriptor, 'guarantee'>,
+  entry: CatalogEntry,
+  path: string,
+): Promise<void> {
   const refusal = (message: string): HyperSyncError =>
     new HyperSyncError(codes.invalidPackageSource, `${path} ${message}.`, {
       hint: 'Correct the plugin or its mechanism.yaml.',
     });
-  const { guarantee } = plugin.descriptor;
+  const { guarantee } = plugin;
   if (guarantee !== entry.guarantee)
     throw refusal(`declares the guarantee ${guarantee}, but its catalog entry says ${entry.guarantee}`);
-  if (typeof plugin.validateConfig !== 'function') throw refusal('exports a plugin without validateConfig');
-  const [problem] = plugin.validateConfig(entry.defaults, entry.profile.minNodes);
+  const [problem] = await problemsOf(open, plugin, entry);
   if (problem !== undefined) throw refusal(`rejects ${problem.key} in the default configuration: ${problem.reason}`);
+}
+
+async function problemsOf(
+  open: OpenWorker,
+  plugin: PluginModule,
+  { defaults, profile }: PluginSettings,
+): Promise<readonly ConfigProblem[]> {
+  const request = new AbiWriter(1024 * 1024);
+  encodeConfig(request, defaults, profile.minNodes);
+  return decodeProblems(await inRealm(open, plugin, (realm) => realm.call('validateConfig', request.written())));
+}
+
+/**
+ * Runs the sandbox's check. Without settings that it accepts, the plugin runs with its own defaults, and `publish`
+ * reports the settings for each tier.
+ * @throws The errors of `checkPlugin`.
+ */
+export async function runCheck(open: OpenWorker, plugin: PluginModule, settings: PluginSettings | null): Promise<void> {
+  const isAccepted = settings !== null && (await problemsOf(open, plugin, settings)).length === 0;
+  const given = isAccepted ? { config: settings.defaults, nodes: settings.profile.minNodes } : { config: {} };
+  await checkPlugin(open(), { name: plugin.name, module: plugin.bytes, ...given });
+}
+
+/** Returns a digest of what decides the result of a check. The version, which `build` stamps last, is no part of it. */
+export function checkDigest({ bytes, version }: PluginModule, settings: PluginSettings | null): string {
+  const code = fromUtf8(bytes);
+  const stamp = `version: ${JSON.stringify(version)}`;
+  const at = code.lastIndexOf(stamp);
+  const unstamped = at < 0 ? code : code.slice(0, at) + code.slice(at + stamp.length);
+  return hash(
+    'sha256',
+    canonicalJson([unstamped, settings?.defaults ?? null, settings?.profile.minNodes ?? null] as JsonValue),
+  );
 }

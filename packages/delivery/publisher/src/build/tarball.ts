@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { constants, gzipSync } from 'node:zlib';
 import { codes, HyperSyncError, sha512Hex } from '@hypersync/base';
 import type { ArtifactFile } from '@hypersync/manifest';
+import { create, Parser } from 'tar';
 import { writeFiles } from './write-files.ts';
 
 /** An npm package tarball, in which every file is under `package/`. */
@@ -18,7 +19,6 @@ export interface Tarball {
  * operating system in the gzip header.
  */
 export async function packTarball(files: ReadonlyMap<string, Uint8Array>): Promise<Tarball> {
-  const { create } = await import('tar');
   const paths = [...files.keys()].sort();
   for (const path of paths) checkName(path);
   const stage = mkdtempSync(join(tmpdir(), 'hyper-publish-'));
@@ -54,4 +54,15 @@ function gzip(bytes: Uint8Array): Uint8Array {
   const zipped = gzipSync(bytes, { level: constants.Z_BEST_COMPRESSION });
   zipped[9] = 255;
   return zipped;
+}
+
+/** Returns the `plugin.mjs` of a plugin's tarball. */
+export function pluginModuleIn(tarball: Uint8Array): Buffer {
+  const chunks: Buffer[] = [];
+  const parser = new Parser({
+    filter: (path) => path === 'package/plugin.mjs',
+    onReadEntry: (entry) => entry.on('data', (chunk) => chunks.push(chunk)),
+  });
+  parser.end(Buffer.from(tarball));
+  return Buffer.concat(chunks);
 }

@@ -27,6 +27,7 @@ import { catalogEntries } from './catalog-entries.ts';
 import { changeCatalog, type ChangeOptions, type ChangeResult } from './change-catalog.ts';
 import { namedVersions } from './named-versions.ts';
 import { chosen, named } from './package-names.ts';
+import { checkBuilds, withCheckedUpgrades } from './publish-checks.ts';
 import { withNamedRelease } from './publish-named.ts';
 import { checkFileNames, signVersion, unsignedVersion } from './sign-build.ts';
 
@@ -63,7 +64,7 @@ export interface PublishOptions extends ChangeOptions {
 /**
  * Signs and publishes the workspace's builds as a release, and renews expiring metadata. It is idempotent.
  * @throws HS-1703 if a published version would change, HS-1712 if no tier would be complete, HS-1791 if the channel
- * cannot take the release, or HS-1792 if a plugin rejects its settings.
+ * cannot take the release, HS-1792 if a plugin rejects its settings, or HS-2099 if it fails a check.
  */
 export async function publish(
   workspace: Workspace,
@@ -88,6 +89,7 @@ export async function publish(
     const fresh = builds
       .filter((build) => isNew(build, builds, before, note))
       .map((build) => withTarball(workspace, build));
+    await checkBuilds(fresh, (build) => entries.ofBuild(build));
     const ids = fresh.map((build) => `${build.name}@${build.version}`);
     if (!dryRun && ids.length > 0)
       workspace.onProgress({ step: 'sign', detail: ids.length > 3 ? `${ids.length} packages` : ids.join(', ') });
@@ -111,6 +113,7 @@ export async function publish(
     const stable = stableRelease(draft.state);
     // A dry run shows what the tiers lack instead, unless nothing is built at all.
     if (stable === null && (!dryRun || builds.length === 0)) throw noCompleteTier(draft, catalog);
+    draft = await withCheckedUpgrades(draft, before);
     if (options.required === true && stable !== null) draft = withRequiredRelease(draft, before, options);
     const policy = evidencePolicy(keyring.records, readSigstore(workspace.directory)?.settings ?? null);
     for (const detail of unconfiguredEvidence(policy, stable === null ? [] : tiersOf(stable))) note(detail);
@@ -225,10 +228,8 @@ export async function promote(
     const entries = catalogEntries(workspace, [], options.catalog);
     const versions = wanted.map(({ entry }) => entry);
     const note = (detail: string): void => workspace.onProgress({ step: 'note', detail });
-    return {
-      ...withNamedRelease(draft, { stage: 'stable', dropFixes: what.dropFixes, versions, entries, before, note }),
-      catalog: entries.catalog,
-    };
+    const request = { stage: 'stable', dropFixes: what.dropFixes, versions, entries, before, note } as const;
+    return { ...(await withCheckedUpgrades(withNamedRelease(draft, request), before)), catalog: entries.catalog };
   });
 }
 

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { tierName, type TierId } from '@hypersync/manifest';
-import { Parser } from 'tar';
+import { pluginModuleIn } from '../build/tarball.ts';
 import { isQuarantined } from '../tree/catalog-state.ts';
 import { packagePath } from '../tree/npm-metadata.ts';
 import { readListed, type Draft } from './draft.ts';
@@ -55,7 +55,9 @@ export function checkSettings(draft: Draft, lineup: Lineup, base: Lineup | null)
     const known = isKnown ? distinctSettings(base, old) : new Map<string, never>();
     const settings = [...distinctSettings(lineup, plugin)].filter(([key]) => !known.has(key)).map(([, value]) => value);
     if (settings.length === 0 || isQuarantined(draft.state, name, version)) return [];
-    const code = pluginCode(readListed(draft, packagePath(name, version, 'tgz'), tarball.sha512));
+    const code = pluginModuleIn(readListed(draft, packagePath(name, version, 'tgz'), tarball.sha512)).toString(
+      'base64',
+    );
     return [{ id: `${name}@${version}`, code, nodes: plugin.placement.profile.minNodes, settings }];
   });
   const lines = run(trials).map(
@@ -76,17 +78,6 @@ function distinctSettings(
     });
   // The lowest tier that has a configuration stands for it.
   return new Map(entries.toReversed());
-}
-
-/** Returns a package's `plugin.mjs` in base64. */
-function pluginCode(tarball: Uint8Array): string {
-  const chunks: Buffer[] = [];
-  const parser = new Parser({
-    filter: (path) => path === 'package/plugin.mjs',
-    onReadEntry: (entry) => entry.on('data', (chunk) => chunks.push(chunk)),
-  });
-  parser.end(Buffer.from(tarball));
-  return Buffer.concat(chunks).toString('base64');
 }
 
 function run(trials: readonly Trial[]): readonly Rejection[] {

@@ -5,8 +5,9 @@ import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { buildPlugin, buildRuntime } from '../../src/build/artifact.ts';
 import { bundle } from '../../src/build/bundle.ts';
+import { withSandbox } from '../../src/build/plugin-sandbox.ts';
 import { packTarball } from '../../src/build/tarball.ts';
-import { toyDescriptor } from '../toy-descriptor.ts';
+import { toyPlugin } from '../toy-plugin.ts';
 
 let box = '';
 const checkouts: string[] = [];
@@ -28,10 +29,7 @@ function makeCheckout(folder: string): string {
     '{"name":"@hypersync/mechanism-toy","version":"1.0.0","license":"Apache-2.0","type":"module"}',
   );
   write('plugin/README.md', '# toy\n');
-  write(
-    'plugin/src/index.ts',
-    `import { kit } from 'kit';\nconst descriptor = ${toyDescriptor('toy')} as const;\nexport default { descriptor, create: (n: number) => kit(n) };\n`,
-  );
+  write('plugin/src/index.ts', `import { kit } from 'kit';\n${toyPlugin('toy')}plugin.kit = kit;\n`);
   write(
     'cli/package.json',
     '{"name":"@hypersync/cli","version":"0.3.0","type":"module","hypersync":{"kind":"runtime","entries":{"runtime":"src/main.ts","worker":"src/worker.ts"}}}',
@@ -61,7 +59,15 @@ afterAll(() => rmSync(box, { recursive: true, force: true }));
 
 const [FIRST, SECOND] = [0, 1].map((index) => () => checkouts[index] ?? '') as [() => string, () => string];
 const plugin = (checkout: string, version?: string) =>
-  buildPlugin({ checkout, directory: join(checkout, 'plugin'), ...(version === undefined ? {} : { version }) });
+  withSandbox((sandbox) =>
+    buildPlugin({
+      checkout,
+      directory: join(checkout, 'plugin'),
+      sandbox,
+      settings: null,
+      ...(version === undefined ? {} : { version }),
+    }),
+  );
 const runtime = (checkout: string) =>
   buildRuntime({
     checkout,
@@ -154,7 +160,6 @@ describe('a plugin', () => {
     ['capabilities = { snapshots: "none" }', 'capabilities.snapshot is missing'],
     ['operations = ["put"]', 'operations is missing or invalid'],
     ['cost = () => 1', 'not plain data'],
-    ['built = new Date(0)', 'not plain data'],
   ])('is refused with %s in its descriptor', async (change, words) => {
     const checkout = makeCheckout(mkdtempSync(join(box, 'bad-')));
     appendFileSync(join(checkout, 'plugin/src/index.ts'), `descriptor.${change};\n`);

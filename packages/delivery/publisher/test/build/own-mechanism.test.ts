@@ -4,6 +4,7 @@ import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileS
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { buildPackages, ownCheckout, publish, readBuilds, type ProgressEvent } from '../../src/index.ts';
+import { storeBuild } from '../../src/builds.ts';
 import { cycloneDxViolations } from './cyclonedx.ts';
 import { replaceIn, writeSequencer } from '../mechanism-folder.ts';
 import { runCli } from '../run-cli.ts';
@@ -52,8 +53,19 @@ describe('a mechanism in a folder outside the checkout', () => {
     expect((await runCli(vendor, ['recover'])).stderr.match(/catalog\/\S+/g)).toEqual(['catalog/sequencer.json']);
   });
 
-  it('asks for a new runtime only when its entry changes', async () => {
-    const notes = () => events.filter(({ step }) => step === 'note').map(({ detail }) => detail);
+  const notes = () => events.filter(({ step }) => step === 'note').map(({ detail }) => detail);
+
+  it('does not ask a vendor with a current runtime for a new one', async () => {
+    await build();
+    expect(notes()).toEqual([]);
+  });
+
+  it('asks for a new runtime in place of an old one, only when its entry changes', async () => {
+    const runtime = readBuilds(vendor.workspace).find(({ kind }) => kind === 'runtime')!;
+    storeBuild(vendor.workspace, {
+      ...runtime,
+      files: runtime.files.filter(({ path }) => !path.includes('release-index')),
+    });
     await build();
     await build();
     expect(notes()).toEqual([expect.stringContaining('hyper-publish build runtime')]);

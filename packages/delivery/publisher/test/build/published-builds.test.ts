@@ -5,7 +5,7 @@ import { publish, readBuilds, rotateKeys, runPublisher } from '../../src/index.t
 import { checkOutput } from '../output-schema.ts';
 import { readTree, vendorThat, type VendorBox } from '../test-vendor.ts';
 
-const CHANGE = 'globalThis.changed = 1;\n';
+const CHANGE = 'plugin.changed = 1;\n';
 
 let vendor: VendorBox;
 beforeEach(async () => {

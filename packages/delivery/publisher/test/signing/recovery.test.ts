@@ -270,7 +270,7 @@ describe('if the served tree is lost', () => {
   test('a lost version can be published again only with the same bytes', async () => {
     await workAfterBackup();
     await succeed('recover', '--lost', '--seen', path('host'));
-    vendor.addMechanism('gossip', 'globalThis.changed = 1;\n');
+    vendor.addMechanism('gossip', 'plugin.changed = 1;\n');
     await vendor.build('1.1.0', ['gossip']);
     expect(await run('publish')).toMatchObject(refused('HS-1703.*before the tree was lost'));
     vendor.addMechanism('gossip');

@@ -9,6 +9,9 @@ import { FastForwardTime } from './fast-forward-time.ts';
 import { agree } from './self-test-checks.ts';
 import { startClusterIn } from './start-cluster.ts';
 
+/** A single member sends no message, so it would leave a plugin's receiving code untested. */
+const MIN_NODES = 2;
+
 /** The self-test result of one mechanism. */
 export interface MechanismResult {
   readonly mechanism: string;
@@ -94,7 +97,7 @@ interface Lane {
 async function testMechanism(lane: Lane, mechanism: string): Promise<MechanismResult> {
   const started = performance.now();
   const { entry, descriptor } = lane.host.plugin(mechanism);
-  const nodes = Math.max(entry.profile.minNodes, descriptor.faults.minNodes, 1);
+  const nodes = Math.max(entry.profile.minNodes, descriptor.faults.minNodes, MIN_NODES);
   const base = { mechanism, version: entry.version, guarantee: descriptor.guarantee, nodes };
   try {
     const decided = await agreement(lane, mechanism, nodes);

@@ -38,6 +38,7 @@ export async function preflight(
   const problem = current === null ? null : await next.kind.fitProblem(current, next);
   if (problem !== null) throw new HyperSyncError(codes.migrationNotPossible, problem);
   const entries = current === null ? null : await current.kind.entriesToImport(current, next);
-  await preloader.preload(plugin, epoch, { keepsLog: current !== null && canContinueWith(current, epoch) });
+  const keepsLog = current !== null && canContinueWith(current, epoch);
+  await preloader.preload(plugin, epoch, { keepsLog, current: current?.genesis.epoch });
   if (entries !== null) await preloader.requireImport(plugin, epoch, entries);
 }

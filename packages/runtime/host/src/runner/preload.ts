@@ -1,9 +1,12 @@
+import { isDeepStrictEqual } from 'node:util';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
-import { AbiWriter, encodeInit, type Inheritance, type KeyedValues, type MechanismInit } from '@hypersync/interface';
-import type { Realm } from '@hypersync/sandbox';
+import type { Inheritance, KeyedValues, MechanismInit } from '@hypersync/interface';
+import { hasFeature } from '@hypersync/kv-model';
+import { rehearse, type Realm } from '@hypersync/sandbox';
 import type { Disk } from '@hypersync/storage';
 import type { Epoch } from '../epoch/epoch.ts';
+import { featureVersionOf, mechanismConfigOf } from '../epoch/features.ts';
 import { importError, importState, inheritedBytes } from '../epoch/state-import.ts';
 import { kindOf } from '../epoch-kinds/kind-of.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
@@ -24,12 +27,18 @@ interface PreloadedRealm {
   /** The state for which the realm has room. */
   readonly stateBytes: number;
   readonly opening: Promise<Realm>;
-  /** The warm-up run in this realm, once it has started. */
-  warmUp: Promise<unknown> | null;
+  /** The checks and warm-ups that have started in this realm, by their purpose, settings and versions. */
+  readonly rehearsals: Map<string, Promise<void>>;
+}
+
+export interface PreloadOptions {
+  readonly keepsLog?: boolean;
+  /** The epoch that this node runs. Without it, the next epoch runs as the cluster does already. */
+  readonly current?: Epoch | undefined;
 }
 
 /**
- * Loads and warms up the next epoch's mechanism and creates its log while the current epoch still serves. Clients are
+ * Loads and checks the next epoch's mechanism and creates its log while the current epoch still serves. Clients are
  * blocked during the switch, so it must not wait for the disk or the JIT compiler. The next epoch then uses the
  * preloaded realm and log.
  */
@@ -52,19 +61,21 @@ export class Preloader {
    * Preloads the realm and the log. Concurrent calls are expected, because every node that is asked to migrate asks all
    * members.
    *
-   * @throws HS-2007 to HS-2011 if the plugin fails.
+   * @throws HS-2007 to HS-2011 if the plugin fails, or HS-2099 if it fails its check.
    * @throws HS-2015 if it rejects the configuration.
    * @throws HS-2024 to HS-2027 if the log cannot be created.
    */
-  async preload(plugin: AdmittedPlugin, epoch: Epoch, { keepsLog = false } = {}): Promise<void> {
+  async preload(
+    plugin: AdmittedPlugin,
+    epoch: Epoch,
+    { keepsLog = false, current }: PreloadOptions = {},
+  ): Promise<void> {
     // The request arrived after the migration had finished.
     if (epoch.number <= this.#running) return;
     await this.#reserve(plugin, async () => {
       const preloaded = await this.#preloadRealm(plugin, epoch);
-      await this.#discardOnError(
-        preloaded,
-        (preloaded.warmUp ??= preloaded.opening.then((realm) => realm.call('rehearse', warmUpRequest(epoch)))),
-      );
+      const purpose = current === undefined || runsAlike(current, epoch) ? 'warm-up' : 'check';
+      await this.#discardOnError(preloaded, rehearseOnce(preloaded, epoch, purpose));
     });
     // Create a log only for the next epoch, so that a peer cannot fill the disk by naming others.
     if (!keepsLog && epoch.number === this.#running + 1) await this.#preloadDisk(epoch.number);
@@ -157,7 +168,12 @@ export class Preloader {
     const isReusable = last?.plugin === plugin && last.stateBytes >= stateBytes;
     const preloaded = isReusable
       ? last
-      : { plugin, stateBytes, opening: this.#deps.openRealm(plugin, stateBytes), warmUp: null };
+      : {
+          plugin,
+          stateBytes,
+          opening: this.#deps.openRealm(plugin, stateBytes),
+          rehearsals: new Map<string, Promise<void>>(),
+        };
     this.#realm = preloaded;
     // Avoid an unhandled rejection before the promise is awaited below.
     preloaded.opening.catch(() => {});
@@ -202,10 +218,23 @@ export class Preloader {
   }
 }
 
-function warmUpRequest(epoch: Epoch): Uint8Array {
-  const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, 4096);
-  encodeInit(writer, initOf(epoch), new Map());
-  return writer.written();
+/** Whether two epochs have the same mechanism, settings and format, as they do when only the members change. */
+function runsAlike(a: Epoch, b: Epoch): boolean {
+  const [one, other] = [initOf(a), initOf(b)];
+  return a.mechanism === b.mechanism && one.format === other.format && isDeepStrictEqual(one.config, other.config);
+}
+
+function rehearseOnce(preloaded: PreloadedRealm, epoch: Epoch, purpose: 'check' | 'warm-up'): Promise<void> {
+  const { plugin, opening, rehearsals } = preloaded;
+  const featureVersion = featureVersionOf(epoch);
+  const isPassed = hasFeature(featureVersion, 'featureVersionInInit') && plugin.predatesFeatureVersion !== true;
+  const plain = initOf(epoch);
+  const config = mechanismConfigOf({ ...epoch, config: plain.config as Epoch['config'] });
+  const init = { ...plain, config, ...(isPassed && { featureVersion }) };
+  const key = JSON.stringify([purpose, config, featureVersion, init.format]);
+  const rehearsal = rehearsals.get(key) ?? opening.then((realm) => rehearse(realm, init, purpose));
+  rehearsals.set(key, rehearsal);
+  return rehearsal;
 }
 
 function initOf({ number, members, config }: Epoch): MechanismInit {

@@ -17,9 +17,9 @@ import {
   type MechanismPlugin,
   type Status,
 } from '@hypersync/interface';
-import { OPERATIONS, type CheckRequest } from '../abi.ts';
+import { OPERATIONS, WARM_UP_ONLY, type CheckRequest } from '../abi.ts';
 import { Build } from './check/build.ts';
-import { checkBuild, checkEpoch, checkSuccession, checkUpgrade } from './check/scenarios.ts';
+import { checkBuild, checkEpoch, checkSuccession, checkUpgrade, warmUp } from './check/scenarios.ts';
 
 /** Dispatches calls to a plugin: it decodes each request, calls the plugin and encodes the reply. */
 export class Dispatcher {
@@ -82,7 +82,10 @@ export class Dispatcher {
   #check(operation: number, bytes: Uint8Array): void {
     const open = (plugin: MechanismPlugin): Dispatcher => new Dispatcher(plugin);
     const build = new Build(this.#plugin, this.#previous === null ? 'the plugin' : 'the new build', open);
-    if (operation === OPERATIONS.rehearse) return checkEpoch(build, decodeInit(bytes).init);
+    if (operation === OPERATIONS.rehearse) {
+      const { init, image } = decodeInit(bytes);
+      return image.has(WARM_UP_ONLY) ? warmUp(build, init) : checkEpoch(build, init);
+    }
     const request = decodeValue(bytes) as unknown as CheckRequest;
     if (operation === OPERATIONS.checkBuild) return checkBuild(build, request);
     if (this.#previous === null) throw new TypeError('no previous build is loaded');

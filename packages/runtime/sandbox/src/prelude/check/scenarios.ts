@@ -28,10 +28,24 @@ const DOWNTIME = 100_000;
 const GARBAGE = [new Uint8Array(), Uint8Array.of(0xff, 0xff, 0xff)];
 
 /** Checks a build with the members, settings and versions of an epoch. */
-export function checkEpoch(build: Build, { members, config, featureVersion, format }: MechanismInit): void {
-  const versions = { ...(featureVersion !== undefined && { featureVersion }), ...(format !== undefined && { format }) };
-  const installation = { build, config };
-  checkAlone(installation, membersFor([installation], members), versions);
+export function checkEpoch(build: Build, init: MechanismInit): void {
+  const installation = { build, config: init.config };
+  checkAlone(installation, membersFor([installation], init.members), versionsIn(init));
+}
+
+/** Only gets the code that orders writes compiled. The mechanism is in use already, so nothing here is a finding. */
+export function warmUp(build: Build, init: MechanismInit): void {
+  if (build.descriptor.guarantee !== 'total-order') return;
+  const installation = { build, config: init.config };
+  try {
+    runScenario(installation, membersFor([installation], init.members), versionsIn(init), () => {});
+  } catch (thrown) {
+    if (!(thrown instanceof CheckFailure)) throw thrown;
+  }
+}
+
+function versionsIn({ featureVersion, format }: MechanismInit): Versions {
+  return { ...(featureVersion !== undefined && { featureVersion }), ...(format !== undefined && { format }) };
 }
 
 /** Checks a build in each of its formats, or in the one that the request names. */
@@ -71,7 +85,7 @@ export function checkUpgrade(next: Build, previous: Build, request: CheckRequest
     runScenario(before, members, versionsOf(featureVersion, format), (run) => {
       const { workload, members: all } = run;
       for (const member of all) run.phase(`in the upgrade of "${member.id}"`, () => run.restart(member, after));
-      run.phase('after the upgrade', () => compact(workload));
+      run.phase('in a compaction', () => compact(workload), { writes: false });
       for (const member of all) {
         run.phase(`in the rollback of "${member.id}"`, () => run.restart(member, before));
         if (member === all[0]) run.phase('with members of both builds', () => run.useEveryBuild());
@@ -89,9 +103,9 @@ function checkAlone(installation: Installation, members: readonly Voter[], versi
   for (const bytes of GARBAGE) build.describe(bytes);
   runScenario(installation, members, versions, (run) => {
     const { workload, members: all } = run;
-    run.phase('with reads and requests', () => run.useEveryBuild());
+    run.phase('with reads and requests', () => run.useEveryBuild(), { writes: false });
     run.phase('in a restart of one member', () => run.restart(all.at(-1)!, installation));
-    run.phase('after a compaction', () => compact(workload));
+    run.phase('in a compaction', () => compact(workload), { writes: false });
     run.phase('after a restart of all members', () => run.restartAll(installation));
     run.changeEpochs(installation, versions);
     run.phase('with its own operations', () => callOperations(workload, all[0]!), { writes: false });
@@ -176,6 +190,8 @@ class Run {
     if (descriptor.capabilities.stop !== 'none') {
       let state: Uint8Array = new Uint8Array();
       this.phase('at the end of an epoch', () => (state = seal(workload)), { writes: false });
+      // Without state of its own, a mechanism starts the next epoch as it started the first, unless its format rises.
+      if (!(workload instanceof Values) && versions.format === cluster.plan.format) return;
       this.phase('in the next epoch', () => startEpoch(workload, installation, versions, { kind: 'own', state }));
     }
     if (workload instanceof Values && installation.build.hasHeritage) {
@@ -194,6 +210,7 @@ function compact({ cluster }: Workload): void {
     member.saved = index;
     cluster.offer(member, { t: 'compact', index, state: encodeUtf8(`the state at ${index}`) });
   }
+  cluster.runFor(DOWNTIME);
 }
 
 /** Returns the smallest useful cluster that the settings allow. It starts with the given members. */
