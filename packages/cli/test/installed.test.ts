@@ -25,7 +25,7 @@ describe('self-test', () => {
   it('runs a cluster to agreement and reports success', async () => {
     const { code, out, err } = await program(sandboxedHost(), 'self-test', '--output', 'json');
     expect(JSON.parse(out)).toMatchObject({ ok: true, mechanisms: [{ mechanism: 'sequencer', ok: true, decided: 3 }] });
-    expect(err).toMatch(/ok {5}sequencer 1\.0\.0 \(total-order, 1 nodes\): agreed on 3 values/);
+    expect(err).toMatch(/ok {5}sequencer 1\.0\.0 \(total-order, 2 nodes\): agreed on 3 values/);
     expect(code).toBe(0);
   });
 

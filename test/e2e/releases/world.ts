@@ -59,6 +59,8 @@ export class Customer extends Host {
 }
 
 export class World implements AsyncDisposable {
+  /** The settings that any version of the vendor's own mechanism has had. */
+  readonly #ledgerSettings = new Set<string>();
   readonly vendor: VendorBox;
   readonly url: string;
   /** The anchor of an installer that was built after the first release. */
@@ -103,6 +105,9 @@ export class World implements AsyncDisposable {
 
   /** Builds the vendor's own mechanism, which accepts exactly the settings in `defaults`. */
   async buildLedger(version: string, firstTier: string, defaults: object = {}): Promise<void> {
+    for (const key of Object.keys(defaults)) this.#ledgerSettings.add(key);
+    const dropped = [...this.#ledgerSettings].filter((key) => !(key in defaults));
+    const formerSettings = Object.fromEntries(dropped.map((key) => [key, null]));
     const folder = join(this.vendor.box, 'ledger');
     mkdirSync(join(folder, 'src'), { recursive: true });
     writeFileSync(join(folder, 'package.json'), JSON.stringify({ name: LEDGER, version, type: 'module' }));
@@ -110,6 +115,7 @@ export class World implements AsyncDisposable {
       join(folder, 'src/index.ts'),
       `${toyPlugin('ledger')}
       const known = ${JSON.stringify(Object.keys(defaults))};
+      descriptor.formerSettings = ${JSON.stringify(formerSettings)};
       plugin.validateConfig = (config) =>
         Object.keys(config).filter((key) => !known.includes(key)).map((key) => ({ key, allowed: '', reason: 'is unknown' }));`,
     );

@@ -42,6 +42,8 @@ export interface CheckRequest {
   readonly nodes: number;
   /** Null for every format. */
   readonly format: number | null;
+  /** The newest feature version of the previous build, if it declares none. */
+  readonly featureVersion: number;
 }
 
 /** The newest cluster feature version that makes a difference to a mechanism. */

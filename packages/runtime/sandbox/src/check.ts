@@ -1,7 +1,7 @@
 /** @file Runs the check of a plugin (see prelude/check/scenarios.ts) for callers that have only its bytes. */
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { AbiWriter, encodeInit, encodeValue, type MechanismInit } from '@hypersync/interface';
-import { WARM_UP_ONLY, type CheckRequest, type Operation } from './abi.ts';
+import { NEWEST_FEATURE_VERSION, WARM_UP_ONLY, type CheckRequest, type Operation } from './abi.ts';
 import type { PluginWorker, Realm } from './plugin-worker.ts';
 
 /** A built plugin, with the settings that it runs with. */
@@ -23,6 +23,8 @@ export interface PluginCheck extends PluginBuild {
 export interface UpgradeCheck extends Omit<PluginCheck, 'config' | 'format'> {
   /** The build that this one replaces. The new build gets the same settings, translated by `currentSettings`. */
   readonly previous: PluginBuild;
+  /** The newest feature version of the previous build, if it declares none. By default, it has no limit. */
+  readonly featureVersion?: number;
 }
 
 /**
@@ -31,7 +33,13 @@ export interface UpgradeCheck extends Omit<PluginCheck, 'config' | 'format'> {
  */
 export async function checkPlugin(worker: PluginWorker, check: PluginCheck): Promise<void> {
   const { name, module, config, nodes = 3, format = null } = check;
-  await run(worker, 'checkBuild', [name, module], { config, nodes, format, previousConfig: {} });
+  await run(worker, 'checkBuild', [name, module], {
+    config,
+    nodes,
+    format,
+    previousConfig: {},
+    featureVersion: NEWEST_FEATURE_VERSION,
+  });
 }
 
 /**
@@ -43,8 +51,9 @@ export async function checkPlugin(worker: PluginWorker, check: PluginCheck): Pro
  * @param open Returns a worker that is running. It is called again after a failure, which can end a worker.
  */
 export async function checkUpgrade(open: () => PluginWorker, check: UpgradeCheck): Promise<HyperSyncError | null> {
-  const { name, module, previous, nodes = 3 } = check;
-  const request = { config: {}, nodes, format: null, previousConfig: previous.config };
+  const { name, module, previous, nodes = 3, featureVersion: limit = Infinity } = check;
+  const featureVersion = Math.min(limit, NEWEST_FEATURE_VERSION);
+  const request = { config: {}, nodes, format: null, previousConfig: previous.config, featureVersion };
   const builds = [name, module, previous.module] as const;
   const failure = await failureOf(run(open(), 'checkUpgrade', builds, request));
   if (failure === null) return null;

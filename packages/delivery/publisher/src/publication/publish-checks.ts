@@ -1,5 +1,6 @@
 /** @file The checks in the sandbox that a plugin must pass before hosts can get it. */
 import { HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { releasedPluginFeatureVersion } from '@hypersync/manifest/builds';
 import { checkUpgrade } from '@hypersync/sandbox';
 import { checkDigest, runCheck, type PluginModule } from '../build/plugin-module.ts';
 import { withSandbox, type OpenWorker } from '../build/plugin-sandbox.ts';
@@ -79,7 +80,8 @@ function upgradesIn(draft: Draft, before: CatalogState): readonly Upgrade[] {
 /** Returns a warning, or null. */
 async function checkOne(open: OpenWorker, draft: Draft, { from, to }: Upgrade): Promise<string | null> {
   const [old, next] = [moduleOf(draft, from), moduleOf(draft, to)];
-  const { defaults, overrides, profile } = from.placement;
+  const { defaults, overrides, profile, mechanism } = from.placement;
+  const featureVersion = releasedPluginFeatureVersion(mechanism.id, from.artifact.entry);
   // A tier's settings get a run of their own only if they have a name that the others lack.
   const configs = new Map([...Object.values(overrides), defaults].map((one) => [Object.keys(one).sort().join(), one]));
   try {
@@ -90,6 +92,7 @@ async function checkOne(open: OpenWorker, draft: Draft, { from, to }: Upgrade): 
         module: next.bytes,
         nodes: profile.minNodes,
         previous,
+        featureVersion,
       });
       if (fault !== null)
         return `${old.name} fails the check itself, so ${next.name} was not tested beside it. ${fault.message.replace(next.name, old.name)}`;

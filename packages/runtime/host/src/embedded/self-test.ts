@@ -97,7 +97,8 @@ interface Lane {
 async function testMechanism(lane: Lane, mechanism: string): Promise<MechanismResult> {
   const started = performance.now();
   const { entry, descriptor } = lane.host.plugin(mechanism);
-  const nodes = Math.max(entry.profile.minNodes, descriptor.faults.minNodes, MIN_NODES);
+  const { minNodes, maxNodes } = entry.profile;
+  const nodes = Math.max(minNodes, descriptor.faults.minNodes, maxNodes === 1 ? 1 : MIN_NODES);
   const base = { mechanism, version: entry.version, guarantee: descriptor.guarantee, nodes };
   try {
     const decided = await agreement(lane, mechanism, nodes);

@@ -1,6 +1,6 @@
 import { beforeEach, expect, it } from 'vitest';
 import { codes, HyperSyncError } from '@hypersync/base';
-import { AbiWriter, encodeProblems } from '@hypersync/interface';
+import { AbiWriter, decodeInit, encodeProblems } from '@hypersync/interface';
 import type { Realm } from '@hypersync/sandbox';
 import { MemoryDisk } from '@hypersync/storage';
 import type { AdmittedPlugin } from '../../src/plugins/admission.ts';
@@ -21,12 +21,16 @@ class World {
   /** The operations called on any realm. The one named by `fails` throws. */
   readonly calls: string[] = [];
   fails = '';
+  /** The settings of each check. A warm-up alone is not listed. */
+  readonly checked: unknown[] = [];
   readonly preloader = new Preloader({
     openRealm: async (plugin, stateBytes = 0): Promise<Realm> => {
       this.capacities.push(stateBytes);
       this.realms.add(plugin);
-      const call = async (operation: string): Promise<Uint8Array> => {
+      const call = async (operation: string, request: Uint8Array): Promise<Uint8Array> => {
         this.calls.push(operation);
+        const rehearsal = operation === 'rehearse' ? decodeInit(request) : null;
+        if (rehearsal?.image.size === 0) this.checked.push(rehearsal.init.config);
         if (operation === this.fails) throw new Error(`no ${operation}`);
         const writer = new AbiWriter(1024);
         encodeProblems(writer, []);
@@ -126,6 +130,16 @@ it('warms up once for concurrent callers, and not for an epoch that is running',
   await world.preloader.openDisk(2);
   await world.preloader.preload(raft, epoch(2));
   expect(world.calls.filter((operation) => operation === 'rehearse')).toHaveLength(1);
+});
+
+it('checks each new mechanism or setting, but not a change of members', async () => {
+  const current = epoch(1);
+  await world.preloader.preload(raft, { ...epoch(2), members: [{ id: 'a', weight: 1 }] } as Epoch, { current });
+  expect(world.checked).toEqual([]);
+  for (const leaseMs of [1, 2, 2])
+    await world.preloader.preload(raft, { ...epoch(2), config: { leaseMs } }, { current });
+  await world.preloader.preload(paxos, { ...epoch(2), mechanism: 'paxos' }, { current });
+  expect(world.checked).toEqual([{ leaseMs: 1 }, { leaseMs: 2 }, {}]);
 });
 
 it('reports a failed warm-up and discards its realm', async () => {

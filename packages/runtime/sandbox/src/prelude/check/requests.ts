@@ -16,14 +16,16 @@ type JsonObject = Readonly<Record<string, Json>>;
 
 export function sendRequests(workload: Workload, member: Member): void {
   const { client, cluster } = workload;
-  const { reads, capabilities, operations, guarantee } = member.build.descriptor;
+  const { reads, operations, guarantee } = member.build.descriptor;
   for (const level of reads) client.send(member, reading('value', level), OPTIONAL);
   if (operations.includes('delete')) client.send(member, proposal({ kind: 'delete', key: 'absent' }));
   client.finish();
   if (guarantee === 'total-order' || !takesRequests(cluster)) return;
-  if (capabilities.keyed !== undefined || capabilities.exports === true) scan(workload, member);
-  if (capabilities.keyed !== undefined && workload instanceof Values) changeKey(workload, member);
-  if (capabilities.continues !== undefined) compareDigests(workload);
+  // These requests involve other members, whose build may not know them yet.
+  const all = cluster.members.map(({ build }) => build.descriptor.capabilities);
+  if (all.every(({ keyed, exports }) => keyed !== undefined || exports === true)) scan(workload, member);
+  if (all.every(({ keyed }) => keyed !== undefined) && workload instanceof Values) changeKey(workload, member);
+  if (all.every(({ continues }) => continues !== undefined)) compareDigests(workload);
 }
 
 /** Sends a request, and repeats it until its result is right. */

@@ -79,7 +79,8 @@ export function checkUpgrade(next: Build, previous: Build, request: CheckRequest
   const after = { build: next, config: currentSettings(next.descriptor, request.previousConfig) };
   const formats = checkSuccession(next, previous, request);
   const members = membersFor([before, after], voters(request.nodes));
-  const featureVersion = Math.min(featureVersionOf(next.descriptor), featureVersionOf(previous.descriptor));
+  const previousLimit = previous.descriptor.capabilities.maxFeatureVersion ?? request.featureVersion;
+  const featureVersion = Math.min(featureVersionOf(next.descriptor), previousLimit);
   const newest = versionsOf(featureVersionOf(next.descriptor), formatsOf(next.descriptor).max);
   for (const format of formats) {
     runScenario(before, members, versionsOf(featureVersion, format), (run) => {
