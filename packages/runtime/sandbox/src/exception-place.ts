@@ -32,8 +32,7 @@ function framesOf(error: object): readonly Runtime.CallFrame[] {
     // A session on its own thread answers before `post` returns.
     session.post('Runtime.evaluate', { expression: HANDLE }, (_, evaluated) => {
       session.post('Runtime.getExceptionDetails', { errorObjectId: evaluated?.result.objectId }, (_, found) => {
-        const details = (found as { exceptionDetails?: Runtime.ExceptionDetails } | undefined)?.exceptionDetails;
-        frames = details?.stackTrace?.callFrames ?? [];
+        frames = found?.exceptionDetails?.stackTrace?.callFrames ?? [];
       });
     });
   } catch {

@@ -28,11 +28,8 @@ describe('the check of one build', () => {
       /member "n\d" .* a message from "n1".* "Buffer is not defined" at plugin\.mjs:\d+:\d+/,
     );
     const { line, column } = stackOf(error)[0]!;
-    expect(
-      toyPlugin(toy)
-        .split('\n')
-        [line - 1]!.slice(column - 1),
-    ).toMatch(/^Buffer/);
+    const lines = toyPlugin(toy).split('\n');
+    expect(lines[line - 1]!.slice(column - 1)).toMatch(/^Buffer/);
   });
 
   it.each<[string, Toy, RegExp]>([

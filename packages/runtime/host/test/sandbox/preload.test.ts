@@ -134,7 +134,8 @@ it('warms up once for concurrent callers, and not for an epoch that is running',
 
 it('checks each new mechanism or setting, but not a change of members', async () => {
   const current = epoch(1);
-  await world.preloader.preload(raft, { ...epoch(2), members: [{ id: 'a', weight: 1 }] } as Epoch, { current });
+  const members = [{ id: 'a', weight: 1, address: '', publicKey: '' }];
+  await world.preloader.preload(raft, { ...epoch(2), members }, { current });
   expect(world.checked).toEqual([]);
   for (const leaseMs of [1, 2, 2])
     await world.preloader.preload(raft, { ...epoch(2), config: { leaseMs } }, { current });

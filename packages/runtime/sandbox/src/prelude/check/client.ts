@@ -9,8 +9,8 @@ export type Ask = (ticket: Ticket, session: number) => Input;
 export interface Expectation {
   /** Returns what is wrong with an answer, or null. The request is repeated until the answer is right. */
   readonly problemOf?: (outcome: Outcome) => string | null;
-  /** Whether a rejection ends the request without a finding. */
-  readonly tolerates?: (reason: RejectReason) => boolean;
+  /** Whether a rejection or an unknown outcome ends the request without a finding. */
+  readonly tolerates?: (reason: RejectReason | 'unknown') => boolean;
   readonly onAnswer?: (outcome: Outcome) => void;
 }
 
@@ -31,8 +31,8 @@ interface Pending extends Expectation {
  * one.
  */
 const FIRST_SESSION = 2 ** 47;
-const FIRST_RETRY: Micros = 20_000;
-/** The delay doubles with each attempt, so this many take more than five hours of simulated time. */
+const FIRST_RETRY: Micros = 10_000;
+/** The delay doubles with each attempt, so this many take almost three hours of simulated time. */
 const MAX_ATTEMPTS = 20;
 
 export function proposal(op: Op): Ask {
@@ -86,7 +86,9 @@ export class Client {
       return;
     }
     request.state = problem;
-    if (++request.attempts === MAX_ATTEMPTS) throw new CheckFailure(findingOf(request));
+    // A member may take only one request at a time. Waiting in line is limited by the cluster's steps instead.
+    const isInLine = outcome.kind === 'rejected' && outcome.reason === 'overloaded';
+    if (!isInLine && ++request.attempts === MAX_ATTEMPTS) throw new CheckFailure(findingOf(request));
     if (outcome.kind === 'rejected' && outcome.reason === 'not-leader') {
       const { members } = this.#cluster;
       request.member = members.find(({ id }) => id === outcome.hint) ?? request.member;
@@ -95,12 +97,12 @@ export class Client {
       if (isPoint || outcome.reason === 'too-large' || outcome.reason === 'overloaded') throw new NoRoom();
       throw new CheckFailure(findingOf(request));
     }
-    this.#cluster.after(FIRST_RETRY * 2 ** (request.attempts - 1), () => this.#attempt(request));
+    this.#cluster.after(FIRST_RETRY * 2 ** request.attempts, () => this.#attempt(request));
   }
 }
 
 function problemOf(request: Pending, outcome: Outcome): string | null {
-  if (outcome.kind === 'unknown') return 'did not complete';
+  if (outcome.kind === 'unknown') return request.tolerates?.('unknown') === true ? null : 'did not complete';
   if (outcome.kind !== 'rejected') return request.problemOf?.(outcome) ?? null;
   if (request.tolerates?.(outcome.reason) === true) return null;
   return `gave the rejection "${outcome.reason}" to`;

@@ -5,7 +5,6 @@ import {
   startLineage,
   type Descriptor,
   type Inheritance,
-  type RejectReason,
 } from '@hypersync/interface';
 import type { Cluster, EpochPlan } from './cluster.ts';
 import { CheckFailure } from './failure.ts';
@@ -42,7 +41,7 @@ export function seal(workload: Workload): Uint8Array {
   const sign = { nextEpoch: cluster.plan.epoch + 1, metadata: Uint8Array.of(1) };
   // Under a Byzantine mechanism, one member's word does not end an epoch.
   for (const member of cluster.members) {
-    const tolerates = (reason: RejectReason): boolean => member !== first || reason === 'sealed';
+    const tolerates = (reason: string): boolean => member !== first || reason === 'sealed';
     client.send(member, (ticket) => ({ t: 'stop', ticket, sign }), { tolerates });
   }
   client.finish();
