@@ -28,8 +28,8 @@ export async function openRealm(
     call: async (operation, request) => {
       if (ended !== null) throw ended;
       writer.reset();
-      if (operation === 'rehearse') warmUpOnce(honest, request);
-      else dispatcher.dispatch(OPERATIONS[operation], request)(writer);
+      // The check before a migration is a simulation of its own, and has no reply.
+      if (operation !== 'rehearse') dispatcher.dispatch(OPERATIONS[operation], request)(writer);
       const reply = writer.written().slice();
       const { clock } = simulation;
       busyUntil = Math.max(busyUntil, clock.now) + simulation.delay('call');
@@ -39,15 +39,6 @@ export async function openRealm(
     },
     release: async (reason) => void (ended ??= reason),
   };
-}
-
-const warmedUp = new WeakSet<MechanismPlugin>();
-
-/** A warm-up has no reply and leaves only compiled code, which all realms of a plugin share on this thread. */
-function warmUpOnce(plugin: MechanismPlugin, request: Uint8Array): void {
-  if (warmedUp.has(plugin)) return;
-  new Dispatcher(plugin).dispatch(OPERATIONS.rehearse, request);
-  warmedUp.add(plugin);
 }
 
 /**

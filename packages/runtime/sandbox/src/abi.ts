@@ -28,14 +28,17 @@ export const OPERATIONS = {
    * request as `create` and returns an empty reply. If the image has the key `WARM_UP_ONLY`, nothing is checked.
    */
   rehearse: 10,
-  /** The checks of a build that is not running yet. Each takes a `CheckRequest` and returns an empty reply. */
+  /** @internal Checks a build alone. This and the next two take a `CheckRequest` and return an empty reply. */
   checkBuild: 11,
+  /** @internal Checks a build beside the previous one. */
   checkUpgrade: 12,
+  /** @internal Checks only that a build accepts the formats and settings of the previous one. */
   checkSuccession: 13,
 } as const;
 
 export type Operation = keyof typeof OPERATIONS;
 
+/** @internal */
 export interface CheckRequest {
   readonly config: MechanismInit['config'];
   readonly previousConfig: MechanismInit['config'];
@@ -46,13 +49,13 @@ export interface CheckRequest {
   readonly featureVersion: number;
 }
 
-/** The newest cluster feature version that makes a difference to a mechanism. */
+/** @internal The newest cluster feature version that makes a difference to a mechanism. */
 export const NEWEST_FEATURE_VERSION: number = /* @__PURE__ */ Math.max(...Object.values(MECHANISM_FEATURES));
 
-/** See `OPERATIONS.rehearse`. It is part of the image, because the preludes of released runtimes ignore that. */
+/** @internal See `OPERATIONS.rehearse`. It is a key of the image, which the preludes of released runtimes ignore. */
 export const WARM_UP_ONLY = 'warm-up-only';
 
-/** The name of a plugin's bundle in its package, and in stack positions. */
+/** @internal The name of a plugin's bundle in its package, and in stack positions. */
 export const PLUGIN_FILE = 'plugin.mjs';
 
 /**
@@ -67,7 +70,7 @@ export const REPLY = {
   broke: 2,
   /** The plugin threw an `InvariantError`. */
   invariant: 3,
-  /** The plugin failed a check. */
+  /** @internal The plugin failed a check. */
   failed: 4,
 } as const;
 
@@ -108,7 +111,7 @@ export interface PreludeExports {
    * written.
    */
   call(operation: number, length: number): number;
-  /** Returns the value that caused the last error reply, and forgets it. */
+  /** @internal Returns the value that caused the last error reply, and forgets it. */
   takeThrown(): unknown;
   readonly inbox: ArrayBuffer;
   readonly outbox: ArrayBuffer;

@@ -215,7 +215,8 @@ export interface Realm {
 /**
  * Returns a reply's payload.
  *
- * @throws HS-1010 if the plugin reports a broken invariant, HS-2099 if it fails a check, or HS-2009 for any other error reply.
+ * @throws HS-1010 if the plugin reports a broken invariant, HS-2099 if it fails a check, or HS-2009 for any other
+ * error reply.
  */
 function contentOf(reply: Uint8Array, name: string, operation: Operation): Uint8Array {
   const kind = reply[0];
@@ -232,7 +233,7 @@ function contentOf(reply: Uint8Array, name: string, operation: Operation): Uint8
   throw callFailed(name, operation, `${how}: ${JSON.stringify(output)}`, place);
 }
 
-/** Returns an error that ends with the place of the plugin's exception, if there is one. Positions hold no user data. */
+/** Returns an error that ends with the place of the plugin's exception, if any. Positions hold no user data. */
 function placed(
   code: ErrorCode,
   message: string,
@@ -244,7 +245,7 @@ function placed(
   return new HyperSyncError(code, `${message} at ${stack[0]}.`, { details: { ...details, stack } });
 }
 
-/** Returns the positions in the plugin's bundle that an error of the sandbox carries, innermost first and from 1. */
+/** @internal Returns the positions in the plugin's bundle that an error carries, innermost first and from 1. */
 export function stackOf({ details }: HyperSyncError): readonly { readonly line: number; readonly column: number }[] {
   return ((details['stack'] ?? []) as readonly string[]).map((position) => {
     const [, line, column] = position.split(':');

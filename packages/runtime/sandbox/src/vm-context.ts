@@ -2,8 +2,9 @@
  * @file Loads a plugin into its own `node:vm` context. This runs in a worker started with `--experimental-vm-modules`.
  *
  * Invariant: no object of the worker's realm enters the sandbox, and no object created by the plugin is inspected
- * outside it, except that `placeOf` asks V8 about an error without running any of its code. Only numbers and bytes cross. That is why `catch` clauses ignore the error, views of the sandbox's
- * buffers are created on this side, and returned numbers are checked before use.
+ * outside it, except that `placeOf` asks V8 about an error without running any of its code. Only numbers and bytes
+ * cross. That is why `catch` clauses ignore the error, views of the sandbox's buffers are created on this side, and
+ * returned numbers are checked before use.
  */
 import vm from 'node:vm';
 import { PLUGIN_FILE, REPLY, type PreludeExports } from './abi.ts';
