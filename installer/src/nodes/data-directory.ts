@@ -9,6 +9,8 @@ export interface LocalNode {
   readonly mechanism: string;
   readonly members: number;
   readonly featureVersion: number;
+  /** The mechanism's own format. */
+  readonly format: number;
 }
 
 /** A durable file is a header and its content, in sectors that each end with a marker byte. */
@@ -29,7 +31,7 @@ export function readLocalNode(fs: FileSystem, dataDir: string): LocalNode | null
   if (begin === undefined) return null;
   const genesis = lengthPrefixed(readContentStart(fs, begin));
   const record = JSON.parse(lengthPrefixed(genesis).toString()) as Record<string, unknown>;
-  const { mechanism, members } = (record['epoch'] ?? record) as Record<string, unknown>;
+  const { mechanism, members, format = 1 } = (record['epoch'] ?? record) as Record<string, unknown>;
   if (typeof mechanism !== 'string' || !Array.isArray(members))
     throw new HyperSyncError(codes.invalidEpoch, `${begin} does not contain a valid epoch record.`);
   const owner = fs.stat(`${dataDir}/node`) === null ? '' : readContentStart(fs, `${dataDir}/node`).toString();
@@ -39,6 +41,7 @@ export function readLocalNode(fs: FileSystem, dataDir: string): LocalNode | null
     dataDir,
     mechanism: mechanism.replaceAll(/\p{Cc}/gu, ''),
     members: members.length,
+    format: Number(format),
     featureVersion: Math.max(Number(record['featureVersion'] ?? 1), Number(ownerVersion)),
   };
 }

@@ -1,7 +1,15 @@
 import { codes, HyperSyncError } from '@hypersync/base';
 import { parseLicenseKeys, signedLicense, type License } from '@hypersync/entitlement';
-import { parseTier, tierCovers, tierName, yankOf, type RevocationList, type TierManifest } from '@hypersync/manifest';
-import { runtimeCapabilities } from '@hypersync/manifest/builds';
+import {
+  parseTier,
+  tierCovers,
+  tierName,
+  yankOf,
+  type PluginEntry,
+  type RevocationList,
+  type TierManifest,
+} from '@hypersync/manifest';
+import { declaredFormats, runtimeCapabilities } from '@hypersync/manifest/builds';
 import { newestCatalog } from '@hypersync/store';
 import { anchorOf, type Context } from '../context.ts';
 import { activeManifest } from '../installed.ts';
@@ -22,7 +30,7 @@ export interface Target {
 }
 
 interface Obstacle {
-  readonly kind: 'plugin' | 'features' | 'license' | 'size';
+  readonly kind: 'plugin' | 'features' | 'format' | 'license' | 'size';
   readonly reason: string;
   readonly remedy: string;
 }
@@ -118,6 +126,7 @@ function obstaclesOf(node: LocalNode, { manifest, mechanisms, license = null }: 
     });
   }
   const plugin = manifest.plugins.find(({ mechanism }) => mechanism.id === node.mechanism);
+  if (plugin !== undefined) found.push(...formatObstacles(node, plugin));
   const limits = [manifest.maxNodes, plugin?.profile.maxNodes ?? 0, needsLicense ? (license?.nodes ?? 0) : 0];
   const limit = Math.min(...limits.filter((one) => one > 0));
   if (node.members > limit) {
@@ -129,4 +138,15 @@ function obstaclesOf(node: LocalNode, { manifest, mechanisms, license = null }: 
     });
   }
   return found;
+}
+
+function formatObstacles({ mechanism, format }: LocalNode, plugin: PluginEntry): readonly Obstacle[] {
+  const { min, max } = declaredFormats(plugin);
+  if (format >= min && format <= max) return [];
+  const reason = `its cluster uses format ${format} of ${mechanism}, which version ${plugin.version} does not support`;
+  const remedy =
+    format > max
+      ? 'A format cannot be lowered, so choose a release with a newer plugin.'
+      : `First upgrade every member to a version with the formats ${format} and ${min}, and run "hypersync feature-version raise".`;
+  return [{ kind: 'format', reason, remedy }];
 }

@@ -10,7 +10,7 @@ import { Host, type Run } from '../../../installer/test/fixture.ts';
 import { currentAnchor, issueWorkspaceLicense } from '../../../packages/delivery/publisher/src/index.ts';
 import { runCli, runSigning } from '../../../packages/delivery/publisher/test/run-cli.ts';
 import { vendorThat, type VendorBox } from '../../../packages/delivery/publisher/test/test-vendor.ts';
-import { toyDescriptor } from '../../../packages/delivery/publisher/test/toy-descriptor.ts';
+import { toyPlugin } from '../../../packages/delivery/publisher/test/toy-plugin.ts';
 import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
 
 export const RAFT = '@hypersync/mechanism-raft';
@@ -59,6 +59,8 @@ export class Customer extends Host {
 }
 
 export class World implements AsyncDisposable {
+  /** The settings that any version of the vendor's own mechanism has had. */
+  readonly #ledgerSettings = new Set<string>();
   readonly vendor: VendorBox;
   readonly url: string;
   /** The anchor of an installer that was built after the first release. */
@@ -103,16 +105,19 @@ export class World implements AsyncDisposable {
 
   /** Builds the vendor's own mechanism, which accepts exactly the settings in `defaults`. */
   async buildLedger(version: string, firstTier: string, defaults: object = {}): Promise<void> {
+    for (const key of Object.keys(defaults)) this.#ledgerSettings.add(key);
+    const dropped = [...this.#ledgerSettings].filter((key) => !(key in defaults));
+    const formerSettings = Object.fromEntries(dropped.map((key) => [key, null]));
     const folder = join(this.vendor.box, 'ledger');
     mkdirSync(join(folder, 'src'), { recursive: true });
     writeFileSync(join(folder, 'package.json'), JSON.stringify({ name: LEDGER, version, type: 'module' }));
     writeFileSync(
       join(folder, 'src/index.ts'),
-      `const known = ${JSON.stringify(Object.keys(defaults))};
-      export default {
-        descriptor: ${toyDescriptor('ledger')},
-        validateConfig: (config) => Object.keys(config).filter((key) => !known.includes(key)).map((key) => ({ key, reason: 'is unknown' })),
-      };`,
+      `${toyPlugin('ledger')}
+      const known = ${JSON.stringify(Object.keys(defaults))};
+      descriptor.formerSettings = ${JSON.stringify(formerSettings)};
+      plugin.validateConfig = (config) =>
+        Object.keys(config).filter((key) => !known.includes(key)).map((key) => ({ key, allowed: '', reason: 'is unknown' }));`,
     );
     const capabilities = {
       faults: 'crash',

@@ -1,8 +1,8 @@
 /** @file Runs the check of a plugin (see prelude/check/scenarios.ts) for callers that have only its bytes. */
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import { AbiWriter, encodeValue, type MechanismInit } from '@hypersync/interface';
-import type { CheckRequest, Operation } from './abi.ts';
-import type { PluginWorker } from './plugin-worker.ts';
+import { AbiWriter, encodeInit, encodeValue, type MechanismInit } from '@hypersync/interface';
+import { NEWEST_FEATURE_VERSION, WARM_UP_ONLY, type CheckRequest, type Operation } from './abi.ts';
+import type { PluginWorker, Realm } from './plugin-worker.ts';
 
 /** A built plugin, with the settings that it runs with. */
 export interface PluginBuild {
@@ -23,6 +23,8 @@ export interface PluginCheck extends PluginBuild {
 export interface UpgradeCheck extends Omit<PluginCheck, 'config' | 'format'> {
   /** The build that this one replaces. The new build gets the same settings, translated by `currentSettings`. */
   readonly previous: PluginBuild;
+  /** The newest feature version of the previous build, if it declares none. By default, it has no limit. */
+  readonly featureVersion?: number;
 }
 
 /**
@@ -31,7 +33,13 @@ export interface UpgradeCheck extends Omit<PluginCheck, 'config' | 'format'> {
  */
 export async function checkPlugin(worker: PluginWorker, check: PluginCheck): Promise<void> {
   const { name, module, config, nodes = 3, format = null } = check;
-  await run(worker, 'checkBuild', [name, module], { config, nodes, format, previousConfig: {} });
+  await run(worker, 'checkBuild', [name, module], {
+    config,
+    nodes,
+    format,
+    previousConfig: {},
+    featureVersion: NEWEST_FEATURE_VERSION,
+  });
 }
 
 /**
@@ -43,8 +51,9 @@ export async function checkPlugin(worker: PluginWorker, check: PluginCheck): Pro
  * @param open Returns a worker that is running. It is called again after a failure, which can end a worker.
  */
 export async function checkUpgrade(open: () => PluginWorker, check: UpgradeCheck): Promise<HyperSyncError | null> {
-  const { name, module, previous, nodes = 3 } = check;
-  const request = { config: {}, nodes, format: null, previousConfig: previous.config };
+  const { name, module, previous, nodes = 3, featureVersion: limit = Infinity } = check;
+  const featureVersion = Math.min(limit, NEWEST_FEATURE_VERSION);
+  const request = { config: {}, nodes, format: null, previousConfig: previous.config, featureVersion };
   const builds = [name, module, previous.module] as const;
   const failure = await failureOf(run(open(), 'checkUpgrade', builds, request));
   if (failure === null) return null;
@@ -52,6 +61,16 @@ export async function checkUpgrade(open: () => PluginWorker, check: UpgradeCheck
   if (fault === null) throw failure;
   if (fault.code === codes.pluginCheckFailed) await run(open(), 'checkSuccession', builds, request);
   return fault;
+}
+
+/**
+ * Prepares a realm for an epoch. Both a check and a warm-up leave the plugin's code compiled; a warm-up is shorter.
+ * @throws HS-2099 if the plugin fails the check, or HS-2010 or HS-2011 if it ends the worker.
+ */
+export async function rehearse(realm: Realm, init: MechanismInit, purpose: 'check' | 'warm-up'): Promise<void> {
+  const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, 4096);
+  encodeInit(writer, init, new Map(purpose === 'check' ? [] : [[WARM_UP_ONLY, new Uint8Array()]]));
+  await realm.call('rehearse', writer.written());
 }
 
 async function failureOf(running: Promise<void>): Promise<HyperSyncError | null> {

@@ -1,8 +1,9 @@
 /**
- * @file How a runtime declares what it can do: with one file for each capability, below `capabilities/` in its package.
+ * @file How a build declares what it can do: with one file for each capability, below `capabilities/` in its package.
  * A tier manifest lists every file, so the declaration is signed, and an installer knows it before the download. A new
  * field would not do, because released installers refuse unknown fields.
  */
+import type { FormatRange } from '@hypersync/interface';
 import type { ArtifactEntry } from '../tier-manifest.ts';
 
 /** A package as a tier manifest lists it. */
@@ -18,6 +19,7 @@ export interface RuntimeCapabilities {
 }
 
 const FOLDER = 'capabilities/';
+const FORMATS = /^capabilities\/formats-(\d+)-(\d+)$/;
 
 /** Returns the path of the file that declares a capability. Its content has no meaning. */
 export function capabilityPath(name: string): string {
@@ -34,4 +36,14 @@ export function declaredCapabilities({ files }: Build): RuntimeCapabilities | nu
     releaseIndex: names.includes('release-index'),
     updater: names.includes('updater'),
   };
+}
+
+/** Returns the paths with which a plugin's package repeats the formats of its descriptor. Format 1 alone needs none. */
+export function formatFiles({ min, max }: FormatRange): readonly string[] {
+  return max === 1 ? [] : [capabilityPath(`formats-${min}-${max}`)];
+}
+
+export function declaredFormats({ files }: Build): FormatRange {
+  const [, min = 1, max = 1] = files.map(({ path }) => FORMATS.exec(path)).find((match) => match !== null) ?? [];
+  return { min: Number(min), max: Number(max) };
 }

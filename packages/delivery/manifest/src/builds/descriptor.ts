@@ -116,6 +116,20 @@ function problemOf(field: string, predicate: string): DescriptorProblem {
   return { field, message: `${field} ${predicate}` };
 }
 
+/** The settings from which a host derives a mechanism's quorums, signatures and limits. */
+const HOST_SETTINGS: ReadonlySet<string> = new Set([
+  'authentication',
+  'dimension',
+  'faultyStores',
+  'maxKeys',
+  'maxSnapshotBytes',
+  'readPercent',
+  'readQuorum',
+  'weighting',
+  'writePercent',
+  'writeQuorum',
+]);
+
 /** Yields the violated rules that relate several fields, which the schema does not express. */
 function* brokenRules(descriptor: Descriptor): Generator<[field: string, predicate: string]> {
   const { guarantee, operations, faults, capabilities, api, formerSettings = {} } = descriptor;
@@ -137,6 +151,12 @@ function* brokenRules(descriptor: Descriptor): Generator<[field: string, predica
   const { min, max } = formatsOf(descriptor);
   if (min > max) yield ['formats.max', `is ${max}; expected at least formats.min, which is ${min}.`];
   for (const [former, current] of Object.entries(formerSettings)) {
+    const reserved = [former, current].find((name) => current !== null && HOST_SETTINGS.has(name!));
+    if (reserved !== undefined)
+      yield [
+        `formerSettings.${former}`,
+        `cannot rename from or to "${reserved}", because hosts read that setting too.`,
+      ];
     if (current !== null && Object.hasOwn(formerSettings, current))
       yield [`formerSettings.${former}`, `is "${current}", which is a former name; expected the current name or null.`];
   }

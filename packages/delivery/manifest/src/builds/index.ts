@@ -2,7 +2,7 @@
 import { declaredCapabilities, type Build, type RuntimeCapabilities } from './declaration.ts';
 import { releasedRuntime } from './released.ts';
 
-export { capabilityPath, type Build, type RuntimeCapabilities } from './declaration.ts';
+export { capabilityPath, declaredFormats, formatFiles, type Build, type RuntimeCapabilities } from './declaration.ts';
 export {
   isIdentifyingCall,
   isReleasedFeatureRefusal,

@@ -2,13 +2,14 @@ import { existsSync, globSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { codes, fromUtf8, HyperSyncError, sha512Hex, toUtf8, type JsonObject } from '@hypersync/base';
 import { OLDEST_CLIENT_NODE, OLDEST_NODE } from '@hypersync/base/old-node';
+import { formatsOf } from '@hypersync/interface';
 import type { ArtifactFile, CatalogEntry } from '@hypersync/manifest';
-import { capabilityPath } from '@hypersync/manifest/builds';
+import { capabilityPath, formatFiles } from '@hypersync/manifest/builds';
 import { bundle, isPortable, readSourcePackage, type SourcePackage } from './bundle.ts';
 import type { CompiledTypes } from './declarations.ts';
 import { findRuntimeSource } from './layout.ts';
 import { buildLibraries, type Libraries } from './libraries.ts';
-import { checkCatalogEntry, descriptorFile, loadPlugin } from './plugin-module.ts';
+import { bundlePlugin, type PluginRequest } from './plugin-bundle.ts';
 import { softwareBillOfMaterials } from './sbom.ts';
 import { packTarball } from './tarball.ts';
 
@@ -46,39 +47,16 @@ export interface BuildRequest {
 
 /**
  * Builds a plugin package: a self-contained `plugin.mjs`, its descriptor and the common package files.
- * @throws HS-1708 or HS-1713.
+ * @throws HS-1708 or HS-1713, or HS-2099 if the plugin fails its check.
  */
-export async function buildPlugin(request: BuildRequest): Promise<BuiltArtifact> {
+export async function buildPlugin(
+  request: BuildRequest & PluginRequest,
+): Promise<BuiltArtifact & { readonly checked: string }> {
   const source = readSourcePackage(request.directory);
   const outside = request.entry !== undefined;
   // A vendor's code does not fall under our license by default.
   const subject = { ...(outside && { license: 'UNLICENSED' }), ...source, version: request.version ?? source.version };
-  const entry = join(request.directory, 'src', 'index.ts');
-  // The version comes only from package.json or --version. A generated entry module writes it into the descriptor.
-  const stamp = join(request.directory, 'src', 'stamped-entry.ts');
-  const text = [
-    `import plugin from ${JSON.stringify('./index.ts')};`,
-    `const descriptor = Object.freeze({ ...plugin.descriptor, version: ${JSON.stringify(subject.version)} });`,
-    'export default Object.freeze({ ...plugin, descriptor });',
-  ].join('\n');
-  const made = await bundle({
-    checkout: request.checkout,
-    entries: { plugin: stamp },
-    replace: new Map([[stamp, text]]),
-    kind: 'plugin',
-    outside,
-  });
-  const code = made.files.get('plugin.mjs') ?? '';
-  const plugin = await loadPlugin(code, entry);
-  const descriptor = descriptorFile(plugin, entry, request);
-  const expected = `@hypersync/mechanism-${plugin.descriptor.id}`;
-  if (expected !== subject.name) {
-    throw new HyperSyncError(
-      codes.invalidPackageSource,
-      `${entry} describes the mechanism ${plugin.descriptor.id}, but its package is ${subject.name}.`,
-    );
-  }
-  if (request.entry !== undefined) checkCatalogEntry(plugin, request.entry, entry);
+  const { descriptor, file, bytes, modules, checked } = await bundlePlugin(subject, request);
   const libraries = await buildLibraries({
     ...request,
     outside,
@@ -86,14 +64,17 @@ export async function buildPlugin(request: BuildRequest): Promise<BuiltArtifact>
     kind: 'plugin',
     replace: new Map(),
   });
-  const modules = made.modules.filter((id) => id !== stamp);
   const files = filesWithLibraries(request, subject, modules, libraries);
-  files.set('plugin.mjs', toUtf8(code));
-  files.set('descriptor.json', descriptor);
-  return finish(
-    { kind: 'plugin', ...subject, mechanism: plugin.descriptor.id, interface: plugin.descriptor.interfaceVersion },
-    files,
-  );
+  files.set('plugin.mjs', bytes);
+  files.set('descriptor.json', file);
+  for (const path of formatFiles(formatsOf(descriptor))) files.set(path, toUtf8('\n'));
+  const about = {
+    kind: 'plugin',
+    ...subject,
+    mechanism: descriptor.id,
+    interface: descriptor.interfaceVersion,
+  } as const;
+  return { ...(await finish(about, files)), checked };
 }
 
 /**

@@ -1,4 +1,4 @@
-import { codes, HyperSyncError, isHyperSyncError, LIMITS, readUserFile, type JsonObject } from '@hypersync/base';
+import { codes, HyperSyncError, LIMITS, readUserFile, type JsonObject } from '@hypersync/base';
 import {
   AbiWriter,
   currentSettings,
@@ -7,11 +7,14 @@ import {
   encodeConfig,
   type Descriptor,
 } from '@hypersync/interface';
-import { checkPlugin, checkUpgrade, type PluginWorker } from '@hypersync/sandbox';
+import { checkUpgrade, type PluginWorker } from '@hypersync/sandbox';
+import { readSourcePackage } from '../build/bundle.ts';
 import { withCheckout } from '../build/checkout.ts';
 import { readMechanismFolder } from '../build/mechanism-folder.ts';
+import { bundlePlugin } from '../build/plugin-bundle.ts';
+import { withSandbox } from '../build/plugin-sandbox.ts';
+import { pluginModuleIn } from '../build/tarball.ts';
 import { ownCheckout } from '../own-checkout.ts';
-import { bundleWithMap, pluginModuleIn, withSandbox } from './sandbox-build.ts';
 
 /** A build from which clusters upgrade. */
 export interface PreviousBuild {
@@ -27,7 +30,6 @@ export interface CheckedMechanism {
   readonly previous: string | null;
 }
 
-const BUILD_HINT = 'Correct the plugin. The sandbox offers only ECMAScript, without clocks, randomness and Node.js.';
 const UPGRADE_HINT =
   'Use a new message or record only from a new format on, and list renamed settings in formerSettings.';
 
@@ -42,18 +44,16 @@ export async function checkMechanism(
 ): Promise<CheckedMechanism> {
   const { directory, entry } = readMechanismFolder(folder);
   return withCheckout(ownCheckout(), (checkout) =>
-    withSandbox(checkout, async (open) => {
-      const built = await bundleWithMap(checkout, directory);
-      const check = { name: entry.id, module: built.module, nodes: entry.profile.minNodes };
-      await checkPlugin(open(), { ...check, config: entry.defaults }).catch((thrown: unknown) => {
-        throw forAuthor(thrown, BUILD_HINT, built.placeOf);
-      });
+    withSandbox(async (sandbox) => {
+      const request = { checkout, directory, entry, sandbox, settings: entry, onNote: onWarning };
+      const built = await bundlePlugin(readSourcePackage(directory), request);
       if (previous === null) return { id: entry.id, previous: null };
 
-      const { version, ...old } = await loadPrevious(open(), previous, check);
-      const fault = await checkUpgrade(open, { ...check, previous: old }).catch((thrown: unknown) => {
-        throw forAuthor(thrown, UPGRADE_HINT, built.placeOf);
-      });
+      const check = { name: entry.id, module: built.bytes, nodes: entry.profile.minNodes };
+      const { version, ...old } = await loadPrevious(sandbox(), previous, check);
+      const fault = await checkUpgrade(sandbox, { ...check, previous: old }).catch((thrown: unknown) =>
+        built.blame(thrown, UPGRADE_HINT),
+      );
       if (fault !== null)
         onWarning(
           `Version ${version} fails the check itself, so the two builds did not run together. ${fault.message}`,
@@ -61,14 +61,6 @@ export async function checkMechanism(
       return { id: entry.id, previous: version };
     }),
   );
-}
-
-/** Replaces an error's advice for operators, and its position in the bundle with that in the sources. */
-function forAuthor(thrown: unknown, hint: string, placeOf: (error: HyperSyncError) => string | null): unknown {
-  if (!isHyperSyncError(thrown)) return thrown;
-  const place = placeOf(thrown);
-  const message = thrown.message.replace(/plugin\.mjs:\d+:\d+(?=\.$)/, (position) => place ?? position);
-  return new HyperSyncError(thrown.code, message, { hint, details: thrown.details });
 }
 
 /** @throws HS-1002 if the file is no build of this mechanism, or rejects the settings. */

@@ -6,7 +6,7 @@
  * rolled back. Each member translates the names for the build that it runs.
  */
 import { codes, HyperSyncError } from '@hypersync/base';
-import { currentSettings, type Descriptor } from '@hypersync/interface';
+import { currentSettings, type Descriptor, type MechanismInit } from '@hypersync/interface';
 import { hasFeature } from '@hypersync/kv-model';
 import type { Realm } from '@hypersync/sandbox';
 import { canonicalSettings } from '@hypersync/settings';
@@ -121,6 +121,18 @@ export async function settingsToRun(plugin: AdmittedPlugin, realm: Realm, epoch:
   const problems = await configProblems(realm, config, epoch.members.length);
   const unknown = foreign.map(({ name }) => name).filter((name) => problems.some(({ key }) => key === name));
   return Object.fromEntries(Object.entries(config).filter(([name]) => !unknown.includes(name)));
+}
+
+/** @internal Returns the settings and the versions with which a plugin runs an epoch. */
+export async function setupToRun(
+  plugin: AdmittedPlugin,
+  realm: Realm,
+  epoch: Epoch,
+): Promise<Pick<MechanismInit, 'config' | 'featureVersion' | 'format'>> {
+  const { featureVersion = 1, format } = epoch;
+  const isPassed = hasFeature(featureVersion, 'featureVersionInInit') && plugin.predatesFeatureVersion !== true;
+  const config = await settingsToRun(plugin, realm, epoch);
+  return { config, ...(isPassed && { featureVersion }), ...(format !== undefined && { format }) };
 }
 
 /** @internal Whether one of these settings, which have the build's names, differs between two epochs. */

@@ -14,7 +14,6 @@ import {
   type Status,
   type VersionVector,
 } from '@hypersync/interface';
-import { hasFeature } from '@hypersync/kv-model';
 import type { Realm } from '@hypersync/sandbox';
 import {
   BuiltInMachine,
@@ -40,8 +39,7 @@ import { inheritedBytes, writeImage } from '../epoch/state-import.ts';
 import { imageBytes } from '../plugins/state-capacity.ts';
 import type { Time } from '../primitives/time.ts';
 import type { Genesis } from '../epoch/epoch.ts';
-import { featureVersionOf } from '../epoch/features.ts';
-import { settingsToRun } from '../epoch/settings.ts';
+import { setupToRun } from '../epoch/settings.ts';
 import { InlineSnapshots } from './inline-snapshots.ts';
 import { frontierOf } from '../epoch/lineage.ts';
 import { limitLogRetention } from '../plugins/log-retention.ts';
@@ -341,21 +339,16 @@ export class EpochMember {
   }
 
   async #init(): Promise<MechanismInit> {
-    const config = await settingsToRun(this.deps.plugin, this.realm, this.genesis.epoch);
-    const { number, members, format } = this.genesis.epoch;
-    const { transferred } = this.genesis;
-    const featureVersion = featureVersionOf(this.genesis.epoch);
+    const { epoch, transferred } = this.genesis;
+    const setup = await setupToRun(this.deps.plugin, this.realm, epoch);
     return {
       self: this.self,
-      members: members.map(({ id, weight }) => ({ id, weight })),
-      epoch: number,
+      members: epoch.members.map(({ id, weight }) => ({ id, weight })),
+      epoch: epoch.number,
       seed: this.deps.seed(),
       now: this.deps.time.monotonic(),
-      config,
       applied: this.state.logIndex,
-      ...(hasFeature(featureVersion, 'featureVersionInInit') &&
-        this.deps.plugin.predatesFeatureVersion !== true && { featureVersion }),
-      ...(format !== undefined && { format }),
+      ...setup,
       ...(transferred.kind === 'continued' && { lineage: transferred.lineage }),
     };
   }

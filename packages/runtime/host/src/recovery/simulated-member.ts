@@ -5,8 +5,7 @@ import { MemoryDisk } from '@hypersync/storage';
 import { createKeyRing } from '../driver/key-ring.ts';
 import { NodeDriver } from '../driver/node-driver.ts';
 import type { Epoch } from '../epoch/epoch.ts';
-import { formatOf } from '../epoch/format.ts';
-import { settingsToRun } from '../epoch/settings.ts';
+import { setupToRun } from '../epoch/settings.ts';
 import { sendToMembers } from '../runner/addresses.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
 import { systemTime } from '../primitives/time.ts';
@@ -38,7 +37,7 @@ export async function simulateMember({
   failed,
 }: SimulatedMemberOptions): Promise<NodeDriver> {
   const { number, members } = epoch;
-  const config = await settingsToRun(plugin, realm, epoch);
+  const setup = await setupToRun(plugin, realm, epoch);
   const transport = network.open(self, {
     message: (from, channel, bytes, lane) => {
       if (channel === number) driver.receive(from, bytes, lane);
@@ -56,9 +55,8 @@ export async function simulateMember({
       epoch: number,
       seed,
       now: systemTime.monotonic(),
-      config,
       applied: 0,
-      format: formatOf(epoch),
+      ...setup,
     },
     wantsWallTime: wantsClock(plugin.descriptor),
     disk: new MemoryDisk(image),

@@ -1,10 +1,13 @@
+import { isDeepStrictEqual } from 'node:util';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
-import { AbiWriter, encodeInit, type Inheritance, type KeyedValues, type MechanismInit } from '@hypersync/interface';
-import type { Realm } from '@hypersync/sandbox';
+import type { Inheritance, KeyedValues, MechanismInit } from '@hypersync/interface';
+import { rehearse, type Realm } from '@hypersync/sandbox';
 import type { Disk } from '@hypersync/storage';
 import type { Epoch } from '../epoch/epoch.ts';
-import { settingsToRun } from '../epoch/settings.ts';
+import { mechanismConfigOf } from '../epoch/features.ts';
+import { formatOf } from '../epoch/format.ts';
+import { settingsToRun, setupToRun } from '../epoch/settings.ts';
 import { importError, importState, inheritedBytes } from '../epoch/state-import.ts';
 import { kindOf } from '../epoch-kinds/kind-of.ts';
 import type { AdmittedPlugin } from '../plugins/admission.ts';
@@ -25,12 +28,18 @@ interface PreloadedRealm {
   /** The state for which the realm has room. */
   readonly stateBytes: number;
   readonly opening: Promise<Realm>;
-  /** The warm-up run in this realm, once it has started. */
-  warmUp: Promise<unknown> | null;
+  /** The checks and warm-ups that have started in this realm, by their purpose, settings and versions. */
+  readonly rehearsals: Map<string, Promise<void>>;
+}
+
+export interface PreloadOptions {
+  readonly keepsLog?: boolean;
+  /** The epoch that this node runs. Without it, the next epoch runs as the cluster does already. */
+  readonly current?: Epoch | undefined;
 }
 
 /**
- * Loads and warms up the next epoch's mechanism and creates its log while the current epoch still serves. Clients are
+ * Loads and checks the next epoch's mechanism and creates its log while the current epoch still serves. Clients are
  * blocked during the switch, so it must not wait for the disk or the JIT compiler. The next epoch then uses the
  * preloaded realm and log.
  */
@@ -53,19 +62,21 @@ export class Preloader {
    * Preloads the realm and the log. Concurrent calls are expected, because every node that is asked to migrate asks all
    * members.
    *
-   * @throws HS-2007 to HS-2011 if the plugin fails.
+   * @throws HS-2007 to HS-2011 if the plugin fails, or HS-2099 if it fails its check.
    * @throws HS-2015 if it rejects the configuration.
    * @throws HS-2024 to HS-2027 if the log cannot be created.
    */
-  async preload(plugin: AdmittedPlugin, epoch: Epoch, { keepsLog = false } = {}): Promise<void> {
+  async preload(
+    plugin: AdmittedPlugin,
+    epoch: Epoch,
+    { keepsLog = false, current }: PreloadOptions = {},
+  ): Promise<void> {
     // The request arrived after the migration had finished.
     if (epoch.number <= this.#running) return;
     await this.#reserve(plugin, async () => {
       const preloaded = await this.#preloadRealm(plugin, epoch);
-      await this.#discardOnError(
-        preloaded,
-        (preloaded.warmUp ??= preloaded.opening.then((realm) => realm.call('rehearse', warmUpRequest(epoch)))),
-      );
+      const purpose = current === undefined || runsAlike(current, epoch) ? 'warm-up' : 'check';
+      await this.#discardOnError(preloaded, rehearseOnce(preloaded, epoch, purpose));
     });
     // Create a log only for the next epoch, so that a peer cannot fill the disk by naming others.
     if (!keepsLog && epoch.number === this.#running + 1) await this.#preloadDisk(epoch.number);
@@ -84,7 +95,9 @@ export class Preloader {
   async canImport(plugin: AdmittedPlugin, epoch: Epoch, inheritance: Inheritance): Promise<boolean> {
     return this.#reserve(plugin, async () => {
       const preloaded = await this.#preloadRealm(plugin, epoch, inheritedBytes(inheritance));
-      const image = preloaded.opening.then((realm) => importState(realm, inheritance, initOf(epoch)));
+      const image = preloaded.opening.then(async (realm) =>
+        importState(realm, inheritance, await initOf(plugin, realm, epoch)),
+      );
       return (await this.#discardOnError(preloaded, image)) !== null;
     });
   }
@@ -158,7 +171,12 @@ export class Preloader {
     const isReusable = last?.plugin === plugin && last.stateBytes >= stateBytes;
     const preloaded = isReusable
       ? last
-      : { plugin, stateBytes, opening: this.#deps.openRealm(plugin, stateBytes), warmUp: null };
+      : {
+          plugin,
+          stateBytes,
+          opening: this.#deps.openRealm(plugin, stateBytes),
+          rehearsals: new Map<string, Promise<void>>(),
+        };
     this.#realm = preloaded;
     // Avoid an unhandled rejection before the promise is awaited below.
     preloaded.opening.catch(() => {});
@@ -203,14 +221,24 @@ export class Preloader {
   }
 }
 
-function warmUpRequest(epoch: Epoch): Uint8Array {
-  const writer = new AbiWriter(Number.MAX_SAFE_INTEGER, 4096);
-  encodeInit(writer, initOf(epoch), new Map());
-  return writer.written();
+/** Whether two epochs have the same mechanism, settings and format, as they do when only the members change. */
+function runsAlike(a: Epoch, b: Epoch): boolean {
+  return a.mechanism === b.mechanism && formatOf(a) === formatOf(b) && isDeepStrictEqual(a.config, b.config);
 }
 
-function initOf({ number, members, config }: Epoch): MechanismInit {
-  return { self: members[0]?.id ?? '', members, epoch: number, seed: 1, now: 0, config, applied: 0 };
+function rehearseOnce(preloaded: PreloadedRealm, epoch: Epoch, purpose: 'check' | 'warm-up'): Promise<void> {
+  const { plugin, opening, rehearsals } = preloaded;
+  const key = JSON.stringify([purpose, mechanismConfigOf(epoch), epoch.featureVersion, epoch.format]);
+  const rehearsal =
+    rehearsals.get(key) ?? opening.then(async (realm) => rehearse(realm, await initOf(plugin, realm, epoch), purpose));
+  rehearsals.set(key, rehearsal);
+  return rehearsal;
+}
+
+async function initOf(plugin: AdmittedPlugin, realm: Realm, epoch: Epoch): Promise<MechanismInit> {
+  const { number, members } = epoch;
+  const setup = await setupToRun(plugin, realm, epoch);
+  return { self: members[0]?.id ?? '', members, epoch: number, seed: 1, now: 0, applied: 0, ...setup };
 }
 
 async function releaseRealm(preloaded: PreloadedRealm | null, reason: HyperSyncError): Promise<void> {
