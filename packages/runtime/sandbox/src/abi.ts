@@ -28,11 +28,11 @@ export const OPERATIONS = {
    * request as `create` and returns an empty reply. If the image has the key `WARM_UP_ONLY`, nothing is checked.
    */
   rehearse: 10,
-  /** @internal Checks a build alone. This and the next two take a `CheckRequest` and return an empty reply. */
+  /** Checks a build alone. This and the next two take a `CheckRequest` and return an empty reply. */
   checkBuild: 11,
-  /** @internal Checks a build beside the previous one. */
+  /** Checks a build beside the previous one. */
   checkUpgrade: 12,
-  /** @internal Checks only that a build accepts the formats and settings of the previous one. */
+  /** Checks only that a build accepts the formats and settings of the previous one. */
   checkSuccession: 13,
 } as const;
 
@@ -70,7 +70,7 @@ export const REPLY = {
   broke: 2,
   /** The plugin threw an `InvariantError`. */
   invariant: 3,
-  /** @internal The plugin failed a check. */
+  /** The plugin failed a check. */
   failed: 4,
 } as const;
 
