@@ -1,6 +1,8 @@
+import { formatFiles } from '@hypersync/manifest/builds';
 import { frame } from '@hypersync/storage';
 import { createFakeVendor } from '@hypersync/testkit';
 import { expect, it } from 'vitest';
+import { pluginFiles } from '../../packages/sdk/testkit/src/fakes/vendor-artifacts.ts';
 import { AbiWriter } from '../../packages/sdk/interface/src/index.ts';
 import { encodeGenesis, type Epoch } from '../../packages/runtime/host/src/epoch/epoch.ts';
 import { Host, ROOT, writeSecret } from './fixture.ts';
@@ -25,7 +27,7 @@ function writeFile({ disk }: Host, path: string, bytes: Uint8Array): void {
 function enterEpoch(
   host: Host,
   dataDir: string,
-  epoch: Pick<Epoch, 'number' | 'mechanism' | 'featureVersion'>,
+  epoch: Pick<Epoch, 'number' | 'mechanism' | 'featureVersion' | 'format'>,
   size = 1,
 ): void {
   const framed = (bytes: Uint8Array): Uint8Array => frame(bytes, { sequence: 0, salt: 0 }, Buffer.alloc(0));
@@ -65,6 +67,24 @@ it('judges a runtime by the feature version that it declares, and not by its num
   expect(await host.run('rollback')).toMatchObject({ code: 0, stderr: expect.not.stringContaining('feature version') });
   await host.publishRuntime('7.0.0', 'feature-version-2');
   expect((await host.run('upgrade', '--yes')).stderr).toMatch(/HS-1652.*runtime 7\.0\.0 does not support/s);
+});
+
+it("refuses a plugin that lacks the format of a node's cluster", async () => {
+  const host = await hostThatRan('0.3.0');
+  await host.publishRuntime('0.5.0', 'feature-version-5');
+  await host.run('upgrade', '--yes');
+  const offer = async (version: string, min: number, max: number) => {
+    const files = pluginFiles('gossip', version, 'export default {};');
+    for (const path of formatFiles({ min, max })) files.set(path, new Uint8Array(1));
+    await host.vendor.addPlugin('gossip', version, { files });
+    host.vendor.publish();
+    return host.run('upgrade', '--yes');
+  };
+  enterEpoch(host, `${ROOT}/nodes/n1`, { number: 1, mechanism: 'gossip', featureVersion: 5 });
+  expect((await offer('2.0.0', 2, 3)).stderr).toMatch(/HS-1652.*uses format 1 of gossip.*feature-version raise/s);
+  expect((await offer('2.1.0', 1, 2)).code).toBe(0);
+  enterEpoch(host, `${ROOT}/nodes/n1`, { number: 2, mechanism: 'gossip', featureVersion: 5, format: 2 });
+  expect((await host.run('rollback')).stderr).toMatch(/HS-1652.*uses format 2 of gossip.*cannot be lowered/s);
 });
 
 it('finds a stopped node without an updater once its data directory is linked into the root', async () => {

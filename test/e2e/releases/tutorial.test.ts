@@ -5,7 +5,6 @@ import type { Duplex } from 'node:stream';
 import { systemClock } from '@hypersync/base';
 import { expect, onTestFinished, test } from 'vitest';
 import { ownCheckout } from '../../../packages/delivery/publisher/src/own-checkout.ts';
-import { freePort } from '../../../packages/runtime/network/src/primitives/free-port.ts';
 import { publisherInProcess } from '../../harness/in-process.ts';
 import { BackgroundProcess } from '../../harness/process.ts';
 import { SHORT_SELF_TEST } from '../harness/node-flags.ts';
@@ -14,7 +13,7 @@ import { Vendor } from '../harness/vendor.ts';
 /** Except for builds, `hyper-publish` sends its arguments to descriptor 3, and runs the script that comes back. */
 const PROLOGUE = String.raw`
 set -e
-trap 'kill $(jobs -p)' EXIT
+ip link set lo up
 hyper-registry() { exec node "$CHECKOUT/registry/src/main.ts" "$@"; }
 hyper-publish() {
   [ "$1" != build ] || { node "$CHECKOUT/packages/delivery/publisher/src/main.ts" "$@"; return; }
@@ -23,6 +22,9 @@ hyper-publish() {
   eval "$answer"
 }
 `;
+
+/** The tutorials name fixed ports, and leave their servers running. */
+const OWN_NAMESPACES = ['--map-root-user', '--net', '--pid', '--fork', '--kill-child', '--mount-proc'];
 
 const quoted = (text: string): string => `'${text.replaceAll("'", String.raw`'\''`)}'`;
 
@@ -45,8 +47,7 @@ async function follow(file: string) {
     process.chdir(directory);
     return vendor.close();
   });
-  const port = String(await freePort());
-  const registry = `http://127.0.0.1:${port}`;
+  const registry = 'http://127.0.0.1:4873';
   // Replacing the address that is built into the installer saves building another.
   // The name of the builder begins with it too, and must stay.
   const address = new RegExp(`${vendor.address}(?!/)`, 'g');
@@ -58,7 +59,7 @@ async function follow(file: string) {
 
   const page = readFileSync(join(ownCheckout(), 'packages/docs/tutorials', file), 'utf8');
   const blocks = [...page.matchAll(/^```sh\n([^]*?)^```$/gm)].map(([, block]) => block);
-  const script = PROLOGUE + blocks.join('echo "=== next step"\n').replace('4873', port);
+  const script = PROLOGUE + blocks.join('echo "=== next step"\n');
   const env = {
     ...SHORT_SELF_TEST,
     NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'],
@@ -70,7 +71,8 @@ async function follow(file: string) {
     npm_config_audit: 'false',
     npm_config_update_notifier: 'false',
   };
-  await using shell = new BackgroundProcess('bash', ['-c', script], { env, stdio: ['ignore', 'pipe', 'pipe', 'pipe'] });
+  const command = [...OWN_NAMESPACES, 'bash', '-c', script];
+  await using shell = new BackgroundProcess('unshare', command, { env, stdio: ['ignore', 'pipe', 'pipe', 'pipe'] });
   const [{ code }] = await Promise.all([shell.closed, answerPublisher(shell.child.stdio[3] as Duplex)]);
   const [stdout, stderr] = [shell.output('stdout'), shell.output('stderr')];
   expect(code, `${stdout.slice(-2000)}${stderr.slice(-2000)}`).toBe(0);
@@ -111,3 +113,18 @@ test('the tutorial ships a security fix to an old line during a rollout', { time
     ['2.0.1', '2.0.0'],
   ]);
 });
+
+test(
+  'the tutorial upgrades a cluster under load to a version with a new message and a renamed setting',
+  { timeout: 600_000 },
+  async () => {
+    const { vendor, blocks } = await follow('second-version.md');
+    const [tested, , upgraded, raised] = blocks.slice(3);
+    expect(tested).toMatch(/✔ runs beside the previous build/);
+    expect(upgraded).toMatch(/broadcastMs +200 +chosen by the operator/);
+    expect(raised).toContain('The cluster is now at format 2 of my-map.');
+    expect(raised).toMatch(/"answered":[1-9]/);
+    expect(raised).toMatch(/^[1-9]\d* writes were acknowledged, and 0 of them are missing/m);
+    expect(readFileSync(vendor.path('n2/current/plugins/my-map/capabilities/formats-1-2'), 'utf8')).toBe('\n');
+  },
+);

@@ -32,7 +32,8 @@ function framesOf(error: object): readonly Runtime.CallFrame[] {
     // A session on its own thread answers before `post` returns.
     session.post('Runtime.evaluate', { expression: HANDLE }, (_, evaluated) => {
       session.post('Runtime.getExceptionDetails', { errorObjectId: evaluated?.result.objectId }, (_, found) => {
-        frames = found?.exceptionDetails?.stackTrace?.callFrames ?? [];
+        const { exceptionDetails } = (found ?? {}) as { readonly exceptionDetails?: Runtime.ExceptionDetails };
+        frames = exceptionDetails?.stackTrace?.callFrames ?? [];
       });
     });
   } catch {
