@@ -68,8 +68,8 @@ test('a promotion cannot bypass a required release without consent', async () =>
   await using world = await World.create();
   await world.release('gossip', '2.0.0', '--channel', 'beta');
   expect((await world.release('raft', '1.1.0', '--required')).warnings).toEqual([
-    expect.stringContaining('Release 2 of beta does not descend'),
     expect.stringContaining('beta is behind stable'),
+    expect.stringContaining('Release 2 of beta does not descend'),
   ]);
   expect(await world.errorOf('channel', 'set', 'stable', '2')).toMatch(/HS-1793[^]*skip the required release 3/);
   expect((await world.run('channel', 'set', 'stable', '2', '--keep-fixes')).warnings).toBeUndefined();

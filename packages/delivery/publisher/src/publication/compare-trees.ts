@@ -28,9 +28,9 @@ export function planPublication(before: Draft, after: Draft, catalog: Catalog | 
     .filter(({ entry }) => before.state.packages[entry.name]?.[entry.version] === undefined)
     .map(({ entry }) => `${entry.name}@${entry.version}`);
   const warnings = [
+    ...channelWarnings(before, after),
     ...(after.warnings ?? []),
     ...mistypedChannels(before.state, after.state),
-    ...channelWarnings(before, after),
   ];
   return {
     release: { from: before.state.release, to: after.state.release },
