@@ -31,9 +31,10 @@ function framesOf(error: object): readonly Runtime.CallFrame[] {
     session.connect();
     // A session on its own thread answers before `post` returns.
     session.post('Runtime.evaluate', { expression: HANDLE }, (_, evaluated) => {
-      session.post('Runtime.getExceptionDetails', { errorObjectId: evaluated?.result.objectId }, (_, found) => {
+      const onDetails = (_: unknown, found?: { readonly exceptionDetails?: Runtime.ExceptionDetails }): void => {
         frames = found?.exceptionDetails?.stackTrace?.callFrames ?? [];
-      });
+      };
+      session.post('Runtime.getExceptionDetails', { errorObjectId: evaluated?.result.objectId }, onDetails);
     });
   } catch {
     // Node.js denies the inspector under its permission model. The fault is then reported without its place.
