@@ -1,6 +1,6 @@
 /** @file Describes upgrades and their plans as text. */
 import type { MemberUpgradeStatus, PlannedMember, UpgradePlan, UpgradeProgress, UpgradeStatus } from '@hypersync/host';
-import { plain, table } from '../../report.ts';
+import { plain, quotedList, table } from '../../report.ts';
 
 const IN_PROGRESS: ReadonlySet<UpgradeProgress['state']> = new Set(['preparing', 'restarting', 'rolling-back']);
 
@@ -99,7 +99,10 @@ export function nothingToDoText(plan: UpgradePlan): string {
 }
 
 function warningLines({ members }: UpgradePlan): readonly string[] {
-  return members.flatMap(({ id, warnings }) => warnings.map((warning) => `Warning for node "${id}": ${warning}`));
+  return [...new Set(members.flatMap(({ warnings }) => warnings))].map((warning) => {
+    const ids = members.filter(({ warnings }) => warnings.includes(warning)).map(({ id }) => id);
+    return `Warning for ${ids.length === 1 ? 'node' : 'nodes'} ${quotedList(ids)}: ${warning}`;
+  });
 }
 
 function changesText({ from: release, changes, restarts }: PlannedMember): string {
