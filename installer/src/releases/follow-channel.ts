@@ -7,6 +7,7 @@ import {
   hasJoined,
   releaseFor,
   STABLE,
+  yankOf,
   type Channel,
   type LockFile,
   type TierManifest,
@@ -14,7 +15,7 @@ import {
 import { findContents, unlessAbsent, type TierReleases } from '@hypersync/trust';
 import { isBehind } from './direction.ts';
 import { contentsOf, findRelease } from './generation.ts';
-import { describeDecline } from './history.ts';
+import { describeDecline, type Decline } from './history.ts';
 import { installationId } from './installation-id.ts';
 import { upgradeCommand, type Situation } from './situation.ts';
 import { describeRecall, findNextStep, openSteps } from './steps.ts';
@@ -151,9 +152,9 @@ export function explainDecline(
   const same = situation.declined.findLast((one) =>
     contents === null || one.contents === null ? numbers.includes(one.release) : one.contents === contents,
   );
-  const decline =
-    same ??
-    situation.declined.findLast(({ change }) => change != null && manifest !== null && hasChange(manifest, change));
+  const repeats = ({ change }: Decline): boolean =>
+    change != null && manifest !== null && hasChange(manifest, change) && !resolvesRecall(situation, manifest);
+  const decline = same ?? situation.declined.findLast(repeats);
   if (decline === undefined) return null;
   const shared = same === undefined ? 'change' : 'contents';
   const twin = decline.release === release ? '' : `, or release ${decline.release} with the same ${shared},`;
@@ -164,5 +165,14 @@ export function explainDecline(
 export function noChannel(name: string, known: readonly string[]): HyperSyncError {
   return new HyperSyncError(codes.channelNotFound, `The vendor has no channel ${JSON.stringify(name.slice(0, 40))}.`, {
     hint: `Choose one with --channel: ${known.join(', ')}.`,
+  });
+}
+
+/** Whether a release replaces an installed version that the vendor has recalled. That outweighs a declined change. */
+function resolvesRecall({ lock, catalog }: Situation, { runtime, plugins }: TierManifest): boolean {
+  const installed = lock === null ? [] : [lock.runtime, ...Object.values(lock.plugins)];
+  return installed.some(({ name, version }) => {
+    const level = yankOf(catalog.revocations, name, version)?.level ?? 'hidden';
+    return level !== 'hidden' && [runtime, ...plugins].some((one) => one.name === name && one.version !== version);
   });
 }

@@ -59,6 +59,26 @@ test('an unrelated hotfix does not bring back the package that a host has rolled
   expect([await host.upgrade(), await host.versionOf(GOSSIP)]).toEqual([5, '1.0.2']);
 });
 
+test('a rollback holds back neither the fix of a recalled version, nor anything if it has undone only limits', async () => {
+  await using world = await World.create();
+  const host = await world.installed(await world.license('Globex'));
+  await world.editTiers(({ tiers }) => tiers[2].maxNodes++);
+  await world.run('publish');
+  await host.upgrade();
+  await host.ok('rollback');
+  await world.release('raft', '1.1.0');
+  expect(await host.upgrade()).toBe(3);
+
+  await world.release('raft', '1.2.0');
+  await host.upgrade();
+  await host.ok('rollback');
+  await world.release('gossip', '1.0.1', 'gossip@1.0.1');
+  expect(await host.upgrade()).toBe(3);
+  await world.run('yank', 'gossip@1.0.0', '--level', 'warn', '--reason', 'leaks');
+  await host.upgrade();
+  expect(await host.versionOf(GOSSIP)).toBe('1.0.1');
+});
+
 test('an old line gets a change of its limits alone', async () => {
   await using world = await World.create();
   await world.run('channel', 'set', 'lts', '1');

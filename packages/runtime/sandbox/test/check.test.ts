@@ -144,6 +144,12 @@ describe('the check for an epoch', () => {
     expect(await realm.call('rehearse', requestFor('quorum', { maxKeys: 2 }))).toHaveLength(0);
   });
 
+  it('does not pass a build that rejects every write as too large', async () => {
+    const propose = "answer(input, { kind: 'rejected', reason: 'too-large', retryable: false, hint: null }); continue;";
+    const module = new TextEncoder().encode(toyPlugin({ propose }));
+    await expect(checkPlugin(worker, { name: 'toy', module, config: {} })).rejects.toThrow('rejects small writes');
+  });
+
   it('takes hundreds of steps, and so is not held to the time limit of one', async () => {
     const hasty = new PluginWorker(await runtimeParts(), { ...DEFAULT_LIMITS, stepTimeoutMs: 1 });
     onTestFinished(() => hasty.terminate(ended));

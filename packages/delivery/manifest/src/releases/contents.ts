@@ -93,9 +93,13 @@ export function changeBetween(base: TierManifest, release: TierManifest): Releas
   return { packages, digest: digestOfPackages(release, packages) };
 }
 
-/** Checks whether a release has a change, whatever it does to the other packages. */
+/**
+ * Checks whether a release has a change, whatever it does to the other packages. Limits and removals alone do not
+ * count, because every later release would have them.
+ */
 export function hasChange(release: TierManifest, { packages, digest }: ReleaseChange): boolean {
-  return digestOfPackages(release, packages) === digest;
+  const parts = [...tierContents(release).parts.keys()];
+  return parts.some((part) => packages.includes(ownerOf(part))) && digestOfPackages(release, packages) === digest;
 }
 
 function digestOfPackages(manifest: TierManifest, packages: readonly string[]): string {

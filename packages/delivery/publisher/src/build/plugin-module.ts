@@ -24,7 +24,7 @@ import {
   unknownFields,
   type SignedDescriptor,
 } from '@hypersync/manifest/descriptor';
-import { checkPlugin, NEWEST_FEATURE_VERSION, type Realm } from '@hypersync/sandbox';
+import { checkPlugin, NEWEST_FEATURE_VERSION, type PluginCheck, type Realm } from '@hypersync/sandbox';
 import type { OpenWorker } from './plugin-sandbox.ts';
 
 /** The bundle of a plugin. */
@@ -36,7 +36,10 @@ export interface PluginModule {
 }
 
 /** What the catalog says about how a plugin runs. */
-export type PluginSettings = Pick<CatalogEntry, 'defaults' | 'profile'>;
+export type PluginSettings = Pick<CatalogEntry, 'defaults' | 'profile'> & {
+  /** The complete settings of each tier that does not use the defaults. */
+  readonly overrides?: Readonly<Partial<Record<string, CatalogEntry['defaults']>>>;
+};
 
 async function inRealm<T>(open: OpenWorker, plugin: PluginModule, use: (realm: Realm) => Promise<T>): Promise<T> {
   const realm = await open().open(plugin.name, plugin.bytes);
@@ -157,14 +160,24 @@ async function problemsOf(
 }
 
 /**
- * Runs the sandbox's check. Without settings that it accepts, the plugin runs with its own defaults, and `publish`
- * reports the settings for each tier.
+ * Runs the sandbox's check with the settings of each tier. Without any that it accepts, the plugin runs with its own
+ * defaults, and `publish` reports those that it rejects.
  * @throws The errors of `checkPlugin`.
  */
 export async function runCheck(open: OpenWorker, plugin: PluginModule, settings: PluginSettings | null): Promise<void> {
-  const isAccepted = settings !== null && (await problemsOf(open, plugin, settings)).length === 0;
-  const given = isAccepted ? { config: settings.defaults, nodes: settings.profile.minNodes } : { config: {} };
-  await checkPlugin(open(), { name: plugin.name, module: plugin.bytes, ...given });
+  const accepted: Pick<PluginCheck, 'config' | 'nodes'>[] = [];
+  for (const config of configsIn(settings)) {
+    const problems = await problemsOf(open, plugin, { ...settings!, defaults: config });
+    if (problems.length === 0) accepted.push({ config, nodes: settings!.profile.minNodes });
+  }
+  for (const given of accepted.length > 0 ? accepted : [{ config: {} }])
+    await checkPlugin(open(), { name: plugin.name, module: plugin.bytes, ...given });
+}
+
+/** Returns the distinct settings among the tiers, the defaults first. */
+function configsIn(settings: PluginSettings | null): readonly CatalogEntry['defaults'][] {
+  const all = settings === null ? [] : [settings.defaults, ...Object.values(settings.overrides ?? {})];
+  return [...new Map(all.map((config) => [canonicalJson(config as JsonValue), config!])).values()];
 }
 
 /** Returns a digest of what decides the result of a check. The version, which `build` stamps last, is no part of it. */
@@ -175,6 +188,12 @@ export function checkDigest({ bytes, version }: PluginModule, settings: PluginSe
   const unstamped = at < 0 ? code : code.slice(0, at) + code.slice(at + stamp.length);
   return hash(
     'sha256',
-    canonicalJson([unstamped, settings?.defaults ?? null, settings?.profile.minNodes ?? null] as JsonValue),
+    canonicalJson([
+      unstamped,
+      configsIn(settings)
+        .map((config) => canonicalJson(config as JsonValue))
+        .sort(),
+      settings?.profile.minNodes ?? null,
+    ] as JsonValue),
   );
 }

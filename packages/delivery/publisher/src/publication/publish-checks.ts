@@ -1,4 +1,5 @@
 /** @file The checks in the sandbox that a plugin must pass before hosts can get it. */
+import { isDeepStrictEqual } from 'node:util';
 import { HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { releasedPluginFeatureVersion } from '@hypersync/manifest/builds';
 import { checkUpgrade } from '@hypersync/sandbox';
@@ -39,7 +40,7 @@ export async function checkBuilds(
   });
 }
 
-/** A version of a plugin that takes the place of an earlier one. */
+/** A version of a plugin, with its settings, that takes the place of an earlier one. */
 interface Upgrade {
   readonly from: PlacedPlugin;
   readonly to: PlacedPlugin;
@@ -50,31 +51,77 @@ interface Upgrade {
  * itself, or that the vendor has blocked, gives only a warning, so that it can always be replaced.
  * @throws The errors of `checkUpgrade`.
  */
-export async function withCheckedUpgrades(start: Draft, before: CatalogState): Promise<Draft> {
-  const upgrades = upgradesIn(start, before);
+export function withCheckedUpgrades(start: Draft, before: CatalogState): Promise<Draft> {
+  const releases = (start.state.releases ?? []).filter(({ number }) => number > before.release);
+  const moves = releases.flatMap(({ number, parents: [parent] = [] }) =>
+    parent === undefined ? [] : [[parent, number] as const],
+  );
+  return withFindings(start, upgradesIn(start, moves), (open, upgrade) =>
+    isSameCode(start, upgrade) ? checkNewSettings(open, start, upgrade) : checkOne(open, start, upgrade),
+  );
+}
+
+/**
+ * Checks the upgrades of a channel that moves past several releases, each of which was checked only beside its base.
+ * A failure is a warning, because the hosts may pass a required release in between.
+ */
+export function withCheckedMove(start: Draft, from: number, to: number): Promise<Draft> {
+  const isChecked = requireRelease(start.state, to).parents?.[0] === from;
+  const upgrades = isChecked ? [] : upgradesIn(start, [[from, to]]).filter((one) => !isSameCode(start, one));
+  return withFindings(start, upgrades, (open, upgrade) =>
+    checkOne(open, start, upgrade).catch((thrown: unknown) => {
+      if (!isHyperSyncError(thrown)) throw thrown;
+      return `${thrown.message} Hosts must pass a release in between; see hyper-publish release require.`;
+    }),
+  );
+}
+
+async function withFindings(
+  start: Draft,
+  upgrades: readonly Upgrade[],
+  check: (open: OpenWorker, upgrade: Upgrade) => Promise<string | null>,
+): Promise<Draft> {
   if (upgrades.length === 0) return start;
   const warnings: (string | null)[] = [];
   await withSandbox(async (open) => {
-    for (const upgrade of upgrades) warnings.push(await checkOne(open, start, upgrade));
+    for (const upgrade of upgrades) warnings.push(await check(open, upgrade));
   });
   return warnings.filter((warning) => warning !== null).reduce(withWarning, start);
 }
 
-function upgradesIn(draft: Draft, before: CatalogState): readonly Upgrade[] {
+/** Lists the plugins that get a later version or other settings. The same code under a new number needs no check. */
+function upgradesIn(draft: Draft, moves: readonly (readonly [from: number, to: number])[]): readonly Upgrade[] {
   const upgrades = new Map<string, Upgrade>();
-  for (const record of draft.state.releases ?? []) {
-    const [parent] = record.parents ?? [];
-    if (record.number <= before.release || parent === undefined) continue;
-    const base = readLineup(draft, requireRelease(draft.state, parent));
-    for (const [name, to] of readLineup(draft, record).plugins) {
-      const from = base.plugins.get(name);
-      if (from === undefined || compareVersions(to.artifact.entry.version, from.artifact.entry.version) <= 0) continue;
-      const [old, next] = [moduleOf(draft, from), moduleOf(draft, to)];
-      // The same code under a new number needs no check.
-      if (checkDigest(old, null) !== checkDigest(next, null)) upgrades.set(`${old.name} ${next.name}`, { from, to });
+  for (const move of moves) {
+    const [base, lineup] = move.map((release) => readLineup(draft, requireRelease(draft.state, release)));
+    for (const [name, to] of lineup!.plugins) {
+      const from = base!.plugins.get(name);
+      if (from === undefined) continue;
+      const order = compareVersions(to.artifact.entry.version, from.artifact.entry.version);
+      if (order < 0 || (order === 0 && isDeepStrictEqual(from.placement, to.placement))) continue;
+      const [old, next] = [from, to].map((plugin) => checkDigest(moduleOf(draft, plugin), plugin.placement));
+      if (old !== next) upgrades.set(`${old} ${next}`, { from, to });
     }
   }
   return [...upgrades.values()];
+}
+
+function isSameCode(draft: Draft, { from, to }: Upgrade): boolean {
+  return checkDigest(moduleOf(draft, from), null) === checkDigest(moduleOf(draft, to), null);
+}
+
+/** Runs a published plugin with changed settings. If it fails with the former ones too, that is only a warning. */
+async function checkNewSettings(open: OpenWorker, draft: Draft, { from, to }: Upgrade): Promise<string | null> {
+  const plugin = moduleOf(draft, to);
+  try {
+    await runCheck(open, plugin, to.placement);
+    return null;
+  } catch (thrown) {
+    if (!isHyperSyncError(thrown)) throw thrown;
+    const [former] = await Promise.allSettled([runCheck(open, plugin, from.placement)]);
+    if (former.status === 'rejected') return `${plugin.name} fails the check with any settings. ${thrown.message}`;
+    throw reworded(thrown, thrown.message, 'Correct the plugin, or take back the change of its settings.');
+  }
 }
 
 /** Returns a warning, or null. */

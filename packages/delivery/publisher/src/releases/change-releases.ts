@@ -18,10 +18,10 @@ export function changeReleases(
   workspace: Workspace,
   passphrase: Secret | null,
   options: ChangeOptions,
-  change: (state: CatalogState, context: ChangeContext) => CatalogChange,
+  change: (state: CatalogState, context: ChangeContext) => CatalogChange | Promise<CatalogChange>,
 ): Promise<ChangeResult> {
   return changeCatalog(workspace, passphrase, options, async (state, context) => {
     requirePublished(context.heads);
-    return { ...change(state, context), keepsEvidence: true };
+    return { ...(await change(state, context)), keepsEvidence: true };
   });
 }

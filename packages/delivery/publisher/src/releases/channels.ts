@@ -5,6 +5,7 @@ import type { Secret } from '@hypersync/registry-client';
 import type { ChangeOptions, ChangeResult } from '../publication/change-catalog.ts';
 import { artifactsIn, withArtifact, type CatalogState } from '../tree/catalog-state.ts';
 import type { Workspace } from '../workspace.ts';
+import { withCheckedMove } from '../publication/publish-checks.ts';
 import { changeReleases } from './change-releases.ts';
 import { checkChannel, requireChannel } from './channel-names.ts';
 import { withChannel } from './draft.ts';
@@ -47,7 +48,13 @@ export async function setChannel(
   return changeReleases(workspace, passphrase, options, (state, { draft }) => {
     checkChannel(state, name);
     if (request.expected !== undefined) rolloutOf(state, request);
-    return withPromotion(draft, request);
+    const moved = withPromotion(draft, request);
+    const [from, to] = [state, moved.state].map(({ channels = {} }) =>
+      Object.hasOwn(channels, name) ? channels[name] : undefined,
+    );
+    if (from === undefined || to === undefined) return moved;
+    const target = to.rollout?.release ?? to.release;
+    return target === from.rollout?.release ? moved : withCheckedMove(moved, from.release, target);
   });
 }
 

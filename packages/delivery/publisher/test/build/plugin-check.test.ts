@@ -8,6 +8,7 @@ import { finish } from '../../src/build/artifact.ts';
 import { pluginModuleIn } from '../../src/build/tarball.ts';
 import { storeBuild } from '../../src/builds.ts';
 import { buildPackages, ownCheckout, publish, type StoredBuild } from '../../src/index.ts';
+import { replaceIn } from '../mechanism-folder.ts';
 import { runCli, runSigning } from '../run-cli.ts';
 import { vendorThat, type VendorBox } from '../test-vendor.ts';
 
@@ -163,6 +164,37 @@ describe('a published vendor', () => {
       code: 'HS-2099',
       message: expect.stringMatching(/from gossip@1\.0\.0 to gossip@1\.1\.0.*in the rollback of "n1"/),
     });
+  });
+
+  it('is warned of a channel that skips the version between two that cannot run together', async () => {
+    await runSigning(vendor, 'channel', 'set', 'lts', '1');
+    for (const [version, min, max] of [
+      ['1.1.0', 1, 2],
+      ['1.2.0', 2, 2],
+    ] as const) {
+      vendor.addMechanism(
+        'gossip',
+        `descriptor.formats = { min: ${min}, max: ${max} };\ndescriptor.capabilities.maxFeatureVersion = 5;\n`,
+      );
+      await vendor.build(version, ['gossip']);
+      await publish(vendor.workspace, vendor.passphrase);
+    }
+    const moved = await runSigning(vendor, 'channel', 'set', 'lts', '3');
+    expect(JSON.stringify(moved)).toMatch(/from gossip@1\.0\.0 to gossip@1\.2\.0.*no format in common/);
+  });
+
+  it("cannot publish code that fails with one tier's settings, whether the code or the settings come first", async () => {
+    const failsWith = (value: number) =>
+      `plugin.create = (init, image) => (init.config.deltaMs === ${value} && console.log(), create(init, image));\n`;
+    vendor.addMechanism('simple-bft', failsWith(100));
+    await expect(vendor.build('1.1.0', ['simple-bft'])).rejects.toThrow('console is not defined');
+
+    vendor.addMechanism('simple-bft', failsWith(101));
+    await vendor.build('1.1.0', ['simple-bft']);
+    await publish(vendor.workspace, vendor.passphrase);
+    await runCli(vendor, ['tiers', 'export']);
+    replaceIn(join(vendor.workspace.directory, 'manifests/tier-overrides.yaml'), 'deltaMs: 100', 'deltaMs: 101');
+    await expect(publish(vendor.workspace, vendor.passphrase)).rejects.toThrow('console is not defined');
   });
 
   it('can replace a version that it has blocked with one that cannot run beside it', async () => {

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { codes, HyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import { bestEffortErrorHandler } from '@hypersync/base/background-errors';
 import type { Inheritance, KeyedValues, MechanismInit } from '@hypersync/interface';
 import { rehearse, type Realm } from '@hypersync/sandbox';
@@ -75,8 +75,16 @@ export class Preloader {
     if (epoch.number <= this.#running) return;
     await this.#reserve(plugin, async () => {
       const preloaded = await this.#preloadRealm(plugin, epoch);
-      const purpose = current === undefined || runsAlike(current, epoch) ? 'warm-up' : 'check';
-      await this.#discardOnError(preloaded, rehearseOnce(preloaded, epoch, purpose));
+      const needsCheck = current !== undefined && !runsAlike(current, epoch);
+      const key = JSON.stringify([needsCheck, mechanismConfigOf(epoch), epoch.featureVersion, epoch.format]);
+      const { rehearsals, opening } = preloaded;
+      const rehearsal =
+        rehearsals.get(key) ??
+        (needsCheck
+          ? this.#checkChange(preloaded, current, epoch)
+          : opening.then((realm) => rehearseEpoch(plugin, realm, epoch, 'warm-up')));
+      rehearsals.set(key, rehearsal);
+      await this.#discardOnError(preloaded, rehearsal);
     });
     // Create a log only for the next epoch, so that a peer cannot fill the disk by naming others.
     if (!keepsLog && epoch.number === this.#running + 1) await this.#preloadDisk(epoch.number);
@@ -147,6 +155,28 @@ export class Preloader {
     const realm = this.#realm;
     this.#realm = null;
     await Promise.all([releaseRealm(realm, reason), closeDisk(disk?.opening)]);
+  }
+
+  /** A plugin that the cluster runs already, and that fails the check as it is, must not bar a change of settings. */
+  async #checkChange(preloaded: PreloadedRealm, current: Epoch, next: Epoch): Promise<void> {
+    try {
+      await this.#check(preloaded, next);
+    } catch (thrown) {
+      if (current.mechanism !== next.mechanism || errorFrom(thrown).code !== codes.pluginCheckFailed) throw thrown;
+      const [asItIs] = await Promise.allSettled([this.#check(preloaded, current)]);
+      if (asItIs.status === 'fulfilled') throw thrown;
+    }
+  }
+
+  /**
+   * Under total order, the check also warms up the realm that will serve. A mechanism with its own state gets another
+   * realm, so that no key of the check can stay in a variable of its module.
+   */
+  async #check({ plugin, opening }: PreloadedRealm, epoch: Epoch): Promise<void> {
+    if (kindOf(plugin.descriptor).hasLog) return rehearseEpoch(plugin, await opening, epoch, 'check');
+    const realm = await this.#deps.openRealm(plugin);
+    const finished = new HyperSyncError(codes.clusterStopped, 'The check has finished.');
+    await rehearseEpoch(plugin, realm, epoch, 'check').finally(() => realm.release(finished).catch(onReleaseFailed));
   }
 
   /** Runs `work` once no check of another plugin is in progress, because each would replace the other's realm. */
@@ -226,13 +256,13 @@ function runsAlike(a: Epoch, b: Epoch): boolean {
   return a.mechanism === b.mechanism && formatOf(a) === formatOf(b) && isDeepStrictEqual(a.config, b.config);
 }
 
-function rehearseOnce(preloaded: PreloadedRealm, epoch: Epoch, purpose: 'check' | 'warm-up'): Promise<void> {
-  const { plugin, opening, rehearsals } = preloaded;
-  const key = JSON.stringify([purpose, mechanismConfigOf(epoch), epoch.featureVersion, epoch.format]);
-  const rehearsal =
-    rehearsals.get(key) ?? opening.then(async (realm) => rehearse(realm, await initOf(plugin, realm, epoch), purpose));
-  rehearsals.set(key, rehearsal);
-  return rehearsal;
+async function rehearseEpoch(
+  plugin: AdmittedPlugin,
+  realm: Realm,
+  epoch: Epoch,
+  purpose: 'check' | 'warm-up',
+): Promise<void> {
+  await rehearse(realm, await initOf(plugin, realm, epoch), purpose);
 }
 
 async function initOf(plugin: AdmittedPlugin, realm: Realm, epoch: Epoch): Promise<MechanismInit> {

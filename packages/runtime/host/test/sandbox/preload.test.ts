@@ -7,7 +7,8 @@ import type { AdmittedPlugin } from '../../src/plugins/admission.ts';
 import type { Epoch } from '../../src/epoch/epoch.ts';
 import { Preloader } from '../../src/runner/preload.ts';
 
-const pluginOf = (id: string, guarantee: string) => ({ id, descriptor: { guarantee } }) as AdmittedPlugin;
+const pluginOf = (id: string, guarantee: string) =>
+  ({ id, descriptor: { guarantee }, entry: { config: {} } }) as AdmittedPlugin;
 const [raft, paxos] = [pluginOf('raft', 'total-order'), pluginOf('paxos', 'total-order')];
 const epoch = (number: number): Epoch => ({ number, mechanism: 'raft', config: {}, members: [] });
 
@@ -21,6 +22,7 @@ class World {
   /** The operations called on any realm. The one named by `fails` throws. */
   readonly calls: string[] = [];
   fails = '';
+  failsCheck = (_config: Readonly<Record<string, unknown>>): boolean => false;
   /** The settings of each check. A warm-up alone is not listed. */
   readonly checked: unknown[] = [];
   readonly preloader = new Preloader({
@@ -31,6 +33,8 @@ class World {
         this.calls.push(operation);
         const rehearsal = operation === 'rehearse' ? decodeInit(request) : null;
         if (rehearsal?.image.size === 0) this.checked.push(rehearsal.init.config);
+        if (rehearsal !== null && this.failsCheck(rehearsal.init.config))
+          throw new HyperSyncError(codes.pluginCheckFailed, 'It has failed.');
         if (operation === this.fails) throw new Error(`no ${operation}`);
         const writer = new AbiWriter(1024);
         encodeProblems(writer, []);
@@ -141,6 +145,22 @@ it('checks each new mechanism or setting, but not a change of members', async ()
     await world.preloader.preload(raft, { ...epoch(2), config: { leaseMs } }, { current });
   await world.preloader.preload(paxos, { ...epoch(2), mechanism: 'paxos' }, { current });
   expect(world.checked).toEqual([{ leaseMs: 1 }, { leaseMs: 2 }, {}]);
+});
+
+it('checks a mechanism with its own state in a realm that will not serve', async () => {
+  const crdt = pluginOf('crdt', 'convergent');
+  await world.preloader.preload(crdt, { ...epoch(2), mechanism: 'crdt' }, { current: epoch(1) });
+  expect([world.capacities.length, world.checked.length]).toEqual([2, 1]);
+});
+
+it('refuses settings that fail the check, unless the running plugin fails it with its present ones too', async () => {
+  const [current, next] = [epoch(1), { ...epoch(2), config: { leaseMs: 1 } }];
+  world.failsCheck = (config) => 'leaseMs' in config;
+  await expect(world.preloader.preload(raft, next, { current })).rejects.toMatchObject({ code: 'HS-2099' });
+  world.failsCheck = () => true;
+  await world.preloader.preload(raft, next, { current });
+  const migration = world.preloader.preload(paxos, { ...next, mechanism: 'paxos' }, { current });
+  await expect(migration).rejects.toMatchObject({ code: 'HS-2099' });
 });
 
 it('reports a failed warm-up and discards its realm', async () => {

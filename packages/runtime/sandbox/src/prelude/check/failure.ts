@@ -1,10 +1,7 @@
 /** The finding of a failed check. If the plugin threw an exception, that is the `cause`. */
 export class CheckFailure extends Error {}
 
-/**
- * Ends a check without a finding, because the settings leave no room for its small writes, or exclude its points. That
- * is no fault of the plugin.
- */
+/** Ends a scenario without a finding, because the settings leave no room for its small writes, or exclude its points. */
 export class NoRoom extends Error {}
 
 /**

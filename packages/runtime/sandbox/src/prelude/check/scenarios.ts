@@ -30,7 +30,18 @@ const GARBAGE = [new Uint8Array(), Uint8Array.of(0xff, 0xff, 0xff)];
 /** Checks a build with the members, settings and versions of an epoch. */
 export function checkEpoch(build: Build, init: MechanismInit): void {
   const installation = { build, config: init.config };
-  checkAlone(installation, membersFor([installation], init.members), versionsIn(init));
+  hasRoom(() => checkAlone(installation, membersFor([installation], init.members), versionsIn(init)));
+}
+
+/** Runs a scenario, and returns false if it has ended early with `NoRoom`. */
+function hasRoom(scenario: () => void): boolean {
+  try {
+    scenario();
+    return true;
+  } catch (thrown) {
+    if (thrown instanceof NoRoom) return false;
+    throw thrown;
+  }
 }
 
 /** Only gets the code that orders writes compiled. The mechanism is in use already, so nothing here is a finding. */
@@ -38,7 +49,7 @@ export function warmUp(build: Build, init: MechanismInit): void {
   if (build.descriptor.guarantee !== 'total-order') return;
   const installation = { build, config: init.config };
   try {
-    runScenario(installation, membersFor([installation], init.members), versionsIn(init), () => {});
+    hasRoom(() => runScenario(installation, membersFor([installation], init.members), versionsIn(init), () => {}));
   } catch (thrown) {
     if (!(thrown instanceof CheckFailure)) throw thrown;
   }
@@ -48,13 +59,23 @@ function versionsIn({ featureVersion, format }: MechanismInit): Versions {
   return { ...(featureVersion !== undefined && { featureVersion }), ...(format !== undefined && { format }) };
 }
 
-/** Checks a build in each of its formats, or in the one that the request names. */
+/**
+ * Checks a build in each of its formats, or in the one that the request names. If the settings leave no room for the
+ * check, it runs with the plugin's own defaults, so that no build passes untested.
+ */
 export function checkBuild(build: Build, { config, nodes, format }: CheckRequest): void {
-  const installation = { build, config };
-  const members = membersFor([installation], voters(nodes));
   const featureVersion = featureVersionOf(build.descriptor);
-  for (const one of format === null ? formatsIn(build.descriptor) : [format])
-    checkAlone(installation, members, versionsOf(featureVersion, one));
+  const passesWith = (settings: Settings): boolean =>
+    hasRoom(() => {
+      const installation = { build, config: settings };
+      const members = membersFor([installation], voters(nodes));
+      for (const one of format === null ? formatsIn(build.descriptor) : [format])
+        checkAlone(installation, members, versionsOf(featureVersion, one));
+    });
+  if (!passesWith(config) && !passesWith({}))
+    throw new CheckFailure(
+      'it rejects small writes as too large, overloaded or invalid. A point has as many coordinates as the setting dimension says, or one',
+    );
 }
 
 /** Checks that a new build accepts the formats and settings of the previous one. Returns their common formats. */
@@ -83,7 +104,7 @@ export function checkUpgrade(next: Build, previous: Build, request: CheckRequest
   const featureVersion = Math.min(featureVersionOf(next.descriptor), previousLimit);
   const newest = versionsOf(featureVersionOf(next.descriptor), formatsOf(next.descriptor).max);
   for (const format of formats) {
-    runScenario(before, members, versionsOf(featureVersion, format), (run) => {
+    const scenario = (run: Run): void => {
       const { workload, members: all } = run;
       for (const member of all) run.phase(`in the upgrade of "${member.id}"`, () => run.restart(member, after));
       run.phase('in a compaction', () => compact(workload), { writes: false });
@@ -93,7 +114,8 @@ export function checkUpgrade(next: Build, previous: Build, request: CheckRequest
       }
       run.phase('in the second upgrade', () => run.restartAll(after));
       run.changeEpochs(after, newest);
-    });
+    };
+    hasRoom(() => runScenario(before, members, versionsOf(featureVersion, format), scenario));
   }
 }
 
@@ -121,12 +143,8 @@ function runScenario(
 ): void {
   const cluster = new Cluster({ members, epoch: 1, ...versions }, installation);
   const run = new Run(workloadOf(cluster, installation.build.descriptor));
-  try {
-    run.phase('in a new cluster', () => cluster.members.forEach((member) => cluster.start(member)));
-    scenario(run);
-  } catch (thrown) {
-    if (!(thrown instanceof NoRoom)) throw thrown;
-  }
+  run.phase('in a new cluster', () => cluster.members.forEach((member) => cluster.start(member)));
+  scenario(run);
 }
 
 /** The steps that scenarios are made of. */
