@@ -3,7 +3,8 @@ import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import type { Descriptor } from '@hypersync/interface';
 import { rebuiltRevision } from '@hypersync/kv-model';
 import { CheckpointLog } from '@hypersync/state';
-import { memoryStorage, type NodeStorage } from '../datadir/node-storage.ts';
+import { MemoryDisk } from '@hypersync/storage';
+import type { NodeStorage } from '../datadir/node-storage.ts';
 import { createKeyRing } from '../driver/key-ring.ts';
 import type { Epoch, EpochEntry, Genesis, TransferredState } from '../epoch/epoch.ts';
 import { logEpochOf } from '../epoch/lineage.ts';
@@ -165,6 +166,10 @@ async function requireImport(state: TransferredState, next: Epoch, { host, realm
       `The state has revisions and leases, which a recovery cannot convert for "${next.mechanism}".`,
       { hint: `Recover to a total-order mechanism, such as raft. Then migrate to ${next.mechanism}.` },
     );
-  const preloader = new Preloader({ openRealm: realms.open, openDisk: memoryStorage().openDisk });
-  await preloader.requireImport(host.plugin(next.mechanism), next, state.entries).finally(() => preloader.drop());
+  const preloader = new Preloader({ openRealm: realms.open, openDisk: async () => new MemoryDisk() });
+  try {
+    await preloader.requireImport(host.plugin(next.mechanism), next, state.entries);
+  } finally {
+    await preloader.drop();
+  }
 }

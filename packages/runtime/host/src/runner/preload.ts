@@ -175,8 +175,11 @@ export class Preloader {
   async #check({ plugin, opening }: PreloadedRealm, epoch: Epoch): Promise<void> {
     if (kindOf(plugin.descriptor).hasLog) return rehearseEpoch(plugin, await opening, epoch, 'check');
     const realm = await this.#deps.openRealm(plugin);
-    const finished = new HyperSyncError(codes.clusterStopped, 'The check has finished.');
-    await rehearseEpoch(plugin, realm, epoch, 'check').finally(() => realm.release(finished).catch(onReleaseFailed));
+    try {
+      await rehearseEpoch(plugin, realm, epoch, 'check');
+    } finally {
+      await realm.release(new HyperSyncError(codes.clusterStopped, 'The check has finished.')).catch(onReleaseFailed);
+    }
   }
 
   /** Runs `work` once no check of another plugin is in progress, because each would replace the other's realm. */

@@ -1,7 +1,7 @@
 /** The finding of a failed check. If the plugin threw an exception, that is the `cause`. */
 export class CheckFailure extends Error {}
 
-/** Ends a scenario without a finding, because the settings leave no room for its small writes, or exclude its points. */
+/** Ends a scenario without a finding, because the settings leave no room for its writes or points. */
 export class NoRoom extends Error {}
 
 /**
