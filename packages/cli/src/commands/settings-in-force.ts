@@ -44,14 +44,25 @@ export function inForceText(id: string, { epoch, settings }: InForce): string {
   ].join('\n');
 }
 
-/** Says which defaults the cluster has yet to apply. */
-export function pendingDefaultsLines(id: string, pending: readonly SettingInForce[]): readonly string[] {
-  if (pending.length === 0) return [];
+/** Says which defaults the cluster has yet to apply, and what the plugin objects to. */
+export function settingsLines(
+  id: string,
+  pending: readonly SettingInForce[],
+  problem: string | null,
+): readonly string[] {
   const changes = pending.map((one) => `${one.name} ${valueText(one.value)} -> ${valueText(one.default)}`);
-  return [
-    `This node's release has other defaults for ${id}: ${changes.join(', ')}.`,
-    `The cluster applies them when all members are up and have them. To apply them yourself, run: ${resetCommand(id, pending)}`,
-  ].map(plain);
+  const lines =
+    pending.length === 0 ? [] : [`This node's release has other defaults for ${id}: ${changes.join(', ')}.`];
+  if (problem !== null)
+    lines.push(
+      problem,
+      `Change the setting, or reset it with null, in hypersync migrate start --to ${id} --protocol-config JSON.`,
+    );
+  else if (pending.length > 0)
+    lines.push(
+      `The cluster applies them when all members are up and have them, unless that drops data. To apply them yourself, run: ${resetCommand(id, pending)}`,
+    );
+  return lines.map(plain);
 }
 
 function sourceText({ source, value, default: installed }: SettingInForce): string {

@@ -82,6 +82,19 @@ describe("a vendor's changed default", () => {
     });
   });
 
+  it('that conflicts with a chosen value is shown with the reason, and applies once that is resolved', async () => {
+    const next = await release('raft', { defaults: { electionTimeoutMs: 100 } });
+    await inServedCluster({ mechanisms: ['raft'], config: { heartbeatIntervalMs: 30 } }, async (cluster) => {
+      using hosts = new Hosts(cluster);
+      const [a] = cluster.members;
+      await hosts.install(next);
+      expect((await a.run('status')).stdout).toMatch(/rejects its new defaults: \w+Ms must be/);
+      await set(a, { heartbeatIntervalMs: 10 });
+      await untilAllHave(cluster, { electionTimeoutMs: 100 });
+      expect((await a.cli('status')).running.settingsProblem).toBeNull();
+    });
+  });
+
   it('follows in a cluster from before feature version 5, unless the value differed from the default', async () => {
     const next = await release('raft', { defaults: { maxPending: 100, maxInflightAppends: 10 } });
     await inServedCluster({ mechanisms: ['raft'], featureVersion: 4, config: { maxPending: 7 } }, async (cluster) => {
@@ -136,7 +149,11 @@ describe('a plugin that renames, drops and adds settings', () => {
       await hosts.install(second, cluster.members.slice(1));
       await eventually(() => expect(inits.get(b.id)!.config).toMatchObject({ maxBatchBytes: 5000, jitter: 3 }));
 
+      await expect(set(a, { maxPending: 1, maxRequests: 2 })).rejects.toThrow('give only one of them');
+      await set(a, { jitter: 4 });
       await hosts.install(first, [a]);
+      expect((await a.run('status')).stdout).toContain('rejects the settings in force: jitter');
+      await set(b, { jitter: null });
       await a.cli('members remove n3');
       await hosts.install(first, [b]);
       await eventually(() =>

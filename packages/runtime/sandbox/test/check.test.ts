@@ -96,6 +96,7 @@ describe('the check of an upgrade', () => {
       },
       /in the rollback of "n1", member "n1" of the previous build was created .* threw/,
     ],
+    ['sends a new message that it does not describe', { propose: NEW_MESSAGE }, /previous build cannot decode/],
     ['has no format in common', { descriptor: { formats: { min: 2, max: 2 } } }, /no format in common/],
     [
       'fails in its newest format',
@@ -114,6 +115,18 @@ describe('the check of an upgrade', () => {
     const [previous, next] = [{ settings: ['old'] }, { settings: ['new'] }];
     await expect(upgrade(next, previous, { old: 1 })).rejects.toThrow(/previous setting "old".*formerSettings/);
     expect(await upgrade({ ...next, descriptor: { formerSettings: { old: 'new' } } }, previous, { old: 1 })).toBeNull();
+  });
+
+  it('fails a build that gives up a format or a former name that clusters can still have', async () => {
+    await expect(upgrade({}, { descriptor: SECOND_FORMAT })).rejects.toThrow('lacks format 2');
+    await expect(upgrade({}, { descriptor: { formerSettings: { old: null } } })).rejects.toThrow(
+      'no longer lists "old"',
+    );
+  });
+
+  it('passes builds that describe none of their messages', async () => {
+    const vague = { describe: 'return "unknown";' };
+    expect(await upgrade(vague, vague)).toBeNull();
   });
 
   it('lets a build replace a broken one, if it accepts its settings', async () => {

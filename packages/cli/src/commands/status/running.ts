@@ -51,6 +51,8 @@ export interface Running {
   readonly formats: { readonly current: number; readonly available: number };
   /** The defaults of the node's release that the cluster has not applied yet. */
   readonly pendingDefaults: readonly SettingInForce[];
+  /** Why the node's plugin rejects the settings in force or the pending defaults; null if it accepts them. */
+  readonly settingsProblem: string | null;
   /** The reachable members on which the plugin keeps crashing. */
   readonly crashingOn: readonly string[];
   readonly state: StateUsage | null;
@@ -73,7 +75,8 @@ export interface Running {
   readonly multiSignatures: MultiSignatureStatus | null;
 }
 
-interface ClusterAnswer extends ReportedUpgrades, Partial<Pick<Running, 'formats' | 'pendingDefaults' | 'crashingOn'>> {
+interface ClusterAnswer
+  extends ReportedUpgrades, Partial<Pick<Running, 'formats' | 'pendingDefaults' | 'settingsProblem' | 'crashingOn'>> {
   readonly node: string;
   readonly epoch: number;
   readonly mechanism: { readonly id: string; readonly version: string };
@@ -132,6 +135,7 @@ export async function runningOf(remote: Remote): Promise<Running> {
     availableFeatureVersion: cluster.availableFeatureVersion ?? 1,
     formats: cluster.formats ?? { current: 1, available: 1 },
     pendingDefaults: cluster.pendingDefaults ?? [],
+    settingsProblem: cluster.settingsProblem ?? null,
     crashingOn: cluster.crashingOn ?? [],
     state: cluster.state ?? null,
     transfer: cluster.transfer ?? null,

@@ -5,7 +5,7 @@ import { moreFailures, plain, quotedList, table, type Style } from '../../report
 import { multiSignatureLines } from '../multisig/status-text.ts';
 import { damageLines, NO_QUORUM_TEXT, transferLines, usageText } from '../../state-text.ts';
 import { missingValuesText } from '../personal-data/missing-values.ts';
-import { pendingDefaultsLines } from '../settings-in-force.ts';
+import { settingsLines } from '../settings-in-force.ts';
 import { isInProgress, releasesText } from '../upgrade/format.ts';
 import { upgradeLines } from '../upgrade/summary.ts';
 import type { Running } from './running.ts';
@@ -100,7 +100,7 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
     ...transferLines(running.transfer),
     ...stateLines(running, style),
     ...formatLines(running),
-    ...pendingDefaultsLines(running.mechanism.id, running.pendingDefaults).map(style.yellow),
+    ...settingsLines(running.mechanism.id, running.pendingDefaults, running.settingsProblem).map(style.yellow),
     ...damageLines(running.damage, running.repairs, style),
     ...(running.security === null ? [] : findingLines(running.security).map(style.yellow)),
     ...(running.missingPersonalValues ? [style.red(missingValuesText(running.missingPersonalValues))] : []),
@@ -113,10 +113,10 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
 
 function crashLines({ crashingOn, members, mechanism, mayStillFail }: Running, style: Style): readonly string[] {
   if (crashingOn.length === 0) return [];
-  const isEverywhere = crashingOn.length === members.length;
-  const where = isEverywhere ? 'every member' : quotedList(crashingOn);
+  const where = crashingOn.length === members.length ? 'every member' : quotedList(crashingOn);
   const finding = style.red(plain(`The plugin of ${mechanism.id} keeps crashing on ${where}.`));
-  return isEverywhere || mayStillFail < 0 ? [finding, SAVE_FIRST, FIX_PLUGIN, LEAVE_PLUGIN] : [finding, FIX_PLUGIN];
+  const isTrapped = 2 * crashingOn.length > members.length || mayStillFail < 0;
+  return [finding, ...(isTrapped ? [SAVE_FIRST, FIX_PLUGIN, LEAVE_PLUGIN] : [FIX_PLUGIN]), CRASH_MANUAL];
 }
 
 const SAVE_FIRST =
@@ -124,7 +124,8 @@ const SAVE_FIRST =
 const FIX_PLUGIN =
   'To replace the plugin, run hyper-install upgrade for a fixed version, or hyper-install rollback, on each host, and restart its node.';
 const LEAVE_PLUGIN =
-  'To leave it, stop all members, and run hypersync recover --force-new-cluster --to MECHANISM on one. See "A plugin that crashes" in the manual.';
+  'To leave it, stop all members, and run hypersync recover --force-new-cluster --to MECHANISM on one.';
+const CRASH_MANUAL = 'See "A plugin that crashes" in the manual.';
 
 function formatLines({ mechanism, formats: { current, available } }: Running): readonly string[] {
   const inUse = plain(`It uses format ${current} of ${mechanism.id}.`);

@@ -1,10 +1,11 @@
 /** @file Bundles a plugin's sources, and checks the result in the sandbox. */
 import { join } from 'node:path';
-import { codes, HyperSyncError, isHyperSyncError, toUtf8 } from '@hypersync/base';
+import { codes, fromUtf8, HyperSyncError, isHyperSyncError, toUtf8 } from '@hypersync/base';
 import type { Descriptor } from '@hypersync/interface';
 import type { CatalogEntry } from '@hypersync/manifest';
 import { stackOf } from '@hypersync/sandbox';
 import { bundle, type BundleRequest } from './bundle.ts';
+import { refuseMissingGlobals } from './missing-globals.ts';
 import {
   checkCatalogEntry,
   checkDigest,
@@ -15,7 +16,7 @@ import {
   type PluginSettings,
 } from './plugin-module.ts';
 import type { OpenWorker } from './plugin-sandbox.ts';
-import { sourcePlace } from './source-place.ts';
+import { isOwnSource, sourcePlace } from './source-place.ts';
 
 export interface PluginRequest {
   readonly checkout: string;
@@ -45,7 +46,7 @@ export interface CheckedPlugin extends PluginModule {
 }
 
 const BUILD_HINT =
-  'Correct the plugin, and build again. A plugin and its libraries run without a clock, randomness, code generation, or the globals of Node.js and browsers.';
+  'Correct the plugin, and build again. A plugin and its libraries run without a clock, randomness, code generation, or the globals of Node.js and browsers. Replace a library that needs one of those.';
 
 /** @throws HS-1708 or HS-1713, or HS-2099 if the plugin fails its check. */
 export async function bundlePlugin(
@@ -73,7 +74,10 @@ export async function bundlePlugin(
     throw await forAuthor(thrown, bundling, request.directory, hint);
   };
   const examined = await examine(plugin, request).catch((thrown: unknown) => blame(thrown, BUILD_HINT));
-  return { ...plugin, ...examined, modules: made.modules.filter((id) => id !== stamp), blame };
+  const modules = made.modules.filter((id) => id !== stamp);
+  const own = modules.filter((path) => isOwnSource(path, request.directory) && /\.[cm]?[jt]s$/.test(path));
+  if (request.entry !== undefined) await refuseMissingGlobals(own, fromUtf8(bytes));
+  return { ...plugin, ...examined, modules, blame };
 }
 
 /** The sandboxes of releases up to 0.4.0 refuse a plugin with this text, even in a comment or a string. */

@@ -21,10 +21,13 @@ export function sourcePlace(
   });
   const [innermost] = places;
   if (innermost === undefined) return null;
-  const isOwn = (place: string): boolean =>
-    place.startsWith(directory + sep) && !place.slice(directory.length).includes(`${sep}node_modules${sep}`);
-  const caller = places.find(isOwn) ?? innermost;
+  const caller = places.find((place) => isOwnSource(place, directory)) ?? innermost;
   return caller === innermost ? innermost : `${innermost}, called from ${caller}`;
+}
+
+/** Whether a path is in a mechanism's folder, and not in one of its libraries. */
+export function isOwnSource(path: string, directory: string): boolean {
+  return path.startsWith(directory + sep) && !path.slice(directory.length).includes(`${sep}node_modules${sep}`);
 }
 
 /** Returns the file and line of the first import of `specifier` in these modules, or null if there is none. */

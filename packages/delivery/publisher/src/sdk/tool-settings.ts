@@ -2,6 +2,8 @@
  * @file The settings of the type checker and the linter in a new mechanism's folder. They limit `src/` to what the
  * sandbox offers, and a test compares them with the real sandbox.
  */
+import { REMOVED_GLOBALS } from '../build/missing-globals.ts';
+
 const COMPILER_OPTIONS = {
   module: 'nodenext',
   target: 'es2024',
@@ -24,12 +26,6 @@ declare class TextDecoder {
 }
 `;
 
-/** The globals of ECMAScript that the sandbox removes. TypeScript declares them, so only the linter can tell. */
-const REMOVED_GLOBALS = [
-  'AsyncDisposableStack Atomics Date DisposableStack FinalizationRegistry Intl Promise SharedArrayBuffer SuppressedError',
-  'Temporal WeakRef escape eval unescape',
-].flatMap((line) => line.split(' '));
-
 const REMOVED_PROPERTIES = [
   { object: 'Math', property: 'random', message: 'Use Prng from @hypersync/consensus-kit, seeded with init.seed.' },
   { object: 'Array', property: 'fromAsync' },
@@ -47,6 +43,7 @@ const LINTER = {
       rules: {
         'import/no-nodejs-modules': 'error',
         'no-undef': 'error',
+        // TypeScript declares these, so only the linter can tell.
         'no-restricted-globals': ['error', ...REMOVED_GLOBALS],
         'no-restricted-properties': ['error', ...REMOVED_PROPERTIES],
       },

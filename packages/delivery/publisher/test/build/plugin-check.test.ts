@@ -61,6 +61,22 @@ describe('the build of a mechanism from the template', () => {
     await expect(build({ step })).rejects.toMatchObject({ code: 'HS-2099', message });
   });
 
+  it.each(['Buffer', 'Date', 'Math.random', 'setTimeout', 'console'])(
+    'finds %s in code that the check does not reach',
+    async (name) => {
+      const message = `${join(folder, 'src/index.ts')}:5 uses ${name}, which the sandbox does not have.`;
+      await expect(build({ step: `if (inputs.length > 99999) now = ${name}(now);` })).rejects.toMatchObject({
+        message,
+      });
+    },
+  );
+
+  it('accepts such a name for a variable, in a comment, and after a test for it', async () => {
+    const top =
+      "const process = (x) => x; /* Buffer */ const log = typeof console === 'object' ? console.log : process;";
+    await expect(build({ top, step: 'log(process(now));' })).resolves.toMatchObject({ mechanism: 'my-map' });
+  });
+
   it.each([
     [
       'generates code when it is loaded',

@@ -40,6 +40,8 @@ export interface NodeStatus extends JsonObject {
   readonly formats?: { readonly current: number; readonly available: number };
   /** The defaults of the node's release that the cluster has not applied yet. */
   readonly pendingDefaults?: JsonObject[];
+  /** Why the node's plugin rejects the settings in force or the pending defaults; null if it accepts them. */
+  readonly settingsProblem?: string | null;
   /** The reachable members on which the plugin keeps crashing. */
   readonly crashingOn?: NodeId[];
   /** The size of the state and its quota; null if they are not known. */

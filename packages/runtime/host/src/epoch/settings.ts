@@ -71,9 +71,12 @@ export function nextSettings(
   const { descriptor, defaults } = build;
   const config = new Map(Object.entries(current.config));
   const chosen = new Set(chosenIn(build, current));
-  for (const [given, wanted] of Object.entries(canonicalSettings(changes))) {
+  const named = canonicalSettings(changes);
+  for (const [given, wanted] of Object.entries(named)) {
     const name = currentName(descriptor, given);
     if (name === null) throw refusal(descriptor, `no longer has the setting "${given}"`);
+    if (name !== given && Object.hasOwn(named, name))
+      throw refusal(descriptor, `has renamed "${given}" to "${name}", so give only one of them`);
     const key = config.keys().find((recorded) => currentName(descriptor, recorded) === name) ?? name;
     const value = wanted ?? valueIn(defaults, name);
     if (value !== null) config.set(key, value);
@@ -133,6 +136,29 @@ export async function setupToRun(
   const isPassed = hasFeature(featureVersion, 'featureVersionInInit') && plugin.predatesFeatureVersion !== true;
   const config = await settingsToRun(plugin, realm, epoch);
   return { config, ...(isPassed && { featureVersion }), ...(format !== undefined && { format }) };
+}
+
+/**
+ * Returns the plugin's objection to the epoch's settings, or else to the pending defaults; null if it has none. A plugin
+ * that was installed by hand runs even if it objects.
+ *
+ * @internal
+ */
+export async function settingsProblemOf(plugin: AdmittedPlugin, realm: Realm, epoch: Epoch): Promise<string | null> {
+  const build = buildOf(plugin);
+  const pending = pendingDefaults(build, epoch);
+  if (pending.length === 0 && settingsInForce(build, epoch).every((one) => one.default !== null)) return null;
+  const resets = Object.fromEntries(pending.map(({ name }) => [name, null]));
+  const candidates = [
+    ['the settings in force', epoch],
+    ['its new defaults', { ...epoch, chosen: [], ...nextSettings(build, epoch, resets, epoch) }],
+  ] as const;
+  for (const [subject, one] of candidates) {
+    const [problem] = await configProblems(realm, await settingsToRun(plugin, realm, one), epoch.members.length);
+    if (problem !== undefined)
+      return `rejects ${subject}: ${problem.key} must be ${problem.allowed} (${problem.reason})`;
+  }
+  return null;
 }
 
 /** @internal Whether one of these settings, which have the build's names, differs between two epochs. */

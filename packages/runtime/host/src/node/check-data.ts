@@ -30,6 +30,6 @@ export async function checkDataDirectory(host: Host, dataDir: string, self: Node
   if (problem === undefined) return;
   throw new HyperSyncError(
     codes.invalidMechanismConfig,
-    `${mechanism} rejects the cluster's setting ${problem.key}: it must be ${problem.allowed} (${problem.reason}).`,
+    `${mechanism} rejects the cluster's setting ${problem.key}: it must be ${problem.allowed} (${problem.reason}). First change it, or reset it with null, in hypersync migrate start --protocol-config.`,
   );
 }

@@ -3,7 +3,13 @@ import { formatsOf, type Descriptor, type NodeId, type Status } from '@hypersync
 import type { PeerState } from '@hypersync/network';
 import { featureVersionOf } from '../epoch/features.ts';
 import { formatOf } from '../epoch/format.ts';
-import { buildOf, pendingDefaults, settingsInForce, type SettingInForce } from '../epoch/settings.ts';
+import {
+  buildOf,
+  pendingDefaults,
+  settingsInForce,
+  settingsProblemOf,
+  type SettingInForce,
+} from '../epoch/settings.ts';
 import type { Health, MemberHealth, MigrationReadiness } from '../health/health.ts';
 import type { IntegrityReport } from '../integrity/integrity.ts';
 import type { StateUsage } from '../epoch-kinds/epoch-kind.ts';
@@ -54,6 +60,8 @@ export interface NodeReport {
   readonly formats?: { readonly current: number; readonly available: number };
   /** The defaults of this node's release that the cluster has not applied yet. */
   readonly pendingDefaults?: readonly SettingInForce[];
+  /** Why this node's plugin rejects the settings in force or the pending defaults; null if it accepts them. */
+  readonly settingsProblem?: string | null;
   /** The reachable members on which the plugin keeps crashing. */
   readonly crashingOn?: readonly NodeId[];
   /** The size of the state and its quota; null if they are not known. */
@@ -89,6 +97,7 @@ export async function reportOf(node: Node): Promise<Required<NodeReport>> {
   const crashingOn = node.ended === null ? await node.crashes.members() : [];
   // If the mechanism fails during this call, the report shows that as `fault`.
   const status = (node.ended ?? node.fault) === null ? await node.status().catch(() => null) : null;
+  const settingsProblem = status === null ? null : await askSettingsProblem(node).catch(() => null);
   const state = (node.ended ?? node.fault) === null ? await node.stateUsage() : null;
   const { descriptor, epoch, member, leader, health } = node;
   const fault = node.fault?.code === codes.invariantBroken ? node.fault : (node.ended ?? node.fault);
@@ -114,6 +123,7 @@ export async function reportOf(node: Node): Promise<Required<NodeReport>> {
     availableFeatureVersion: Math.max(featureVersionOf(epoch), supportedByAll(node, health)),
     formats: { current: formatOf(epoch), available: availableFormat(node, health) },
     pendingDefaults: pendingDefaults(buildOf(member.deps.plugin), epoch),
+    settingsProblem,
     crashingOn,
     state:
       state !== null && member.kind.isFull(state, node.record.wasLastWriteTooMuch) ? { ...state, isFull: true } : state,
@@ -130,6 +140,11 @@ function supportedByAll(node: Node, { members }: Health): number {
     return support === null ? 1 : Math.min(support.runtime, support.plugin);
   };
   return Math.min(...members.map(supportedBy));
+}
+
+async function askSettingsProblem({ member, epoch }: Node): Promise<string | null> {
+  const problem = await settingsProblemOf(member.deps.plugin, member.realm, epoch);
+  return problem && `The plugin of ${epoch.mechanism} on this node ${problem}.`;
 }
 
 /** A version of a package never changes its bytes, so members that run this node's version support its formats. */

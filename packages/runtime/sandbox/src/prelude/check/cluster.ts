@@ -32,7 +32,8 @@ export class Cluster {
   readonly #ready = new Set<Member>();
   readonly #requests = new Map<Ticket, { readonly member: Member; readonly resolve: (outcome: Outcome) => void }>();
   #timers: { readonly at: Micros; readonly fire: () => void }[] = [];
-  readonly #describedSizes = new Set<number>();
+  /** For each build and size of message, whether the build could describe the first that it sent. */
+  readonly #described = new Map<Member['build'], Map<number, boolean>>();
   #tickets = 0;
   #seeds = 0;
 
@@ -136,14 +137,17 @@ export class Cluster {
 
   #transmit(sender: Member, { to, bytes }: Send): void {
     // Describing every message would take as long as handling it. Those of one kind tend to have the same size.
-    if (!this.#describedSizes.has(bytes.length)) sender.build.describe(bytes);
-    this.#describedSizes.add(bytes.length);
+    const described = this.#described.get(sender.build) ?? new Map<number, boolean>();
+    this.#described.set(sender.build, described);
+    if (!described.has(bytes.length)) described.set(bytes.length, !UNREADABLE.test(sender.build.describe(bytes)));
     const peers = this.members.filter((peer) => peer !== sender && (to === 'all' || to === peer.id));
     const other = peers.find(({ build }) => build !== sender.build)?.build;
     if (other !== undefined && UNREADABLE.test(other.describe(bytes))) {
       const description = sender.build.describe(bytes);
       const message = JSON.stringify(description.slice(0, 80));
-      if (!UNREADABLE.test(description))
+      // A build's word proves nothing if it calls its own messages unreadable too, and the sender does likewise.
+      const own = [...(this.#described.get(other)?.values() ?? [])];
+      if (!UNREADABLE.test(description) || (own.length > 0 && own.every(Boolean)))
         throw new CheckFailure(`${sender.name} sent the message ${message}, which ${other.name} cannot decode`);
     }
     for (const peer of peers) this.offer(peer, { t: 'message', from: sender.id, bytes });

@@ -86,6 +86,17 @@ export function checkSuccession(next: Build, previous: Build, request: CheckRequ
     const [ours, former] = [next, previous].map(({ descriptor }) => formatsIn(descriptor).join(', '));
     throw new CheckFailure(`the builds have no format in common: the new has ${ours}, and the previous ${former}`);
   }
+  const [newest, reached] = [next, previous].map(({ descriptor }) => formatsOf(descriptor).max);
+  if (newest! < reached!)
+    throw new CheckFailure(
+      `the new build lacks format ${reached}, which a cluster of the previous build may have reached`,
+    );
+  const former = Object.keys(previous.descriptor.formerSettings ?? {});
+  const forgotten = former.find((name) => !Object.hasOwn(next.descriptor.formerSettings ?? {}, name));
+  if (forgotten !== undefined)
+    throw new CheckFailure(
+      `the new build no longer lists "${forgotten}" in formerSettings, although a cluster may still have that name`,
+    );
   const [problem] = next.problemsOf(currentSettings(next.descriptor, request.previousConfig), request.nodes);
   if (problem !== undefined)
     throw new CheckFailure(

@@ -1,0 +1,50 @@
+/** @file Finds an author's uses of globals that the sandbox lacks, also in code that the check does not reach. */
+import { readFileSync } from 'node:fs';
+import { SourceMap, type SourceMapPayload } from 'node:module';
+import { runInNewContext } from 'node:vm';
+import { codes, HyperSyncError } from '@hypersync/base';
+
+/** The globals of ECMAScript that the sandbox removes. */
+export const REMOVED_GLOBALS: readonly string[] = [
+  'AsyncDisposableStack Atomics Date DisposableStack FinalizationRegistry Intl Promise SharedArrayBuffer SuppressedError',
+  'Temporal WeakRef escape eval unescape',
+].flatMap((line) => line.split(' '));
+
+const MARK = '__missing_';
+
+function missingNames(): readonly string[] {
+  const standard = Object.getOwnPropertyNames(runInNewContext('globalThis'));
+  const offered = new Set([...standard, 'TextDecoder', 'TextEncoder']);
+  const ofNode = Object.getOwnPropertyNames(globalThis).filter((name) => !offered.has(name) && /^\w+$/.test(name));
+  return [...ofNode, ...REMOVED_GLOBALS, 'console', 'Math.random'];
+}
+
+/**
+ * The compiler replaces each reference to such a global, and so leaves comments, types and local variables alone. A
+ * file that tests for the global with `typeof` may use it.
+ *
+ * @param code The bundle. A name that it lacks was only used by code that the bundler has dropped.
+ * @throws HS-1708, with the file and line of the first use.
+ */
+export async function refuseMissingGlobals(sources: readonly string[], code: string): Promise<void> {
+  const { transformSync } = await import('rolldown/utils');
+  const names = missingNames().filter((name) => code.includes(name));
+  const define = Object.fromEntries(names.map((name, i) => [name, `${MARK}${i}_`]));
+  for (const path of sources) {
+    const made = transformSync(path, readFileSync(path, 'utf8'), { define, sourcemap: true, tsconfig: false });
+    for (const [row, line] of made.code.split('\n').entries()) {
+      for (const { 0: mark, 1: number, index } of line.matchAll(new RegExp(`${MARK}(\\d+)_`, 'g'))) {
+        if (made.code.includes(`typeof ${mark}`)) continue;
+        const entry = new SourceMap(made.map as unknown as SourceMapPayload).findEntry(row, index);
+        const place = 'originalLine' in entry ? `${path}:${entry.originalLine + 1}` : path;
+        throw new HyperSyncError(
+          codes.packageNotSelfContained,
+          `${place} uses ${names[Number(number)]}, which the sandbox does not have.`,
+          {
+            hint: 'Use what ECMAScript and @hypersync/consensus-kit offer, and take the time from the argument of step.',
+          },
+        );
+      }
+    }
+  }
+}
