@@ -36,7 +36,7 @@ describe("a vendor's changed default", () => {
 
       await hosts.install(next, [c]);
       await untilAllHave(cluster, { maxPending: 100, maxInflightAppends: 64, maxAppendBytes: 262144 });
-      expect((await b.cli('status')).running.pendingDefaults).toEqual([]);
+      await eventually(async () => expect((await b.cli('status')).running.pendingDefaults).toEqual([]));
       expect(await settingAt(b, 'maxPending')).toMatchObject({ value: 100, source: 'vendor' });
       expect(await settingAt(b, 'maxAppendBytes')).toMatchObject({ value: 262144, source: 'operator', default: 5000 });
       expect((await c.run('get color')).stdout.trim()).toBe('blue');
@@ -91,7 +91,7 @@ describe("a vendor's changed default", () => {
       expect((await a.run('status')).stdout).toMatch(/rejects its new defaults: \w+Ms must be/);
       await set(a, { heartbeatIntervalMs: 10 });
       await untilAllHave(cluster, { electionTimeoutMs: 100 });
-      expect((await a.cli('status')).running.settingsProblem).toBeNull();
+      await eventually(async () => expect((await a.cli('status')).running.settingsProblem).toBeNull());
     });
   });
 
