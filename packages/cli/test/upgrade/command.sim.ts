@@ -61,7 +61,7 @@ describe('upgrade', () => {
   it('names the pin and the warnings if there is nothing to do', async () => {
     const members = PLAN.members.map((member) => ({ ...member, warnings: ['release 9 was rolled back'] }));
     fake.planned = { ...PLAN, isPending: false, channel: null, members };
-    expect((await run('upgrade')).out).toMatch(/pinned to it.*"n1": release 9 was rolled back/s);
+    expect((await run('upgrade')).out).toMatch(/pinned to it.*"n1", "n2".*: release 9 was rolled back/s);
   });
 
   it('refuses a policy for a channel that the vendor does not have', async () => {

@@ -119,9 +119,10 @@ describe('the check of an upgrade', () => {
 
   it('fails a build that gives up a format or a former name that clusters can still have', async () => {
     await expect(upgrade({}, { descriptor: SECOND_FORMAT })).rejects.toThrow('lacks format 2');
-    await expect(upgrade({}, { descriptor: { formerSettings: { old: null } } })).rejects.toThrow(
-      'no longer lists "old"',
-    );
+    await expect(upgrade({}, { descriptor: { formerSettings: { old: null } } })).rejects.toThrow('must map it to null');
+    const renamed = (formerSettings: object) => ({ descriptor: { formerSettings } });
+    await expect(upgrade(renamed({ a: null }), renamed({ a: 'b' }))).rejects.toThrow('must map it to "b"');
+    expect(await upgrade(renamed({ a: 'c', b: 'c' }), renamed({ a: 'b' }))).toBeNull();
   });
 
   it('passes builds that describe none of their messages', async () => {

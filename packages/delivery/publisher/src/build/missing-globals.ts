@@ -10,7 +10,8 @@ export const REMOVED_GLOBALS: readonly string[] = [
   'Temporal WeakRef escape eval unescape',
 ].flatMap((line) => line.split(' '));
 
-const MARK = '__missing_';
+const MARK = '__global__';
+const MARKED = /__global__\.(Math\.random|\w+)/g;
 
 function missingNames(): readonly string[] {
   const standard = Object.getOwnPropertyNames(runInNewContext('globalThis'));
@@ -20,7 +21,7 @@ function missingNames(): readonly string[] {
 }
 
 /**
- * The compiler replaces each reference to such a global, and so leaves comments, types and local variables alone. A
+ * The compiler marks each reference to such a global, and so leaves comments, types and local variables alone. A
  * file that tests for the global with `typeof` may use it.
  *
  * @param code The bundle. A name that it lacks was only used by code that the bundler has dropped.
@@ -29,17 +30,17 @@ function missingNames(): readonly string[] {
 export async function refuseMissingGlobals(sources: readonly string[], code: string): Promise<void> {
   const { transformSync } = await import('rolldown/utils');
   const names = missingNames().filter((name) => code.includes(name));
-  const define = Object.fromEntries(names.map((name, i) => [name, `${MARK}${i}_`]));
+  const define = { globalThis: MARK, ...Object.fromEntries(names.map((name) => [name, `${MARK}.${name}`])) };
   for (const path of sources) {
     const made = transformSync(path, readFileSync(path, 'utf8'), { define, sourcemap: true, tsconfig: false });
     for (const [row, line] of made.code.split('\n').entries()) {
-      for (const { 0: mark, 1: number, index } of line.matchAll(new RegExp(`${MARK}(\\d+)_`, 'g'))) {
-        if (made.code.includes(`typeof ${mark}`)) continue;
+      for (const { 0: mark, 1: name = '', index } of line.matchAll(MARKED)) {
+        if (!names.includes(name) || made.code.includes(`typeof ${mark}`)) continue;
         const entry = new SourceMap(made.map as unknown as SourceMapPayload).findEntry(row, index);
         const place = 'originalLine' in entry ? `${path}:${entry.originalLine + 1}` : path;
         throw new HyperSyncError(
           codes.packageNotSelfContained,
-          `${place} uses ${names[Number(number)]}, which the sandbox does not have.`,
+          `${place} uses ${name}, which the sandbox does not have.`,
           {
             hint: 'Use what ECMAScript and @hypersync/consensus-kit offer, and take the time from the argument of step.',
           },

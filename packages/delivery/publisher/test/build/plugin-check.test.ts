@@ -71,6 +71,11 @@ describe('the build of a mechanism from the template', () => {
     },
   );
 
+  it('finds such a global behind a cast of globalThis', async () => {
+    const step = 'if (inputs.length > 99999) now = (globalThis as any).Buffer.from(now);';
+    await expect(build({ step })).rejects.toThrow(/index\.ts:5 uses (globalThis\.)?Buffer/);
+  });
+
   it('accepts such a name for a variable, in a comment, and after a test for it', async () => {
     const top =
       "const process = (x) => x; /* Buffer */ const log = typeof console === 'object' ? console.log : process;";

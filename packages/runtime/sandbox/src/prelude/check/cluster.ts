@@ -148,7 +148,9 @@ export class Cluster {
       // A build's word proves nothing if it calls its own messages unreadable too, and the sender does likewise.
       const own = [...(this.#described.get(other)?.values() ?? [])];
       if (!UNREADABLE.test(description) || (own.length > 0 && own.every(Boolean)))
-        throw new CheckFailure(`${sender.name} sent the message ${message}, which ${other.name} cannot decode`);
+        throw new CheckFailure(
+          `${sender.name} sent the message ${message}, which ${other.name} cannot decode (${bytes.length} bytes, starting with ${bytes.subarray(0, 4).join(', ')})`,
+        );
     }
     for (const peer of peers) this.offer(peer, { t: 'message', from: sender.id, bytes });
   }

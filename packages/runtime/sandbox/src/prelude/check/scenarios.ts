@@ -89,20 +89,26 @@ export function checkSuccession(next: Build, previous: Build, request: CheckRequ
   const [newest, reached] = [next, previous].map(({ descriptor }) => formatsOf(descriptor).max);
   if (newest! < reached!)
     throw new CheckFailure(
-      `the new build lacks format ${reached}, which a cluster of the previous build may have reached`,
+      `the new build lacks format ${reached}, which a cluster of the previous build may have reached; do not lower formats.max`,
     );
-  const former = Object.keys(previous.descriptor.formerSettings ?? {});
-  const forgotten = former.find((name) => !Object.hasOwn(next.descriptor.formerSettings ?? {}, name));
-  if (forgotten !== undefined)
-    throw new CheckFailure(
-      `the new build no longer lists "${forgotten}" in formerSettings, although a cluster may still have that name`,
-    );
+  requireFormerSettings(next.descriptor, previous.descriptor);
   const [problem] = next.problemsOf(currentSettings(next.descriptor, request.previousConfig), request.nodes);
   if (problem !== undefined)
     throw new CheckFailure(
       `the new build rejects the previous setting "${problem.key}" (${problem.reason}); if it was renamed or dropped, list it in formerSettings`,
     );
   return common;
+}
+
+/** A cluster can still have a setting under any former name, which must lead to the same setting as before. */
+function requireFormerSettings({ formerSettings: names = {} }: Descriptor, previous: Descriptor): void {
+  for (const [name, was] of Object.entries(previous.formerSettings ?? {})) {
+    const expected = was !== null && Object.hasOwn(names, was) ? names[was] : was;
+    if (!Object.hasOwn(names, name) || names[name] !== expected)
+      throw new CheckFailure(
+        `a cluster may still have the setting "${name}", so formerSettings must map it to ${JSON.stringify(expected)}`,
+      );
+  }
 }
 
 /** Checks a rolling upgrade and its rollback in each common format, and then an epoch in the newest format. */
