@@ -3,6 +3,9 @@ import type { AuditedAct, Node } from '@hypersync/host';
 import { expect, it } from 'vitest';
 import { cancelMigration, startMigration } from '../src/routes/migration.ts';
 
+/** The part of a node that describes its plugin. */
+const PLUGIN = { descriptor: {}, member: { deps: { plugin: { descriptor: {}, entry: { config: {} } } } } };
+
 it('changing the key or address of a member starts a migration', async () => {
   const member = (id: string) => ({ id, address: '10.0.0.1:7000', weight: 1, publicKey: '11'.repeat(32) });
   const members = ['a', 'b', 'c', 'd'].map(member);
@@ -12,6 +15,7 @@ it('changing the key or address of a member starts a migration', async () => {
     return { to: { number: 5, mechanism: 'pbft', members }, members: {} };
   };
   const node = {
+    ...PLUGIN,
     epoch: { number: 4, mechanism: 'pbft', config: {}, members },
     migration: { start },
   } as unknown as Node;
@@ -30,6 +34,7 @@ async function storyOf(handler: typeof startMigration, outcome: () => unknown): 
   const story: string[] = [];
   const act = (): unknown => (story.push('the act'), outcome());
   const node = {
+    ...PLUGIN,
     epoch: { number: 4, mechanism: 'raft', config: {}, members: [] },
     migration: { start: act, cancel: act },
     emit: ({ type }: { type: string }) => story.push(type),
