@@ -1,6 +1,7 @@
 /** @file The ports and variables with which the quick start configures its nodes. */
 import { once } from 'node:events';
 import { createServer } from 'node:net';
+import { reserveName } from '@hypersync/base/platform';
 import { freePort } from '@hypersync/network';
 import type { Variables } from './served-nodes.ts';
 
@@ -14,7 +15,9 @@ export async function peerPort(): Promise<number> {
   }
 }
 
+/** Reserves the port as `freePort` does, so that no other test is given it before the node listens. */
 async function isFree(port: number): Promise<boolean> {
+  if (!(await reserveName(`hypersync-port-${port}`))) return false;
   const server = createServer().listen(port, '127.0.0.1');
   const free = await once(server, 'listening').then(
     () => true,
