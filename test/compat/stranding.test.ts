@@ -15,7 +15,7 @@ describe.for(RELEASES)("the installer's check of the data directories of $versio
       expect(ids).toContain('n1');
       for (const id of ids) {
         const dataDir = join(clusters, name, id, 'data');
-        const expected = { name: id, dataDir, mechanism, members: ids.length, featureVersion };
+        const expected = { name: id, dataDir, mechanism, members: ids.length, featureVersion, format: 1 };
         expect(readLocalNode(nodeFileSystem, dataDir)).toEqual(expected);
       }
     }

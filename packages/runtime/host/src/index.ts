@@ -50,6 +50,8 @@ export type { AuditEntry } from './audit/entry.ts';
 export type { LeaderMove, LeaderStatus } from './leadership/leadership.ts';
 export { moveLeaderFor } from './service/move-leader-for.ts';
 /** @internal */
+export { changesIn, targetSettings, type SettingChanges } from './migration/plan.ts';
+/** @internal */
 export { followDefaults } from './service/follow-defaults.ts';
 /** @internal */
 export { setupOf } from './node/report.ts';

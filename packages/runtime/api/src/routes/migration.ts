@@ -1,13 +1,16 @@
 import { isDeepStrictEqual } from 'node:util';
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import {
+  changesIn,
   featureVersionOf,
   migrateFor,
   setupOf,
+  targetSettings,
   type Epoch,
   type MigrationPlan,
   type MigrationTarget,
   type Node,
+  type SettingChanges,
 } from '@hypersync/host';
 import { currentSettings } from '@hypersync/interface';
 import { hasFeature, isReserved } from '@hypersync/kv-model';
@@ -16,7 +19,7 @@ import type { Handler, Selection } from '../call.ts';
 
 interface TargetBody {
   readonly mechanism: string;
-  readonly config?: MigrationTarget['config'];
+  readonly config?: SettingChanges;
   readonly members?: readonly { id: string; address: string; weight?: number; publicKey?: string }[];
   readonly replaces?: MigrationTarget['replaces'];
   readonly addresses?: MigrationTarget['addresses'];
@@ -128,7 +131,7 @@ function targetOf(node: Node, body: TargetBody): MigrationTarget {
   }));
   return {
     mechanism,
-    ...(config === undefined ? {} : { config: canonicalSettings(config) }),
+    ...(config === undefined ? {} : targetSettings(canonicalSettings(config))),
     ...(featureVersion === undefined ? {} : { featureVersion }),
     ...(format === undefined ? {} : { format }),
     ...(replaces === undefined ? {} : { replaces }),
@@ -143,12 +146,12 @@ function matchesTarget(node: Node, target: MigrationTarget): boolean {
   const { epoch } = node;
   const { settings, format } = setupOf(node);
   if ((target.replaces ?? []).length > 0) return false;
-  const { mechanism, config = {}, members, featureVersion = featureVersionOf(epoch), store } = target;
+  const { mechanism, members, featureVersion = featureVersionOf(epoch), store } = target;
   const sameMembers = members === undefined || isDeepStrictEqual(members, epoch.members);
   const sameAddresses = Object.entries(target.addresses ?? {}).every(([id, address]) =>
     epoch.members.some((member) => member.id === id && member.hasMoved === true && member.address === address),
   );
-  const sameConfig = Object.entries(currentSettings(node.descriptor, config)).every(([name, value]) =>
+  const sameConfig = Object.entries(currentSettings(node.descriptor, changesIn(target))).every(([name, value]) =>
     settings.some((one) => one.name === name && one.value === (value ?? one.default)),
   );
   const sameStore = isDeepStrictEqual({ ...epoch.store, ...store }, { ...epoch.store });
@@ -158,7 +161,7 @@ function matchesTarget(node: Node, target: MigrationTarget): boolean {
 
 /** Whether the epoch records the target's values as the operator's, and its nulls as the vendor's, if it can. */
 function hasOwners(node: Node, target: MigrationTarget): boolean {
-  const config = currentSettings(node.descriptor, target.config ?? {});
+  const config = currentSettings(node.descriptor, changesIn(target));
   if (!hasFeature(node.epoch.featureVersion, 'chosenSettings')) return true;
   const named = setupOf(node).settings.filter(({ name }) => Object.hasOwn(config, name));
   return named.every(({ name, source }) => (config[name] === null) === (source === 'vendor'));

@@ -27,9 +27,11 @@ export interface MigrationTarget {
   readonly mechanism: string;
   /**
    * Settings that override the current configuration if the mechanism stays the same, and otherwise the defaults of the
-   * mechanism and tier. Null returns a setting to its default.
+   * mechanism and tier.
    */
-  readonly config?: Readonly<Record<string, Epoch['config'][string] | null>>;
+  readonly config?: Epoch['config'];
+  /** The settings that return to their defaults, and then follow the vendor's again. */
+  readonly resets?: readonly string[];
   /** The members of the next epoch. The default is the current members. */
   readonly members?: Epoch['members'];
   /**
@@ -85,6 +87,22 @@ export interface Mechanisms {
 
 type ConnectionProblem = (member: NodeId) => string | null;
 
+/** @internal Settings as requests give them: null returns one to its default. */
+export type SettingChanges = Readonly<Record<string, Epoch['config'][string] | null>>;
+
+/** @internal */
+export function changesIn({ config, resets = [] }: MigrationTarget): SettingChanges {
+  return { ...Object.fromEntries(resets.map((name) => [name, null])), ...config };
+}
+
+/** @internal */
+export function targetSettings(changes: SettingChanges): Pick<MigrationTarget, 'config' | 'resets'> {
+  const entries = Object.entries(changes);
+  const resets = entries.flatMap(([name, value]) => (value === null ? name : []));
+  const config = Object.fromEntries(entries.flatMap(([name, value]) => (value === null ? [] : [[name, value]])));
+  return { config, ...(resets.length > 0 && { resets }) };
+}
+
 /** Returns the record that the stop sign must carry for the epoch after `genesis` to meet the target. */
 export function requestEpoch(
   genesis: Pick<Genesis, 'epoch' | 'ledger'>,
@@ -98,7 +116,7 @@ export function requestEpoch(
   const features = nextFeatures(current, target);
   const format = nextFormat(descriptor, current, target.format, features);
   const base = mechanism === current.mechanism ? current : { config: defaults };
-  const changed = nextSettings({ descriptor, defaults }, base, target.config ?? {}, features);
+  const changed = nextSettings({ descriptor, defaults }, base, changesIn(target), features);
   const settings = raisesFormat(current, { mechanism, ...format }) ? withCurrentNames(descriptor, changed) : changed;
   const plain = { number: current.number + 1, mechanism, ...settings, members, ...features, ...format };
   const governed = withGovernance(withIdentity(plain, current), descriptor, genesis, target.governance);

@@ -1,7 +1,6 @@
 import { codes, HyperSyncError, type JsonValue } from '@hypersync/base';
 import { isObject } from '@hypersync/base/shape';
-import type { MigrationTarget } from '../migration/coordinator.ts';
-import type { PlainConfig } from '../plugins/config.ts';
+import { targetSettings, type MigrationTarget, type SettingChanges } from '../migration/plan.ts';
 
 interface AdminRequest {
   readonly target: MigrationTarget;
@@ -27,7 +26,7 @@ export function readAdminRequest(command: string, body: JsonValue): AdminRequest
   if (typeof mechanism !== 'string') throw invalid('needs the ID of a mechanism in the field "mechanism"');
   if (config !== null && !isObject(config)) throw invalid('needs an object in the field "config"');
   return {
-    target: { mechanism, ...(config !== null && { config: config as PlainConfig }) },
+    target: { mechanism, ...(config !== null && targetSettings(config as SettingChanges)) },
     allowWeaker: allowWeaker === true,
   };
 }

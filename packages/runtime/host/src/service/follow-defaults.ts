@@ -63,10 +63,10 @@ async function applyIfAgreed(node: Node, { log, audit }: Sinks): Promise<boolean
   const { mechanism, number: fromEpoch } = node.epoch;
   if (!(await isSharedByAll(node, digestOf(node, due))) || !isAsker(node)) return true;
 
-  const config = Object.fromEntries(due.map(({ name }) => [name, null]));
-  const what = `the changed defaults of ${mechanism} (${due.map(({ name }) => name).join(', ')})`;
+  const resets = due.map(({ name }) => name);
+  const what = `the changed defaults of ${mechanism} (${resets.join(', ')})`;
   try {
-    await migrateFor({ by: 'vendor-defaults', audit }, node, { mechanism, config }, { fromEpoch });
+    await migrateFor({ by: 'vendor-defaults', audit }, node, { mechanism, resets }, { fromEpoch });
     log.info({ event: 'defaults.applied' }, `The cluster has applied ${what}.`);
     return true;
   } catch (thrown) {
