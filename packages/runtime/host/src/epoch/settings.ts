@@ -139,8 +139,8 @@ export async function setupToRun(
 }
 
 /**
- * Returns the plugin's objection to the epoch's settings, or else to the pending defaults; null if it has none. A plugin
- * that was installed by hand runs even if it objects.
+ * Returns the plugin's objection to the epoch's settings, or else to the pending defaults; null if it has none. A
+ * plugin that was installed by hand runs even if it objects.
  *
  * @internal
  */
