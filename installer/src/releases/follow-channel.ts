@@ -10,6 +10,7 @@ import {
   yankOf,
   type Channel,
   type LockFile,
+  type ReleaseChange,
   type TierManifest,
 } from '@hypersync/manifest';
 import { findContents, unlessAbsent, type TierReleases } from '@hypersync/trust';
@@ -153,7 +154,7 @@ export function explainDecline(
     contents === null || one.contents === null ? numbers.includes(one.release) : one.contents === contents,
   );
   const repeats = ({ change }: Decline): boolean =>
-    change != null && manifest !== null && hasChange(manifest, change) && !resolvesRecall(situation, manifest);
+    change != null && manifest !== null && hasChange(manifest, change) && !resolvesRecall(situation, manifest, change);
   const decline = same ?? situation.declined.findLast(repeats);
   if (decline === undefined) return null;
   const shared = same === undefined ? 'change' : 'contents';
@@ -168,10 +169,15 @@ export function noChannel(name: string, known: readonly string[]): HyperSyncErro
   });
 }
 
-/** Whether a release replaces an installed version that the vendor has recalled. That outweighs a declined change. */
-function resolvesRecall({ lock, catalog }: Situation, { runtime, plugins }: TierManifest): boolean {
+/** Whether a release replaces a recalled version of a package outside the declined change, which outweighs that. */
+function resolvesRecall(
+  { lock, catalog }: Situation,
+  { runtime, plugins }: TierManifest,
+  declined: ReleaseChange,
+): boolean {
   const installed = lock === null ? [] : [lock.runtime, ...Object.values(lock.plugins)];
   return installed.some(({ name, version }) => {
+    if (declined.packages.includes(name)) return false;
     const level = yankOf(catalog.revocations, name, version)?.level ?? 'hidden';
     return level !== 'hidden' && [runtime, ...plugins].some((one) => one.name === name && one.version !== version);
   });

@@ -14,14 +14,28 @@ function runs(seen: Observation, release: number): string {
   });
 }
 
+/** Returns the packages in which two releases differ, and `limits` if those do. */
+function differences(seen: Observation, a: number, b: number): string[] {
+  const [one, other] = [a, b].map((number) => JSON.parse(runs(seen, number)));
+  return [...changedKeys(one.versions, other.versions), ...changedKeys(one.facts, other.facts)];
+}
+
+const versionsIn = (seen: Observation, release: number) => seen.releases.get(release)!['pro']!.versions;
+
 /** Whether a release has the limits of `left`, and all of its packages that differed from those of `landing`. */
 function keepsChange(seen: Observation, release: number, [left, landing]: readonly [number, number]): boolean {
-  const differences = (a: number, b: number): string[] => {
-    const [one, other] = [a, b].map((number) => JSON.parse(runs(seen, number)));
-    return [...changedKeys(one.versions, other.versions), ...changedKeys(one.facts, other.facts)];
-  };
-  const suspects = ['limits', ...differences(left, landing)];
-  return !differences(left, release).some((key) => suspects.includes(key));
+  const changed = differences(seen, left, landing);
+  const isKept = !differences(seen, left, release).some((key) => key === 'limits' || changed.includes(key));
+  return isKept && changed.some((name) => name in versionsIn(seen, release));
+}
+
+/** Whether a move replaces a recalled version of a package that the rollback has not changed. */
+function fixesOther(seen: Observation, from: number, to: number, [left, landing]: readonly [number, number]): boolean {
+  return Object.entries(versionsIn(seen, from)).some(([name, version]) => {
+    const isRecalled = (seen.yanked[`${name}@${version}`] ?? 'hidden') !== 'hidden';
+    const isReplaced = (versionsIn(seen, to)[name] ?? version) !== version;
+    return isRecalled && isReplaced && !differences(seen, left, landing).includes(name);
+  });
 }
 
 export class Operator {
@@ -51,7 +65,8 @@ export class Operator {
     const choices = isInRollout ? [offered] : [offered, channel.release];
     this.#undone = this.#undone.filter((undone) => !keepsChange(seen, this.#release, undone));
     const isAccepted = (one: number): boolean =>
-      !this.#declined.has(runs(seen, one)) && !this.#undone.some((undone) => keepsChange(seen, one, undone));
+      !this.#declined.has(runs(seen, one)) &&
+      !this.#undone.some((undone) => keepsChange(seen, one, undone) && !fixesOther(seen, this.#release, one, undone));
     const expected = choices.find(isAccepted) ?? this.#release;
     const release = await this.#host.upgrade(...(this.#hasChosen ? [] : ['--channel', this.#channel]));
     this.#hasChosen = true;
