@@ -1,3 +1,4 @@
+import { codes, HyperSyncError } from '@hypersync/base';
 import { describe, expect, it } from 'vitest';
 import { mechanismsAt } from '../../../../test/world/mechanisms.ts';
 import { eventually, type Member } from '../../../../test/world/member.ts';
@@ -92,6 +93,25 @@ describe("a vendor's changed default", () => {
       await set(a, { heartbeatIntervalMs: 10 });
       await untilAllHave(cluster, { electionTimeoutMs: 100 });
       await eventually(async () => expect((await a.cli('status')).running.settingsProblem).toBeNull());
+    });
+  });
+
+  it('on which the plugin throws is shown with that error', async () => {
+    const next = await release('raft', {
+      defaults: { maxPending: 100 },
+      plugin: (plugin) => ({
+        ...plugin,
+        validateConfig(config, nodes) {
+          if (config['maxPending'] === 100) throw new HyperSyncError(codes.pluginViolatedInterface, 'It threw.');
+          return plugin.validateConfig(config, nodes);
+        },
+      }),
+    });
+    await inServedCluster({ mechanisms: ['raft'] }, async (cluster) => {
+      using hosts = new Hosts(cluster);
+      const [a] = cluster.members;
+      await hosts.install(next, [a]);
+      expect((await a.run('status')).stdout).toContain('fails when it checks its settings: It threw.');
     });
   });
 

@@ -1,4 +1,4 @@
-import { codes, type HyperSyncError } from '@hypersync/base';
+import { codes, isHyperSyncError, type HyperSyncError } from '@hypersync/base';
 import { formatsOf, type Descriptor, type NodeId, type Status } from '@hypersync/interface';
 import type { PeerState } from '@hypersync/network';
 import { featureVersionOf } from '../epoch/features.ts';
@@ -14,6 +14,7 @@ import type { Health, MemberHealth, MigrationReadiness } from '../health/health.
 import type { IntegrityReport } from '../integrity/integrity.ts';
 import type { StateUsage } from '../epoch-kinds/epoch-kind.ts';
 import type { MigrationPhase } from '../migration/coordinator.ts';
+import { isPluginFault } from '../plugins/faults.ts';
 import type { IdentityStatus } from './identity-status.ts';
 import type { TransferProgress } from '../transfer/progress.ts';
 import type { Node } from './node.ts';
@@ -97,7 +98,7 @@ export async function reportOf(node: Node): Promise<Required<NodeReport>> {
   const crashingOn = node.ended === null ? await node.crashes.members() : [];
   // If the mechanism fails during this call, the report shows that as `fault`.
   const status = (node.ended ?? node.fault) === null ? await node.status().catch(() => null) : null;
-  const settingsProblem = status === null ? null : await askSettingsProblem(node).catch(() => null);
+  const settingsProblem = status === null ? null : await askSettingsProblem(node);
   const state = (node.ended ?? node.fault) === null ? await node.stateUsage() : null;
   const { descriptor, epoch, member, leader, health } = node;
   const fault = node.fault?.code === codes.invariantBroken ? node.fault : (node.ended ?? node.fault);
@@ -143,8 +144,15 @@ function supportedByAll(node: Node, { members }: Health): number {
 }
 
 async function askSettingsProblem({ member, epoch }: Node): Promise<string | null> {
-  const problem = await settingsProblemOf(member.deps.plugin, member.realm, epoch);
-  return problem && `The plugin of ${epoch.mechanism} on this node ${problem}.`;
+  const subject = `The plugin of ${epoch.mechanism} on this node`;
+  try {
+    const problem = await settingsProblemOf(member.deps.plugin, member.realm, epoch);
+    return problem && `${subject} ${problem}.`;
+  } catch (thrown) {
+    if (!isHyperSyncError(thrown)) throw thrown;
+    // Any other error means that the mechanism has just stopped, which the report shows as its fault or next epoch.
+    return isPluginFault(thrown) ? `${subject} fails when it checks its settings: ${thrown.message}` : null;
+  }
 }
 
 /** A version of a package never changes its bytes, so members that run this node's version support its formats. */

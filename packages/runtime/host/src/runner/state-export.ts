@@ -107,7 +107,7 @@ async function withReplica<T>(
 ): Promise<T> {
   const { promise: sealed, resolve } = Promise.withResolvers<Sealed>();
   const { promise: failed, reject } = Promise.withResolvers<never>();
-  // Avoid an unhandled rejection before the promise is awaited below.
+  // The race below reports the failure. This only keeps an earlier one from counting as unhandled.
   failed.catch(() => {});
   const ignore = (): void => {};
   const events = { decided: ignore, membership: ignore, evidence: ignore, status: ignore, stepped: ignore };
