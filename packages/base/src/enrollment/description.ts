@@ -1,6 +1,6 @@
 /** @file What an issuer tells an invited host before it joins. */
 import { LIMITS } from '../limits.ts';
-import { count, flag, list, nullable, record, text, textUpTo } from '../shape.ts';
+import { count, flag, list, nullable, optional, record, text, textUpTo } from '../shape.ts';
 
 /** What the cluster's hosts have installed. It only chooses among the releases that the vendor has signed. */
 export interface ClusterRelease {
@@ -22,6 +22,8 @@ interface Peer {
 export interface ClusterDescription extends ClusterRelease {
   /** The members that are up, which the new host must be able to reach. */
   readonly peers: readonly Peer[];
+  /** The member that the new host replaces. The cluster then does not grow, so an expired license is enough. */
+  readonly replaces?: string;
 }
 
 const isWord = (value: unknown): value is string => typeof value === 'string' && /^[a-z][a-z0-9-]{0,63}$/.test(value);
@@ -32,6 +34,7 @@ export const DESCRIPTION = record<ClusterDescription>({
   channel: nullable(isWord),
   license: nullable(textUpTo(LIMITS.licenseBytes)),
   peers: list(record<Peer>({ id: text, address: text, isListening: flag })),
+  replaces: optional(text),
 });
 
 /** Returns the arguments with which `hyper-install` installs this release. */
