@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import { LIMITS, readUserText, toUtf8 } from '@hypersync/base';
 import type { Host } from '@hypersync/host';
 import {
@@ -7,8 +6,10 @@ import {
   type NodeConfiguration,
   type SettingSources,
 } from '@hypersync/settings';
-import { absolute, type Context } from './context.ts';
-import { CONFIG_ROOT, serviceNames } from './host-nodes.ts';
+import type { Context } from './context.ts';
+import { findConfiguration } from './host-nodes.ts';
+
+export { findConfiguration };
 
 /** The configuration file and the settings given as flags, under commander's camelCase names. */
 export type ConfigurationFlags = { readonly config?: string } & Readonly<Record<string, unknown>>;
@@ -42,26 +43,6 @@ export function settingSources(
 }
 
 const kebab = (name: string): string => name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
-
-/**
- * Returns the path of the configuration file. An explicitly named file must exist; the default locations are optional.
- * The last of them is that of the host's service, if it has exactly one.
- */
-export function findConfiguration(
-  { environment }: Pick<Context, 'environment'>,
-  { config, nodeId }: { readonly config?: string; readonly nodeId?: unknown },
-): string | null {
-  const { env } = environment;
-  const named = config ?? env['CONSENSUS_CONFIG'];
-  if (named !== undefined && named !== '') return absolute(environment, named);
-  const home = env['XDG_CONFIG_HOME'] ?? `${env['HOME'] ?? ''}/.config`;
-  const usual = [`${home}/hypersync/node.yaml`, `${CONFIG_ROOT}/node.yaml`].find((path) => existsSync(path));
-  if (usual !== undefined) return usual;
-  // A node that is described by variables or flags alone must not inherit the settings of a service.
-  if ((nodeId ?? env['CONSENSUS_NODE_ID'] ?? '') !== '') return null;
-  const [only, ...others] = serviceNames('node.yaml');
-  return only === undefined || others.length > 0 ? null : `${CONFIG_ROOT}/${only}/node.yaml`;
-}
 
 /**
  * Returns the tier's mechanisms with their signed defaults. It includes recalled ones that were left out, because a

@@ -22,7 +22,7 @@ export interface Context {
 }
 
 /** Resolves a command-line path against the working directory. */
-export function absolute({ cwd }: Environment, path: string): string {
+export function absolute({ cwd }: Pick<Environment, 'cwd'>, path: string): string {
   return path.startsWith('/') ? path : `${cwd}/${path.replace(/^\.\//, '')}`;
 }
 

@@ -1,7 +1,8 @@
 /** @file Finds the nodes that this host runs as services. */
 import { accessSync, constants, existsSync, readdirSync } from 'node:fs';
 import { codes, HyperSyncError } from '@hypersync/base';
-import { usageError } from './context.ts';
+import { absolute, usageError } from './context.ts';
+import type { Environment } from './environment.ts';
 import { quotedList } from './report.ts';
 
 export const CONFIG_ROOT = '/etc/hypersync';
@@ -10,6 +11,26 @@ export const ENROLLMENT_FILE = 'enrollment.json';
 /** Returns the names of the services whose directory has this file, as far as this user can tell. */
 export function serviceNames(file: string): readonly string[] {
   return directories().filter((name) => existsSync(`${CONFIG_ROOT}/${name}/${file}`));
+}
+
+/**
+ * Returns the path of the configuration file. An explicitly named file must exist; the default locations are optional.
+ * The last of them is that of the host's service, if it has exactly one.
+ */
+export function findConfiguration(
+  { environment }: { readonly environment: Pick<Environment, 'env' | 'cwd'> },
+  { config, nodeId }: { readonly config?: string; readonly nodeId?: unknown },
+): string | null {
+  const { env } = environment;
+  const named = config ?? env['CONSENSUS_CONFIG'];
+  if (named !== undefined && named !== '') return absolute(environment, named);
+  const home = env['XDG_CONFIG_HOME'] ?? `${env['HOME'] ?? ''}/.config`;
+  const usual = [`${home}/hypersync/node.yaml`, `${CONFIG_ROOT}/node.yaml`].find((path) => existsSync(path));
+  if (usual !== undefined) return usual;
+  // A node that is described by variables or flags alone must not inherit the settings of a service.
+  if ((nodeId ?? env['CONSENSUS_NODE_ID'] ?? '') !== '') return null;
+  const [only, ...others] = serviceNames('node.yaml');
+  return only === undefined || others.length > 0 ? null : `${CONFIG_ROOT}/${only}/node.yaml`;
 }
 
 /** Says why no service's configuration was found; null if the host has no service. */

@@ -4,7 +4,9 @@ import { addAbortSignal } from 'node:stream';
 import { isatty } from 'node:tty';
 import { fileURLToPath } from 'node:url';
 import { errorFrom, systemClock, systemRandom } from '@hypersync/base';
+import { findSite, useSite } from '@hypersync/base/steps';
 import { anchor } from './anchor.ts';
+import { findConfiguration } from './host-nodes.ts';
 import { offer } from './offer.ts';
 import type { CommandLine } from './program.ts';
 import { runCommand } from './run.ts';
@@ -37,9 +39,10 @@ export async function runOnThisMachine(line: CommandLine, hasHungUp = (): boolea
     process.on('uncaughtExceptionMonitor', (thrown) => {
       stderrAt(output, 'fatal').write(`The process has crashed: ${errorFrom(thrown).message}\n`);
     });
+  const environment = { env: process.env, cwd: process.cwd() };
+  useSite(() => findSite(findConfiguration({ environment }, line.flags as object), process.env));
   const exitCode = await runCommand(line, {
-    env: process.env,
-    cwd: process.cwd(),
+    ...environment,
     stdout: process.stdout,
     ...output,
     stdin: () => addAbortSignal(interrupted.signal, process.stdin),

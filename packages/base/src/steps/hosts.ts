@@ -1,0 +1,73 @@
+/** @file The steps for nodes that run directly on a host. */
+import { shellWord } from '../shell-word.ts';
+import { recoverCommand, wipeCommand, type Steps } from './steps.ts';
+
+const WITH_CA = 'where DIRECTORY has the CA';
+
+export const PROCESS_STEPS: Steps = {
+  renewMember: `renew it with your own CA, or run hypersync certs --nodes NAME=HOST:PORT --out DIRECTORY, ${WITH_CA}, and copy node.crt and node.key to the node`,
+  renewClient: (name, role = 'ROLE') =>
+    `run hypersync certs --clients ${shellWord(name)}=${role} --out DIRECTORY, ${WITH_CA}, and give the client its new files`,
+  issueClient: `run hypersync certs --clients NAME=ROLE --out DIRECTORY, ${WITH_CA}`,
+  renewLicense: 'run hyper-install license FILE on each member',
+  inspect: 'check that the node is running (hypersync serve)',
+  start: (name) => `start node "${name}"`,
+  enable: (setting) => `start it with --${setting} true`,
+  addMember: 'create a node with hypersync certs, start it, and run the hypersync members add command that was printed',
+  replaceMember: (name) =>
+    `create and start the new node, and run hypersync members replace ${name} NEW=HOST:PORT --public-key KEY`,
+  admit: 'run hypersync members add NAME=HOST:PORT --public-key KEY on a member, as hypersync certs printed it',
+  retire: `stop it, and run ${wipeCommand(true)}`,
+  rejoin: ({ forgets } = {}) => `stop it, run ${wipeCommand(forgets)}, and start it with --join true`,
+  joinOther: () => PROCESS_STEPS.rejoin({ forgets: true }),
+  recover: (survivor, flags) => `stop node "${survivor}", run ${recoverCommand(flags)} there, and start it`,
+  rebuild: () =>
+    `stop every member, and run ${wipeCommand(true)} on each. Start them, and run hypersync snapshot restore FILE --exact`,
+  installer: [],
+};
+
+/** @param configuration Null if commands find the node by themselves. */
+export function serviceSteps(node: string, configuration: string | null): Steps {
+  const where = (name: string): string => (name === node ? '' : ` on the host of "${name}"`);
+  const stopAnd = (command: string, name = node): string => {
+    const file = name === node ? configuration : configuration && `/etc/hypersync/${name}/node.yaml`;
+    return `sudo systemctl stop hypersync@${name} && sudo ${command}${file === null ? '' : ` --config ${shellWord(file)}`}`;
+  };
+  const whileStopped = (command: string, name = node): string =>
+    `run ${stopAnd(command, name)} && sudo systemctl start hypersync@${name}${where(name)}`;
+  const rejoin: Steps['rejoin'] = ({ name, forgets } = {}) =>
+    `${configuration === null ? '' : 'set join: true in its node.yaml, and '}${whileStopped(wipeCommand(forgets), name)}`;
+  return {
+    ...PROCESS_STEPS,
+    renewLicense: 'run sudo hyper-install license FILE on each member',
+    inspect: `run systemctl status hypersync@${node}.service to see whether the node runs, or what it waits for`,
+    start: (name) => `run sudo systemctl start hypersync@${name}${where(name)}`,
+    enable: (setting) => `set ${setting}: true in its node.yaml, and run sudo systemctl restart hypersync@${node}`,
+    retire: `run sudo systemctl disable hypersync@${node} && ${stopAnd(wipeCommand(true))}`,
+    rejoin,
+    joinOther: (name = node) => rejoin({ name, forgets: true }),
+    recover: (survivor, flags) => whileStopped(recoverCommand(flags), survivor),
+    rebuild: () =>
+      `run ${stopAnd(wipeCommand(true), 'NAME')} on every member, and delete any join from its node.yaml. Then run sudo systemctl start hypersync@NAME on each, and sudo hypersync snapshot restore FILE --exact on one`,
+  };
+}
+
+export function enrolledSteps(node: string): Steps {
+  const invite = (flags: string, host: string): string =>
+    `run sudo hypersync invite${flags} > invitation.txt on the issuer's host, and sudo hyper-install --join invitation.txt on ${host}`;
+  const retire = 'run sudo hypersync leave --force on its host';
+  const admit = `${retire}. Then ${invite('', 'the host that has left')}`;
+  return {
+    ...serviceSteps(node, null),
+    renewMember: 'run sudo hypersync renew on its host',
+    renewClient: () => "run hypersync clients renew DIRECTORY on the client's host",
+    issueClient: "run sudo hypersync clients issue NAME on the issuer's host",
+    addMember: invite('', 'the new host'),
+    replaceMember: (name) => invite(` --replace ${name}`, 'the new host'),
+    admit,
+    retire,
+    joinOther: () => admit,
+    rebuild: (mechanism, members) =>
+      `run sudo hypersync issuer backup issuer.backup on the issuer's host, and sudo hypersync leave --force --remove-issuer on every host. Run sudo hypersync init --issuer-backup issuer.backup --mechanism ${mechanism} --expect ${members} --invitation invitation.txt on one host, without the first flag if you have no such file, and sudo hypersync join invitation.txt on the others. Then run sudo hypersync snapshot restore FILE --exact`,
+  };
+}
