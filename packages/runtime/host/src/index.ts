@@ -137,6 +137,8 @@ export {
   type RevokedKey,
   type SecuritySettings,
 } from './epoch/security-settings.ts';
+/** @internal */
+export { keyRecordsOf, memberKeysOf, revokedKeysOf, withCredentials } from './epoch/credentials.ts';
 export * from './security/api.ts';
 export { describeSettings, SettingsComparison, type SettingsSummary } from './security/comparison.ts';
 export { quorumOf } from './epoch/quorum.ts';

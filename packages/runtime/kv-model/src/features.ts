@@ -70,6 +70,8 @@ export const FEATURES = {
   salvagedWrites: 5,
   /** @internal The epoch record names the settings that the operator has chosen. */
   chosenSettings: 5,
+  /** @internal The epoch record lists the keys that the cluster's issuer has certified. */
+  keyRecords: 5,
 
   // Plugins cannot import this package, so the interface defines their rows.
   ...MECHANISM_FEATURES,

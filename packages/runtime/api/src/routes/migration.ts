@@ -3,9 +3,11 @@ import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import {
   changesIn,
   featureVersionOf,
+  keyRecordsOf,
   migrateFor,
   setupOf,
   targetSettings,
+  withCredentials,
   type Epoch,
   type MigrationPlan,
   type MigrationTarget,
@@ -26,6 +28,7 @@ interface TargetBody {
   readonly featureVersion?: number;
   readonly format?: number;
   readonly store?: Epoch['store'];
+  readonly credentials?: Epoch['credentials'];
   readonly fromEpoch?: number;
   readonly allowWeaker?: boolean;
 }
@@ -97,13 +100,14 @@ export const planMigration: Handler = async ({ body, guard }, { node }) => {
   return planAsJson(await node().migration.plan(targetOf(node(), body as TargetBody), mayShow));
 };
 
-export const startMigration: Handler = async ({ body, caller }, context) => {
+export const startMigration: Handler = async ({ body, caller, guard }, context) => {
   const node = context.node();
   const { fromEpoch, allowWeaker = false, ...wanted } = body as TargetBody;
+  if (wanted.credentials !== undefined) guard.require([{ action: 'access:admin' }]);
   const target = targetOf(node, wanted);
   const { number } = node.epoch;
   // A retry finds that the cluster already matches the target.
-  if (matchesTarget(node, target) && hasOwners(node, target))
+  if (matchesTarget(node, target) && hasOwners(node, target) && hasKeys(node, target))
     return { epoch: number, mechanism: target.mechanism, effect: 'unchanged' };
   const administrator = { by: caller.name, audit: context.audit };
   const plan = await migrateFor(administrator, node, target, { allowWeaker, fromEpoch });
@@ -120,7 +124,7 @@ export const startMigration: Handler = async ({ body, caller }, context) => {
 };
 
 function targetOf(node: Node, body: TargetBody): MigrationTarget {
-  const { mechanism, config, members, replaces, addresses, featureVersion, format, store } = body;
+  const { mechanism, config, members, replaces, addresses, featureVersion, format, store, credentials } = body;
   const known = new Map(node.epoch.members.map((member) => [member.id, member]));
   const next = members?.map(({ id, address, weight, publicKey }) => ({
     ...known.get(id),
@@ -137,6 +141,7 @@ function targetOf(node: Node, body: TargetBody): MigrationTarget {
     ...(replaces === undefined ? {} : { replaces }),
     ...(addresses === undefined ? {} : { addresses }),
     ...(store === undefined ? {} : { store }),
+    ...(credentials === undefined ? {} : { credentials }),
     ...(next === undefined ? {} : { members: next.sort((a, b) => (a.id < b.id ? -1 : 1)) }),
   };
 }
@@ -165,6 +170,11 @@ function hasOwners(node: Node, target: MigrationTarget): boolean {
   if (!hasFeature(node.epoch.featureVersion, 'chosenSettings')) return true;
   const named = setupOf(node).settings.filter(({ name }) => Object.hasOwn(config, name));
   return named.every(({ name, source }) => (config[name] === null) === (source === 'vendor'));
+}
+
+function hasKeys({ epoch }: Node, { credentials }: MigrationTarget): boolean {
+  if (credentials === undefined) return true;
+  return isDeepStrictEqual(keyRecordsOf(withCredentials(epoch, epoch, credentials)), keyRecordsOf(epoch));
 }
 
 function planAsJson({ from, to, move, askers, members, problem, data, stoppedOperations }: MigrationPlan): object {

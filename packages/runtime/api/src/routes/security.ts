@@ -1,5 +1,12 @@
 import { codes, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
-import { migrateFor, securityDigest, type Node, type NodeSecurity, type SecurityChange } from '@hypersync/host';
+import {
+  keyRecordsOf,
+  migrateFor,
+  securityDigest,
+  type Node,
+  type NodeSecurity,
+  type SecurityChange,
+} from '@hypersync/host';
 import type { Call, Handler } from '../call.ts';
 
 interface ChangeBody {
@@ -16,6 +23,12 @@ export const getSecuritySettings: Handler = async (_call, { node }) => {
   await security.compare();
   const { settings, report } = security;
   return { ...report, sha256: decidedDigest(security), settings };
+};
+
+export const getCredentials: Handler = async (_call, { node }) => {
+  requireSecurity(node());
+  const { epoch } = node();
+  return { epoch: epoch.number, keys: keyRecordsOf(epoch), revoked: epoch.security?.revoked ?? [] };
 };
 
 export const planSecuritySettings: Handler = async (call, { node }) => {

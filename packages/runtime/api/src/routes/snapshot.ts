@@ -51,7 +51,10 @@ async function backupOf(
     return { facts: { epoch: head.position.epoch, revision: head.revision! }, text };
   }
   const state = await (local ? localEntries(node) : node.entries());
-  return { facts: { epoch: state.position.epoch }, text: inChunks(snapshotLines(state, at, securityToSave(node))) };
+  return {
+    facts: { epoch: state.position.epoch },
+    text: inChunks(snapshotLines(state, at, securityToSave(node), node.epoch.credentials)),
+  };
 }
 
 /** Joins lines into fewer writes, and lets the node serve other requests between them. */

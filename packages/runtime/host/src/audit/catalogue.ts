@@ -9,7 +9,7 @@ type EventEntry = readonly [
 
 const REFUSALS = 'one per error code, with count, last and from';
 const KEY_ACCESS = 'address, operation, keys, ends, leases, revisions, encoding';
-const MIGRATION = 'from, to, epoch, members, governance, unattended, security';
+const MIGRATION = 'from, to, epoch, members, governance, unattended, security, credentials';
 const PERSONAL = 'operation, tenant, purposes, keyIds';
 
 export const AUDIT_EVENTS = {

@@ -7,6 +7,7 @@ import {
   parseJson,
   type JsonValue,
 } from '@hypersync/base';
+import type { KeyRecord } from '@hypersync/base/key-records';
 import { isObject, list } from '@hypersync/base/shape';
 import {
   AbiReader,
@@ -37,6 +38,7 @@ import {
   type GovernanceRecord,
 } from './governance-record.ts';
 import { isEpochIdentity, type EpochIdentity } from './identity.ts';
+import { packKey, unpackKey } from './packed-keys.ts';
 import { isSecurityRecord, type SecurityRecord } from './security-settings.ts';
 import { isUpgradePolicy, type UpgradePolicy } from './upgrade-policy.ts';
 
@@ -84,6 +86,8 @@ export interface Epoch extends EpochIdentity {
   readonly unattended?: UpgradePolicy;
   /** Present if the cluster, and not each member's files, decides the security settings. Requires feature version 3. */
   readonly security?: SecurityRecord;
+  /** @internal The keys that the issuer has certified. Read them with `keyRecordsOf`. Requires feature version 5. */
+  readonly credentials?: readonly KeyRecord[];
 }
 
 /** The newest feature version that this runtime supports. New clusters start with it. */
@@ -160,7 +164,8 @@ const KINDS = ['nothing', 'application', 'own', 'keyed', 'awaited', 'checkpoint'
  * Encodes an epoch record as canonical JSON. From feature version 2 on, the record is nested beside its version, so
  * that a runtime which knows of no versions refuses it instead of ignoring the new fields.
  */
-export function encodeEpoch({ featureVersion, ...epoch }: Epoch): Uint8Array {
+export function encodeEpoch({ featureVersion, credentials, ...rest }: Epoch): Uint8Array {
+  const epoch = { ...rest, ...(credentials && { credentials: credentials.map(packKey) }) };
   return canonicalJsonBytes((featureVersion === undefined ? epoch : { featureVersion, epoch }) as unknown as JsonValue);
 }
 
@@ -173,7 +178,9 @@ export function encodeEpoch({ featureVersion, ...epoch }: Epoch): Uint8Array {
  */
 export function decodeEpoch(bytes: Uint8Array, source: string): Epoch {
   const value = parseJson(bytes, { maxBytes: LIMITS.epochBytes, maxDepth: 7, source });
-  const { featureVersion, epoch } = isObject(value) ? value : {};
+  const { featureVersion, epoch: packed } = isObject(value) ? value : {};
+  const keys = isObject(packed) ? packed['credentials'] : undefined;
+  const epoch: unknown = Array.isArray(keys) ? { ...(packed as object), credentials: keys.map(unpackKey) } : packed;
   if (isCount(featureVersion) && featureVersion > FEATURE_VERSION)
     throw new HyperSyncError(
       codes.storageFormatTooNew,
@@ -190,12 +197,16 @@ export function decodeEpoch(bytes: Uint8Array, source: string): Epoch {
   throw new HyperSyncError(codes.invalidEpoch, `${source} does not contain a valid epoch record.`);
 }
 
-function hasNoFeatures({ store, governance, unattended, security, chosen, format }: Epoch): boolean {
-  return [store, governance, unattended, security, chosen, format].every((feature) => feature === undefined);
+function hasNoFeatures({ store, governance, unattended, security, chosen, format, credentials }: Epoch): boolean {
+  return [store, governance, unattended, security, chosen, format, credentials].every(
+    (feature) => feature === undefined,
+  );
 }
 
 function hasValidFeatures(epoch: Epoch, featureVersion: number): boolean {
-  const { config, store = {}, governance, unattended, security, chosen, format } = epoch;
+  const { config, store = {}, governance, unattended, security, chosen, format, credentials } = epoch;
+  if (credentials !== undefined && (!hasFeature(featureVersion, 'keyRecords') || !list(isObject)(credentials)))
+    return false;
   const isSetting = (name: unknown): name is string => typeof name === 'string' && Object.hasOwn(config, name);
   if (chosen !== undefined && (!hasFeature(featureVersion, 'chosenSettings') || !list(isSetting)(chosen))) return false;
   if (format !== undefined && (!hasFeature(featureVersion, 'ownFormats') || !isCount(format))) return false;

@@ -1,6 +1,7 @@
 /** @file The security settings of a cluster, and the form in which the epoch record holds them. */
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import { canonicalJsonBytes, codes, HyperSyncError, LIMITS, sha256Hex, type JsonValue } from '@hypersync/base';
+import { EXPIRY_GRACE_MS } from '@hypersync/base/key-records';
 
 export const AUDIT_FULL_ACTIONS = ['continue', 'refuse-writes', 'refuse-all'] as const;
 
@@ -17,7 +18,7 @@ export interface AuditRequirements {
   readonly writes: readonly string[];
 }
 
-/** A public key whose certificates no member accepts from a client. */
+/** A public key whose certificates no member accepts. */
 export interface RevokedKey {
   /** Whose key it is, for people. */
   readonly name: string;
@@ -119,9 +120,6 @@ function isRevokedKey(value: unknown): boolean {
   );
 }
 
-/** A revocation is kept for this long after the certificate has expired, in case a clock is wrong. */
-const REVOCATION_GRACE_MS = 30 * 86_400_000;
-
 /**
  * Adds revocations, and drops those of certificates that have long expired.
  * @throws HS-1008 if there are too many.
@@ -132,7 +130,7 @@ export function withRevocations(
   now: number,
 ): SecuritySettings {
   const { revoked: present = [], ...rest } = settings;
-  const all = [...present, ...keys].filter(({ expires }) => expires + REVOCATION_GRACE_MS > now);
+  const all = [...present, ...keys].filter(({ expires }) => expires + EXPIRY_GRACE_MS > now);
   const latest = new Map(all.toSorted((a, b) => a.expires - b.expires).map((key) => [key.sha256, key]));
   const revoked = [...latest.values()].toSorted((a, b) => (a.sha256 < b.sha256 ? -1 : 1));
   if (revoked.length <= SECURITY_LIMITS.revokedKeys) return revoked.length === 0 ? rest : { ...rest, revoked };

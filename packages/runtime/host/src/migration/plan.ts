@@ -3,6 +3,7 @@ import { codes, LIMITS } from '@hypersync/base';
 import type { Descriptor, Member, NodeId } from '@hypersync/interface';
 import { mayDecide } from '../lifecycle/ballots.ts';
 import { describeConviction, readmitted } from '../epoch/convictions.ts';
+import { withCredentials } from '../epoch/credentials.ts';
 import type { Epoch, Genesis } from '../epoch/epoch.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
 import { includesHonestMember } from '../epoch/fault-model.ts';
@@ -53,6 +54,8 @@ export interface MigrationTarget {
   readonly unattended?: Epoch['unattended'] | null;
   /** Replaces the security settings, which the cluster decides from then on. The default keeps them as they are. */
   readonly security?: SecuritySettings;
+  /** @internal Records to merge into those of the cluster. They require feature version 5. */
+  readonly credentials?: Epoch['credentials'];
 }
 
 /** The result of a dry run: what a migration would do and what prevents it. */
@@ -120,7 +123,8 @@ export function requestEpoch(
   const settings = raisesFormat(current, { mechanism, ...format }) ? withCurrentNames(descriptor, changed) : changed;
   const plain = { number: current.number + 1, mechanism, ...settings, members, ...features, ...format };
   const governed = withGovernance(withIdentity(plain, current), descriptor, genesis, target.governance);
-  return withSecurity(withUpgradePolicy(governed, current, target.unattended), current, target.security);
+  const secured = withSecurity(withUpgradePolicy(governed, current, target.unattended), current, target.security);
+  return withCredentials(secured, current, target.credentials);
 }
 
 /**

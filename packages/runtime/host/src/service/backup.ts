@@ -64,6 +64,7 @@ export async function startBackup(
     ...(source === 'member' && { localMember: node.id }),
     leases: Object.fromEntries(saved.map(({ id, ttlSeconds }) => [id, ttlSeconds])),
     security: securityToSave(node),
+    credentials: node.epoch.credentials,
     ...(owners.size > 0 && { leaseOwners: Object.fromEntries(owners) }),
     ...(wide.length > 0 && { wideLeases: Object.fromEntries(wide) }),
   };

@@ -26,7 +26,8 @@ export async function migrateFor(
   const replaces = target.replaces === undefined ? {} : { replaces: [...target.replaces] };
   const format = target.format === undefined ? {} : { format: target.format };
   const changes = { ...format, ...members, ...replaces, ...addresses, ...governance, ...unattended, ...security };
-  const facts = { from, to: target.mechanism, epoch: number + 1, ...changes };
+  const credentials = target.credentials && { credentials: target.credentials.map(({ name }) => name) };
+  const facts = { from, to: target.mechanism, epoch: number + 1, ...changes, ...credentials };
   await audit?.record({ by, event: 'migration.asked', facts });
   let plan: MigrationPlan;
   try {

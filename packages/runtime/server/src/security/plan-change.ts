@@ -3,6 +3,7 @@ import { codes, HyperSyncError, systemClock } from '@hypersync/base';
 import type { Policy } from '@hypersync/compliance/access';
 import {
   describeSettings,
+  withRevocations,
   type Node,
   type SecurityAuthor,
   type SecurityChange,
@@ -16,7 +17,9 @@ import { POLICY_ADMINISTRATION } from './enforcement.ts';
 export function applyChange(settings: SecuritySettings, change: SecurityChange): SecuritySettings {
   const audit = { ...settings.audit, ...change.audit };
   const sorted = (prefixes: readonly string[]): readonly string[] => [...new Set(prefixes)].sort();
-  const { revoked = [], ...changed } = { ...settings, ...change };
+  // A change can only add revocations.
+  const { revoked = [] } = change.revoked ? withRevocations(settings, change.revoked, systemClock.now()) : settings;
+  const { revoked: _, ...changed } = { ...settings, ...change };
   return {
     ...changed,
     audit: { ...audit, reads: sorted(audit.reads), writes: sorted(audit.writes) },

@@ -37,6 +37,8 @@ export interface SnapshotHead extends Omit<SavedState, 'entries'> {
   readonly leases?: Readonly<Record<string, number>>;
   /** The security settings that were in force, unless they were the defaults. It is up to the reader to check them. */
   readonly security?: unknown;
+  /** @internal The cluster's key records, if it has any. It is up to the reader to check them. */
+  readonly credentials?: unknown;
   /** The IDs of the leases that have an owner, by owner. */
   readonly leaseOwners?: Readonly<Record<string, readonly number[]>>;
   /** The wide IDs of the leases that have one, by lease ID. */
@@ -95,10 +97,15 @@ const toBase64 = (bytes: Uint8Array): string => bufferOf(bytes).toString('base64
 const fromBase64 = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, 'base64'));
 
 /** Encodes a state that is in memory, as {@link SnapshotWriter} describes. */
-export function* snapshotLines(state: SavedState, at: string, security?: unknown): Generator<string> {
+export function* snapshotLines(
+  state: SavedState,
+  at: string,
+  security?: unknown,
+  credentials?: unknown,
+): Generator<string> {
   const { mechanism, position, entries, typed, localMember } = state;
   const writer = new SnapshotWriter();
-  yield writer.header({ mechanism, position, at, security, typed, localMember });
+  yield writer.header({ mechanism, position, at, security, credentials, typed, localMember });
   for (const entry of entries) yield writer.entry(entry);
   yield writer.trailer();
 }

@@ -24,6 +24,14 @@ export const SECURITY = {
     answers: { 200: { description: 'The settings, and who decides them.', schema: 'SecurityState' } },
     errors: UNAVAILABLE,
   },
+  getCredentials: {
+    ...COMMON,
+    method: 'GET',
+    path: '/v1/cluster/credentials',
+    summary: "List the keys that the cluster's issuer has certified, and the revocations",
+    answers: { 200: { description: 'What this node has recorded.', schema: 'Credentials' } },
+    errors: UNAVAILABLE,
+  },
   planSecuritySettings: {
     ...COMMON,
     method: 'POST',

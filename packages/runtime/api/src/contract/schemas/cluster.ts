@@ -318,6 +318,13 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
         },
         ['quotaBytes', 'historyRevisions', 'requestBytes', 'txnOperations'],
       ),
+      credentials: {
+        ...list(
+          ref('KeyRecord'),
+          'Records that the issuer merges into those of the cluster. They need feature version 5 and the action `access:admin`.',
+        ),
+        maxItems: 4096,
+      },
       fromEpoch: {
         type: 'integer',
         minimum: 1,
@@ -328,7 +335,18 @@ export const CLUSTER_SCHEMAS: Readonly<Record<string, Schema>> = {
         'Accept a migration that weakens guarantees or loses data, as listed in the `losses` of the plan.',
       ),
     },
-    ['config', 'members', 'replaces', 'addresses', 'featureVersion', 'format', 'store', 'fromEpoch', 'allowWeaker'],
+    [
+      'config',
+      'members',
+      'replaces',
+      'addresses',
+      'featureVersion',
+      'format',
+      'store',
+      'credentials',
+      'fromEpoch',
+      'allowWeaker',
+    ],
   ),
   MigrationPlan: object(
     'What a migration would do. Planning changes nothing.',

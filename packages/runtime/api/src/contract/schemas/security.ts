@@ -1,4 +1,5 @@
 import { LIMITS } from '@hypersync/base';
+import { KEY_ROLES } from '@hypersync/base/key-records';
 import { AUDIT_FULL_ACTIONS, SECURITY_LIMITS, SECURITY_PROBLEM_KINDS, SETTING_NAMES } from '@hypersync/host';
 import type { Schema } from '../operation.ts';
 import { choice, count, flag, list, object, orNull, ref, text } from '../schema.ts';
@@ -35,7 +36,7 @@ const SETTINGS = {
         sha256: { ...text('The digest of the public key (SPKI, DER), as hex.'), pattern: '^[0-9a-f]{64}$' },
         expires: count('When its certificates have expired, in ms since the Unix epoch.'),
       }),
-      'The keys whose certificates no member accepts from a client. It is absent if there are none.',
+      'The keys whose certificates no member accepts. A change can only add to them. It is absent from the settings if there are none.',
     ),
     maxItems: SECURITY_LIMITS.revokedKeys,
   },
@@ -70,6 +71,28 @@ const LATER_FIELDS = ['tokenDifferences', 'isApiOpen'];
 export const SECURITY_SCHEMAS: Readonly<Record<string, Schema>> = {
   SecuritySettings: object('The settings on which all members must agree.', SETTINGS, ['revoked']),
   SecurityReport: object('The state of the security settings on this node.', REPORT, LATER_FIELDS),
+  KeyRecord: object(
+    'The TLS key of a client or member, a retired CA, or a revoked invitation.',
+    {
+      sha256: text("The digest of the public key (SPKI, DER) or of the invitation's secret, as hex."),
+      name: text('Whose key it is.'),
+      role: choice(KEY_ROLES, 'The role of a client, or what else the record is about.'),
+      authority: text("The first 16 hex digits of the hash of the certificate's CA; empty if it is not known."),
+      issued: count('When the certificate was issued, in ms since the Unix epoch; 0 if it is not known.'),
+      expires: count('When the certificate expires. The record does not follow the renewals of members.'),
+      isRevoked: flag('Present and true if the key is revoked.'),
+      isTemporary: flag('Present and true if the client may not renew its certificate.'),
+      signingKey: text("The member's Ed25519 key, as hex."),
+      invitation: text('The ID of the invitation with which the member has joined.'),
+      multisigKey: text("The digest of the member's ML-DSA-87 key, as hex."),
+    },
+    ['isRevoked', 'isTemporary', 'signingKey', 'invitation', 'multisigKey'],
+  ),
+  Credentials: object('What the cluster has recorded about credentials.', {
+    epoch: count('The epoch of this record.'),
+    keys: list(ref('KeyRecord'), 'It is empty without an issuer, and below feature version 5.'),
+    revoked: SETTINGS.revoked,
+  }),
   SecurityState: object(
     'The security settings in force on this node.',
     {

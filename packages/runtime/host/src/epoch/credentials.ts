@@ -1,0 +1,94 @@
+/**
+ * @file The cluster's record of the keys that its issuer has certified. A member's TLS key belongs to its signing key,
+ * so the epoch that removes or replaces the member also revokes it, whoever has asked for that epoch.
+ */
+import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
+import { EXPIRY_GRACE_MS, isClientKey, KEY_RECORD, mergeKeyRecords, type KeyRecord } from '@hypersync/base/key-records';
+import { hasFeature } from '@hypersync/kv-model';
+import { encodeEpoch, type Epoch } from './epoch.ts';
+import { packKey } from './packed-keys.ts';
+import type { RevokedKey } from './security-settings.ts';
+
+type Holder = Pick<Epoch, 'credentials' | 'members' | 'security'>;
+
+/** The room that stays free for what is added to a requested record, such as each member's incarnation. */
+const RESERVED_BYTES = 2048;
+const RESERVED_BYTES_PER_MEMBER = 128;
+
+/** @internal Returns the recorded keys, marked with the revocations that follow from the rest of the epoch record. */
+export function keyRecordsOf({ credentials = [], members, security }: Holder): readonly KeyRecord[] {
+  const listed = new Set(security?.revoked?.map(({ sha256 }) => sha256));
+  const hasLeft = ({ role, name, signingKey }: KeyRecord): boolean =>
+    role === 'member' && !members.some(({ id, publicKey }) => id === name && publicKey === signingKey);
+  return credentials.map((key) => (listed.has(key.sha256) || hasLeft(key) ? { ...key, isRevoked: true } : key));
+}
+
+/** @internal Returns every key of a client, member or CA that no listener may accept. */
+export function revokedKeysOf(epoch: Holder): readonly RevokedKey[] {
+  const recorded = keyRecordsOf(epoch).filter(({ role, isRevoked }) => isRevoked && role !== 'invitation');
+  const all = [...(epoch.security?.revoked ?? []), ...recorded];
+  return [...new Map(all.map(({ name, sha256, expires }) => [sha256, { name, sha256, expires }])).values()];
+}
+
+/** @internal Returns the digests of a member's valid TLS keys, as far as they are recorded. */
+export function memberKeysOf(epoch: Holder, member: string): readonly string[] {
+  return keyRecordsOf(epoch)
+    .filter(({ role, name, isRevoked }) => role === 'member' && name === member && !isRevoked)
+    .map(({ sha256 }) => sha256);
+}
+
+/**
+ * Gives the request for an epoch the keys of `current`, merged with further records.
+ *
+ * @throws HS-2019 below feature version 5, and HS-1007 for an invalid record.
+ * @throws HS-2053 if the epoch would add a member whose keys are revoked.
+ * @throws HS-1008 if the revocations do not fit.
+ * @internal
+ */
+export function withCredentials(next: Epoch, current: Epoch, added: readonly KeyRecord[] = []): Epoch {
+  if (current.credentials === undefined && added.length === 0) return next;
+  if (!hasFeature(next.featureVersion, 'keyRecords'))
+    throw new HyperSyncError(codes.unsupportedOperation, 'A cluster needs feature version 5 to record credentials.', {
+      hint: 'Upgrade every member, and then run hypersync feature-version raise.',
+    });
+  if (!added.every(KEY_RECORD)) throw new HyperSyncError(codes.invalidConfiguration, 'A key record is invalid.');
+
+  const credentials = keyRecordsOf({ ...next, credentials: mergeKeyRecords(keyRecordsOf(current), added) });
+  for (const { id, publicKey } of next.members) {
+    const isNew = !current.members.some((member) => member.id === id && member.publicKey === publicKey);
+    if (isNew && credentials.some(({ signingKey, isRevoked }) => isRevoked && signingKey === publicKey))
+      throw new HyperSyncError(
+        codes.migrationNotPossible,
+        `The keys of node "${id}" are revoked. Nothing has changed.`,
+        {
+          hint: 'Run sudo hypersync leave on its host, and let that host join with a new invitation.',
+        },
+      );
+  }
+  const reserved = RESERVED_BYTES + RESERVED_BYTES_PER_MEMBER * next.members.length;
+  const room = LIMITS.epochBytes - reserved - encodeEpoch({ ...next, credentials: [] }).length;
+  return { ...next, credentials: fitInto(room, credentials) };
+}
+
+/**
+ * Drops records until the rest fits: first those of keys that no longer work anyway, and then those of valid clients,
+ * which the issuer still knows. A revocation that matters is never dropped. The latest issue serves as the present
+ * time, because all members must derive the same record.
+ */
+function fitInto(room: number, keys: readonly KeyRecord[]): readonly KeyRecord[] {
+  const sizeOf = (key: KeyRecord): number => `"${packKey(key)}",`.length;
+  const now = Math.max(...keys.map(({ issued }) => issued));
+  const retired = keys.filter(({ role }) => role === 'authority').map(({ sha256 }) => sha256.slice(0, 16));
+  const isSpent = ({ role, authority, expires, isRevoked }: KeyRecord): boolean =>
+    role === 'member' ? isRevoked === true && retired.includes(authority) : expires + EXPIRY_GRACE_MS < now;
+  const byAge = keys.toSorted((a, b) => a.expires - b.expires);
+  const dispensable = [...byAge.filter(isSpent), ...byAge.filter((key) => isClientKey(key) && !key.isRevoked)];
+
+  const kept = new Set(keys);
+  let size = keys.reduce((sum, key) => sum + sizeOf(key), 0);
+  for (const key of dispensable) if (size > room && kept.delete(key)) size -= sizeOf(key);
+  if (size <= room) return [...kept];
+  throw new HyperSyncError(codes.limitExceeded, 'The revoked keys and the settings do not fit into an epoch record.', {
+    hint: 'Shorten the access policy, or replace the CA with sudo hypersync issuer start --new-ca.',
+  });
+}
