@@ -9,7 +9,7 @@ import type { Destination } from './destination.ts';
 import { writing } from './local-files.ts';
 
 /** Its absence tells the mount point of a missing disk from the disk. */
-const MARKER = '.hypersync-backups';
+export const MARKER = '.hypersync-backups';
 const INCOMING = 'incoming.partial';
 
 /** A folder in which each backup is an ordinary snapshot file that only its owner can read. */

@@ -1,6 +1,8 @@
+import { spawnSync } from 'node:child_process';
 import { lstatSync } from 'node:fs';
 import { readBackupStatus } from '@hypersync/server/configuration';
-import { usageError, type Context } from '../../context.ts';
+import type { Context } from '../../context.ts';
+import { ENROLLMENT_FILE, serviceNames } from '../../host-nodes.ts';
 import type { NodeFlags } from '../../remote/endpoints.ts';
 import { plain } from '../../report.ts';
 import { shellCommand } from '../../shell-command.ts';
@@ -8,21 +10,23 @@ import { lockHome, statusUnder, writeStatus } from './home.ts';
 import { requireBackupPaths } from './local-member.ts';
 import { openDestination } from './open-destination.ts';
 import type { BackupPaths } from './paths.ts';
-import { changeSettings, readSettings, writeSettings, type BackupSettings, type ChangeFlags } from './settings.ts';
+import { changeSettings, readSettings, requireWritable, writeSettings, type BackupSettings, type ChangeFlags } from './settings.ts';
 import { intervalText } from './status-text.ts';
 
 export interface ScheduleFlags extends NodeFlags, ChangeFlags {
   readonly unchecked?: boolean;
 }
 
-/** The folders that `hypersync-backup@.service` cannot write. */
-const READ_ONLY = /^\/(etc|usr|boot|efi|dev|proc|sys|var\/lib\/hypersync(-nodes|-clusters)?)(\/|$)/;
+const DEPOSIT_MS = 10_000;
 
 /** Shows this member's backup settings, after changing those that the flags name. */
 export async function schedule(context: Context, flags: ScheduleFlags): Promise<number> {
   const paths = requireBackupPaths(context, flags);
   const { to, every, keep, endpoint, region, credentials } = flags;
-  if ((to ?? every ?? keep ?? endpoint ?? region ?? credentials) !== undefined) await change(context, flags, paths);
+  if ((to ?? every ?? keep ?? endpoint ?? region ?? credentials) !== undefined) {
+await change(context, flags, paths);
+deposit(context, paths);
+}
 
   const settings = readSettings(paths);
   const { target } = settings;
@@ -48,8 +52,7 @@ async function change(context: Context, flags: ScheduleFlags, paths: BackupPaths
   const present = readSettings(paths);
   const settings = await changeSettings(context, flags, present);
   const { target } = settings;
-  if (paths.instance !== null && READ_ONLY.test(target.location))
-    throw usageError(`The backup service cannot write to ${target.location}.`, 'Choose a folder such as /srv/backups.');
+  if (paths.instance !== null) requireWritable(target);
   if (flags.unchecked !== true && (flags.to ?? flags.endpoint ?? flags.region ?? flags.credentials) !== undefined) {
     const destination = await openDestination(context, target, paths);
     // Listing fails if the volume is not mounted. Preparing would then make its mount point the destination.
@@ -64,6 +67,14 @@ async function change(context: Context, flags: ScheduleFlags, paths: BackupPaths
   await writeStatus(paths, settings.intervalSeconds === null ? { ...status, failure: null } : status);
   if (target.location !== present.target.location)
     context.report.note(plain(`Any backups in ${present.target.location} stay there until you delete them.`));
+}
+
+/** Has the renewal service give the issuer the new schedule, which a replacement of this host takes over. */
+function deposit({ environment: { env }, report }: Context, { instance }: BackupPaths): void {
+  if (instance === null || !serviceNames(ENROLLMENT_FILE).includes(instance)) return;
+  const unit = `hypersync-renew@${instance}.service`;
+  if (spawnSync('systemctl', ['restart', unit], { env, stdio: 'ignore', timeout: DEPOSIT_MS }).status !== 0)
+    report.note(`The issuer has no copy of this schedule yet, which a replacement would need. ${unit} keeps trying.`);
 }
 
 function settingsText({ target, intervalSeconds, keep }: BackupSettings): string {

@@ -78,8 +78,13 @@ const isSettings = record<BackupSettings>({
 export function readSettings({ settings: file, home }: BackupPaths): BackupSettings {
   if (isAbsent(file))
     return { target: { kind: 'folder', location: home }, intervalSeconds: DAY_SECONDS, keep: DEFAULT_KEEP };
+  return parseSettings(readUserText(file, LIMITS.configBytes), file);
+}
+
+/** @throws HS-2940 if the file is damaged. */
+export function parseSettings(content: string, file: string): BackupSettings {
   // A parser's message could quote the credentials.
-  const settings = decode(toUtf8(readUserText(file, LIMITS.configBytes)), isSettings);
+  const settings = decode(toUtf8(content), isSettings);
   if (settings === null) throw new HyperSyncError(codes.backupSettingsDamaged, `${file} holds no valid settings.`);
   return settings;
 }
@@ -151,4 +156,13 @@ function folderTarget({ environment }: Context, path: string, flags: BucketFlags
   if (path === '' || location.length > MAX_PATH_LENGTH || /\p{Cc}/u.test(location))
     throw usageError(`The folder must be a path of 1 to ${MAX_PATH_LENGTH} characters, without control characters.`);
   return { kind: 'folder', location };
+}
+
+/** The folders that `hypersync-backup@.service` cannot write. */
+const READ_ONLY = /^\/(etc|usr|boot|efi|dev|proc|sys|var\/lib\/hypersync(-nodes|-clusters)?)(\/|$)/;
+
+/** @throws HS-1002 if the backup service cannot write to a target. */
+export function requireWritable({ location }: Target): void {
+  if (READ_ONLY.test(location))
+    throw usageError(`The backup service cannot write to ${location}.`, 'Choose a folder such as /srv/backups.');
 }

@@ -118,12 +118,12 @@ export class HostNode {
   configure(place: Place): void {
     this.write('ca.crt', place.authorities);
     this.write('node.crt', place.certificate);
-    if (place.needsAuditKey) this.#createAuditKey();
+    if (place.needsAuditKey) this.createAuditKey();
     this.write('node.yaml', configurationText(this, place));
   }
 
   /** Keeps the key of an attempt that was cut off, which may have signed checkpoints already. */
-  #createAuditKey(): void {
+  createAuditKey(): void {
     if (!existsSync(this.path('audit.key'))) this.write('audit.key', newSigningKey());
     this.write('audit.pub', this.#publicHalfOf('audit.key'));
   }
