@@ -98,7 +98,13 @@ it('leaves out paths, variables and invalid values that a copy holds', async () 
   const fresh = hostOf('a', 'new.example:7000');
   const before = readConsensus(fresh);
   const saved = JSON.parse(captureSettings(context, fresh).settings);
-  Object.assign(saved.node.consensus, { data_dir: '/x', log_level: 'loud', 'a\nb': 1, client_address: '?', security: { ca_file: '/x', tls_enabled: false } });
+  Object.assign(saved.node.consensus, {
+    data_dir: '/x',
+    log_level: 'loud',
+    'a\nb': 1,
+    client_address: '?',
+    security: { ca_file: '/x', tls_enabled: false },
+  });
   saved.node.tokens = 'nonsense';
   saved.services.limits = ['NODE_OPTIONS=1', 'HYPERSYNC_WAIT=1\nNODE_OPTIONS=1'];
   saved.backups = { to: BUCKET.location, endpoint: BUCKET.endpoint, intervalSeconds: null, keep: 2 };
@@ -117,7 +123,10 @@ it.each([
 ])('prepares a backup folder of the mount %s: %s', async (mount, isPrepared) => {
   const fresh = hostOf('a', 'new.example:7000');
   const to = fresh.path('volume');
-  const saved = { ...JSON.parse(captureSettings(context, fresh).settings), backups: { to, mount, intervalSeconds: 600, keep: 2 } };
+  const saved = {
+    ...JSON.parse(captureSettings(context, fresh).settings),
+    backups: { to, mount, intervalSeconds: 600, keep: 2 },
+  };
   const notes = await applySettings(context, fresh, { settings: JSON.stringify(saved), secrets: null }, 'replacement');
   expect([existsSync(to), notes.length === 0]).toEqual([isPrepared, isPrepared]);
   expect(scheduleOf(fresh)).toMatchObject({ target: { location: to } });

@@ -10,7 +10,14 @@ import { lockHome, statusUnder, writeStatus } from './home.ts';
 import { requireBackupPaths } from './local-member.ts';
 import { openDestination } from './open-destination.ts';
 import type { BackupPaths } from './paths.ts';
-import { changeSettings, readSettings, requireWritable, writeSettings, type BackupSettings, type ChangeFlags } from './settings.ts';
+import {
+  changeSettings,
+  readSettings,
+  requireWritable,
+  writeSettings,
+  type BackupSettings,
+  type ChangeFlags,
+} from './settings.ts';
 import { intervalText } from './status-text.ts';
 
 export interface ScheduleFlags extends NodeFlags, ChangeFlags {
@@ -24,9 +31,9 @@ export async function schedule(context: Context, flags: ScheduleFlags): Promise<
   const paths = requireBackupPaths(context, flags);
   const { to, every, keep, endpoint, region, credentials } = flags;
   if ((to ?? every ?? keep ?? endpoint ?? region ?? credentials) !== undefined) {
-await change(context, flags, paths);
-deposit(context, paths);
-}
+    await change(context, flags, paths);
+    deposit(context, paths);
+  }
 
   const settings = readSettings(paths);
   const { target } = settings;

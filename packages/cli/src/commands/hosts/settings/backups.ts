@@ -10,7 +10,15 @@ import { shellCommand } from '../../../shell-command.ts';
 import type { BucketCredentials } from '../../backups/credentials.ts';
 import { FolderDestination, MARKER } from '../../backups/folder.ts';
 import { findBackupPaths } from '../../backups/paths.ts';
-import { changeSettings, parseSettings, readSettings, requireWritable, targetOf, writeSettings, type Target } from '../../backups/settings.ts';
+import {
+  changeSettings,
+  parseSettings,
+  readSettings,
+  requireWritable,
+  targetOf,
+  writeSettings,
+  type Target,
+} from '../../backups/settings.ts';
 import type { HostNode } from '../host-node.ts';
 import { readOwnFile, type Attempt } from './read-file.ts';
 
@@ -81,7 +89,8 @@ function mountOf({ environment }: Context, path: string): string {
 }
 
 /** Returns a path and the folders above it, without the root. */
-const ancestry = (path: string): readonly string[] => (dirname(path) === path ? [] : [path, ...ancestry(dirname(path))]);
+const ancestry = (path: string): readonly string[] =>
+  dirname(path) === path ? [] : [path, ...ancestry(dirname(path))];
 
 /** Writes the schedule, with the checks of `hypersync backups schedule`, and returns notes. */
 export async function applyBackups(
@@ -105,7 +114,9 @@ export async function applyBackups(
     writeSettings(paths, { ...settings, target });
     if (isReady) return [];
     const marker = join(target.location, MARKER);
-    return [`Backups fail until the volume of ${to} is mounted. If that is a new volume, also create the empty file ${marker}.`];
+    return [
+      `Backups fail until the volume of ${to} is mounted. If that is a new volume, also create the empty file ${marker}.`,
+    ];
   } catch (thrown) {
     if (!isHyperSyncError(thrown)) throw thrown;
     return [`Backups go to ${paths.home} for now. ${thrown.message} To use the old destination, run: ${command}`];
@@ -117,7 +128,12 @@ async function targetFor(context: Context, to: string, saved: SavedBackups, secr
   const env = given !== null && given.endpoint === saved.endpoint ? given.credentials : {};
   const { endpoint, region } = saved;
   const flags = { ...(endpoint !== undefined && { endpoint }), ...(region !== undefined && { region }) };
-  const target = await targetOf({ ...context, environment: { ...context.environment, env, cwd: '/' } }, to, flags, null);
+  const target = await targetOf(
+    { ...context, environment: { ...context.environment, env, cwd: '/' } },
+    to,
+    flags,
+    null,
+  );
   requireWritable(target);
   return target;
 }

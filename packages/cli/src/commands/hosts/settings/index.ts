@@ -96,5 +96,7 @@ export async function applySettings(
 export function multisigKeyOf(node: HostNode): string | null {
   const file = sectionOf(readConsensus(node), 'multi_signatures')['key_file'];
   if (typeof file !== 'string') return null;
-  return createHash('sha256').update(publicKeyIn(readNodeFile(node, file))).digest('hex');
+  return createHash('sha256')
+    .update(publicKeyIn(readNodeFile(node, file)))
+    .digest('hex');
 }

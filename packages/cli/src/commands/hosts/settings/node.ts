@@ -33,7 +33,16 @@ export const SAVED_NODE = record<SavedNode>({
 });
 
 /** The settings that a host gets from its join, or that only the founding of a cluster uses. */
-const FROM_JOIN = new Set(['node_id', 'peers', 'join', 'refound', 'feature_version', 'governance', 'type', 'tls_enabled']);
+const FROM_JOIN = new Set([
+  'node_id',
+  'peers',
+  'join',
+  'refound',
+  'feature_version',
+  'governance',
+  'type',
+  'tls_enabled',
+]);
 /** No path is taken over. The files get fixed names in the node's folder. */
 const PATH = /_(file|dir)$/;
 const POLICY_FILE = 'policy.yaml';
@@ -150,7 +159,8 @@ async function takeAccessFiles(draft: Draft, node: HostNode, { tokens, policy, c
 }
 
 async function takeValues(draft: Draft, node: HostNode, { address, consensus }: SavedNode): Promise<void> {
-  const carried = (section: Section) => Object.entries(section).filter(([key]) => !FROM_JOIN.has(key) && !PATH.test(key));
+  const carried = (section: Section) =>
+    Object.entries(section).filter(([key]) => !FROM_JOIN.has(key) && !PATH.test(key));
   const own = readConsensus(node);
   const isSameMechanism = sectionOf(consensus, 'protocol')['type'] === sectionOf(own, 'protocol')['type'];
   // Sorting puts etcd_address before the settings that need it.
@@ -175,7 +185,8 @@ function movedAddress(key: string, value: string, from: string, to: string): str
   // The other members expect these two at fixed distances from the peer port.
   const port = ['bind_address', 'api_address'].includes(key) ? given.port - before.port + after.port : given.port;
   const interfaces = Object.values(networkInterfaces()).flatMap((all = []) => all.map((one) => one.address));
-  const isLocal = isLoopback(host) || (isIP(host) === 0 ? [after.host] : ['::', '0.0.0.0', ...interfaces]).includes(host);
+  const isLocal =
+    isLoopback(host) || (isIP(host) === 0 ? [after.host] : ['::', '0.0.0.0', ...interfaces]).includes(host);
   if (isLocal || key === 'etcd_advertised_address') return formatAddress({ host, port });
   throw new HyperSyncError(codes.invalidConfiguration, `This host does not have the address ${host}.`);
 }

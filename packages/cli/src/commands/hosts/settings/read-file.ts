@@ -1,5 +1,15 @@
 /** @file Reads files as root, without giving the node's user a way to others' files. */
-import { closeSync, constants, fstatSync, lstatSync, openSync, readlinkSync, readSync, statSync, type Stats } from 'node:fs';
+import {
+  closeSync,
+  constants,
+  fstatSync,
+  lstatSync,
+  openSync,
+  readlinkSync,
+  readSync,
+  statSync,
+  type Stats,
+} from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { codes, decodeUserText, HyperSyncError, LIMITS } from '@hypersync/base';
 import type { HostNode } from '../host-node.ts';

@@ -15,7 +15,8 @@ type Optional = keyof typeof OPTIONAL;
 const OPTIONAL_UNITS = Object.keys(OPTIONAL) as Optional[];
 
 /** The registry and the proxy are not among these. The new host keeps those from which it was installed. */
-const LIMIT = /^HYPERSYNC_(RECALL_INTERVAL|SELF_TEST_TIMEOUT|CONNECT_TIMEOUT|TIMEOUT|RETRIES|WAIT)=(["']?)\d[\d.mshd]{0,15}\2$/;
+const LIMIT =
+  /^HYPERSYNC_(RECALL_INTERVAL|SELF_TEST_TIMEOUT|CONNECT_TIMEOUT|TIMEOUT|RETRIES|WAIT)=(["']?)\d[\d.mshd]{0,15}\2$/;
 
 export interface SavedServices {
   /** Lines for `updater.env`. */
@@ -47,7 +48,10 @@ export function captureServices(node: HostNode): SavedServices {
     return isLink(`${UNITS}/${unit}`) || !isLink(`${UNITS}/${OPTIONAL[template]}.target.wants/${unit}`);
   };
   const dropIns = ['', node.name]
-    .flatMap((name) => [`hypersync@${name}.service`, ...[...OPTIONAL_UNITS, 'backup@.service'].map((one) => unitOf(one, name))])
+    .flatMap((name) => [
+      `hypersync@${name}.service`,
+      ...[...OPTIONAL_UNITS, 'backup@.service'].map((one) => unitOf(one, name)),
+    ])
     .map((unit) => `${UNITS}/${unit}.d`);
   // On a host that is being set up or shut down, all units are off, which says nothing about these two.
   const isInService = isLink(`${UNITS}/multi-user.target.wants/hypersync@${node.name}.service`);
@@ -62,7 +66,11 @@ export function captureServices(node: HostNode): SavedServices {
 }
 
 /** Returns notes. A variable that this host already sets stays. */
-export async function applyServices(context: Context, node: HostNode, saved: SavedServices): Promise<readonly string[]> {
+export async function applyServices(
+  context: Context,
+  node: HostNode,
+  saved: SavedServices,
+): Promise<readonly string[]> {
   const file = `${dirname(node.folder)}/updater.env`;
   const present = linesOf(file);
   const known = new Set(present.map(variableOf));
@@ -73,9 +81,13 @@ export async function applyServices(context: Context, node: HostNode, saved: Sav
   for (const unit of saved.off.map((template) => unitOf(template, node.name))) {
     // The join enables every unit that is not masked.
     await systemctl(context, 'mask', '--quiet', unit);
-    notes.push(`${unit} is off, as on the old host. To turn it on, run: sudo systemctl unmask ${unit} && sudo systemctl enable --now ${unit}`);
+    notes.push(
+      `${unit} is off, as on the old host. To turn it on, run: sudo systemctl unmask ${unit} && sudo systemctl enable --now ${unit}`,
+    );
   }
   if (saved.others.length > 0)
-    notes.push(`These settings of the old host are never copied, so check whether this host needs them: ${saved.others.join(', ')}.`);
+    notes.push(
+      `These settings of the old host are never copied, so check whether this host needs them: ${saved.others.join(', ')}.`,
+    );
   return notes;
 }
