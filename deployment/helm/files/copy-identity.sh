@@ -12,7 +12,11 @@ version_of() { readlink -e "$1/..data" || echo "$1"; }
 
 stage() {
   ls "$from/$POD_NAME.signing.key" "$issued/$POD_NAME.node.crt" "$issued/$POD_NAME.node.key" >/dev/null || return
-  cp "$from/api.tokens" "$1/" || return
+  cat "$from/api.tokens" >"$1/api.tokens" || return
+  # A Secret that is restored from a backup lacks later revocations until the rollout has put them back.
+  if [ -e "$from/client-keys" ]; then
+    grep -s '^none ' "$target/api.tokens" | grep -vxFf "$from/api.tokens" >>"$1/api.tokens" || true
+  fi
   for file in "$from/$POD_NAME".* "$issued/$POD_NAME".*; do
     name=${file##*/"$POD_NAME".}
     # Some cert-manager issuers leave ca.crt empty. A changed node.yaml takes a new pod.

@@ -1,5 +1,5 @@
 /** @file Reads the pods' identities from their Secrets, and keeps the generated ones up to date. */
-import { accessList, Issuer, renewAuthority } from './issuer.ts';
+import { accessList, Issuer, renewAuthority, withoutMembers, type Client } from './issuer.ts';
 import { decodeSecret, ensure, find, namespace, update, type DataObject, type Entries } from './kubernetes.ts';
 import { labelsOf, sha256, type Member, type Settings } from './record.ts';
 import { publicKeyInfo } from './x509.ts';
@@ -21,25 +21,36 @@ export interface Identities {
   readonly byPod: ReadonlyMap<string, Identity>;
   /** Changes whenever one of their files does. */
   readonly version: string;
+  /** The pods that have generated keys, including those that are gone. */
+  readonly generated: readonly string[];
+  /** The record of credentials. The ConfigMap keeps a copy, because a Secret may be restored from a backup. */
+  readonly access: Entries;
+}
+
+export interface IdentityRequest {
+  /** The pods that the StatefulSet asks for. Only they get new keys. */
+  readonly wanted: readonly string[];
+  /** Those, and the pods that are still stopping. */
+  readonly pods: readonly string[];
+  /** Whether the members have keys already, for which new ones would be no substitute. */
+  readonly isFounded: boolean;
+  /** The copies of the record of credentials outside the Secret. */
+  readonly copies: readonly Entries[];
 }
 
 const ED25519_KEY_BYTES = 32;
 
 const findSecret = (name: string): Promise<DataObject | null> => find('secrets', name);
 
-/** @param isFounded Whether the members have keys already, for which new ones would be no substitute. */
-export async function syncIdentities(
-  settings: Settings,
-  pods: readonly string[],
-  isFounded: boolean,
-): Promise<Identities> {
+export async function syncIdentities(settings: Settings, request: IdentityRequest): Promise<Identities> {
+  const { pods } = request;
   const { name, identitiesSecret, licenseSecret } = settings;
   const provided = await findSecret(identitiesSecret);
   const license = licenseSecret === '' ? null : await findSecret(licenseSecret);
   const issued = settings.usesCertManager ? await readIssued(pods) : {};
   const isProvided = !settings.mayGenerate || provided?.data?.[`${name}-0.node.yaml`] !== undefined;
-  const own = isProvided ? decodeSecret(provided) : await generate(settings, pods, isFounded, issued);
-  const files = { ...own, ...issued };
+  const { secret = {}, access = {} } = (isProvided ? null : await generate(settings, request, issued)) ?? {};
+  const files = { ...(isProvided ? decodeSecret(provided) : secret), ...issued };
 
   const byPod = new Map<string, Identity>();
   for (const id of pods) {
@@ -54,7 +65,14 @@ export async function syncIdentities(
       startDigest: sha256(Buffer.concat(readAtStart.map((file = '') => Buffer.from(file, 'base64')))),
     });
   }
-  return { byPod, version: sha256(JSON.stringify(files)) };
+  const generated = Object.keys(secret).flatMap((file) => /^(.+)\.signing\.key$/.exec(file)?.[1] ?? []);
+  return { byPod, version: sha256(JSON.stringify(files, Object.keys(files).sort())), generated, access };
+}
+
+/** Revokes and deletes the generated keys of these pods. */
+export async function revokeMembers(name: string, pods: readonly string[]): Promise<void> {
+  const members = await openSecret(name, 'members');
+  await members.write(withoutMembers(members.present, pods));
 }
 
 function publicKeyOf(pod: string, signingKey: string): string {
@@ -76,38 +94,56 @@ async function readIssued(pods: readonly string[]): Promise<Entries> {
   return files;
 }
 
+/** Returns null if the members' Secret is lost. */
 async function generate(
   settings: Settings,
-  pods: readonly string[],
-  isFounded: boolean,
+  { wanted, pods, isFounded, copies }: IdentityRequest,
   issued: Entries,
-): Promise<Entries> {
+): Promise<{ readonly secret: Entries; readonly access: Entries } | null> {
   const { name } = settings;
-  if (isFounded && (await findSecret(`${name}-members`)) === null) return {};
+  if (isFounded && (await findSecret(`${name}-members`)) === null) return null;
   const now = Date.now();
-  const authority = await rewrite(name, 'authority', (present) => renewAuthority(present, now));
+  const stored = await openSecret(name, 'authority');
+  const authority = { ...stored.present, ...renewAuthority(stored.present, now) };
+  await stored.write(authority);
   const issuer = new Issuer(authority, settings, now);
   const ca = issued[`${name}-0.ca.crt`] ?? authority['tls.crt']!;
 
-  const clients = new Map<string, Entries>();
+  const [secrets, clients] = [new Map<string, OpenSecret>(), new Map<string, Client>()];
   for (const [client, role] of Object.entries(settings.clients)) {
-    const renew = (present: Entries): Entries => ({ ...issuer.client(client, role, present), 'ca.crt': ca });
-    clients.set(client, await rewrite(name, `client-${client}`, renew));
+    const own = await openSecret(name, `client-${client}`);
+    secrets.set(client, own);
+    clients.set(client, issuer.client(client, role, own.present));
   }
-  return rewrite(name, 'members', (present) => ({
-    ...Object.fromEntries(pods.flatMap((pod) => Object.entries(issuer.member(pod, namespace(), present)))),
-    ...accessList(clients, present),
-  }));
+  const members = await openSecret(name, 'members');
+  const access = accessList(clients, members.present, ...copies);
+  for (const [client, { present, write }] of secrets) await write({ ...present, ...clients.get(client), 'ca.crt': ca });
+
+  const secret = { ...members.present, ...access };
+  for (const pod of pods)
+    if (wanted.includes(pod) || `${pod}.signing.key` in secret)
+      Object.assign(secret, issuer.member(pod, namespace(), secret));
+  await members.write(secret);
+  return { secret, access };
 }
 
-/** Sets keys of the Secret `<name>-<suffix>`, and leaves its others. A concurrent change makes it fail. */
-async function rewrite(name: string, suffix: string, change: (present: Entries) => Entries): Promise<Entries> {
+interface OpenSecret {
+  readonly present: Entries;
+  /** Replaces the content. A concurrent change makes it fail. */
+  readonly write: (wanted: Entries) => Promise<void>;
+}
+
+/** Reads the Secret `<name>-<suffix>`, which it creates if necessary. */
+async function openSecret(name: string, suffix: string): Promise<OpenSecret> {
   const secret = await ensure('secrets', `${name}-${suffix}`, labelsOf(name));
   if (secret.metadata.labels?.['app.kubernetes.io/name'] !== 'hypersync')
     throw new Error(`The Secret ${name}-${suffix} belongs to another application. Set fullnameOverride.`);
   const present = decodeSecret(secret);
-  const wanted = change(present);
-  if (Object.entries(wanted).some(([key, value]) => present[key] !== value))
-    await update('secrets', secret.metadata, { stringData: wanted });
-  return wanted;
+  const write = async (wanted: Entries): Promise<void> => {
+    const changes = Object.keys({ ...present, ...wanted })
+      .filter((key) => present[key] !== wanted[key])
+      .map((key) => [key, wanted[key] === undefined ? null : Buffer.from(wanted[key]).toString('base64')]);
+    if (changes.length > 0) await update('secrets', secret.metadata, { data: Object.fromEntries(changes) });
+  };
+  return { present, write };
 }

@@ -18,6 +18,11 @@ export function renewAuthority(present: Entries, now: number): Entries {
   return { 'tls.key': key, 'tls.crt': signAuthority({ name: AUTHORITY_NAME, key }, validity) };
 }
 
+const REPLACE_REVOKED = Symbol('replaceRevoked');
+
+/** The content of a client's Secret. `accessList` replaces it in place if the Secret has had a revoked key or token. */
+export type Client = Entries & { readonly [REPLACE_REVOKED]: (revoked: ReadonlySet<string>) => void };
+
 export class Issuer {
   readonly #authority: Party;
   readonly #ca: string;
@@ -31,8 +36,16 @@ export class Issuer {
     this.#now = now;
   }
 
+  client(name: string, role: string, present: Entries): Client {
+    const files = this.#clientFiles(name, role, present);
+    const replaceRevoked = (revoked: ReadonlySet<string>): void => {
+      if (digestsOf(present).some((one) => revoked.has(one))) Object.assign(files, this.#clientFiles(name, role, {}));
+    };
+    return Object.assign(files, { [REPLACE_REVOKED]: replaceRevoked });
+  }
+
   /** A certificate names its role, so another role takes another key. */
-  client(name: string, role: string, present: Entries): Entries {
+  #clientFiles(name: string, role: string, present: Entries): Entries {
     const kept = present['role'] === role ? present : {};
     const key = kept['tls.key'] ?? newKey('tls');
     const leaf = { name, key, uri: `urn:hypersync:client:${role}:${name}`, dnsNames: [] };
@@ -40,8 +53,10 @@ export class Issuer {
     return { role, token, 'ca.crt': this.#ca, 'tls.key': key, 'tls.crt': this.#renew(leaf, kept['tls.crt']) };
   }
 
-  /** Returns the files of one pod, under the keys of an identities Secret. */
-  member(pod: string, namespace: string, present: Entries): Entries {
+  /** Returns the files of one pod, under the keys of an identities Secret. Revoked keys are replaced. */
+  member(pod: string, namespace: string, secret: Entries): Entries {
+    const former = secret[`${pod}.node.key`];
+    const present = former !== undefined && revokedIn(secret).has(keyDigest(former)) ? {} : secret;
     const { name, clusterDomain, certificates } = this.#settings;
     const suffixes = ['', `.${namespace}`, `.${namespace}.svc`, `.${namespace}.svc.${clusterDomain}`];
     const hosts = [`${pod}.${name}-peers`, `${name}-peers`, `${name}-client`];
@@ -70,15 +85,41 @@ export class Issuer {
   }
 }
 
-/** Returns the nodes' token file. It revokes each key that a client had and no longer has. */
-export function accessList(clients: ReadonlyMap<string, Entries>, present: Entries): Entries {
-  const current = [...clients.values()].map((client) => sha256(publicKeyInfo(client['tls.key']!)));
-  const issued = [...new Set([...(present['client-keys']?.match(/\w+/g) ?? []), ...current])];
-  const lines = [
-    ...[...clients].map(([name, { role, token }]) => `${role} ${name} ${sha256(token!.trim())}`),
-    ...issued.filter((digest) => !current.includes(digest)).map((digest) => `none revoked ${digest}`),
-  ];
-  return { 'api.tokens': `${lines.join('\n')}\n`, 'client-keys': issued.join('\n') };
+const keyDigest = (key: string): string => sha256(publicKeyInfo(key));
+const revocation = (digest: string): string => `none revoked ${digest}\n`;
+const revokedIn = (list: Entries): ReadonlySet<string> => new Set(list['api.tokens']?.match(/(?<=^none \S+ )\w+/gm));
+
+function digestsOf({ 'tls.key': key, token }: Entries): readonly string[] {
+  return [...(key === undefined ? [] : [keyDigest(key)]), ...(token === undefined ? [] : [sha256(token.trim())])];
+}
+
+/**
+ * Returns the record of credentials: the nodes' token file, and the digests of the clients' keys. It revokes each key
+ * and token that a client had and no longer has, and never takes a revocation back.
+ *
+ * @param copies The present record, from each place that keeps it. Any of them may be old.
+ */
+export function accessList(clients: ReadonlyMap<string, Client>, ...copies: readonly Entries[]): Entries {
+  const before = new Set(copies.flatMap((copy) => [...revokedIn(copy)]));
+  for (const client of clients.values()) client[REPLACE_REVOKED](before);
+  const current = new Set([...clients.values()].flatMap(digestsOf));
+  const known = copies.flatMap(
+    (copy) => `${copy['api.tokens']}\n${copy['client-keys']}`.match(/[0-9a-f]{64}$/gm) ?? [],
+  );
+  const revoked = [...new Set(known)].filter((digest) => !current.has(digest)).sort();
+  const tokens = [...clients].map(([name, { role, token }]) => `${role} ${name} ${sha256(token!.trim())}\n`);
+  return {
+    'api.tokens': [...tokens, ...revoked.map(revocation)].join('') || '\n',
+    // After a rollback, the chart of release 0.4.0 revokes what this lists and no client has.
+    'client-keys': [...[...clients.values()].map((client) => keyDigest(client['tls.key']!)), ...revoked].join('\n'),
+  };
+}
+
+/** Returns the members' Secret without the files of these pods, and with their keys revoked. */
+export function withoutMembers(secret: Entries, pods: readonly string[]): Entries {
+  const revocations = pods.flatMap((pod) => secret[`${pod}.node.key`] ?? []).map((key) => revocation(keyDigest(key)));
+  const kept = Object.entries(secret).filter(([file]) => !pods.some((pod) => file.startsWith(`${pod}.`)));
+  return { ...Object.fromEntries(kept), 'api.tokens': [secret['api.tokens'], ...revocations].join('') };
 }
 
 /** A certificate is renewed after a third of its lifetime, and when the lifetime is shortened. */

@@ -1,6 +1,6 @@
 /** @file Collects the state of a release from Kubernetes and from its nodes. */
-import { syncIdentities, type Identities } from './identities.ts';
-import { call, find, type Metadata, type StatefulSet } from './kubernetes.ts';
+import { revokeMembers, syncIdentities, type Identities } from './identities.ts';
+import { call, find, type Entries, type Metadata, type StatefulSet } from './kubernetes.ts';
 import { MemberApi, type Answer } from './members.ts';
 import { describePod, nodeStateOf, type Pod, type PodObject } from './pods.ts';
 import { labelsOf, ordinalOf, podNames, versionOf, type Settings } from './record.ts';
@@ -26,15 +26,21 @@ export class Observer {
     return this.#apis.get(uid)!;
   }
 
-  async observe(set: StatefulSet, settings: Settings, isFounded: boolean): Promise<Observation> {
+  /** Revokes the keys of these pods, and has the next observation read the Secrets again. */
+  async revoke(name: string, pods: readonly string[]): Promise<void> {
+    this.#cached &&= { ...this.#cached, key: '' };
+    await revokeMembers(name, pods);
+  }
+
+  /** @param stored The content of the ConfigMap. */
+  async observe(set: StatefulSet, settings: Settings, isFounded: boolean, stored: Entries): Promise<Observation> {
     const objects = await listPods(settings.name, set);
     const key = [versionOf(set), ...objects.map(({ metadata }) => metadata.resourceVersion)].join();
     if (this.#cached?.key !== key || performance.now() - this.#cached.at > SECRETS_MS) {
-      const names = new Set([
-        ...podNames(settings.name, set.spec.replicas),
-        ...objects.map((pod) => pod.metadata.name),
-      ]);
-      this.#cached = { key, at: performance.now(), identities: await syncIdentities(settings, [...names], isFounded) };
+      const wanted = podNames(settings.name, set.spec.replicas);
+      const pods = [...new Set([...wanted, ...objects.map((pod) => pod.metadata.name)])];
+      const request = { wanted, pods, isFounded, copies: [stored, this.#cached?.identities.access ?? {}] };
+      this.#cached = { key, at: performance.now(), identities: await syncIdentities(settings, request) };
     }
     const { identities } = this.#cached;
 

@@ -16,12 +16,15 @@ export interface Facts {
   readonly surplusSeconds: number;
   /** Why the last change of members has failed, until it is tried again. */
   readonly refusal: { readonly message: string; readonly isLasting: boolean } | null;
+  /** The pods that have generated keys, including those that are gone. */
+  readonly generated: readonly string[];
 }
 
 export type Step = { readonly message: string } & (
   | { readonly kind: Status['state'] }
   | { readonly kind: 'delete' | 'evict' | 'release'; readonly pod: Pod }
   | { readonly kind: 'add' | 'remove'; readonly id: string }
+  | { readonly kind: 'revoke'; readonly ids: readonly string[] }
   | { readonly kind: 'scale'; readonly replicas: number }
 );
 
@@ -36,7 +39,7 @@ const blocked = (message: string): Step => ({ kind: 'blocked', message });
 export function planStep(facts: Facts): Step {
   if (facts.replicas === 0) return { kind: 'done', message: 'The StatefulSet has no replicas. The members are kept.' };
   // Pods are replaced before members are added, because a new member needs the others' security settings.
-  const steps = [shrink, release, repair, replace, grow, finish].flatMap((plan) => plan(facts) ?? []);
+  const steps = [shrink, revoke, release, repair, replace, grow, finish].flatMap((plan) => plan(facts) ?? []);
   return steps.find(({ kind }) => kind !== 'waiting' && kind !== 'blocked' && kind !== 'done') ?? steps[0]!;
 }
 
@@ -82,6 +85,14 @@ function shrink(facts: Facts): Step | null {
   const message = `The cluster keeps ${needed} pods instead of ${wanted}. ${obstacle.message}`;
   const isDue = obstacle.kind === 'blocked' || facts.surplusSeconds >= PATIENCE_SECONDS;
   return replicas < needed && isDue ? { kind: 'scale', replicas: needed, message } : { ...obstacle, message };
+}
+
+/** It cannot be undone, so a quorum must have said who the members are. */
+function revoke({ settings, replicas, generated, health, pods }: Facts): Step | null {
+  const ids = surplusOf(settings.name, generated, replicas).filter((id) => !health.members.includes(id));
+  const isConfirmed = pods.some(({ answer }) => answer.kind === 'report' && answer.report.isReady);
+  if (ids.length === 0 || !isConfirmed || health.spare < 0 || health.isMigrating) return null;
+  return { kind: 'revoke', ids, message: `Revoking the keys of ${ids.join(', ')}.` };
 }
 
 function obstacleToRemoving(ids: readonly string[], { health, pods }: Facts): Step | null {

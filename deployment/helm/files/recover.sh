@@ -9,7 +9,8 @@ refuse() {
 [ "${1:-}" = --force-new-cluster ] || refuse "A recovery discards the writes that only the other members have. Confirm it with --force-new-cluster."
 [ -n "$(find "$CONSENSUS_DATA_DIR/epochs" -name begin 2>/dev/null)" ] || refuse "$POD_NAME has no data. Choose a pod that has kept its volume."
 ! hypersync status --wait 5 >/dev/null 2>&1 || refuse "$POD_NAME has a quorum, so there is nothing to recover."
-touch /run/hypersync/recover
+shift
+echo "$*" >/run/hypersync/recover
 echo "The node restarts as the only member, and the other pods are then added. See kubectl logs $POD_NAME."
 # The container ends with its node, and would take this command with it.
 (sleep 1 && kill "$(cat /run/hypersync/pid)") >/dev/null 2>&1 &

@@ -80,7 +80,8 @@ export class Rollout {
     const owner = set.metadata.uid;
     const stored = await ensure('configmaps', `${this.#name}-cluster`, labelsOf(this.#name));
     const known = recordIn(stored.data);
-    const observed = await this.#observer.observe(set, settings, known?.owner === owner && known.founded !== null);
+    const isFounded = known?.owner === owner && known.founded !== null;
+    const observed = await this.#observer.observe(set, settings, isFounded, stored.data ?? {});
     const candidates = podNames(this.#name, replicas).flatMap(
       (pod) => observed.identities.byPod.get(pod)?.member ?? [],
     );
@@ -88,7 +89,7 @@ export class Rollout {
     return { ...observed, set, settings, stored, record, status: stored.data ?? {} };
   }
 
-  #judge({ set, settings, status, record, pods }: Round): Facts {
+  #judge({ set, settings, status, record, pods, identities }: Round): Facts {
     const { replicas } = set.spec;
     const wanted = status.raised === `${settings.replicas} ${replicas}` ? settings.replicas : replicas;
     const founded = record?.founded ?? null;
@@ -112,11 +113,13 @@ export class Rollout {
     if (circumstances !== this.#circumstances) this.#change.reset();
     this.#circumstances = circumstances;
     const surplusSeconds = (performance.now() - this.#surplus.since) / 1000;
-    return { settings, replicas, wanted, pods, health, held, surplusSeconds, refusal: this.#change.refusal };
+    const [{ refusal }, { generated }] = [this.#change, identities];
+    return { settings, replicas, wanted, pods, health, held, surplusSeconds, refusal, generated };
   }
 
   async #take(step: Step, { set, settings, status, record, pods }: Round): Promise<void> {
     if (step.kind === 'delete') await actions.deletePod(step.pod);
+    else if (step.kind === 'revoke') await this.#observer.revoke(this.#name, step.ids);
     else if (step.kind === 'evict') await actions.evictPod(step.pod);
     else if (step.kind === 'scale') await actions.changeStatefulSet(set, { replicas: step.replicas });
     else if (step.kind === 'done' && status.state !== 'done') await actions.deleteFailedJob(settings.job);
@@ -176,7 +179,7 @@ function isRestorePending({ settings, record, status, objects }: Round): boolean
 
 async function publish({ stored, record, objects, identities }: Round, status: Status): Promise<void> {
   const text = record && JSON.stringify(record);
-  const data: Entries = { ...status, ...(text !== null && { [RECORD_KEY]: text }) };
+  const data: Entries = { ...status, ...identities.access, ...(text !== null && { [RECORD_KEY]: text }) };
   if (Object.entries(data).some(([key, value]) => stored.data?.[key] !== value))
     await update('configmaps', stored.metadata, { data });
   await actions.annotatePods(objects, {

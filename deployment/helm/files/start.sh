@@ -15,10 +15,12 @@ if [ -d /record ]; then
   fi
 fi
 if [ -e "$home/recover" ]; then
+  flags=$(cat "$home/recover")
   rm "$home/recover"
   status=0
-  CONSENSUS_PEERS="$POD_NAME=$POD_NAME.${POD_NAME%-*}-peers:7000" hypersync recover --force-new-cluster >"$home/recovery.log" 2>&1 || status=$?
-  # The command's last line is advice for hosts.
+  # shellcheck disable=SC2086
+  CONSENSUS_PEERS="$POD_NAME=$POD_NAME.${POD_NAME%-*}-peers:7000" hypersync recover --force-new-cluster $flags >"$home/recovery.log" 2>&1 || status=$?
+  # An older runtime ends with advice for hosts.
   grep -v '^Now start' "$home/recovery.log" >&2
   [ "$status" = 0 ] || echo "The recovery has failed, and the node starts unchanged." >&2
 fi

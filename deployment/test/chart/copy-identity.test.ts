@@ -68,3 +68,12 @@ it('follows changes, keeps the last complete set, and stops on SIGTERM', async (
   }
   expect(await exited).toEqual([0, null]);
 });
+
+it('keeps a revocation that a restored Secret lacks', () => {
+  for (const tokens of ['none revoked 1\n', 'write shop 1\n', 'write shop 1\n']) {
+    publish('identities', '1', FILES);
+    for (const file of ['api.tokens', 'client-keys']) writeFileSync(join(box, 'identities/..data', file), tokens);
+    expect(copyOnce()).toBe(0);
+  }
+  expect(copied('api.tokens')).toBe('write shop 1\nnone revoked 1\n');
+});

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { expect, it } from 'vitest';
 import { parseTokens } from '../../../packages/runtime/api/src/index.ts';
 import { checkCredentials, tryHandshake } from '../../../packages/runtime/network/src/index.ts';
-import { accessList, Issuer, renewAuthority } from '../../helm/files/issuer.ts';
+import { accessList, Issuer, renewAuthority, withoutMembers, type Client } from '../../helm/files/issuer.ts';
 import type { Entries } from '../../helm/files/kubernetes.ts';
 import { sha256, type Settings } from '../../helm/files/record.ts';
 
@@ -61,7 +61,7 @@ it('renews the CA so that earlier certificates stay valid, also beyond 2049', ()
 it('revokes the certificate of a client that is removed or gets another role, but not at a renewal', () => {
   const shop = issuerAt(0).client('shop', 'admin', {});
   const before = accessList(new Map([['shop', shop]]), {});
-  const listed = (clients: Record<string, Entries>) =>
+  const listed = (clients: Record<string, Client>) =>
     parseTokens(accessList(new Map(Object.entries(clients)), before)['api.tokens']!, 'api.tokens');
   const key = new X509Certificate(shop['tls.crt']!).publicKey.export({ type: 'spki', format: 'der' });
   const [token, revoked] = [{ sha256: sha256(shop['token']!) }, { role: 'none', sha256: sha256(key) }];
@@ -70,5 +70,40 @@ it('revokes the certificate of a client that is removed or gets another role, bu
     { ...token, role: 'read' },
     revoked,
   ]);
-  expect(listed({})).toMatchObject([revoked]);
+  expect(listed({}).map((one) => `${one.role} ${one.sha256}`)).toEqual(
+    [revoked, token].map((one) => `none ${one.sha256}`).sort(),
+  );
+});
+
+/** Rolls out one client, or none, from these Secrets. */
+function rollOut(role: string | null, secret: Entries, ...copies: readonly Entries[]) {
+  const clients = new Map(role === null ? [] : [['shop', issuerAt(0).client('shop', role, secret)]]);
+  const list = accessList(clients, ...copies);
+  return { list, secret: clients.get('shop') ?? secret, revoked: list['api.tokens']!.match(/^none .*/gm) ?? [] };
+}
+const leaked = rollOut('write', {});
+const removed = rollOut(null, leaked.secret, leaked.list);
+
+it.each([
+  ['its role comes back', 'write', [removed.list]],
+  ['it gets another role', 'read', [removed.list]],
+  ['its deleted Secret is restored', 'write', [rollOut('write', {}, leaked.list).list]],
+  ["the members' Secret is restored too", 'write', [leaked.list, removed.list]],
+  ['its role has changed and its Secret is restored', 'write', [rollOut('read', leaked.secret, leaked.list).list]],
+])('a revoked client gets a new key and token when %s', (_, role, copies) => {
+  const later = rollOut(role, leaked.secret, ...copies);
+  for (const file of ['token', 'tls.key', 'tls.crt']) expect(later.secret[file]).not.toBe(leaked.secret[file]);
+  expect(later.revoked).toEqual(expect.arrayContaining(removed.revoked));
+  expect(rollOut(role, later.secret, later.list, ...copies).list).toEqual(later.list);
+});
+
+it('a later pod gets other keys than a removed one, also from a restored Secret', () => {
+  const secret = withoutMembers({ ...first, ...accessList(new Map()) }, ['hs-0']);
+  const list = accessList(new Map(), secret);
+  const key = new X509Certificate(first['hs-0.node.crt']!).publicKey.export({ type: 'spki', format: 'der' });
+  expect(parseTokens(list['api.tokens']!, 'api.tokens')).toMatchObject([{ role: 'none', sha256: sha256(key) }]);
+  for (const present of [secret, first]) {
+    const later = issuerAt(0).member('hs-0', 'ours', { ...present, ...list });
+    expect(Object.keys(later).filter((file) => later[file] === first[file])).toEqual(['hs-0.ca.crt']);
+  }
 });

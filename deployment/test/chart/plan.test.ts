@@ -22,6 +22,7 @@ function factsOf(pods: readonly Pod[], changes: Partial<Facts> = {}, health: Par
     wanted: replicas,
     pods,
     held: [],
+    generated: [],
     surplusSeconds: 0,
     refusal: null,
     health: judged,
@@ -151,4 +152,14 @@ describe('the health of the cluster', () => {
     expect(judgeHealth(ids(5), [], podsOf(3, { answer: SILENT }), () => false).spare).toBe(0);
     expect(judgeHealth(ids(3), [report('hs-0', { isReady: false })], podsOf(3), () => false).spare).toBe(-1);
   });
+});
+
+it('revokes the keys of a pod only once a quorum says that it is no member', () => {
+  const generated = ids(4);
+  expect(planStep(factsOf(podsOf(3), { generated }))).toMatchObject({ kind: 'revoke', ids: ['hs-3'] });
+  expect(next(podsOf(3), { generated }, { members: ids(4) })).toBe('remove hs-3');
+  expect(next(podsOf(3), { generated, replicas: 4 })).toBe('waiting');
+  expect(next(podsOf(3, DOWN), { generated })).toBe('waiting');
+  expect(next(podsOf(3, { answer: SILENT }), { generated })).toBe('done');
+  expect(next([], { generated })).toBe('done');
 });
