@@ -124,6 +124,11 @@ case ${1:-} in
       pause=3600
     done
     ;;
+  client)
+    hypersync certs --clients "$2=$3" --out "$cluster" >/dev/null
+    give_to_project_owner "$cluster/clients"
+    echo "The credentials are in ./cluster/clients/$2."
+    ;;
   node)
     export CONSENSUS_CLUSTER_FILE="${CONSENSUS_CLUSTER_FILE:-/var/lib/hypersync-clusters/$2.json}"
     export CONSENSUS_REFOUND="${CONSENSUS_REFOUND:-false}"
@@ -139,7 +144,7 @@ case ${1:-} in
       ask(https, () => ask(http, () => process.exit(1)))"
     ;;
   *)
-    echo "Usage: hypersync-compose license | install | identities MECHANISM | renew | node NAME COMMAND... | ready" >&2
+    echo "Usage: hypersync-compose license | install | identities MECHANISM | renew | client NAME ROLE | node NAME COMMAND... | ready" >&2
     exit 64
     ;;
 esac

@@ -1,4 +1,5 @@
 import { codes, errorFrom, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
+import { adaptInstallerAdvice } from '@hypersync/base/steps';
 import { openStore, readError } from '@hypersync/store';
 import type { Context } from './context.ts';
 import type { InstallerEnvironment } from './environment.ts';
@@ -98,7 +99,7 @@ async function runInInstallation(request: InstallationRequest, context: Context)
 function withCompleteHint(context: Context, thrown: unknown): unknown {
   if (!isHyperSyncError(thrown)) return thrown;
   const { code, message, details, cause, stack } = thrown;
-  const hint = completeCommands(context, thrown.hint);
+  const hint = completeCommands(context, adaptInstallerAdvice(thrown.hint));
   return Object.assign(new HyperSyncError(code, message, { hint, details, cause }), { stack });
 }
 

@@ -4,6 +4,7 @@ import { delimiter, isAbsolute, join } from 'node:path';
 import tty from 'node:tty';
 import { readUserFile, systemClock } from '@hypersync/base';
 import { describePlatform } from '@hypersync/base/platform';
+import { findSite, useSite } from '@hypersync/base/steps';
 import { nodeFileSystem } from '@hypersync/store';
 import { anchor } from './anchor.ts';
 import type { CommandLine } from './program.ts';
@@ -16,6 +17,7 @@ export function runOnThisMachine(line: CommandLine): Promise<number> {
   // Check the file descriptors directly, because initializing the stdin stream would slow down startup.
   const canAsk = tty.isatty(0) && tty.isatty(2);
   const platform = describePlatform();
+  useSite(() => findSite(null, process.env));
   return runCommand(
     {
       argv: process.argv.slice(2),

@@ -1,6 +1,7 @@
 /** @file The commands of the page on containers, on a real engine. Each test continues from the one before. */
 import { beforeAll, beforeEach, expect, it } from 'vitest';
 import { blocksOf } from '../e2e/harness/manual.ts';
+import { printedCommands } from '../harness/printed-commands.ts';
 import { Engine } from './harness/engine.ts';
 import { IMAGE } from './harness/image.ts';
 import { SLOW_RAFT, Workload } from './harness/workload.ts';
@@ -123,4 +124,18 @@ it('founds no second cluster from a blank majority, and recovers from the surviv
   await run(commandsOf('From a survivor'));
   await hypersync('n3', 'status --wait 60');
   expect(await hypersync('n3', 'read greeting')).toContain('hello');
+});
+
+it('prints steps that work for a refused client and for a lost majority', async () => {
+  const refusal = await run('curl --silent --cacert cluster/ca.crt https://127.0.0.1:7201/v1/cluster');
+  await run(printedCommands(refusal, 'To issue')[0].replace('NAME ROLE', 'shop write'));
+  expect(await run('stat -c %u cluster/clients/shop/client.key')).toBe('1234');
+
+  await run('docker compose kill n2 n3');
+  const status = '{ docker exec hypersync-n1-1 hypersync status 2>&1 || true; }';
+  await run(printedCommands(await engine.until(`${status} | grep 'lost for good'`), 'lost for good')[0]);
+  await hypersync('n1', 'status --wait 60');
+  const credentials =
+    '--ca cluster/ca.crt --cert cluster/clients/shop/client.crt --key cluster/clients/shop/client.key';
+  expect(await run(`hypersync get greeting --clients 127.0.0.1:7101 ${credentials}`)).toBe('hello');
 });

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { ALL_VALUES } from '../../deployment/test/chart/values.ts';
 import { blocksOf } from '../e2e/harness/manual.ts';
+import { printedCommands } from '../harness/printed-commands.ts';
 import { checkDiscoveryFollowsPods } from './discovery.ts';
 import { Cluster } from './harness/cluster.ts';
 import { IMAGE } from './harness/image.ts';
@@ -92,6 +93,10 @@ scenario('a release that follows the manual', () => {
       release.run(manual('Scale', block).replace(/replicas=\d/, `replicas=${replicas}`));
     const [first] = await release.pods();
     const releases = await release.releases();
+    const save = (file: string) =>
+      `kubectl get secret hypersync-members --template '{{ index .data "hypersync-1.node.${file}" | base64decode }}' >removed.${file}`;
+    const asRemoved = ask('--cert removed.crt --key removed.key');
+    expect(await release.run(`${save('crt')}; ${save('key')}; ${asRemoved}`)).toBe('200');
     await scale(1, 1);
     // Had the pods stopped too early, the rollout would have brought them back and kept all three members.
     expect(await release.members()).toHaveLength(1);
@@ -102,6 +107,7 @@ scenario('a release that follows the manual', () => {
     await release.run('kubectl delete pvc data-hypersync-2 installation-hypersync-2');
     await scale(0, 3);
     expect(await release.members()).toHaveLength(3);
+    expect(await release.run(asRemoved)).toBe('401');
     expect(await release.releases()).toEqual(releases);
     expect(await release.run('kubectl logs hypersync-1 --container install')).toContain('damaged');
 
@@ -149,7 +155,10 @@ scenario('a release that follows the manual', () => {
     await release.run(manual('Replace a volume'));
     await release.untilRolloutSays('no quorum to readmit');
     await expect(release.run(`${UPGRADE} --set replicas=1`)).rejects.toThrow('cannot shrink');
-    await release.run(manual('Recover a lost quorum'));
+    const advice = await release.until(
+      "{ kubectl exec hypersync-1 -- hypersync status 2>&1 || true; } | grep 'exec hypersync-0'",
+    );
+    await release.run(printedCommands(advice, 'recover from')[0]);
     await release.untilReady(1);
     expect(await release.inPod(1, 'read color')).toBe('blue');
     await release.run(manual('Uninstall') + manual('Uninstall', 1));

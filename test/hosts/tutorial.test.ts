@@ -1,6 +1,7 @@
 /** @file Takes the commands of the tutorial "First hosts", as they are printed, through real hosts. */
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { blocksOf } from '../e2e/harness/manual.ts';
+import { printedCommands } from '../harness/printed-commands.ts';
 import type { Host } from './harness/host.ts';
 import { Site } from './harness/site.ts';
 import { REGISTRY, SiteVendor } from './harness/vendor.ts';
@@ -82,7 +83,29 @@ describe.each([
   });
 
   // The later steps are the same for both clusters, and the Byzantine one needs more of its members for each.
-  if (!continues) return;
+  if (!continues) {
+    const advice = (host: Host, words: string) =>
+      host.until(`{ hypersync status 2>&1 || true; } | grep '${words}'`).then((text) => printedCommands(text, words));
+
+    it('retires a removed member by the printed step', async () => {
+      await first.run(`hypersync members remove ${last.name}`);
+      const [retire] = await advice(last, 'To destroy');
+      expect(await last.run(retire, ADMIN)).toMatch(/^Node "h3" has left[^\n]*$/);
+    });
+
+    it('serves again and grows by the printed steps after one of two members is lost', async () => {
+      await hosts[1]!.cutPower();
+      const [recover] = await advice(first, 'lost for good');
+      const recovered = await first.run(recover, ADMIN);
+      expect(recovered).toContain('"h2". Their keys will be revoked.');
+      await first.run('hypersync status --wait 60');
+      const [invite, join] = printedCommands(recovered, 'For a new host');
+      await last.write(INVITATION, await first.run(`${invite}; cat ${INVITATION}`, ADMIN), ADMIN);
+      await last.run(join!, ADMIN);
+      expect(await last.run('hypersync get color')).toBe('blue');
+    });
+    return;
+  }
 
   it('comes back by itself after a power cut that takes its quorum', async () => {
     // The timer looks for this change soon after the boot, which spares the test a wait of five minutes.

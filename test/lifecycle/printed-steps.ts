@@ -64,17 +64,17 @@ const STEPS: readonly Step[] = [
   },
   {
     name: 'forget the cluster and join',
-    text: /--forget-cluster, and start it with --join true|--forget-cluster on each, and start them with --join|another cluster/,
+    text: /--forget-cluster, and start it with --join true|another cluster/,
     take: (parts, host) => parts.judge.membership.isStray(host) && forgetAndJoin(parts, host),
   },
   {
     name: 'wipe',
-    text: /run hypersync wipe --force, and start the node with --join true/,
+    text: /run hypersync wipe --force, and start it with --join true/,
     take: wipeAndJoin,
   },
   {
     name: 'forget the former members and join',
-    text: /If it reaches all present members and still does not catch up, stop it/,
+    text: /If it reaches all present members and still does not catch up, copy its data directory/,
     take: async (parts, host) => {
       const { site, judge, faults } = parts;
       if (!listsOnly(site.world.host(host).file.peers, judge.membership.members)) return false;

@@ -1,4 +1,5 @@
 import { LIMITS } from '@hypersync/base';
+import { refuseForeignLinks } from '@hypersync/base/foreign-folder';
 import type { Context } from '../context.ts';
 import { readLocalNode, type LocalNode } from './data-directory.ts';
 
@@ -41,6 +42,11 @@ export async function findNodes({ environment, store: { root } }: Context): Prom
       .flatMap((path) => attempt(path, () => dataDirInJournal(path))),
     ...((await environment.runningDataDirs?.(root)) ?? []),
   ]);
-  const nodes = [...candidates].flatMap((path) => attempt(path, () => [readLocalNode(fs, path)]));
+  const nodes = [...candidates].flatMap((path) =>
+    attempt(path, () => {
+      refuseForeignLinks(`${path}/epochs`);
+      return [readLocalNode(fs, path)];
+    }),
+  );
   return { nodes: nodes.filter((node) => node !== null), unreadable };
 }

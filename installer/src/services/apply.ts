@@ -11,6 +11,7 @@ import {
   INSTALLED_USERS_FILE,
   installedPath,
   instancesOf,
+  ISSUER_UNIT,
   NODE_UNIT,
   operatorPath,
   RECORD_FOLDER,
@@ -103,6 +104,14 @@ export async function removeServices(context: Context): Promise<void> {
       hint: `Take the node out of its cluster with hypersync leave, or stop it: systemctl stop ${nodes.join(' ')}`,
     });
   }
+  if ((await runningUnits(context, [ISSUER_UNIT])).includes(ISSUER_UNIT))
+    throw new HyperSyncError(
+      codes.servicesRefused,
+      "This host runs a cluster's issuer, without which no host can join and no certificate is renewed. Nothing was removed.",
+      {
+        hint: `Move the issuer first: see hypersync issuer start --help. To go on without it, and keep the key of its CA, run: sudo systemctl stop ${ISSUER_UNIT}`,
+      },
+    );
   const files = readRecord(fs)?.files ?? [];
   try {
     await writeRecord(fs, { root: servicesRoot(context), runtime: null, files, added: [] });

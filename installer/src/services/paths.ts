@@ -14,6 +14,7 @@ export const USERS_FILE = 'sysusers.conf';
 export const INSTALLED_USERS_FILE = 'hypersync.conf';
 
 export const NODE_UNIT = 'hypersync@.service';
+export const ISSUER_UNIT = 'hypersync-issuer.service';
 export const UPDATER_UNIT = 'hypersync-updater@.service';
 
 export const MAX_FILE_BYTES = 1 << 20;

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { refuseForeignLinks } from '@hypersync/base/foreign-folder';
 import { durationFlag } from '@hypersync/base/duration-flag';
 import {
   installationIdentity,
@@ -178,6 +179,7 @@ class NodeLink {
   /** Serves one connection until it closes. Returns whether the node has reported on it. */
   async #converse(dataDir: string, signal: AbortSignal): Promise<boolean> {
     using address = socketAddress(dataDir);
+    refuseForeignLinks(address.path);
     const socket = connect(address.path);
     const close = (): void => void socket.destroy();
     const closed = new Promise((resolve) => socket.once('close', resolve));

@@ -168,3 +168,13 @@ it('uninstalls the services but no drop-in, and removes nothing while a node run
   expect(host.disk.stat('/usr/local/lib/hypersync')).toBeNull();
   expect(host.read(`${ETC}/${NODE}.d/mine.conf`)).toBe('mine');
 });
+
+it('removes nothing while an issuer runs', async () => {
+  const host = await ServiceHost.withServices();
+  const output = 'hypersync-issuer.service loaded active running Issuer\n';
+  host.answer = (...call) => (call.flat().join(' ').includes('hypersync-issuer') ? { ok: true, output } : SUCCESS);
+  expect((await host.run('uninstall', '--yes')).stderr).toMatch(
+    /runs a cluster's issuer[^]*systemctl stop hypersync-issuer/,
+  );
+  expect(host.current).not.toBeNull();
+});

@@ -1,6 +1,8 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { HyperSyncError } from '@hypersync/base';
+import { hintHere } from '@hypersync/base/steps';
 import type { Environment } from './environment.ts';
+import { withProgramPaths } from './program-paths.ts';
 import { stderrAt } from './service/journal.ts';
 
 export type OutputForm = 'text' | 'json';
@@ -44,18 +46,22 @@ export function createReporter(environment: Environment, form: OutputForm): Repo
       else (stdout as BinaryOutput).write(text);
     },
     item: (value, text) => void stdout.write(form === 'json' ? `${JSON.stringify(value)}\n` : ended(text)),
-    note: (text) => void stderrAt(environment, text.startsWith('Warning:') ? 'warn' : 'info').write(ended(text)),
+    note: (text) =>
+      void stderrAt(environment, text.startsWith('Warning:') ? 'warn' : 'info').write(
+        ended(withProgramPaths(environment, text)),
+      ),
     error: (error, verbose = false) => {
-      const value = { schemaVersion: 1, kind: 'error', error: { ...error.toJSON(), exitCode: error.exitCode } };
+      const hint = withProgramPaths(environment, hintHere(error));
+      const value = { schemaVersion: 1, kind: 'error', error: { ...error.toJSON(), hint, exitCode: error.exitCode } };
       // A single line, because stream items may precede it.
       if (form === 'json') stdout.write(`${JSON.stringify(value)}\n`);
-      stderrAt(environment, 'error').write(errorText(error, errorStyle, verbose));
+      stderrAt(environment, 'error').write(errorText(error, hint, errorStyle, verbose));
     },
   };
 }
 
-function errorText(error: HyperSyncError, style: Style, verbose: boolean): string {
-  const { title, message, hint } = error.toJSON();
+function errorText(error: HyperSyncError, hint: string, style: Style, verbose: boolean): string {
+  const { title, message } = error.toJSON();
   const lines = [
     `${style.red('error')} ${style.bold(error.code)} ${title}`,
     `  ${plain(message)}`,

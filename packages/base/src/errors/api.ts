@@ -5,7 +5,7 @@ export const API_ERRORS = {
   'HS-2301': {
     title: 'Authentication required',
     cause: 'This API requires a bearer token or a client certificate, and the request had no valid one.',
-    hint: 'Send "Authorization: Bearer <token>" with a token from the node\'s api_tokens_file, or present a certificate issued by hypersync certs --clients.',
+    hint: 'Send "Authorization: Bearer <token>" with a token from the node\'s api_tokens_file, or present a client certificate from the cluster\'s administrator.',
     exit: 77,
     http: 401,
   },

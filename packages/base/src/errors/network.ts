@@ -14,7 +14,7 @@ export const NETWORK_ERRORS = {
     title: 'Invalid TLS credentials',
     cause:
       'The certificate, private key or CA is not valid PEM, they do not match each other, a certificate in the chain is missing or outside its validity period, or the certificate does not identify exactly this node.',
-    hint: 'Correct the file paths, or issue certificates for this cluster with hypersync certs.',
+    hint: 'Correct the file paths, or issue new certificates: with hypersync clients issue in a cluster from hypersync init, and otherwise with hypersync certs.',
     exit: 78,
     http: 500,
   },
@@ -76,7 +76,7 @@ export const NETWORK_ERRORS = {
     title: 'Client is not authenticated',
     cause:
       'The client presented neither a certificate with a role nor a token that this node accepts, or its credentials were revoked.',
-    hint: 'Pass --token-file, or --cert and --key. An administrator lists tokens and certificate keys in api_tokens_file, or issues certificates with hypersync certs --clients name=role.',
+    hint: "Pass --token-file, or --cert and --key. The cluster's administrator issues certificates, and lists tokens in api_tokens_file.",
     exit: 77,
     http: 401,
   },

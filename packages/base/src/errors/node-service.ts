@@ -31,6 +31,14 @@ export const NODE_SERVICE_ERRORS = {
     exit: 78,
     http: 400,
   },
+  'HS-2924': {
+    title: "Unsafe link among a node's files",
+    cause:
+      "The command runs as root, and another user has put a symbolic link among the node's files. Following it would give that user root's access to the target.",
+    hint: 'A node makes no links, so find out who did, and delete the link. If it is yours, give it to root with chown --no-dereference root LINK.',
+    exit: 77,
+    http: 500,
+  },
 } as const satisfies ErrorTable;
 
 /** The symbolic names of these errors. */
@@ -39,4 +47,5 @@ export const NODE_SERVICE_CODES = {
   notMounted: 'HS-2921',
   dataLeftBehind: 'HS-2922',
   ambiguousDataDirectory: 'HS-2923',
+  foreignLink: 'HS-2924',
 } as const satisfies Record<string, keyof typeof NODE_SERVICE_ERRORS>;

@@ -48,6 +48,9 @@ export function composeSteps(node: string): Steps {
     `run docker compose run --rm --no-deps renew hypersync-compose client ${shellWord(name)} ${role}, and give the client the files in cluster/clients`;
   const license = `cp FILE license/license.jwt && ${up}`;
   return {
+    hypersync: (name = node) => `docker compose exec ${name} hypersync`,
+    restoreKey: (name) =>
+      `put cluster/${name}/signing.key back, or run docker compose exec MEMBER hypersync members replace ${name} --public-key KEY with its new key`,
     renewMember: 'run docker compose run --rm --no-deps identities, which needs cluster/ca.key',
     renewClient: client,
     issueClient: client('NAME'),
@@ -83,6 +86,9 @@ export function podSteps(pod: string, namespace: string): Steps {
     `run ${kubectl} delete pvc data-${name} --wait=false && ${kubectl} delete pod ${name}`;
   const license = `${upgrade} --set-file license=FILE`;
   return {
+    hypersync: (name = pod) => `${kubectl} exec ${name} -- hypersync`,
+    restoreKey: (name) =>
+      `put ${name}.signing.key back into its Secret, or run ${kubectl} exec MEMBER -- hypersync members replace ${name} --public-key KEY with its new key`,
     renewMember: `${rollout} renewed it, or renew it in your own Secret or with cert-manager if you use those`,
     renewClient: (name) =>
       `give the client the present files of the Secret ${set}-client-${name}, which the rollout renews`,

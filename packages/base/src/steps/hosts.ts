@@ -5,6 +5,9 @@ import { recoverCommand, wipeCommand, type Steps } from './steps.ts';
 const WITH_CA = 'where DIRECTORY has the CA';
 
 export const PROCESS_STEPS: Steps = {
+  hypersync: () => 'hypersync',
+  restoreKey: (name) =>
+    `put its key back, or run hypersync members replace ${name} --public-key KEY with its new key on a member`,
   renewMember: `renew it with your own CA, or run hypersync certs --nodes NAME=HOST:PORT --out DIRECTORY, ${WITH_CA}, and copy node.crt and node.key to the node`,
   renewClient: (name, role = 'ROLE') =>
     `run hypersync certs --clients ${shellWord(name)}=${role} --out DIRECTORY, ${WITH_CA}, and give the client its new files`,
@@ -39,6 +42,7 @@ export function serviceSteps(node: string, configuration: string | null): Steps 
     `${configuration === null ? '' : 'set join: true in its node.yaml, and '}${whileStopped(wipeCommand(forgets), name)}`;
   return {
     ...PROCESS_STEPS,
+    hypersync: () => 'sudo hypersync',
     renewLicense: 'run sudo hyper-install license FILE on each member',
     inspect: `run systemctl status hypersync@${node}.service to see whether the node runs, or what it waits for`,
     start: (name) => `run sudo systemctl start hypersync@${name}${where(name)}`,
@@ -64,6 +68,8 @@ export function enrolledSteps(node: string): Steps {
     issueClient: "run sudo hypersync clients issue NAME on the issuer's host",
     addMember: invite('', 'the new host'),
     replaceMember: (name) => invite(` --replace ${name}`, 'the new host'),
+    restoreKey: (name) =>
+      `put its key back, or ${retire}. Then ${invite(` --replace ${name}`, 'the host that has left')}`,
     admit,
     retire,
     joinOther: () => admit,

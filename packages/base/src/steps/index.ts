@@ -2,6 +2,9 @@
  * @file Gives messages the commands that work where they are printed, as in `To renew it, ${steps().renewMember}.` A
  * process has one site, which its program sets at the start.
  */
+import type { HyperSyncError } from '../error.ts';
+import { codes } from '../errors/codes.ts';
+import { describeError, type ErrorCode } from '../errors/table.ts';
 import { composeSteps, podSteps, withContainerSettings } from './containers.ts';
 import { enrolledSteps, PROCESS_STEPS, serviceSteps } from './hosts.ts';
 import type { Site } from './site.ts';
@@ -36,6 +39,8 @@ export function steps(at: Site = site()): Steps {
   }
 }
 
+const isInContainer = (): boolean => site().kind === 'compose' || site().kind === 'pod';
+
 /** Makes a sentence of a step. */
 export const sentence = (step: string): string => `${step.charAt(0).toUpperCase()}${step.slice(1)}.`;
 
@@ -48,4 +53,36 @@ export function adaptCommands(advice: string): string {
 export function adaptInstallerAdvice(advice: string): string {
   const { kind } = site();
   return kind === 'compose' || kind === 'pod' ? withContainerSettings(kind, adaptCommands(advice)) : advice;
+}
+
+/** Returns an error's hint for this site. The table of errors has those for a node that was set up by hand. */
+export function hintHere({ code, hint }: Pick<HyperSyncError, 'code' | 'hint'>): string {
+  return (hint === describeError(code)?.hint ? ownHint(code, hint) : null) ?? adaptCommands(hint);
+}
+
+function ownHint(code: ErrorCode, usual: string): string | null {
+  if (code === codes.apiUnauthenticated || code === codes.clientUnauthenticated)
+    return `${usual} To issue a certificate, ${steps().issueClient}.`;
+  if (site().kind === 'process' || site().kind === 'service') return null;
+  switch (code) {
+    case codes.invalidCredentials:
+      return `Correct the file paths. To replace a node's certificate, ${steps().renewMember}.`;
+    case codes.nodeNotInCluster:
+    case codes.peerNotAMember:
+      return `Use a member of the cluster. To make that node one, ${steps().admit}.`;
+    case codes.nodeNotRunning:
+      return `Use another node, and ${steps().inspect}.`;
+    default:
+      return null;
+  }
+}
+
+/** Says how to replace a cluster that has lost its quorum with one from a backup. */
+export function rebuildSteps(mechanism: string, members: number): string {
+  return `rebuild the cluster, which loses the writes that its backup lacks. Under quorum or a Byzantine mechanism, first run ${steps().hypersync('NAME')} snapshot save ${isInContainer() ? '- --local >FILE' : 'FILE --local'} for each running member that has its data, and take the newest file. Otherwise take the latest backup. Check the file with hypersync snapshot verify FILE, and copy any data directories and data keys that are left. Then ${steps().rebuild(mechanism, members)}. If you have a key backup, restore it with hypersync personal-data keys restore FILE --passphrase-file FILE`;
+}
+
+/** Says what the operator of a node can do if too few members confirm a later epoch. */
+export function unprovenEpochSteps(): string {
+  return `If the others are down or out of its reach, bring them back. If hypersync members on a ready member shows that they have left, list only the present members in this node's peers setting, and restart it. If it reaches all present members and still does not catch up, copy its data directory. Then ${steps().rejoin({ forgets: true })}`;
 }

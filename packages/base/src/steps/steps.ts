@@ -3,6 +3,8 @@
  * stop, in which "it" is the node. Words in capitals are for the operator to fill in.
  */
 export interface Steps {
+  /** Not a clause, but what starts `hypersync` with a member's credentials. The default is this node. */
+  readonly hypersync: (name?: string) => string;
   /** Renews the certificate of this member. */
   readonly renewMember: string;
   readonly renewClient: (name: string, role?: string) => string;
@@ -19,6 +21,8 @@ export interface Steps {
   readonly addMember: string;
   /** Gives the place of a member whose host is lost to a new node. */
   readonly replaceMember: (name: string) => string;
+  /** Helps a member whose signing key is not the one that the cluster knows. */
+  readonly restoreKey: (name: string) => string;
   /** Makes a member of a node that the cluster does not list. */
   readonly admit: string;
   /** Destroys the data of a node that is no longer a member. */

@@ -1,4 +1,5 @@
 import { codes, errorFrom, isHyperSyncError } from '@hypersync/base';
+import { site, steps } from '@hypersync/base/steps';
 import { survives } from '@hypersync/manifest';
 import { activeCatalog } from '../catalog.ts';
 import type { AuthorizerFlags } from '../remote/authorizers.ts';
@@ -110,9 +111,17 @@ export async function members(
   for (const { id } of added) await warnIfUnlisted(context, remote, id);
   for (const who of leavesKeys ? removes : [])
     context.report.note(
-      `${action === 'replace' ? 'The former node' : 'Node'} "${who}" keeps its data keys of personal data, and no later erasure reaches them. Stop it, and run hypersync wipe on its host to destroy them.`,
+      `${action === 'replace' ? 'The former node' : 'Node'} "${who}" keeps its data keys of personal data, and no later erasure reaches them. To destroy them, ${retireStep(who)}.`,
     );
   return exitCode;
+}
+
+function retireStep(node: string): string {
+  const here = site();
+  if (here.kind === 'service')
+    return steps({ ...here, node, configuration: `/etc/hypersync/${node}/node.yaml` }).retire + ' on its host';
+  // In a container, a replacement has the name of the former node, and must not be emptied in its place.
+  return here.kind === 'compose' || here.kind === 'pod' ? 'delete the volume that it had' : steps().retire;
 }
 
 async function updateAddresses(
@@ -226,6 +235,9 @@ function replacementOf([name, successor]: readonly string[], flags: MembersFlags
   return { added: [member] };
 }
 
+/** Whether the operator makes the members' keys, and not an issuer or the chart. */
+const isByHand = (): boolean => site().kind !== 'enrolled' && site().kind !== 'pod';
+
 function requireDistinct(named: readonly NewMember[]): void {
   const repeated = named.find(({ id }, i) => named.findIndex((other) => other.id === id) < i);
   if (repeated !== undefined) throw usageError(`Node "${repeated.id}" is named twice.`);
@@ -247,13 +259,15 @@ function newMember(
   if (all.some((member) => member.id === id))
     throw usageError(
       `Node "${id}" is already a member.`,
-      `To give its place to a new node of that name, run hypersync members replace ${id}.`,
+      `To give its place to a new node of that name, ${isByHand() ? `run hypersync members replace ${id}` : steps().replaceMember(id)}.`,
     );
   // A member without a key would disable epoch certificates and block migration to mechanisms that sign.
   if (haveKeys && publicKey === undefined)
     throw usageError(
       `Node "${id}" needs --public-key, because all current members have public keys.`,
-      `The key is the public_key of node "${id}" in the peers list of its node.yaml. hypersync certs prints the complete command.`,
+      isByHand()
+        ? `The key is the public_key of node "${id}" in the peers list of its node.yaml. hypersync certs prints the complete command.`
+        : `To add a member, ${steps().addMember}. To replace one that is lost, ${steps().replaceMember('NAME')}.`,
     );
   if (publicKey !== undefined && !/^[0-9a-f]{64}$/.test(publicKey))
     throw usageError('--public-key must be 64 lowercase hex digits.');

@@ -1,5 +1,6 @@
 import { closeSync, openSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { cannotWrite, codes, ERRORS, LIMITS, readUserFile } from '@hypersync/base';
+import { asOwnerOf } from '@hypersync/base/foreign-folder';
 import {
   packRecord,
   recordInFolder,
@@ -85,7 +86,7 @@ async function save(context: Context, flags: ReplayFlags, sources: readonly stri
       '--save writes all incarnations of one epoch of one node, so it takes one source and no --incarnation.',
       'Save one file per node. hypersync replay accepts several files.',
     );
-  const bytes = await packRecord(await recordAt(source, flags));
+  const bytes = await asOwnerOf(source, async () => packRecord(await recordAt(source, flags)));
   const summary = await summarizeRecord(unpackRecord(source, bytes));
   writePrivately(file, bytes);
   context.report.result(

@@ -11,6 +11,7 @@ import {
   type ErrorCode,
   type JsonValue,
 } from '@hypersync/base';
+import { steps } from '@hypersync/base/steps';
 import {
   checkNodeIdentity,
   findMisconfiguration,
@@ -242,7 +243,7 @@ function unreachable(api: string, thrown: unknown): HyperSyncError {
   const { message, code = '' } = thrown as NodeJS.ErrnoException;
   return new HyperSyncError(codes.connectionLost, `The node at ${api} is unreachable: ${message || code}.`, {
     cause: thrown,
-    hint: 'Check that the node is running (hypersync serve) and that this is its api_address, or use --api URL to reach another node.',
+    hint: `Check that this is the node's api_address, and ${steps().inspect}. Or use --api URL to reach another node.`,
   });
 }
 

@@ -1,4 +1,4 @@
-import { chownSync, existsSync, readFileSync, statSync } from 'node:fs';
+import { chownSync, existsSync, lchownSync, readFileSync, statSync, symlinkSync } from 'node:fs';
 import { codes } from '@hypersync/base';
 import { serviceOf } from '@hypersync/base/node-service';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
@@ -114,5 +114,38 @@ describe('the data of a trial run', () => {
     system.folder(`${DATA}/audit`);
     const { err } = await run('serve --signing-key missing');
     expect(err).toMatch(/^Warning: .*n1\/data holds data of an earlier run.*\nerror HS-1004/);
+  });
+});
+
+describe.runIf(process.getuid?.() === 0)("a link of the node's user", () => {
+  function link(target: string, path: string): void {
+    for (const folder of [DATA, `${DATA}/audit`]) chownSync(system.folder(folder), 4711, 4711);
+    symlinkSync(system.root + target, system.root + path);
+    lchownSync(system.root + path, 4711, 4711);
+  }
+
+  it.each([HOLD, 'audit verify', 'replay', 'validate', 'wipe --force', 'recover --force-new-cluster', 'serve'])(
+    'is not followed by %s',
+    async (line) => {
+      system.folder('/private/audit');
+      link('/private/audit/holds.jsonl', `${DATA}/audit/holds.jsonl`);
+      expect((await run(line)).err).toContain(codes.foreignLink);
+      expect(hasHold('/private')).toBe(false);
+    },
+  );
+
+  it('is refused in place of the cluster file', async () => {
+    system.write('/private/secret', 'secret');
+    system.folder('/var/lib/hypersync-clusters/n1');
+    link('/private/secret', '/var/lib/hypersync-clusters/n1/cluster.json');
+    expect((await run('wipe --force --forget-cluster')).err).toContain(codes.foreignLink);
+  });
+
+  it("may lead to that user's own folder, which is checked too", async () => {
+    chownSync(system.folder('/disk'), 4711, 4711);
+    link('/disk', `${DATA}/epochs`);
+    expect(await run('audit holds')).toMatchObject({ code: 0 });
+    link('/etc', '/disk/1');
+    expect((await run('audit holds')).err).toContain(codes.foreignLink);
   });
 });

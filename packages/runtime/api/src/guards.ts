@@ -1,14 +1,19 @@
 import { codes, HyperSyncError } from '@hypersync/base';
+import { steps } from '@hypersync/base/steps';
 import { checkNodes } from '@hypersync/host';
 import { offeredMechanism, tierCovers, tierName } from '@hypersync/manifest';
 import type { Call, ApiContext } from './call.ts';
 import type { Operation } from './contract/operation.ts';
 
+interface Named {
+  readonly id: string;
+}
+
 /** Checks an operation's preconditions on the mechanism that the request names. */
 export function guard({ guards = [] }: Operation, call: Call, context: ApiContext): void {
-  const { mechanism, members } = { ...call.parameters, ...(call.body as { mechanism?: string; members?: unknown[] }) };
+  const { mechanism, members } = { ...call.parameters, ...(call.body as { mechanism?: string; members?: Named[] }) };
   if (guards.includes('tier')) requireTier(context, String(mechanism));
-  if (guards.includes('resources')) requireResources(context, String(mechanism), members?.length ?? null);
+  if (guards.includes('resources')) requireResources(context, String(mechanism), members ?? null);
 }
 
 /** @throws HS-2309, naming the lowest tier that is known to include the mechanism. */
@@ -30,7 +35,8 @@ function requireTier({ catalog, host: { tier, manifest } }: ApiContext, id: stri
  * @throws HS-2012 if the mechanism is not installed; HS-2013, HS-2014 or HS-2016 if the cluster size is not licensed or
  * not supported.
  */
-function requireResources({ host, nodeOrNull }: ApiContext, id: string, nodes: number | null): void {
+function requireResources({ host, nodeOrNull }: ApiContext, id: string, members: readonly Named[] | null): void {
+  const nodes = members?.length ?? null;
   const { entry } = host.plugin(id);
   const node = nodeOrNull();
   const present = node?.isMember === true ? node.epoch.members.length : entry.profile.minNodes;
@@ -43,9 +49,14 @@ function requireResources({ host, nodeOrNull }: ApiContext, id: string, nodes: n
         hint:
           node.descriptor.capabilities.stop === 'none'
             ? 'The running mechanism cannot end an epoch, so its members cannot change. Ask your vendor for a build that can.'
-            : 'Add the replacement first with hypersync members add, or do both in one step with hypersync members replace.',
+            : replacementHint(node.epoch.members, members!),
         details: { nodes, minNodes, maxNodes: entry.profile.maxNodes },
       },
     );
   checkNodes(nodes ?? present, entry, host.limits);
+}
+
+function replacementHint(present: readonly Named[], staying: readonly Named[]): string {
+  const leaving = present.find(({ id }) => !staying.some((one) => one.id === id))?.id ?? 'NAME';
+  return `To replace a member that is lost, ${steps().replaceMember(leaving)}. Add the replacement first if the member still runs: ${steps().addMember}.`;
 }

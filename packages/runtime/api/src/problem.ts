@@ -1,4 +1,5 @@
 import { codes, ERRORS, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { hintHere } from '@hypersync/base/steps';
 
 /** Body of every error response (RFC 9457). */
 export interface Problem {
@@ -38,7 +39,7 @@ export function problemOf(error: HyperSyncError): Problem {
     status: http,
     detail: isExpected ? error.message : title,
     code: error.code,
-    hint: isExpected ? error.hint : "See the node's log for the error message, and report it as a bug.",
+    hint: isExpected ? hintHere(error) : "See the node's log for the error message, and report it as a bug.",
     ...(isExpected && Object.keys(error.details).length > 0 ? { details: error.details } : {}),
   };
 }

@@ -1,3 +1,5 @@
+import { dirname } from 'node:path';
+import { asOwnerOf, refuseForeignLinks } from '@hypersync/base/foreign-folder';
 import { uncheckedOffer } from '../../configuration.ts';
 import { absolute, usageError, type Context } from '../../context.ts';
 import { ownNode } from '../../remote/endpoints.ts';
@@ -9,11 +11,18 @@ export interface DataDirFlags {
 
 /** Returns the given path, or else the data directory of the node configured on this host. */
 export function resolveDataDir(context: Context, flags: DataDirFlags, folder: string | undefined): string {
-  if (folder !== undefined) return absolute(context.environment, folder);
+  if (folder !== undefined) {
+    const path = absolute(context.environment, folder);
+    refuseForeignLinks(path);
+    return path;
+  }
   const file = flags.config === undefined ? {} : { config: flags.config };
   if (ownNode(context, file) !== null) return locateData(context, file, uncheckedOffer(context)).dataDir;
   throw usageError('No node was specified. Pass its data directory, or its configuration file with --config.');
 }
+
+/** Does some work on an audit log with the rights of the user who owns its data directory. */
+export const asNodeUser = <T>(log: string, work: () => T | Promise<T>): Promise<T> => asOwnerOf(dirname(log), work);
 
 export interface AuditFlags extends DataDirFlags {
   readonly head?: string;

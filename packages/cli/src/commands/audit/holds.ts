@@ -4,17 +4,19 @@ import { systemClock } from '@hypersync/base';
 import { activeHolds, changeHold, readHoldChanges, type HoldChange } from '@hypersync/compliance/audit';
 import { usageError, type Context } from '../../context.ts';
 import { plain } from '../../report.ts';
-import { required, type AuditFlags } from './flags.ts';
+import { asNodeUser, required, type AuditFlags } from './flags.ts';
 
 /** Lists the legal holds in force. */
 export async function holds({ report }: Context, _flags: AuditFlags, directory: string): Promise<void> {
   requireLog(directory);
-  const active = activeHolds(readHoldChanges(directory)).map(({ name, reason, user, at }) => ({
-    name,
-    reason,
-    user,
-    at,
-  }));
+  const active = activeHolds(await asNodeUser(directory, () => readHoldChanges(directory))).map(
+    ({ name, reason, user, at }) => ({
+      name,
+      reason,
+      user,
+      at,
+    }),
+  );
   const lines = active.map(
     ({ name, reason, user, at }) => `${name}: placed by ${user} at ${at}, ${JSON.stringify(reason)}`,
   );
@@ -27,7 +29,8 @@ export function changing(change: HoldChange['change']): typeof holds {
   return async (context, flags, directory) => {
     const [name, reason] = [required(flags.name, '--name'), required(flags.reason, '--reason')];
     requireLog(directory);
-    changeHold(directory, { change, name, reason, user: userName(), at: new Date(systemClock.now()).toISOString() });
+    const wanted = { change, name, reason, user: userName(), at: new Date(systemClock.now()).toISOString() };
+    await asNodeUser(directory, () => changeHold(directory, wanted));
     await holds(context, flags, directory);
   };
 }

@@ -5,7 +5,7 @@ import { verifyAudit, type AuditEntry, type AuditSummary } from '@hypersync/host
 import { AUDIT_EVENTS } from '@hypersync/host/audit-events';
 import { absolute, integerFlag, usageError, type Context } from '../../context.ts';
 import { plain } from '../../report.ts';
-import { required, type AuditFlags } from './flags.ts';
+import { asNodeUser, required, type AuditFlags } from './flags.ts';
 
 /** Prints the oldest entries that match. The whole log is verified first. */
 export async function query(context: Context, flags: AuditFlags, directory: string): Promise<void> {
@@ -59,7 +59,7 @@ async function readLog(
     evidence.add(one);
     visit(one);
   };
-  const summary = await verifyAudit(directory, { entry });
+  const summary = await asNodeUser(directory, () => verifyAudit(directory, { entry }));
   const { first, events } = summary;
   if (first > 1 && evidence.prunedBy === null)
     report.note(`Warning: Entries 1 to ${first - 1} are missing, and retention did not remove them.`);

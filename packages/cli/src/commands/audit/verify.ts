@@ -1,6 +1,6 @@
-import { lchownSync } from 'node:fs';
+import { dirname, relative } from 'node:path';
 import { codes, HyperSyncError, LIMITS, readUserText, systemClock } from '@hypersync/base';
-import { otherOwner } from '@hypersync/base/owned-file';
+import { asOwnerOf, refuseForeignLinks } from '@hypersync/base/foreign-folder';
 import {
   ChainEvidence,
   parseCheckpointKey,
@@ -11,18 +11,18 @@ import {
 } from '@hypersync/compliance/audit';
 import { verifyAudit, type AuditEntry, type AuditHead, type AuditSummary } from '@hypersync/host';
 import { absolute, usageError, type Context } from '../../context.ts';
-import { required, type AuditFlags } from './flags.ts';
+import { asNodeUser, required, type AuditFlags } from './flags.ts';
 
 /** Verifies a node's whole audit log. Fails if an entry was changed, removed or inserted. */
 export async function verify(context: Context, flags: AuditFlags, directory: string): Promise<void> {
   const known = headOf(flags.head);
-  const signed = checkpointsOf(context, flags);
+  const signed = await checkpointsOf(context, flags, directory);
   const evidence = new ChainEvidence(signed ?? []);
   const add = (entry: AuditEntry): void => {
     evidence.add(entry);
     if (flags.archived !== true) requireNoLoss(entry);
   };
-  const summary = await verifyAudit(directory, { ...(known && { known }), entry: add });
+  const summary = await asNodeUser(directory, () => verifyAudit(directory, { ...(known && { known }), entry: add }));
   const checkpoints = signed && evidence.conclude(flags.archived === true);
   const { prunedBy } = evidence;
   const more = { ...(prunedBy !== null && { prunedBy }), ...(checkpoints && { checkpoints }) };
@@ -64,11 +64,18 @@ function headOf(text: string | undefined): AuditHead | undefined {
   return { number: Number(number), hash };
 }
 
-function checkpointsOf(context: Context, { checkpoints, publicKey }: AuditFlags) {
+function checkpointsOf(context: Context, { checkpoints, publicKey }: AuditFlags, directory: string) {
   if (checkpoints === undefined && publicKey === undefined) return null;
   const path = absolute(context.environment, required(checkpoints, '--checkpoints'));
   const keys = required(publicKey, '--public-key').map((file) => keyIn(context, file, 'public'));
-  return readCheckpoints(path, keys);
+  return inCheckpoints(path, directory, () => readCheckpoints(path, keys));
+}
+
+/** The node may write to a folder of checkpoints too, and to the folders above it if it is in the data directory. */
+function inCheckpoints<T>(path: string, log: string, work: () => T | Promise<T>): Promise<T> {
+  if (!relative(dirname(log), path).startsWith('..')) return asNodeUser(log, work);
+  refuseForeignLinks(path);
+  return asOwnerOf(path, work);
 }
 
 function keyIn({ environment }: Context, file: string, type: 'private' | 'public') {
@@ -81,13 +88,14 @@ export async function checkpoint(context: Context, flags: AuditFlags, directory:
   const out = absolute(context.environment, required(flags.out, '--out'));
   const key = keyIn(context, required(flags.key, '--key'), 'private');
   let node = '';
-  const { head } = await verifyAudit(directory, { entry: (entry) => void (node = entry.node) });
+  const { head } = await asNodeUser(directory, () =>
+    verifyAudit(directory, { entry: (entry) => void (node = entry.node) }),
+  );
   if (head.number === 0) throw usageError(`The audit log in ${directory} is empty, so there is nothing to sign.`);
   const at = new Date(systemClock.now()).toISOString();
-  const file = await writeCheckpoint(out, signCheckpoint({ node, ...head, at }, key));
-  // The node writes to its own directory of checkpoints too.
-  const owner = otherOwner(file);
-  if (owner !== null) lchownSync(file, owner.uid, owner.gid);
+  const file = await inCheckpoints(out, directory, () =>
+    writeCheckpoint(out, signCheckpoint({ node, ...head, at }, key)),
+  );
   const text = `Wrote ${file}, which covers the log of node "${node}" up to entry ${head.number}.`;
   context.report.result({ schemaVersion: 1, kind: 'audit-checkpoint', file, node, head }, text);
 }

@@ -2,6 +2,7 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
+import { refuseForeignLinks } from '@hypersync/base/foreign-folder';
 import { serviceOf, serviceWithCopyOf, type NodeService } from '@hypersync/base/node-service';
 import { dataDirOf } from '@hypersync/server/configuration';
 import type { MechanismOffer, NodeConfiguration } from '@hypersync/settings';
@@ -18,9 +19,17 @@ export interface LocatedNode {
 
 /**
  * Reads a node's configuration with the paths of its service, unless a flag or a variable names others.
- * @throws The errors of `readConfiguration`.
+ * @throws The errors of `readConfiguration`, and HS-2924 for a link among the node's files that root must not follow.
  */
 export function locateNode(context: Context, flags: ConfigurationFlags, offer: MechanismOffer): LocatedNode {
+  const located = findNode(context, flags, offer);
+  const { dataKeyDir, identity } = located.configuration;
+  const paths = [located.dataDir, dataKeyDir, identity?.clusterFile, mountsOf(context, located).record];
+  refuseForeignLinks(...paths.filter((path) => path != null));
+  return located;
+}
+
+function findNode(context: Context, flags: ConfigurationFlags, offer: MechanismOffer): LocatedNode {
   const { env, systemRoot } = context.environment;
   const read = (paths: ConfigurationFlags, service: NodeService | null): LocatedNode => {
     const configuration = readConfiguration(context, { ...flags, ...paths }, offer);

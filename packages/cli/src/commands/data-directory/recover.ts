@@ -2,6 +2,8 @@ import { existsSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
+import { asOwnerOf } from '@hypersync/base/foreign-folder';
+import { site, steps } from '@hypersync/base/steps';
 import { nodeAuditPaths, recoverNode } from '@hypersync/host';
 import { bootstrapMembersOf, hasEpochs, withStoredPeerNames } from '@hypersync/server/configuration';
 import { offerOf, type ConfigurationFlags } from '../../configuration.ts';
@@ -9,7 +11,7 @@ import { usageError, type Context } from '../../context.ts';
 import { withInstallation } from '../../installation.ts';
 import { plain, quotedList } from '../../report.ts';
 import { locateData } from './locate.ts';
-import { actAsOwnerOf } from './owner.ts';
+import { requireOwnerOf } from './owner.ts';
 
 export interface RecoverFlags extends ConfigurationFlags {
   readonly forceNewCluster?: boolean;
@@ -21,11 +23,11 @@ export interface RecoverFlags extends ConfigurationFlags {
 const KEYS_ADVICE =
   'This member keeps its data keys of personal data, but may have missed the latest keys and erasures. Once all members run, check hypersync personal-data status, restore the newest key backup, and repeat recent erasures.';
 
-const QUORUM_ADVICE =
-  'The cluster serves once a quorum of them runs. To leave out hosts that are gone, run this command again with --members.';
+const quorumAdvice = (self: string): string =>
+  `The cluster serves once a quorum of them runs. If hosts are gone, recover again with only those that are left: ${steps().recover(self, `--members ${self}`)}.`;
 
 const leftOutAdvice = (ids: readonly string[]): string =>
-  `It leaves out these members of the last epoch: ${quotedList(ids)}. They return only through hypersync members add.`;
+  `It leaves out these members of the last epoch: ${quotedList(ids)}.${site().kind === 'enrolled' ? ' Their keys will be revoked.' : ''}`;
 
 const STRAYS_ADVICE =
   'Keep them stopped until this node runs. If they are a quorum and cannot reach it, they acknowledge writes that are lost.';
@@ -47,21 +49,28 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
       'If the other members may return, wait for them. Recovery discards any decisions that only they have.',
     );
   return withInstallation(context, undefined, async (host) => {
-    const { configuration, dataDir, service } = locateData(context, flags, offerOf(host, context));
+    const { configuration, dataDir } = locateData(context, flags, offerOf(host, context));
     const self = configuration.nodeId;
     if (!hasEpochs(dataDir))
       throw new HyperSyncError(codes.invalidEpoch, `${dataDir} contains no epoch to recover.`, {
         hint: 'If the node runs with --data-dir, and not as the service hypersync@NAME, pass the same --data-dir here.',
       });
     // Read the signing key before dropping privileges, because it may be readable only by root.
-    const bootstrap = bootstrapMembersOf(withStoredPeerNames(configuration, dataDir));
-    using acting = new DisposableStack();
-    acting.defer(actAsOwnerOf(dataDir));
+    const bootstrap = bootstrapMembersOf(await asOwnerOf(dataDir, () => withStoredPeerNames(configuration, dataDir)));
+    const hasStalePeers = site().kind === 'enrolled';
+    using _ = requireOwnerOf(dataDir);
     if (await wasRemoved(dataDir)) context.report.note(REMOVED_WARNING);
     context.report.note('Reading the state of this member. Its data directory is not changed until that succeeds.');
     const members = memberChoice(context, flags);
     const departure = flags.to === undefined ? undefined : { to: flags.to, allowWeaker: flags.allowWeaker === true };
-    const { epoch, kept, leftOut, gap } = await recoverNode({ ...bootstrap, host, dataDir, members, departure });
+    const { epoch, kept, leftOut, gap } = await recoverNode({
+      ...bootstrap,
+      host,
+      dataDir,
+      members,
+      departure,
+      hasStalePeers,
+    });
     const ids = epoch.members.map(({ id }) => id);
     const isNamed = configuration.protocol.type !== null && !configuration.derived?.includes('protocol.type');
     const namesMechanism = isNamed && (departure === undefined || configuration.protocol.type === epoch.mechanism);
@@ -78,16 +87,16 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
         `Epoch ${epoch.number} of ${epoch.mechanism} starts from the state of node "${self}". Its members are ${quotedList(ids)}.`,
         ...(gap === null ? [] : [plain(gap)]),
         ...(leftOut.length > 0 ? [leftOutAdvice(leftOut), STRAYS_ADVICE] : []),
-        ...(ids.length > 1 ? [QUORUM_ADVICE] : []),
+        ...(ids.length > 1 ? [quorumAdvice(self)] : []),
         `The old data is in ${kept}.`,
         ...(existsSync(configuration.dataKeyDir ?? `${dataDir}/personal-data`) ? [KEYS_ADVICE] : []),
         ...nextSteps({
+          self,
           others: ids.filter((id) => id !== self),
           leftOut,
-          unit: service?.unit ?? null,
           mechanism: namesMechanism ? null : epoch.mechanism,
           // A node that remembers the former mechanism would need its plugin, and apply its fault model.
-          wipe: `hypersync wipe --force${departure === undefined ? '' : ' --forget-cluster'}`,
+          forgets: departure !== undefined,
         }),
         ...(departure === undefined ? [] : [RESTORE_ADVICE]),
       ].join('\n'),
@@ -97,35 +106,35 @@ export async function recover(context: Context, flags: RecoverFlags): Promise<nu
 }
 
 interface Recovered {
+  readonly self: string;
   /** The members that were kept besides this node. */
   readonly others: readonly string[];
   readonly leftOut: readonly string[];
-  /** The systemd unit, if the node runs as a service. */
-  readonly unit: string | null;
   /** The mechanism that a joining node must be given; null if the configuration names one. */
   readonly mechanism: string | null;
-  /** The command that empties another member. */
-  readonly wipe: string;
+  /** Whether the other members must forget their cluster. */
+  readonly forgets: boolean;
 }
 
 /** Says how to start this node, the members that were kept, and those that were left out. */
-function nextSteps({ others, leftOut, unit, mechanism, wipe }: Recovered): readonly string[] {
-  const flag = mechanism === null ? '' : ` --protocol-type ${mechanism}`;
-  const setting = mechanism === null ? '' : ` and protocol.type: ${mechanism}`;
-  const stop = 'stop it, copy its data directory, which may have writes that this node lacks';
-  const joinEmpty =
-    unit === null
-      ? `run ${wipe}, and start it with hypersync serve --config node.yaml --join true${flag}`
-      : `set join: true${setting} in node.yaml, run ${wipe}, and start its service.`;
+function nextSteps({ self, others, leftOut, mechanism, forgets }: Recovered): readonly string[] {
+  const here = site();
+  if (here.kind === 'pod') return ['The node starts now, and the rollout adds the other pods.'];
+  const { start, rejoin, admit, addMember } = steps();
+  const copy = 'copy its data directory, which may have writes that this node lacks';
+  const setting = mechanism === null ? '' : `, and set protocol.type: ${mechanism} in its node.yaml`;
+  const empty = (ids: readonly string[]): string =>
+    `${copy}${setting}. Then ${rejoin({ name: ids.length === 1 ? ids[0]! : 'NAME', forgets })}.`;
+  const bringBack =
+    here.kind === 'enrolled'
+      ? `${copy}, and ${admit}.\nFor a new host in its place, ${addMember}.`
+      : `${empty(leftOut)}\nThen add it with hypersync members add.`;
   return [
-    unit === null ? 'Now start this node.' : `Now run systemctl start ${unit}.`,
-    ...(others.length > 0 ? [`For each other member (${quotedList(others)}): ${stop}, ${joinEmpty}`] : []),
-    ...(leftOut.length > 0
-      ? [
-          `To bring back a node that was left out (${quotedList(leftOut)}): ${stop}, ${joinEmpty}`,
-          'Then add it with hypersync members add.',
-        ]
+    `Now ${start(here.kind === 'process' ? self : here.node)}.`,
+    ...(others.length > 0
+      ? [`A member without data rejoins by itself. For each other member (${quotedList(others)}): ${empty(others)}`]
       : []),
+    ...(leftOut.length > 0 ? [`To bring back a node that was left out (${quotedList(leftOut)}): ${bringBack}`] : []),
   ];
 }
 

@@ -1,13 +1,14 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { codes, HyperSyncError } from '@hypersync/base';
+import { asOwnerOf } from '@hypersync/base/foreign-folder';
 import { forgetCluster, openClusterFile, wipeNode, type WipeOptions } from '@hypersync/host';
 import { offerOf, type ConfigurationFlags } from '../../configuration.ts';
 import type { Context } from '../../context.ts';
 import { withInstallation } from '../../installation.ts';
 import { plain } from '../../report.ts';
 import { locateData } from './locate.ts';
-import { actAsOwnerOf } from './owner.ts';
+import { requireOwnerOf } from './owner.ts';
 
 export interface WipeFlags extends ConfigurationFlags {
   readonly force?: boolean;
@@ -31,7 +32,9 @@ export function wipe(context: Context, flags: WipeFlags): Promise<number> {
     const clusterFile =
       identity?.clusterFile !== undefined && existsSync(identity.clusterFile) ? identity.clusterFile : null;
     if (forgets && clusterFile !== null) await forgetAsOwner(clusterFile);
-    const { found, forgotten } = await openClusterFile(clusterFile ?? undefined, false);
+    const { found, forgotten } = await asOwnerOf(dirname(clusterFile ?? '/'), () =>
+      openClusterFile(clusterFile ?? undefined, false),
+    );
     const hasForgotten = forgets || (found === null && forgotten !== null);
 
     const lines = [
@@ -53,14 +56,12 @@ export function wipe(context: Context, flags: WipeFlags): Promise<number> {
 }
 
 async function wipeAsOwner(options: WipeOptions): Promise<{ readonly hadKeys: boolean }> {
-  using acting = new DisposableStack();
-  acting.defer(actAsOwnerOf(options.dataDir));
+  using _ = requireOwnerOf(options.dataDir);
   return await wipeNode(options);
 }
 
 async function forgetAsOwner(path: string): Promise<void> {
-  using acting = new DisposableStack();
-  acting.defer(actAsOwnerOf(dirname(path)));
+  using _ = requireOwnerOf(dirname(path));
   await forgetCluster(path);
 }
 

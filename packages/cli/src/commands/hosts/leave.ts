@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
+import { steps } from '@hypersync/base/steps';
 import { confirm } from '../../confirm.ts';
 import { usageError, type Context } from '../../context.ts';
 import { serviceNames } from '../../host-nodes.ts';
@@ -47,7 +48,8 @@ export async function leave(context: Context, flags: LeaveFlags): Promise<number
       : `Node "${node.name}" has left. Its keys and data are deleted, and its audit log and backups stay.`,
     ...(departure === 'listed'
       ? [
-          `The cluster may still list it. If that goes on running, run this on a member: hypersync members remove ${node!.name}`,
+          // This host may be a clone, or another may have replaced it, so only the members know.
+          `The cluster may still list "${node!.name}". Run sudo hypersync status on a member, which gives the steps if that node is down. If it is up, another host has its name, and nothing is left to do.`,
         ]
       : []),
     ...(removesIssuer ? ["The issuer and its CA's key are deleted."] : []),
@@ -75,7 +77,7 @@ async function depart(context: Context, node: HostNode, isForced: boolean): Prom
     if (code === codes.nodeNotInCluster || (await withdraw(node)) === false) return 'removed';
     const hint =
       code === codes.unsupportedClusterSize
-        ? 'First invite another host, or migrate to a mechanism that needs fewer.'
+        ? `First invite another host, or migrate to a mechanism that needs fewer. To replace this host, stop its node, and ${steps().replaceMember(node.name)}.`
         : usual;
     if (!isForced)
       throw new HyperSyncError(code, `${message} Node "${node.name}" has not left.`, {
@@ -96,8 +98,13 @@ function isOnlyMember({ name }: HostNode): boolean {
 }
 
 async function removeMember(context: Context, node: HostNode): Promise<Departure> {
-  const { members: present, reason } = await runningOf(apiOf(context, node));
+  const { members: present, reason, identity } = await runningOf(apiOf(context, node));
   if (reason?.kind === 'removed') return 'removed';
+  // The member of this name may be another host, which must stay.
+  if (identity?.waiting != null)
+    throw new HyperSyncError(codes.nodeNotReady, `Node "${node.name}" does not take part in its cluster.`, {
+      hint: 'Run sudo hypersync status to see why.',
+    });
   if (present.length === 1) return 'last';
   // The advice of `members remove` is about steps that this command takes itself.
   const local = localContext(context);

@@ -1,11 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import { serviceOf } from '@hypersync/base/node-service';
+import { hintHere, rebuildSteps, sentence, site, steps } from '@hypersync/base/steps';
 import type { Unreadiness } from '@hypersync/host';
-import { findConfiguration } from '../../configuration.ts';
 import { readBackupStatus } from '@hypersync/server/configuration';
 import { timeoutFlag, type Context } from '../../context.ts';
-import { ENROLLMENT_FILE, serviceNames } from '../../host-nodes.ts';
 import { ownNode, remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { withInstallation } from '../../installation.ts';
 import type { Remote } from '../../remote/remote.ts';
@@ -40,16 +38,11 @@ export async function status(context: Context, flags: StatusFlags): Promise<numb
     ].join('\n'),
   );
   if (problem === null) return 0;
-  const hint = (isHere ? serviceHint(context, flags, problem) : null) ?? problem.hint;
+  // A node that waits for a mount or a certificate does not listen yet, and says why only in its log.
+  const isSilent = isHere && problem.code === codes.connectionLost && site().kind !== 'process';
+  const hint = isSilent ? sentence(steps().inspect) : hintHere(problem);
   context.report.note(`${problem.code}: ${problem.message}\nWhat to do: ${hint}`);
   return problem.exitCode;
-}
-
-/** A service that waits for a mount or a certificate does not listen yet, and says why only to systemd. */
-function serviceHint(context: Context, flags: NodeFlags, { code }: HyperSyncError): string | null {
-  const file = code === codes.connectionLost ? findConfiguration(context, flags) : null;
-  const service = file === null ? null : serviceOf(file, context.environment.systemRoot);
-  return service && `Run systemctl status ${service.unit} to see whether the node runs, or what it waits for.`;
 }
 
 /** A founder has no node to ask until the other founders have joined. */
@@ -95,7 +88,7 @@ function problemOf(running: Running): HyperSyncError | null {
   if (reason === null) return null;
   if (reason.kind === 'removed')
     return new HyperSyncError(codes.nodeNotRunning, reason.message, {
-      hint: 'Stop this node and point its clients at a current member. Then run hypersync wipe to destroy its data. If the node has missed its removal, that needs --force, and it may have writes that the cluster lacks, so copy its data directory first.',
+      hint: `Point the clients of this node at a current member. If it has missed its removal, it may have writes that the cluster lacks, so copy its data directory. To destroy its data, ${steps().retire}.`,
     });
   if (running.identity?.waiting != null)
     return new HyperSyncError(codes.nodeNotReady, running.identity.waiting, { hint: 'Use another member meanwhile.' });
@@ -132,19 +125,27 @@ function remedyFor({ kind }: Unreadiness, running: Running): string {
   const blank = running.identity?.withoutData ?? [];
   if (blank.length > 0)
     return `Members have lost their data (${quotedList(blank)}). Run hypersync status on one of them for the steps.`;
-  return `Start the members that are down (${quotedList(down)}) or repair the network to them. hypersync members shows the problem with each.`;
+  return `Start the members that are down (${quotedList(down)}) or repair the network to them. hypersync members shows the problem with each.${running.mayStillFail < 0 ? ` Only if they are lost for good, ${lastResort(running)}.` : ''}`;
+}
+
+/** The mechanisms whose cluster one member can continue. */
+const RECOVERABLE = new Set(['raft', 'paxos']);
+
+function lastResort({ node, mechanism, members }: Running): string {
+  if (!RECOVERABLE.has(mechanism.id)) return rebuildSteps(mechanism.id, members.length);
+  const left = members.filter(({ connected }) => connected).map(({ id }) => id);
+  return `${steps().recover(node, `--members ${left.join(',')}`)}. That loses the writes that only they had`;
 }
 
 /** Adds the remedy for a node that is waiting to join, the only case in which a running node has no epoch to report. */
 function withJoinHint(problem: HyperSyncError): HyperSyncError {
   if (problem.code !== codes.nodeNotRunning || problem.details['isRejoining'] === true) return problem;
-  if (serviceNames(ENROLLMENT_FILE).length > 0)
-    return new HyperSyncError(codes.nodeNotReady, problem.message, {
-      hint: 'If hypersync join was interrupted, repeat it. A node that is already a member rejoins automatically. To found a new cluster here, run sudo hypersync leave --force, and then init.',
-    });
-  return new HyperSyncError(codes.nodeNotReady, problem.message, {
-    hint: 'On the host of a member, run the command that hypersync certs printed: hypersync members add NAME=HOST:PORT --public-key KEY. A node that is already a member rejoins automatically.',
-  });
+  const step =
+    site().kind === 'enrolled'
+      ? 'If hypersync join was interrupted, repeat it. To found a new cluster here, run sudo hypersync leave --force, and then init.'
+      : sentence(steps().admit);
+  const hint = `${step} A node that is already a member rejoins automatically.`;
+  return new HyperSyncError(codes.nodeNotReady, problem.message, { hint });
 }
 
 const downMembers = ({ members }: Running): readonly string[] =>

@@ -1,4 +1,5 @@
 import type { HyperSyncError } from '@hypersync/base';
+import { adaptCommands, site, steps } from '@hypersync/base/steps';
 import { describeQuarantine, type IdentityStatus } from '@hypersync/host';
 import { findingLines } from '../access/settings-text.ts';
 import { moreFailures, plain, quotedList, table, type Style } from '../../report.ts';
@@ -55,7 +56,9 @@ export function statusText(
     ...clusterLines(running, problem, style),
     ...identityLines(running?.identity ?? null, style),
     ...advice({ desired, installed, running }, style),
-  ].join('\n');
+  ]
+    .map(adaptCommands)
+    .join('\n');
 }
 
 function identityLines(identity: IdentityStatus | null, style: Style): readonly string[] {
@@ -97,6 +100,7 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
       .filter(({ lag, connected }) => lag !== null && lag > 0 && (!connected || leader === null))
       .map(({ id, lag }) => `Node "${id}" is ${lag === 1 ? '1 update' : `${lag} updates`} behind.`),
     mayStillFail < 0 ? style.red(NO_QUORUM_TEXT) : `The cluster tolerates ${moreFailures(mayStillFail)}.`,
+    ...lostHostLines(running),
     ...transferLines(running.transfer),
     ...stateLines(running, style),
     ...formatLines(running),
@@ -111,20 +115,31 @@ function clusterLines(running: Running | null, problem: HyperSyncError | null, s
   ];
 }
 
-function crashLines({ crashingOn, members, mechanism, mayStillFail }: Running, style: Style): readonly string[] {
+/** Only a node with a quorum can tell that it is not the one that is cut off. */
+function lostHostLines({ ready, members, upgrade }: Running): readonly string[] {
+  const down = members.find(({ connected }) => !connected);
+  if (down === undefined || !ready || isInProgress(upgrade) || site().kind !== 'enrolled') return [];
+  return [
+    plain(
+      `If the host of "${down.id}" is lost, ${steps().replaceMember(down.id)}. To do without it, see hypersync members remove --help.`,
+    ),
+  ];
+}
+
+function crashLines({ node, crashingOn, members, mechanism, mayStillFail }: Running, style: Style): readonly string[] {
   if (crashingOn.length === 0) return [];
   const where = crashingOn.length === members.length ? 'every member' : quotedList(crashingOn);
   const finding = style.red(plain(`The plugin of ${mechanism.id} keeps crashing on ${where}.`));
   const isTrapped = 2 * crashingOn.length > members.length || mayStillFail < 0;
-  return [finding, ...(isTrapped ? [SAVE_FIRST, FIX_PLUGIN, LEAVE_PLUGIN] : [FIX_PLUGIN]), CRASH_MANUAL];
+  return [finding, ...(isTrapped ? [SAVE_FIRST, FIX_PLUGIN, leavePlugin(node)] : [FIX_PLUGIN]), CRASH_MANUAL];
 }
 
 const SAVE_FIRST =
   'Before you stop a node, stop the clients, and run hypersync snapshot save FILE --local on each member.';
 const FIX_PLUGIN =
   'To replace the plugin, run hyper-install upgrade for a fixed version, or hyper-install rollback, on each host, and restart its node.';
-const LEAVE_PLUGIN =
-  'To leave it, stop all members, and run hypersync recover --force-new-cluster --to MECHANISM on one.';
+const leavePlugin = (node: string): string =>
+  `To leave it, stop the other members. Then ${steps().recover(plain(node), '--to MECHANISM')}.`;
 const CRASH_MANUAL = 'See "A plugin that crashes" in the manual.';
 
 function formatLines({ mechanism, formats: { current, available } }: Running): readonly string[] {
@@ -135,7 +150,7 @@ function formatLines({ mechanism, formats: { current, available } }: Running): r
 }
 
 const violationText = (id: string): string =>
-  `Node "${plain(id)}" has provably violated the protocol, so writes that are sent to it may stall. Use another member, and run hypersync members replace to replace it with a node that has a new name and key.`;
+  `Node "${plain(id)}" has provably violated the protocol, so writes that are sent to it may stall. Use another member, and ${site().kind === 'enrolled' ? `replace it with a host of another name: ${steps().addMember}. Then run sudo hypersync members remove ${plain(id)}` : 'run hypersync members replace to replace it with a node that has a new name and key'}.`;
 
 /** The share of the quota from which the size is highlighted. The alert rules use the same. */
 const NEARLY_FULL = 0.8;

@@ -1,12 +1,13 @@
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { site, steps } from '@hypersync/base/steps';
 
-const REPLACE_MEMBER =
+const replaceMember = (): string =>
   'Do not repair the data directory, because this member may have voted on what it lost. Check its disk. ' +
-  'At feature version 4, start it with --rejoin true, and it comes back by itself. At an earlier version: ' +
+  `At feature version 4, ${steps().enable('rejoin')}, and it comes back by itself. At an earlier version: ` +
   '(1) Create a node with a new name (hypersync certs), and start it. ' +
   '(2) On another member, run hypersync members add for it. ' +
   '(3) Run hypersync members remove with the name of this one. Swap steps 2 and 3 if the license has no spare place. ' +
-  'If the other members have no quorum without this one, run hypersync recover --force-new-cluster on an intact member, or see the manual on disaster recovery.';
+  `If the other members have no quorum without this one, choose an intact member, and ${steps().recover('NAME')}, or see the manual on disaster recovery.`;
 
 /** Whether an error says that the node's epoch, votes or consensus log are damaged. */
 export function isLogLost(thrown: unknown): thrown is HyperSyncError {
@@ -14,11 +15,14 @@ export function isLogLost(thrown: unknown): thrown is HyperSyncError {
 }
 
 function restoreSteps(directory: string, lengthFile: unknown): string {
-  const steps =
+  const byHand =
     `(1) Stop the node and check its disk. (2) Move ${directory} away, and keep it. ` +
     '(3) Start the node, which forms an empty cluster. (4) Run hypersync snapshot restore FILE --exact with the latest backup.';
-  if (typeof lengthFile !== 'string') return steps;
-  return `${steps} Alternatively, to go on without the last writes, delete ${lengthFile} and start the node.`;
+  // Elsewhere a node without data waits for its cluster, instead of founding another one.
+  const rebuild = `Check its disk, copy ${directory}, and take the latest backup as FILE. Then ${steps().rebuild('MECHANISM', 1)}.`;
+  const restore = site().kind === 'process' ? byHand : rebuild;
+  if (typeof lengthFile !== 'string') return restore;
+  return `${restore} Alternatively, to go on without the last writes, delete ${lengthFile} and start the node.`;
 }
 
 /**
@@ -30,8 +34,8 @@ export function withRecoverySteps(thrown: unknown, directory: string, members: n
   if (!isHyperSyncError(thrown) || thrown.code !== codes.storageCorrupt) return thrown;
   const { message, details } = thrown;
   const restore = restoreSteps(directory, details['lengthFile']);
-  let hint = `If the cluster has other members: ${REPLACE_MEMBER} If this is its only member: ${restore}`;
+  let hint = `If the cluster has other members: ${replaceMember()} If this is its only member: ${restore}`;
   if (members === 1) hint = `This is the only member, so no peer has the data. ${restore}`;
-  else if (members !== null) hint = REPLACE_MEMBER;
+  else if (members !== null) hint = replaceMember();
   return new HyperSyncError(codes.storageCorrupt, message, { hint, details: { ...details, isLogLost: true } });
 }

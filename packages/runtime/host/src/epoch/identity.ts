@@ -160,10 +160,6 @@ export const isIdentityReport = record<IdentityReport>({
   isReady: optional(flag),
 });
 
-/** @internal What the operator of a node can do if too few members confirm a later epoch. */
-export const UNPROVEN_EPOCH_STEPS =
-  "If the others are down or out of its reach, bring them back. If hypersync members on a ready member shows that they have left, list only the present members in this node's peers setting, and restart it. If it reaches all present members and still does not catch up, stop it, copy its data directory, run hypersync wipe --force --forget-cluster, and start it with --join true";
-
 export const ALARM_KINDS = ['foreign-cluster', 'duplicate-member', 'unproven-epoch'] as const;
 
 /**

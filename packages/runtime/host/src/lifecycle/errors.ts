@@ -1,5 +1,6 @@
 /** @file The errors with which a node that is out of its cluster answers clients. */
 import { codes, HyperSyncError } from '@hypersync/base';
+import { steps } from '@hypersync/base/steps';
 import type { NodeId } from '@hypersync/interface';
 import type { Genesis } from '../epoch/epoch.ts';
 
@@ -23,25 +24,26 @@ export function exclusionError(self: NodeId, cause: 'refused' | 'removed' | 'sup
   if (cause === 'removed') return notMemberError(self, 'it was removed', true);
   return new HyperSyncError(
     codes.nodeNotRunning,
-    `Node "${self}" has stopped serving, because its cluster was founded under the names of an older one. That may be a single old host, so first run hypersync status on the members of both. Then stop the members of the cluster that you do not want, copy their data directories if you need their writes, run hypersync wipe --force --forget-cluster on each, and start them with --join true. If you keep this cluster, also delete the file "excluded" in this node's data directory, and restart it.`,
+    `Node "${self}" has stopped serving, because its cluster was founded under the names of an older one. That may be a single old host, so first run hypersync status on the members of both. Then stop the members of the cluster that you do not want, and copy their data directories if you need their writes. For each, ${steps().joinOther('NAME')}. If you keep this cluster, also delete the file "excluded" in this node's data directory, and restart it.`,
     { hint: 'Use another member meanwhile.' },
   );
 }
 
 function notMemberError(self: NodeId, reason: string, isPlanned: boolean): HyperSyncError {
   const message = `Node "${self}" is no longer a member of the cluster: ${reason}.`;
-  return new HyperSyncError(codes.nodeNotInCluster, message, isPlanned ? { details: { planned: true } } : {});
+  const hint = `Use another member. To make this node a member again, ${steps().admit}.`;
+  return new HyperSyncError(codes.nodeNotInCluster, message, { hint, details: isPlanned ? { planned: true } : {} });
 }
 
 const REJOINS = 'It keeps its files, and waits for the other members to readmit it.';
-const REPLACE =
-  'Stop it, and put its current data directory back if you have that. Otherwise copy the directory if you need writes that only it has, run hypersync wipe --force, and start the node with --join true.';
+const replaceData = (): string =>
+  `Stop it, and put its current data directory back if you have that. Otherwise copy the directory if you need writes that only it has. Then ${steps().rejoin()}.`;
 
 /** Returns the error for a node that came back to an epoch after losing its state. */
 export function stateLostError(self: NodeId, epoch: number, rejoins = false): HyperSyncError {
   const message = `Node "${self}" took part in epoch ${epoch} with a different data directory, or with a newer state of this one. Votes and log entries of that epoch are lost, so it cannot catch up safely.`;
   return new HyperSyncError(codes.storageCorrupt, message, {
-    hint: rejoins ? REJOINS : REPLACE,
+    hint: rejoins ? REJOINS : replaceData(),
     details: { node: self, epoch },
   });
 }

@@ -1,7 +1,8 @@
 /** @file Tells the operator and clients why a node or its peer does not take part, and what would change that. */
 import { codes, HyperSyncError } from '@hypersync/base';
+import { rebuildSteps, sentence, site, steps, unprovenEpochSteps } from '@hypersync/base/steps';
 import type { NodeId } from '@hypersync/interface';
-import { hasIdentity, UNPROVEN_EPOCH_STEPS, type IdentityAlarm, type RejoinRefusal } from '../epoch/identity.ts';
+import { hasIdentity, type IdentityAlarm, type RejoinRefusal } from '../epoch/identity.ts';
 import { commitsLocally, kindOf } from '../epoch-kinds/kind-of.ts';
 import type { Condition } from '../health/health.ts';
 import type { TransferProgress } from '../transfer/progress.ts';
@@ -30,18 +31,26 @@ import { peerOf, peersWhere, reportersOf } from './peer.ts';
 import { basePhase, votes, type Lifecycle, type Phase } from './state.ts';
 import { STEADY_MS } from './timeouts.ts';
 
-const REFUSALS: Readonly<Record<RejoinRefusal, string>> = {
-  'wrong-key':
-    'The members know it by another signing key. If another host has replaced it, stop it, and run hypersync wipe --force --forget-cluster. Otherwise put its key back, or run hypersync members replace with its name and its new public key on a member.',
-  duplicate: 'Another process runs under its name, so the members do not readmit it. Stop one of the two.',
-  'too-often': 'It has lost its data several times in a row, so the members readmit it once a minute. Check its disk.',
-};
+const COPY_FIRST = 'copy its data directory if you need writes that only it has';
 
-const JOIN_OTHER_CLUSTER =
-  'Its peers belong to another cluster. To join that one, stop it, copy its data directory if you need writes that only it has, run hypersync wipe --force --forget-cluster, and start it with --join true.';
+function explainRefusal(refusal: RejoinRefusal, self: NodeId): string {
+  switch (refusal) {
+    case 'wrong-key':
+      return `The members know it by another signing key. If another host has replaced it, ${steps().retire}. Otherwise ${steps().restoreKey(self)}.`;
+    case 'duplicate':
+      return 'Another process runs under its name, so the members do not readmit it. Stop one of the two.';
+    case 'too-often':
+      return 'It has lost its data several times in a row, so the members readmit it once a minute. Check its disk.';
+  }
+}
 
-const REBUILD =
-  'rebuild the cluster, which loses the writes that its backup lacks. Under quorum or a Byzantine mechanism, first run hypersync snapshot save FILE --local on each running member that has its data, and take the newest file. Otherwise take the latest backup. Check the file with hypersync snapshot verify FILE. Stop every member, copy any data directories and data keys that are left, and run hypersync wipe --force --forget-cluster on each. Start them, and run hypersync snapshot restore FILE --exact, and hypersync personal-data keys restore FILE --passphrase-file FILE if you have a key backup';
+const joinOtherCluster = (): string =>
+  `Its peers belong to another cluster. To join that one, ${COPY_FIRST}. Then ${steps().joinOther()}.`;
+
+function rebuild(node: Lifecycle): string {
+  const { descriptor, members } = knownClusterOf(node);
+  return rebuildSteps(descriptor.id, members.length);
+}
 
 /** Returns why a node that has an epoch serves no clients, or has been stopped; null if it serves. */
 export function refusalOf(node: Lifecycle, transfer: TransferProgress | null, phase: Phase): HyperSyncError | null {
@@ -99,13 +108,13 @@ export function explainWaiting(node: Lifecycle): string | null {
 }
 
 function explainReplaced({ setup, replacedIn }: Lifecycle): string {
-  return `Node "${setup.self}" was replaced: in epoch ${replacedIn}, a node with another signing key has its name. Stop this one, copy its data directory if you need writes that only it has, and run hypersync wipe --force --forget-cluster.`;
+  return `Node "${setup.self}" was replaced: in epoch ${replacedIn}, a node with another signing key has its name. To retire this one, ${COPY_FIRST}. Then ${steps().retire}.`;
 }
 
 function explainOldCopy(node: Lifecycle): string {
   const { setup, epoch, memory } = node;
   const problem = `Node "${setup.self}" runs on an old copy of its data directory: that ends in epoch ${epoch!.record.number}, but its cluster file names epoch ${memory.cluster!.epoch}.`;
-  if (meetsOnlyOtherCluster(node)) return `${problem} ${JOIN_OTHER_CLUSTER}`;
+  if (meetsOnlyOtherCluster(node)) return `${problem} ${joinOtherCluster()}`;
   return `${problem} It rejoins when it reaches the members that have that epoch (${othersOf(node).join(', ')}). If you have put every member back on purpose, stop them, delete their cluster files, and start them.`;
 }
 
@@ -122,20 +131,20 @@ function explainFounder(node: Lifecycle): string | null {
 function nextStep(node: Lifecycle): string {
   const { links } = node.facts;
   const refusal = links.map(({ id }) => peerOf(node, id).report?.refusal).find((one) => one != null);
-  if (refusal != null) return REFUSALS[refusal];
+  if (refusal != null) return explainRefusal(refusal, node.setup.self);
 
   const unproven = unprovenPeers(node);
   if (unproven.length > 0)
-    return `Some nodes (${unproven.join(', ')}) claim a later epoch, but too few of the members that it knows confirm that. ${UNPROVEN_EPOCH_STEPS}.`;
+    return `Some nodes (${unproven.join(', ')}) claim a later epoch, but too few of the members that it knows confirm that. ${unprovenEpochSteps()}.`;
   const [intact, connected] = [intactPeersOf(node), connectedOf(node)];
-  if (meetsOnlyOtherCluster(node)) return JOIN_OTHER_CLUSTER;
+  if (meetsOnlyOtherCluster(node)) return joinOtherCluster();
   const isRefused = links.some(({ problem }) => problem?.startsWith(codes.peerNotAMember) === true);
   if ((isRefused && connected.length === 0) || isRefusedByLaterEpoch(node))
-    return 'The members do not list it. Run hypersync members add on one of them, or stop it and run hypersync wipe --force --forget-cluster.';
+    return `The members do not list it. To make it a member, ${steps().admit}. To retire it, ${steps().retire}.`;
   if (intact.length > 0 && intact.every((id) => peerOf(node, id).report?.clusterId == null) && hasQuorum(node))
     return stepWithoutIdentity(node);
   if (awaitsAdmission(node) && !node.setup.identity!.rejoins)
-    return 'Rejoining is turned off. Start it with --rejoin true.';
+    return `Rejoining is turned off. ${sentence(steps().enable('rejoin'))}`;
   return quorumStep(node);
 }
 
@@ -158,21 +167,22 @@ function quorumStep(node: Lifecycle): string {
     return 'The other members are a quorum. If they do not admit it soon, run hypersync status on one of them.';
   const [others, connected] = [othersOf(node), connectedOf(node)];
   if (others.every((id) => connected.includes(id) && isWithoutData(peerOf(node, id).report?.standing)))
-    return `No member has its data. Put the data directories back, or ${REBUILD}.`;
+    return `No member has its data. Put the data directories back, or ${rebuild(node)}.`;
   const away = others.filter((id) => !connected.includes(id));
   const first =
     away.length === 0 ? 'If no data directory can be put back' : `Start ${away.join(', ')}. If that gives no quorum`;
   const last = lastResort(node);
   if (connected.length === 0)
-    return `No member has connected to it. If they run, check hypersync status on one of them. If that does not list this node, run hypersync members add there. Otherwise they may not reach its address, or another process may have its name. ${first}, ${last}.`;
+    return `No member has connected to it. If they run, check hypersync status on one of them. If that does not list this node, ${steps().admit}. Otherwise they may not reach its address, or another process may have its name. ${first}, ${last}.`;
   return `The members that have their data are no quorum without it. ${first}, ${last}.`;
 }
 
 function lastResort(node: Lifecycle): string {
   const { descriptor } = knownClusterOf(node);
-  if (commitsLocally(descriptor)) return `${removeAndAdd(node)}. If there is no such member, ${REBUILD}`;
-  if (!kindOf(descriptor).hasLog || descriptor.faults.model !== 'crash') return REBUILD;
-  return `stop a member that has its data, run hypersync recover --force-new-cluster there, and start it. This node then joins by itself. If there is no such member, ${REBUILD}`;
+  if (commitsLocally(descriptor)) return `${removeAndAdd(node)}. If there is no such member, ${rebuild(node)}`;
+  if (!kindOf(descriptor).hasLog || descriptor.faults.model !== 'crash') return rebuild(node);
+  const [survivor = 'NAME'] = intactPeersOf(node);
+  return `recover from a member that has its data: ${steps().recover(survivor)}. This node then joins by itself. If there is no such member, ${rebuild(node)}`;
 }
 
 /** Members that are no majority can start an epoch only without all the others, and so without this node too. */
@@ -181,11 +191,12 @@ function removeAndAdd(node: Lifecycle): string {
   const intact = intactPeersOf(node);
   const leaving = knownClusterOf(node).members.filter(({ id }) => !intact.includes(id));
   const { address = '', publicKey = '' } = leaving.find(({ id }) => id === self) ?? {};
-  const add = `hypersync members add ${self}=${address || 'HOST:PORT'}${publicKey === '' ? '' : ` --public-key ${publicKey}`}`;
+  const command = `hypersync members add ${self}=${address || 'HOST:PORT'}${publicKey === '' ? '' : ` --public-key ${publicKey}`}`;
+  const add = ['enrolled', 'pod'].includes(site().kind) ? `bring this node back: ${steps().admit}` : command;
   if (intact.length === 0)
     return `run hypersync members remove with --allow-weaker and the names of all members without data, on one that has its data, and then ${add}`;
   const names = leaving.map(({ id }) => id).join(' ');
-  return `run hypersync members remove ${names} --allow-weaker on a member that has its data, and then ${add}`;
+  return `run ${steps().hypersync(intact[0])} members remove ${names} --allow-weaker on a member that has its data, and then ${add}`;
 }
 
 /** Returns why a reachable member is not participating, or null if no reason is known. */

@@ -20,6 +20,8 @@ export interface RecoverOptions extends BootstrapOptions {
   readonly random?: Random;
   /** @internal */
   readonly members?: MemberChoice;
+  /** @internal Whether nobody maintains `peers`, as on a host from `init`, so that they express no choice. */
+  readonly hasStalePeers?: boolean;
   /** @internal Starts the new cluster with another mechanism. */
   readonly departure?: Departure | undefined;
 }

@@ -25,19 +25,21 @@ type Past = Pick<Genesis, 'epoch' | 'history'>;
  */
 export function recoveredMembers(
   past: Past,
-  options: BootstrapOptions,
+  options: BootstrapOptions & { readonly hasStalePeers?: boolean },
   choice: MemberChoice,
 ): readonly ClusterMember[] {
-  const { nodeId: self, peers } = options;
+  const { nodeId: self, peers, hasStalePeers = false } = options;
   const [recorded, configured] = [past.epoch.members, membersOf(options)];
-  const usesPeers = choice === 'peers' || (choice === 'last-epoch' && isEdited(past, self, idsOf(configured)));
-  const candidates = usesPeers ? configured : [...recorded, ...configured];
+  const usesPeers =
+    choice === 'peers' || (choice === 'last-epoch' && !hasStalePeers && isEdited(past, self, idsOf(configured)));
+  const candidates = usesPeers ? configured : [...recorded, ...(hasStalePeers ? [] : configured)];
   const chosen = typeof choice === 'string' ? idsOf(usesPeers ? configured : recorded) : choice;
   return [...new Set([self, ...chosen])].sort().map((id) => {
     const member = candidates.find((one) => one.id === id);
-    if (member === undefined) throw unknownMember(id, recorded);
+    if (member === undefined) throw unknownMember(id, recorded, hasStalePeers);
     const { address = '', hasMoved } = recorded.find((one) => one.id === id) ?? {};
     if (hasMoved === true) return { ...member, address, hasMoved };
+    if (hasStalePeers && !usesPeers && address !== '') return { ...member, address };
     return { ...member, address: peers.find((peer) => peer.id === id)?.address ?? address };
   });
 }
@@ -56,10 +58,12 @@ function isEdited(past: Past, self: NodeId, configured: readonly NodeId[]): bool
 
 const idsOf = (members: readonly { readonly id: NodeId }[]): readonly NodeId[] => members.map(({ id }) => id);
 
-function unknownMember(id: NodeId, recorded: readonly ClusterMember[]): HyperSyncError {
+function unknownMember(id: NodeId, recorded: readonly ClusterMember[], hasStalePeers: boolean): HyperSyncError {
   return new HyperSyncError(
     codes.invalidConfiguration,
-    `Node ${JSON.stringify(id)} is neither a member of the last epoch nor a configured peer. Nothing has changed.`,
-    { hint: `The last members were ${idsOf(recorded).join(', ')}. Add a new one to peers first.` },
+    `Node ${JSON.stringify(id)} is ${hasStalePeers ? 'not a member of the last epoch' : 'neither a member of the last epoch nor a configured peer'}. Nothing has changed.`,
+    {
+      hint: `The last members were ${idsOf(recorded).join(', ')}. Add a new one ${hasStalePeers ? 'after the recovery' : 'to peers first'}.`,
+    },
   );
 }

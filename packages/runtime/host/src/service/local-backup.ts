@@ -1,5 +1,6 @@
 /** @file Reads one member's own copy of the state, for a backup of a cluster that has no quorum. */
 import { codes, HyperSyncError } from '@hypersync/base';
+import { steps } from '@hypersync/base/steps';
 import type { SavedState } from '@hypersync/state';
 import { savedValuesOf, saveState } from '../mechanism-state/backup.ts';
 import type { EpochMember } from '../member/epoch-member.ts';
@@ -59,7 +60,7 @@ export async function untilLogApplied(node: Node): Promise<void> {
     throw new HyperSyncError(
       codes.unsupportedOperation,
       `Under "${id}", a member cannot tell by itself which writes in its log were acknowledged.`,
-      { hint: 'Stop a member that has its data, and run hypersync recover --force-new-cluster, which keeps them all.' },
+      { hint: `A recovery keeps them all. Choose a member that has its data, and ${steps().recover('NAME')}.` },
     );
   const { driver } = member;
   let isApplied = false;

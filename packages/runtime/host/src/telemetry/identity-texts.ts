@@ -1,14 +1,15 @@
-import { UNPROVEN_EPOCH_STEPS, type IdentityAlarm, type IdentityChange } from '../epoch/identity.ts';
+import { steps, unprovenEpochSteps } from '@hypersync/base/steps';
+import type { IdentityAlarm, IdentityChange } from '../epoch/identity.ts';
 import type { EventDescription } from './event-description.ts';
 
 export function describeAlarm({ kind, peer }: IdentityAlarm): string {
   switch (kind) {
     case 'foreign-cluster':
-      return `Node "${peer}" belongs to another cluster with the same names. Stop the members of the cluster that you do not want, copy their data directories if you need their writes, run hypersync wipe --force --forget-cluster on each, and start them with --join true`;
+      return `Node "${peer}" belongs to another cluster with the same names. Stop the members of the cluster that you do not want, and copy their data directories if you need their writes. For each, ${steps().joinOther('NAME')}`;
     case 'duplicate-member':
       return `Two processes run as node "${peer}". Stop the one that does not have the member's data`;
     case 'unproven-epoch':
-      return `Node "${peer}" claims that the cluster is in a later epoch, but too few of the members that this node knows confirm that. ${UNPROVEN_EPOCH_STEPS}`;
+      return `Node "${peer}" claims that the cluster is in a later epoch, but too few of the members that this node knows confirm that. ${unprovenEpochSteps()}`;
   }
 }
 

@@ -12,6 +12,7 @@ import {
   type ErrorCode,
   type JsonValue,
 } from '@hypersync/base';
+import { hintHere } from '@hypersync/base/steps';
 import type { Position, SessionToken } from '@hypersync/interface';
 import type {
   ClientWatchEvent,
@@ -219,7 +220,8 @@ export function rejectedOutcome(thrown: unknown): Outcome {
   const error = errorFrom(thrown);
   const isTransient = TRANSIENT_EXIT_CODES.includes(error.exitCode) && !isStoreRefusal(error);
   const { retryable = isTransient, reason, revision, quota } = error.details;
-  const { code, message, hint } = error;
+  const { code, message } = error;
+  const hint = hintHere(error);
   const details = {
     ...(hint !== describeError(code)?.hint && { hint }),
     ...(typeof reason === 'string' && { reason }),

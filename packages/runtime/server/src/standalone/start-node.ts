@@ -2,6 +2,7 @@ import type { Api, Selection } from '@hypersync/api';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { backgroundErrorHandler } from '@hypersync/base/background-errors';
 import { memoryBudget } from '@hypersync/base/memory-budget';
+import { steps } from '@hypersync/base/steps';
 import {
   createNode,
   featureVersionOf,
@@ -228,6 +229,6 @@ function warnOfLimitingPlugins(host: Host, node: Node, log: Log): void {
 
 function warnIfSmall(node: Node, log: Log): void {
   if (!node.isMember || node.ended !== null || node.epoch.members.length >= node.descriptor.faults.minNodes) return;
-  const advice = 'Add members with hypersync members add before using it in production.';
+  const advice = `Add members before using it in production: ${steps().addMember}.`;
   log.warn({ event: 'cluster.small' }, `The cluster is too small to tolerate a failure. ${advice}`);
 }
