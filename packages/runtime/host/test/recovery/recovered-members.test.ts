@@ -41,3 +41,9 @@ it('a member keeps its recorded key and weight, and its recorded address unless 
     { id: 'c', address: 'recorded-c', weight: 2, publicKey: 'key-c' },
   ]);
 });
+
+it('peers that nobody maintains give neither members nor addresses', () => {
+  const [past, options] = [pastOf('abc'), { ...optionsOf('bz'), hasStalePeers: true }];
+  expect(recoveredMembers(past, options, 'last-epoch')).toEqual(past.epoch.members);
+  expect(() => recoveredMembers(past, options, ['z'])).toThrow('not a member of the last epoch');
+});
