@@ -2,8 +2,14 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { codes, errorFrom, HyperSyncError, type Clock } from '@hypersync/base';
-import { certifiedClient, Refusals, type ClientToken, type Roster } from '@hypersync/network';
-import { describeRefusedCertificate, requireLoopbackHost, requireSameOrigin } from '@hypersync/network/server';
+import { Refusals, type ClientToken, type Roster } from '@hypersync/network';
+import {
+  judgeCertificate,
+  presentedOn,
+  requireLoopbackHost,
+  requireSameOrigin,
+  type CertificateCheck,
+} from '@hypersync/network/server';
 import {
   type ClientIdentity,
   type Role,
@@ -42,9 +48,17 @@ export class Authenticator {
   readonly #rate: RateLimit;
   readonly #roster: (() => Roster) | undefined;
   readonly #policy: DecisionPoint;
+  readonly #check: CertificateCheck | undefined;
   readonly refusals = new Refusals();
 
-  constructor(tokens: readonly ClientToken[] | null, clock: Clock, roster?: () => Roster, policy = DEFAULT_POLICY) {
+  constructor(
+    tokens: readonly ClientToken[] | null,
+    clock: Clock,
+    roster?: () => Roster,
+    policy = DEFAULT_POLICY,
+    check?: CertificateCheck,
+  ) {
+    this.#check = check;
     this.#policy = policy;
     this.#roster = roster;
     this.#tokens = tokens;
@@ -124,7 +138,7 @@ export class Authenticator {
     if (!hasCredential(request)) return LOCAL_CALLER;
     const { headers, socket } = request;
     const isCertified = headers.authorization === undefined && socket instanceof TLSSocket;
-    const certified = isCertified ? certifiedClient(socket, this.#revoked, this.#roster) : null;
+    const certified = isCertified ? judgeCertificate(socket, this.#revoked, this.#roster, this.#check).client : null;
     if (!this.#isPolicyInForce)
       return certified !== null && ROLES.indexOf(certified.role) >= ROLES.indexOf(role) ? certified : LOCAL_CALLER;
     if (certified === null) throw unverifiable(request);
@@ -138,10 +152,9 @@ export class Authenticator {
   ): ClientIdentity {
     try {
       const isCertified = authorization === undefined && socket instanceof TLSSocket;
-      const certified = isCertified ? certifiedClient(socket, tokens, this.#roster) : null;
-      const refusal = certified === null && isCertified ? describeRefusedCertificate(socket) : null;
-      if (refusal !== null) throw new HyperSyncError(codes.apiUnauthenticated, refusal);
-      return certified ?? identify(tokens, authorization);
+      const judged = isCertified ? judgeCertificate(socket, tokens, this.#roster, this.#check) : null;
+      if (judged?.refusal != null) throw new HyperSyncError(codes.apiUnauthenticated, judged.refusal);
+      return judged?.client ?? identify(tokens, authorization);
     } catch (error) {
       this.#rate.take(`guesses ${address}`, FAILED_AUTH_COST);
       throw error;
@@ -151,7 +164,7 @@ export class Authenticator {
 
 function hasCredential({ headers, socket }: RequestHead): boolean {
   if (headers.authorization !== undefined || headers[CREDENTIAL_HEADER] !== undefined) return true;
-  return socket instanceof TLSSocket && socket.getPeerX509Certificate() !== undefined;
+  return socket instanceof TLSSocket && presentedOn(socket) !== null;
 }
 
 /** Returns the error for a credential that an open API cannot verify. */

@@ -4,7 +4,7 @@ import { codes, HyperSyncError, systemClock, type Clock, type ErrorCode } from '
 import { Metrics, type AuditLog, type Host, type MetricsOptions, type Node } from '@hypersync/host';
 import type { Catalog } from '@hypersync/manifest';
 import type { ClientToken, Refusal, Roster } from '@hypersync/network';
-import { clientMemory, memoryMetrics, type ClientMemory } from '@hypersync/network/server';
+import { clientMemory, memoryMetrics, type CertificateCheck, type ClientMemory } from '@hypersync/network/server';
 import type { DecisionPoint } from '@hypersync/access';
 import type { Selection, ApiContext, PersonalDataSource } from './call.ts';
 import { Authenticator } from './auth.ts';
@@ -24,6 +24,8 @@ export interface ApiOptions {
   readonly tokens: readonly ClientToken[] | null;
   /** Returns the current members, so that a certificate that names one by a DNS name has the admin role. */
   readonly roster?: () => Roster;
+  /** @internal Decides which certificates are accepted after their handshake, also on open connections. */
+  readonly check?: CertificateCheck;
   /** Decides what each caller may do. By default, its role does. */
   readonly policy?: DecisionPoint;
   /** Required on non-loopback addresses. */
@@ -98,7 +100,7 @@ export async function openApi(options: ApiOptions): Promise<Api> {
     streams,
     memory,
   };
-  const authenticator = new Authenticator(tokens, clock, options.roster, options.policy);
+  const authenticator = new Authenticator(tokens, clock, options.roster, options.policy, options.check);
   const server = createServer({
     context,
     authenticator,

@@ -4,7 +4,7 @@ import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
 import { returnBuffer } from '@hypersync/base/buffer-memory';
 import { PATIENCE, ReadinessWatchdog, type Unreadiness } from '@hypersync/host';
 import { ConnectionLimiter, trustAnchors } from '@hypersync/network';
-import { ANONYMOUS, noMemoryFor, paceConnections, sliceWrites } from '@hypersync/network/server';
+import { ANONYMOUS, NO_RESUMPTION, noMemoryFor, paceConnections, sliceWrites } from '@hypersync/network/server';
 import { addPages } from '@hypersync/web';
 import { createHttpServer } from '@hypersync/http-server';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
@@ -14,6 +14,7 @@ import { checkBodyLength, readBody } from './request-body.ts';
 import { RequestValidator } from './contract/request-validator.ts';
 import { errorsOf, permissionsOf, restParameterOf, type Operation } from './contract/operation.ts';
 import { OPERATIONS, type OperationId } from './contract/operations/index.ts';
+import { CertifiedConnections } from './certified-connections.ts';
 import { CREDENTIAL_HEADER, type Authenticator } from './auth.ts';
 import { guard } from './guards.ts';
 import { IdempotencyCache, requestOf } from './idempotency.ts';
@@ -64,7 +65,13 @@ const HEADERS = {
 } as const;
 
 export function secureContext({ ca, certificate: cert, key }: TlsPem): SecureContextOptions {
-  return { cert, key, minVersion: 'TLSv1.3', ...(ca === undefined ? {} : { ca: trustAnchors(ca) }) };
+  return {
+    cert,
+    key,
+    minVersion: 'TLSv1.3',
+    secureOptions: NO_RESUMPTION,
+    ...(ca === undefined ? {} : { ca: trustAnchors(ca) }),
+  };
 }
 
 function tlsOptionsOf(tls: TlsPem): TlsOptions {
@@ -170,6 +177,7 @@ class Pipeline {
   readonly #authenticator: Authenticator;
   readonly #watchdog: ReadinessWatchdog;
   readonly #waitingWatchdog: ReadinessWatchdog;
+  readonly #connections = new CertifiedConnections();
   readonly #idempotency = new IdempotencyCache();
   readonly #callers = new WeakMap<FastifyRequest, Pick<Call, 'caller' | 'guard' | 'held' | 'memory'>>();
 
@@ -187,6 +195,7 @@ class Pipeline {
   admit(request: FastifyRequest, reply: FastifyReply, operation: Operation): Call['caller'] {
     const { headers, ip, socket } = request;
     const caller = this.#authenticator.admit({ headers, address: ip, socket }, operation.highestRole ?? operation.role);
+    this.#connections.watch(socket);
     const access = this.#authenticator.guardOf(caller, ip);
     const needed = operation.anyKeyAction === true ? access.anyKeyAccess() : permissionsOf(operation);
     const admitted = { caller, guard: access, held: [...needed] };
@@ -214,7 +223,7 @@ class Pipeline {
   }
 
   async answer(request: FastifyRequest, id: OperationId, operation: Operation, handler: Handler): Promise<unknown> {
-    const { headers, body } = request;
+    const { headers, body, socket } = request;
     const admitted = this.#callers.get(request)!;
     const { caller } = admitted;
     const parameters = parametersOf(request, operation);
@@ -236,11 +245,18 @@ class Pipeline {
     };
     if (this.#early.has(request) && needsNode(operation) && this.#context.nodeOrNull() === null)
       throw new HyperSyncError(codes.nodeNotReady, 'The node is starting.');
-    // The policy may have changed while the body arrived.
+    // The policy and the certificate's standing may have changed while the body arrived.
+    this.#connections.requireAccepted(socket);
     if (body !== undefined || this.#early.has(request)) admitted.guard.require(admitted.held);
     if (idempotencyKey !== null) this.#idempotency.register(caller, idempotencyKey, requestOf(call));
     guard(operation, call, this.#context);
-    const perform = (): Promise<unknown> => handler(call, this.#context).then((answer) => monitored(answer, call));
+    const perform = async (): Promise<unknown> => {
+      const result = await handler(call, this.#context);
+      this.#connections.monitor(socket, result);
+      // A long poll would return what was written after the refusal.
+      if (operation.method === 'GET') this.#connections.requireAccepted(socket);
+      return monitored(result, call);
+    };
     const watchdog = 'timeoutMs' in parameters ? this.#waitingWatchdog : this.#watchdog;
     const isCached = idempotencyKey !== null && operation.idempotent !== 'cluster';
     // The cache must get the real outcome, also of a call that the watchdog gives up.

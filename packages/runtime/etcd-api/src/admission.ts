@@ -10,6 +10,7 @@ import {
   guardOf,
   Intake,
   Lanes,
+  onCertificateRefused,
   overheadOf,
   responsePool,
 } from '@hypersync/network/server';
@@ -88,6 +89,7 @@ export function authenticated(
   const depsFor = (client: ClientIdentity, socket: Socket): ExchangeDeps => {
     const last = known.get(socket);
     if (last?.client.name === client.name && last.client.role === client.role) return last;
+    if (last === undefined) onCertificateRefused(socket, (objection) => calls.endRefused(socket, objection));
     const deps: ExchangeDeps = {
       account: accounts.of(client.name),
       watchQuota: () => watchAccounts.of(client.name).quota,
@@ -123,7 +125,7 @@ export function authenticated(
       const isStillValid = (): boolean => access.isStillValid(client, token, socket);
       try {
         exchange.open(tenure, overhead);
-        calls.add({ exchange, isStillValid, isLasting, patience });
+        calls.add({ exchange, hasToken: token !== '', isStillValid, isLasting, patience });
         handler(exchange);
       } catch (thrown) {
         exchange.fail(thrown);

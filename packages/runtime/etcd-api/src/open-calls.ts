@@ -1,6 +1,8 @@
+import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Outage, type Node, type Patience } from '@hypersync/host';
 import { PendingCalls } from '@hypersync/network';
+import type { Objection } from '@hypersync/network/server';
 import { etcdError } from './errors.ts';
 import type { Exchange } from './exchange.ts';
 
@@ -18,6 +20,7 @@ const DRAIN_POLL_MS = 10;
 
 interface OpenCall {
   readonly exchange: Exchange;
+  readonly hasToken: boolean;
   /** Whether the client's credentials still give it the same name and role. */
   readonly isStillValid: () => boolean;
   /** Whether the call may stay open for as long as the client likes. */
@@ -31,6 +34,7 @@ export class OpenCalls {
   #lastId = 0;
   readonly #timer: NodeJS.Timeout;
   readonly #outage = new Outage();
+  readonly #refused = new Map<Socket, Objection>();
   #isClosing = false;
 
   constructor(node: Pick<Node, 'unreadiness'>) {
@@ -57,6 +61,22 @@ export class OpenCalls {
   endRevoked(): void {
     for (const { exchange, isStillValid } of this.#each())
       if (!isStillValid()) exchange.fail(etcdError('invalidToken'));
+  }
+
+  /**
+   * Ends the calls that rely on a connection's certificate. If that is only outdated, short calls finish, and clients
+   * resume the others on a new connection. One pass serves all connections that are refused together.
+   */
+  endRefused(socket: Socket, objection: Objection): void {
+    if (this.#refused.set(socket, objection).size > 1) return;
+    queueMicrotask(() => {
+      for (const { exchange, hasToken, isLasting } of this.#each()) {
+        const kind = hasToken ? undefined : this.#refused.get(exchange.call.connection.socket)?.kind;
+        if (kind === 'revoked') exchange.fail(etcdError('invalidToken'));
+        else if (kind === 'outdated' && isLasting) exchange.fail(etcdError('stopped'));
+      }
+      this.#refused.clear();
+    });
   }
 
   /** Ends and refuses lasting calls, and waits at most `drainMs` for the others, which are still served. */

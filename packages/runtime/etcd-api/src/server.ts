@@ -5,7 +5,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import type { AuditLog, Node } from '@hypersync/host';
 import { Refusals, tlsOptions } from '@hypersync/network';
 import type { ClientService, ClientServiceOptions, Credentials } from '@hypersync/network';
-import { ClientAuthenticator, clientMemory } from '@hypersync/network/server';
+import { ClientAuthenticator, clientMemory, NO_RESUMPTION } from '@hypersync/network/server';
 import { anonymous, authenticated } from './admission.ts';
 import { AUTHENTICATE, authenticateMethod } from './authenticate.ts';
 import { Backend } from './backend.ts';
@@ -66,7 +66,7 @@ function etcdTlsOptions(credentials: Credentials): SecureContextOptions {
     ...tlsOptions(credentials),
     minVersion: 'TLSv1.2',
     ciphers: 'ECDHE+AESGCM:ECDHE+CHACHA20',
-    secureOptions: constants.SSL_OP_NO_RENEGOTIATION,
+    secureOptions: constants.SSL_OP_NO_RENEGOTIATION | NO_RESUMPTION,
   };
 }
 
@@ -89,7 +89,7 @@ export async function openEtcdApi(options: EtcdApiOptions): Promise<EtcdApi> {
       'No TLS credentials were given, and plaintext was not enabled with `insecure`.',
     );
   const tls = credentials === undefined ? null : etcdTlsOptions(credentials);
-  const access = new ClientAuthenticator(options.tokens, options.roster);
+  const access = new ClientAuthenticator(options.tokens, options.roster, options.check);
   const refusals = new Refusals();
   const calls = new OpenCalls(node);
   const backend = new Backend(node, clusterName, audit, options.termFile);

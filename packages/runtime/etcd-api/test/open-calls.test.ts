@@ -12,7 +12,7 @@ it.for([
   const fail = vi.fn();
   const exchange = { fail, call: { header: () => 'true', onClose: () => {} } } as unknown as Exchange;
   const calls = new OpenCalls({ unreadiness: { kind, message: '' } });
-  calls.add({ exchange, isLasting: true, isStillValid: () => true, patience: { stalled: 0 } });
+  calls.add({ exchange, hasToken: false, isLasting: true, isStillValid: () => true, patience: { stalled: 0 } });
   vi.advanceTimersByTime(4000);
   expect(fail).toHaveBeenNthCalledWith(1, etcdError(error));
 });

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { systemRandom, type HyperSyncError, type Random } from '@hypersync/base';
 import type { PluginLimits } from '@hypersync/sandbox';
 import { openTransport, type Credentials, type DiscoverySource, type GrpcTransport } from '@hypersync/network';
+import { CertificateCheck } from '@hypersync/network/server';
 import { KeyValue, type StateMachine } from '@hypersync/state';
 import { auditScrub } from './audit/scrub-audit.ts';
 import { openClusterFile } from './datadir/cluster-file.ts';
@@ -18,6 +19,7 @@ import { withGovernance } from './governance/requests.ts';
 import type { IdentitySettings } from './lifecycle/settings.ts';
 import type { NodeDeps } from './runner/deps.ts';
 import { admission, membersOf, signingKeyOf, type BootstrapOptions } from './node/bootstrap.ts';
+import { clusterKeysOf, followClusterKeys } from './node/cluster-keys.ts';
 import { Node } from './node/node.ts';
 import { defaultFeatureVersion, requireFeatureSupport } from './node/plugin-support.ts';
 import type { Host } from './plugins/host.ts';
@@ -84,6 +86,8 @@ export interface CreateNodeOptions extends BootstrapOptions {
   readonly holdsLock?: boolean;
   /** Credentials for mutual TLS. `null` disables TLS, which is allowed only on loopback. */
   readonly credentials: Credentials | null;
+  /** @internal The check that the peer port shares with other listeners. The node tells it of each epoch. */
+  readonly check?: CertificateCheck;
   /** A name shared by all members, which keeps nodes of other clusters out. @default 'hypersync' */
   readonly clusterName?: string;
   /** Bound on the error of this machine's wall clock, in ms. @default 100 */
@@ -131,7 +135,7 @@ export interface NewNode {
    */
   recover(): Promise<Epoch>;
   /**
-   * Replaces the TLS credentials of a started node. Open connections are not affected.
+   * Replaces the TLS credentials of a started node. A link ends only if its peer has no certificate from the new CAs.
    *
    * @throws HS-2202 if the credentials are unusable; the old ones then stay in use.
    */
@@ -205,7 +209,7 @@ async function start(
   machine: StateMachine,
   { release, onTransport }: StartHooks,
 ): Promise<Node> {
-  const { host, nodeId: self, random = systemRandom } = options;
+  const { host, nodeId: self, random = systemRandom, check = new CertificateCheck() } = options;
   const signingKey = signingKeyOf(options);
   const addresses = new Map(options.peers.map(({ id, address }) => [id, address]));
   const realms = realmSource(host.parts, options.limits ?? {}, 'per-node');
@@ -243,7 +247,7 @@ async function start(
       release: (reason) => realms.end(reason).finally(release),
       addressOf: (id) => addresses.get(id) ?? null,
       configuredPeers: [...addresses.keys()],
-      network: networkOf(options, (event) => node.emit(event), onTransport),
+      network: networkOf({ ...options, check }, (event) => node.emit(event), onTransport),
       keys: (members) => keyRingFrom(self, signingKey, members),
       machine,
       time: timeWithin(options.clockErrorMs ?? 100),
@@ -257,6 +261,9 @@ async function start(
     new EventStream(options.eventBuffer ?? 10_000),
     new ChangeNotifier(),
   );
+  // Until a blank node enters an epoch, the members in its configuration count.
+  check.setCluster(clusterKeysOf(first));
+  followClusterKeys(node, check);
   try {
     await node.start();
     return node;
@@ -276,7 +283,7 @@ function isRunning(node: Node, plugin: AdmittedPlugin): boolean {
 }
 
 function networkOf(
-  options: CreateNodeOptions,
+  options: CreateNodeOptions & { readonly check: CertificateCheck },
   emit: (event: NodeEvent) => void,
   onTransport: (transport: GrpcTransport) => void,
 ): NodeDeps['network'] {
@@ -289,6 +296,7 @@ function networkOf(
       ...(options.advertisedAddress === undefined ? {} : { advertisedAddress: options.advertisedAddress }),
       cluster: options.clusterName ?? 'hypersync',
       handlers,
+      check: options.check,
       ...(source === undefined ? {} : { discovery: { source, failed } }),
       ...(credentials === null ? { insecure: true } : { credentials }),
       ...(heartbeatIntervalMs === undefined ? {} : { heartbeatInterval: heartbeatIntervalMs }),

@@ -57,6 +57,8 @@ export { followDefaults } from './service/follow-defaults.ts';
 export { setupOf } from './node/report.ts';
 export type { SettingInForce } from './epoch/settings.ts';
 export { migrateFor } from './service/migrate-for.ts';
+/** @internal */
+export { followClusterKeys, loadClusterKeys } from './node/cluster-keys.ts';
 export { reportRefusals } from './telemetry/refusal-reports.ts';
 export { readTraceSettings } from './telemetry/otel-environment.ts';
 export { Traces } from './telemetry/traces.ts';

@@ -14,6 +14,7 @@ import {
   type Refusal,
   type Roster,
 } from '@hypersync/network';
+import type { CertificateCheck } from '@hypersync/network/server';
 
 /** How a node is served. A listener that is null stays closed. */
 export interface ServerConfiguration {
@@ -26,6 +27,7 @@ export interface ServerConfiguration {
   readonly access: {
     readonly credentials: Credentials | null;
     readonly tokens: readonly ClientToken[] | null;
+    readonly check: CertificateCheck;
   };
   readonly policy: DecisionPoint;
   readonly audit: AuditLog | null;
@@ -114,6 +116,7 @@ async function openRestApi(configuration: ServerConfiguration, log: Log): Promis
     tokens: isGuarded ? (access.tokens ?? []) : null,
     policy,
     roster,
+    check: access.check,
     logger: log,
     ...(credentials !== null && (isGuarded ? { tls: credentials } : { optionalTls: credentials })),
     ...(audit !== null && { audit }),
@@ -152,12 +155,12 @@ async function openEtcd(node: Node, configuration: ServerConfiguration, log: Log
   return etcd;
 }
 
-type GrpcOptions = Pick<EtcdApiOptions, 'tokens' | 'policy' | 'roster' | 'credentials' | 'insecure'>;
+type GrpcOptions = Pick<EtcdApiOptions, 'tokens' | 'policy' | 'roster' | 'check' | 'credentials' | 'insecure'>;
 
 /** Returns the options with which the client port and the etcd API accept the same callers. */
 function grpcOptions({ access, policy, roster }: ServerConfiguration): GrpcOptions {
-  const { credentials, tokens } = access;
-  return { tokens, policy, roster, ...(credentials === null ? { insecure: true } : { credentials }) };
+  const { credentials, tokens, check } = access;
+  return { tokens, policy, roster, check, ...(credentials === null ? { insecure: true } : { credentials }) };
 }
 
 async function skipIfPortIsTaken<T>(opening: Promise<T>, setting: string, log: Log): Promise<T | null> {

@@ -165,16 +165,20 @@ it('reports the CA of an issuer half a year before it expires', async () => {
   expect(access.problems).toEqual([{ kind: 'certificate-expiring', message: expect.stringContaining('--new-ca') }]);
 });
 
-it("keeps the cluster's revocations after the file's entries, through a reload", async () => {
+it("lets no line of the file override the cluster's revocations", async () => {
   const { access, api, settle } = start();
-  access.revoke([{ name: 'gone', sha256: 'a'.repeat(64), expires: 0 }]);
-  updateSecret({ tokens: tokenLine('new') });
+  access.check.setCluster({
+    revoked: new Set([sha256Hex(toUtf8('eye'))]),
+    members: new Map(),
+    hasBeenMember: () => false,
+  });
+  updateSecret({ tokens: tokenLine('new') + tokenLine('eye') });
   await settle();
   const names = api.changeTokens.mock.calls.map(([tokens]) =>
     tokens.map(({ name, role }: ClientToken) => `${role} ${name}`),
   );
   expect(names).toEqual([
-    ['write shop', 'write eye', 'none gone'],
-    ['write new', 'none gone'],
+    ['write shop', 'none eye'],
+    ['write new', 'none eye'],
   ]);
 });

@@ -1,6 +1,6 @@
 import type { ServerHttp2Session } from 'node:http2';
 import type { Socket } from 'node:net';
-import { WINDOW } from '@hypersync/network/server';
+import { closeAfterResponse, onCertificateRefused, WINDOW } from '@hypersync/network/server';
 import type { Connection } from '../call.ts';
 
 /** A smaller piece of input does not hold up a client's ping. */
@@ -43,6 +43,7 @@ export class ClientConnection implements Connection {
     this.socket = socket;
     this.#deps = deps;
     this.#awaitAuthentication();
+    onCertificateRefused(socket, () => (this.isHttp2 ? this.goAway() : closeAfterResponse(socket)));
     socket.on('error', () => {}); // 'close' follows.
     socket.once('close', () => {
       clearTimeout(this.#idleTimer);

@@ -122,12 +122,17 @@ export async function durableStorage(
  * @throws HS-2051 or HS-2025, as {@link durableStorage} does.
  */
 export async function readStoredEpoch(directory: string, self: NodeId): Promise<Epoch | null> {
+  return (await readStoredGenesis(directory, self))?.epoch ?? null;
+}
+
+/** @internal Like {@link readStoredEpoch}, but returns the whole genesis. */
+export async function readStoredGenesis(directory: string, self: NodeId): Promise<Genesis | null> {
   const epochs = join(directory, 'epochs');
   if (!existsSync(epochs)) return null;
   await OwnerFile.open(join(directory, 'node'), self);
   for (const number of (await numbersIn(epochs)).reverse()) {
     const entry = await new EpochFolder(join(epochs, String(number)), number).readEntry();
-    if (entry !== null) return entry.genesis.epoch;
+    if (entry !== null) return entry.genesis;
   }
   return null;
 }

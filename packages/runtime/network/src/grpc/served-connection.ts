@@ -2,6 +2,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { EventEmitter } from 'node:events';
 import type { Http2Session, IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
+import { onCertificateRefused } from '../tls/certificate-check.ts';
 import { WINDOW } from './dialer.ts';
 
 /** Maximum size of everything that a client sends in a call that needs no authentication, in bytes. */
@@ -53,6 +54,7 @@ export class ServedConnection {
     this.socket = socket;
     this.#timeoutMs = timeoutMs;
     this.#startIdleTimer();
+    onCertificateRefused(socket, () => (this.#session === null ? socket.destroy() : this.#session.close()));
     // The timer would keep a closed connection in memory.
     socket.once('close', () => clearTimeout(this.#timer));
   }

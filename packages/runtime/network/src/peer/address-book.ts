@@ -71,6 +71,11 @@ export class AddressBook {
     throw new HyperSyncError(codes.discoveryFailed, `No address is known yet for node "${id}".`);
   }
 
+  /** Returns where a member most likely listens, without counting an attempt; empty if nothing is known. */
+  bestAddress({ id, address }: PeerAddress): string {
+    return this.#named.get(id) ?? this.#likely(id, address)[0] ?? address;
+  }
+
   /**
    * Candidates in order of preference: the confirmed address, the configured one, those named after the member, or
    * all addresses not confirmed for another member.

@@ -1,10 +1,22 @@
 import type { Socket } from 'node:net';
-import { TLSSocket, type SecureContextOptions } from 'node:tls';
+import { TLSSocket, type PeerCertificate, type SecureContextOptions } from 'node:tls';
 import { status } from '@grpc/grpc-js';
-import { codes, HyperSyncError, LIMITS, systemRandom, toHex, type ErrorCode, type Random } from '@hypersync/base';
+import {
+  codes,
+  HyperSyncError,
+  isHyperSyncError,
+  LIMITS,
+  systemRandom,
+  toHex,
+  type ErrorCode,
+  type Random,
+} from '@hypersync/base';
 import { memoryBudget } from '@hypersync/base/memory-budget';
 import { SUSPECT_PHI, type Lane, type NodeId } from '@hypersync/interface';
 import { ChunkExchange } from '../chunks/chunk-exchange.ts';
+import { CertificateCheck } from '../tls/certificate-check.ts';
+import { parsePresented, presentedOn, type Presented } from '../tls/presented.ts';
+import { LinkCertificates } from './link-certificates.ts';
 import { memberTlsOptions, type Credentials } from '../tls/credentials.ts';
 import { discover, type Discovery, type DiscoverySource } from '../discovery/discovery.ts';
 import type { DiscoveredPeer } from '../discovery/source.ts';
@@ -38,6 +50,8 @@ export interface TransportOptions {
    * Use plaintext instead of `credentials`. Peers are then not authenticated, so only loopback addresses are allowed.
    */
   readonly insecure?: true;
+  /** @internal Decides which certificates are accepted after their handshake, also on open connections. */
+  readonly check?: CertificateCheck;
   /** Cluster identity, such as the genesis digest. Peers with a different one are rejected. */
   readonly cluster: string;
   readonly handlers: TransportHandlers;
@@ -78,7 +92,7 @@ export interface GrpcTransport extends Transport {
   /** The bound `host:port`. */
   readonly address: string;
   /**
-   * Replaces the credentials for new connections. Open connections are kept.
+   * Replaces the credentials for new connections. A link ends only if its peer has no certificate from the new CAs.
    * @throws HS-2202 for invalid credentials; the old ones stay in use.
    */
   reload(credentials: Credentials): void;
@@ -87,6 +101,8 @@ export interface GrpcTransport extends Transport {
 }
 
 const METHOD = '/hypersync.network.v1.Peers/Exchange';
+/** No node serves this method. Calling it shows a peer's certificate, and has no effect on that peer. */
+const HANDSHAKE_ONLY = '/hypersync.network.v1.Peers/Handshake';
 /** Maximum size of an encoded frame: the payload plus framing overhead. */
 const FRAME_BYTES = FRAME_PAYLOAD + 1024;
 /** Failure detector checks per heartbeat interval. */
@@ -124,6 +140,8 @@ class MemberTransport implements GrpcTransport {
   readonly #addressBook: AddressBook;
   readonly #ownAddress: string;
   readonly #identities: PeerIdentities;
+  readonly #check: CertificateCheck;
+  readonly #certificates: LinkCertificates;
   readonly #progress: ProgressMonitor;
   #discovery: Discovery | null = null;
   #tls: SecureContextOptions | null = null;
@@ -161,6 +179,14 @@ class MemberTransport implements GrpcTransport {
     };
     this.#progress = new ProgressMonitor(self, this.#links, this.#context);
     this.#addressBook = new AddressBook(random);
+    this.#check = options.check ?? new CertificateCheck();
+    this.#certificates = new LinkCertificates(this.#check, {
+      now: () => time.monotonic() / 1000,
+      isDeparting: (id) => this.#epoch !== undefined && this.#links.get(id)?.peer.listedIn === undefined,
+      fetchCurrent: (id) => this.#fetchCertificate(id),
+      hangUp: (id, { reason }) =>
+        this.#links.get(id)?.hangUp(`${codes.peerIdentityMismatch}: the certificate of node "${id}" ${reason}`),
+    });
   }
 
   async listen(address: string): Promise<void> {
@@ -200,6 +226,7 @@ class MemberTransport implements GrpcTransport {
     for (const [id, link] of this.#links) {
       if (wanted.has(id)) continue;
       this.#links.delete(id);
+      this.#certificates.forget(id);
       void link.end();
       link.hangUp('the peer is no longer a member');
     }
@@ -232,6 +259,7 @@ class MemberTransport implements GrpcTransport {
     this.#tls = memberTlsOptions(this.self, credentials, this.#ownAddress);
     this.#identities.setOwnCertificate(credentials.certificate);
     this.#listener?.reload(this.#tls);
+    this.#check.setCredentials(credentials);
   }
 
   async close({ drainMs = 1000 }: { readonly drainMs?: number } = {}): Promise<void> {
@@ -271,10 +299,18 @@ class MemberTransport implements GrpcTransport {
         ...(peer.announcesMove === true && { 'hypersync-moved': 'true' }),
       },
       mismatch: (certificate) => {
+        const presented = parsePresented(certificate);
+        const objection = this.#check.objectionTo(presented);
+        if (objection !== null)
+          return new HyperSyncError(
+            codes.peerIdentityMismatch,
+            `HS-2206: the certificate at ${address} ${objection.reason}`,
+          );
         const { id: named, description } = this.#identities.identify(certificate);
         if (named !== null) this.#addressBook.confirm(named, address);
         if (named === id) {
           this.#identities.record(id, purpose, certificate);
+          if (purpose !== 'knock') this.#certificates.record(id, purpose, presented);
           return;
         }
         return new HyperSyncError(
@@ -288,18 +324,50 @@ class MemberTransport implements GrpcTransport {
     return dialled;
   };
 
+  async #fetchCertificate(id: NodeId): Promise<Presented | null> {
+    const state = this.#links.get(id)?.state;
+    if (state?.connected !== true) return null;
+    let current: Presented | null = null;
+    const mismatch = (certificate: PeerCertificate): undefined => {
+      const presented = parsePresented(certificate);
+      if (this.#identities.identify(certificate).id === id && this.#check.objectionTo(presented) === null)
+        current = presented;
+    };
+    try {
+      const address = this.#addressBook.bestAddress(state);
+      const { stream, close } = dial({
+        address,
+        tls: this.#tls,
+        path: HANDSHAKE_ONLY,
+        frameBytes: FRAME_BYTES,
+        metadata: {},
+        mismatch,
+      });
+      using _ = setTimeout(close, this.#limits.handshakeMs);
+      await new Promise((resolve) => stream.resume().once('status', resolve));
+      close();
+    } catch (thrown) {
+      // A peer that dials this node need not have a known address.
+      if (!isHyperSyncError(thrown)) throw thrown;
+    }
+    return current;
+  }
+
   /**
    * Authenticates an incoming call. The certificate identifies the caller, and the call's metadata must agree with it.
    */
   #accept(call: Call, socket: Socket): boolean {
     const header = (key: string): string => String(call.metadata.get(`hypersync-${key}`)[0] ?? '');
     const [from, lane] = [header('from'), header('lane')];
-    const certificate = socket instanceof TLSSocket ? socket.getPeerCertificate() : null;
+    const presented = socket instanceof TLSSocket ? presentedOn(socket) : null;
+    const certificate = socket instanceof TLSSocket ? (presented?.names ?? {}) : null;
+    const objection = presented && this.#check.objectionTo(presented);
     const named =
       certificate === null ? { id: from, description: describeNode(from) } : this.#identities.identify(certificate);
     const refuse = (code: ErrorCode, message: string): false => {
       this.#refusals.add(code, message, socket.remoteAddress);
-      this.#links.get(named.id ?? '')?.refuse(`${code}: ${message}`);
+      // The link may belong to a new holder of the name.
+      if (objection === null) this.#links.get(named.id ?? '')?.refuse(`${code}: ${message}`);
       call.emit('error', { code: status.PERMISSION_DENIED, details: `${code}: ${message}` });
       return false;
     };
@@ -314,6 +382,12 @@ class MemberTransport implements GrpcTransport {
       );
     if (header('cluster') !== this.#cluster)
       return refuse(codes.clusterMismatch, `nodes "${this.self}" and "${from}" belong to different clusters`);
+    if (objection?.kind === 'outdated')
+      return refuse(codes.peerIdentityMismatch, `the certificate of node "${from}" ${objection.reason}`);
+    if (objection !== null) {
+      const nonMember = describeNonMember(this.self, from, this.#epoch, this.#clusterId);
+      return refuse(codes.peerNotAMember, `${nonMember}: its certificate ${objection.reason}`);
+    }
     const address = listenerOf(header('address'), socket.remoteAddress);
     const isConnected = lane === 'knock' && this.#links.get(from)?.state.connected === true;
     if (named.id === from && (isConnected || !this.#links.has(from)))
@@ -340,6 +414,7 @@ class MemberTransport implements GrpcTransport {
       );
     if (lane !== 'control' && lane !== 'bulk') return refuse(codes.protocolViolation, `lane "${lane}" does not exist`);
     if (certificate !== null) this.#identities.record(from, lane, certificate);
+    if (presented !== null) this.#certificates.record(from, lane, presented);
     link.accept(lane, call, () => socket.destroy());
     return true;
   }
@@ -355,6 +430,7 @@ class MemberTransport implements GrpcTransport {
       link.checkSuspicion();
     }
     this.#context.chunks.check();
+    this.#certificates.review();
     this.#ticks++;
     this.#cancelTick = time.wake(this.#nextTickAt, () => this.#tick());
   }

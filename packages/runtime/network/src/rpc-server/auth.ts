@@ -1,10 +1,11 @@
-import { hash, timingSafeEqual, X509Certificate } from 'node:crypto';
+import { hash, timingSafeEqual } from 'node:crypto';
 import type { Socket } from 'node:net';
-import { TLSSocket, type PeerCertificate } from 'node:tls';
-import { codes, HyperSyncError, sha256Hex } from '@hypersync/base';
-import { clientOf, nodeOf } from '../tls/identity.ts';
+import { TLSSocket } from 'node:tls';
+import { codes, HyperSyncError } from '@hypersync/base';
+import type { CertificateCheck } from '../tls/certificate-check.ts';
+import { presentedOn } from '../tls/presented.ts';
 import type { ClientIdentity, Role } from '@hypersync/access';
-import { identifyMember, type CertificateNames, type Roster } from '../tls/member-identity.ts';
+import { identifyMember, type Roster } from '../tls/member-identity.ts';
 import { describeRefusedCertificate } from '../tls/refused-certificate.ts';
 
 /**
@@ -31,8 +32,10 @@ export class ClientAuthenticator {
   /** May be replaced at any time. An empty list, unlike null, means that every token has been revoked. */
   tokens: readonly ClientToken[] | null;
   readonly #roster: (() => Roster) | undefined;
+  readonly #check: CertificateCheck | undefined;
 
-  constructor(tokens: readonly ClientToken[] | null, roster?: () => Roster) {
+  constructor(tokens: readonly ClientToken[] | null, roster?: () => Roster, check?: CertificateCheck) {
+    this.#check = check;
     this.tokens = tokens;
     this.#roster = roster;
   }
@@ -51,18 +54,16 @@ export class ClientAuthenticator {
       if (this.tokens === null) return { name: 'this machine', role: 'admin' };
       throw new HyperSyncError(codes.clientUnauthenticated, 'A token is required.');
     }
-    const identity = certifiedClient(socket, this.tokens ?? [], this.#roster);
-    if (identity === null)
-      throw new HyperSyncError(
-        codes.clientUnauthenticated,
-        describeRefusedCertificate(socket) ?? 'A token or a client certificate is required.',
-      );
-    return identity;
+    const { client, refusal } = judgeCertificate(socket, this.tokens ?? [], this.#roster, this.#check);
+    if (client !== null) return client;
+    throw new HyperSyncError(codes.clientUnauthenticated, refusal ?? 'A token or a client certificate is required.');
   }
 
   /** Returns the name of the client that a connection identifies without a token, or null. */
   nameOf(socket: Socket): string | null {
     try {
+      // A client whose certificate has no role may still send a token, so this is not a refusal.
+      if (socket instanceof TLSSocket && certifiedClient(socket, this.tokens ?? [], this.#roster) === null) return null;
       return this.identify('', socket).name;
     } catch {
       return null;
@@ -99,41 +100,38 @@ export function certifiedClient(
   tokens: readonly ClientToken[],
   roster?: () => Roster,
 ): ClientIdentity | null {
-  if (!socket.authorized) return null;
-  const { digests, names, identity } = certificateOf(socket);
-  const listed = tokens.findLast(({ sha256 }) => digests.includes(sha256));
-  if (listed !== undefined) return identityOf(listed);
-  if (identity !== null || roster === undefined) return identity;
-  const { id } = identifyMember(names, roster(), socket.getCertificate() as PeerCertificate);
-  return id === null ? null : { name: id, role: 'admin' };
+  return judgeCertificate(socket, tokens, roster).client;
 }
-
-interface PeerCertificateInfo {
-  readonly digests: readonly string[];
-  readonly names: CertificateNames;
-  /** The member or client that its URI names. */
-  readonly identity: ClientIdentity | null;
-}
-
-/** Cached per socket: a TLS 1.3 connection keeps its certificate, and parsing it costs more than a request. */
-const certificateCache = new WeakMap<TLSSocket, PeerCertificateInfo>();
 
 /**
- * Returns the digests and alternative names of the peer's certificate. Entries should use the public key's digest,
- * because signatures are malleable and the holder can change the certificate's fingerprint. The fingerprint is matched
- * too, so that existing revocations that use it stay effective.
+ * Like {@link certifiedClient}, but also asks the node's check, and says why a certificate is refused. Both results are
+ * null if the connection has no certificate.
+ * @internal
  */
-function certificateOf(socket: TLSSocket): PeerCertificateInfo {
-  const cached = certificateCache.get(socket);
-  if (cached !== undefined) return cached;
-  const names = socket.getPeerCertificate();
-  const { raw, subjectaltname } = names;
-  const key = new X509Certificate(raw).publicKey.export({ type: 'spki', format: 'der' });
-  const node = nodeOf(subjectaltname);
-  const identity: ClientIdentity | null = node === null ? clientOf(subjectaltname) : { name: node, role: 'admin' };
-  const certificate = { digests: [sha256Hex(key), sha256Hex(raw)], names, identity };
-  certificateCache.set(socket, certificate);
-  return certificate;
+export function judgeCertificate(
+  socket: TLSSocket,
+  tokens: readonly ClientToken[],
+  roster?: () => Roster,
+  check?: CertificateCheck,
+): { readonly client: ClientIdentity | null; readonly refusal: string | null } {
+  const certificate = presentedOn(socket);
+  if (certificate === null) return { client: null, refusal: null };
+  const refuse = (refusal: string): ReturnType<typeof judgeCertificate> => {
+    check?.noteRefusal(certificate, refusal, socket);
+    return { client: null, refusal };
+  };
+  if (!socket.authorized) return refuse(describeRefusedCertificate(socket, certificate.leaf));
+
+  const listed = tokens.findLast(({ sha256 }) => sha256 === certificate.key || sha256 === certificate.fingerprint);
+  if (listed?.role === 'none') return refuse('The client certificate was revoked.');
+  let { node } = certificate;
+  if ((node ?? listed ?? certificate.client) === null && roster !== undefined)
+    node = identifyMember(certificate.names, roster(), socket.getCertificate() ?? {}).id;
+  const named: ClientIdentity | null = node === null ? certificate.client : { name: node, role: 'admin' };
+  const client = listed === undefined ? named : identityOf(listed);
+  if (client === null) return refuse('The client certificate has no role.');
+  const objection = check?.admitClient(socket, certificate, node) ?? null;
+  return objection === null ? { client, refusal: null } : refuse(`The client certificate ${objection.reason}.`);
 }
 
 function identityOf({ name, role }: ClientToken): ClientIdentity | null {

@@ -8,6 +8,7 @@ import type { ClientHandler } from './handler.ts';
 import { HealthService } from './health.ts';
 import { REFLECTION_METHODS, serveReflection } from './reflection.ts';
 import { ClientSession, type ClientLimits, type SessionDeps } from './session.ts';
+import { onCertificateRefused, type CertificateCheck } from '../tls/certificate-check.ts';
 import { tlsOptions, type Credentials } from '../tls/credentials.ts';
 import { failCall, listen, type Call, type CallTransport, type TransportMethod } from '../grpc/listener.ts';
 import { FRAME_PAYLOAD } from '../grpc/frame-writer.ts';
@@ -30,6 +31,8 @@ export interface ClientServiceOptions {
   readonly tokens: readonly ClientToken[] | null;
   /** Returns the current members, so that a certificate that names one by a DNS name has the admin role. */
   readonly roster?: () => Roster;
+  /** @internal Decides which certificates are accepted after their handshake, also on open connections. */
+  readonly check?: CertificateCheck;
   /** Decides what each client may do. By default, its role does. */
   readonly policy?: DecisionPoint;
   readonly handler: ClientHandler;
@@ -63,6 +66,7 @@ interface Caller {
   readonly client: ClientIdentity;
   readonly socket: Socket;
   readonly transport: CallTransport;
+  readonly hasToken: boolean;
   /** Whether the client's credentials still give it the same name and role. */
   readonly isStillValid: () => boolean;
 }
@@ -90,6 +94,7 @@ function authenticated(
         client,
         socket,
         transport,
+        hasToken: authorization !== '',
         isStillValid: () => access.isStillValid(client, authorization, socket),
       });
       return true;
@@ -127,7 +132,7 @@ export async function openClientService(options: ClientServiceOptions): Promise<
       'No TLS credentials were given, and plaintext was not enabled with `insecure`.',
     );
   }
-  const access = new ClientAuthenticator(tokens, options.roster);
+  const access = new ClientAuthenticator(tokens, options.roster, options.check);
   const accounts = new Accounts(options.limits, time);
   /** Maps each session to a check that disconnects it if its access has been revoked. */
   const sessions = new Map<ClientSession, () => void>();
@@ -146,13 +151,18 @@ export async function openClientService(options: ClientServiceOptions): Promise<
     connections: LIMITS.connections,
     keepalive: true,
     refused: (reason, from) => refusals.add(codes.handshakeFailed, reason, from),
-    accept: authenticated(access, refusals, memory, (call, { client, socket, transport, isStillValid }) => {
+    accept: authenticated(access, refusals, memory, (call, { client, socket, transport, hasToken, isStillValid }) => {
       const refused: SessionDeps['refused'] = (code, what) => refusals.add(code, what, socket.remoteAddress);
       const guard = guardOf(policy, client, socket, refusals);
       const deps = { handler, client, guard, ...accounts.of(client.name), memory, socket, transport, refused };
       const session = new ClientSession(call, deps);
       sessions.set(session, () => isStillValid() || socket.destroy());
       call.once('close', () => sessions.delete(session));
+      if (!hasToken)
+        call.once(
+          'close',
+          onCertificateRefused(socket, () => void session.end()),
+        );
       call.sendMetadata(Metadata.fromHttp2Headers({ [FRAME_BYTES_HEADER]: String(MAX_REQUEST_BYTES) }));
     }),
     otherMethods: [

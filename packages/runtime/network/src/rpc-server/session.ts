@@ -140,6 +140,7 @@ export class ClientSession implements Reader {
    * Ends watches, rejects new requests, and closes the stream once the rest are answered. Resolves when it is closed.
    */
   async end(): Promise<void> {
+    if (this.#idle !== null) return this.#closed;
     const idle = new Promise<void>((resolve) => (this.#idle = resolve));
     for (const { stop } of this.#open.values()) stop?.();
     if (this.#open.size > 0) await idle;
@@ -214,7 +215,7 @@ export class ClientSession implements Reader {
 
   #dispatch({ ask }: Request, open: OpenRequest): void {
     const { handler, client, guard } = this.#deps;
-    if (this.#idle !== null) throw new HyperSyncError(codes.connectionLost, 'The node is shutting down.');
+    if (this.#idle !== null) throw new HyperSyncError(codes.connectionLost, 'The node is closing this connection.');
     switch (ask.case) {
       case 'propose': {
         const request = proposeRequest(ask.value);
@@ -387,7 +388,10 @@ export class ClientSession implements Reader {
     }
     if (stopped && this.#idle === null) return;
     revoked.throwIfAborted();
-    throw new HyperSyncError(codes.connectionLost, 'The watch ended because its node stopped.');
+    throw new HyperSyncError(
+      codes.connectionLost,
+      'The watch ended because its node stopped or closed the connection.',
+    );
   }
 
   #answer(id: number, answer: Uint8Array, room: Room | null = null): void {

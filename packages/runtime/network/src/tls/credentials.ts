@@ -1,4 +1,4 @@
-import { X509Certificate } from 'node:crypto';
+import { constants, X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { NodeId } from '@hypersync/interface';
@@ -15,6 +15,9 @@ export interface Credentials {
 /** A client's credentials: the cluster's CA, and optionally a client certificate. */
 export type ClientCredentials = Credentials | Pick<Credentials, 'ca'>;
 
+/** @internal A resumed session would skip the verification of the certificate's chain. */
+export const NO_RESUMPTION: number = constants.SSL_OP_NO_TICKET;
+
 /**
  * Returns the `node:tls` options for either side of a connection.
  * @throws HS-2202 for invalid credentials.
@@ -22,7 +25,12 @@ export type ClientCredentials = Credentials | Pick<Credentials, 'ca'>;
 export function tlsOptions(credentials: ClientCredentials): SecureContextOptions {
   const own = 'key' in credentials ? { cert: credentials.certificate, key: credentials.key } : {};
   try {
-    const options: SecureContextOptions = { ca: trustAnchors(credentials.ca), ...own, minVersion: 'TLSv1.3' };
+    const options: SecureContextOptions = {
+      ca: trustAnchors(credentials.ca),
+      ...own,
+      minVersion: 'TLSv1.3',
+      secureOptions: NO_RESUMPTION,
+    };
     createSecureContext(options);
     return options;
   } catch (cause) {

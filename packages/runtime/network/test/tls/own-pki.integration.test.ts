@@ -62,6 +62,17 @@ describe('certificates from openssl', () => {
     await expectToConnect(of('n1'), of('n2'));
   });
 
+  it('lose their link when the root of their intermediate leaves the CA file', async () => {
+    const { certificate, key } = leaf(issuing, 'DNS:n1');
+    const n1 = await member('n1', { ca: root.certificate, certificate: certificate + issuing.certificate, key });
+    const n2 = await member('n2', fromRoot('DNS:n2'));
+    introduce(n1, n2);
+    await eventually(() => expect(allConnected(n2)).toBe(true));
+    const next = authority(null);
+    n2.transport.reload({ ca: next.certificate, ...leaf(next, 'DNS:n2') });
+    await eventually(() => expect(allConnected(n2)).toBe(false));
+  });
+
   it('connect a member that has a URI with one that has a DNS name, under a root without extensions', async () => {
     const bare = issue(null, { subject: '/CN=ca' });
     const issued = issueCertificates({ nodes: [{ id: 'n1', hosts: [] }], authority: bare }).nodes.get('n1')!;

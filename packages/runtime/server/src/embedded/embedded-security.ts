@@ -11,12 +11,7 @@ export interface EmbeddedSecurity {
 
 /** `serveNode` runs no optional service, so it can meet no setting that needs one. */
 const NO_SERVICES: SecurityServices = {
-  async prepare({ personalData, multiSignatures, audit, revoked }) {
-    if (revoked !== undefined)
-      throw new HyperSyncError(
-        codes.securitySettingUnmet,
-        'An application embeds it and decides its access list, so the cluster cannot revoke certificates there.',
-      );
+  async prepare({ personalData, multiSignatures, audit }) {
     if (!personalData && !multiSignatures && !audit.checkpoints && audit.retentionDays === null) return;
     throw new HyperSyncError(
       codes.securitySettingUnmet,

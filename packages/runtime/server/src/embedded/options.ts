@@ -37,7 +37,7 @@ export interface NodeServices {
   /** The URL of the REST API and the dashboard; null if they are not served. */
   readonly apiUrl: string | null;
   /**
-   * Replaces the TLS credentials for new connections.
+   * Replaces the TLS credentials for new connections, and ends those of clients whose CA they no longer list.
    *
    * @throws HS-2202 or HS-1007 if they are unusable.
    */

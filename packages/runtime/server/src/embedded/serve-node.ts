@@ -1,5 +1,7 @@
-import { openAuditLog, type Node } from '@hypersync/host';
+import { followClusterKeys, openAuditLog, type Node } from '@hypersync/host';
 import type { Catalog } from '@hypersync/manifest';
+import { tlsOptions, type Credentials } from '@hypersync/network';
+import { createListenerCheck } from '../security/listener-check.ts';
 import { openServer, type ServerConfiguration } from '../server.ts';
 import { applicationLog } from './application-log.ts';
 import { openEmbeddedSecurity } from './embedded-security.ts';
@@ -16,6 +18,15 @@ export async function serveEmbeddedNode(node: Node, options: ServeOptions, catal
   opened.defer(() => audit?.close());
   const security = await openEmbeddedSecurity(node, options.policy, audit, apiAddress !== undefined && tokens === null);
   opened.defer(() => security.close());
+  const check = createListenerCheck(log);
+  const trust = (next: Credentials): void => {
+    // This throws HS-2202 for invalid credentials.
+    tlsOptions(next);
+    check.setCredentials(next);
+  };
+  if (credentials != null) trust(credentials);
+  check.setTokens(tokens ?? []);
+  opened.defer(followClusterKeys(node, check));
 
   const configuration: ServerConfiguration = {
     host,
@@ -23,7 +34,7 @@ export async function serveEmbeddedNode(node: Node, options: ServeOptions, catal
     api: apiAddress === undefined ? null : { listen: apiAddress, isGuarded: tokens !== null },
     clients: clientAddress === undefined ? null : { listen: clientAddress },
     etcd: null,
-    access: { credentials: credentials ?? null, tokens },
+    access: { credentials: credentials ?? null, tokens, check },
     policy: security.policy,
     audit,
     roster: () => ({ self: node.id, members: node.isMember ? node.epoch.members : [] }),
@@ -39,9 +50,11 @@ export async function serveEmbeddedNode(node: Node, options: ServeOptions, catal
     apiUrl: server.api?.address ?? null,
     reload: (next) => {
       for (const listener of [clients, server.api]) listener?.reload(next);
+      trust(next);
     },
     changeTokens: (next) => {
       for (const listener of [clients, server.api]) listener?.changeTokens(next);
+      check.setTokens(next);
     },
     changePolicy: (next) => security.changePolicy(next),
     close: () => kept.disposeAsync(),

@@ -10,7 +10,6 @@ import {
   type Log,
   type Node,
   type NodeSecurity,
-  type RevokedKey,
   type SecurityAuthor,
   type SecurityChange,
   type SecurityPlan,
@@ -66,8 +65,6 @@ export interface SecurityDeps extends EnforcementDeps {
   readonly warningsAbout?: (policy: Policy) => Promise<readonly string[]>;
   /** Returns the problems that other parts of the node have found. */
   readonly otherProblems?: () => readonly SecurityProblem[];
-  /** Makes the listeners refuse these keys, in place of the ones before. */
-  readonly revoke?: (keys: readonly RevokedKey[]) => void;
 }
 
 /** Settings from an epoch record. */
@@ -223,7 +220,6 @@ export class ServedSecurity implements NodeSecurity, Disposable {
     const decided = settings && { settings, digest: securityDigest(settings) };
     if (decided !== undefined && decided.digest !== this.#decided?.digest) {
       this.#decided = decided;
-      this.#deps.revoke?.(decided.settings.revoked ?? []);
       // A member that has caught up may have skipped the epoch in which the settings changed.
       const isPrepared = cause === 'epoch' && this.#prepared?.digest === decided.digest;
       // A node that is stopping can still enter an epoch, but its store no longer answers.

@@ -1,11 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Api } from '@hypersync/api';
 import { errorFrom, systemClock, type Clock } from '@hypersync/base';
-import type { AuditLog, Log, NewNode, RevokedKey, SecurityProblem } from '@hypersync/host';
+import type { AuditLog, Log, NewNode, SecurityProblem } from '@hypersync/host';
 import type { NodeConfiguration } from '@hypersync/settings';
 import type { ClientService, ClientToken, Credentials } from '@hypersync/network';
+import type { CertificateCheck } from '@hypersync/network/server';
 import { checkHandshake, checkTls, readTokens } from '../configuration/check-start.ts';
 import { readCredentials } from '../configuration/key-files.ts';
+import { createListenerCheck } from '../security/listener-check.ts';
 import { TokenFileDigest } from '../security/token-comparison.ts';
 import { ExpiryWarning } from './expiry-warning.ts';
 
@@ -37,6 +39,7 @@ const POLL_MS = 1000;
  */
 export class AccessReloader {
   readonly tokenFile = new TokenFileDigest();
+  readonly check: CertificateCheck;
   readonly #configuration: NodeConfiguration;
   readonly #deps: Required<ReloaderDeps>;
   #listeners: Listeners = {};
@@ -45,8 +48,7 @@ export class AccessReloader {
   #seen: Access | string;
   /** The last failure that was logged, so that polling does not repeat it. */
   #refusal: string | null = null;
-  /** What the cluster has revoked. These entries come last, so that no line of the file overrides them. */
-  #revoked: readonly ClientToken[] = [];
+  #tokens: readonly ClientToken[] | null = null;
   readonly #expiry: ExpiryWarning;
   #queue = Promise.resolve();
 
@@ -57,6 +59,9 @@ export class AccessReloader {
     this.#expiry = new ExpiryWarning(configuration, log);
     this.#seen = this.#current = this.#read();
     this.tokenFile.update(this.#current.tokens ?? []);
+    this.check = createListenerCheck(log, clock);
+    this.check.onChange(() => this.#updateTokens());
+    this.#updateCheck(this.#current);
   }
 
   /** The credentials in force; null for plaintext. */
@@ -64,11 +69,9 @@ export class AccessReloader {
     return this.#current.credentials;
   }
 
-  /** The access list in force; null if no token file is configured and no key is revoked. */
+  /** The access list in force; null if no token file is configured. */
   get tokens(): readonly ClientToken[] | null {
-    const { credentials, tokens } = this.#current;
-    // Without TLS there are no certificates, and a list would lock out the clients that have no token.
-    return credentials === null || this.#revoked.length === 0 ? tokens : [...(tokens ?? []), ...this.#revoked];
+    return this.#tokens;
   }
 
   /** The last reload if it failed, and a certificate that is about to expire. */
@@ -78,14 +81,6 @@ export class AccessReloader {
       ...(this.#refusal === null ? [] : [{ kind: 'credentials-refused', message: this.#refusal } as const]),
       ...(expiring === null ? [] : [{ kind: 'certificate-expiring', message: expiring } as const]),
     ];
-  }
-
-  /** Makes the listeners refuse these keys, also on the connections that are open. */
-  revoke(keys: readonly RevokedKey[]): void {
-    const revoked = keys.map(({ name, sha256 }): ClientToken => ({ name, sha256, role: 'none' }));
-    if (isDeepStrictEqual(revoked, this.#revoked)) return;
-    this.#revoked = revoked;
-    if (this.credentials !== null) this.#apply(this.#listeners, { credentials: null, tokens: this.tokens ?? [] });
   }
 
   /** Adds listeners once they are open, and gives them what is in force, which may have changed while they opened. */
@@ -150,13 +145,29 @@ export class AccessReloader {
     const changes = { credentials: changed('credentials'), tokens: changed('tokens') };
     checkTls(this.#configuration, changes.credentials, clock.now());
     await checkHandshake(this.#configuration, changes.credentials);
-    this.#apply(this.#listeners, { ...changes, tokens: changes.tokens && [...changes.tokens, ...this.#revoked] });
+    this.#apply(this.#listeners, { ...changes, tokens: null });
     this.#current = next;
+    this.#updateCheck(changes);
     if (changes.tokens !== null) this.tokenFile.update(changes.tokens);
     this.#refusal = null;
     const access = (next.tokens ?? []).map(({ name, role }) => `${role} ${name}`);
     audit.note({ by: 'local', event: 'access.read', facts: { access } });
     log.info({ event: 'access.read' }, 'The node reloaded its certificates and tokens.');
+  }
+
+  #updateCheck({ credentials, tokens }: Access): void {
+    if (tokens !== null) this.check.setTokens(tokens);
+    if (credentials !== null) this.check.setCredentials(credentials);
+  }
+
+  /** No line of the file overrides what the cluster has revoked. */
+  #updateTokens(): void {
+    const inForce = (token: ClientToken): ClientToken =>
+      this.check.isRevoked(token.sha256) ? { ...token, role: 'none' } : token;
+    const tokens = this.#current.tokens?.map(inForce) ?? null;
+    if (isDeepStrictEqual(tokens, this.#tokens)) return;
+    this.#tokens = tokens;
+    this.#apply(this.#listeners, { credentials: null, tokens });
   }
 
   #apply({ node, clients, etcd, api }: Listeners, { credentials, tokens }: Access): void {

@@ -6,6 +6,7 @@ import { steps } from '@hypersync/base/steps';
 import {
   createNode,
   featureVersionOf,
+  loadClusterKeys,
   lockDataFolder,
   logEvents,
   openClusterFile,
@@ -132,6 +133,7 @@ export async function startStandaloneNode(
     ...bootstrapMembersOf(named),
     ...selection,
     credentials: access.credentials,
+    check: access.check,
     ...(traces === null ? {} : { traces }),
     witness: witnessOf(log, audit),
   });
@@ -172,11 +174,11 @@ async function openAccessControl(
   opened.defer(() => audit.close());
 
   const access = new AccessReloader(configuration, { log, audit });
+  if (access.credentials !== null) await loadClusterKeys(dataDir, configuration.nodeId, access.check);
   opened.defer(access.watch());
   opened.defer(onReload(() => void access.reload()));
   const otherProblems = (): readonly SecurityProblem[] => [...access.problems, ...problems()];
-  const revoke = access.revoke.bind(access);
-  const deps = { audit, log, opened, onReload, otherProblems, revoke, tokenFile: access.tokenFile };
+  const deps = { audit, log, opened, onReload, otherProblems, tokenFile: access.tokenFile };
   const security = await openSecurity(configuration, deps);
   return { audit, access, security };
 }

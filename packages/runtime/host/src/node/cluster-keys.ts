@@ -1,0 +1,42 @@
+/** @file Tells the listeners' check what the cluster has decided about keys. */
+import { isHyperSyncError } from '@hypersync/base';
+import type { NodeId } from '@hypersync/interface';
+import type { CertificateCheck, ClusterKeys } from '@hypersync/network/server';
+import { readStoredGenesis } from '../datadir/durable-storage.ts';
+import { memberKeysOf, revokedKeysOf } from '../epoch/credentials.ts';
+import type { Genesis } from '../epoch/epoch.ts';
+import { membersEver } from '../runner/addresses.ts';
+import type { Node } from './node.ts';
+
+/** @internal */
+export function clusterKeysOf({ epoch, history = [] }: Pick<Genesis, 'epoch' | 'history'>): ClusterKeys {
+  // The history can be long, and is rarely needed.
+  let allMembers: ReadonlySet<NodeId> | undefined;
+  return {
+    revoked: new Set(revokedKeysOf(epoch).map(({ sha256 }) => sha256)),
+    members: new Map(epoch.members.map(({ id }) => [id, memberKeysOf(epoch, id)])),
+    hasBeenMember: (id) => (allMembers ??= membersEver({ epoch, history })).has(id),
+  };
+}
+
+/** @internal Keeps a check in step with a node's epochs, until the returned function is called. */
+export function followClusterKeys(node: Node, check: CertificateCheck): () => void {
+  const update = (): void => {
+    if (node.isMember) check.setCluster(clusterKeysOf(node.member.genesis));
+  };
+  update();
+  return node.onLifecycle(({ type }) => {
+    if (type === 'epoch') update();
+  });
+}
+
+/** @internal Gives a check the epoch in a data directory, for a listener that opens before the node. */
+export async function loadClusterKeys(dataDir: string, self: NodeId, check: CertificateCheck): Promise<void> {
+  try {
+    const genesis = await readStoredGenesis(dataDir, self);
+    if (genesis !== null) check.setCluster(clusterKeysOf(genesis));
+  } catch (thrown) {
+    // The node's start reports or repairs a damaged directory.
+    if (!isHyperSyncError(thrown)) throw thrown;
+  }
+}

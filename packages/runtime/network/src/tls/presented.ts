@@ -1,0 +1,70 @@
+/** @file The certificate that the other end of a connection has presented. */
+import { X509Certificate } from 'node:crypto';
+import type { PeerCertificate, TLSSocket } from 'node:tls';
+import { sha256Hex } from '@hypersync/base';
+import { clientOf, dnsNamesOf, nodeOf } from './identity.ts';
+import type { ClientIdentity } from '@hypersync/access';
+import type { CertificateNames } from './member-identity.ts';
+
+export interface Presented {
+  readonly leaf: X509Certificate;
+  /** When it was first read on this connection, by `performance.now()`. */
+  readonly at: number;
+  /** The digest of its public key. */
+  readonly key: string;
+  /** The holder can change the fingerprint, because signatures are malleable. It serves older access lists. */
+  readonly fingerprint: string;
+  readonly names: CertificateNames;
+  /** The node or the client that its URI names. */
+  readonly node: string | null;
+  readonly client: ClientIdentity | null;
+  /** A name for its holder that is safe to print. */
+  readonly holder: string;
+}
+
+const MAX_SHARED = 256;
+
+/** Parsing costs more than a request. A connection keeps its certificate, and many connections have the same one. */
+const bySocket = new WeakMap<TLSSocket, Presented | null>();
+const shared = new Map<string, Presented>();
+
+/** Returns the SHA-256 of a certificate's public key (SPKI, DER), as hex. */
+export const keyDigestOf = ({ publicKey }: X509Certificate): string =>
+  sha256Hex(publicKey.export({ type: 'spki', format: 'der' }));
+
+/** Returns a connection's certificate, or null. */
+export function presentedOn(socket: TLSSocket): Presented | null {
+  const known = bySocket.get(socket);
+  if (known !== undefined) return known;
+  const shown = socket.getPeerCertificate() as PeerCertificate | null;
+  const presented = shown?.raw === undefined ? null : parsePresented(shown, socket.authorized);
+  bySocket.set(socket, presented);
+  return presented;
+}
+
+/** @param isVerified Whether the handshake has accepted it. Only such certificates stay in memory. */
+export function parsePresented(shown: PeerCertificate, isVerified = true): Presented {
+  const at = performance.now();
+  const known = shared.get(shown.fingerprint256);
+  if (known !== undefined) return { ...known, at };
+
+  const { raw, subjectaltname, ext_key_usage: purposes } = shown;
+  const leaf = new X509Certificate(raw);
+  const [node, client] = [nodeOf(subjectaltname), clientOf(subjectaltname)];
+  const name = node ?? client?.name ?? shown.subject?.CN ?? dnsNamesOf(subjectaltname)[0] ?? 'unnamed';
+  const presented = {
+    leaf,
+    at,
+    key: keyDigestOf(leaf),
+    fingerprint: sha256Hex(raw),
+    names: { ...(subjectaltname && { subjectaltname }), ...(purposes && { ext_key_usage: purposes }) },
+    node,
+    client,
+    holder: String(name)
+      .slice(0, 64)
+      .replaceAll(/[^\w.@ -]/g, '?'),
+  };
+  if (shared.size >= MAX_SHARED) shared.clear();
+  if (isVerified) shared.set(shown.fingerprint256, presented);
+  return presented;
+}
