@@ -8,7 +8,8 @@ import { openClusterFile } from '@hypersync/host';
 import { publicKeyOf, readBackupStatus } from '@hypersync/server/configuration';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { HostNode } from '../../packages/cli/src/commands/hosts/host-node.ts';
-import { Admissions, type IssuerDeps } from '../../packages/runtime/enrollment/src/admissions.ts';
+import { Admissions } from '../../packages/runtime/enrollment/src/admissions.ts';
+import type { IssuerDeps } from '../../packages/runtime/enrollment/src/deps.ts';
 import { Registry } from '../../packages/runtime/enrollment/src/registry.ts';
 import { renew } from '../../packages/runtime/enrollment/src/renewals.ts';
 import type { Run } from '../e2e/harness/vendor.ts';
@@ -37,13 +38,26 @@ describe.for(RELEASES.filter(isSince040))('the files that init and join of $vers
   function openIssuer(directory: string, now: number): IssuerDeps {
     const [folder, clock] = [new IssuerFolder(directory), fixedClock(now)];
     const cluster: ClusterAccess = {
-      view: async () => ({ epoch: 2, mechanism: 'raft', members: folder.readState().members, up: ['h1', 'h2'] }),
+      view: async () => ({
+        epoch: 2,
+        mechanism: 'raft',
+        members: folder.readState().members,
+        up: ['h1', 'h2'],
+        hasQuorum: true,
+        keys: null,
+        revoked: [],
+      }),
       release: async () => ({ tier: 'basic', release: 1, channel: 'stable', license: 'license' }),
       requiredKeys: async () => ({ auditCheckpoints: false, multiSignatures: false }),
       async checkSize() {},
       async add() {},
+      record: (_known, _view, keys) => expect.unreachable(`The issuer revokes ${JSON.stringify(keys)}.`),
+      refuses: async () => false,
     };
-    const [registry, signer] = [new Registry(folder, cluster), new Signer(folder, clock, systemRandom)];
+    const [registry, signer] = [
+      new Registry({ folder, cluster, clock, log() {} }),
+      new Signer(folder, clock, systemRandom),
+    ];
     return { folder, registry, signer, cluster, clock, log() {} };
   }
 

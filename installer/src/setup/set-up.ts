@@ -5,6 +5,7 @@ import {
   formatInvitation,
   IssuerClient,
   parseInvitation,
+  whileIssuerRestarts,
   type Invitation,
 } from '@hypersync/base/enrollment';
 import { decode, record, text } from '@hypersync/base/shape';
@@ -94,8 +95,10 @@ function withResultAsNote(context: Context): Context {
 /** The cluster chooses among the vendor's releases. Where they come from, and who must have signed them, it cannot. */
 async function installForCluster(context: Context, flags: InstallFlags, invitation: Invitation): Promise<number> {
   const { environment, settings, store } = context;
-  const issuer = await IssuerClient.pinned(invitation.issuer, invitation.authority, environment.interrupted);
-  const cluster = await issuer.post('/v1/describe', { id: invitation.id, secret: invitation.secret }, DESCRIPTION);
+  const cluster = await whileIssuerRestarts(environment.interrupted, async () => {
+    const issuer = await IssuerClient.pinned(invitation.issuer, invitation.authority, environment.interrupted);
+    return issuer.post('/v1/describe', { id: invitation.id, secret: invitation.secret }, DESCRIPTION);
+  });
   const tier = parseTier(cluster.tier);
   if (settings.tier !== null && parseTier(settings.tier) !== tier)
     throw new HyperSyncError(codes.invalidUsage, `The cluster runs ${tierName(tier)}, not the tier that was given.`, {

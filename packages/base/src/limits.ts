@@ -35,7 +35,9 @@ export const LIMITS = {
   configBytes: 256 * KIB,
   keyFileBytes: 64 * KIB,
   /** A request to the issuer of a cluster, its answer, and a file with an invitation. */
-  enrollmentMessageBytes: 256 * KIB,
+  enrollmentMessageBytes: MIB,
+  /** The backup of an issuer. */
+  issuerBackupBytes: 64 * MIB,
   /** The file that is passed between key holders in a ceremony. */
   ceremonyBytes: 32 * MIB,
   /** The prepared files of a ceremony, which stay in the workspace. */

@@ -60,9 +60,9 @@ export function record<T>(fields: Fields<T>): Shape<T> {
 export const encode = (value: object): Uint8Array => new TextEncoder().encode(JSON.stringify(value));
 
 /** Parses JSON. Returns null if it is malformed, too large or of another shape. */
-export function decode<T>(bytes: Uint8Array, shape: Shape<T>): T | null {
+export function decode<T>(bytes: Uint8Array, shape: Shape<T>, maxBytes: number = LIMITS.upgradeMessageBytes): T | null {
   try {
-    const value: unknown = parseJson(bytes, { maxBytes: LIMITS.upgradeMessageBytes, maxDepth: 8, source: 'upgrade' });
+    const value: unknown = parseJson(bytes, { maxBytes, maxDepth: 8, source: 'upgrade' });
     return shape(value) ? value : null;
   } catch (thrown) {
     if (isHyperSyncError(thrown)) return null;

@@ -2,22 +2,31 @@
 import { X509Certificate } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { request, type RequestOptions } from 'node:https';
+import { setTimeout as delay } from 'node:timers/promises';
 import type { PeerCertificate } from 'node:tls';
 import { HyperSyncError, isHyperSyncError } from '../error.ts';
 import { codes } from '../errors/codes.ts';
 import { describeError, type ErrorCode } from '../errors/table.ts';
 import { LIMITS } from '../limits.ts';
-import { decode, record, text, textUpTo, type Shape } from '../shape.ts';
+import { decode, optional, record, text, textUpTo, type Shape } from '../shape.ts';
 import { authorityHash } from './invitation.ts';
 
 /** The name in the issuer's certificate. The CA also signs for members, which must not receive any secret. */
 export const ISSUER_URI = 'urn:hypersync:issuer';
 
+/** The TLS server name under which an issuer presents a certificate from the CA that it is replacing. */
+export const PREVIOUS_CA_SERVER = 'previous-ca.invalid';
+
+/** The issuer's service starts again 5 s after it has ended. */
+const RESTART_MS = 15_000;
 const CONNECT_MS = 10_000;
 /** The issuer may ask the members and probe the caller's ports before it answers. */
 const ANSWER_MS = 45_000;
 
-const AUTHORITY = record<{ certificate: string }>({ certificate: textUpTo(LIMITS.keyFileBytes) });
+const AUTHORITY = record<{ certificate: string; previous?: string | undefined }>({
+  certificate: textUpTo(LIMITS.keyFileBytes),
+  previous: optional(textUpTo(LIMITS.keyFileBytes)),
+});
 const PROBLEM = record<Record<'code' | 'message' | 'hint', string>>({ code: text, message: text, hint: text });
 
 interface Answer {
@@ -29,14 +38,15 @@ interface Answer {
 export class IssuerClient {
   /** The issuer's `host:port`. */
   readonly address: string;
-  /** The CAs that the issuer must have a certificate from, as PEM. */
+  /** The CA that the issuer must have a certificate from, as PEM. */
   readonly authorities: string;
   readonly #signal: AbortSignal;
   #localHost: string | null = null;
 
+  /** @param authorities A CA file. Only its first CA counts, so that an issuer with an older one cannot take over. */
   constructor(address: string, authorities: string, signal: AbortSignal) {
     this.address = address;
-    this.authorities = authorities;
+    this.authorities = firstCertificate(authorities) ?? authorities;
     this.#signal = signal;
   }
 
@@ -46,9 +56,11 @@ export class IssuerClient {
    */
   static async pinned(address: string, authority: string, signal: AbortSignal): Promise<IssuerClient> {
     const { body } = await exchange(address, { path: '/v1/authority', rejectUnauthorized: false, signal });
-    const certificate = firstCertificate(decode(body, AUTHORITY)?.certificate ?? '');
-    if (certificate === null) throw wrongCluster(`The server at ${address} is not the issuer of a HyperSync cluster.`);
-    if (authorityHash(certificate) === authority) return new IssuerClient(address, certificate, signal);
+    const { certificate = '', previous = '' } = decode(body, AUTHORITY) ?? {};
+    const offered = [certificate, previous].flatMap((pem) => firstCertificate(pem) ?? []);
+    if (offered.length === 0) throw wrongCluster(`The server at ${address} is not the issuer of a HyperSync cluster.`);
+    const match = offered.find((one) => authorityHash(one) === authority);
+    if (match !== undefined) return new IssuerClient(address, match, signal);
     throw wrongCluster(`The issuer at ${address} belongs to another cluster: its CA does not have the expected hash.`);
   }
 
@@ -61,9 +73,15 @@ export class IssuerClient {
   async post<T>(path: string, content: object, shape: Shape<T>): Promise<T> {
     const headers = { 'content-type': 'application/json' };
     const options = { method: 'POST', path, headers, ca: this.authorities, checkServerIdentity, signal: this.#signal };
-    const { status, body, localHost } = await exchange(this.address, options, JSON.stringify(content));
+    const send = (more: RequestOptions): Promise<Answer> =>
+      exchange(this.address, { ...options, ...more }, JSON.stringify(content));
+    const { status, body, localHost } = await send({}).catch((thrown: unknown) => {
+      if (isHyperSyncError(thrown) && thrown.code === codes.wrongCluster)
+        return send({ servername: PREVIOUS_CA_SERVER });
+      throw thrown;
+    });
     this.#localHost = localHost;
-    const value = status === 200 ? decode(body, shape) : null;
+    const value = status === 200 ? decode(body, shape, LIMITS.enrollmentMessageBytes) : null;
     if (value !== null) return value;
 
     const problem = decode(body, PROBLEM);
@@ -72,6 +90,30 @@ export class IssuerClient {
     const code = describeError(problem.code) === null ? codes.enrollmentRefused : (problem.code as ErrorCode);
     throw new HyperSyncError(code, problem.message, { hint: problem.hint });
   }
+}
+
+/** Repeats requests while the issuer's host refuses or ends the connection, for as long as a restart can take. */
+export async function whileIssuerRestarts<T>(signal: AbortSignal, ask: () => Promise<T>): Promise<T> {
+  for (let deadline: number | undefined; ; await delay(500, undefined, { signal })) {
+    try {
+      return await ask();
+    } catch (thrown) {
+      const cause = isHyperSyncError(thrown) ? (thrown.cause as NodeJS.ErrnoException | undefined) : undefined;
+      deadline ??= performance.now() + RESTART_MS;
+      if (!['ECONNREFUSED', 'ECONNRESET', 'EPIPE'].includes(cause?.code ?? '') || performance.now() > deadline)
+        throw thrown;
+    }
+  }
+}
+
+const NEW_CA_STEPS =
+  "Run sudo hypersync issuer start --new-ca on the issuer's host, or on any member if that is lost, and take the steps that it prints.";
+
+/** @throws HS-2202 if an issuer's CA has expired. */
+export function requireUnexpired({ validToDate }: X509Certificate, now: number): void {
+  if (now <= validToDate.getTime()) return;
+  const message = `The cluster's CA expired at ${validToDate.toISOString()}. This host's time is ${new Date(now).toISOString()}.`;
+  throw new HyperSyncError(codes.invalidCredentials, message, { hint: NEW_CA_STEPS });
 }
 
 /** Drops any further certificates, which the hash does not cover. */
@@ -124,7 +166,13 @@ function connectionError(address: string, cause: NodeJS.ErrnoException): HyperSy
     return new HyperSyncError(
       codes.issuerUnreachable,
       `The certificate of the issuer at ${address} is not valid at this host's time, ${new Date().toISOString()}.`,
-      { hint: "Correct this host's clock, and try again.", cause },
+      {
+        hint:
+          code === 'CERT_HAS_EXPIRED'
+            ? `If that time is right, the cluster's CA has expired. ${NEW_CA_STEPS}`
+            : "Correct this host's clock, and try again.",
+        cause,
+      },
     );
   if (/CERT|SIGNATURE/.test(code))
     return wrongCluster(`The server at ${address} is not the issuer of this cluster: ${message}.`);

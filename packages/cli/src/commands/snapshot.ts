@@ -6,6 +6,7 @@ import { withInput, type SnapshotInput } from '../snapshot/input.ts';
 import { detectStream, streamSnapshot } from '../snapshot/output.ts';
 import { reportMovedLeases } from '../snapshot/moved-leases.ts';
 import { prepareRestore, restoreSnapshot } from '../snapshot/restore.ts';
+import { restoreRevocations } from '../snapshot/restore-revocations.ts';
 import { restoreSecurity, type SecurityFlags } from '../snapshot/restore-security.ts';
 import { saveSnapshot, type SaveFlags } from '../snapshot/save.ts';
 import { reportRestoredValues } from './personal-data/missing-values.ts';
@@ -107,6 +108,7 @@ async function restore(context: Context, flags: SnapshotFlags, input: SnapshotIn
   const source = await prepareRestore(context, input);
   if (exact) requireWholeState(source.head);
   const security = await restoreSecurity(context, flags, source);
+  await restoreRevocations(context, flags, source);
   const { atomic, losses, moved } = await withClient(context, flags, async (client) => {
     const restored = await restoreSnapshot(context, client, source, exact);
     const isMerge = restored.atomic && !exact;

@@ -34,23 +34,26 @@ it('a revocation ends open watches, and holds through a restart, a migration, ot
   expect(await canRead(cluster, 'n2', 'shop')).toBe(false);
 });
 
-it('a restore adds the revocations of the backup, and undoes none', async () => {
-  const [saved, rebuilt] = [new CertifiedCluster(), new CertifiedCluster()];
-  await Promise.all([saved.form(['n1']), rebuilt.form(['n1'])]);
-  await saved.json('n1', revoke('shop'));
-  await saved.succeed(saved.on('n1'), 'snapshot save backup');
-  await rebuilt.json('n1', revoke('rival'));
+it.for(['restore', 'keep'])(
+  'a restore with --security %s adds the revocations of the backup, and undoes none',
+  async (how) => {
+    const [saved, rebuilt] = [new CertifiedCluster(), new CertifiedCluster()];
+    await Promise.all([saved.form(['n1']), rebuilt.form(['n1'])]);
+    await saved.json('n1', revoke('shop'));
+    await saved.succeed(saved.on('n1'), 'snapshot save backup');
+    await rebuilt.json('n1', revoke('rival'));
 
-  await rebuilt.succeed(rebuilt.on('n1'), `snapshot restore ${saved.folder}/backup --security restore`);
-  const { settings } = await rebuilt.json('n1', 'access show');
-  expect(settings.revoked.map(({ name }: { name: string }) => name).sort()).toEqual(['rival', 'shop']);
-});
+    await rebuilt.succeed(rebuilt.on('n1'), `snapshot restore ${saved.folder}/backup --security ${how}`);
+    const { settings } = await rebuilt.json('n1', 'access show');
+    expect(settings.revoked.map(({ name }: { name: string }) => name).sort()).toEqual(['rival', 'shop']);
+  },
+);
 
 it("refuses to revoke a member's or a CA's certificate", async () => {
   const cluster = new CertifiedCluster();
   await cluster.form(['n1']);
   const errorFor = async (file: string) => (await cluster.run(cluster.on('n1'), `clients revoke --file ${file}`)).err;
-  expect(await errorFor('cluster/n1/node.crt')).toContain('members remove n1');
+  expect(await errorFor('cluster/n1/node.crt')).toContain('"n1" is a member');
   expect(await errorFor('cluster/ca.crt')).toContain('certificate of a CA');
   expect(await errorFor('cluster/n1/node.key')).toContain('does not contain a certificate');
 });

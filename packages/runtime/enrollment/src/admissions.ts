@@ -1,36 +1,26 @@
 /** @file Takes a host from its invitation to membership. */
-import { codes, errorFrom, HyperSyncError, type Clock } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
 import type { ClusterDescription } from '@hypersync/base/enrollment';
-import type { ClusterAccess, ClusterView, RequiredKeys } from './cluster-access.ts';
-import type { IssuerFolder, Use } from './folder.ts';
+import { caChangeOf } from './ca-change.ts';
+import type { ClusterView, RequiredKeys } from './cluster-access.ts';
+import type { Caller, IssuerDeps } from './deps.ts';
+import { checkUnique, invitedPlace, predecessorOf, requireOpenPorts } from './eligibility.ts';
+import type { Use } from './folder.ts';
+import { readHostSettings, shareableSettings } from './host-settings.ts';
 import { checkOpen, checkTicket, findInvitation } from './invitations.ts';
-import { apiAddressOf, probe } from './ports.ts';
-import {
-  ISSUER_NAME,
-  type EnrollRequest,
-  type Member,
-  type Place,
-  type PlaceAnswer,
-  type Standing,
-  type Ticket,
+import { digestOf, listIssued, revokeKeys } from './issued.ts';
+import type {
+  AdmitRequest,
+  EnrollRequest,
+  HostSettings,
+  Member,
+  Place,
+  PlaceAnswer,
+  Standing,
+  Ticket,
 } from './protocol.ts';
-import type { Registry } from './registry.ts';
-import { listIssued, type Signer } from './signer.ts';
-
-export interface IssuerDeps {
-  readonly folder: IssuerFolder;
-  readonly registry: Registry;
-  readonly signer: Signer;
-  readonly cluster: ClusterAccess;
-  readonly clock: Clock;
-  readonly log: (event: string, message: string) => void;
-}
-
-export interface Caller {
-  readonly publicKey: string;
-  /** Whether it is on the issuer's host. */
-  readonly isLocal: boolean;
-}
+import { requireOwnKey } from './renewals.ts';
+import { readPublicKey } from './signer.ts';
 
 /** Hosts join one at a time, because a new node accepts only the members that its configuration lists. */
 type Turn = { readonly publicKey: string } & (
@@ -39,7 +29,7 @@ type Turn = { readonly publicKey: string } & (
   | { readonly kind: 'failed'; readonly error: HyperSyncError }
 );
 
-type Terms = Pick<Place, 'members' | 'joins' | 'needsAuditKey'>;
+type Terms = Omit<Place, 'mechanism' | 'certificate' | 'authorities'>;
 
 /** How long a host may take to start its node before another one gets the turn. */
 const TURN_MS = 90_000;
@@ -64,79 +54,126 @@ export class Admissions {
     checkTicket(folder, ticket, completed(), clock.now());
     const view = registry.isFounded ? await registry.refresh() : null;
     checkTicket(folder, ticket, completed(), clock.now());
-    const peers = view === null ? registry.state.founders : view.members.filter(({ id }) => view.up.includes(id));
-    if (view !== null) {
-      await cluster.checkSize(registry.contacts, view.members.length + 1);
-      await this.#checkRequiredKeys(view);
-    }
+    const replaces = invitedPlace(this.#deps, ticket.id, view)?.id;
+    const peers = view?.members.filter(({ id }) => view.up.includes(id) && id !== replaces) ?? registry.state.founders;
+    const contacts = view === null ? [] : registry.contactsIn(view).filter(({ id }) => id !== replaces);
+    // While a member is down, only the enrollment shows whether the cluster would grow.
+    if (view?.members.length === peers.length) await cluster.checkSize(contacts, peers.length + 1);
+    if (view !== null) await this.#checkRequiredKeys(view);
     return {
-      ...(await cluster.release(registry.contacts)),
+      ...(await cluster.release(contacts)),
       peers: peers.map(({ id, address }) => ({ id, address, isListening: view !== null })),
+      ...(replaces !== undefined && { replaces }),
     };
   }
 
   async enroll({ invitation, name, address }: EnrollRequest, { publicKey, isLocal }: Caller): Promise<void> {
-    const { folder, registry, clock, log } = this.#deps;
+    const { folder, registry, cluster, clock, log } = this.#deps;
     if (this.#isFounderOrMember(publicKey)) return;
+    const checkInvitation = (): void => checkTicket(folder, invitation, this.#usesOfOthers(publicKey), clock.now());
+    checkInvitation();
+    const view = registry.isFounded ? await registry.refresh() : null;
+    if (this.#isFounderOrMember(publicKey)) return;
+    checkInvitation();
     const member = { id: name, address, publicKey };
-    const check = (): void => {
-      checkTicket(folder, invitation, this.#usesOfOthers(publicKey), clock.now());
-      this.#checkUnique(member);
+    const predecessor = predecessorOf(this.#deps, member, invitation.id, view)?.publicKey;
+    const use = {
+      invitation: invitation.id,
+      member,
+      isPending: true,
+      ...(predecessor !== undefined && { predecessor }),
     };
-    checkTicket(folder, invitation, this.#usesOfOthers(publicKey), clock.now());
-    await registry.refreshIfPossible();
-    check();
+    checkUnique(this.#deps, use);
+    if (view !== null && predecessor === undefined)
+      await cluster.checkSize(registry.contactsIn(view), view.members.length + 1);
     if (!isLocal) await requireOpenPorts(address);
-    check();
+    checkInvitation();
+    checkUnique(this.#deps, use);
 
-    const { expect, founders, localMember } = registry.state;
+    const { expect, founders } = registry.state;
     const isFounder = !registry.isFounded;
-    const kept = this.#usesOfOthers(publicKey).filter((use) => findInvitation(folder, use.invitation) !== null);
+    const kept = this.#usesOfOthers(publicKey).filter((one) => findInvitation(folder, one.invitation) !== null);
     registry.update({
-      uses: [...kept, { invitation: invitation.id, member, isPending: !isFounder }],
-      localMember: isLocal ? name : localMember,
+      uses: [...kept, { ...use, isPending: !isFounder }],
       ...(isFounder && { founders: [...founders, member] }),
       ...(isFounder && founders.length + 1 === expect && { members: [...founders, member] }),
     });
+    registry.locate(name, isLocal);
     log('issuer.enrolled', `Node "${name}" at ${address} has used invitation ${invitation.id}.`);
   }
 
-  async place(tlsKey: string, publicKey: string): Promise<PlaceAnswer> {
-    const { folder, registry, signer } = this.#deps;
-    const granted = (self: Member, terms: Terms, lifetimeMs: number): PlaceAnswer => {
-      const certificate = signer.signMember(self, tlsKey, lifetimeMs);
-      const place = { mechanism: registry.state.mechanism, ...terms, certificate };
-      return { place: { ...place, authorities: folder.readTrusted() }, isFounding: false, message: '' };
-    };
+  async place(tlsKey: string, caller: Caller): Promise<PlaceAnswer> {
+    const { registry } = this.#deps;
+    const { publicKey } = caller;
     const { expect, founders } = registry.state;
     const isFounder = founders.some((founder) => founder.publicKey === publicKey);
     if (isFounder && !registry.isFounded)
       return { place: null, isFounding: true, message: `${founders.length} of ${expect} founders have joined.` };
-    if (!this.#isFounderOrMember(publicKey)) this.#requirePending(publicKey);
+    if (!this.#isFounderOrMember(publicKey)) return this.#placeNewcomer(tlsKey, publicKey);
 
-    const view = await registry.refreshIfPossible();
-    const keys = view === null || this.#isFounderOrMember(publicKey) ? null : await this.#checkRequiredKeys(view);
-    const needsAuditKey = keys?.auditCheckpoints ?? false;
-    const { members } = registry.state;
-    const member = registry.memberWithKey(publicKey);
-    const { certificateLifetimeMs } = folder.readSettings();
-    if (member !== undefined) {
-      const terms = { members: isFounder ? founders : members, joins: !isFounder, needsAuditKey };
-      return granted(member, terms, certificateLifetimeMs);
-    }
+    await registry.refreshIfPossible();
+    const member = registry.requireMember(publicKey);
+    await requireOwnKey(this.#deps, member, { tlsKey }, caller);
+    const terms = { members: isFounder ? founders : registry.state.members, joins: !isFounder, needsAuditKey: false };
+    return this.#grant(member, tlsKey, { ...terms, isMember: true });
+  }
 
-    const newcomer = this.#requirePending(publicKey);
-    const holder = this.#turnHolder();
-    if (holder !== null && holder !== publicKey)
-      return { place: null, isFounding: false, message: 'Another host is joining, so this one waits for its turn.' };
-    this.#checkUnique(newcomer);
+  async #placeNewcomer(tlsKey: string, publicKey: string): Promise<PlaceAnswer> {
+    const { folder, registry } = this.#deps;
+    const mustWait = (): boolean => (this.#turnHolder() ?? publicKey) !== publicKey;
+    const wait = {
+      place: null,
+      isFounding: false,
+      message: 'Another host is joining, so this one waits for its turn.',
+    };
+    this.#requirePending(publicKey);
+    if (mustWait()) return wait;
+    const view = await registry.refreshFromQuorum();
+    const required = await this.#checkRequiredKeys(view);
+    if (this.#isFounderOrMember(publicKey)) return { ...wait, message: '' };
+    const use = this.#requirePending(publicKey);
+    if (mustWait()) return wait;
+    checkUnique(this.#deps, use);
+    const sha256 = digestOf(readPublicKey(tlsKey));
+    if (listIssued(folder).some((key) => (key.sha256 === sha256) !== (key.signingKey === publicKey)))
+      throw new HyperSyncError(codes.enrollmentRefused, 'A joining host needs one TLS key that nobody else has had.', {
+        hint: 'Repeat the command, which then creates new keys.',
+      });
+
     if (this.#turn?.kind !== 'adding') this.#turn = { kind: 'starting', publicKey, since: performance.now() };
-    const terms = { members: [...members, newcomer], joins: true, needsAuditKey };
-    return granted(newcomer, terms, Math.min(certificateLifetimeMs, PROVISIONAL_LIFETIME_MS));
+    const { member, predecessor } = use;
+    const running = view.up.filter((id) => id !== member.id);
+    return this.#grant(member, tlsKey, {
+      members: [...registry.state.members.filter(({ id }) => id !== member.id), member],
+      joins: true,
+      needsAuditKey: required.auditCheckpoints,
+      isReplacement: predecessor !== undefined,
+      settings: predecessor === undefined ? null : this.#settingsFor(use),
+      peerSettings: predecessor !== undefined || required.multiSignatures ? shareableSettings(folder, running) : null,
+    });
+  }
+
+  #grant(member: Member, tlsKey: string, terms: Terms): PlaceAnswer {
+    const { folder, registry, signer } = this.#deps;
+    const longestMs = terms.isMember === true ? Number.POSITIVE_INFINITY : PROVISIONAL_LIFETIME_MS;
+    const certificate = signer.signMember(
+      member,
+      tlsKey,
+      Math.min(folder.readSettings().certificateLifetimeMs, longestMs),
+    );
+    const place = { ...terms, mechanism: registry.state.mechanism, certificate, authorities: folder.readTrusted() };
+    return { place, isFounding: false, message: '' };
+  }
+
+  /** Only an invitation that names a member gives access to that member's secrets. */
+  #settingsFor({ invitation, member }: Use): HostSettings | null {
+    const { folder } = this.#deps;
+    const own = findInvitation(folder, invitation)?.replaces && readHostSettings(folder, member.id);
+    return own ?? shareableSettings(folder, [member.id]);
   }
 
   /** Starts adding the caller, or reports how that is going. After a reported failure, it tries anew. */
-  admit(publicKey: string): Standing {
+  admit({ multisigKey }: AdmitRequest, publicKey: string): Standing {
     const turn = this.#turn?.publicKey === publicKey ? this.#turn : null;
     if (turn?.kind === 'adding') return { isMember: false, message: turn.message };
     if (this.#deps.registry.memberWithKey(publicKey) !== undefined) {
@@ -147,19 +184,19 @@ export class Admissions {
       this.#turn = null;
       throw turn.error;
     }
-    const member = this.#requirePending(publicKey);
+    const use = this.#requirePending(publicKey);
     if (turn === null && this.#turnHolder() !== null) return { isMember: false, message: 'Another host is joining.' };
     const adding: Turn = { kind: 'adding', publicKey, message: '' };
     this.#turn = adding;
-    void this.#add(member, (message) => void (adding.message = message));
+    void this.#add(use, multisigKey, (message) => void (adding.message = message));
     return { isMember: false, message: '' };
   }
 
   /** @throws HS-2903 and others if the issuer cannot tell whether the caller is a member. */
   async withdraw(publicKey: string): Promise<Standing> {
-    const { registry, log } = this.#deps;
+    const { folder, registry, log } = this.#deps;
     const isPending = registry.state.uses.some((use) => use.isPending && use.member.publicKey === publicKey);
-    await (isPending ? registry.refresh() : registry.refreshIfPossible());
+    const view = await (isPending ? registry.refresh() : registry.refreshIfPossible());
     if (registry.memberWithKey(publicKey) !== undefined) return { isMember: true, message: '' };
     if (this.#turn?.publicKey === publicKey && this.#turn.kind === 'adding')
       throw new HyperSyncError(codes.enrollmentRefused, 'The cluster is still adding this host.');
@@ -168,50 +205,61 @@ export class Admissions {
     const { uses, founders } = registry.state;
     const isGivenBack = (use: Use): boolean =>
       use.member.publicKey === publicKey && (use.isPending || !registry.isFounded);
+    if (isPending) revokeKeys(folder, ({ signingKey }) => signingKey === publicKey);
     for (const { member } of uses.filter(isGivenBack)) log('issuer.withdrawn', `Node "${member.id}" has not joined.`);
     registry.update({
       uses: uses.filter((use) => !isGivenBack(use)),
       ...(!registry.isFounded && { founders: founders.filter((founder) => founder.publicKey !== publicKey) }),
     });
+    await registry.syncIfPossible(view);
     return { isMember: false, message: '' };
   }
 
-  async #add(member: Member, onProgress: (message: string) => void): Promise<void> {
-    const { registry, cluster, log } = this.#deps;
+  async #add(use: Use, multisigKey: string | undefined, onProgress: (message: string) => void): Promise<void> {
+    const { folder, registry, log } = this.#deps;
+    const { member, invitation } = use;
     try {
-      const view = await registry.refresh();
-      this.#checkUnique(member);
-      if (registry.memberWithKey(member.publicKey) === undefined) {
-        await cluster.add({ ...view, members: registry.contactsOf(view.members) }, member, onProgress);
-        const { members, uses } = registry.state;
-        registry.update({
-          members: [...members.filter(({ id }) => id !== member.id), member],
-          uses: uses.map((use) => (use.member.publicKey === member.publicKey ? { ...use, isPending: false } : use)),
-        });
-      }
+      const own = listIssued(folder).filter(({ signingKey }) => signingKey === member.publicKey);
+      const keys = own.map((key) => ({ ...key, invitation, multisigKey }));
+      await registry.add({ member, keys, onProgress }, () =>
+        checkUnique(this.#deps, this.#requirePending(member.publicKey)),
+      );
       this.#turn = null;
       log('issuer.admitted', `Node "${member.id}" has joined the cluster.`);
     } catch (thrown) {
-      const error = errorFrom(thrown);
+      const error = this.#explain(errorFrom(thrown), member);
       this.#turn = { kind: 'failed', publicKey: member.publicKey, error };
       log('issuer.not-admitted', `Node "${member.id}" could not join. ${error.code}: ${error.message}`);
     }
   }
 
+  /** Without the old CA's key, a new host can connect only to the members that trust the new CA. */
+  #explain(error: HyperSyncError, { id }: Member): HyperSyncError {
+    const { folder, signer } = this.#deps;
+    const untrusting = caChangeOf(folder).untrusting.filter((other) => other !== id);
+    if (untrusting.length === 0 || signer.previous !== null) return error;
+    return new HyperSyncError(
+      error.code,
+      `These members do not trust the new CA yet: ${untrusting.join(', ')}. ${error.message}`,
+      {
+        hint: "Take the steps that sudo hypersync issuer status prints on the issuer's host, and repeat this command.",
+      },
+    );
+  }
+
   /**
    * Returns the keys that a new member needs.
-   * @throws HS-2627 under multi-signatures. Their members files say whom to trust even if classical signatures are
-   * forged, so the issuer, which is trusted through those, must not add to them.
+   * @throws HS-2627 if it needs one for multi-signatures, and the cluster cannot record that.
    */
-  async #checkRequiredKeys({ up }: ClusterView): Promise<RequiredKeys> {
+  async #checkRequiredKeys(view: ClusterView): Promise<RequiredKeys> {
     const { registry, cluster } = this.#deps;
-    const keys = await cluster.requiredKeys(registry.contacts.filter(({ id }) => up.includes(id)));
-    if (!keys.multiSignatures) return keys;
+    const required = await cluster.requiredKeys(registry.contactsIn(view));
+    if (!required.multiSignatures || view.keys !== null) return required;
     throw new HyperSyncError(
       codes.securitySettingUnmet,
-      'The cluster requires multi-signatures, and a joining host cannot add its key to the members file of each node.',
+      'The cluster requires multi-signatures, and needs feature version 5 to record the key of a joining host.',
       {
-        hint: 'Run sudo hypersync access set --multi-signatures off on a member, and repeat this command. Then set this host up with hypersync multisig keygen, add its line to every members file, and turn them on again.',
+        hint: 'Run sudo hypersync feature-version raise on a member. If a member is lost, run sudo hypersync access set --multi-signatures off instead, and repeat this command. Then set this host up with hypersync multisig keygen, add its line to every members file, and turn them on again.',
       },
     );
   }
@@ -233,7 +281,7 @@ export class Admissions {
     return this.#deps.registry.state.uses.filter((use) => !use.isPending || use.member.publicKey !== publicKey);
   }
 
-  #requirePending(publicKey: string): Member {
+  #requirePending(publicKey: string): Use {
     const { folder, registry, clock } = this.#deps;
     const use = registry.state.uses.find((one) => one.isPending && one.member.publicKey === publicKey);
     if (use === undefined)
@@ -241,32 +289,6 @@ export class Admissions {
         hint: 'Run sudo hypersync leave --force here, and join with a new invitation.',
       });
     checkOpen(folder, use.invitation, this.#usesOfOthers(publicKey), clock.now());
-    return use.member;
+    return use;
   }
-
-  #checkUnique({ id, address, publicKey }: Member): void {
-    const { folder, registry, clock } = this.#deps;
-    const { founders, members } = registry.state;
-    const others = (registry.isFounded ? members : founders).filter((member) => member.publicKey !== publicKey);
-    const refuse = (message: string): HyperSyncError => new HyperSyncError(codes.enrollmentRefused, message);
-    if (others.some((other) => other.id === id)) throw refuse(`The cluster already has a member named "${id}".`);
-    const rival = others.find((other) => other.address === address);
-    if (rival !== undefined) throw refuse(`The address ${address} belongs to the member "${rival.id}".`);
-    // A member's certificate also acts as a client of its name, with that client's sessions and rules.
-    const isClient = listIssued(folder).some(
-      ({ name, role, expires }) => name === id && role !== 'member' && expires > clock.now(),
-    );
-    if (isClient || id === ISSUER_NAME)
-      throw new HyperSyncError(codes.enrollmentRefused, `The name "${id}" belongs to a client.`, {
-        hint: 'Pass another --name.',
-      });
-  }
-}
-
-async function requireOpenPorts(peerAddress: string): Promise<void> {
-  const addresses = [peerAddress, apiAddressOf(peerAddress)];
-  const results = await Promise.all(addresses.map(probe));
-  const problems = results.flatMap((result, i) => (result.kind === 'open' ? [] : [`${addresses[i]} (${result.why})`]));
-  if (problems.length > 0)
-    throw new HyperSyncError(codes.portClosed, `The cluster cannot connect to this host at ${problems.join(' or ')}.`);
 }

@@ -1,4 +1,6 @@
 import type { ClusterRelease } from '@hypersync/base/enrollment';
+import type { KeyRecord } from '@hypersync/base/key-records';
+import type { Credentials } from '@hypersync/network';
 import type { Member } from './protocol.ts';
 
 /** The cluster as its members report it. */
@@ -6,14 +8,28 @@ export interface ClusterView {
   readonly epoch: number;
   readonly mechanism: string;
   readonly members: readonly Member[];
-  /** The members that have answered. */
+  /** The members that have answered, beginning with the best one to coordinate a change. */
   readonly up: readonly string[];
+  /** Whether a member with this view reaches a quorum. Otherwise the cluster may have changed without it. */
+  readonly hasQuorum: boolean;
+  /** Null below feature version 5, where the cluster records only revocations. */
+  readonly keys: readonly KeyRecord[] | null;
+  /** The revocations in the security settings. */
+  readonly revoked: readonly Pick<KeyRecord, 'sha256' | 'expires'>[];
 }
 
 /** The security settings for which each member needs a key of its own. */
 export interface RequiredKeys {
   readonly auditCheckpoints: boolean;
   readonly multiSignatures: boolean;
+}
+
+/** A host that becomes a member. It takes the place of any member of its name. */
+export interface Admission {
+  readonly member: Member;
+  /** The records that the same epoch adds. */
+  readonly keys: readonly KeyRecord[];
+  readonly onProgress: (message: string) => void;
 }
 
 /** What the issuer needs from the cluster and from its own host. `known` says where to look for the members. */
@@ -24,5 +40,9 @@ export interface ClusterAccess {
   /** @throws HS-2013 and others if the tier or the license does not allow a cluster of this size. */
   checkSize(known: readonly Member[], size: number): Promise<void>;
   requiredKeys(known: readonly Member[]): Promise<RequiredKeys>;
-  add(view: ClusterView, member: Member, onProgress: (message: string) => void): Promise<void>;
+  add(known: readonly Member[], view: ClusterView, admission: Admission): Promise<void>;
+  /** Merges records into the cluster's. Below feature version 5, it revokes their keys. */
+  record(known: readonly Member[], view: ClusterView, keys: readonly KeyRecord[]): Promise<void>;
+  /** Whether a member's node runs, and keeps failing a connection with these credentials. */
+  refuses(member: Member, credentials: Credentials): Promise<boolean>;
 }

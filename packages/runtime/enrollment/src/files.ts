@@ -6,6 +6,12 @@ import { flushSync } from '@hypersync/base/durable-write';
 import { createOwnedFile } from '@hypersync/base/owned-file';
 import { decode, type Shape } from '@hypersync/base/shape';
 
+/** A flat directory with files named `<kind>-<id>.json`. */
+export interface RecordFolder {
+  file(name: string): string;
+  readAll<T>(kind: string, shape: Shape<T>): readonly T[];
+}
+
 /**
  * Replaces a file atomically and durably. It gets the owner and the group of its directory, so that what root writes
  * stays readable for the service.
@@ -35,7 +41,7 @@ export function writeRecord(path: string, value: object, mode = 0o600): void {
  */
 export function readRecord<T>(path: string, shape: Shape<T>): T | null {
   if (!existsSync(path)) return null;
-  const value = decode(readUserFile(path, LIMITS.enrollmentMessageBytes), shape);
+  const value = decode(readUserFile(path, LIMITS.enrollmentMessageBytes), shape, LIMITS.enrollmentMessageBytes);
   if (value !== null) return value;
   throw new HyperSyncError(codes.fileUnreadable, `${path} is damaged.`, { hint: 'Restore it from a copy.' });
 }

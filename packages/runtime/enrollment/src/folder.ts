@@ -1,11 +1,13 @@
 /** @file The directory of an issuer. It is flat, so that root never follows a link that the service could plant. */
+import { createPrivateKey, type X509Certificate } from 'node:crypto';
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { codes, HyperSyncError, LIMITS, readUserText, type Clock, type Random } from '@hypersync/base';
-import { count, flag, list, nullable, record, text, type Shape } from '@hypersync/base/shape';
+import { count, flag, list, nullable, optional, record, text, type Shape } from '@hypersync/base/shape';
 import type { KeyPair } from '@hypersync/network';
-import { createAuthority } from '@hypersync/network/issuing';
+import { certificatesIn, createAuthority } from '@hypersync/network/issuing';
 import { readRecord, writeOwned, writeRecord } from './files.ts';
+import { authorityId, digestOf, listEnded, recordKey, revokeKeys } from './issued.ts';
 import { AUTHORITY_NAME } from './lifetime.ts';
 import { MEMBER, type Member } from './protocol.ts';
 
@@ -21,10 +23,14 @@ export interface Use {
   readonly member: Member;
   /** Whether the host has yet to become a member. Only then does the use entitle it to anything. */
   readonly isPending: boolean;
+  /** The signing key of the member whose place the host takes. */
+  readonly predecessor?: string | undefined;
 }
 
 /** What the issuer remembers. Only the service changes it. */
 export interface IssuerState {
+  /** The latest epoch that a member has reported. */
+  readonly epoch?: number | undefined;
   readonly mechanism: string;
   /** The number of founders. It is 0 for an issuer that took over a running cluster. */
   readonly expect: number;
@@ -41,12 +47,13 @@ export interface IssuerState {
 
 const SETTINGS = record<IssuerSettings>({ address: text, certificateLifetimeMs: count });
 const STATE = record<IssuerState>({
+  epoch: optional(count),
   mechanism: text,
   expect: count,
   founders: list(MEMBER),
   members: list(MEMBER),
   localMember: nullable(text),
-  uses: list(record<Use>({ invitation: text, member: MEMBER, isPending: flag })),
+  uses: list(record<Use>({ invitation: text, member: MEMBER, isPending: flag, predecessor: optional(text) })),
   trusting: list(text),
   renewed: list(text),
 });
@@ -56,6 +63,9 @@ interface NewIssuer extends Pick<IssuerState, 'mechanism' | 'expect' | 'members'
   /** The CAs that the members trust so far, as PEM. */
   readonly previousAuthorities?: string;
 }
+
+/** This file exists once the operator has agreed to end the old CA. */
+const FINISHING = 'finishing';
 
 export class IssuerFolder {
   readonly path: string;
@@ -73,19 +83,38 @@ export class IssuerFolder {
     return join(this.path, name);
   }
 
-  /** Creates a CA in the directory, which must exist, and replaces whatever it holds. */
+  /**
+   * Creates a CA in the directory, which must exist. If that holds the CA which the new one replaces, its key, records
+   * and invitations stay.
+   */
   create({ settings, previousAuthorities, ...state }: NewIssuer, clock: Clock, random: Random): void {
-    rmSync(this.file('issuer.json'), { force: true });
-    // The certificates of a CA that is being replaced can still be revoked by name.
-    const isKept = (name: string): boolean => previousAuthorities !== undefined && name.startsWith('issued-');
-    for (const name of readdirSync(this.path)) if (!isKept(name)) rmSync(this.file(name), { recursive: true });
-    const name = `${AUTHORITY_NAME} ${Buffer.from(random.bytes(4)).toString('hex')}`;
-    const { certificate, key } = createAuthority(name, clock.now(), random);
-    writeOwned(this.file('ca.key'), key, 0o600);
-    writeOwned(this.file('ca.crt'), certificate, 0o600);
+    const [replaced] = previousAuthorities === undefined ? [] : certificatesIn(previousAuthorities);
+    const key = replaced && this.#keyOf(replaced);
+    const uses = key === undefined || !this.exists ? [] : this.readState().uses;
+    if (key === undefined) this.clear();
+    else {
+      for (const name of ['issuer.json', FINISHING]) rmSync(this.file(name), { force: true });
+      writeOwned(this.file('previous-ca.key'), key, 0o600);
+    }
     if (previousAuthorities !== undefined) writeOwned(this.file('previous-ca.crt'), previousAuthorities, 0o600);
+    const name = `${AUTHORITY_NAME} ${Buffer.from(random.bytes(4)).toString('hex')}`;
+    const created = createAuthority(name, clock.now(), random);
+    writeOwned(this.file('ca.key'), created.key, 0o600);
+    writeOwned(this.file('ca.crt'), created.certificate, 0o600);
+    this.writeState({ ...state, founders: [], uses, trusting: [], renewed: [] });
+    this.writeSettings(settings);
+  }
+
+  /** Makes a restored issuer found a new cluster. The clients stay, and the former members are revoked. */
+  refound({ settings, ...state }: Omit<NewIssuer, 'previousAuthorities'>): void {
+    revokeKeys(this, ({ role }) => role === 'member');
     this.writeState({ ...state, founders: [], uses: [], trusting: [], renewed: [] });
     this.writeSettings(settings);
+  }
+
+  clear(): void {
+    rmSync(this.file('issuer.json'), { force: true });
+    for (const name of readdirSync(this.path)) rmSync(this.file(name), { recursive: true });
   }
 
   readSettings(): IssuerSettings {
@@ -116,24 +145,73 @@ export class IssuerFolder {
     return { certificate: this.#readPem('ca.crt'), key: this.#readPem('ca.key') };
   }
 
+  /** Returns the CAs that this one replaces, newest first, unless they have been retired. */
+  readPrevious(): readonly X509Certificate[] {
+    if (!existsSync(this.file('previous-ca.crt'))) return [];
+    const retired = listEnded(this).map(({ sha256 }) => sha256);
+    return certificatesIn(this.#readPem('previous-ca.crt')).filter((ca) => !retired.includes(digestOf(ca.publicKey)));
+  }
+
+  /** Returns null unless the issuer has the key of the CA that it replaces. */
+  readPreviousAuthority(): KeyPair | null {
+    const [previous] = this.readPrevious();
+    const key = previous && this.#keyOf(previous);
+    return key === undefined ? null : { certificate: previous!.toString(), key };
+  }
+
   /** Whether the members still trust the CA that this one replaces. */
   get isReplacing(): boolean {
-    return existsSync(this.file('previous-ca.crt'));
+    return this.readPrevious().length > 0;
+  }
+
+  get isFinishing(): boolean {
+    return existsSync(this.file(FINISHING));
   }
 
   /** Returns the content of every member's CA file. */
   readTrusted(): string {
-    return this.#readPem('ca.crt') + (this.isReplacing ? this.#readPem('previous-ca.crt') : '');
+    return this.#readPem('ca.crt') + this.readPrevious().join('');
+  }
+
+  /** Lets the members move to the new CA, which cuts off the clients that do not know it. */
+  finishChange(): void {
+    writeOwned(this.file(FINISHING), '', 0o600);
   }
 
   retirePrevious(): void {
-    rmSync(this.file('previous-ca.crt'), { force: true });
+    for (const ca of this.readPrevious()) {
+      const [sha256, authority, expires] = [digestOf(ca.publicKey), authorityId(ca), ca.validToDate.getTime()];
+      recordKey(this, {
+        sha256,
+        name: `ca-${authority}`,
+        role: 'authority',
+        authority,
+        issued: 0,
+        expires,
+        isRevoked: true,
+      });
+    }
+    for (const name of ['previous-ca.key', 'previous-ca.crt', FINISHING]) rmSync(this.file(name), { force: true });
   }
 
   /** Reads the files `<kind>-<id>.json`. */
   readAll<T>(kind: string, shape: Shape<T>): readonly T[] {
     const names = readdirSync(this.path).filter((name) => name.startsWith(`${kind}-`) && name.endsWith('.json'));
     return names.flatMap((name) => readRecord(this.file(name), shape) ?? []);
+  }
+
+  /** Returns the private key of a CA if the directory has it. A damaged key counts as lost. */
+  #keyOf(ca: X509Certificate): string | undefined {
+    const keys = ['ca.key', 'previous-ca.key']
+      .filter((name) => existsSync(this.file(name)))
+      .map((name) => this.#readPem(name));
+    return keys.find((key) => {
+      try {
+        return ca.checkPrivateKey(createPrivateKey(key));
+      } catch {
+        return false;
+      }
+    });
   }
 
   #readPem(name: string): string {

@@ -1,8 +1,23 @@
 /** @file The issuer of a cluster's certificates, and the requests that hosts send to it. */
-export type { ClusterAccess, ClusterView } from './cluster-access.ts';
+export { backupOf, readBackup, restoreBackup, type IssuerBackup } from './backup.ts';
+export { caChangeOf, dependentClients, type CaChange } from './ca-change.ts';
+export type { Admission, ClusterAccess, ClusterView } from './cluster-access.ts';
 export { readRecord, writeOwned, writeRecord } from './files.ts';
 export { IssuerFolder } from './folder.ts';
+export { readHostSettings, writeHostSettings } from './host-settings.ts';
 export { createInvitation, deleteInvitation, listInvitations, revokeInvitation } from './invitations.ts';
-export { MemberClient } from './member-client.ts';
-export { isName, ISSUER_NAME, MEMBER, type Member, type Place } from './protocol.ts';
-export { listIssued, Signer } from './signer.ts';
+export { digestOf, listEnded, listIssued } from './issued.ts';
+export { MemberClient, requestClientRenewal, requestSync } from './member-client.ts';
+export {
+  HOST_SETTINGS,
+  isName,
+  ISSUER_NAME,
+  MEMBER,
+  type ClientRenewAnswer,
+  type Member,
+  type HostSettings,
+  type Place,
+  type PlaceAnswer,
+  type SyncAnswer,
+} from './protocol.ts';
+export { Signer } from './signer.ts';

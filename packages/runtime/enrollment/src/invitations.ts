@@ -3,10 +3,11 @@ import { hash, timingSafeEqual } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { codes, HyperSyncError, type Random } from '@hypersync/base';
 import { authorityHash, type Invitation } from '@hypersync/base/enrollment';
-import { count, flag, record, text } from '@hypersync/base/shape';
+import { count, flag, optional, record, text } from '@hypersync/base/shape';
 import { readRecord, writeRecord } from './files.ts';
 import type { IssuerFolder, Use } from './folder.ts';
-import type { Ticket } from './protocol.ts';
+import { recordKey } from './issued.ts';
+import { MEMBER, type Member, type Ticket } from './protocol.ts';
 
 interface Stored {
   readonly id: string;
@@ -15,6 +16,8 @@ interface Stored {
   /** In ms since the Unix epoch. */
   readonly expires: number;
   readonly isRevoked: boolean;
+  /** The member whose place the invited host takes. */
+  readonly replaces?: Member | undefined;
 }
 
 export interface InvitationStatus extends Pick<Stored, 'id' | 'uses' | 'expires'> {
@@ -22,7 +25,14 @@ export interface InvitationStatus extends Pick<Stored, 'id' | 'uses' | 'expires'
   readonly usedBy: readonly string[];
 }
 
-const STORED = record<Stored>({ id: text, sha256: text, uses: count, expires: count, isRevoked: flag });
+const STORED = record<Stored>({
+  id: text,
+  sha256: text,
+  uses: count,
+  expires: count,
+  isRevoked: flag,
+  replaces: optional(MEMBER),
+});
 
 /** An expired invitation is kept for this long, so that its holder is told why it fails. */
 const KEPT_MS = 30 * 86_400_000;
@@ -31,7 +41,12 @@ const fileOf = (folder: IssuerFolder, id: string): string => folder.file(`invita
 
 export function createInvitation(
   folder: IssuerFolder,
-  { uses, now, lifetimeMs }: Readonly<Record<'uses' | 'now' | 'lifetimeMs', number>>,
+  {
+    uses,
+    now,
+    lifetimeMs,
+    replaces,
+  }: Readonly<Record<'uses' | 'now' | 'lifetimeMs', number>> & Pick<Stored, 'replaces'>,
   random: Random,
 ): Invitation {
   const issuer = folder.readSettings().address;
@@ -41,7 +56,7 @@ export function createInvitation(
   const id = Buffer.from(random.bytes(4)).toString('hex');
   const secret = Buffer.from(random.bytes(32)).toString('base64url');
   const expires = Math.round(now + lifetimeMs);
-  writeRecord(fileOf(folder, id), { id, sha256: hash('sha256', secret), uses, expires, isRevoked: false });
+  writeRecord(fileOf(folder, id), { id, sha256: hash('sha256', secret), uses, expires, isRevoked: false, replaces });
   return { issuer, authority: authorityHash(folder.readAuthority().certificate), id, secret };
 }
 
@@ -56,8 +71,17 @@ export function listInvitations(folder: IssuerFolder, now: number): readonly Inv
 /** Returns false if there is no such invitation. */
 export function revokeInvitation(folder: IssuerFolder, id: string): boolean {
   const stored = findInvitation(folder, id);
-  if (stored !== null) writeRecord(fileOf(folder, id), { ...stored, isRevoked: true });
-  return stored !== null;
+  if (stored === null) return false;
+  const { sha256, expires } = stored;
+  recordKey(folder, { sha256, name: id, role: 'invitation', authority: '', issued: 0, expires, isRevoked: true });
+  writeRecord(fileOf(folder, id), { ...stored, isRevoked: true });
+  return true;
+}
+
+/** Revokes the invitations whose secrets have these digests. */
+export function revokeListed(folder: IssuerFolder, digests: ReadonlySet<string>): void {
+  for (const { id, sha256, isRevoked } of folder.readAll('invitation', STORED))
+    if (!isRevoked && digests.has(sha256)) revokeInvitation(folder, id);
 }
 
 export function deleteInvitation(folder: IssuerFolder, id: string): void {

@@ -4,6 +4,9 @@ import type { X509Certificate } from 'node:crypto';
 /** The CA of an issuer is named with this and a random suffix, because TLS libraries tell CAs apart by name. */
 export const AUTHORITY_NAME = 'HyperSync issuer';
 
+/** The lifetime of a client's certificate, unless the operator chooses another. */
+export const CLIENT_LIFETIME_MS = 365 * 86_400_000;
+
 /** Whether an issuer has signed the certificate, and so is expected to renew it. */
 export function isFromIssuer({ issuer }: X509Certificate): boolean {
   return issuer.startsWith(`CN=${AUTHORITY_NAME} `);
@@ -13,6 +16,9 @@ export function isFromIssuer({ issuer }: X509Certificate): boolean {
 export const isDue = (certificate: X509Certificate, now: number): boolean => usedShare(certificate, now) >= 1 / 3;
 
 export const isOverdue = (certificate: X509Certificate, now: number): boolean => usedShare(certificate, now) >= 1 / 2;
+
+export const isNearlyExpired = (certificate: X509Certificate, now: number): boolean =>
+  usedShare(certificate, now) >= 0.95;
 
 function usedShare({ validFromDate: from, validToDate: to }: X509Certificate, now: number): number {
   return (now - from.getTime()) / (to.getTime() - from.getTime());

@@ -29,3 +29,17 @@ export function probe(address: string): Promise<Reachability> {
     });
   });
 }
+
+export const ISSUER_PORT_OFFSET = 443;
+
+/** Returns the address that an issuer has by default on the host of a member. */
+export function issuerAddressOf(peerAddress: string): string {
+  const { host, port } = parseAddress(peerAddress);
+  return formatAddress({ host, port: port + ISSUER_PORT_OFFSET });
+}
+
+/** Returns where to look for an issuer: at its address, and then on the hosts to which it may have moved. */
+export function issuerAddresses(address: string, members: readonly { readonly address: string }[]): readonly string[] {
+  const hosts = members.filter((member) => member.address !== '');
+  return [...new Set([address, ...hosts.map((member) => issuerAddressOf(member.address))])];
+}

@@ -1,7 +1,17 @@
 /** @file The messages between hosts and the issuer. Both sides ignore unknown fields. */
-import { createPublicKey, sign, verify } from 'node:crypto';
 import { codes, HyperSyncError, LIMITS } from '@hypersync/base';
-import { decode, flag, list, nullable, record, text, textUpTo, type Shape } from '@hypersync/base/shape';
+import {
+  anyText,
+  count,
+  flag,
+  list,
+  nullable,
+  optional,
+  record,
+  text,
+  textUpTo,
+  type Shape,
+} from '@hypersync/base/shape';
 import { splitAddress } from '@hypersync/network';
 import { API_PORT_OFFSET } from './ports.ts';
 
@@ -58,6 +68,35 @@ export interface PlaceRequest {
 
 export const PLACE_REQUEST = record<PlaceRequest>({ tlsKey: isPem });
 
+/** A host's settings, which mean nothing to the issuer. */
+export interface Deposit {
+  readonly settings: string;
+  /** Null if the receiver may not have them. */
+  readonly secrets: string | null;
+}
+
+export const DEPOSIT = record<Deposit>({ settings: anyText, secrets: nullable(anyText) });
+
+export interface HostSettings extends Deposit {
+  readonly member: string;
+  /** When the issuer has first received them, in ms since the Unix epoch. */
+  readonly changed: number;
+}
+
+export const HOST_SETTINGS = record<HostSettings>({
+  member: matching(/^[a-z0-9._-]{1,64}$/),
+  changed: count,
+  settings: anyText,
+  secrets: nullable(anyText),
+});
+
+export interface DepositAnswer {
+  /** The settings of the member on the issuer's host. */
+  readonly issuerHost: HostSettings | null;
+}
+
+export const DEPOSIT_ANSWER = record<DepositAnswer>({ issuerHost: nullable(HOST_SETTINGS) });
+
 /** What a host needs to start its node. */
 export interface Place {
   readonly mechanism: string;
@@ -67,6 +106,14 @@ export interface Place {
   readonly joins: boolean;
   /** Whether the cluster adds the host only with a key for audit checkpoints. */
   readonly needsAuditKey: boolean;
+  /** Whether the cluster already counts on the host. Release 0.4.0 sends neither this nor the next three. */
+  readonly isMember?: boolean | undefined;
+  /** Whether it takes the place of a member. */
+  readonly isReplacement?: boolean | undefined;
+  /** The settings of that member, if the issuer has them. */
+  readonly settings?: HostSettings | null | undefined;
+  /** The settings of a member that runs, for what all members must have alike. */
+  readonly peerSettings?: HostSettings | null | undefined;
   readonly certificate: string;
   readonly authorities: string;
 }
@@ -86,6 +133,10 @@ export const PLACE_ANSWER = record<PlaceAnswer>({
       members: list(MEMBER),
       joins: flag,
       needsAuditKey: flag,
+      isMember: optional(flag),
+      isReplacement: optional(flag),
+      settings: optional(nullable(HOST_SETTINGS)),
+      peerSettings: optional(nullable(HOST_SETTINGS)),
       certificate: isPem,
       authorities: isPem,
     }),
@@ -94,6 +145,13 @@ export const PLACE_ANSWER = record<PlaceAnswer>({
   message: text,
 });
 
+export interface AdmitRequest {
+  /** The digest of the host's key for multi-signatures, as hex. */
+  readonly multisigKey?: string | undefined;
+}
+
+export const ADMIT_REQUEST = record<AdmitRequest>({ multisigKey: optional(isPublicKey) });
+
 export interface Standing {
   readonly isMember: boolean;
   readonly message: string;
@@ -101,13 +159,39 @@ export interface Standing {
 
 export const STANDING = record<Standing>({ isMember: flag, message: text });
 
-export interface RenewRequest extends PlaceRequest {
-  /** The member's present certificate and CA file. Each is empty if it is missing. */
+export interface ClientRenewRequest {
+  /** The caller's present certificate and CA file. Each is empty if it is missing. */
   readonly certificate: string;
   readonly authorities: string;
   /** Whether the operator asks for a certificate that is not due yet. */
   readonly isForced: boolean;
 }
+
+export const CLIENT_RENEW_REQUEST = record<ClientRenewRequest>({
+  certificate: isPem,
+  authorities: isPem,
+  isForced: flag,
+});
+
+export interface ClientRenewAnswer extends Pick<RenewAnswer, 'authorities' | 'certificate'> {
+  readonly name: string;
+  /** Where to look for the issuer next time. */
+  readonly issuers: readonly string[];
+  readonly isTemporary: boolean;
+  /** Whether the client must renew again once all members trust the new CA. */
+  readonly usesOldCa: boolean;
+}
+
+export const CLIENT_RENEW_ANSWER = record<ClientRenewAnswer>({
+  name: text,
+  authorities: isPem,
+  certificate: nullable(isPem),
+  issuers: list(matching(/^[\w.:[\]-]{1,270}$/)),
+  isTemporary: flag,
+  usesOldCa: flag,
+});
+
+export type RenewRequest = ClientRenewRequest & PlaceRequest;
 
 export const RENEW_REQUEST = record<RenewRequest>({
   tlsKey: isPem,
@@ -124,6 +208,8 @@ export interface RenewAnswer {
   readonly waitsFor: readonly string[];
   /** The member's peer address, as the cluster knows it now; empty if it does not. */
   readonly address: string;
+  /** The phase of the change of the CA. Release 0.4.0 omits it, and keeps no settings. */
+  readonly phase?: string | undefined;
 }
 
 export const RENEW_ANSWER = record<RenewAnswer>({
@@ -131,48 +217,19 @@ export const RENEW_ANSWER = record<RenewAnswer>({
   certificate: nullable(isPem),
   waitsFor: list(text),
   address: text,
+  phase: optional(text),
 });
+
+export interface SyncAnswer {
+  /** The digests of the keys that the cluster has recorded; null if it has no such record. */
+  readonly recorded: readonly string[] | null;
+  /** The members that have answered. */
+  readonly up: readonly string[];
+}
+
+export const SYNC_ANSWER = record<SyncAnswer>({ recorded: nullable(list(text)), up: list(text) });
 
 export const ANYTHING = record<object>({});
-
-interface Envelope {
-  /** The request as JSON, so that the signature covers exactly what was sent. */
-  readonly content: string;
-  readonly publicKey: string;
-  readonly signature: string;
-}
-
-const ENVELOPE = record<Envelope>({
-  content: textUpTo(LIMITS.enrollmentMessageBytes),
-  publicKey: isPublicKey,
-  signature: text,
-});
-
-/** The key also signs votes, so the text starts with a context that no mechanism uses. */
-const signedBytes = (path: string, content: string): Buffer => Buffer.from(`hypersync enrollment\n${path}\n${content}`);
-
-export function seal(path: string, request: object, signingKey: string): Envelope {
-  const content = JSON.stringify(request);
-  const { x = '' } = createPublicKey(signingKey).export({ format: 'jwk' });
-  const signature = sign(null, signedBytes(path, content), signingKey).toString('base64');
-  return { content, publicKey: Buffer.from(x, 'base64url').toString('hex'), signature };
-}
-
-/**
- * Returns a signed request and the key that has signed it.
- * @throws HS-2905 if it is malformed or the signature is wrong.
- */
-export function unseal<T>(path: string, body: unknown, shape: Shape<T>): { request: T; publicKey: string } {
-  const request = ENVELOPE(body) && isSigned(path, body) ? decode(Buffer.from(body.content), shape) : null;
-  if (request === null) throw malformed();
-  return { request, publicKey: (body as Envelope).publicKey };
-}
-
-function isSigned(path: string, { content, publicKey, signature }: Envelope): boolean {
-  const x = Buffer.from(publicKey, 'hex').toString('base64url');
-  const key = createPublicKey({ format: 'jwk', key: { kty: 'OKP', crv: 'Ed25519', x } });
-  return verify(null, signedBytes(path, content), key, Buffer.from(signature, 'base64'));
-}
 
 export function malformed(): HyperSyncError {
   return new HyperSyncError(codes.enrollmentRefused, 'The request is malformed or not signed correctly.', {

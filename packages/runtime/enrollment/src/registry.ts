@@ -1,23 +1,37 @@
+import { X509Certificate } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { isHyperSyncError } from '@hypersync/base';
-import { formatAddress, loopbackHost, splitAddress } from '@hypersync/network';
-import type { ClusterAccess, ClusterView } from './cluster-access.ts';
-import type { IssuerFolder, IssuerState } from './folder.ts';
+import { codes, HyperSyncError, isHyperSyncError, type Clock } from '@hypersync/base';
+import type { KeyRecord } from '@hypersync/base/key-records';
+import { formatAddress, loopbackHost, parseAddress, splitAddress } from '@hypersync/network';
+import { caChangeOf } from './ca-change.ts';
+import type { Admission, ClusterAccess, ClusterView } from './cluster-access.ts';
+import type { IssuerFolder, IssuerState, Use } from './folder.ts';
+import { keepSettingsOf } from './host-settings.ts';
+import { findInvitation, revokeListed } from './invitations.ts';
+import { authorityId, listEnded, listIssued, recordKey, revokeKeys } from './issued.ts';
 import type { Member } from './protocol.ts';
+import { canWait, unrecordedKeys } from './unrecorded.ts';
 
-/** The issuer's record of the members. The cluster decides who they are, and this follows it. */
+interface RegistryDeps {
+  readonly folder: IssuerFolder;
+  readonly cluster: ClusterAccess;
+  readonly clock: Clock;
+  readonly log: (event: string, message: string) => void;
+}
+
+/** The issuer's copy of the members and their keys. The cluster decides them, and the copy only moves forward. */
 export class Registry {
-  readonly #folder: IssuerFolder;
-  readonly #cluster: ClusterAccess;
+  readonly #deps: RegistryDeps;
   #state: IssuerState;
   /** The question to the cluster that is being answered, and the one that starts after it. */
   #asking: Promise<unknown> = Promise.resolve();
   #next: Promise<ClusterView> | null = null;
+  /** The last change of the cluster that was queued. A cluster makes one at a time. */
+  #changing: Promise<unknown> = Promise.resolve();
 
-  constructor(folder: IssuerFolder, cluster: ClusterAccess) {
-    this.#folder = folder;
-    this.#cluster = cluster;
-    this.#state = folder.readState();
+  constructor(deps: RegistryDeps) {
+    this.#deps = deps;
+    this.#state = deps.folder.readState();
   }
 
   get state(): IssuerState {
@@ -28,9 +42,9 @@ export class Registry {
     return this.#state.founders.length >= this.#state.expect;
   }
 
-  /** The members, at the addresses at which the issuer reaches them. */
-  get contacts(): readonly Member[] {
-    return this.contactsOf(this.#state.members);
+  /** Returns the members that have answered, at the addresses at which the issuer reaches them. */
+  contactsIn({ members, up }: ClusterView): readonly Member[] {
+    return this.contactsOf(up.flatMap((name) => members.filter(({ id }) => id === name)));
   }
 
   contactsOf(members: readonly Member[]): readonly Member[] {
@@ -44,17 +58,31 @@ export class Registry {
     return this.#state.members.find((member) => member.publicKey === publicKey);
   }
 
+  /** @throws HS-2905 if no member has this signing key. */
+  requireMember(publicKey: string): Member {
+    const member = this.memberWithKey(publicKey);
+    if (member !== undefined) return member;
+    throw new HyperSyncError(codes.enrollmentRefused, 'This host is not a member of the cluster.', {
+      hint: 'If it was removed or replaced, run sudo hypersync leave --force. It can then join with a new invitation.',
+    });
+  }
+
+  /** Notes whether a member is on the issuer's host. */
+  locate(member: string, isLocal: boolean): void {
+    if (isLocal || this.#state.localMember === member) this.update({ localMember: isLocal ? member : null });
+  }
+
   /** Stores a change before it takes effect. */
   update(change: Partial<IssuerState>): void {
     const next = { ...this.#state, ...change };
     if (isDeepStrictEqual(next, this.#state)) return;
-    this.#folder.writeState(next);
+    this.#deps.folder.writeState(next);
     this.#state = next;
   }
 
   /**
-   * Asks the cluster for its members. Concurrent callers share a question, but none gets an older answer.
-   * @throws If no member answers.
+   * Asks the cluster for its members and keys. Concurrent callers share a question, but none gets an older answer.
+   * @throws If no member answers, or only members that know less than the issuer.
    */
   refresh(): Promise<ClusterView> {
     if (this.#next === null) {
@@ -74,19 +102,155 @@ export class Registry {
     }
   }
 
+  /** Like {@link refresh}, for a decision that must not rest on a member which the cluster has left behind. */
+  async refreshFromQuorum(): Promise<ClusterView> {
+    const view = await this.refresh();
+    if (view.hasQuorum) return view;
+    throw new HyperSyncError(codes.connectionLost, 'The members that answer the issuer have no quorum.', {
+      hint: 'Run sudo hypersync status on a member, take the steps that it prints, and repeat this command.',
+    });
+  }
+
+  /**
+   * Merges the copy and the cluster's record in both directions, and retires a CA that no member needs any more.
+   * @param further Records for the cluster that the copy does not have.
+   * @returns The view afterwards; null if the members have stopped answering.
+   */
+  sync(further: readonly KeyRecord[] = []): Promise<ClusterView | null> {
+    return this.#change(async (view) => {
+      const keys = this.#due(view, further);
+      if (keys.length > 0) await this.#deps.cluster.record(this.contactsIn(view), view, keys);
+      return keys.length > 0;
+    });
+  }
+
+  /** Syncs if a recent view shows a need. A failure is only logged, because the issuer tries again by itself. */
+  async syncIfPossible(view: ClusterView | null): Promise<void> {
+    try {
+      if (view?.hasQuorum === true && this.#due(view).length > 0) await this.sync();
+    } catch (thrown) {
+      if (!isHyperSyncError(thrown)) throw thrown;
+      this.#deps.log('issuer.unrecorded', `The cluster has not recorded the issuer's keys yet. ${thrown.message}`);
+    }
+  }
+
+  /**
+   * Makes a host a member, and records its keys in the same epoch.
+   * @param check Throws if the host may no longer join.
+   */
+  async add({ member, keys, onProgress }: Admission, check: () => void): Promise<void> {
+    await this.#change(async (view) => {
+      if (this.memberWithKey(member.publicKey) !== undefined) return false;
+      check();
+      const members = [...view.members.filter(({ id }) => id !== member.id), member];
+      const contacts = this.contactsIn(view).filter(({ id }) => id !== member.id);
+      const all = [...keys, ...this.#unrecorded({ ...view, members })];
+      await this.#deps.cluster.add(contacts, view, { member, keys: all, onProgress });
+      this.#follow({ ...view, members, epoch: view.epoch + 1 });
+      return true;
+    });
+  }
+
+  /** @param make Resolves to whether it has changed the cluster. */
+  #change(make: (view: ClusterView) => Promise<boolean>): Promise<ClusterView | null> {
+    const made = this.#changing.then(async () => {
+      const view = await this.refreshFromQuorum();
+      return (await make(view)) ? this.refreshIfPossible() : view;
+    });
+    this.#changing = Promise.allSettled([made]);
+    return made;
+  }
+
+  /** Brings the copy up to date with a view, and returns the records that the cluster should get now. */
+  #due(view: ClusterView, further: readonly KeyRecord[] = []): readonly KeyRecord[] {
+    const { phase, unrenewed } = caChangeOf(this.#deps.folder);
+    if (phase === 'members' && unrenewed.length === 0) this.#deps.folder.retirePrevious();
+    const keys = this.#unrecorded(view, further);
+    return further.length === 0 && canWait(keys, view) ? [] : keys;
+  }
+
+  #unrecorded(view: ClusterView, further: readonly KeyRecord[] = []): readonly KeyRecord[] {
+    const { folder, clock } = this.#deps;
+    const mayJoin = ({ isPending, invitation }: Use): boolean => {
+      const stored = findInvitation(folder, invitation);
+      return isPending && stored !== null && !stored.isRevoked && clock.now() <= stored.expires;
+    };
+    const joining = this.#state.uses.filter(mayJoin).map(({ member }) => member.publicKey);
+    // A record of release 0.4.0 names no CA.
+    const sole = folder.isReplacing ? '' : authorityId(new X509Certificate(folder.readAuthority().certificate));
+    const issued = listIssued(folder).map((key) => ({ ...key, authority: key.authority || sole }));
+    return unrecordedKeys([...issued, ...listEnded(folder), ...further], view, joining, clock.now());
+  }
+
   async #ask(): Promise<ClusterView> {
     this.#next = null;
-    const view = await this.#cluster.view(this.contacts);
-    const { members: known, uses } = this.#state;
+    const view = await this.#deps.cluster.view(this.contactsOf(this.#state.members));
+    const { members: known, epoch = 0 } = this.#state;
+    if (view.epoch < epoch)
+      throw new HyperSyncError(
+        codes.connectionLost,
+        `The members that answer the issuer have not reached epoch ${epoch}.`,
+        {
+          hint: 'Run sudo hypersync status on a member. If all hosts were put back to an earlier state, run sudo hypersync issuer start.',
+        },
+      );
     const addressOf = ({ id, address }: Member): string =>
       address || (known.find((one) => one.id === id)?.address ?? '');
-    const members = view.members.map((member) => ({ ...member, address: addressOf(member) }));
-    const hasJoined = ({ publicKey }: Member): boolean => members.some((one) => one.publicKey === publicKey);
+    const completed = { ...view, members: view.members.map((member) => ({ ...member, address: addressOf(member) })) };
+    this.#follow(completed);
+    return completed;
+  }
+
+  #follow({ epoch, mechanism, members, keys, revoked }: ClusterView): void {
+    const { folder } = this.#deps;
+    for (const key of keys ?? []) recordKey(folder, key);
+    const digests = new Set([...revoked, ...listEnded(folder)].map(({ sha256 }) => sha256));
+    revokeKeys(folder, ({ sha256 }) => digests.has(sha256));
+    revokeListed(folder, digests);
+    keepSettingsOf(
+      folder,
+      members.map(({ id }) => id),
+    );
+    this.#followAddress(members);
+
+    const { trusting, renewed } = this.#state;
+    const isSameHost = (name: string): boolean =>
+      members.some(({ id, publicKey }) => id === name && this.memberWithKey(publicKey) !== undefined);
     this.update({
-      mechanism: view.mechanism,
+      epoch,
+      mechanism,
       members,
-      uses: uses.map((use) => (hasJoined(use.member) ? { ...use, isPending: false } : use)),
+      uses: this.#usesGiven(members, keys ?? []),
+      trusting: trusting.filter(isSameHost),
+      renewed: renewed.filter(isSameHost),
     });
-    return { ...view, members };
+  }
+
+  /** Adds the uses of invitations that the cluster has recorded, which an old copy of the issuer lacks. */
+  #usesGiven(members: readonly Member[], keys: readonly KeyRecord[]): readonly Use[] {
+    const uses = new Map(this.#state.uses.map((use) => [use.member.publicKey, use]));
+    for (const { name: id, signingKey: publicKey = '', invitation = '' } of keys) {
+      if (findInvitation(this.#deps.folder, invitation) === null) continue;
+      uses.set(publicKey, {
+        invitation,
+        member: { id, address: '', publicKey },
+        ...uses.get(publicKey),
+        isPending: false,
+      });
+    }
+    const hasJoined = ({ member }: Use): boolean => members.some(({ publicKey }) => publicKey === member.publicKey);
+    return [...uses.values()].map((use) => (hasJoined(use) ? { ...use, isPending: false } : use));
+  }
+
+  /** An issuer that shares the address of its host's member moves with that member. */
+  #followAddress(members: readonly Member[]): void {
+    const { folder } = this.#deps;
+    const before = this.#state.members.find(({ id }) => id === this.#state.localMember);
+    const after = members.find(({ publicKey }) => publicKey === before?.publicKey);
+    const [from, to] = [before, after].map((member) => splitAddress(member?.address ?? '')?.host);
+    if (to === undefined || to === from) return;
+    const settings = folder.readSettings();
+    const { host, port } = parseAddress(settings.address);
+    if (host === from) folder.writeSettings({ ...settings, address: formatAddress({ host: to, port }) });
   }
 }

@@ -3,46 +3,129 @@ import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { codes, HyperSyncError } from '@hypersync/base';
 import { certificatesIn } from '@hypersync/network/issuing';
-import type { Caller, IssuerDeps } from './admissions.ts';
-import { isDue } from './lifetime.ts';
-import type { Member, RenewAnswer, RenewRequest } from './protocol.ts';
+import { caChangeOf } from './ca-change.ts';
+import type { Caller, IssuerDeps } from './deps.ts';
+import { shareableSettings, writeHostSettings } from './host-settings.ts';
+import { authorityId, digestOf, listIssued, recordKey } from './issued.ts';
+import { isDue, isNearlyExpired } from './lifetime.ts';
+import type { Deposit, DepositAnswer, Member, RenewAnswer, RenewRequest } from './protocol.ts';
 import { hostsOf, readPublicKey } from './signer.ts';
 
 /** @throws HS-2905 unless the caller is a member. */
 export async function renew(deps: IssuerDeps, request: RenewRequest, caller: Caller): Promise<RenewAnswer> {
   const { folder, registry, signer, clock, log } = deps;
-  await registry.refreshIfPossible();
-  const member = registry.memberWithKey(caller.publicKey);
-  if (member === undefined)
-    throw new HyperSyncError(codes.enrollmentRefused, 'This host is not a member of the cluster.', {
-      hint: 'If it was removed, run sudo hypersync leave --force. It can then join again with a new invitation.',
-    });
+  const view = await registry.refreshIfPossible();
+  const member = registry.requireMember(caller.publicKey);
+  const [present] = readLeniently(request.certificate);
+  await requireOwnKey(deps, member, { tlsKey: request.tlsKey, present }, caller);
+  await noteProgress(deps, member, present, readLeniently(request.authorities));
+  registry.locate(member.id, caller.isLocal);
+  await registry.syncIfPossible(view);
 
   const now = clock.now();
-  const [present] = readLeniently(request.certificate);
-  const isValid =
-    present !== undefined && present.validFromDate.getTime() <= now && now < present.validToDate.getTime();
-  const isOwn = present?.verify(signer.certificate.publicKey) === true;
-  const isTrusting = readLeniently(request.authorities).some(({ raw }) => raw.equals(signer.certificate.raw));
-  const { trusting, renewed, localMember, members } = registry.state;
-  const listed = (names: readonly string[], holds: boolean): readonly string[] =>
-    members.map(({ id }) => id).filter((id) => (id === member.id ? holds : names.includes(id)));
-  registry.update({
-    trusting: listed(trusting, isTrusting),
-    renewed: listed(renewed, isOwn),
-    localMember: caller.isLocal ? member.id : localMember === member.id ? null : localMember,
-  });
+  const { phase, untrusting: waitsFor } = caChangeOf(folder);
+  const answer = { authorities: folder.readTrusted(), address: member.address, certificate: null, waitsFor, phase };
+  // No member returns to the old CA, whatever phase an old copy of the issuer believes in.
+  const authority = isSignedBy(present, signer.certificate) ? signer.authority : signer.trustedFor('member');
+  if (present !== undefined && isValidAt(present, now) && fits(present, member, request.tlsKey)) {
+    // Without the old CA's key, the present certificate is the only one that all clients accept.
+    if (authority === null && !isNearlyExpired(present, now)) return answer;
+    if (isSignedBy(present, authority?.certificate) && !isDue(present, now) && !request.isForced) return answer;
+  }
 
-  const answer = { authorities: folder.readTrusted(), address: member.address, certificate: null, waitsFor: [] };
-  // A member that does not trust the new CA yet would refuse the caller. Without a valid certificate, all do anyway.
-  const waitsFor = members.map(({ id }) => id).filter((id) => !registry.state.trusting.includes(id));
-  if (folder.isReplacing && isValid && !isOwn && waitsFor.length > 0) return { ...answer, waitsFor };
-  const canStay = isValid && isOwn && !isDue(present, now) && fits(present, member, request.tlsKey);
-  if (canStay && !request.isForced) return answer;
-
-  const certificate = signer.signMember(member, request.tlsKey, folder.readSettings().certificateLifetimeMs);
+  const { certificateLifetimeMs } = folder.readSettings();
+  const certificate = signer.signMember(member, request.tlsKey, certificateLifetimeMs, authority ?? signer.authority);
   log('issuer.renewed', `Node "${member.id}" has received a new certificate.`);
   return { ...answer, certificate };
+}
+
+/**
+ * Checks that a certificate for this key would end with the member's place in the cluster. The issuer may not know
+ * that the member was removed. So it certifies a further key only once the cluster has recorded that key.
+ *
+ * @throws HS-2905 if the key is revoked or belongs to someone else, and the cluster's error if it does not answer.
+ */
+export async function requireOwnKey(
+  { folder, registry, signer, clock }: IssuerDeps,
+  { id: name, publicKey: signingKey }: Member,
+  { tlsKey, present }: { readonly tlsKey: string; readonly present?: X509Certificate | undefined },
+  { isLocal }: Caller,
+): Promise<void> {
+  const sha256 = digestOf(readPublicKey(tlsKey));
+  const all = listIssued(folder);
+  const known = all.find((key) => key.sha256 === sha256);
+  const held = all.filter(
+    (key) => key.role === 'member' && key.name === name && (key.signingKey ?? signingKey) === signingKey,
+  );
+  const bound = held.filter((key) => key.signingKey !== undefined);
+  const isShutOut = bound.length > 0 && bound.every((key) => key.isRevoked);
+  if (isShutOut || (known !== undefined && (known.isRevoked || !held.includes(known))))
+    throw new HyperSyncError(codes.enrollmentRefused, `The key of node "${name}" is revoked, or is not its own.`, {
+      hint: 'Run sudo hypersync leave --force here. The host can then join again with a new invitation.',
+    });
+
+  const ca = folder.readPrevious().find((one) => isSignedBy(present, one)) ?? signer.certificate;
+  const expires = isSignedBy(present, ca) ? present!.validToDate.getTime() : Math.floor(clock.now());
+  const first = { sha256, name, role: 'member', authority: authorityId(ca), issued: 0, expires } as const;
+  const invitation = registry.state.uses.find(({ member }) => member.publicKey === signingKey)?.invitation;
+  const key = { ...(known ?? first), signingKey, invitation };
+  if (known === undefined && held.length > 0 && !isLocal) {
+    await registry.sync([key]);
+    registry.requireMember(signingKey);
+  }
+  recordKey(folder, key);
+}
+
+/** Records how far a member is in a change of the CA. Its files count only once its node has loaded them. */
+async function noteProgress(
+  { folder, registry, signer, cluster, clock }: IssuerDeps,
+  member: Member,
+  present: X509Certificate | undefined,
+  authorities: readonly X509Certificate[],
+): Promise<void> {
+  if (!folder.isReplacing) return;
+  const hasCa = authorities.some(({ raw }) => raw.equals(signer.certificate.raw));
+  const hasCertificate = hasCa && isSignedBy(present, signer.certificate);
+  // A member drops the old CA only after its retirement, so this issuer runs from a copy that predates that.
+  if (hasCertificate && authorities.length === 1) return folder.retirePrevious();
+
+  const isLoaded = async (counted: readonly string[], ca: string): Promise<boolean> => {
+    if (counted.includes(member.id) || present === undefined || !isValidAt(present, clock.now())) return true;
+    const credentials = { ...signer.ownCredentials(signer.authority), ca };
+    return !(await cluster.refuses(registry.contactsOf([member])[0]!, credentials));
+  };
+  const isTrusting = hasCa && (await isLoaded(registry.state.trusting, folder.readTrusted()));
+  const isRenewed =
+    isTrusting && hasCertificate && (await isLoaded(registry.state.renewed, signer.certificate.toString()));
+  const { members, trusting, renewed } = registry.state;
+  const listed = (names: readonly string[], holds: boolean): readonly string[] =>
+    members.map(({ id }) => id).filter((id) => (id === member.id ? holds : names.includes(id)));
+  registry.update({ trusting: listed(trusting, isTrusting), renewed: listed(renewed, isRenewed) });
+}
+
+/**
+ * Keeps a member's settings. In return, the member keeps those of the issuer's host, which would be lost with it.
+ * @throws HS-2905 unless the caller is a member.
+ */
+export function deposit(
+  { folder, registry, clock }: IssuerDeps,
+  request: Deposit,
+  { publicKey }: Caller,
+): DepositAnswer {
+  writeHostSettings(folder, {
+    ...request,
+    member: registry.requireMember(publicKey).id,
+    changed: Math.floor(clock.now()),
+  });
+  return { issuerHost: shareableSettings(folder, [registry.state.localMember]) };
+}
+
+export function isSignedBy(certificate: X509Certificate | undefined, ca: X509Certificate | null | undefined): boolean {
+  return ca != null && certificate?.verify(ca.publicKey) === true;
+}
+
+function isValidAt({ validFromDate, validToDate }: X509Certificate, now: number): boolean {
+  return validFromDate.getTime() <= now && now < validToDate.getTime();
 }
 
 /** Whether the certificate is for the member's key and its present address. */
@@ -53,7 +136,7 @@ function fits(certificate: X509Certificate, member: Member, tlsKey: string): boo
 }
 
 /** A member's file may be damaged, which is a reason to renew. */
-function readLeniently(pem: string): readonly X509Certificate[] {
+export function readLeniently(pem: string): readonly X509Certificate[] {
   try {
     return certificatesIn(pem);
   } catch {

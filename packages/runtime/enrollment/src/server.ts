@@ -1,15 +1,31 @@
 /** @file The issuer's HTTPS server. */
 import type { AddressInfo } from 'node:net';
+import type { Server } from 'node:tls';
 import { codes, errorFrom, HyperSyncError, LIMITS, type Clock, type Random } from '@hypersync/base';
+import { PREVIOUS_CA_SERVER } from '@hypersync/base/enrollment';
 import { clip, type Shape } from '@hypersync/base/shape';
 import { createHttpServer } from '@hypersync/http-server';
 import { isLoopback, listenAddress, type Credentials } from '@hypersync/network';
-import { Admissions, type Caller, type IssuerDeps } from './admissions.ts';
+import { Admissions } from './admissions.ts';
+import { renewClient } from './client-renewals.ts';
 import type { ClusterAccess } from './cluster-access.ts';
+import type { Caller, IssuerDeps } from './deps.ts';
+import { unseal } from './envelope.ts';
 import type { IssuerFolder } from './folder.ts';
-import { ANYTHING, ENROLL_REQUEST, malformed, PLACE_REQUEST, RENEW_REQUEST, TICKET, unseal } from './protocol.ts';
+import { digestOf } from './issued.ts';
+import {
+  ADMIT_REQUEST,
+  ANYTHING,
+  CLIENT_RENEW_REQUEST,
+  DEPOSIT,
+  ENROLL_REQUEST,
+  malformed,
+  PLACE_REQUEST,
+  RENEW_REQUEST,
+  TICKET,
+} from './protocol.ts';
 import { Registry } from './registry.ts';
-import { renew } from './renewals.ts';
+import { deposit, renew } from './renewals.ts';
 import { Signer } from './signer.ts';
 
 export interface IssuerOptions extends Pick<IssuerDeps, 'log'> {
@@ -28,7 +44,7 @@ export interface Issuer extends AsyncDisposable {
   readonly port: number;
   /** Whether no host is in the middle of joining. */
   readonly isIdle: boolean;
-  /** Learns of changes of the members, if the cluster is up. */
+  /** Merges its records with those of the cluster, if the cluster is up. */
   refresh(): Promise<void>;
 }
 
@@ -41,7 +57,7 @@ export async function openIssuer(options: IssuerOptions): Promise<Issuer> {
   const { folder, listen, clock, random, log, isLocal = isLoopback } = options;
   const signer = new Signer(folder, clock, random);
   const cluster = options.cluster(() => signer.ownCredentials());
-  const registry = new Registry(folder, cluster);
+  const registry = new Registry({ folder, cluster, clock, log });
   const deps: IssuerDeps = { folder, registry, signer, cluster, clock, log };
   const admissions = new Admissions(deps);
 
@@ -53,6 +69,10 @@ export async function openIssuer(options: IssuerOptions): Promise<Issuer> {
     forceCloseConnections: true,
   });
   app.server.maxConnections = LIMITS.connections;
+  // Hosts and clients that trust only the old CA learn the new one from an issuer that still has the old key.
+  const former = signer.previous && signer.serverIdentity(signer.previous);
+  if (former !== null)
+    (app.server as unknown as Server).addContext(PREVIOUS_CA_SERVER, { cert: former.certificate, key: former.key });
   addRoutes(app, deps, admissions, isLocal);
   try {
     await app.listen(listenAddress(listen, true));
@@ -67,7 +87,7 @@ export async function openIssuer(options: IssuerOptions): Promise<Issuer> {
     get isIdle() {
       return admissions.isIdle;
     },
-    refresh: async () => void (await registry.refreshIfPossible()),
+    refresh: async () => registry.syncIfPossible(await registry.refreshIfPossible()),
     [Symbol.asyncDispose]: () => app.close(),
   };
 }
@@ -83,16 +103,30 @@ function addRoutes(
       const { request, publicKey } = unseal(path, body, shape);
       return handle(request, { publicKey, isLocal: isLocal(ip.replace(/^::ffff:/, '')) });
     });
-  app.get('/v1/authority', async () => ({ certificate: deps.signer.certificate.toString() }));
+  app.get('/v1/authority', async () => ({
+    certificate: deps.signer.certificate.toString(),
+    previous: deps.signer.previous?.certificate?.toString(),
+  }));
   app.post('/v1/describe', async ({ body }) => {
     if (!TICKET(body)) throw malformed();
     return admissions.describe(body);
   });
   signed('/v1/enroll', ENROLL_REQUEST, (request, caller) => admissions.enroll(request, caller).then(() => ({})));
-  signed('/v1/place', PLACE_REQUEST, ({ tlsKey }, { publicKey }) => admissions.place(tlsKey, publicKey));
-  signed('/v1/admit', ANYTHING, async (_, { publicKey }) => admissions.admit(publicKey));
+  signed('/v1/place', PLACE_REQUEST, ({ tlsKey }, caller) => admissions.place(tlsKey, caller));
+  signed('/v1/admit', ADMIT_REQUEST, async (request, { publicKey }) => admissions.admit(request, publicKey));
   signed('/v1/withdraw', ANYTHING, (_, { publicKey }) => admissions.withdraw(publicKey));
   signed('/v1/renew', RENEW_REQUEST, (request, caller) => renew(deps, request, caller));
+  signed('/v1/deposit', DEPOSIT, async (request, caller) => deposit(deps, request, caller));
+  app.post('/v1/renew-client', ({ body }) => {
+    const { request, publicKey } = unseal('/v1/renew-client', body, CLIENT_RENEW_REQUEST, 'tls');
+    return renewClient(deps, request, publicKey);
+  });
+  app.post('/v1/sync', async ({ body }) => {
+    if (unseal('/v1/sync', body, ANYTHING, 'tls').publicKey !== digestOf(deps.signer.certificate.publicKey))
+      throw malformed();
+    const view = deps.registry.isFounded ? await deps.registry.sync() : null;
+    return { recorded: view?.keys?.map(({ sha256 }) => sha256) ?? null, up: view?.up ?? [] };
+  });
 
   app.setErrorHandler((thrown: { statusCode?: number }, _request, reply) => {
     const isBadRequest = (thrown.statusCode ?? 500) < 500;

@@ -92,10 +92,11 @@ describe('joining', () => {
     expect((await b.place()).place).toMatchObject({ needsAuditKey: true });
   });
 
-  it('is refused under multi-signatures before a new host installs anything or gets a certificate', async () => {
+  it('is refused under multi-signatures at feature version 4, before a new host installs anything or gets a certificate', async () => {
     const [fixture, a] = await Fixture.founded();
     const [b, invitation] = [await fixture.host('b'), fixture.invite()];
     await b.enroll(invitation);
+    fixture.keys = null;
     fixture.requiredKeys.multiSignatures = true;
     const refusal = { code: 'HS-2627', hint: expect.stringMatching(/--multi-signatures off.*on again\.$/) };
     await expect(fixture.describe(invitation)).rejects.toMatchObject(refusal);
@@ -198,6 +199,57 @@ describe('joining', () => {
     await fixture.restart();
     await b.admit();
     expect(fixture.members).toContainEqual(b.member);
+  });
+});
+
+describe('a replacement', () => {
+  async function withLostMember() {
+    const [fixture, a] = await Fixture.founded();
+    const old = await fixture.joined('b');
+    await old.client.deposit({ settings: 'of b', secrets: 'secret' });
+    Object.assign(fixture, { lost: ['b'], maxMembers: 2 });
+    return { fixture, a, old, next: await fixture.host('b') };
+  }
+
+  it('gets the name and the settings of its predecessor, although the license is full', async () => {
+    const { fixture, a, old, next } = await withLostMember();
+    const [invitation, spare] = [fixture.invite(1, old.member), fixture.invite(1, old.member)];
+    await expect((await fixture.host('c')).enroll(fixture.invite())).rejects.toMatchObject({ code: 'HS-2013' });
+    await expect((await fixture.host('c')).enroll(invitation)).rejects.toThrow('replaces "b", not "c"');
+    expect(await fixture.describe(invitation)).toMatchObject({ replaces: 'b', peers: [{ id: 'a' }] });
+    await next.enroll(invitation);
+    expect((await next.place()).place?.settings).toMatchObject({ settings: 'of b', secrets: 'secret' });
+    await next.admit();
+
+    expect(fixture.members).toEqual([a.member, next.member]);
+    await expect(old.renew()).rejects.toThrow('not a member');
+    await expect(fixture.describe(spare)).rejects.toThrow('replaced or removed since');
+  });
+
+  it('is refused while its predecessor runs', async () => {
+    const { fixture, old, next } = await withLostMember();
+    fixture.lost = [];
+    await expect(next.enroll(fixture.invite(1, old.member))).rejects.toThrow('still runs');
+    next.address = old.address;
+    await expect(next.enroll(fixture.invite())).rejects.toThrow('already has a member');
+  });
+
+  it('with an ordinary invitation needs the address of its predecessor, and gets no secrets', async () => {
+    const { fixture, old, next } = await withLostMember();
+    await expect(next.enroll(fixture.invite())).rejects.toMatchObject({ hint: expect.stringContaining('--replace b') });
+    next.address = old.address;
+    await next.enroll(fixture.invite());
+    expect((await next.place()).place?.settings).toMatchObject({ settings: 'of b', secrets: null });
+  });
+
+  it('has the key of its predecessor revoked at feature version 4 too', async () => {
+    const { fixture, old, next } = await withLostMember();
+    fixture.keys = null;
+    await next.enroll(fixture.invite(1, old.member));
+    await next.place();
+    await next.admit();
+    await next.renew(true);
+    expect(fixture.revoked).toMatchObject([{ signingKey: old.member.publicKey }]);
   });
 });
 

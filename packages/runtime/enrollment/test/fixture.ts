@@ -1,13 +1,22 @@
 import { createPublicKey, generateKeyPairSync } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { codes, HyperSyncError, systemRandom } from '@hypersync/base';
 import { DESCRIPTION, IssuerClient, type Invitation } from '@hypersync/base/enrollment';
+import { mergeKeyRecords, type KeyRecord } from '@hypersync/base/key-records';
 import { newTlsKeys } from '@hypersync/network/issuing';
 import { onTestFinished, vi } from 'vitest';
-import { createInvitation, IssuerFolder, MemberClient, type ClusterAccess, type Member } from '../src/index.ts';
+import {
+  createInvitation,
+  IssuerFolder,
+  MemberClient,
+  requestClientRenewal,
+  Signer,
+  type ClusterAccess,
+  type Member,
+} from '../src/index.ts';
 import { API_PORT_OFFSET } from '../src/ports.ts';
 import { openIssuer, type Issuer } from '../src/server.ts';
 
@@ -20,6 +29,14 @@ export class Fixture {
   now = Date.now();
   members: Member[] = [];
   isDown = false;
+  epoch = 1;
+  hasQuorum = true;
+  /** The members that do not answer. */
+  lost: string[] = [];
+  maxMembers = 100;
+  /** Null stands for feature version 4, at which `revoked` gets the revocations. */
+  keys: readonly KeyRecord[] | null = [];
+  revoked: readonly KeyRecord[] = [];
   readonly requiredKeys = { auditCheckpoints: false, multiSignatures: false };
   /** Runs before the cluster adds a member, and may throw or wait. */
   beforeAdding: () => Promise<void> = async () => {};
@@ -61,12 +78,49 @@ export class Fixture {
     this.folder.writeSettings({ ...this.folder.readSettings(), address: this.address });
   }
 
+  sync(): Promise<void> {
+    return this.#issuer!.refresh();
+  }
+
+  /** Returns a function that puts the issuer's directory back to its present state. */
+  copy(): () => Promise<void> {
+    const files = readdirSync(this.folder.path).map((name) => [name, readFileSync(this.folder.file(name))] as const);
+    return () => {
+      this.folder.clear();
+      for (const [name, bytes] of files) writeFileSync(this.folder.file(name), bytes);
+      return this.restart();
+    };
+  }
+
+  /** Issues a client, whose `renew` stores and confirms what it gets. */
+  issue(name: string, lifetimeMs = 365 * DAY, isTemporary?: true) {
+    const files = {
+      ...new Signer(this.folder, this.#clock, systemRandom).issueClient(
+        { name, role: 'read', isTemporary },
+        lifetimeMs,
+      ),
+    };
+    const ask = (isForced: boolean) =>
+      requestClientRenewal(
+        new IssuerClient(this.address, files.ca, NEVER),
+        { certificate: files.certificate, authorities: files.ca, isForced },
+        files.key,
+      );
+    const renew = async (isForced = false) => {
+      const answer = await ask(isForced);
+      Object.assign(files, { ca: answer.authorities, certificate: answer.certificate ?? files.certificate });
+      await ask(false);
+      return answer;
+    };
+    return Object.assign(files, { ask, renew });
+  }
+
   get address(): string {
     return `127.0.0.1:${this.#issuer!.port}`;
   }
 
-  invite(uses = 1): Invitation {
-    return createInvitation(this.folder, { uses, now: this.now, lifetimeMs: DAY }, systemRandom);
+  invite(uses = 1, replaces?: Member): Invitation {
+    return createInvitation(this.folder, { uses, now: this.now, lifetimeMs: DAY, replaces }, systemRandom);
   }
 
   client(): IssuerClient {
@@ -94,22 +148,35 @@ export class Fixture {
     return {
       view: async () => {
         if (this.isDown) throw new HyperSyncError(codes.connectionLost, 'No member answers.');
-        return { epoch: 1, mechanism: 'raft', members: this.members, up: this.members.map(({ id }) => id) };
+        const { epoch, members, hasQuorum, keys, revoked } = this;
+        const up = members.map(({ id }) => id).filter((id) => !this.lost.includes(id));
+        return { epoch, mechanism: 'raft', members, up, hasQuorum, keys, revoked };
       },
       release: async () => ({ tier: 'pro', release: 7, channel: 'beta', license: 'license' }),
-      checkSize: async () => {},
-      requiredKeys: async () => this.requiredKeys,
-      add: async (_view, member) => {
-        await this.beforeAdding();
-        this.members = [...this.members, member];
+      checkSize: async (_known, size) => {
+        if (size > this.maxMembers) throw new HyperSyncError(codes.nodeLimitExceeded, 'The cluster is full.');
       },
+      requiredKeys: async () => this.requiredKeys,
+      add: async (_known, _view, { member, keys }) => {
+        await this.beforeAdding();
+        this.members = [...this.members.filter(({ id }) => id !== member.id), member];
+        this.lost = this.lost.filter((id) => id !== member.id);
+        this.keys &&= mergeKeyRecords(this.keys, keys);
+        this.epoch++;
+      },
+      record: async (_known, _view, keys) => {
+        if (this.keys === null) this.revoked = mergeKeyRecords(this.revoked, keys);
+        else this.keys = mergeKeyRecords(this.keys, keys);
+        this.epoch++;
+      },
+      refuses: async () => false,
     };
   }
 }
 
 export class TestHost {
   readonly signingKey = generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' }) as string;
-  readonly tlsKey = newTlsKeys().publicKey.export({ type: 'spki', format: 'pem' }) as string;
+  tlsKey = newTlsKeys().publicKey.export({ type: 'spki', format: 'pem' }) as string;
   readonly name: string;
   address: string;
   certificate = '';

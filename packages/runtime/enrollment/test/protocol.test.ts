@@ -3,7 +3,8 @@ import type { AddressInfo } from 'node:net';
 import { authorityHash, IssuerClient } from '@hypersync/base/enrollment';
 import { issueCertificates } from '@hypersync/network';
 import { expect, it, onTestFinished } from 'vitest';
-import { RENEW_ANSWER, seal } from '../src/protocol.ts';
+import { seal } from '../src/envelope.ts';
+import { RENEW_ANSWER } from '../src/protocol.ts';
 import { Fixture, NEVER } from './fixture.ts';
 
 it('a host refuses an issuer whose CA has another hash', async () => {

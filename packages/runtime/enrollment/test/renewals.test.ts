@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
+import { requestSync } from '../src/index.ts';
 import { DAY, Fixture } from './fixture.ts';
 
 describe('a member gets a new certificate', () => {
@@ -47,15 +48,50 @@ it('a removed member and a stranger get no certificate', async () => {
   for (const host of [removed, stranger]) await expect(host.renew(true)).rejects.toMatchObject({ code: 'HS-2905' });
 });
 
-it('a new CA signs for nobody until all members trust it', async () => {
-  const [fixture, a] = await Fixture.founded();
-  const b = await fixture.joined('b');
-  await fixture.createAuthority({ expect: 0, previousAuthorities: a.authorities });
-  a.authorities = b.authorities = fixture.folder.readTrusted();
+describe('a client', () => {
+  const expiryOf = ({ certificate }: { certificate: string }) => new X509Certificate(certificate).validToDate.getTime();
 
-  expect(await a.renew(true)).toMatchObject({ certificate: null, waitsFor: ['b'] });
-  for (const host of [b, a]) expect((await host.renew()).certificate).not.toBeNull();
-  expect(fixture.folder.readState().renewed).toEqual([]);
-  for (const host of [a, b]) await host.renew();
-  expect(fixture.folder.readState().renewed).toEqual(['a', 'b']);
+  it('gets the same lifetime again after a third of it, and the cluster records that', async () => {
+    const [fixture] = await Fixture.founded();
+    const shop = fixture.issue('shop', 30 * DAY);
+    const first = expiryOf(shop);
+    fixture.now += 9 * DAY;
+    expect((await shop.renew()).certificate).toBeNull();
+    fixture.now += 2 * DAY;
+    await shop.renew();
+    expect(expiryOf(shop)).toBe(first + 11 * DAY);
+    expect(fixture.keys).toContainEqual(expect.objectContaining({ name: 'shop', expires: expiryOf(shop) }));
+  });
+
+  it('starts no epochs by renewing early', async () => {
+    const [fixture] = await Fixture.founded();
+    const shop = fixture.issue('shop');
+    await fixture.sync();
+    const { epoch } = fixture;
+    fixture.now += DAY;
+    expect((await shop.renew(true)).certificate).not.toBeNull();
+    expect(fixture.epoch).toBe(epoch);
+  });
+
+  it('may renew for a month after its expiry, unless it is temporary', async () => {
+    const [fixture] = await Fixture.founded();
+    const [late, later, guest] = [
+      fixture.issue('late'),
+      fixture.issue('later'),
+      fixture.issue('guest', 365 * DAY, true),
+    ];
+    expect((await guest.renew(true)).certificate).toBeNull();
+    fixture.now += 394 * DAY;
+    expect((await late.renew()).certificate).not.toBeNull();
+    await expect(guest.renew()).rejects.toThrow('has expired');
+    fixture.now += 2 * DAY;
+    await expect(later.renew()).rejects.toThrow('has expired');
+  });
+
+  it("cannot renew another client's certificate, or have the issuer sync", async () => {
+    const [fixture] = await Fixture.founded();
+    const shop = Object.assign(fixture.issue('shop'), { certificate: fixture.issue('rival').certificate });
+    await expect(shop.renew(true)).rejects.toThrow('not signed correctly');
+    await expect(requestSync(fixture.client(), shop.key)).rejects.toThrow('not signed correctly');
+  });
 });

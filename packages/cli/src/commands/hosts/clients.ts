@@ -1,29 +1,38 @@
 /** @file Issues, lists and revokes the certificates of clients. */
-import { hash, X509Certificate } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { X509Certificate } from 'node:crypto';
+import { existsSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import type { Role } from '@hypersync/access';
 import { isHyperSyncError, LIMITS, readUserText } from '@hypersync/base';
-import { ISSUER_NAME, listIssued, Signer } from '@hypersync/enrollment';
+import { isClientKey, mergeKeyRecords, type KeyRecord } from '@hypersync/base/key-records';
+import { digestOf, ISSUER_NAME, listEnded, listIssued, Signer } from '@hypersync/enrollment';
+import { apiAddressOf, issuerAddresses } from '@hypersync/enrollment/ports';
 import { withRevocations, type RevokedKey } from '@hypersync/host';
 import { formatAddress, splitAddress } from '@hypersync/network';
+import { activeCatalog } from '../../catalog.ts';
 import { absolute, usageError, type Context } from '../../context.ts';
-import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
+import { readCredentialRecord, type CredentialRecord } from '../../remote/credential-record.ts';
+import { namedApis, remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
+import type { Remote } from '../../remote/remote.ts';
 import { plain, table } from '../../report.ts';
 import { shellCommand } from '../../shell-command.ts';
-import { changeSettings, planChange, readSecurity, type ChangeFlags } from '../access/change.ts';
+import { changeSettings, planChange, type ChangeFlags } from '../access/change.ts';
 import { createFolderForCaller, writeForCaller } from './caller-files.ts';
+import { ISSUERS_FILE, issuersText } from './client-renewal.ts';
 import { checkedName, lifetimeFlag } from './flags.ts';
-import { requireIssuer } from './host-issuer.ts';
-import { CLIENT_PORT_OFFSET } from './host-node.ts';
+import { hasIssuer, HOST_ISSUER, requireIssuer, syncIssuer } from './host-issuer.ts';
+import { CLIENT_PORT_OFFSET, HostNode } from './host-node.ts';
 
 export interface IssueFlags {
   readonly role: Role;
   readonly out?: string;
   readonly expires?: string;
+  readonly temporary?: boolean;
 }
 
 export interface RevokeFlags extends ChangeFlags {
   readonly file?: string;
+  readonly keyId?: string;
+  readonly member?: boolean;
 }
 
 export async function issueClient(context: Context, flags: IssueFlags, name: string): Promise<number> {
@@ -38,22 +47,45 @@ export async function issueClient(context: Context, flags: IssueFlags, name: str
   const folder = absolute(environment, flags.out ?? name);
   const files = { ca: `${folder}/ca.crt`, cert: `${folder}/client.crt`, key: `${folder}/client.key` };
   const taken = Object.values(files).find((path) => existsSync(path));
-  if (taken !== undefined) throw usageError(`${taken} already exists.`, 'Pass another directory with --out.');
+  if (taken !== undefined)
+    throw usageError(
+      `${taken} already exists.`,
+      `To renew those credentials, run ${shellCommand(['clients', 'renew', folder], {})}. For new ones, pass another directory with --out.`,
+    );
 
   createFolderForCaller(context, folder);
   const signer = new Signer(issuer, environment.clock, environment.random);
-  const { ca, certificate, key } = signer.issueClient({ name, role: flags.role }, lifetimeMs);
+  const { ca, certificate, key } = signer.issueClient(
+    { name, role: flags.role, isTemporary: flags.temporary || undefined },
+    lifetimeMs,
+  );
   writeForCaller(context, files.ca, ca);
   writeForCaller(context, files.cert, certificate);
   writeForCaller(context, files.key, key);
+  writeForCaller(
+    context,
+    `${folder}/${ISSUERS_FILE}`,
+    issuersText(issuerAddresses(issuer.readSettings().address, nodes)),
+  );
 
-  const expires = new X509Certificate(certificate).validToDate.toISOString();
+  const { publicKey, validToDate } = new X509Certificate(certificate);
+  const synced = await syncIssuer(context, 'The credentials work, and the cluster will record them when it can.');
+  if (synced?.recorded?.includes(digestOf(publicKey)) === false)
+    report.note(
+      "Warning: The cluster's record is full, so only the issuer knows this client. Run sudo hypersync issuer backup FILE.",
+    );
+  const expires = validToDate.toISOString();
   const clients = nodes
     .flatMap(({ address }) => splitAddress(address) ?? [])
     .map(({ host, port }) => formatAddress({ host, port: port + CLIENT_PORT_OFFSET }));
   const lines = [
     `${folder} has the credentials of the client "${name}", with the role ${flags.role}, until ${expires}. For example:`,
     `  ${shellCommand(['get', 'greeting'], { clients: clients.join(','), ...files })}`,
+    ...(flags.temporary === true
+      ? []
+      : [
+          `To keep them valid, let a timer on the application's host run: ${shellCommand(['clients', 'renew', folder], {})}`,
+        ]),
   ];
   const facts = { name, role: flags.role, folder, expires, clients };
   report.result({ schemaVersion: 1, kind: 'client-credentials', ...facts }, lines.map(plain).join('\n'));
@@ -61,21 +93,28 @@ export async function issueClient(context: Context, flags: IssueFlags, name: str
 }
 
 export async function listClients(context: Context, flags: NodeFlags): Promise<number> {
-  const issuer = requireIssuer('clients list');
-  const revoked = await readRevoked(context, flags);
+  using cleanup = new DisposableStack();
+  const recorded = await readIfUp(context, () => reachCluster(context, flags, cleanup));
+  const keys = knownKeys(recorded);
   const now = context.environment.clock.now();
-  const stateOf = (sha256: string, expires: number): string => {
+  const retired = keys.filter(({ role }) => role === 'authority').map(({ authority }) => authority);
+  const stateOf = ({ sha256, role, authority, expires, isRevoked }: KeyRecord): string => {
     if (expires < now) return 'expired';
-    if (revoked === null) return 'unknown';
-    return revoked.some((key) => key.sha256 === sha256) ? 'revoked' : 'valid';
+    const isRetired = role !== 'member' && retired.includes(authority);
+    if (isRevoked || isRetired || recorded?.revoked.some((key) => key.sha256 === sha256)) return 'revoked';
+    return recorded === null ? 'unknown' : 'valid';
   };
-  const clients = listIssued(issuer).map(({ name, role, sha256, expires }) => ({
-    name,
-    role,
-    state: stateOf(sha256, expires),
-    expires: new Date(expires).toISOString(),
-    sha256,
-  }));
+  // Only the issuer knows when the certificates of members expire.
+  const clients = keys
+    .filter((key) => isClientKey(key) || (key.role === 'member' && readsIssuer()))
+    .toSorted((a, b) => a.name.localeCompare(b.name) || a.expires - b.expires)
+    .map((key) => ({
+      name: key.name,
+      role: key.role,
+      state: stateOf(key),
+      expires: new Date(key.expires).toISOString(),
+      sha256: key.sha256,
+    }));
   const rows = clients.map(({ name, role, state, expires, sha256 }) => [
     name,
     role,
@@ -90,45 +129,108 @@ export async function listClients(context: Context, flags: NodeFlags): Promise<n
   return 0;
 }
 
-/** Returns null if the cluster does not answer. */
-async function readRevoked(context: Context, flags: NodeFlags): Promise<readonly RevokedKey[] | null> {
+const readsIssuer = (): boolean => process.geteuid?.() === 0 && hasIssuer();
+
+function knownKeys(recorded: CredentialRecord | null): readonly KeyRecord[] {
+  return mergeKeyRecords(
+    recorded?.keys ?? [],
+    readsIssuer() ? [...listIssued(HOST_ISSUER), ...listEnded(HOST_ISSUER)] : [],
+  );
+}
+
+/** Returns null if the cluster does not answer, and the issuer's files have to do. */
+async function readIfUp(context: Context, reach: () => Promise<NodeFlags>): Promise<CredentialRecord | null> {
   try {
-    return (await readSecurity(remoteOf(context, flags))).settings.revoked ?? [];
+    return await readCredentialRecord(remoteOf(context, await reach()));
   } catch (thrown) {
-    if (!isHyperSyncError(thrown)) throw thrown;
+    if (!isHyperSyncError(thrown) || !readsIssuer()) throw thrown;
     context.report.note(plain(`Warning: The revocations are not known. ${thrown.message}`));
     return null;
   }
 }
 
-/** Adds keys to the cluster's security settings, through which they reach every member, also one that is down. */
-export async function revokeClient(context: Context, flags: RevokeFlags, name: string | undefined): Promise<number> {
-  if ((name === undefined) === (flags.file === undefined))
-    throw usageError('Name either a client or, with --file, a certificate.');
-  const now = context.environment.clock.now();
-  const keys = (name === undefined ? [keyInFile(context, flags.file!)] : keysOf(name)).filter(
-    ({ expires }) => expires > now,
-  );
-  type Listed = { readonly members: readonly { readonly id: string }[] };
-  const { members } = await remoteOf(context, flags).request<Listed>('GET', '/v1/cluster/members');
-  const member = members.find(({ id }) => keys.some((key) => key.name === id));
-  if (member !== undefined)
-    throw usageError(
-      `"${member.id}" is a member, and revoking its certificate would not end that.`,
-      `First run hypersync members remove ${member.id}.`,
-    );
+/** On an issuer's host without a node, it adds the flags with which the command calls the members as the issuer. */
+async function reachCluster<Flags extends NodeFlags>(
+  context: Context,
+  flags: Flags,
+  cleanup: DisposableStack,
+): Promise<Flags> {
+  const isNamed = flags.config !== undefined || namedApis(context, flags) !== null;
+  if (isNamed || !readsIssuer() || HostNode.find() !== null) return flags;
+  const { up = [] } = (await syncIssuer(context, 'The issuer does not know which members are up.')) ?? {};
+  const { members, mechanism } = HOST_ISSUER.readState();
+  const apis = members
+    .filter(({ id }) => up.length === 0 || up.includes(id))
+    .map(({ address }) => `https://${apiAddressOf(address)}`);
+  const trustsRelays =
+    activeCatalog(context).mechanisms.find(({ id }) => id === mechanism)?.capabilities.faults === 'crash';
 
-  const plan = await planChange(context, flags, {});
-  const command = { words: ['clients', 'revoke', ...(name === undefined ? [] : [name])], flags: { file: flags.file } };
-  return changeSettings(context, flags, command, { ...plan, after: withRevocations(plan.after, keys, now) });
+  const { clock, random } = context.environment;
+  const { ca, certificate, key } = new Signer(HOST_ISSUER, clock, random).ownCredentials();
+  const { path } = cleanup.use(mkdtempDisposableSync('/run/hypersync-issuer-'));
+  const write = (name: string, content: string): string => {
+    writeFileSync(`${path}/${name}`, content, { mode: 0o600 });
+    return `${path}/${name}`;
+  };
+  const api = (trustsRelays ? apis.slice(0, 1) : apis).join(',');
+  return {
+    ...flags,
+    api,
+    ca: write('ca.crt', ca),
+    cert: write('client.crt', certificate),
+    key: write('client.key', key),
+  };
 }
 
-function keysOf(name: string): readonly RevokedKey[] {
-  const issued = listIssued(requireIssuer('clients revoke NAME')).filter((one) => one.name === name);
-  if (issued.length > 0) return issued.map(({ sha256, expires }) => ({ name, sha256, expires }));
+/** Adds keys to the cluster's security settings, through which they reach every member, also one that is down. */
+export async function revokeClient(context: Context, given: RevokeFlags, name: string | undefined): Promise<number> {
+  const { file, keyId, member } = given;
+  if ([name, file, keyId].filter((one) => one !== undefined).length !== 1)
+    throw usageError('Name either a client or, with --file, a certificate or, with --key-id, a key.');
+  if (keyId !== undefined && !/^[0-9a-f]{12,64}$/.test(keyId))
+    throw usageError('--key-id needs at least 12 hex digits, as hypersync clients list prints them.');
+  const inFile = file === undefined ? null : keyInFile(context, file);
+  using cleanup = new DisposableStack();
+  const flags = await reachCluster(context, given, cleanup);
+  const remote = remoteOf(context, flags);
+  const all = knownKeys(await readCredentialRecord(remote)).filter((key) => isClientKey(key) || key.role === 'member');
+  const prefix = keyId ?? inFile?.sha256;
+  const known = all.filter((key) => (prefix === undefined ? key.name === name : key.sha256.startsWith(prefix)));
+  if (known.length === 0 && inFile === null)
+    throw usageError(
+      `There is no record of a certificate for ${JSON.stringify((name ?? keyId)!.slice(0, 80))}.`,
+      "Run sudo hypersync clients list on the issuer's host to see the names and keys, or pass a certificate with --file.",
+    );
+  if (member !== true)
+    await requireNoMember(remote, known.length > 0 ? known.filter((key) => !key.isRevoked) : [inFile!]);
+
+  const now = context.environment.clock.now();
+  // A recorded expiry can be out of date. The bound is a whole day, because Byzantine members need equal requests.
+  const today = now - (now % 86_400_000);
+  const keys = known.map((key) => ({
+    name: key.name,
+    sha256: key.sha256,
+    expires: key.isRevoked ? key.expires : Math.max(key.expires, today),
+  }));
+  const plan = await planChange(context, flags, {});
+  const command = {
+    words: ['clients', 'revoke', ...(name === undefined ? [] : [name])],
+    flags: { file, keyId, member },
+  };
+  return await changeSettings(context, flags, command, {
+    ...plan,
+    after: withRevocations(plan.after, [...keys, ...(inFile === null ? [] : [inFile])], now),
+  });
+}
+
+async function requireNoMember(remote: Remote, keys: readonly RevokedKey[]): Promise<void> {
+  type Listed = { readonly members: readonly { readonly id: string }[] };
+  const { members } = await remote.request<Listed>('GET', '/v1/cluster/members');
+  const member = members.find(({ id }) => keys.some((key) => key.name === id));
+  if (member === undefined) return;
   throw usageError(
-    `This issuer has no certificate for ${JSON.stringify(name.slice(0, 80))}.`,
-    'Run sudo hypersync clients list to see the names, or pass a certificate with --file. Those of a replaced CA all end with hypersync issuer retire.',
+    `"${member.id}" is a member, and the others would refuse a node with this key from then on.`,
+    'If that is what you want, because the key is stolen or is that of a former host, pass --member.',
   );
 }
 
@@ -143,7 +245,7 @@ function keyInFile({ environment }: Context, file: string): RevokedKey {
   if (certificate.ca) throw usageError(`${file} is the certificate of a CA, not of a client.`);
   return {
     name: (/^CN=(.*)$/m.exec(certificate.subject ?? '')?.[1] ?? 'unnamed').replaceAll(/[^\w.@-]/g, '_').slice(0, 64),
-    sha256: hash('sha256', certificate.publicKey.export({ type: 'spki', format: 'der' })),
+    sha256: digestOf(certificate.publicKey),
     expires: certificate.validToDate.getTime(),
   };
 }

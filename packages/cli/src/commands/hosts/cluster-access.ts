@@ -1,21 +1,31 @@
 /** @file How the issuer asks and changes its cluster, through the members' REST APIs. */
-import { codes, errorFrom, HyperSyncError } from '@hypersync/base';
-import { count, list, record } from '@hypersync/base/shape';
-import { MEMBER, type ClusterAccess, type ClusterView, type Member } from '@hypersync/enrollment';
-import { apiAddressOf } from '@hypersync/enrollment/ports';
-import { DEFAULT_SECURITY, securityDigest } from '@hypersync/host';
-import { isLoopback, parseAddress, splitAddress, type Credentials } from '@hypersync/network';
+import { setTimeout as delay } from 'node:timers/promises';
+import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import type { KeyRecord } from '@hypersync/base/key-records';
+import { count, list, number, record } from '@hypersync/base/shape';
+import { MEMBER, type Admission, type ClusterAccess, type ClusterView, type Member } from '@hypersync/enrollment';
+import { apiAddressOf, probe } from '@hypersync/enrollment/ports';
+import { DEFAULT_SECURITY, securityDigest, withRevocations } from '@hypersync/host';
+import { hasFeature } from '@hypersync/kv-model';
+import { isLoopback, splitAddress, type Credentials } from '@hypersync/network';
 import { activeCatalog } from '../../catalog.ts';
 import type { Context } from '../../context.ts';
 import { askAuthorizers } from '../../remote/authorizers.ts';
+import { readCredentialRecord } from '../../remote/credential-record.ts';
 import { JoinMonitor } from '../../remote/join-progress.ts';
 import { Remote } from '../../remote/remote.ts';
 import { readSecurity } from '../access/change.ts';
 import { installedRelease } from './release.ts';
 
 const ANSWER_MS = 4000;
+/** A node loads changed certificates within two seconds. */
+const RELOAD_MS = 8000;
 
-const LISTED = record<Pick<ClusterView, 'epoch' | 'members'>>({ epoch: count, members: list(MEMBER) });
+const LISTED = record<Pick<ClusterView, 'epoch' | 'members'> & { mayStillFail: number }>({
+  epoch: count,
+  mayStillFail: number,
+  members: list(MEMBER),
+});
 
 interface Installation {
   readonly tier: string;
@@ -28,20 +38,20 @@ interface Contact {
   readonly api: Remote;
 }
 
+/** The member on this host is asked first. */
+const distance = ({ address }: Member): number => Number(!isLoopback(splitAddress(address)?.host ?? ''));
+
 export function clusterAccess(context: Context, root: string, credentials: () => Credentials): ClusterAccess {
-  /** The member on this host comes first. */
-  const contactsOf = (members: readonly Member[]): readonly Contact[] => {
-    const shared = { token: null, credentials: credentials(), interrupted: context.environment.interrupted };
-    const distance = ({ address }: Member): number => Number(!isLoopback(parseAddress(address).host));
+  const contactsOf = (members: readonly Member[], own = credentials()): readonly Contact[] => {
+    const shared = { token: null, credentials: own, interrupted: context.environment.interrupted };
     return members
       .filter(({ address }) => splitAddress(address) !== null)
-      .toSorted((a, b) => distance(a) - distance(b))
       .map(({ id, address }) => ({ id, api: new Remote({ ...shared, api: `https://${apiAddressOf(address)}` }) }));
   };
   const installation = async (known: readonly Member[]): Promise<Installation> =>
     (await askAll(contactsOf(known), (api) => api.request<Installation>('GET', '/v1/node')))[0]!.answer;
   return {
-    view: (known) => readView(context, contactsOf(known)),
+    view: (known) => readView(context, contactsOf(known.toSorted((a, b) => distance(a) - distance(b)))),
     async release(known) {
       const own = installedRelease(root);
       const { tier, release } = known.length === 0 ? own : await installation(known);
@@ -53,16 +63,44 @@ export function clusterAccess(context: Context, root: string, credentials: () =>
       throw new HyperSyncError(
         codes.nodeLimitExceeded,
         `The cluster is full: its license and tier allow ${maxNodes} members.`,
-        { hint: 'Remove a member, or get a license for more nodes and run hyper-install license FILE on each member.' },
+        {
+          hint: 'To replace a member, use an invitation from sudo hypersync invite --replace NAME. To grow, get a license for more nodes, and run sudo hyper-install license FILE on each member.',
+        },
       );
     },
     async requiredKeys(known) {
       const { settings } = (await askAll(contactsOf(known), readSecurity))[0]!.answer;
       return { auditCheckpoints: settings.audit.checkpoints, multiSignatures: settings.multiSignatures };
     },
-    add: (view, member, onProgress) =>
-      add(contactsOf(view.members.filter(({ id }) => view.up.includes(id))), view, member, onProgress),
+    add: (known, view, admission) => add(contactsOf(known), view, admission),
+    async record(known, { mechanism, keys: recorded }, keys) {
+      const contacts = contactsOf(known);
+      const target = { mechanism, ...(recorded !== null && { credentials: keys }) };
+      const { asked, reason } = await planWith(contacts, target);
+      // A request that is bound to fail would raise the alert for failed migrations at every attempt.
+      if (reason !== null) throw new HyperSyncError(codes.migrationNotPossible, `${reason}.`);
+      if (recorded === null) await revoke(asked, keys, context.environment.clock.now());
+      else await askAuthorizers(asked, (api) => api.request('POST', '/v1/cluster/migration', target));
+    },
+    async refuses(member, own) {
+      const [contact] = contactsOf([member], own);
+      for (const deadline = performance.now() + RELOAD_MS; performance.now() < deadline; await delay(200)) {
+        if (contact === undefined || (await probe(apiAddressOf(member.address))).kind !== 'open') return false;
+        if (await authenticates(contact.api)) return false;
+      }
+      return true;
+    },
   };
+}
+
+async function authenticates(api: Remote): Promise<boolean> {
+  try {
+    await api.withTimeout(ANSWER_MS).request('GET', '/v1/node');
+    return true;
+  } catch (thrown) {
+    if (!isHyperSyncError(thrown)) throw thrown;
+    return thrown.code === codes.apiForbidden;
+  }
 }
 
 /** Returns the answers of those members that give one, in the order of the contacts. */
@@ -89,45 +127,84 @@ async function askAll<T>(
 /** Takes the newest view. Under Byzantine faults, it takes the one that most members report. */
 async function readView(context: Context, contacts: readonly Contact[]): Promise<ClusterView> {
   const answers = await askAll(contacts, async (api) => {
-    const [listed, { mechanism }] = await Promise.all([
+    const [listed, { mechanism, featureVersion }, { keys, revoked }] = await Promise.all([
       api.request<unknown>('GET', '/v1/cluster/members'),
-      api.request<{ readonly mechanism: string }>('GET', '/v1/cluster/mechanism'),
+      api.request<{ readonly mechanism: string; readonly featureVersion?: number }>('GET', '/v1/cluster/mechanism'),
+      readCredentialRecord(api),
     ]);
     if (!LISTED(listed))
       throw new HyperSyncError(codes.connectionLost, `${api.address} lists its members without keys.`);
     const members = listed.members.map(({ id, address, publicKey }) => ({ id, address, publicKey }));
-    return { epoch: listed.epoch, mechanism, members };
+    const recorded = { keys: hasFeature(featureVersion, 'keyRecords') ? keys : null, revoked };
+    return { epoch: listed.epoch, mechanism, members, hasQuorum: listed.mayStillFail >= 0, ...recorded };
   });
-  const views = answers.map(({ answer }) => answer).toSorted((a, b) => b.epoch - a.epoch);
-  const byContent = Map.groupBy(views, ({ epoch, mechanism, members }) =>
-    JSON.stringify([epoch, mechanism, members.map(({ id, publicKey }) => [id, publicKey])]),
+  const views = answers
+    .map(({ answer }) => answer)
+    .toSorted((a, b) => b.epoch - a.epoch || Number(b.hasQuorum) - Number(a.hasQuorum));
+  const byContent = Map.groupBy(views, ({ epoch, mechanism, members, keys, revoked }) =>
+    JSON.stringify([epoch, mechanism, members.map(({ id, publicKey }) => [id, publicKey]), keys, revoked]),
   );
   const commonest = [...byContent.values()].toSorted((a, b) => b.length - a.length)[0]![0]!;
   const facts = activeCatalog(context).mechanisms.find(({ id }) => id === commonest.mechanism);
   const view = facts?.capabilities.faults === 'crash' ? views[0]! : commonest;
-  return { ...view, up: answers.map(({ id }) => id) };
+  // A member that lags, or has lost its data, cannot coordinate a change.
+  const leads = ({ answer }: (typeof answers)[number]): number =>
+    Number(answer.epoch === view.epoch && answer.hasQuorum);
+  return { ...view, up: answers.toSorted((a, b) => leads(b) - leads(a)).map(({ id }) => id) };
+}
+
+interface Plan {
+  /** The members that must each receive the request. */
+  readonly asked: readonly Remote[];
+  readonly epoch: number;
+  /** Why the change is not possible; null if it is. */
+  readonly reason: string | null;
+}
+
+async function planWith(contacts: readonly Contact[], target: object): Promise<Plan> {
+  const all = contacts.map(({ api }) => api);
+  if (all.length === 0) throw new HyperSyncError(codes.connectionLost, 'No other member answers the issuer.');
+  type Answer = Pick<Plan, 'reason'> & { askers: number; from: { epoch: number } };
+  const { askers, from, reason } = await all[0]!.request<Answer>('POST', '/v1/cluster/migration/plan', target);
+  return { asked: askers > 1 ? all : all.slice(0, 1), epoch: from.epoch, reason };
 }
 
 async function add(
   contacts: readonly Contact[],
-  { mechanism, members }: ClusterView,
-  member: Member,
-  onProgress: (message: string) => void,
+  view: ClusterView,
+  { member, keys, onProgress }: Admission,
 ): Promise<void> {
-  const all = contacts.map(({ api }) => api);
-  const first = all[0]!;
-  const target = { mechanism, members: [...members.map(({ id }) => ({ id, address: '' })), member] };
-  const plan = await first.request<{ askers: number; from: { epoch: number } }>(
-    'POST',
-    '/v1/cluster/migration/plan',
-    target,
-  );
-  const asked = plan.askers > 1 ? all : [first];
-  const fromEpoch = (await adoptSettings(asked)) ?? plan.from.epoch;
+  const { id, address } = member;
+  const predecessor = view.members.find((other) => other.id === id);
+  const others = view.members.filter((other) => other !== predecessor).map((other) => ({ id: other.id, address: '' }));
+  const target = {
+    mechanism: view.mechanism,
+    members: [...others, predecessor === undefined ? member : { ...member, address: '' }],
+    ...(view.keys !== null && { credentials: keys }),
+    // The only loss is that of the writes which the old host has not passed on.
+    ...(predecessor !== undefined && { replaces: [id], allowWeaker: true }),
+    ...(predecessor !== undefined && predecessor.address !== address && { addresses: { [id]: address } }),
+  };
+  const { asked, epoch } = await planWith(contacts, target);
+  // A replacement gets its predecessor's files, and some mechanisms cannot start another epoch before it has joined.
+  const fromEpoch = (predecessor === undefined ? await adoptSettings(asked) : null) ?? epoch;
 
-  using monitor = new JoinMonitor(first, onProgress);
+  using monitor = new JoinMonitor(asked[0]!, onProgress);
   await askAuthorizers(asked, (api) =>
     api.waitingWhile(() => monitor.isWorking).request('POST', '/v1/cluster/migration', { ...target, fromEpoch }),
+  );
+}
+
+/** Below feature version 5, only the security settings can hold a revocation. */
+async function revoke(asked: readonly Remote[], keys: readonly KeyRecord[], now: number): Promise<void> {
+  const { settings, sha256: replaces } = await readSecurity(asked[0]!);
+  const { revoked } = withRevocations(
+    settings,
+    keys.map(({ name, sha256, expires }) => ({ name, sha256, expires })),
+    now,
+  );
+  await askAuthorizers(asked, (api) =>
+    api.request('POST', '/v1/cluster/security', { settings: { revoked }, replaces }),
   );
 }
 

@@ -2,8 +2,8 @@
 import { existsSync, rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { codes, errorFrom, HyperSyncError, isHyperSyncError, type ErrorCode } from '@hypersync/base';
-import type { Invitation } from '@hypersync/base/enrollment';
-import type { Place } from '@hypersync/enrollment';
+import { whileIssuerRestarts, type Invitation } from '@hypersync/base/enrollment';
+import type { Place, PlaceAnswer } from '@hypersync/enrollment';
 import type { Context } from '../../context.ts';
 import { plain } from '../../report.ts';
 import { listenAddressesOf, type HostNode } from './host-node.ts';
@@ -19,6 +19,7 @@ import {
   stopNode,
 } from './node-services.ts';
 import { renewCertificate } from './renew.ts';
+import { applySettings, multisigKeyOf } from './settings/index.ts';
 
 const POLL_MS = 300;
 const FOUNDING_POLL_MS = 1000;
@@ -36,7 +37,8 @@ export type Outcome = { readonly kind: 'member' } | { readonly kind: 'founding';
 
 /** Takes a host whose keys exist into the cluster. */
 export async function enroll(context: Context, node: HostNode, { id, secret }: Invitation): Promise<Outcome> {
-  const issuer = node.issuerClient(context.environment.interrupted);
+  const { interrupted: signal } = context.environment;
+  const issuer = node.issuerClient(signal);
   const { address } = node.enrollment;
   // The files of an attempt that was cut off may belong to a member by now.
   let mayBeMember = existsSync(node.configuration);
@@ -45,15 +47,20 @@ export async function enroll(context: Context, node: HostNode, { id, secret }: I
     if (mayBeMember) await stopNode(context, node);
     {
       await using _ = await holdPorts(Object.values(listenAddressesOf(address)));
-      await issuer.enroll({ invitation: { id, secret }, name: node.name, address });
+      await whileIssuerRestarts(signal, () => issuer.enroll({ invitation: { id, secret }, name: node.name, address }));
     }
-    const place = await awaitTurn(context, node);
-    if (typeof place === 'string') return await leaveFounding(context, node, place);
+    const { place, message } = await awaitTurn(context, node);
+    if (place === null) return await leaveFounding(context, node, message);
     node.configure(place);
+    await takeOverSettings(context, node, place);
     await startNode(context, node);
     await awaitStarted(context, node);
     if (place.joins) {
-      context.report.note(`Adding node "${node.name}" to the cluster.`);
+      context.report.note(
+        place.isReplacement === true
+          ? `Replacing the member "${node.name}", and revoking the keys of its old host.`
+          : `Adding node "${node.name}" to the cluster.`,
+      );
       mayBeMember = true;
       await awaitAdmission(context, node);
     }
@@ -71,34 +78,56 @@ export async function completeMembership(context: Context, node: HostNode): Prom
   await startAll(context, node);
   await awaitReady(context, node);
   node.markFounded();
+  // This records a founder's key, and leaves the host's settings with the issuer.
+  await renewOrWarn(context, node, false);
   const founding = await systemctl(context, 'show', '--value', '--property=UnitFileState', foundingUnit(node));
   if (founding === 'enabled') await systemctl(context, 'disable', '--quiet', foundingUnit(node));
   return { kind: 'member' };
 }
 
 /** Returns the host's place, or what it waits for if founders are missing. */
-async function awaitTurn(context: Context, node: HostNode): Promise<Place | string> {
+async function awaitTurn(context: Context, node: HostNode): Promise<PlaceAnswer> {
   const { interrupted: signal } = context.environment;
   const [issuer, say] = [node.issuerClient(signal), progressOf(context)];
   for (;;) {
-    const { place, isFounding, message } = await issuer.place({ tlsKey: node.tlsKey });
-    if (place !== null || isFounding) return place ?? message;
-    say(message);
+    const answer = await whileIssuerRestarts(signal, () => issuer.place({ tlsKey: node.tlsKey }));
+    if (answer.place !== null || answer.isFounding) return answer;
+    say(answer.message);
     await delay(POLL_MS, undefined, { signal });
   }
+}
+
+export async function takeOverSettings(context: Context, node: HostNode, place: Place): Promise<void> {
+  const { settings = null, peerSettings = null, isReplacement = false } = place;
+  const source = settings ?? peerSettings;
+  if (isReplacement && settings === null)
+    context.report.note(
+      `Warning: The issuer has no settings of the old host, so this one gets ${source === null ? 'the defaults' : `those of "${source.member}"`}.`,
+    );
+  if (source === null) return;
+  const scope = isReplacement ? 'replacement' : 'newcomer';
+  for (const note of await applySettings(context, node, source, scope, peerSettings?.settings))
+    context.report.note(note);
 }
 
 async function awaitAdmission(context: Context, node: HostNode): Promise<void> {
   const { interrupted: signal } = context.environment;
   const [issuer, say] = [node.issuerClient(signal), progressOf(context)];
   for (;;) {
-    const { isMember, message } = await issuer.admit();
+    const { isMember, message } = await whileIssuerRestarts(signal, () =>
+      issuer.admit({ multisigKey: multisigKeyOf(node) ?? undefined }),
+    );
     if (isMember) break;
     say(message);
     await delay(POLL_MS, undefined, { signal });
   }
-  // The first certificate is short-lived. If this fails, the timer renews it.
-  await renewCertificate(context, node, true).catch((thrown: unknown) => {
+  // The first certificate is short-lived.
+  await renewOrWarn(context, node, true);
+}
+
+/** The timer repeats a renewal that fails. */
+async function renewOrWarn(context: Context, node: HostNode, isForced: boolean): Promise<void> {
+  await renewCertificate(context, node, isForced).catch((thrown: unknown) => {
     context.report.note(plain(`Warning: ${errorFrom(thrown).message} The host will ask for its certificate again.`));
   });
 }

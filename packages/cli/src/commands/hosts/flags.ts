@@ -6,6 +6,7 @@ import { parseDuration } from '@hypersync/base/duration';
 import { routeTable } from '@hypersync/base/platform';
 import { isName } from '@hypersync/enrollment';
 import { API_PORT_OFFSET } from '@hypersync/enrollment/ports';
+import { ISSUER_PORT_OFFSET } from '@hypersync/enrollment/ports';
 import { formatAddress, splitAddress } from '@hypersync/network';
 import { usageError } from '../../context.ts';
 
@@ -15,6 +16,7 @@ export interface NodeIdentityFlags {
 }
 
 export const PEER_PORT = 7000;
+export const ISSUER_PORT = PEER_PORT + ISSUER_PORT_OFFSET;
 
 export function lifetimeFlag(text: string, flag: string, least: string, most: string): number {
   return durationFlag(text, flag, { unit: 'ms', least: parseDuration(least)!, most: parseDuration(most)! });
@@ -78,4 +80,9 @@ export function defaultHost(interfaces = networkInterfaces(), routes = routeTabl
     .toSorted((a, b) => a.rank - b.rank);
   if (best !== undefined) return best.address;
   throw usageError('This host has no network address yet.', 'Wait until it has one, or pass --address HOST.');
+}
+
+export function checkCaHash(flag: string | undefined): void {
+  if (flag !== undefined && !/^sha256:[0-9a-f]{64}$/.test(flag))
+    throw usageError('--ca-hash must be sha256: and 64 hex digits, as hypersync issuer status prints it.');
 }

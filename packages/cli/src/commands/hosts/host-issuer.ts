@@ -3,9 +3,10 @@ import { chmodSync, lchownSync, lstatSync, mkdirSync, readdirSync, rmSync } from
 import { setTimeout as delay } from 'node:timers/promises';
 import { cannotWrite, codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { authorityHash, IssuerClient } from '@hypersync/base/enrollment';
-import { IssuerFolder } from '@hypersync/enrollment';
+import { IssuerFolder, requestSync, type SyncAnswer } from '@hypersync/enrollment';
 import { formatAddress, isLoopback, loopbackHost, parseAddress } from '@hypersync/network';
 import type { Context } from '../../context.ts';
+import { plain } from '../../report.ts';
 import { HostNode } from './host-node.ts';
 import { idsOf, lastLogged, removeUnits, requireRoot, systemctl } from './machine.ts';
 
@@ -29,7 +30,7 @@ export function requireIssuer(command: string): IssuerFolder {
   const address = HostNode.find()?.enrollment.issuer;
   if (address !== undefined && !isLoopback(parseAddress(address).host))
     throw new HyperSyncError(codes.noIssuer, `The issuer of this cluster is at ${address}, not on this host.`, {
-      hint: 'Run the command there. If that host is lost, see hypersync issuer start --help.',
+      hint: 'Run the command there. If that host is lost, run sudo hypersync issuer restore FILE here, or without a backup sudo hypersync issuer start --new-ca.',
     });
   if (!HOST_ISSUER.exists) throw new HyperSyncError(codes.noIssuer, 'This host has no issuer.');
   throw new HyperSyncError(codes.noIssuer, 'The issuer on this host is disabled.', {
@@ -74,6 +75,21 @@ export async function runIssuer(context: Context): Promise<void> {
         );
     }
     await delay(100, undefined, { signal });
+  }
+}
+
+/**
+ * Has the service merge its records with the cluster's.
+ * @param consequence What a warning says if that fails. The result is then null.
+ */
+export async function syncIssuer({ environment, report }: Context, consequence: string): Promise<SyncAnswer | null> {
+  const { certificate, key } = HOST_ISSUER.readAuthority();
+  try {
+    return await requestSync(new IssuerClient(ownIssuerAddress(), certificate, environment.interrupted), key);
+  } catch (thrown) {
+    if (!isHyperSyncError(thrown)) throw thrown;
+    report.note(plain(`Warning: ${consequence} ${thrown.message}`));
+    return null;
   }
 }
 

@@ -13,7 +13,6 @@ import { memberSettingLines } from '../../cluster-files.ts';
 import { CONFIG_ROOT, ENROLLMENT_FILE, serviceNames } from '../../host-nodes.ts';
 
 export const CLIENT_PORT_OFFSET = 100;
-export const ISSUER_PORT_OFFSET = 443;
 
 export interface Enrollment {
   /** The node's peer address. */
@@ -118,6 +117,8 @@ export class HostNode {
   configure(place: Place): void {
     this.write('ca.crt', place.authorities);
     this.write('node.crt', place.certificate);
+    // An attempt that was cut off has made the host a member, with the settings that it had taken over.
+    if (place.isMember === true && existsSync(this.configuration)) return;
     if (place.needsAuditKey) this.createAuditKey();
     this.write('node.yaml', configurationText(this, place));
   }

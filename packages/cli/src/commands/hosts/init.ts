@@ -1,10 +1,13 @@
 import { existsSync, lstatSync } from 'node:fs';
+import { setTimeout as delay } from 'node:timers/promises';
 import { codes, HyperSyncError, isHyperSyncError, LIMITS, readUserText } from '@hypersync/base';
-import { formatInvitation, parseInvitation } from '@hypersync/base/enrollment';
-import { createInvitation, deleteInvitation } from '@hypersync/enrollment';
-import { probe } from '@hypersync/enrollment/ports';
+import { authorityHash, formatInvitation, parseInvitation, requireUnexpired } from '@hypersync/base/enrollment';
+import { createInvitation, deleteInvitation, readBackup, restoreBackup } from '@hypersync/enrollment';
+import { ISSUER_PORT_OFFSET, issuerAddressOf, probe } from '@hypersync/enrollment/ports';
 import { checkNodes } from '@hypersync/host';
-import { formatAddress, parseAddress } from '@hypersync/network';
+import { parseAddress } from '@hypersync/network';
+import { readConfiguration, uncheckedOffer } from '../../configuration.ts';
+import { confirm } from '../../confirm.ts';
 import { absolute, integerFlag, usageError, type Context } from '../../context.ts';
 import { defaultInstalledMechanism } from '../../default-mechanism.ts';
 import { withInstallation } from '../../installation.ts';
@@ -20,7 +23,7 @@ import {
   removeIssuer,
   runIssuer,
 } from './host-issuer.ts';
-import { HostNode, ISSUER_PORT_OFFSET, listenAddressesOf } from './host-node.ts';
+import { HostNode, listenAddressesOf } from './host-node.ts';
 import { INVITATION_LIFETIME_MS } from './invite.ts';
 import { resume } from './join.ts';
 import { holdPorts, idsOf, lockHost, requireServices, runInstaller } from './machine.ts';
@@ -31,10 +34,14 @@ export interface InitFlags extends NodeIdentityFlags {
   readonly expect?: string;
   readonly invitation?: string;
   readonly certificateLifetime?: string;
+  readonly issuerBackup?: string;
 }
 
 /** The smallest cluster that tolerates a crash. The defaults assume that a single founder grows to it. */
 const USUAL_SIZE = 3;
+
+/** The members of a cluster dial a missing peer at least this often. */
+const LISTENING_MS = 5000;
 
 const INVITING =
   'To add a host, run sudo hypersync invite here, and pass what it prints to hyper-install --join there.';
@@ -63,19 +70,29 @@ async function prepare(context: Context, flags: InitFlags, expect: number, lifet
   const address = addressFlag(flags.address ?? defaultHost(), PEER_PORT);
   const node = new HostNode(nodeName(flags.name, address));
   requireVacant(node);
-  const { host, port } = parseAddress(address);
+  const backup =
+    flags.issuerBackup === undefined ? null : readBackup(absolute(context.environment, flags.issuerBackup));
+  if (backup !== null) requireUnexpired(backup.authorities[0]!, clock.now());
+  const { port } = parseAddress(address);
   const mechanism = await chooseMechanism(context, flags.mechanism, expect);
   await discardUnusedIssuer(context);
   const ports = [...Object.values(listenAddressesOf(address)), `[::]:${port + ISSUER_PORT_OFFSET}`];
-  await checkAddress(context, address, ports);
+  {
+    const callers = new Set<string>();
+    await using _ = await holdPorts(ports, (host, calledPort) => void (calledPort === port && callers.add(host)));
+    await checkAddress(context, address);
+    await Promise.all([runInstaller(context, ['services', 'install']), delay(LISTENING_MS)]);
+    if (backup === null) await warnOfCallers(context, [...callers], node);
+  }
 
-  await runInstaller(context, ['services', 'install']);
   await ownIssuerFolder(context);
-  const settings = {
-    address: formatAddress({ host, port: port + ISSUER_PORT_OFFSET }),
-    certificateLifetimeMs: lifetimeMs,
-  };
-  HOST_ISSUER.create({ settings, mechanism, expect, members: [], localMember: null }, clock, random);
+  const settings = { address: issuerAddressOf(address), certificateLifetimeMs: lifetimeMs };
+  const founding = { settings, mechanism, expect, members: [], localMember: null };
+  if (backup === null) HOST_ISSUER.create(founding, clock, random);
+  else {
+    restoreBackup(HOST_ISSUER, backup);
+    HOST_ISSUER.refound(founding);
+  }
   const { certificate } = HOST_ISSUER.readAuthority();
   node.create(
     { address, issuer: ownIssuerAddress(), command: 'init' },
@@ -86,13 +103,29 @@ async function prepare(context: Context, flags: InitFlags, expect: number, lifet
 }
 
 /** A NAT may keep a host from reaching its own address, so that is only a warning. */
-async function checkAddress({ report }: Context, address: string, ports: readonly string[]): Promise<void> {
-  await using _ = await holdPorts(ports);
+async function checkAddress({ report }: Context, address: string): Promise<void> {
   const result = await probe(address);
   if (result.kind === 'open') return;
   report.note(
     `Warning: This host cannot reach itself at ${address}: ${result.why}. If the address is wrong, no other host can join. Then run sudo hypersync leave --force, and start again.`,
   );
+}
+
+/** A reinstalled member should return to its cluster. On a terminal, the command asks before it founds a second one. */
+async function warnOfCallers(
+  { environment, report }: Context,
+  callers: readonly string[],
+  { name }: HostNode,
+): Promise<void> {
+  if (callers.length === 0) return;
+  const steps = `To return this host to that cluster, join with an invitation from sudo hypersync invite --replace ${name}. If the issuer was on this host, that command on a member says how to bring it back.`;
+  const warning = `Other hosts are calling the peer port (${callers.slice(0, 5).join(', ')}), so an existing cluster probably counts on this host.`;
+  if (environment.isInteractive?.() !== true)
+    return report.note(
+      `Warning: ${warning} This command founds a second cluster, which sudo hypersync leave --force deletes. ${steps}`,
+    );
+  if (!(await confirm(environment, `${warning} Found a second, empty cluster here?`)))
+    throw new HyperSyncError(codes.confirmationRequired, 'No cluster was founded.', { hint: steps });
 }
 
 /** An issuer without founders is what an interrupted `init` leaves. Any other serves a cluster. */
@@ -120,7 +153,7 @@ function chooseMechanism(context: Context, named: string | undefined, expect: nu
     const needsMore = host.plugin(stronger).entry.profile.minNodes > expect;
     if (named === undefined && needsMore)
       context.report.note(
-        `Note: The cluster will run ${id}, which does not order all writes. For ${stronger}, which does, it needs four members: use --expect 4, or migrate later.`,
+        `Note: The cluster will run ${id}, which does not order all writes. For ${stronger}, which does, it needs four members: migrate once they have joined, or run sudo hypersync leave --force and start again with --expect 4.`,
       );
     return id;
   });
@@ -132,6 +165,7 @@ async function found(context: Context, flags: InitFlags, node: HostNode, expect:
     throw new HyperSyncError(codes.hostNotReady, `This host is already the member "${node.name}" of a cluster.`, {
       hint: 'To found another cluster here, first run sudo hypersync leave.',
     });
+  if (stage === 'member') requireSameFounding(context, flags, node, expect);
   // The issuer of a running cluster may have moved.
   if (stage === 'member' || stage === 'left') return resume(context, flags, node, null);
   const state = HOST_ISSUER.readState();
@@ -156,6 +190,26 @@ async function found(context: Context, flags: InitFlags, node: HostNode, expect:
     }
     throw thrown;
   }
+}
+
+/** A repeated command must not seem to apply flags that only a new cluster can follow. */
+function requireSameFounding(context: Context, flags: InitFlags, node: HostNode, expect: number): void {
+  const { peers, protocol } = readConfiguration(context, { config: node.configuration }, uncheckedOffer(context));
+  const [ca] =
+    flags.issuerBackup === undefined ? [] : readBackup(absolute(context.environment, flags.issuerBackup)).authorities;
+  const ignored = [
+    ...(flags.expect !== undefined && expect > peers.length ? ['--expect'] : []),
+    ...(ca !== undefined && authorityHash(ca.toString()) !== node.enrollment.firstAuthority ? ['--issuer-backup'] : []),
+  ];
+  if (ignored.length > 0)
+    throw usageError(
+      `This host has already founded a cluster, so ${ignored.join(' and ')} can no longer apply.`,
+      'To add hosts, run sudo hypersync invite. To delete the cluster and start again, first run sudo hypersync leave --force.',
+    );
+  if ((flags.mechanism ?? protocol.type) !== protocol.type)
+    context.report.note(
+      'Warning: --mechanism applies only to a new cluster. To change it, run hypersync migrate start.',
+    );
 }
 
 const isMemberByNow = (node: HostNode): boolean => HostNode.find() !== null && node.enrollment.stage !== 'joining';

@@ -1,14 +1,18 @@
-/** @file The commands that move an issuer and replace its CA. */
+/** @file The commands that start, move, save and restore an issuer. */
+import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
-import { IssuerClient } from '@hypersync/base/enrollment';
-import type { Member } from '@hypersync/enrollment';
+import { IssuerClient, requireUnexpired } from '@hypersync/base/enrollment';
+import { backupOf, readBackup, restoreBackup, writeHostSettings, type Member } from '@hypersync/enrollment';
+import { issuerAddressOf } from '@hypersync/enrollment/ports';
 import { openClusterFile } from '@hypersync/host';
-import { formatAddress, parseAddress } from '@hypersync/network';
+import { certificatesIn } from '@hypersync/network/issuing';
 import { readConfiguration, uncheckedOffer } from '../../configuration.ts';
-import { usageError, type Context } from '../../context.ts';
-import { quotedList } from '../../report.ts';
-import { addressFlag, certificateLifetime, PEER_PORT } from './flags.ts';
+import { absolute, usageError, type Context } from '../../context.ts';
+import { plain } from '../../report.ts';
+import { reportIssuer } from './ca-change.ts';
+import { checkWritable, writeForCaller } from './caller-files.ts';
+import { addressFlag, certificateLifetime, checkCaHash, ISSUER_PORT } from './flags.ts';
 import {
   HOST_ISSUER,
   ownAuthorityHash,
@@ -17,11 +21,12 @@ import {
   requireIssuer,
   runIssuer,
   stopIssuer,
+  syncIssuer,
 } from './host-issuer.ts';
-import { HostNode, ISSUER_PORT_OFFSET } from './host-node.ts';
+import { HostNode } from './host-node.ts';
 import { lockHost, requireRoot, requireServices, runInstaller } from './machine.ts';
 import { apiOf } from './node-services.ts';
-import { renewCertificate, reportRenewal, type Renewal } from './renew.ts';
+import { issuerHostSettings, renewCertificate, reportRenewal, type Renewal } from './renew.ts';
 
 export interface StartFlags {
   readonly newCa?: boolean;
@@ -33,97 +38,177 @@ export interface UseFlags {
   readonly caHash?: string;
 }
 
-const DEFAULT_PORT = PEER_PORT + ISSUER_PORT_OFFSET;
+interface KnownCluster {
+  readonly mechanism: string;
+  readonly members: readonly Member[];
+  /** Whether the node has reported this while it had a quorum. */
+  readonly isCurrent: boolean;
+}
 
 /** Starts an issuer from a directory that was copied here, or with a new CA. */
 export async function startIssuer(context: Context, flags: StartFlags): Promise<number> {
+  const { clock, random } = context.environment;
   const lifetimeMs = certificateLifetime(flags.certificateLifetime);
   requireServices(context, 'issuer start');
   using _ = lockHost();
-  const node = flags.newCa === true ? HostNode.require() : HostNode.find();
-  if (flags.newCa !== true && !HOST_ISSUER.exists)
-    throw new HyperSyncError(codes.noIssuer, `${HOST_ISSUER.path} holds no issuer.`, {
-      hint: 'Stop the issuer on its present host, and copy that directory here. If it is lost, pass --new-ca.',
-    });
+  const own = HOST_ISSUER.exists ? certificatesIn(HOST_ISSUER.readTrusted()) : [];
+  if (flags.newCa !== true) {
+    if (own.length === 0)
+      throw new HyperSyncError(codes.noIssuer, `${HOST_ISSUER.path} holds no issuer.`, {
+        hint: 'Run sudo hypersync issuer restore FILE with a backup of the issuer. If there is none, pass --new-ca.',
+      });
+    requireUsable(context, own, HOST_ISSUER.path);
+    return await launch(context, flags, () => {});
+  }
+
+  const node = own.length === 0 ? HostNode.require() : HostNode.find();
+  const isPresent = isOfThisCluster(own);
+  const address = flags.address ?? (isPresent ? HOST_ISSUER.readSettings().address : undefined);
+  return await launch(context, { ...flags, ...(address !== undefined && { address }) }, (cluster) => {
+    // A repeated command goes on with the change that it has started.
+    if (isPresent && own.length > 1 && clock.now() < own[0].validToDate.getTime()) return;
+    const { mechanism, members } = isPresent ? HOST_ISSUER.readState() : cluster!;
+    const settings = isPresent ? HOST_ISSUER.readSettings() : { address: '', certificateLifetimeMs: lifetimeMs };
+    const previousAuthorities = isPresent ? own.join('') : node!.read('ca.crt');
+    HOST_ISSUER.create(
+      { mechanism, members, expect: 0, localMember: null, settings, previousAuthorities },
+      clock,
+      random,
+    );
+  });
+}
+
+export async function restoreIssuer(context: Context, flags: StartFlags, file: string): Promise<number> {
+  requireServices(context, 'issuer restore');
+  const backup = readBackup(absolute(context.environment, file));
+  using _ = lockHost();
+  requireUsable(context, backup.authorities, file);
+  return await launch(context, flags, () => restoreBackup(HOST_ISSUER, backup));
+}
+
+export async function backUpIssuer(context: Context, named: string): Promise<number> {
+  if (named === '-') throw usageError("The backup contains the CA's key, so it is not printed.", 'Name a file.');
+  const file = absolute(context.environment, named);
+  const folder = requireIssuer('issuer backup');
+  checkWritable(file);
+  await syncIssuer(
+    context,
+    'The backup may lack the latest revocations, which a restored issuer learns from the cluster.',
+  );
+  writeForCaller(context, file, backupOf(folder));
+  context.report.result(
+    { schemaVersion: 1, kind: 'issuer-backup', file, caHash: ownAuthorityHash() },
+    plain(`${file} has the issuer's files, with the CA's key unencrypted. Keep it secret, and on another host.`),
+  );
+  return 0;
+}
+
+/** Whether these CAs include the newest one that this host's node, or else its issuer, knows. */
+function isOfThisCluster(authorities: readonly X509Certificate[]): boolean {
+  const known = HostNode.find()?.read('ca.crt') ?? (HOST_ISSUER.exists ? HOST_ISSUER.readTrusted() : null);
+  return known === null || authorities.some(({ raw }) => raw.equals(new X509Certificate(known).raw));
+}
+
+function requireUsable({ environment }: Context, authorities: readonly X509Certificate[], source: string): void {
+  requireUnexpired(authorities[0]!, environment.clock.now());
+  if (isOfThisCluster(authorities)) return;
+  throw new HyperSyncError(
+    codes.wrongCluster,
+    `The CA in ${source} is that of another cluster, or has been replaced. Nothing has changed.`,
+    {
+      hint: "Use a copy with the cluster's newest CA. If there is none, run sudo hypersync issuer start --new-ca.",
+    },
+  );
+}
+
+/**
+ * Runs the issuer on this host, and points the host's member at it.
+ * @param prepare Fills the issuer's directory while its service is stopped.
+ */
+async function launch(
+  context: Context,
+  flags: StartFlags,
+  prepare: (cluster: KnownCluster | null) => void,
+): Promise<number> {
+  const found = HostNode.find();
+  const node = found !== null && existsSync(found.configuration) ? found : null;
+  if (flags.newCa === true && found !== node)
+    throw new HyperSyncError(codes.notFounded, 'A cluster can change its CA only once it has started.');
   const cluster = node === null ? null : await knownCluster(context, node);
-  const ownAddress = cluster?.members.find(({ id }) => id === node?.name)?.address ?? node?.enrollment.address;
-  const address = issuerAddress(flags.address, ownAddress);
+  const ownAddress = cluster?.members.find(({ id }) => id === node?.name)?.address || found?.enrollment.address;
+  if (flags.address === undefined && ownAddress === undefined)
+    throw usageError('This host is not a member, so the issuer needs --address HOST[:PORT].');
+  const address = flags.address === undefined ? issuerAddressOf(ownAddress!) : addressFlag(flags.address, ISSUER_PORT);
 
   await runInstaller(context, ['services', 'install']);
   await stopIssuer(context);
   await ownIssuerFolder(context);
-  if (flags.newCa === true) {
-    const { clock, random } = context.environment;
-    const settings = { address, certificateLifetimeMs: lifetimeMs };
-    const state = { ...cluster!, expect: 0, localMember: node!.name };
-    HOST_ISSUER.create({ ...state, settings, previousAuthorities: node!.read('ca.crt') }, clock, random);
-  } else {
-    const { certificateLifetimeMs } =
-      flags.certificateLifetime === undefined ? HOST_ISSUER.readSettings() : { certificateLifetimeMs: lifetimeMs };
-    HOST_ISSUER.writeSettings({ address, certificateLifetimeMs });
-    HOST_ISSUER.writeState({ ...HOST_ISSUER.readState(), localMember: node?.name ?? null });
-  }
+  prepare(cluster);
+  const chosen = flags.certificateLifetime !== undefined && {
+    certificateLifetimeMs: certificateLifetime(flags.certificateLifetime),
+  };
+  HOST_ISSUER.writeSettings({ ...HOST_ISSUER.readSettings(), ...chosen, address });
+  // Every member in an old copy may have been replaced since.
+  const members = cluster?.isCurrent === true && { members: cluster.members };
+  HOST_ISSUER.writeState({ ...HOST_ISSUER.readState(), ...members, epoch: 0, localMember: found?.name ?? null });
+  const formerHost = node && issuerHostSettings(node, HOST_ISSUER);
+  if (formerHost !== null) writeHostSettings(HOST_ISSUER, formerHost);
   await runIssuer(context);
-  const authority = ownAuthorityHash();
-  if (node !== null && existsSync(node.configuration)) await switchTo(context, node, ownIssuerAddress(), authority);
-
-  const lines = [
-    `The issuer listens at ${address}. On every other member, run:`,
-    `  sudo hypersync issuer use ${address}${HOST_ISSUER.isReplacing ? ` --ca-hash ${authority}` : ''}`,
-    ...(HOST_ISSUER.isReplacing
-      ? [
-          'The members then renew within an hour. Issue new credentials to the clients, and run sudo hypersync issuer retire here.',
-        ]
-      : []),
-  ];
-  return reportIssuer(context, lines);
-}
-
-function issuerAddress(flag: string | undefined, ownAddress: string | undefined): string {
-  if (flag !== undefined) return addressFlag(flag, DEFAULT_PORT);
-  if (ownAddress === undefined)
-    throw usageError('This host is not a member, so the issuer needs --address HOST[:PORT].');
-  const { host, port } = parseAddress(ownAddress);
-  return formatAddress({ host, port: port + ISSUER_PORT_OFFSET });
-}
-
-interface KnownCluster {
-  readonly mechanism: string;
-  readonly members: readonly Member[];
+  if (node !== null) await switchTo(context, node, ownIssuerAddress(), ownAuthorityHash());
+  return reportIssuer(
+    context,
+    HOST_ISSUER.readState().members.some(({ id }) => id !== node?.name),
+  );
 }
 
 /** Asks the host's node for the members. If it is down, as when its certificate has expired, its files must do. */
 async function knownCluster(context: Context, node: HostNode): Promise<KnownCluster> {
   const { peers, protocol } = readConfiguration(context, { config: node.configuration }, uncheckedOffer(context));
-  const mechanism = protocol.type ?? '';
+  type Listed = readonly {
+    readonly id: string;
+    readonly address?: string | null;
+    readonly publicKey?: string | null;
+  }[];
+  const known = (members: Listed, isCurrent: boolean): KnownCluster => ({
+    mechanism: protocol.type ?? '',
+    // The record of a founder has no address.
+    members: members.map(({ id, address, publicKey }) => ({
+      id,
+      address: address || (peers.find((peer) => peer.id === id)?.address ?? ''),
+      publicKey: publicKey ?? '',
+    })),
+    isCurrent,
+  });
   try {
-    const { members } = await apiOf(context, node).request<KnownCluster>('GET', '/v1/cluster/members');
-    return { mechanism, members: members.map(({ id, address, publicKey }) => ({ id, address, publicKey })) };
+    const { members, mayStillFail } = await apiOf(context, node).request<{ members: Listed; mayStillFail: number }>(
+      'GET',
+      '/v1/cluster/members',
+    );
+    return known(members, mayStillFail >= 0);
   } catch (thrown) {
     if (!isHyperSyncError(thrown)) throw thrown;
     const recorded = existsSync(node.clusterFile) ? (await openClusterFile(node.clusterFile, false)).found : null;
-    const members = (recorded?.members ?? peers).map(({ id, address, publicKey }) => ({
-      id,
-      address: address ?? '',
-      publicKey: publicKey ?? '',
-    }));
-    return { mechanism, members };
+    return known(recorded?.members ?? peers, false);
   }
 }
 
 /** Points this member at an issuer that has moved or has a new CA. */
 export async function useIssuer(context: Context, { caHash }: UseFlags, named: string): Promise<number> {
-  if (caHash !== undefined && !/^sha256:[0-9a-f]{64}$/.test(caHash))
-    throw usageError('--ca-hash must be sha256: and 64 hex digits, as hypersync issuer start prints it.');
-  const given = addressFlag(named, DEFAULT_PORT, 'The address');
+  checkCaHash(caHash);
+  const given = addressFlag(named, ISSUER_PORT, 'The address');
   requireRoot('issuer use');
   const node = HostNode.require();
   const isOwn = HOST_ISSUER.exists && HOST_ISSUER.readSettings().address === given;
-  return reportRenewal(context, node, await switchTo(context, node, isOwn ? ownIssuerAddress() : given, caHash));
+  const renewal = await switchTo(context, node, isOwn ? ownIssuerAddress() : given, caHash);
+  if (HOST_ISSUER.exists && !isOwn)
+    context.report.note(
+      `If the issuer has left this host, delete its copy of the CA's key: sudo systemctl disable --now hypersync-issuer && sudo rm -r ${HOST_ISSUER.path}`,
+    );
+  return reportRenewal(context, node, renewal);
 }
 
 /** Changes nothing unless the issuer answers, and knows this member. */
-async function switchTo(
+export async function switchTo(
   context: Context,
   node: HostNode,
   address: string,
@@ -145,28 +230,4 @@ async function switchTo(
     }
     throw thrown;
   }
-}
-
-/** Ends a change of the CA. Each member drops the old one when it next asks for a renewal. */
-export async function retireAuthority(context: Context): Promise<number> {
-  const folder = requireIssuer('issuer retire');
-  if (!folder.isReplacing) return reportIssuer(context, ['The issuer has no old CA to retire.']);
-  const { members, renewed } = folder.readState();
-  const late = members.map(({ id }) => id).filter((id) => !renewed.includes(id));
-  if (late.length > 0)
-    throw usageError(
-      `These members have no certificate from the new CA yet: ${quotedList(late)}.`,
-      'On each, run the hypersync issuer use command that hypersync issuer start printed, or remove the member if its host is lost. Then run sudo hypersync renew on each.',
-    );
-  folder.retirePrevious();
-  return reportIssuer(context, [
-    'Each member stops trusting the old CA within an hour, or when you run sudo hypersync renew on its host.',
-  ]);
-}
-
-function reportIssuer({ report }: Context, lines: readonly string[]): number {
-  const caHash = ownAuthorityHash();
-  const facts = { address: HOST_ISSUER.readSettings().address, caHash, trustsPreviousCa: HOST_ISSUER.isReplacing };
-  report.result({ schemaVersion: 1, kind: 'issuer', ...facts }, lines.join('\n'));
-  return 0;
 }

@@ -3,6 +3,7 @@ import {
   DESCRIPTION,
   IssuerClient,
   parseInvitation,
+  whileIssuerRestarts,
   type ClusterDescription,
   type Invitation,
 } from '@hypersync/base/enrollment';
@@ -92,10 +93,11 @@ export async function resume(
 /** Runs every check that changes nothing, and then installs the cluster's release and creates the node's keys. */
 async function prepare(context: Context, flags: JoinFlags, invitation: Invitation): Promise<HostNode> {
   const { id, secret, authority } = invitation;
-  const issuer = await IssuerClient.pinned(invitation.issuer, authority, context.environment.interrupted);
-  const cluster = await issuer.post('/v1/describe', { id, secret }, DESCRIPTION);
+  const { interrupted: signal } = context.environment;
+  const issuer = await whileIssuerRestarts(signal, () => IssuerClient.pinned(invitation.issuer, authority, signal));
+  const cluster = await whileIssuerRestarts(signal, () => issuer.post('/v1/describe', { id, secret }, DESCRIPTION));
   const address = addressFlag(flags.address ?? issuer.localHost!, PEER_PORT);
-  const node = new HostNode(nodeName(flags.name, address));
+  const node = new HostNode(nodeName(flags.name ?? cluster.replaces, address));
   requireVacant(node);
   await (await holdPorts(Object.values(listenAddressesOf(address))))[Symbol.asyncDispose]();
   await requireReachable(cluster);

@@ -11,6 +11,8 @@ import type { Context } from '../../context.ts';
 
 /** The installation that the units start. */
 const SERVICE_ROOT = '/var/lib/hypersync';
+/** The first byte of a TLS connection. */
+const TLS_HANDSHAKE = 22;
 const LOCK_FILE = '/run/hypersync-enrollment.lock';
 
 /** @throws HS-2906 for another user. */
@@ -123,13 +125,24 @@ export async function runInstaller(
 /**
  * Listens on the node's ports until the result is disposed of, which shows that they are free and lets the issuer test
  * them.
+ * @param onHandshake Told of each host that starts a TLS handshake at one of them.
  * @throws HS-2904 if one is in use.
  */
-export async function holdPorts(addresses: readonly string[]): Promise<AsyncDisposable> {
+export async function holdPorts(
+  addresses: readonly string[],
+  onHandshake?: (host: string, port: number) => void,
+): Promise<AsyncDisposable> {
   await using held = new AsyncDisposableStack();
   for (const address of addresses) {
     const where = listenAddress(address, true);
-    const server = createServer((socket) => socket.destroy());
+    const server = createServer((socket) => {
+      const close = (): void => void socket.destroy();
+      socket.on('error', close).setTimeout(1000, close);
+      socket.once('data', (bytes: Buffer) => {
+        if (bytes[0] === TLS_HANDSHAKE) onHandshake?.((socket.remoteAddress ?? '').replace(/^::ffff:/, ''), where.port);
+        close();
+      });
+    });
     await new Promise<void>((resolve, reject) => server.once('error', reject).listen(where, resolve)).catch(
       (cause: NodeJS.ErrnoException) => {
         const why = cause.code === 'EADDRINUSE' ? 'another program uses it' : cause.message;

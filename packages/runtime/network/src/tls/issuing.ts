@@ -12,3 +12,4 @@ export {
   type Subject,
 } from './certificates.ts';
 export { certificatesIn } from './chain.ts';
+export { readCertificates, readPrivateKey } from './credential-file.ts';

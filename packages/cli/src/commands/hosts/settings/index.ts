@@ -64,6 +64,7 @@ export function captureSettings(context: Context, node: HostNode): { settings: s
 /**
  * Applies captured settings to a node that is configured but has not started. A newcomer takes only the set-up of
  * multi-signatures. Whatever is invalid or does not fit this host is left out.
+ * @param peerSettings Those of a member that runs. Its token file is taken, because a lost host misses revocations.
  * @returns Notes for the operator about what was left out.
  */
 export async function applySettings(
@@ -71,6 +72,7 @@ export async function applySettings(
   node: HostNode,
   { settings, secrets }: { readonly settings: string; readonly secrets: string | null },
   scope: 'replacement' | 'newcomer',
+  peerSettings: string = settings,
 ): Promise<readonly string[]> {
   const saved = decode(toUtf8(settings), SAVED);
   if (saved === null) return ['The copy of the settings is damaged, so this host has the default settings.'];
@@ -80,7 +82,13 @@ export async function applySettings(
   };
 
   const { backups, services } = saved;
-  if (saved.node !== null) notes.push(...(await applyNode(context, node, saved.node, scope)));
+  if (saved.node !== null) {
+    const peer = decode(toUtf8(peerSettings), SAVED) ?? saved;
+    const { tokens } = peer.node ?? saved.node;
+    if (tokens !== saved.node.tokens)
+      notes.push(`This host has the token file of "${peer.name}", which differs from that of the old host.`);
+    notes.push(...(await applyNode(context, node, { ...saved.node, tokens }, scope)));
+  }
   if (scope === 'replacement') {
     notes.push(...saved.gaps);
     if (backups !== null) await apply('The backup schedule', () => applyBackups(context, node, backups, secrets));

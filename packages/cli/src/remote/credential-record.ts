@@ -1,0 +1,30 @@
+import { codes, HyperSyncError, isHyperSyncError } from '@hypersync/base';
+import { KEY_RECORD, type KeyRecord } from '@hypersync/base/key-records';
+import { count, list, record, text } from '@hypersync/base/shape';
+import type { RevokedKey, SecuritySettings } from '@hypersync/host';
+import type { Remote } from './remote.ts';
+
+/** What a cluster has recorded about credentials. */
+export interface CredentialRecord {
+  readonly keys: readonly KeyRecord[];
+  /** The revocations in the security settings, which need not be of recorded keys. */
+  readonly revoked: readonly RevokedKey[];
+}
+
+const RECORD = record<CredentialRecord>({
+  keys: list(KEY_RECORD),
+  revoked: list(record<RevokedKey>({ name: text, sha256: text, expires: count })),
+});
+
+export async function readCredentialRecord(api: Remote): Promise<CredentialRecord> {
+  try {
+    const answer = await api.request<unknown>('GET', '/v1/cluster/credentials');
+    if (RECORD(answer)) return answer;
+    throw new HyperSyncError(codes.connectionLost, `${api.address} has sent an invalid record of credentials.`);
+  } catch (thrown) {
+    if (!isHyperSyncError(thrown) || thrown.code !== codes.routeNotFound) throw thrown;
+    // A node of release 0.4.0 has only the revocations.
+    const { settings } = await api.request<{ readonly settings: SecuritySettings }>('GET', '/v1/cluster/security');
+    return { keys: [], revoked: settings.revoked ?? [] };
+  }
+}

@@ -1,0 +1,44 @@
+/**
+ * @file The phases in which a cluster moves to a new CA. Everyone trusts the new CA before anyone whom they talk to
+ * presents a certificate from it, and the old CA is retired only when no member presents one of its certificates.
+ */
+import { isClientKey, type KeyRecord } from '@hypersync/base/key-records';
+import type { IssuerFolder } from './folder.ts';
+import { authorityId, isLive, listIssued } from './issued.ts';
+
+/**
+ * - `trusting`: some members do not trust the new CA yet.
+ * - `clients`: the clients get both CAs and a certificate from the new one, until the operator finishes the change.
+ * - `members`: the members get certificates from the new CA. The last of them retires the old CA.
+ * - `complete`: there is only one CA.
+ */
+export type CaPhase = 'trusting' | 'clients' | 'members' | 'complete';
+
+export interface CaChange {
+  readonly phase: CaPhase;
+  /** The members that do not trust the new CA, and those that have no certificate from it. */
+  readonly untrusting: readonly string[];
+  readonly unrenewed: readonly string[];
+}
+
+export function caChangeOf(folder: IssuerFolder): CaChange {
+  if (!folder.isReplacing) return { phase: 'complete', untrusting: [], unrenewed: [] };
+  const { members, trusting, renewed } = folder.readState();
+  const allBut = (names: readonly string[]): readonly string[] =>
+    members.map(({ id }) => id).filter((id) => !names.includes(id));
+  const late = { untrusting: allBut(trusting), unrenewed: allBut(renewed) };
+  if (folder.isFinishing) return { phase: 'members', ...late };
+  return { phase: late.untrusting.length > 0 ? 'trusting' : 'clients', ...late };
+}
+
+/** Whether the phase lets a client or a member present a certificate from the new CA. */
+export function mayUseNewCa(phase: CaPhase, holder: 'client' | 'member'): boolean {
+  return phase !== 'trusting' && (phase !== 'clients' || holder === 'client');
+}
+
+/** Lists the clients that the end of the old CA would cut off. */
+export function dependentClients(folder: IssuerFolder, now: number): readonly KeyRecord[] {
+  const previous = folder.readPrevious().map(authorityId);
+  const isOld = ({ authority }: KeyRecord): boolean => previous.some((id) => id.startsWith(authority));
+  return listIssued(folder).filter((key) => isClientKey(key) && isLive(key, now) && isOld(key));
+}

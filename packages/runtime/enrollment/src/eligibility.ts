@@ -1,0 +1,86 @@
+/** @file Decides whether a host may take a name and an address, and which member it then replaces. */
+import { codes, HyperSyncError } from '@hypersync/base';
+import { isClientKey } from '@hypersync/base/key-records';
+import type { ClusterView } from './cluster-access.ts';
+import type { IssuerDeps } from './deps.ts';
+import type { Use } from './folder.ts';
+import { findInvitation } from './invitations.ts';
+import { isLive, listIssued } from './issued.ts';
+import { apiAddressOf, probe } from './ports.ts';
+import { ISSUER_NAME, type Member } from './protocol.ts';
+
+const refusal = (message: string, hint: string): HyperSyncError =>
+  new HyperSyncError(codes.enrollmentRefused, message, { hint });
+
+/**
+ * Returns the member that an invitation was made to replace, if any.
+ * @throws HS-2905 if that member runs, or has been replaced or removed since.
+ */
+export function invitedPlace({ folder }: IssuerDeps, invitation: string, view: ClusterView | null): Member | undefined {
+  const place = findInvitation(folder, invitation)?.replaces;
+  if (place === undefined) return undefined;
+  const { id, publicKey } = place;
+  if (!view?.members.some((member) => member.id === id && member.publicKey === publicKey))
+    throw refusal(
+      `The invitation replaces the member "${id}", which has been replaced or removed since.`,
+      "Run sudo hypersync invite on the issuer's host for a new one.",
+    );
+  const isShutOut = listIssued(folder).some((key) => key.signingKey === publicKey && key.isRevoked);
+  if (view.up.includes(id) && !isShutOut)
+    throw refusal(
+      `The invitation replaces the member "${id}", whose node still runs.`,
+      `Run sudo systemctl disable --now hypersync@${id} on the old host, and repeat this command.`,
+    );
+  return place;
+}
+
+/**
+ * Returns the member whose place a host takes, if any. Any invitation will do for a reinstalled host, which has the
+ * name and the address of a member that is down.
+ */
+export function predecessorOf(
+  deps: IssuerDeps,
+  host: Member,
+  invitation: string,
+  view: ClusterView | null,
+): Member | undefined {
+  const invited = invitedPlace(deps, invitation, view);
+  if (invited !== undefined && invited.id !== host.id)
+    throw refusal(`The invitation replaces "${invited.id}", not "${host.id}".`, `Pass --name ${invited.id}.`);
+  const isReinstalled = ({ id, address }: Member): boolean => id === host.id && address === host.address;
+  return invited ?? view?.members.find((member) => isReinstalled(member) && !view.up.includes(member.id));
+}
+
+/** @throws HS-2905 if the host's name or address is taken, or its keys are revoked. */
+export function checkUnique({ folder, registry, clock }: IssuerDeps, { member, predecessor }: Use): void {
+  const { id, address, publicKey } = member;
+  const { founders, members } = registry.state;
+  const others = (registry.isFounded ? members : founders).filter(
+    (other) => ![publicKey, predecessor].includes(other.publicKey),
+  );
+  const rival = others.find((other) => other.id === id) ?? others.find((other) => other.address === address);
+  if (rival !== undefined) {
+    const [problem, flag] =
+      rival.id === id
+        ? [`The cluster already has a member named "${id}".`, '--name']
+        : [`The address ${address} belongs to the member "${rival.id}".`, '--address'];
+    const replacement = registry.isFounded
+      ? `If this host is to replace that member, use an invitation from sudo hypersync invite --replace ${rival.id}.`
+      : `If that founder is lost, run sudo hypersync members remove ${rival.id} on the first host.`;
+    throw refusal(problem, `Pass another ${flag}. ${replacement}`);
+  }
+  const keys = listIssued(folder);
+  if (keys.some((key) => key.signingKey === publicKey && key.isRevoked))
+    throw refusal("This host's keys are revoked.", 'Run sudo hypersync leave --force here, and repeat this command.');
+  // A member's certificate also acts as a client of its name, with that client's sessions and rules.
+  if (id === ISSUER_NAME || keys.some((key) => key.name === id && isClientKey(key) && isLive(key, clock.now())))
+    throw refusal(`The name "${id}" belongs to a client.`, 'Pass another --name.');
+}
+
+export async function requireOpenPorts(peerAddress: string): Promise<void> {
+  const addresses = [peerAddress, apiAddressOf(peerAddress)];
+  const results = await Promise.all(addresses.map(probe));
+  const problems = results.flatMap((result, i) => (result.kind === 'open' ? [] : [`${addresses[i]} (${result.why})`]));
+  if (problems.length > 0)
+    throw new HyperSyncError(codes.portClosed, `The cluster cannot connect to this host at ${problems.join(' or ')}.`);
+}

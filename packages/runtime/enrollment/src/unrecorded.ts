@@ -1,0 +1,46 @@
+/** @file Decides which of the issuer's key records are worth an epoch of the cluster. */
+import { EXPIRY_GRACE_MS, isClientKey, type KeyRecord } from '@hypersync/base/key-records';
+import type { ClusterView } from './cluster-access.ts';
+
+/**
+ * Returns the records that the cluster lacks.
+ * @param joining The signing keys of the hosts that may still become members.
+ */
+export function unrecordedKeys(
+  own: readonly KeyRecord[],
+  view: ClusterView,
+  joining: readonly string[],
+  now: number,
+): readonly KeyRecord[] {
+  const isMember = ({ name, signingKey }: KeyRecord): boolean =>
+    view.members.some(({ id, publicKey }) => id === name && publicKey === signingKey);
+  // Release 0.4.0 records only a member's name. Which key is the present member's shows at its next renewal.
+  const isUndecided = ({ name, signingKey }: KeyRecord): boolean =>
+    signingKey === undefined
+      ? view.members.some(({ id }) => id === name) && !own.some((key) => key.name === name && isMember(key))
+      : joining.includes(signingKey);
+  const decided = own.filter((key) => key.role !== 'member' || key.isRevoked || !isUndecided(key));
+  const relevant = decided.filter((key) => isMember(key) || key.expires + EXPIRY_GRACE_MS > now);
+
+  if (view.keys === null)
+    return relevant
+      .filter((key) => key.isRevoked || (key.role === 'member' && !isMember(key)))
+      .filter((key) => !view.revoked.some(({ sha256, expires }) => sha256 === key.sha256 && expires >= key.expires));
+  const recorded = new Map(view.keys.map((key) => [key.sha256, key]));
+  return relevant.filter((key) => isNews(key, recorded.get(key.sha256)));
+}
+
+/** An early renewal is no news, so that a client cannot start one epoch after another. */
+function isNews(key: KeyRecord, recorded: KeyRecord | undefined): boolean {
+  if (recorded === undefined || key.isRevoked !== recorded.isRevoked) return true;
+  if (!isClientKey(key) || key.issued <= recorded.issued) return false;
+  const wasDue = recorded.issued === 0 || 3 * (key.issued - recorded.issued) >= recorded.expires - recorded.issued;
+  return wasDue || key.authority !== recorded.authority;
+}
+
+/** The first keys of the founders can wait until all are known, and a sole member cannot be removed. */
+export function canWait(unrecorded: readonly KeyRecord[], { keys, members }: ClusterView): boolean {
+  const holders = new Set(unrecorded.map(({ signingKey }) => signingKey));
+  const present = members.filter(({ publicKey }) => holders.has(publicKey)).length;
+  return keys?.length === 0 && present === unrecorded.length && (present === 1 || present < members.length);
+}

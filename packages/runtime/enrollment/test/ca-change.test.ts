@@ -1,0 +1,91 @@
+import { X509Certificate } from 'node:crypto';
+import { DESCRIPTION, IssuerClient } from '@hypersync/base/enrollment';
+import { expect, it } from 'vitest';
+import { caChangeOf, dependentClients } from '../src/index.ts';
+import { DAY, Fixture, NEVER, type TestHost } from './fixture.ts';
+
+async function startChange({ losesKey = false } = {}) {
+  const [fixture, a] = await Fixture.founded();
+  const [b, shop, invitation] = [await fixture.joined('b'), fixture.issue('shop'), fixture.invite()];
+  await fixture.sync();
+  if (losesKey) fixture.folder.clear();
+  await fixture.createAuthority({ expect: 0, previousAuthorities: a.authorities });
+  const newCa = new X509Certificate(fixture.folder.readAuthority().certificate);
+  return {
+    fixture,
+    a,
+    b,
+    shop,
+    invitation,
+    isNew: ({ certificate }: { certificate: string }) => new X509Certificate(certificate).verify(newCa.publicKey),
+    phase: () => caChangeOf(fixture.folder).phase,
+    dependants: () => dependentClients(fixture.folder, fixture.now).map(({ name }) => name),
+  };
+}
+
+async function renewAll(...hosts: TestHost[]) {
+  for (const host of hosts) for (const isForced of [true, false, false]) await host.renew(isForced);
+}
+
+it('clients move once all members trust the new CA, and members once the operator finishes', async () => {
+  const { fixture, a, b, shop, isNew, phase, dependants } = await startChange();
+  await renewAll(a);
+  await shop.renew(true);
+  expect([phase(), isNew(a), isNew(shop)]).toEqual(['trusting', false, false]);
+
+  await renewAll(b, a);
+  await shop.ask(false);
+  expect([phase(), isNew(a), dependants()]).toEqual(['clients', false, ['shop']]);
+  await shop.renew();
+  expect([isNew(shop), dependants()]).toEqual([true, []]);
+
+  fixture.folder.finishChange();
+  await renewAll(a);
+  expect([phase(), isNew(a)]).toEqual(['members', true]);
+  await renewAll(b);
+  expect([phase(), b.authorities.match(/BEGIN/g)]).toEqual(['complete', ['BEGIN']]);
+  expect(fixture.keys).toContainEqual(expect.objectContaining({ role: 'authority', isRevoked: true }));
+});
+
+it('an invitation from before the change still works, and its host gets a certificate that all members trust', async () => {
+  const { fixture, invitation, isNew } = await startChange();
+  const issuer = await IssuerClient.pinned(fixture.address, invitation.authority, NEVER);
+  await issuer.post('/v1/describe', invitation, DESCRIPTION);
+  expect(isNew(await fixture.joined('c'))).toBe(false);
+});
+
+it('without the old key, the issuer knows the clients, and members keep their certificates until they nearly expire', async () => {
+  const { fixture, a, b, isNew, dependants } = await startChange({ losesKey: true });
+  fixture.now += 300 * DAY;
+  await renewAll(a, b, a);
+  expect([isNew(a), dependants()]).toEqual([false, ['shop']]);
+  fixture.now += 60 * DAY;
+  await a.renew();
+  expect(isNew(a)).toBe(true);
+});
+
+it('a copy from during the change does not bring the retired CA back, even while the cluster does not answer', async () => {
+  const { fixture, a, b, shop, isNew, phase } = await startChange();
+  const putBack = fixture.copy();
+  await renewAll(a, b);
+  await shop.renew();
+  fixture.folder.finishChange();
+  await renewAll(a, b, a);
+  await shop.renew();
+
+  fixture.isDown = true;
+  await putBack();
+  await shop.renew(true);
+  await renewAll(a);
+  expect([isNew(a), isNew(shop), phase()]).toEqual([true, true, 'complete']);
+  expect((a.authorities + shop.ca).match(/BEGIN/g)).toHaveLength(2);
+});
+
+it('a client that knows the new CA does not talk to an issuer that has only the old one', async () => {
+  const [fixture, a] = await Fixture.founded();
+  const [shop, putBack] = [fixture.issue('shop'), fixture.copy()];
+  await fixture.createAuthority({ expect: 0, previousAuthorities: a.authorities });
+  await shop.renew();
+  await putBack();
+  await expect(shop.renew()).rejects.toMatchObject({ code: 'HS-2901' });
+});
