@@ -1,9 +1,10 @@
 import { LIMITS, readUserText, tokenIn, type HyperSyncError } from '@hypersync/base';
-import { connect, type Client } from '@hypersync/client';
+import { connect, type Client, type ConnectOptions } from '@hypersync/client';
 import { isApiGuarded, readCredentials } from '@hypersync/server/configuration';
 import type { NodeConfiguration } from '@hypersync/settings';
 import {
   formatAddress,
+  isRereadable,
   loopbackHost,
   parseAddress,
   readClientCredentials,
@@ -99,7 +100,9 @@ export function clientOf(context: Context, flags: NodeFlags): Client {
     throw usageError('An https:// endpoint requires --ca, the CA certificate of the cluster.');
   return connect({
     addresses,
-    ...(credentials === null ? { insecure: true } : { credentials }),
+    ...(credentials === null
+      ? { insecure: true }
+      : (credentialFilesOf(context, flags, configuration) ?? { credentials })),
     ...(token === null ? {} : { token }),
   });
 }
@@ -148,6 +151,21 @@ function credentialsOf(
     return own ?? (ca === undefined ? null : readClientCredentials({ ca }, sources));
   if (ca === undefined) throw usageError('--cert requires --ca, the CA certificate of the cluster.');
   return readClientCredentials({ ca, certificate, key }, sources);
+}
+
+/** Returns the files that `credentialsOf` has read, so that a client follows them; null if one of them is a pipe. */
+function credentialFilesOf(
+  { environment }: Context,
+  { ca, cert, key }: NodeFlags,
+  configuration: NodeConfiguration | null,
+): Pick<ConnectOptions, 'credentialFiles'> | null {
+  const own = configuration?.tls;
+  const authority = ca ? absolute(environment, ca) : own!.ca;
+  const credentialFiles =
+    cert && key
+      ? { ca: authority, certificate: absolute(environment, cert), key: absolute(environment, key) }
+      : (own ?? { ca: authority });
+  return Object.values(credentialFiles).every(isRereadable) ? { credentialFiles } : null;
 }
 
 /** Returns the configuration of the node on this host, from its file or its variables; null if there is none. */

@@ -1,7 +1,7 @@
 /** @file The options of a client, and the connection that they describe. */
 import { codes, HyperSyncError } from '@hypersync/base';
 import type { SessionToken } from '@hypersync/interface';
-import { connectClient, type ClientOptions, type StoreConnection } from '@hypersync/network';
+import { connectClient, followCredentialFiles, type ClientOptions, type StoreConnection } from '@hypersync/network';
 import { checkOptions, type Signature } from './arguments/options.ts';
 import { ByzantineConnection } from './byzantine-connection.ts';
 import { FollowLeader } from './follow-leader.ts';
@@ -34,6 +34,7 @@ const CONNECT: Signature = {
   options: [
     'addresses',
     'credentials',
+    'credentialFiles',
     'insecure',
     'token',
     'timeoutMs',
@@ -58,7 +59,10 @@ export function checkConnectOptions(options: ConnectOptions): void {
 }
 
 /** @internal */
-export function connectionFor(options: ConnectOptions): StoreConnection {
+export function connectionFor(given: ConnectOptions): StoreConnection {
+  const { credentialFiles: files } = given;
+  // A connection that is opened in the middle of a renewal needs the last valid files too.
+  const options = files === undefined ? given : { ...given, credentialSource: followCredentialFiles(files) };
   const { faulty = 0, followsLeader = true } = options;
   if (faulty !== 0) return new ByzantineConnection(options, faulty);
   if (!followsLeader || options.addresses.length < 2) return connectClient(options);

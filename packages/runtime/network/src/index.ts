@@ -27,6 +27,8 @@ export {
   splitAddress,
 } from './primitives/address.ts';
 export { memberTlsOptions, tlsOptions, type ClientCredentials, type Credentials } from './tls/credentials.ts';
+/** @internal */
+export { followCredentialFiles, isRereadable } from './tls/credential-source.ts';
 export { readClientCredentials, type Pem, type PemCredentials } from './tls/client-credentials.ts';
 export {
   findMisconfiguration,

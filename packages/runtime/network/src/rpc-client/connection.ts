@@ -1,4 +1,4 @@
-import type { SecureContextOptions } from 'node:tls';
+import { setTimeout as delay } from 'node:timers/promises';
 import {
   codes,
   errorFrom,
@@ -39,6 +39,7 @@ import type {
 import { ClientWatch, sizeOfBatch, sizeOfEvent } from './watch.ts';
 import type { Answer, Rejected } from '../generated/client_pb.ts';
 import { readClientCredentials, type PemCredentials } from '../tls/client-credentials.ts';
+import { followCredentialFiles, type CredentialFiles, type CredentialSource } from '../tls/credential-source.ts';
 import { tlsOptions } from '../tls/credentials.ts';
 import { PendingCalls } from '../primitives/pending-calls.ts';
 import { encodeProposal, encodeRead } from '../rpc/fast-codec.ts';
@@ -49,6 +50,13 @@ export interface ClientOptions {
   /** `host:port` of the client service of one or more nodes, tried in this order. */
   readonly addresses: readonly string[];
   readonly credentials?: PemCredentials;
+  /**
+   * In place of `credentials`: a directory with `ca.crt`, `client.crt` and `client.key`, or the path of each file. The
+   * client picks up renewed files by itself.
+   */
+  readonly credentialFiles?: CredentialFiles;
+  /** @internal Follows `credentialFiles` for all connections of one client. */
+  readonly credentialSource?: CredentialSource;
   /** Use plaintext instead of `credentials`. Allowed on loopback only. */
   readonly insecure?: true;
   readonly token?: string;
@@ -109,7 +117,7 @@ export interface NodeConnection extends ClientConnection {
  * @throws HS-2202 for invalid credentials, HS-2203 if there are neither credentials nor `insecure`.
  */
 export function connectClient(options: ClientOptions): NodeConnection & StoreConnection {
-  const { credentials, addresses } = options;
+  const { addresses } = options;
   // A token read from a file ends with a newline.
   const token = options.token?.trim();
   if (addresses.length === 0)
@@ -122,16 +130,27 @@ export function connectClient(options: ClientOptions): NodeConnection & StoreCon
       codes.invalidConfiguration,
       'token: the value is empty or contains spaces, control characters or non-ASCII characters.',
     );
-  if (credentials === undefined && options.insecure !== true) {
+  const tls = credentialSourceOf(options);
+  if (tls === null && options.insecure !== true) {
     throw new HyperSyncError(
       codes.plaintextRejected,
       'No TLS credentials were given, and plaintext was not enabled with `insecure`.',
     );
   }
-  return new Connection(
-    { ...options, ...(token === undefined ? {} : { token }) },
-    credentials === undefined ? null : tlsOptions(readClientCredentials(credentials)),
-  );
+  return new Connection({ ...options, ...(token === undefined ? {} : { token }) }, tls);
+}
+
+function credentialSourceOf({
+  credentials,
+  credentialFiles,
+  credentialSource,
+}: ClientOptions): CredentialSource | null {
+  if (credentials === undefined)
+    return credentialFiles === undefined ? null : (credentialSource ?? followCredentialFiles(credentialFiles));
+  if (credentialFiles !== undefined)
+    throw new HyperSyncError(codes.invalidConfiguration, 'credentialFiles: give either this option or credentials.');
+  const tls = tlsOptions(readClientCredentials(credentials));
+  return () => tls;
 }
 
 /** Error for a connection that its owner has closed. Retrying is pointless. */
@@ -142,6 +161,8 @@ const closedError = (details: ErrorDetails = {}): HyperSyncError =>
   });
 
 const LARGEST_ID = 0xffff_ffff;
+/** How long new requests are held back, so that those in flight can finish before a change of certificate. */
+const DRAIN = { polls: 200, pollMs: 5 } as const;
 
 /** Receives the replies to a request (a watch has many), or the error that ended it. */
 type ReplyHandler = (answer: Answer | HyperSyncError) => void;
@@ -208,16 +229,16 @@ class Connection implements NodeConnection, StoreConnection {
   readonly #connectTo: (address: string) => Connection;
   /** A second connection to the same node, on which leases pass large messages. It ends with the first. */
   #leaseLane: Connection | null = null;
+  readonly #watchIds = new Set<number>();
+  #isDraining = false;
   #lastId = 0;
   #closed = false;
 
-  constructor(options: ClientOptions, tls: SecureContextOptions | null) {
+  constructor(options: ClientOptions, tls: CredentialSource | null) {
     this.#connectTo = (address) => new Connection({ ...options, addresses: [address] }, tls);
     this.#link = new ClientLink(options, tls, {
-      opened: () => {
-        for (const [id, request] of this.#unsent) this.#write(id, request);
-        this.#unsent.clear();
-      },
+      opened: () => this.#sendUnsent(),
+      renewed: () => void this.#reconnectWhenIdle(),
       received: (frame) => {
         for (const answer of codec.decodeAnswers(frame)) this.#pending.get(answer.id)?.(answer);
       },
@@ -320,6 +341,25 @@ class Connection implements NodeConnection, StoreConnection {
     this.#closeLeaseLane(interrupted);
   }
 
+  #sendUnsent(): void {
+    this.#isDraining = false;
+    for (const [id, request] of this.#unsent) this.#write(id, request);
+    this.#unsent.clear();
+  }
+
+  /** Watches never finish, so they are resumed as after any reconnection. If a request takes long, it gives up. */
+  async #reconnectWhenIdle(): Promise<void> {
+    const { writer } = this.#link;
+    this.#isDraining = true;
+    for (let poll = 0; poll < DRAIN.polls; poll++) {
+      if (this.#pending.ids().every((id) => this.#unsent.has(id) || this.#watchIds.has(id)))
+        return this.#link.reconnect();
+      await delay(DRAIN.pollMs);
+      if (this.#closed || this.#link.writer !== writer) return;
+    }
+    this.#sendUnsent();
+  }
+
   /** Returns null until this connection has been congested. */
   #openLeaseLane(): Connection | null {
     const { address, isCongested } = this.#link;
@@ -346,14 +386,17 @@ class Connection implements NodeConnection, StoreConnection {
   ): ClientWatch<T> {
     const watch = new ClientWatch(() => {
       this.#pending.take(id);
+      this.#watchIds.delete(id);
       if (!this.#unsent.delete(id)) this.#link.writer?.add(codec.encodeRequest(id, { case: 'unwatch', value: {} }));
     }, sizeOf);
     const id = this.#send(encoderOf(ask), (answer) => {
       const event = take(answer, read, errorOf);
       if (!(event instanceof HyperSyncError)) return watch.push(event);
       this.#pending.take(id);
+      this.#watchIds.delete(id);
       watch.fail(event);
     });
+    this.#watchIds.add(id);
     return watch;
   }
 
@@ -386,7 +429,7 @@ class Connection implements NodeConnection, StoreConnection {
     const id = this.#lastId;
     const request = encode(id);
     this.#pending.set(id, handler);
-    if (this.#link.writer === null) this.#unsent.set(id, request.slice());
+    if (this.#link.writer === null || this.#isDraining) this.#unsent.set(id, request.slice());
     else this.#write(id, request);
     return id;
   }

@@ -14,6 +14,7 @@ import {
 } from '../rpc/messages.ts';
 import { plainView } from '../grpc/frame-writer.ts';
 import { dial, plainReason, type Dialled } from '../grpc/dialer.ts';
+import type { CredentialSource } from '../tls/credential-source.ts';
 import { checkNodeIdentity, serverIdOf } from '../tls/member-identity.ts';
 import { systemTime, type TransportTime } from '../primitives/time.ts';
 import { RECEIPTS_HEADER, SAMPLE_MS } from '../rpc/progress.ts';
@@ -36,6 +37,8 @@ export interface LinkOptions {
 export interface LinkOwner {
   /** Called when a connection is up and `writer` is set. */
   opened(): void;
+  /** Called when the node accepts a newer certificate than the connection has. The owner should call `reconnect`. */
+  renewed(): void;
   /** Receives a frame. Throwing on a malformed frame closes the connection. */
   received(frame: Uint8Array): void;
   /** Called when the connection ends. The link reconnects. */
@@ -46,11 +49,13 @@ export interface LinkOwner {
 
 /** Dial timeout when there are several addresses. It doubles with each round, to allow for slow machines. */
 const FIRST_DIAL_MS = 2_000;
+/** How often the link looks for a renewed certificate, and how long it waits after it could not change to one. */
+const RENEWAL = { checkMs: 2000, retryMs: 30_000 } as const;
 
 /** Maintains a connection to one of several nodes, trying them in the given order. */
 export class ClientLink {
   readonly #options: LinkOptions;
-  readonly #tls: SecureContextOptions | null;
+  readonly #tls: CredentialSource | null;
   readonly #owner: LinkOwner;
   readonly #time: TransportTime;
   writer: BatchWriter | null = null;
@@ -60,6 +65,10 @@ export class ClientLink {
   /** The size of the largest request that the node of the latest connection accepts. */
   maxRequestBytes: number = UNDECLARED_REQUEST_BYTES;
   #liveness: Liveness | null = null;
+  /** The credentials of the latest connection. */
+  #presented: SecureContextOptions | null = null;
+  #checkRenewalAt = 0;
+  #probe: Dialled | null = null;
   #next = 0;
   /** Number of consecutive failed dials. */
   #failures = 0;
@@ -70,7 +79,7 @@ export class ClientLink {
   #cancel: (cause?: HyperSyncError) => void = () => {};
   #closed = false;
 
-  constructor(options: LinkOptions, tls: SecureContextOptions | null, owner: LinkOwner) {
+  constructor(options: LinkOptions, tls: CredentialSource | null, owner: LinkOwner) {
     this.#options = options;
     this.#tls = tls;
     this.#owner = owner;
@@ -90,6 +99,12 @@ export class ClientLink {
     this.#cancel(new HyperSyncError(code, `${this.address}: ${cause?.message ?? 'The client has left this node.'}`));
   }
 
+  /** Connects to the same node again. */
+  reconnect(): void {
+    this.#next--;
+    this.#cancel(errorOf(this.address ?? '', 'The client is changing to its renewed certificate.'));
+  }
+
   close(): void {
     this.#closed = true;
     this.#cancel();
@@ -99,21 +114,22 @@ export class ClientLink {
     const { addresses } = this.#options;
     const address = addresses[this.#next++ % addresses.length] ?? '';
     try {
-      this.#follow(address, this.#call(address));
+      this.#presented = this.#tls?.() ?? null;
+      this.#follow(address, this.#call(address, this.#presented));
     } catch (error) {
       this.#failed(errorFrom(error));
     }
   }
 
-  #call(address: string): Dialled {
+  #call(address: string, tls: SecureContextOptions | null): Dialled {
     const { token } = this.#options;
     const { host } = parseAddress(address);
     return dial({
       address,
-      tls: this.#tls,
+      tls,
       mismatch: (shown) => {
         this.node = serverIdOf(shown);
-        return checkNodeIdentity(host, shown, this.#tls?.cert as string | undefined);
+        return checkNodeIdentity(host, shown, tls?.cert as string | undefined);
       },
       path: CLIENT_METHOD,
       metadata: {
@@ -138,6 +154,7 @@ export class ClientLink {
       ownCause ??= cause;
       cancelLimit();
       clearInterval(checks);
+      this.#endProbe();
       close();
     };
     this.#cancel = cancel;
@@ -147,6 +164,7 @@ export class ClientLink {
       [this.writer, this.address, this.#failures] = [writer, address, 0];
       this.#round = [];
       this.#hasConnected = true;
+      this.#checkRenewalAt = 0;
       this.#liveness = new Liveness(traffic);
       checks = setInterval(() => this.#check(socket()), SAMPLE_MS).unref();
       this.#owner.opened();
@@ -166,7 +184,10 @@ export class ClientLink {
       if (this.#closed) return;
       if (!open)
         return ownCause === undefined ? void this.#diagnose(address, plainReason(details)) : this.#failed(ownCause);
-      this.#owner.lost(ownCause ?? errorOf(address, plainReason(details)));
+      const error = ownCause ?? errorOf(address, plainReason(details));
+      // The refusal of a certificate says nothing about its successor.
+      const isOutdated = error.code === codes.clientUnauthenticated && this.#renewal() !== null;
+      this.#owner.lost(isOutdated ? new HyperSyncError(codes.connectionLost, error.message) : error);
       this.#dialLater(0);
     });
   }
@@ -186,6 +207,32 @@ export class ClientLink {
     const verdict = this.#liveness?.check();
     if (verdict === 'transferring') this.#options.onProgress?.();
     if (verdict === 'dead') socket?.destroy();
+    else if (this.#time.monotonic() >= this.#checkRenewalAt) this.#probeRenewal();
+  }
+
+  /** Returns the present credentials if they have another certificate than the connection; otherwise null. */
+  #renewal(): SecureContextOptions | null {
+    const tls = this.#tls?.() ?? null;
+    return tls?.cert === this.#presented?.cert ? null : tls;
+  }
+
+  /** Tries a renewed certificate on a second connection, so that a wrong one does not end one that works. */
+  #probeRenewal(): void {
+    const tls = this.#renewal();
+    this.#checkRenewalAt = this.#time.monotonic() + (tls === null ? RENEWAL.checkMs : RENEWAL.retryMs) * 1000;
+    this.#endProbe();
+    if (tls === null || this.address === null) return;
+    const probe = (this.#probe = this.#call(this.address, tls));
+    probe.stream.resume().once('metadata', () => {
+      if (this.#probe !== probe) return;
+      this.#endProbe();
+      this.#owner.renewed();
+    });
+  }
+
+  #endProbe(): void {
+    this.#probe?.close();
+    this.#probe = null;
   }
 
   get #dialMs(): number {
