@@ -31,6 +31,11 @@ it('the backup service keeps its files from other users, and leaves good backups
   expect((await host.attempt(`${hypersync} backups run`)).stderr).toContain('HS-2942');
   expect(await host.run('ls /mnt/small/*/n1')).toMatch(/^000001-\S+$/);
   expect(await host.run(`${hypersync} status`)).toContain('The last attempt at a backup failed. HS-2942');
+
+  // The volume now has room for two backups.
+  await host.run(`truncate --size 8M /mnt/small/other; ${hypersync} backups schedule --keep 28`);
+  for (let i = 0; i < 3; i++) await host.run(`${hypersync} backups run`);
+  expect(await host.run('ls /mnt/small/*/n1')).toMatch(/^000003-\S+\n000004-\S+$/);
   expect((await host.attempt(`${hypersync} backups schedule --to /usr/local/backups`)).stderr).toContain(
     'cannot write',
   );

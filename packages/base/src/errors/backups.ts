@@ -20,8 +20,8 @@ export const BACKUP_ERRORS = {
   'HS-2942': {
     title: 'No room for the backup',
     cause:
-      'The backup would use up the disk, which a node may need too. Earlier backups are deleted only after a new one is verified, so all are still there.',
-    hint: 'Free some space, for example by deleting the oldest backups, or choose another place with hypersync backups schedule --to. A backup also passes through the local disk on its way to or from a bucket.',
+      'The backup would use up the disk, which a node may need too. A member deletes its own oldest backups if that makes enough room, but never its last good one.',
+    hint: 'Run hypersync backups list, and delete the backups of former members and clusters with hypersync backups delete NAME. Or free other space, or choose another place with hypersync backups schedule --to. A backup also passes through the local disk on its way to or from a bucket.',
     exit: 73,
     http: 507,
   },

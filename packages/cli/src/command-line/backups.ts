@@ -2,7 +2,7 @@ import { examples } from '@hypersync/base/command-line';
 import type { Command } from 'commander';
 import type { RunFlags } from '../commands/backups/run.ts';
 import type { ScheduleFlags } from '../commands/backups/schedule.ts';
-import type { RestoreFlags, SourceFlags } from '../commands/backups/stored.ts';
+import type { DeleteFlags, RestoreFlags, SourceFlags } from '../commands/backups/stored.ts';
 import type { AddGroup } from './add.ts';
 import { viaApi } from './cluster.ts';
 import { withCredentials } from './credentials.ts';
@@ -18,7 +18,7 @@ const backupExamples = (...lines: readonly string[]): string =>
 
 /** Registers the commands for scheduled backups. */
 export function addBackups(addGroup: AddGroup): void {
-  const add = addGroup('backups', 'schedule, list and restore the backups that this member takes');
+  const add = addGroup('backups', 'schedule, list, restore and delete the backups that this member takes');
   const schedule = add<ScheduleFlags>(
     'schedule',
     'show or change the destination, the interval and the retention',
@@ -51,6 +51,17 @@ export function addBackups(addGroup: AddGroup): void {
   withSource(list)
     .option('--config <file>', CONFIG)
     .addHelpText('after', backupExamples('list', 'list --from /srv/backups'));
+
+  const remove = add<DeleteFlags>('delete <backups...>', 'delete stored backups', async (context, flags, names) =>
+    (await commands()).deleteBackups(context, flags, names),
+  ).option('--force', "also delete a cluster's last good backup");
+  withSource(remove)
+    .option('--config <file>', CONFIG)
+    .addHelpText(
+      'after',
+      '\nCLUSTER/MEMBER/NUMBER names one backup. CLUSTER/MEMBER and CLUSTER name all of theirs.\n' +
+        backupExamples('delete 5f3a9c01d2e4/h1/12', 'delete 5f3a9c01d2e4 --force'),
+    );
 
   const verify = add<SourceFlags>(
     'verify <backup>',

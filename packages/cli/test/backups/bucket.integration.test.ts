@@ -53,6 +53,8 @@ describe.each([
 
     await store.delete(`${pathOf(wanted)}.part-000001`);
     expect((await first.run(`backups verify ${wanted.name}`)).err).toContain('HS-2029');
+    await first.succeed(`backups delete ${wanted.name}`);
+    expect(await store.list(wanted.cluster)).toEqual([]);
   });
 
   it('do not count an upload that was cut off, and remove what a killed upload or download has left', async () => {

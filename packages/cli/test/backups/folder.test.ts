@@ -1,8 +1,10 @@
 // @module-tag slow
 import { globSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { codes, HyperSyncError } from '@hypersync/base';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { pathOf } from '../../src/commands/backups/backup.ts';
+import { FolderDestination } from '../../src/commands/backups/folder.ts';
 import { Remote } from '../../src/remote/remote.ts';
 import { configureMembers, startMember, type Member } from './member.ts';
 
@@ -215,4 +217,41 @@ it('a cluster with personal data is told that its backups lack the data keys', a
   await member.succeed('access set --personal-data on --yes');
   expect((await member.run('backups run')).err).toContain('personal-data keys save');
   expect(await member.json('status')).toMatchObject({ backups: { lacksDataKeys: true } });
+});
+
+describe('the last good backup', () => {
+  /** Returns a member with four backups, of which the newest is damaged. */
+  async function withDamagedBackup(): Promise<Member> {
+    const member = await startMember();
+    for (let i = 0; i < 4; i++) await member.succeed('backups run');
+    const file = join(member.folder, 'backups', pathOf((await member.backups())[3]!));
+    writeFileSync(file, readFileSync(file).subarray(0, -20));
+    return member;
+  }
+
+  it('stays on a full volume, where the others are deleted only if that makes enough room', async () => {
+    const member = await withDamagedBackup();
+    const { bytes } = (await member.backups())[0]!;
+    onTestFinished(() => void vi.restoreAllMocks());
+    const runWithRoom = (room: number) => {
+      vi.spyOn(FolderDestination.prototype, 'store').mockRejectedValueOnce(new HyperSyncError(codes.noSpace, 'Full.'));
+      vi.spyOn(FolderDestination.prototype, 'room').mockResolvedValue(room);
+      return member.run('backups run');
+    };
+
+    expect((await runWithRoom(-2.5 * bytes)).err).toMatch(/HS-2942[^]*a\/3, which must stay[^]*backups delete/);
+    expect(await member.numbers()).toEqual([1, 2, 3, 4]);
+    expect((await runWithRoom(-1.5 * bytes)).code).toBe(0);
+    expect(await member.numbers()).toEqual([3, 5]);
+  });
+
+  it('is deleted only with --force', async () => {
+    const member = await withDamagedBackup();
+    const [first, second, third] = (await member.backups()).map(({ name }) => name);
+    expect(await member.json(`backups delete ${first} ${second}`)).toMatchObject({ deleted: [first, second] });
+    expect((await member.run(`backups delete ${first}`)).err).toContain('HS-2943');
+    expect((await member.run(`backups delete ${third}`)).err).toContain('is the last good one');
+    await member.succeed(`backups delete ${third!.slice(0, 12)} --force`);
+    expect(await member.numbers()).toEqual([]);
+  });
 });

@@ -30,7 +30,7 @@ export async function openStore(options: StoreOptions): Promise<ObjectStore> {
       } catch (thrown) {
         if (isHyperSyncError(thrown)) throw thrown;
         if (thrown instanceof ServiceError && !thrown.isTransient)
-          throw failure(codes.storeRefused, settings, what, thrown.message, thrown.hint);
+          throw failure(codes.storeRefused, settings, what, thrown.message, thrown);
         if (attempt >= attempts)
           throw failure(codes.storeUnreachable, settings, what, signal.aborted ? 'timed out' : reasonOf(thrown));
       }
@@ -86,10 +86,10 @@ function failure(
   { location, endpoint }: StoreSettings,
   what: string,
   reason: string,
-  hint?: string,
+  { hint, isFull }: Partial<ServiceError> = {},
 ): HyperSyncError {
   return new HyperSyncError(code, `Cannot ${what} in ${location} at ${endpoint}: ${reason}.`, {
-    details: { location, endpoint },
+    details: { location, endpoint, ...(isFull === true && { isFull }) },
     ...(hint === undefined ? {} : { hint }),
   });
 }

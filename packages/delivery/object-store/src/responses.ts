@@ -3,6 +3,8 @@ import { codes, concatBytes, HyperSyncError } from '@hypersync/base';
 /** An error response. It keeps only the service's error code, because the message may repeat signed headers. */
 export class ServiceError extends Error {
   readonly isTransient: boolean;
+  /** Whether the bucket's storage or quota is used up. */
+  readonly isFull: boolean;
   /** A remedy that is more specific than the general one for a refused request. */
   readonly hint: string | undefined;
 
@@ -10,7 +12,9 @@ export class ServiceError extends Error {
     super(code !== undefined && /^\w{1,64}$/.test(code) ? `HTTP ${status} ${code}` : `HTTP ${status}`);
     this.hint = hint;
     const isTransientCode = code === 'ConditionalRequestConflict' || code === 'RequestTimeout';
-    this.isTransient = isTransientCode || status === 408 || status === 429 || (status >= 500 && status !== 501);
+    const mayPass = isTransientCode || status === 408 || status === 429 || (status >= 500 && status !== 501);
+    this.isFull = status === 507 || (!mayPass && code?.endsWith('QuotaExceeded') === true);
+    this.isTransient = mayPass && !this.isFull;
   }
 }
 

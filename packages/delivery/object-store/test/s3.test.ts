@@ -34,3 +34,15 @@ it.each([
   expect(error).toMatchObject({ code: 'HS-1822' });
   expect((error as { hint: string }).hint.includes('s3:ListBucket')).toBe(isNamed);
 });
+
+it.each([
+  [403, 'QuotaExceeded', true],
+  [507, 'XMinioStorageFull', true],
+  [429, 'QuotaExceeded', undefined],
+  [403, 'AccessDenied', undefined],
+])('a write that fails with %i %s says that the bucket is full: %s', async (status, code, isFull) => {
+  vi.stubGlobal('fetch', async () => new Response(`<Error><Code>${code}</Code></Error>`, { status }));
+  const store = await openStore({ location: 's3://acme', endpoint: 'http://127.0.0.1:1', env, attempts: 1 });
+  const error: unknown = await store.put('a', new Uint8Array(1)).catch((thrown: unknown) => thrown);
+  expect((error as { details: { isFull?: true } }).details.isFull).toBe(isFull);
+});

@@ -70,26 +70,31 @@ export interface Choice {
   readonly location: string;
 }
 
+/** Returns every backup that a name covers. */
+export function named(backups: readonly Backup[], { name, ownCluster, location }: Choice): readonly Backup[] {
+  const [, start = '', member, number] = /^([\w-]{4,})(?:\/([\w.-]+)(?:\/(\d+))?)?$/.exec(name) ?? [];
+  if (start === '') throw usageError('Name a backup as latest, CLUSTER, CLUSTER/MEMBER or CLUSTER/MEMBER/NUMBER.');
+  const ofCluster = backups.filter(({ cluster }) =>
+    name === 'latest' ? cluster === ownCluster : cluster.startsWith(start),
+  );
+  if (new Set(ofCluster.map(({ cluster }) => cluster)).size > 1)
+    throw usageError(`The IDs of several clusters in ${location} start with ${start}. Give more of the ID.`);
+  return ofCluster
+    .filter((backup) => member === undefined || backup.member === member)
+    .filter((backup) => number === undefined || backup.number === Number(number));
+}
+
 /**
  * Returns the backup with a number, or else the newest one with keys.
  * @throws HS-2943 if there is none.
  */
-export function choose(backups: readonly Backup[], { name, ownCluster, location }: Choice): Backup {
-  const isLatest = name === 'latest';
-  const [, start = '', member, number] = /^([\w-]{4,})(?:\/([\w.-]+)(?:\/(\d+))?)?$/.exec(name) ?? [];
-  if (start === '') throw usageError('Name a backup as latest, CLUSTER, CLUSTER/MEMBER or CLUSTER/MEMBER/NUMBER.');
-  const ofCluster = backups.filter(({ cluster }) => (isLatest ? cluster === ownCluster : cluster.startsWith(start)));
-  if (new Set(ofCluster.map(({ cluster }) => cluster)).size > 1)
-    throw usageError(`The IDs of several clusters in ${location} start with ${start}. Give more of the ID.`);
-
-  const found = newestOf(
-    ofCluster
-      .filter((backup) => member === undefined || backup.member === member)
-      .filter((backup) => (number === undefined ? backup.entries > 0 : backup.number === Number(number))),
-  );
+export function choose(backups: readonly Backup[], choice: Choice): Backup {
+  const { name, location } = choice;
+  const number = name.split('/')[2];
+  const found = newestOf(named(backups, choice).filter(({ entries }) => number !== undefined || entries > 0));
   if (found !== undefined) return found;
 
-  const subject = isLatest ? 'this cluster' : name;
+  const subject = name === 'latest' ? 'this cluster' : name;
   const wanted = number === undefined ? `backup of ${subject} that has keys` : `backup ${name}`;
   const other = newestOf(backups.filter(({ entries }) => entries > 0));
   const hint =

@@ -94,6 +94,15 @@ export class BucketDestination implements Destination {
     }
   }
 
+  /** A full local disk does not count, because deleting from the bucket would not help it. */
+  isFull({ details }: HyperSyncError): boolean {
+    return details['isFull'] === true;
+  }
+
+  async room(): Promise<number> {
+    return Infinity;
+  }
+
   async remove(backup: Backup): Promise<void> {
     await this.#store.delete(pathOf(backup) + COMPLETE);
     for (const key of await this.#partsOf(backup)) await this.#store.delete(key);

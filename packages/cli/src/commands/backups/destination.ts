@@ -1,3 +1,4 @@
+import type { HyperSyncError } from '@hypersync/base';
 import type { Backup, Series } from './backup.ts';
 
 /** A folder or a bucket with backups. A backup is listed only once it is complete. */
@@ -13,5 +14,9 @@ export interface Destination {
   store(file: string, backup: Backup): Promise<void>;
   /** Calls `use` with a local file that holds the backup. */
   withFile<T>(backup: Backup, use: (file: string) => Promise<T>): Promise<T>;
+  /** Whether a backup has failed because this destination is full. */
+  isFull(error: HyperSyncError): boolean;
+  /** Returns how many more bytes it takes; infinite if it cannot tell. */
+  room(): Promise<number>;
   remove(backup: Backup): Promise<void>;
 }

@@ -6,7 +6,7 @@ import { codes, HyperSyncError } from '@hypersync/base';
 import { flush, replaceFileSync } from '@hypersync/base/durable-write';
 import { parsePath, pathOf, prefixOf, type Backup, type Series } from './backup.ts';
 import type { Destination } from './destination.ts';
-import { writing } from './local-files.ts';
+import { roomIn, writing } from './local-files.ts';
 
 /** Its absence tells the mount point of a missing disk from the disk. */
 export const MARKER = '.hypersync-backups';
@@ -69,6 +69,14 @@ export class FolderDestination implements Destination {
 
   withFile<T>(backup: Backup, use: (file: string) => Promise<T>): Promise<T> {
     return use(join(this.location, pathOf(backup)));
+  }
+
+  isFull({ code }: HyperSyncError): boolean {
+    return code === codes.noRoomForBackup || code === codes.noSpace;
+  }
+
+  room(): Promise<number> {
+    return roomIn(this.location);
   }
 
   remove(backup: Backup): Promise<void> {

@@ -1,4 +1,4 @@
 /** @file The commands for scheduled backups. */
 export { runBackup } from './run.ts';
 export { schedule } from './schedule.ts';
-export { listBackups, useBackup } from './stored.ts';
+export { deleteBackups, listBackups, useBackup } from './stored.ts';

@@ -103,13 +103,14 @@ async function attempt(context: Context, flags: RunFlags, paths: BackupPaths, wa
   }
 
   const number = (earlier.at(-1)?.number ?? 0) + 1;
-  const { backup, lacksDataKeys } = await takeBackup(context, remote, destination, { ...series, number });
+  const { backup, lacksDataKeys, displaced } = await takeBackup(context, remote, destination, { ...series, number });
   if (lacksDataKeys) context.report.note(DATA_KEYS_TEXT);
   await recordSuccess(Date.parse(backup.at), lacksDataKeys);
 
-  const deleted = expiredAmong([...earlier, backup], settings.keep);
+  const remaining = earlier.filter((one) => !displaced.some((gone) => gone.number === one.number));
+  const deleted = expiredAmong([...remaining, backup], settings.keep);
   for (const expired of deleted) await destination.remove(expired);
-  return { backup, deleted };
+  return { backup, deleted: [...displaced, ...deleted] };
 }
 
 /**

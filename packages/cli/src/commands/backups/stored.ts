@@ -1,13 +1,15 @@
-/** @file The commands that read stored backups. */
-import { formatSize } from '@hypersync/base';
+/** @file The commands that read or delete stored backups. */
+import { codes, formatSize, HyperSyncError } from '@hypersync/base';
 import { isStoreLocation } from '@hypersync/object-store';
-import type { Context } from '../../context.ts';
+import { usageError, type Context } from '../../context.ts';
 import { remoteOf, type NodeFlags } from '../../remote/endpoints.ts';
 import { plain, table } from '../../report.ts';
 import { snapshot, type SnapshotFlags } from '../snapshot.ts';
-import { choose, inOrder, nameOf } from './backup.ts';
+import { choose, inOrder, named, nameOf } from './backup.ts';
 import type { Destination } from './destination.ts';
+import { lockHome } from './home.ts';
 import { authorityOf, requireBackupPaths } from './local-member.ts';
+import { findLastGood } from './make-room.ts';
 import { openDestination } from './open-destination.ts';
 import { findBackupPaths } from './paths.ts';
 import { readSettings, targetOf, type BucketFlags } from './settings.ts';
@@ -18,6 +20,10 @@ export interface SourceFlags extends NodeFlags, BucketFlags {
 }
 
 export interface RestoreFlags extends SourceFlags, SnapshotFlags {}
+
+export interface DeleteFlags extends SourceFlags {
+  readonly force?: boolean;
+}
 
 /** How long `latest` waits for a new cluster to get its ID. */
 const FOUNDING_SECONDS = 10;
@@ -49,6 +55,43 @@ export async function useBackup(
   const backup = choose(backups, { name, ownCluster, location: source.location });
   context.report.note(plain(`Reading backup ${nameOf(backup)} from ${source.location}.`));
   return source.withFile(backup, (file) => snapshot(context, flags, action, file, nameOf(backup)));
+}
+
+/** Deletes every backup that the names cover. Without `--force`, each cluster keeps an intact backup with keys. */
+export async function deleteBackups(context: Context, flags: DeleteFlags, names: readonly string[]): Promise<number> {
+  if (names.includes('latest'))
+    throw usageError('Name the backups to delete as CLUSTER/MEMBER/NUMBER, CLUSTER/MEMBER or CLUSTER.');
+  using _ = flags.from === undefined ? await lockHome(context, requireBackupPaths(context, flags)) : null;
+  const source = await openSource(context, flags);
+  const { location } = source;
+  const backups = inOrder(await source.list());
+  const doomed = new Set(
+    names.flatMap((name) => {
+      const found = named(backups, { name, ownCluster: null, location });
+      if (found.length === 0) throw new HyperSyncError(codes.noSuchBackup, `${location} has no backup ${name}.`);
+      return found;
+    }),
+  );
+
+  const guarded = flags.force === true ? [] : backups.filter(({ entries }) => entries > 0);
+  for (const ofCluster of Map.groupBy(guarded, ({ cluster }) => cluster).values()) {
+    const { going = [], staying = [] } = Object.groupBy(ofCluster, (one) => (doomed.has(one) ? 'going' : 'staying'));
+    if (going.length === 0 || (await findLastGood(context, source, staying)) !== null) continue;
+    const last = await findLastGood(context, source, going);
+    if (last !== null)
+      throw usageError(
+        `Nothing was deleted, because backup ${nameOf(last)} is the last good one of its cluster in ${location}.`,
+        'Name only the others, or pass --force.',
+      );
+  }
+
+  for (const backup of doomed) await source.remove(backup);
+  const deleted = [...doomed].map(nameOf);
+  context.report.result(
+    { schemaVersion: 1, kind: 'backup-deletion', destination: location, deleted },
+    deleted.map((name) => `Backup ${name} was deleted.`).join('\n'),
+  );
+  return 0;
 }
 
 async function askCluster(context: Context, flags: NodeFlags): Promise<string> {

@@ -1,5 +1,6 @@
 import { rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { isHyperSyncError } from '@hypersync/base';
 import { isObject } from '@hypersync/base/shape';
 import type { Context } from '../../context.ts';
 import type { Remote } from '../../remote/remote.ts';
@@ -9,6 +10,7 @@ import { downloadSnapshot } from '../../snapshot/save.ts';
 import type { Backup, Series } from './backup.ts';
 import type { Destination } from './destination.ts';
 import { requireRoom } from './local-files.ts';
+import { makeRoom } from './make-room.ts';
 
 /** The free space is checked again after this much of a backup. */
 const CHECK_BYTES = 1024 * 1024;
@@ -19,8 +21,29 @@ export interface Taken {
   readonly lacksDataKeys: boolean;
 }
 
-/** Saves a snapshot, reads it back and stores it. A failure leaves no backup. */
+/** Takes a backup. At a full destination, it displaces the oldest ones of its series. */
 export async function takeBackup(
+  context: Context,
+  remote: Remote,
+  destination: Destination,
+  next: Series & Pick<Backup, 'number'>,
+): Promise<Taken & { readonly displaced: readonly Backup[] }> {
+  const displaced: Backup[] = [];
+  for (;;) {
+    try {
+      return { ...(await save(context, remote, destination, next)), displaced };
+    } catch (thrown) {
+      if (!isHyperSyncError(thrown) || !destination.isFull(thrown)) throw thrown;
+    }
+    // The size is measured first, so that no backup is deleted for one that would not fit anyway.
+    let bytes = 0;
+    for await (const line of remote.lines('/v1/snapshot')) bytes += Buffer.byteLength(line) + 1;
+    displaced.push(...(await makeRoom(context, destination, await destination.list(next), bytes)));
+  }
+}
+
+/** Saves a snapshot, reads it back and stores it. A failure leaves no backup. */
+async function save(
   context: Context,
   remote: Remote,
   destination: Destination,
