@@ -305,6 +305,21 @@ tests:
               summary: "The audit log of n1 cannot be written"
               description: "Administrative operations are rejected until the audit log is writable. Free disk space or check the disk."
 
+  - name: HyperSyncLicenseUnusable
+    interval: 15s
+    input_series:
+      - { series: 'hypersync_license_unusable{job="hypersync",instance="n1"}', values: "0x3 1" }
+      - { series: 'hypersync_license_unusable{job="hypersync",instance="near"}', values: "0x4" }
+    alert_rule_test:
+      - { eval_time: 45s, alertname: HyperSyncLicenseUnusable, exp_alerts: [] }
+      - eval_time: 1m
+        alertname: HyperSyncLicenseUnusable
+        exp_alerts:
+          - exp_labels: { severity: critical, job: hypersync, instance: n1 }
+            exp_annotations:
+              summary: "n1 cannot start again with its license"
+              description: "Its license is missing, revoked or too small. Do not restart the node. Run hyper-install license FILE with a new license, or the command that hypersync status prints."
+
   - name: HyperSyncQuarantined
     interval: 15s
     input_series:

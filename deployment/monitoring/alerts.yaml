@@ -272,13 +272,20 @@ groups:
           summary: "{{ $labels.instance }} is running a quarantined plugin or runtime"
           description: "Run hypersync status for the reason. Do not restart the node before hyper-install upgrade has installed a replacement or the cluster has migrated to another mechanism."
 
+      - alert: HyperSyncLicenseUnusable
+        expr: hypersync_license_unusable == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot start again with its license"
+          description: "Its license is missing, revoked or too small. Do not restart the node. Run hyper-install license FILE with a new license, or the command that hypersync status prints."
+
       - alert: HyperSyncLicenseExpires
         expr: hypersync_license_expiry_timestamp_seconds - time() < 30 * 86400
         for: 1h
         labels: { severity: info }
         annotations:
           summary: "The license of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          description: "The running cluster is not affected. New installations and adding members require a renewed license."
+          description: "The running cluster is not affected. After the grace period, members can no longer be added or upgraded. Run hyper-install license FILE with a renewed license on each host, or the command that hypersync status prints."
 
       # If one job scrapes several clusters, add a "cluster" label to their targets.
       - alert: HyperSyncReleasesDiffer

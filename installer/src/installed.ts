@@ -1,4 +1,5 @@
 import { LIMITS } from '@hypersync/base';
+import type { LicenseAction } from '@hypersync/entitlement';
 import { parseTierManifest, tierCovers, TIERS, type TierId, type TierManifest } from '@hypersync/manifest';
 import type { Context } from './context.ts';
 
@@ -24,8 +25,12 @@ export function installedTier(context: Installation): TierId | null {
 
 /**
  * For licensing, moving to a higher tier counts as a new installation. The same or a lower tier counts as an upgrade.
+ * A host that joins a cluster needs only what the cluster needs to take it in.
  */
-export function licenseAction(context: Installation, tier: TierId): 'install' | 'upgrade' {
+export function licenseAction(context: Installation, tier: TierId): LicenseAction {
+  const joinsAs = context.environment.env['HYPERSYNC_JOINS_AS'];
+  if (joinsAs === 'replacement') return 'replace';
+  if (joinsAs === 'newcomer') return 'scale-out';
   const installed = installedTier(context);
   return installed !== null && tierCovers(installed, tier) ? 'upgrade' : 'install';
 }

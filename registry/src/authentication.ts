@@ -1,6 +1,6 @@
 import { LIMITS, type Clock } from '@hypersync/base';
 import { isHyperSyncError } from '@hypersync/base';
-import { licenseState, verifyLicense, type License } from '@hypersync/entitlement';
+import { graceEnd, licenseState, verifyLicense, type License } from '@hypersync/entitlement';
 import { TIERS, type TierId } from '@hypersync/manifest';
 import { LRUCache } from 'lru-cache';
 import { createHash } from 'node:crypto';
@@ -9,8 +9,20 @@ import type { Tree } from './tree/tree.ts';
 /** The caller of a request. `refused` means that it sent a token that is not a currently valid license. */
 export type Identity =
   | { readonly kind: 'anonymous' }
-  | { readonly kind: 'refused'; readonly reason: string }
-  | { readonly kind: 'licensed'; readonly tier: TierId; readonly customer: string; readonly serial: string };
+  | { readonly kind: 'refused'; readonly reason: string; readonly lapsed?: Lapsed }
+  | Licensed;
+
+interface Licensed {
+  readonly kind: 'licensed';
+  readonly tier: TierId;
+  readonly customer: string;
+  readonly serial: string;
+}
+
+/** A genuine license whose grace period has ended at `until`, in ms since the Unix epoch. */
+interface Lapsed extends Licensed {
+  readonly until: number;
+}
 
 export interface Authenticator {
   authenticate(authorization: string | undefined): Promise<Identity>;
@@ -70,9 +82,13 @@ async function verify(token: string, tree: Tree): Promise<Verification> {
 
 function checkDates(license: License, tree: Tree, clock: Clock): Identity {
   const state = licenseState(license, clock.now(), tree.latestSignedTime);
-  if (state === 'active' || state === 'grace') {
-    return { kind: 'licensed', tier: license.tier as TierId, customer: license.customer, serial: license.serial };
-  }
+  const licensed: Licensed = {
+    kind: 'licensed',
+    tier: license.tier as TierId,
+    customer: license.customer,
+    serial: license.serial,
+  };
+  if (state === 'active' || state === 'grace') return licensed;
   const day = (time: number): string => new Date(time).toISOString().slice(0, 10);
   const reasons = {
     none: 'No license was provided.',
@@ -81,5 +97,9 @@ function checkDates(license: License, tree: Tree, clock: Clock): Identity {
     'clock-suspect':
       "The server's clock is earlier than a time that the vendor has already signed, so it cannot check licenses.",
   };
-  return { kind: 'refused', reason: reasons[state] };
+  return {
+    kind: 'refused',
+    reason: reasons[state],
+    ...(state === 'expired' && { lapsed: { ...licensed, until: graceEnd(license) } }),
+  };
 }

@@ -46,7 +46,7 @@ export function createResolver(tree: Tree, stores: Stores, origin: string): Reso
       const { resource, view, query } = address;
       const name = nameIn(context, resource);
       const needed = neededBy(tree, resource, name);
-      const tier = admit(identity, needed, view);
+      const tier = admit(identityFor(tree, identity, resource, name), needed, view);
       try {
         if (name === METADATA_PACKAGE) return await resolveMetadataPackage(context, resource, { tier, view });
         // A tier view hides packages outside its tier, even if the license covers them.
@@ -149,6 +149,19 @@ function neededBy(tree: Tree, resource: Resource, name: string | null): Needed {
       if (name === METADATA_PACKAGE) return 'core';
       return name === null ? null : tierOf(tree, name, fileVersion(resource, name));
   }
+}
+
+/**
+ * An expired license keeps the manifests and the files that were published in its time, so that a lost host can be
+ * replaced with the release that its cluster runs.
+ */
+function identityFor(tree: Tree, identity: Identity, resource: Resource, name: string | null): Identity {
+  if (identity.kind !== 'refused' || identity.lapsed === undefined) return identity;
+  if (resource.kind === 'tuf-target') return identity.lapsed;
+  if (name === null) return identity;
+  const [times, wanted] = [tree.packages.get(name)?.packument['time'], fileVersion(resource, name)];
+  const published = isObject(times) && wanted !== null ? times[wanted] : undefined;
+  return typeof published === 'string' && Date.parse(published) <= identity.lapsed.until ? identity.lapsed : identity;
 }
 
 /** Returns the version whose file a resource is. Other resources list only the versions that the caller may see. */

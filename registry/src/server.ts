@@ -186,6 +186,7 @@ async function handle(request: FastifyRequest, reply: FastifyReply, deps: Handle
     } else if (probe === undefined) {
       const identity = await state.authenticator.authenticate(headers.authorization);
       if (identity.kind === 'licensed') customer = identity.customer;
+      if (identity.kind === 'refused') customer = identity.lapsed?.customer ?? null;
       if (customer !== null) limits.take(customer);
       const abbreviated = (headers.accept ?? '').includes('application/vnd.npm.install-v1+json');
       const content = await state.resolver.resolve({ address, identity, abbreviated });

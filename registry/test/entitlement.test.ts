@@ -1,3 +1,4 @@
+import { fixedClock } from '@hypersync/base';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { openBench, tokenOf, vendorWithRevokedLicense, type Bench } from './fixture.ts';
 import { MATRIX, statusInView, TARGETS, TOKENS, type Target, type TokenKind } from './entitlement-matrix.ts';
@@ -90,17 +91,17 @@ test("needs a tier's license to fetch its manifest, which is a TUF target", asyn
     'core for core': [200],
     'core for basic': [200],
     'core for pro': [200],
-    'core for expired': [401],
+    'core for expired': [200],
     'basic for none': [401],
     'basic for core': [403],
     'basic for basic': [200],
     'basic for pro': [200],
-    'basic for expired': [401],
+    'basic for expired': [200],
     'pro for none': [401],
     'pro for core': [403],
     'pro for basic': [403],
     'pro for pro': [200],
-    'pro for expired': [401],
+    'pro for expired': [200],
     'open for none': all(200),
     'open for core': all(200),
     'open for basic': all(200),
@@ -133,6 +134,23 @@ test('a 403 names the required tier and reveals nothing else', async () => {
   });
   expect(answer.headers['cache-control']).toBe('no-store');
   expect(JSON.stringify(answer.json())).not.toContain(bench.tree);
+});
+
+test('an expired license keeps the files of its tier that were published in its time', async () => {
+  const { vendor } = bench;
+  await using later = await openBench({ vendor, server: { clock: fixedClock(vendor.now + 60_000) } });
+  const terms = { expires: vendor.now + 1000, graceDays: 0 };
+  const token = await vendor.license('basic', terms);
+  const revoked = await vendor.license('basic', { ...terms, serial: 'L-REVOKED' });
+  const tarball = (id: string): string => `/@hypersync/mechanism-${id}/-/mechanism-${id}-1.0.0.tgz`;
+  const answers = [
+    await later.get(tarball('raft'), { token }),
+    await later.get('/-/hypersync/bundles/mechanism-raft-1.0.0.sigstore.json', { token }),
+    await later.get(tarball('paxos'), { token }),
+    await later.get('/@hypersync/mechanism-raft', { token }),
+    await later.get(tarball('raft'), { token: revoked }),
+  ];
+  expect(answers.map(({ status }) => status)).toEqual([200, 200, 403, 401, 401]);
 });
 
 test('a rejected license gets the reason', async () => {

@@ -14,6 +14,7 @@ const PASSED_ON = [
   { flag: '--expect <count>', help: 'number of founders, including this host', initOnly: true },
   { flag: '--invitation <file>', help: 'also write an invitation for the other hosts', initOnly: true },
   { flag: '--certificate-lifetime <duration>', help: "validity of the members' certificates", initOnly: true },
+  { flag: '--issuer-backup <file>', help: 'keep the CA of this backup of an issuer', initOnly: true },
 ] as const;
 
 /** Adds the flags that make the host a member right after installing. */

@@ -16,7 +16,10 @@ export function licenseFinding(license: License, now: number): Finding {
   const renew =
     license.trial === true ? AFTER_TRIAL : 'Ask your vendor for a renewed license, and run hyper-install license FILE.';
   if (left > 0) return warning('license', `license: expires ${inDays(left)}. ${dates}`, renew);
-  const effect = now < graceEnd(license) ? 'Only upgrades are still possible.' : 'Nothing more can be installed.';
+  const effect =
+    now < graceEnd(license)
+      ? 'Only upgrades and joins are still possible.'
+      : 'Only the replacement of a member can still be installed.';
   return warning('license', `license: expired. ${dates}`, `${effect} Running nodes are not affected. ${renew}`);
 }
 

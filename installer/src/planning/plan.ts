@@ -126,7 +126,7 @@ export async function makePlan(context: Context, origin: Origin): Promise<Planne
         ...checks.filter((check) => check.status === 'warn').map((check) => check.message),
         ...(downgrade === null ? [] : [downgrade]),
         ...(untested ? ['the installed generation has not passed its self-test yet'] : []),
-        ...(origin.decision.state === 'grace' ? [origin.decision.reason] : []),
+        ...(['grace', 'expired'].includes(origin.decision.state) ? [origin.decision.reason] : []),
       ],
       pending,
     },

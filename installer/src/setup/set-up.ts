@@ -3,6 +3,7 @@ import { codes, decodeUserText, HyperSyncError, LIMITS, toUtf8 } from '@hypersyn
 import {
   DESCRIPTION,
   formatInvitation,
+  installerVariables,
   IssuerClient,
   parseInvitation,
   whileIssuerRestarts,
@@ -113,5 +114,9 @@ async function installForCluster(context: Context, flags: InstallFlags, invitati
     ...(cluster.channel !== null && { channel: cluster.channel }),
     isAsked: true,
   };
-  return install({ ...context, settings: { ...settings, tier, license } }, { yes: flags.yes, wanted });
+  const joining = { ...environment, env: { ...environment.env, ...installerVariables(cluster) } };
+  return install(
+    { ...context, environment: joining, settings: { ...settings, tier, license } },
+    { yes: flags.yes, wanted },
+  );
 }

@@ -1,6 +1,7 @@
 import { bytesEqual, codes, HyperSyncError, isHyperSyncError, LIMITS } from '@hypersync/base';
 import {
   decide,
+  graceEnd,
   parseLicenseKeys,
   type Decision,
   type License,
@@ -23,7 +24,7 @@ import {
 import type { Wanted } from '../command-line/request.ts';
 import { anchorOf, checkInterrupted, type Context } from '../context.ts';
 import { AFTER_TRIAL, downgradeAdvice, verifyWithAdvice } from '../diagnosis/license-advice.ts';
-import { installedTier, licenseAction } from '../installed.ts';
+import { activeManifest, installedTier, licenseAction } from '../installed.ts';
 import { selectRelease, type Selection } from '../releases/select.ts';
 import { completeCommands } from '../suggest.ts';
 import { explainOutdatedBundle } from './outdated-bundle.ts';
@@ -91,6 +92,7 @@ export async function openOrigin(
       metadata: record === null ? metadata : null,
     });
     const { manifest } = selection;
+    await refuseLaterRelease(context, session, selection);
     if (context.attempt !== undefined) Object.assign(context.attempt, { tier, release: manifest.manifest.release });
     const weaker = settings.allowWeakerEvidence === true ? 'allow' : 'refuse';
     const additional = await catalog.additionalRules?.(tier, { weaker });
@@ -101,6 +103,24 @@ export async function openOrigin(
     checkInterrupted(context);
     throw explainOutdatedBundle(thrown, settings.offline, tier);
   }
+}
+
+/** After its grace period, a license covers only the releases that it could have installed before. */
+async function refuseLaterRelease(
+  context: Context,
+  { license, decision }: Session,
+  selection: Selection,
+): Promise<void> {
+  if (license === null || decision.state !== 'expired') return;
+  const { manifest } = selection.manifest;
+  const active = activeManifest(context);
+  if (active?.tier === manifest.tier && active.release === manifest.release) return;
+  const { issued } = (await selection.releases?.find(manifest.release)) ?? manifest;
+  if (Date.parse(issued) > graceEnd(license))
+    throw new HyperSyncError(
+      codes.licenseExpired,
+      `${decision.reason} Release ${manifest.release} came out after that.`,
+    );
 }
 
 /**

@@ -41,3 +41,10 @@ export const DESCRIPTION = record<ClusterDescription>({
 export function installerArguments({ tier, release, channel }: ClusterRelease): readonly string[] {
   return ['--tier', tier, '--release', String(release), ...(channel === null ? [] : ['--channel', channel])];
 }
+
+/** Returns the variable that tells `hyper-install` why it installs, on which an expired license's rights depend. */
+export function installerVariables({
+  replaces,
+}: Pick<ClusterDescription, 'replaces'>): Readonly<Record<string, string>> {
+  return { HYPERSYNC_JOINS_AS: replaces === undefined ? 'newcomer' : 'replacement' };
+}

@@ -1,7 +1,8 @@
-import { codes, errorFrom, isHyperSyncError } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, isHyperSyncError } from '@hypersync/base';
 import { site, steps } from '@hypersync/base/steps';
 import { survives } from '@hypersync/manifest';
 import { activeCatalog } from '../catalog.ts';
+import { confirm } from '../confirm.ts';
 import type { AuthorizerFlags } from '../remote/authorizers.ts';
 import { integerFlag, usageError, type Context } from '../context.ts';
 import { ENROLLMENT_FILE, serviceNames } from '../host-nodes.ts';
@@ -11,6 +12,7 @@ import { moreFailures, plain, table, type Style } from '../report.ts';
 import { NO_QUORUM_TEXT } from '../state-text.ts';
 import { readSecurity } from './access/change.ts';
 import { migrateTo } from './cluster.ts';
+import { removalWarning } from './status/licenses.ts';
 import { isInProgress } from './upgrade/format.ts';
 import { memberRelease, upgradeLines, type ReportedUpgrades } from './upgrade/summary.ts';
 
@@ -104,6 +106,7 @@ export async function members(
     removes,
     addsMembers: added.length > 0,
   };
+  if (action === 'remove') await warnIfLicenseEnded(context, present, removes);
   warnIfFragile(context, mechanism, next.length);
   // The node that is asked may be the one that leaves, so it is asked first.
   const leavesKeys = removes.length > 0 && (await hasPersonalData(remote));
@@ -177,6 +180,20 @@ async function warnIfUnlisted({ report }: Context, remote: Remote, id: string): 
     // The member has been added. The client may lack the right to read the policy, or the node may be too old.
     if (!isHyperSyncError(thrown)) throw thrown;
   }
+}
+
+/** On a terminal, the operator can still decide against the removal. */
+async function warnIfLicenseEnded(
+  { environment, report }: Context,
+  { upgrades }: Members,
+  removes: readonly string[],
+): Promise<void> {
+  const warning = removalWarning(upgrades?.licenses ?? [], removes);
+  if (warning === null) return;
+  report.note(plain(warning));
+  const isFinal = upgrades?.licenses?.some(({ state }) => state === 'expired') === true;
+  if (isFinal && environment.isInteractive?.() === true && !(await confirm(environment, 'Go on with the removal?')))
+    throw new HyperSyncError(codes.interrupted, 'No member was removed.');
 }
 
 function warnIfFragile(context: Context, id: string, size: number): void {

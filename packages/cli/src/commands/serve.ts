@@ -61,7 +61,7 @@ async function runNode(context: Context, flags: ConfigurationFlags, host: Host, 
   });
   if (running === null) return 0;
 
-  using _ = logLicenseChanges(host, root, log);
+  using _ = logLicenseChanges(host, root, log, () => (running.node.isMember ? running.node.epoch.members.length : 0));
   announce(context, running, configuration);
   service.running(() => `${nodeStatus(running.node)}; ${addressesText(running, configuration)}`);
   const fatalError = await Promise.race([running.node.fatalError, aborted(environment.interrupted).then(() => null)]);

@@ -1,14 +1,29 @@
 import { accessSync, constants } from 'node:fs';
-import type { Host, Log } from '@hypersync/host';
+import { licenseWarning, type Host, type Log } from '@hypersync/host';
+import { renewalAdvice } from '../commands/status/licenses.ts';
 
 const CHECK_MS = 5000;
+const REPEAT_MS = 86_400_000;
 
-/** Logs when a running node has adopted a renewed license, and when it cannot read the saved one. */
-export function logLicenseChanges(host: Pick<Host, 'limits'>, root: string | null, log: Log): Disposable {
+/** Logs when a running node has adopted a renewed license, or cannot read the saved one. It repeats a warning daily. */
+export function logLicenseChanges(
+  host: Pick<Host, 'limits'>,
+  root: string | null,
+  log: Log,
+  members: () => number,
+): Disposable {
   const path = `${root}/license/license.jwt`;
   let license = host.limits.license;
   let wasDenied = false;
+  let warned = { message: '', at: 0 };
   return setInterval(() => {
+    const now = Date.now();
+    const { state, message = '' } = licenseWarning(host.limits, members(), now) ?? {};
+    if (message !== warned.message || now - warned.at >= REPEAT_MS) {
+      warned = { message, at: now };
+      if (state !== undefined) log.warn({ event: `license.${state}` }, `${message} ${renewalAdvice()}`);
+    }
+
     const current = host.limits.license;
     if (current === null) return;
     if (current.serial !== license?.serial) {

@@ -8,7 +8,7 @@ import type { License } from './license.ts';
 export type LicenseState = 'none' | 'not-yet' | 'active' | 'grace' | 'expired' | 'clock-suspect';
 
 /** An action that a license may allow. `run` and `diagnose` are always allowed. */
-export type LicenseAction = 'fetch' | 'install' | 'upgrade' | 'scale-out' | 'run' | 'diagnose';
+export type LicenseAction = 'fetch' | 'install' | 'upgrade' | 'scale-out' | 'replace' | 'run' | 'diagnose';
 
 /** The result of {@link decide}. `code` is set if the action is not allowed. */
 export interface Decision {
@@ -53,9 +53,10 @@ export function licenseDates(license: License, now: number): string {
 
 /** The actions allowed in each state, in addition to `run` and `diagnose`. Expiry never stops a running node. */
 const ALLOWED: Readonly<Record<Exclude<LicenseState, 'none'>, readonly LicenseAction[]>> = {
-  active: ['fetch', 'install', 'upgrade', 'scale-out'],
-  grace: ['fetch', 'upgrade'],
-  expired: [],
+  active: ['fetch', 'install', 'upgrade', 'scale-out', 'replace'],
+  // A member that is added may make up for one that was removed, which no node can tell from growth.
+  grace: ['fetch', 'upgrade', 'scale-out', 'replace'],
+  expired: ['replace'],
   'not-yet': [],
   'clock-suspect': [],
 };
@@ -110,7 +111,9 @@ export function decide(request: {
     );
   }
   if (ALLOWED[state].includes(action)) {
-    return yes(state === 'grace' ? explain(state, license) : `The license of ${license.customer} covers tier ${tier}.`);
+    return yes(
+      state !== 'active' ? explain(state, license) : `The license of ${license.customer} covers tier ${tier}.`,
+    );
   }
   return no(REFUSAL[state], `${explain(state, license)} The action "${action}" is not allowed.`);
 }

@@ -38,13 +38,13 @@ describe('the states of a license', () => {
 describe('decisions (L04, L06, L09)', () => {
   // The actions that each state allows. All of them include running and diagnosing.
   it.each([
-    ['active', 50, ['fetch', 'install', 'upgrade', 'scale-out', 'run', 'diagnose']],
-    ['grace', 105, ['fetch', 'upgrade', 'run', 'diagnose']],
-    ['expired', 200, ['run', 'diagnose']],
+    ['active', 50, ['fetch', 'install', 'upgrade', 'scale-out', 'replace', 'run', 'diagnose']],
+    ['grace', 105, ['fetch', 'upgrade', 'scale-out', 'replace', 'run', 'diagnose']],
+    ['expired', 200, ['replace', 'run', 'diagnose']],
     ['not yet', 0.5, ['run', 'diagnose']],
     ['clock suspect', -1, ['run', 'diagnose']],
   ])('the state "%s" allows exactly the expected actions', (_state, day, allowed) => {
-    const actions: LicenseAction[] = ['fetch', 'install', 'upgrade', 'scale-out', 'run', 'diagnose'];
+    const actions: LicenseAction[] = ['fetch', 'install', 'upgrade', 'scale-out', 'replace', 'run', 'diagnose'];
     expect(actions.filter((action) => at(day, action).allowed)).toEqual(allowed);
   });
 

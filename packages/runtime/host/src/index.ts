@@ -39,6 +39,8 @@ export { describeEvent, type EventDescription } from './telemetry/event-texts.ts
 export { LOG_LEVELS, logEvents, openLog, type Log, type LogLevel } from './telemetry/log.ts';
 export { requirePublicKeys } from './driver/key-ring.ts';
 export { validateMechanismConfig } from './plugins/config.ts';
+/** @internal */
+export { licenseWarning, type LicenseWarning } from './plugins/license-warning.ts';
 export { checkNodes, type NodeLimits } from './plugins/node-limits.ts';
 export { Metrics, type MetricsOptions } from './metrics/metrics.ts';
 export type { AuditedAct, AuditHead, AuditLog } from './audit/audit-log.ts';

@@ -19,7 +19,7 @@ export const ENTITLEMENT_ERRORS = {
   'HS-1303': {
     title: 'License has expired',
     cause:
-      'The license and its grace period have ended. Running nodes are not affected, but installations and upgrades require a new license.',
+      'The license and its grace period have ended. Running nodes are not affected, and a member can be replaced. Other installations, upgrades and further members require a new license.',
     hint: 'Ask your vendor for a renewed license and run hyper-install license FILE, or pass it with --license FILE. The rollback, validate and verify commands still work.',
     exit: 77,
     http: 401,
@@ -35,8 +35,8 @@ export const ENTITLEMENT_ERRORS = {
   'HS-1305': {
     title: 'License has expired and is in its grace period',
     cause:
-      'The license expired recently. During the grace period you can upgrade, but you cannot grow a cluster or do a first installation.',
-    hint: 'Ask your vendor for a renewed license before the date given in the message.',
+      'The license expired recently. During the grace period you can upgrade, and hosts can join a cluster, but no other first installation is possible.',
+    hint: 'Ask your vendor for a renewed license before the date given in the message. A host that joins with hyper-install --join FILE does not need it.',
     exit: 77,
     http: 403,
   },

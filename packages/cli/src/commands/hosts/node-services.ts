@@ -29,7 +29,11 @@ const upkeepUnits = ({ name }: HostNode): readonly string[] => [
 export function localContext(context: Context): Context {
   const isTarget = (name: string): boolean => /^(CONSENSUS_|HYPERSYNC_(API|TOKEN_FILE)$)/.test(name);
   const env = Object.fromEntries(Object.entries(context.environment.env).filter(([name]) => !isTarget(name)));
-  return { ...context, environment: { ...context.environment, env }, report: { ...context.report, result: () => {} } };
+  return {
+    ...context,
+    environment: { ...context.environment, env, isInteractive: () => false },
+    report: { ...context.report, result: () => {} },
+  };
 }
 
 export function apiOf(context: Context, node: HostNode): Remote {

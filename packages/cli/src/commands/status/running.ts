@@ -18,6 +18,7 @@ import type { Remote } from '../../remote/remote.ts';
 import { GOVERNANCE_PATH } from '../governance/queries.ts';
 import { askMissingValues } from '../personal-data/missing-values.ts';
 import { memberRelease, type MemberRelease, type ReportedUpgrades } from '../upgrade/summary.ts';
+import type { MemberLicense } from './licenses.ts';
 
 /** A member that does not count toward the quorum is shown as not `connected`, with the reason in `problem`. */
 interface RunningMember extends MemberRelease {
@@ -45,6 +46,8 @@ export interface Running {
   /** What to do about a fault of the stored data; otherwise null. */
   readonly remedy: string | null;
   readonly quarantined: readonly Quarantine[];
+  /** The members whose licenses need attention. */
+  readonly licenses: readonly MemberLicense[];
   readonly featureVersion: number;
   readonly availableFeatureVersion: number;
   /** The mechanism's own format, and the highest that every member is known to support. */
@@ -131,6 +134,7 @@ export async function runningOf(remote: Remote): Promise<Running> {
     fault: fault === null ? null : `${fault.code}: ${fault.message}`,
     remedy: fault?.hint ?? null,
     quarantined: installation.quarantined ?? [],
+    licenses: cluster.upgrades?.licenses ?? [],
     featureVersion: cluster.featureVersion ?? 1,
     availableFeatureVersion: cluster.availableFeatureVersion ?? 1,
     formats: cluster.formats ?? { current: 1, available: 1 },

@@ -9,6 +9,7 @@ import { missingValuesText } from '../personal-data/missing-values.ts';
 import { settingsLines } from '../settings-in-force.ts';
 import { isInProgress, releasesText } from '../upgrade/format.ts';
 import { upgradeLines } from '../upgrade/summary.ts';
+import { licenseLines } from './licenses.ts';
 import type { Running } from './running.ts';
 
 /** What this host's configuration specifies. */
@@ -55,6 +56,7 @@ export function statusText(
     text,
     ...clusterLines(running, problem, style),
     ...identityLines(running?.identity ?? null, style),
+    ...licenseLines(running?.licenses ?? [], style),
     ...advice({ desired, installed, running }, style),
   ]
     .map(adaptCommands)

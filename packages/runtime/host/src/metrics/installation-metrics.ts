@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import type { AuditLog } from '../audit/audit-log.ts';
 import type { Host } from '../plugins/host.ts';
 import { each, info, single, type Family } from './family.ts';
+import { licenseWarning } from '../plugins/license-warning.ts';
 
 /**
  * Returns metrics about the installation: versions, signing keys, expiry times and the audit log.
@@ -12,6 +13,7 @@ export function installationMetrics(
   host: Host,
   certificates: Readonly<Record<string, string>>,
   audit: AuditLog | null,
+  members: number,
 ): readonly Family[] {
   const { generation, tier, runtimeVersion, manifest, limits } = host;
   const plugins = host.mechanisms.map(({ id }) => host.plugin(id));
@@ -29,6 +31,12 @@ export function installationMetrics(
       'hypersync_license_expiry_timestamp_seconds',
       'Expiry time of the license. Expiry does not stop a running cluster.',
       limits.license === null ? null : limits.license.expires / 1000,
+    ),
+    single(
+      'gauge',
+      'hypersync_license_unusable',
+      'Whether the node cannot start again, because its license is missing, revoked or too small.',
+      licenseWarning(limits, members, Date.now())?.state === 'unusable',
     ),
     each(
       ['gauge', 'hypersync_certificate_expiry_timestamp_seconds', 'Expiry time of the TLS certificate.'],

@@ -55,7 +55,12 @@ export class Metrics {
   async #families(node: Node | null): Promise<readonly Family[]> {
     const { host, certificates, backups, audit = null } = this.#options;
     const installation = [
-      ...installationMetrics(host, certificates?.() ?? {}, audit),
+      ...installationMetrics(
+        host,
+        certificates?.() ?? {},
+        audit,
+        node?.isMember === true ? node.epoch.members.length : 0,
+      ),
       ...backupMetrics(backups?.() ?? null),
     ];
     if (node === null) return installation;

@@ -14,9 +14,10 @@ import type { ClusterView } from '../upgrade/turn.ts';
 import type { UpdaterLink } from '../upgrade/updater-link.ts';
 import { ClusterUpgrades } from '../upgrade/upgrades.ts';
 import type { Node } from './node.ts';
+import { licenseWarning } from '../plugins/license-warning.ts';
 
 export interface UpgradeOptions {
-  readonly host: Pick<Host, 'generation' | 'manifest'>;
+  readonly host: Pick<Host, 'generation' | 'manifest' | 'limits'>;
   readonly dataDir: string;
   readonly link: UpdaterLink;
   readonly onError: (error: HyperSyncError) => void;
@@ -33,6 +34,7 @@ export async function startUpgrades(node: Node, options: UpgradeOptions): Promis
       self: node.id,
       generation: host.generation,
       release: host.manifest.release,
+      license: () => licenseWarning(host.limits, node.isMember ? node.epoch.members.length : 0, Date.now()),
       link,
       calls: node.peerCalls,
       cluster: () => viewOf(node),

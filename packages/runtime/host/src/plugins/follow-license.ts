@@ -1,5 +1,5 @@
-import { systemClock } from '@hypersync/base';
-import { newestCatalog, openStore, type VerifiedGeneration } from '@hypersync/store';
+import { isHyperSyncError, systemClock } from '@hypersync/base';
+import { followNewestCatalog, newestCatalog, openStore, type VerifiedGeneration } from '@hypersync/store';
 import { readNodeLimits, type NodeLimits } from './node-limits.ts';
 
 /** The limits of an installation whose license may be renewed while the process runs. */
@@ -11,8 +11,8 @@ export interface FollowedLicense {
 const CHECK_INTERVAL_MS = 5000;
 
 /**
- * Follows the saved license. A license never stops a running node, so an invalid one is ignored, and a lower node limit
- * applies only after a restart.
+ * Follows the saved license and the vendor's revocations. A license never stops a running node, so an invalid one only
+ * sets `nextRefusal`, and a lower node limit applies only after a restart.
  */
 export function followLicense(
   installation: Parameters<typeof newestCatalog>[0],
@@ -21,19 +21,34 @@ export function followLicense(
 ): FollowedLicense {
   const store = openStore({ ...installation, clock: systemClock });
   // Only these fields are kept, because a generation holds the bytes of all its files.
-  const { manifest, licenseKeys: initialKeys } = verified;
-  let token = verified.license;
+  const { manifest } = verified;
+  let { license: token, licenseKeys } = verified;
   let limits = initial;
-  const check = async (): Promise<void> => {
-    const saved = store.readLicense();
-    if (saved === null || saved === token) return;
-    token = saved;
-    const licenseKeys = (await newestCatalog(installation))?.licenseKeys ?? initialKeys;
-    const { latestSignedTime } = initial;
-    const renewed = await readNodeLimits({ manifest, license: saved, licenseKeys, latestSignedTime });
-    if (renewed.refusal === null) limits = { ...renewed, byLicense: higherLimit(limits.byLicense, renewed.byLicense) };
+  const newerCatalog = followNewestCatalog(installation);
+  const readSaved = (): string | null => {
+    try {
+      return store.readLicense();
+    } catch (thrown) {
+      // A user who cannot read the license goes by the one that it has.
+      if (isHyperSyncError(thrown)) return token;
+      throw thrown;
+    }
   };
-  // A user who cannot read the license keeps the limits that the process started with.
+  const check = async (): Promise<void> => {
+    const saved = readSaved();
+    const catalog = await (saved === token ? newerCatalog() : newestCatalog(installation));
+    if (saved === token && catalog === null && (limits.nextRefusal ?? null) === null) return;
+    [token, licenseKeys] = [saved, catalog?.licenseKeys ?? licenseKeys];
+    const { latestSignedTime } = initial;
+    const next = await readNodeLimits({ manifest, license: saved, licenseKeys, latestSignedTime });
+    if (next.refusal === null) limits = { ...next, byLicense: higherLimit(limits.byLicense, next.byLicense) };
+    else {
+      // After a change of tier, the saved license is meant for the generation of the next start.
+      const tier = store.state().generations.find(({ current }) => current)?.lock?.tier ?? manifest.tier;
+      limits = { ...limits, nextRefusal: tier === manifest.tier ? next.refusal : null };
+    }
+  };
+  // After a failure, the limits stay as they are.
   const poll = (): void => void check().catch(() => {});
   const timer = manifest.evidence.license ? setInterval(poll, CHECK_INTERVAL_MS).unref() : undefined;
   return { limits: () => limits, stop: () => clearInterval(timer) };

@@ -25,6 +25,8 @@ export interface NodeLimits {
   readonly latestSignedTime: number;
   /** Why no cluster may be formed at all, or null if one may. */
   readonly refusal: HyperSyncError | null;
+  /** @internal Why the license that is saved now would be refused at the next start. */
+  readonly nextRefusal?: HyperSyncError | null;
 }
 
 /**
@@ -71,7 +73,7 @@ export async function readNodeLimits(options: {
  * Checks that the license's dates allow adding members.
  *
  * @param now The time in ms since the Unix epoch.
- * @throws HS-1302 to HS-1305 if they do not.
+ * @throws HS-1302 to HS-1304 if they do not.
  */
 export function checkGrowth({ tier, license, latestSignedTime }: NodeLimits, now: number): void {
   if (license === null) return;

@@ -1,5 +1,6 @@
 /** @file What a node offers to those who plan, start and watch an upgrade of its cluster. */
 import type { NodeId } from '@hypersync/interface';
+import type { LicenseWarning } from '../plugins/license-warning.ts';
 
 /**
  * How far one member has got. The usual order is `preparing`, `prepared`, `restarting`, `soaking` and `upgraded`. After
@@ -124,6 +125,8 @@ export interface PendingRequest {
 }
 
 export interface UpgradeStatus {
+  /** @internal The members whose licenses need attention, as they last reported; absent if there are none. */
+  readonly licenses?: readonly (LicenseWarning & { readonly member: NodeId })[];
   /** The upgrade in progress, or else the last one; null if there has been none. */
   readonly upgrade: UpgradeProgress | null;
   /** In the order of that upgrade while it is in progress. */

@@ -6,6 +6,7 @@ import { merged, type Part, type Report } from './part.ts';
 import { progressOf } from './progress.ts';
 import { actionFor, advance } from './rules.ts';
 import { mayAdvance, mayRevert, type ClusterView, type Situation } from './turn.ts';
+import type { LicenseWarning } from '../plugins/license-warning.ts';
 
 export interface MemberDeps {
   readonly self: NodeId;
@@ -13,6 +14,8 @@ export interface MemberDeps {
   readonly run: number;
   readonly generation: number;
   readonly release: number;
+  /** @internal */
+  readonly license?: () => LicenseWarning | null;
   /** Returns null while the node is not a member. */
   readonly cluster: () => ClusterView | null;
   /** Returns the updater's last report; null while it is not connected. */
@@ -64,7 +67,16 @@ export class UpgradeMember {
 
   report(): Report {
     const { run, release, updater } = this.#deps;
-    return { run, serial: ++this.#serial, release, hasUpdater: updater() !== null, part: this.#part, ...this.request };
+    const license = this.#deps.license?.();
+    return {
+      run,
+      serial: ++this.#serial,
+      release,
+      hasUpdater: updater() !== null,
+      part: this.#part,
+      ...(license && { license }),
+      ...this.request,
+    };
   }
 
   async receive(from: NodeId, report: Report): Promise<void> {
@@ -146,7 +158,16 @@ export class UpgradeMember {
     });
     const hearing = this.#hearing(part, cluster);
     const upgrade = part && progressOf(part, this.#situation(part, cluster), this.#parts(part));
-    return { upgrade, members, ...(hearing && { requests: pendingRequests(hearing) }) };
+    const licenses = cluster.members.flatMap((member) => {
+      const license = member === self ? this.#deps.license?.() : this.#reports.get(member)?.license;
+      return license ? [{ member, state: license.state, message: license.message }] : [];
+    });
+    return {
+      upgrade,
+      members,
+      ...(licenses.length > 0 && { licenses }),
+      ...(hearing && { requests: pendingRequests(hearing) }),
+    };
   }
 
   /** Returns null if the word of any member counts. */

@@ -2,6 +2,7 @@
 import { isSelector, shape, type Selector } from '@hypersync/base/updater';
 import type { NodeId } from '@hypersync/interface';
 import type { UpgradeOutcome, UpgradeStep } from './api.ts';
+import { isLicenseWarning, type LicenseWarning } from '../plugins/license-warning.ts';
 
 /** What was decided when an upgrade started. It never changes. */
 export interface Upgrade {
@@ -51,6 +52,8 @@ export interface Report {
   readonly serial: number;
   readonly release: number;
   readonly hasUpdater: boolean;
+  /** @internal Present if the sender's license needs attention. */
+  readonly license?: LicenseWarning | undefined;
   readonly part: Part | null;
   /** Under a Byzantine mechanism, what the sender has been asked for and waits for others to authorize. */
   readonly start?: Upgrade | undefined;
@@ -100,6 +103,7 @@ export const isReport = record<Report>({
   serial: count,
   release: count,
   hasUpdater: flag,
+  license: optional(isLicenseWarning),
   part: nullable(isPart),
   start: optional(isUpgrade),
   abort: optional(record<Abort>({ id: text, by: text, keep: flag })),

@@ -30,7 +30,12 @@ it('adopts a renewed license, but neither an invalid one nor a lower node limit'
   expect(await save(await vendor.license('pro', { serial: 'L-2', nodes: 5 }))).toEqual(['L-2', 5]);
   expect(await save(await vendor.license('basic', { serial: 'L-3' }))).toEqual(['L-2', 5]);
   expect(await save('damaged')).toEqual(['L-2', 5]);
+  expect(followed.limits()).toMatchObject({ refusal: null, nextRefusal: { code: 'HS-1306' } });
+  fs.rename('/root/license/license.jwt', '/root/license/gone');
+  await vi.advanceTimersByTimeAsync(5000);
+  expect(followed.limits().nextRefusal?.message).toContain('has none');
   expect(await save(await vendor.license('pro', { serial: 'L-4', nodes: 1 }))).toEqual(['L-4', 5]);
+  expect(followed.limits().nextRefusal).toBeUndefined();
   followed.stop();
   expect(await save(await vendor.license('pro', { serial: 'L-5' }))).toEqual(['L-4', 5]);
 });

@@ -1,5 +1,6 @@
 import { loadCatalog } from '@hypersync/manifest';
 import { expect, it } from 'vitest';
+import { licenseWarning } from '../../src/plugins/license-warning.ts';
 import { checkGrowth, checkNodes, type NodeLimits } from '../../src/plugins/node-limits.ts';
 import { SEQUENCER, verifiedPlugin } from '../fixture-host.ts';
 
@@ -26,8 +27,8 @@ const codeAt = (day: number, signed = 0): string | null => {
   }
 };
 
-it('a cluster can grow only while its license is valid', () => {
-  expect([5, 50, 105, 120].map((day) => codeAt(day))).toEqual(['HS-1302', null, 'HS-1305', 'HS-1303']);
+it('a cluster can grow only until the grace period of its license ends', () => {
+  expect([5, 50, 105, 120].map((day) => codeAt(day))).toEqual(['HS-1302', null, null, 'HS-1303']);
   expect(codeAt(50, 105)).toBe('HS-1304');
   expect(() => checkGrowth({ ...limits, tier: 'core', license: null }, 0)).not.toThrow();
 });
@@ -44,4 +45,10 @@ it('names the lowest tier that allows the cluster size', () => {
       }),
     );
   }
+});
+
+it('warns from 30 days before a license expires, and if it is too small for a restart', () => {
+  const states = [69, 71, 105, 120].map((day) => licenseWarning(limits, 3, day * DAY)?.state);
+  expect(states).toEqual([undefined, 'expiring', 'grace', 'expired']);
+  expect(licenseWarning({ ...limits, license: { ...license, nodes: 2 } }, 3, 50 * DAY)?.state).toBe('unusable');
 });

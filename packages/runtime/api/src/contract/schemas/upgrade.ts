@@ -123,6 +123,14 @@ export const UPGRADE_SCHEMAS: Readonly<Record<string, Schema>> = {
         'The upgrade in progress, or else the last one; null if there has been none.',
       ),
       members: list(ref('MemberUpgradeStatus'), 'In the order of that upgrade while it is in progress.'),
+      licenses: list(
+        object('A license that needs attention, as its member last reported it.', {
+          member: text('Node ID.'),
+          state: text('`expiring`, `grace`, `expired`, or `unusable` if the node cannot start again with it.'),
+          message: text('What is wrong, and what follows from it.'),
+        }),
+        'Present only if there is such a license.',
+      ),
       requests: list(
         object('A request that a member has received, and that too few others have so far.', {
           member: text('Node ID.'),
@@ -132,6 +140,6 @@ export const UPGRADE_SCHEMAS: Readonly<Record<string, Schema>> = {
         'Present only if members with more than a third of the weight must each receive a request.',
       ),
     },
-    ['requests'],
+    ['licenses', 'requests'],
   ),
 };
