@@ -67,7 +67,7 @@ function addIssue(license: Command, add: AddCommand): void {
     .requiredOption('--tier <tier>', 'CORE, Basic, PRO, Advanced, "QM Venture", "QM Campaign" or "QM Imperium"')
     .option('--valid-for <duration>', 'validity in whole days', '365d')
     .option('--nodes <number>', 'node limit (default: 0, the limit of the tier)')
-    .option('--grace <duration>', 'whole days after expiry during which upgrades still work (default: 14d)')
+    .option('--grace <duration>', 'whole days after expiry during which upgrades and joins still work (default: 14d)')
     .option('--serial <text>', 'serial number (default: random)')
     .option('--floor <number>', 'lowest release number that the customer’s hosts accept (default: the current release)')
     .option('--trial', 'leave the paid license valid (default: for a short license of a higher tier)')

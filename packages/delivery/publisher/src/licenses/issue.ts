@@ -27,7 +27,7 @@ export interface LicenseRequest {
    */
   readonly nodes?: number;
   /**
-   * The days after expiry during which upgrades still work.
+   * The days after expiry during which upgrades and joins still work.
    * @default 14
    */
   readonly graceDays?: number;

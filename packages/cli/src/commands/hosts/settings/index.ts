@@ -1,6 +1,6 @@
 /** @file Copies a host's settings, so that its replacement can take them over after the host is lost. */
 import { createHash } from 'node:crypto';
-import { errorFrom, LIMITS, toUtf8 } from '@hypersync/base';
+import { codes, errorFrom, HyperSyncError, LIMITS, toUtf8 } from '@hypersync/base';
 import { anyText, decode, list, nullable, record } from '@hypersync/base/shape';
 import type { Context } from '../../../context.ts';
 import { plain } from '../../../report.ts';
@@ -40,11 +40,11 @@ export function captureSettings(context: Context, node: HostNode): { settings: s
   const attempt = <T>(what: string, capture: () => T): T | null => {
     try {
       const value = capture();
-      if (sizeOf(value) > room) throw new Error('It is too large.');
+      if (sizeOf(value) > room) throw new HyperSyncError(codes.limitExceeded, 'It is too large.');
       room -= sizeOf(value);
       return value;
     } catch (thrown) {
-      gaps.push(`${what} could not be copied. ${(thrown as Error).message.slice(0, 300)}`);
+      gaps.push(`${what} could not be copied. ${errorFrom(thrown).message.slice(0, 300)}`);
       return null;
     }
   };

@@ -55,7 +55,8 @@ export function captureNode(node: HostNode, attempt: Attempt): SavedNode | null 
     if (typeof name !== 'string') return null;
     return attempt(`The file of ${section}.${key}`, () => {
       const text = readNodeFile(node, name);
-      if (text.includes('PRIVATE KEY-----')) throw new Error('It holds a private key.');
+      if (text.includes('PRIVATE KEY-----'))
+        throw new HyperSyncError(codes.invalidConfiguration, 'It holds a private key.');
       return text;
     });
   };
