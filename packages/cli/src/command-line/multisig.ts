@@ -18,6 +18,7 @@ export function addMultisig(addGroup: AddGroup): void {
     async (context, flags, [file]) => (await commands()).verify(context, flags, file!),
   )
     .requiredOption('--members <file>', 'the public keys of the members of that epoch')
+    .option('--trusted <file>', 'an earlier members file, more than a third of whose keys must have signed')
     .addOption(
       new Option('--confidence <level>', 'the lowest confidence to accept')
         .choices(['normal', 'elevated', 'high'])

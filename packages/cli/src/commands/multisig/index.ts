@@ -6,6 +6,7 @@ import type { ThreatLevel } from '@hypersync/governance';
 import {
   meets,
   multiSignatureDriver,
+  requireEndorsement,
   verifyCertificate,
   type MultiSignatureCertificate,
 } from '@hypersync/host/multisig';
@@ -16,6 +17,7 @@ import { quotedList } from '../../report.ts';
 
 export interface VerifyFlags {
   readonly members: string;
+  readonly trusted?: string;
   readonly confidence: ThreatLevel;
 }
 
@@ -43,6 +45,8 @@ export async function verify({ environment, report }: Context, flags: VerifyFlag
   validateDocument('multisig-certificate', document, source);
   const certificate = document as unknown as MultiSignatureCertificate;
   const { signers, confidence } = await verifyCertificate(certificate, keys);
+  if (flags.trusted !== undefined)
+    requireEndorsement(signers, keys, readMemberKeys(absolute(environment, flags.trusted)));
   if (!meets(confidence, flags.confidence)) {
     const message = `The signatures are valid, but their confidence is ${confidence}, not ${flags.confidence}.`;
     throw new HyperSyncError(codes.invalidMultiSignature, message);

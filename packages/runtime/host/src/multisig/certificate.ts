@@ -1,6 +1,6 @@
 /** @file ML-DSA-87 threshold multi-signatures on an epoch or a checkpoint, and their verification. */
 import { hash } from 'node:crypto';
-import { codes, HyperSyncError } from '@hypersync/base';
+import { bytesEqual, codes, HyperSyncError } from '@hypersync/base';
 import { WeightTable } from '@hypersync/consensus-kit';
 import { MultiSignatureManager, type ThreatLevel } from '@hypersync/governance';
 import { verifyMlDsa } from '../driver/multi-signatures.ts';
@@ -96,6 +96,18 @@ export async function verifyCertificate(
   if (signers.length < thresholdOf(keys.size))
     throw invalid(`only ${signers.length} of the ${keys.size} nodes in the members file have signed it`);
   return { signers, confidence: confidenceOf(members, signers)! };
+}
+
+/**
+ * Checks that more than a third of the keys that the caller trusts have signed a valid certificate. One of them is then
+ * honest, and its signature covers all of `keys`.
+ *
+ * @throws HS-2681 if they have not.
+ * @internal
+ */
+export function requireEndorsement(signers: readonly string[], keys: MemberKeys, trusted: MemberKeys): void {
+  const { length } = signers.filter((id) => trusted.has(id) && bytesEqual(trusted.get(id)!, keys.get(id)!));
+  if (3 * length <= trusted.size) throw invalid(`only ${length} of the ${trusted.size} trusted keys have signed it`);
 }
 
 const invalid = (reason: string): HyperSyncError =>

@@ -10,9 +10,10 @@ import type { Node } from '../node/node.ts';
 import { describeEpoch } from '../runner/genesis.ts';
 import type { MultiSignatureProblem } from '../telemetry/multisig-status.ts';
 import { digestOf, managerFor, statementText, thresholdOf, type Certified, type MemberKeys } from './certificate.ts';
-import { fileNameOf, saveCertificate } from './certificate-files.ts';
+import { fileNameOf, saveCertificate, saveMembers } from './certificate-files.ts';
 import { Collector, type Issued } from './collector.ts';
-import { membersFileProblem, mismatchProblem, tooFewProblem } from './problems.ts';
+import { membersFileProblem, mismatchProblem, missingKeysProblem, tooFewProblem } from './problems.ts';
+import { RecordedKeys } from './recorded-keys.ts';
 
 /**
  * A signature covers the members' weights, so each set of weights has its own topic. Releases up to 0.4.0 sign only
@@ -36,6 +37,7 @@ interface Collection {
   readonly collector: Collector;
   /** Collects with the recorded weights, if those differ from the voting weights and a member refuses these. */
   readonly fallback: Collector | null;
+  readonly keys: MemberKeys;
   readonly startedAt: number;
 }
 
@@ -44,7 +46,10 @@ export interface MultiSignerOptions {
   readonly directory: string;
   /** This member's ML-DSA-87 key. */
   readonly privateKey: KeyObject;
-  /** Returns the members' keys. It is called for each statement, so that a new member needs no restart. */
+  /**
+   * Returns the members' keys. It is called for each statement, so that a new member needs no restart. A key in the
+   * cluster's record takes precedence.
+   */
   readonly keys: () => MemberKeys;
   readonly onIssued: (issued: Issued, path: string) => void;
   /** Called when certification fails for another reason than it last did. It is tried again. */
@@ -61,6 +66,7 @@ export class MultiSigner {
   readonly #node: Node;
   readonly #options: MultiSignerOptions;
   readonly #driver: MultiSignatureDriver;
+  readonly #recorded: RecordedKeys;
   readonly #signatures = new Map<string, OwnSignature>();
   /** The collections in progress, by file name. */
   readonly #collections = new Map<string, Collection>();
@@ -79,6 +85,7 @@ export class MultiSigner {
     this.#options = options;
     this.#stallMs = options.stallMs ?? STALL_MS;
     this.#driver = multiSignatureDriver(options.privateKey);
+    this.#recorded = new RecordedKeys(node, join(options.directory, 'keys'), this.#driver.publicKey);
     this.#stopServing = (['voting', 'recorded'] as const).map((weights) =>
       node.peerCalls.serve(TOPICS[weights], (statement) => this.#sign(statement, weights)),
     );
@@ -105,13 +112,20 @@ export class MultiSigner {
     clearInterval(this.#timer);
     if (this.#node.multiSignatures === this.#status) {
       for (const stop of this.#stopServing) stop();
+      this.#recorded[Symbol.dispose]();
       this.#node.multiSignatures = null;
     }
     await this.#tick;
   }
 
+  #keys(): MemberKeys {
+    return this.#recorded.applyTo(this.#options.keys());
+  }
+
   #findSurplusKeys(): readonly string[] {
     if (!this.#node.isMember || this.#node.ended !== null) return [];
+    // Where hosts join by invitation, nobody maintains the file, and auditors use that of each epoch.
+    if (this.#node.epoch.credentials !== undefined) return [];
     const members = new Set(this.#node.epoch.members.map(({ id }) => id));
     try {
       const listed = [...this.#options.keys().keys()];
@@ -165,7 +179,7 @@ export class MultiSigner {
     if (certified === undefined)
       throw new HyperSyncError(codes.invalidMultiSignature, 'The statement does not match the state of this member.');
     // The message covers the members' keys, so a corrected members file needs a new signature.
-    const message = managerFor(certified.members, this.#options.keys()).bytesToSign(digestOf(certified));
+    const message = managerFor(certified.members, this.#keys()).bytesToSign(digestOf(certified));
     if (known !== undefined && bytesEqual(known.message, message)) return known.signature;
     const signature = Promise.resolve(this.#driver.sign(message));
     this.#signatures.set(key, { certified, message, signature });
@@ -176,9 +190,12 @@ export class MultiSigner {
   async #advance(): Promise<void> {
     if (!this.#node.isMember || this.#node.ended !== null) return;
     const { directory, onIssued } = this.#options;
+    const { member } = this.#node;
+    const missing = await this.#recorded.obtain(member.genesis.epoch);
+    if (!this.#node.isMember || this.#node.member !== member) return;
+    if (missing.length > 0) return this.#awaitKeys(missing);
     const statements = new Map(this.#statements().map((one) => [fileNameOf(one.statement), one]));
     for (const name of this.#collections.keys()) if (!statements.has(name)) this.#collections.delete(name);
-    const { member } = this.#node;
     for (const [name, certified] of statements) {
       // The epoch can end while a certificate is being stored.
       if (!this.#node.isMember || this.#node.member !== member) return;
@@ -195,6 +212,7 @@ export class MultiSigner {
         continue;
       }
       this.#collections.delete(name);
+      if (certified.statement.type === 'epoch') await saveMembers(directory, issued.certificate, collection.keys);
       onIssued(issued, await saveCertificate(directory, issued.certificate));
       this.#resume();
     }
@@ -211,12 +229,13 @@ export class MultiSigner {
     if (running !== undefined && (running.collector.rejected.length === 0 || now - running.startedAt < this.#stallMs))
       return running;
     try {
-      const recorded = this.#createCollector(certified, 'recorded');
+      const keys = this.#keys();
+      const recorded = this.#createCollector(certified, keys, 'recorded');
       const reweighed = this.#withVotingWeights(certified);
       const collection =
         reweighed === null
-          ? { collector: recorded, fallback: null, startedAt: now }
-          : { collector: this.#createCollector(reweighed, 'voting'), fallback: recorded, startedAt: now };
+          ? { collector: recorded, fallback: null, keys, startedAt: now }
+          : { collector: this.#createCollector(reweighed, keys, 'voting'), fallback: recorded, keys, startedAt: now };
       this.#collections.set(name, collection);
       return collection;
     } catch (thrown) {
@@ -226,14 +245,20 @@ export class MultiSigner {
     }
   }
 
-  #createCollector(certified: Certified, weights: Weights): Collector {
+  #createCollector(certified: Certified, keys: MemberKeys, weights: Weights): Collector {
     const { id, peerCalls, record } = this.#node;
-    return new Collector(certified, this.#options.keys(), {
+    return new Collector(certified, keys, {
       ask: (member, statement) =>
         member === id ? this.#sign(statement, weights) : peerCalls.call(member, TOPICS[weights], statement),
       stats: record.multiSignatures,
       now: () => performance.now(),
     });
+  }
+
+  #awaitKeys(members: readonly string[]): void {
+    this.#waitingSince ??= performance.now();
+    if (performance.now() - this.#waitingSince >= this.#stallMs)
+      this.#stop(codes.invalidMemberKeys, missingKeysProblem(members));
   }
 
   /** Reports a stop if a certificate is outstanding, and none has been completed for a while. */

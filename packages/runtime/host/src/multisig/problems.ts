@@ -12,6 +12,14 @@ export function membersFileProblem({ message }: HyperSyncError): MultiSignatureP
   return { reason: 'members-file', message, hint };
 }
 
+export function missingKeysProblem(members: readonly NodeId[]): MultiSignatureProblem {
+  return {
+    reason: 'members-file',
+    message: `No reachable member has the keys with which these nodes joined: "${members.join('", "')}".`,
+    hint: 'Start them with the ml-dsa.key that they had then, or replace their hosts.',
+  };
+}
+
 export function mismatchProblem(members: readonly NodeId[]): MultiSignatureProblem {
   return {
     reason: 'key-mismatch',

@@ -1,12 +1,17 @@
 // @module-tag slow
 import { generateKeyPairSync } from 'node:crypto';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { sha256Hex } from '@hypersync/base';
 import { expect, it, onTestFinished } from 'vitest';
 import { multiSignatureDriver } from '../../src/driver/multi-signatures.ts';
 import { multisigMetrics } from '../../src/metrics/multisig-metrics.ts';
-import { verifyCertificate, type MultiSignatureCertificate } from '../../src/multisig/certificate.ts';
+import {
+  requireEndorsement,
+  verifyCertificate,
+  type MultiSignatureCertificate,
+} from '../../src/multisig/certificate.ts';
 import { MultiSigner } from '../../src/multisig/multisigner.ts';
 import type { Node } from '../../src/node/node.ts';
 import { fixtureHost } from '../fixture-host.ts';
@@ -104,4 +109,43 @@ it.each([
 
   expect(certificate.members.map(({ weight }) => weight)).toEqual(weights);
   expect((await verifyCertificate(certificate, keys)).signers.length).toBeGreaterThanOrEqual(3);
+});
+
+it('uses recorded keys in place of stale lines, also after a restart without their holder', async () => {
+  const host = await fixtureHost([await realMechanism('raft')]);
+  await using running = await startNodes({ host, mechanism: 'raft', nodes: 4 });
+  const { nodes } = running;
+  const folder = mkdtempSync(join(tmpdir(), 'hypersync-multisigner-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const privateKeys = new Map(nodes.map(({ id }) => [id, newKey()]));
+  const keys = new Map([...privateKeys].map(([id, key]) => [id, multiSignatureDriver(key).publicKey]));
+  const stale = new Map(['n1', 'n2', 'gone'].map((id) => [id, multiSignatureDriver(newKey()).publicKey]));
+  const credentials = nodes[0]!.epoch.members.map(({ id: name, publicKey: signingKey }) => {
+    const key = { sha256: signingKey, name, role: 'member', authority: '', issued: 0, expires: 0 } as const;
+    return { ...key, signingKey, multisigKey: sha256Hex(keys.get(name)!) };
+  });
+  const certify = async (signing: readonly Node[], epoch: number) => {
+    await using closing = new AsyncDisposableStack();
+    for (const node of signing) {
+      const own = { directory: join(folder, node.id), privateKey: privateKeys.get(node.id)! };
+      closing.adopt(new MultiSigner(node, { ...own, keys: () => stale, onIssued() {}, onError() {} }), (signer) =>
+        signer.close(),
+      );
+    }
+    await nodes[0]!.migration.start({
+      mechanism: 'raft',
+      credentials: credentials.map((key) => ({ ...key, expires: epoch })),
+    });
+    const path = join(folder, `n1/epoch-${epoch}.json`);
+    await expect.poll(() => existsSync(path), PATIENTLY).toBe(true);
+    expect(structuredClone(nodes[0]!.multiSignatures?.surplusKeys)).toEqual([]);
+    return verifyCertificate(JSON.parse(readFileSync(path, 'utf8')), keys);
+  };
+
+  await certify(nodes, 2);
+  const { signers } = await certify(nodes.slice(0, 3), 3);
+  const lines = [...keys].map(([id, key]) => `${id} ${Buffer.from(key).toString('base64')}\n`);
+  expect(readFileSync(join(folder, 'n1/members-3.txt'), 'utf8')).toBe(lines.join(''));
+  requireEndorsement(signers, keys, new Map([...keys, ['n1', stale.get('n1')!]]));
+  expect(() => requireEndorsement(signers, keys, new Map([...keys, ...stale]))).toThrow('only 1 of the 5 trusted');
 });

@@ -1,2 +1,3 @@
 /** @file The key files of multi-signatures. */
-export { invalidKeys, MEMBER_NAME, memberLine, readMemberKeys } from './keys.ts';
+export { memberLine } from '@hypersync/host/multisig';
+export { invalidKeys, MEMBER_NAME, readMemberKeys } from './keys.ts';

@@ -8,9 +8,6 @@ export const MEMBER_NAME = /^[A-Za-z0-9][\w.-]{0,63}$/;
 
 export const invalidKeys = (message: string): HyperSyncError => new HyperSyncError(codes.invalidMemberKeys, message);
 
-/** Returns a member's line in the members file. */
-export const memberLine = (id: string, key: Uint8Array): string => `${id} ${Buffer.from(key).toString('base64')}`;
-
 /**
  * Reads the members file, whose lines each have a node ID and its public key in base64. `#` starts a comment.
  *
